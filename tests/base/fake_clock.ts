@@ -1,4 +1,4 @@
-/** A clock that stands until it is moved. */
+/** A manual clock for tests. */
 import { setImmediate } from "node:timers";
 import type { Clock } from "../../lib/base/clock.ts";
 
@@ -7,7 +7,7 @@ interface Sleeper {
   readonly wake: () => void;
 }
 
-/** A clock that stands until it is moved. Begins at 1,000,000. */
+/** A clock that advances only when the test calls `advance`. Starts at 1,000,000 ms. */
 export class FakeClock implements Clock {
   #now = 1_000_000;
   readonly #sleepers = new Set<Sleeper>();
@@ -16,7 +16,7 @@ export class FakeClock implements Clock {
     return this.#now;
   }
 
-  /** Number of those that wait. */
+  /** Number of pending sleeps. */
   get sleeping(): number {
     return this.#sleepers.size;
   }
@@ -37,7 +37,7 @@ export class FakeClock implements Clock {
     });
   }
 
-  /** Moves on by `ms`, waking sleepers in their order; each sees the time it asked for. */
+  /** Advances by `ms`, waking sleepers in order. Each sees its own deadline as the time. */
   async advance(ms: number): Promise<void> {
     const end = this.#now + ms;
     await settle();
@@ -53,7 +53,7 @@ export class FakeClock implements Clock {
   }
 }
 
-/** Lets everything that is ready run. */
+/** Lets pending promises and immediates run. */
 export function settle(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }

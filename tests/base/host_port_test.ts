@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { parseHostPort } from "../../lib/config/settings/address.ts";
 import { formatHostPort } from "../../lib/base/host_port.ts";
 
-Deno.test("host and port: what is written is read back, IPv6 in brackets", () => {
+Deno.test("host and port: round-trips, with IPv6 in brackets", () => {
   for (
     const [host, text] of [
       ["sink.example", "sink.example:9901"],

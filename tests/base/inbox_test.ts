@@ -4,7 +4,7 @@ import { Inbox, InboxPool } from "../../lib/base/inbox.ts";
 const bytes = (length: number) => new Uint8Array(length);
 const turn = () => new Promise((resolve) => setTimeout(resolve, 0));
 
-Deno.test("inbox: messages are worked on one at a time, in order", async () => {
+Deno.test("inbox: processes messages one at a time, in order", async () => {
   const inbox = new Inbox({ messages: 10, bytes: 1000 });
   const log: string[] = [];
   const steps: (() => void)[] = [];
@@ -25,7 +25,7 @@ Deno.test("inbox: messages are worked on one at a time, in order", async () => {
   assertEquals(log.at(-1), "end 2");
 });
 
-Deno.test("inbox: it is full by number and by bytes, the message worked on included", async () => {
+Deno.test("inbox: limits message count and bytes, including the message in progress", async () => {
   const inbox = new Inbox({ messages: 3, bytes: 100 });
   let finish = () => {};
   const done = inbox.consume(() => new Promise<void>((resolve) => finish = resolve));
@@ -43,7 +43,7 @@ Deno.test("inbox: it is full by number and by bytes, the message worked on inclu
   await done;
 });
 
-Deno.test("inbox: a message of which the memory was given away makes room all the same", async () => {
+Deno.test("inbox: releases a message's bytes even if its buffer was transferred", async () => {
   const inbox = new Inbox({ messages: 3, bytes: 100 });
   const giveAway = (message: Uint8Array) => (message.buffer as ArrayBuffer).transfer();
   const done = inbox.consume((message) => Promise.resolve(void giveAway(message)));
@@ -55,11 +55,11 @@ Deno.test("inbox: a message of which the memory was given away makes room all th
   await done;
 });
 
-Deno.test("inbox: a single message may be larger than the bound", () => {
+Deno.test("inbox: accepts a single message over the byte limit", () => {
   assert(new Inbox({ messages: 3, bytes: 100 }).put(bytes(101)));
 });
 
-Deno.test("inbox: closing drops what waits and ends the work, at once where there is none", async () => {
+Deno.test("inbox: closing drops queued messages and ends an idle consumer", async () => {
   const inbox = new Inbox({ messages: 3, bytes: 100 });
   const worked: number[] = [];
   const done = inbox.consume((message) => Promise.resolve(void worked.push(message.length)));
@@ -68,10 +68,10 @@ Deno.test("inbox: closing drops what waits and ends the work, at once where ther
   inbox.close();
   await done;
   assertEquals(worked, []);
-  assert(inbox.put(bytes(1)), "what comes late is nobody's fault");
+  assert(inbox.put(bytes(1)), "a put after closing is not an overflow");
 });
 
-Deno.test("inbox room: where it is too much for all together, the fullest is given up", async () => {
+Deno.test("inbox pool: evicts the fullest inbox when the shared limit is exceeded", async () => {
   const room = new InboxPool(100);
   const givenUp: string[] = [];
   const open = (name: string) => room.open({ messages: 10, bytes: 90 }, () => givenUp.push(name));
@@ -81,7 +81,7 @@ Deno.test("inbox room: where it is too much for all together, the fullest is giv
   assertEquals([room.bytes, givenUp], [90, []]);
   assert(last.put(bytes(15)));
   assertEquals([room.bytes, givenUp], [45, ["much"]]);
-  assert(much.put(bytes(80)), "it is closed, so nothing of it is kept");
+  assert(much.put(bytes(80)), "a closed inbox discards the message");
   assertEquals([room.bytes, much.closed], [45, true]);
   const worked: number[] = [];
   const done = little.consume((message) => Promise.resolve(void worked.push(message.length)));
@@ -93,7 +93,7 @@ Deno.test("inbox room: where it is too much for all together, the fullest is giv
   assertEquals([room.bytes, givenUp], [0, ["much"]]);
 });
 
-Deno.test("inbox room: what is worked on counts until it is done", async () => {
+Deno.test("inbox pool: counts a message until its processing finishes", async () => {
   const room = new InboxPool(100);
   let finish = () => {};
   const inbox = room.open({ messages: 10, bytes: 100 }, () => {});

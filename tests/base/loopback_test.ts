@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { isLoopback } from "../../lib/base/loopback.ts";
 
-Deno.test("loopback: addresses of this machine and localhost; any other name is not", () => {
+Deno.test("isLoopback: accepts only loopback addresses and localhost", () => {
   for (
     const host of ["localhost", "LOCALHOST", "127.0.0.1", "127.255.0.9", "::1", "::ffff:127.0.0.1"]
   ) {

@@ -1,14 +1,14 @@
 import { assertEquals } from "@std/assert";
 import { matchesAny, matchesPattern } from "../../lib/base/pattern.ts";
 
-Deno.test("pattern: without a star it stands for itself", () => {
+Deno.test("pattern: matches literally if it has no wildcard", () => {
   assertEquals(matchesPattern("edge-a", "edge-a"), true);
   assertEquals(matchesPattern("edge-a", "edge-ab"), false);
   assertEquals(matchesPattern("edge.a", "edge-a"), false);
   assertEquals(matchesPattern("", ""), true);
 });
 
-Deno.test("pattern: a star stands for any text, be it empty", () => {
+Deno.test("pattern: a wildcard matches any string, including the empty one", () => {
   assertEquals(matchesPattern("*", ""), true);
   assertEquals(
     matchesPattern("spiffe://example.org/edge/*", "spiffe://example.org/edge/a/b"),
@@ -21,13 +21,13 @@ Deno.test("pattern: a star stands for any text, be it empty", () => {
   assertEquals(matchesPattern("a*b*c", "a-c-b"), false);
 });
 
-Deno.test("pattern: what stands before and after a star does not overlap", () => {
+Deno.test("pattern: the parts around a wildcard cannot overlap", () => {
   assertEquals(matchesPattern("aba*ba", "aba"), false);
   assertEquals(matchesPattern("a*a", "a"), false);
   assertEquals(matchesPattern("a*a*a", "aa"), false);
 });
 
-Deno.test("pattern: any of several", () => {
+Deno.test("pattern: matchesAny needs at least one matching pattern", () => {
   assertEquals(matchesAny(["a", "b*"], "bc"), true);
   assertEquals(matchesAny([], "bc"), false);
 });

@@ -3,7 +3,7 @@ import { readSmallFile } from "../../lib/base/small_file.ts";
 import { readSystemCas } from "../../lib/net/tls/system_roots.ts";
 import { TempFolder } from "../net/tls/certificates.ts";
 
-Deno.test("small file: what it takes to read one goes by its size, not by the largest allowed", async () => {
+Deno.test("small file: allocates for the file's size, not for the limit", async () => {
   await using folder = await TempFolder.create();
   const path = folder.at("token");
   await Deno.writeTextFile(path, "secret\n");
@@ -23,7 +23,7 @@ Deno.test("small file: what it takes to read one goes by its size, not by the la
   assert(bytes < 1000, `${bytes} bytes were allocated`);
 });
 
-Deno.test("small file: up to the largest allowed it is read whole, beyond that it is refused", async () => {
+Deno.test("small file: reads a file up to the limit and rejects a larger one", async () => {
   await using folder = await TempFolder.create();
   const path = folder.at("file");
   for (const length of [0, 1, 99, 100]) {
@@ -35,12 +35,12 @@ Deno.test("small file: up to the largest allowed it is read whole, beyond that i
   assertEquals(await readSmallFile(path, 100), { ok: false, missing: false, reason });
 });
 
-Deno.test("small file: one that grows while it is read is read whole, or refused", async () => {
+Deno.test("small file: reads a growing file completely, or rejects it over the limit", async () => {
   await using folder = await TempFolder.create();
   const path = folder.at("file");
   await Deno.writeTextFile(path, "x".repeat(5000));
   const { stat } = Deno;
-  Deno.stat = async (at) => ({ ...await stat(at), size: 3 }); // as it was a moment before
+  Deno.stat = async (at) => ({ ...await stat(at), size: 3 }); // simulates growth after stat
   try {
     assertEquals(await readSmallFile(path, 5000), { ok: true, text: "x".repeat(5000) });
     const reason = "is larger than 4999 bytes";
@@ -50,7 +50,7 @@ Deno.test("small file: one that grows while it is read is read whole, or refused
   }
 });
 
-Deno.test("system authorities: a file is read once, and again as soon as it is another", async () => {
+Deno.test("system CAs: caches the file until it changes", async () => {
   await using folder = await TempFolder.create();
   const path = folder.at("ca.crt");
   const write = async (text: string, at: number, to = path) => {
@@ -72,7 +72,7 @@ Deno.test("system authorities: a file is read once, and again as soon as it is a
     await write("six", 1_700_000_001, folder.at("new"));
     await Deno.rename(folder.at("new"), path);
     assertEquals([await read(), opened], ["six", 3]);
-    await Deno.writeTextFile(path, "ten"); // just now: it may change again within the clock's grain
+    await Deno.writeTextFile(path, "ten"); // too recent to cache, given the mtime resolution
     assertEquals([await read(), await read(), opened], ["ten", "ten", 5]);
   } finally {
     Deno.open = open;

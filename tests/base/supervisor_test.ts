@@ -3,7 +3,7 @@ import { Supervisor } from "../../lib/base/supervisor.ts";
 
 const TARGET = { host: "a", headers: { a: "1", b: "2" }, list: ["x", "y"], proxy: { port: 2 } };
 
-/** Returns what happens when TARGET is replaced by `next`. */
+/** Returns the stop and start events caused by replacing TARGET with `next`. */
 async function replace(next: object): Promise<string[]> {
   const events: string[] = [];
   await using supervisor = new Supervisor((_: object) => {

@@ -21,7 +21,7 @@ function bench(timeout: number) {
   return { lines, findings: new FindingLog(log, { timeout }) };
 }
 
-Deno.test("finding log: said once with line and column, not before they are there", () => {
+Deno.test("finding log: waits for a finding's line and column, and logs it once", () => {
   const { lines, findings } = bench(60_000);
   using _ = findings;
   findings.report([finding("bad")]);
@@ -33,14 +33,14 @@ Deno.test("finding log: said once with line and column, not before they are ther
   assertEquals(lines[1], "INFO config all findings are cleared");
 });
 
-Deno.test("finding log: findings whose lines never come are said all the same", async () => {
+Deno.test("finding log: logs a finding without line and column after the timeout", async () => {
   const { lines, findings } = bench(5);
   findings.report([finding("bad")]);
   await findings.settled();
   assertEquals(lines, ["ERROR config p.yaml: error: bad [config/x] rule=config/x"]);
 });
 
-Deno.test("finding log: those of a later load take the place of those that still wait", async () => {
+Deno.test("finding log: a later load replaces pending findings", async () => {
   const { lines, findings } = bench(60_000);
   findings.report([finding("first")]);
   const settled = findings.settled();

@@ -1,7 +1,7 @@
-/** A log to look at. */
+/** An in-memory log for tests. */
 import { Log } from "../../lib/log/log.ts";
 
-/** A log whose lines are kept, without their times. */
+/** Returns a log that collects its lines, without timestamps. */
 export function bench(level: "debug" | "info" = "info") {
   const lines: string[] = [];
   const sink = (line: string) => void lines.push(line.replace(/^\S+ /, "").trimEnd());

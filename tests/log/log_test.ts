@@ -9,7 +9,7 @@ function open(options: Partial<LogOptions> = {}): { log: Log; lines: string[] } 
 
 const TIME = String.raw`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z`;
 
-Deno.test("log: text has time, level, category, message and fields", () => {
+Deno.test("log: a text line has time, level, category, message and fields", () => {
   const { log, lines } = open();
   log.logger("sink").warn("refused what was sent", { peer: "10.0.0.7:9901", nonce: 3, ok: false });
   assertMatch(
@@ -18,7 +18,7 @@ Deno.test("log: text has time, level, category, message and fields", () => {
   );
 });
 
-Deno.test("log: JSON has the fields beside time, level, category and msg", () => {
+Deno.test("log: a JSON line has flattened fields next to time, level, category and msg", () => {
   const { log, lines } = open({ format: "json" });
   log.logger("sink").error("down", {
     peer: "a b",
@@ -41,7 +41,7 @@ Deno.test("log: JSON has the fields beside time, level, category and msg", () =>
   });
 });
 
-Deno.test("log: a field can't pass for the line's own time, level, category or message", () => {
+Deno.test("log: fields cannot override time, level, category or msg", () => {
   const { log, lines } = open({ format: "json" });
   log.logger("a").info("m", { level: "x", msg: "y", time: 1, category: 2 });
   const line = JSON.parse(lines[0]!);
@@ -49,7 +49,7 @@ Deno.test("log: a field can't pass for the line's own time, level, category or m
   assertEquals([line._level, line._msg, line._time, line._category], ["x", "y", 1, 2]);
 });
 
-Deno.test("log: lines below the level are not written, and the level changes at once", () => {
+Deno.test("log: filters by level and applies a new level immediately", () => {
   const { log, lines } = open({ level: "warn" });
   const logger = log.logger("a");
   logger.debug("1");
@@ -66,14 +66,14 @@ Deno.test("log: lines below the level are not written, and the level changes at 
   assertEquals(lines.length, 3);
 });
 
-Deno.test("log: a child bears its parent's category and fields", () => {
+Deno.test("log: a child logger inherits its parent's category and fields", () => {
   const { log, lines } = open();
   const transport = log.logger("transport", { listener: "127.0.0.1:1" });
   transport.child("gate").with({ peer: "b" }).info("closed", { listener: "other" });
   assertStringIncludes(lines[0]!, " transport.gate  closed  listener=other peer=b");
 });
 
-Deno.test("log: what a peer sent stays on its line and never reaches the terminal raw", () => {
+Deno.test("log: escapes newlines and control characters in untrusted text", () => {
   const { log, lines } = open();
   const evil = 'x\n2026-01-01T00:00:00.000Z ERROR  fake\x1b[2J\u202e "';
   log.logger("a").warn(`peer says ${evil}`, { message: evil, "a\nb": 1, empty: "" });
@@ -88,7 +88,7 @@ Deno.test("log: what a peer sent stays on its line and never reaches the termina
   assertEquals(JSON.parse(lines[1]!).message, evil);
 });
 
-Deno.test("log: colours only where they were asked for", () => {
+Deno.test("log: uses colours only in text format and only if enabled", () => {
   const plain = open();
   plain.log.logger("a").warn("m", { b: 1 });
   assertEquals(plain.lines[0]!.includes("\x1b"), false);
@@ -100,7 +100,7 @@ Deno.test("log: colours only where they were asked for", () => {
   assertEquals(coloured.lines[1]!.includes("\x1b"), false);
 });
 
-Deno.test("log: secrets are left out, whatever they hide in", () => {
+Deno.test("log: redacts secrets by key and by value, at any depth", () => {
   const { log, lines } = open({ format: "json" });
   log.logger("a").info("m", {
     headers: { authorization: "Bearer abc", "x-site": "fra", "X-Api-Key": "abc" },
@@ -116,7 +116,7 @@ Deno.test("log: secrets are left out, whatever they hide in", () => {
   assertEquals([line["headers.x-site"], line.tokenFile], ["fra", "admin.token"]);
 });
 
-Deno.test("log: errors say why, once, and not without end", () => {
+Deno.test("log: prints each error cause once and stops at cycles", () => {
   const cause = new Error("connection refused");
   assertEquals(explain(new Error("can't dial", { cause })), "can't dial: connection refused");
   assertEquals(
@@ -132,7 +132,7 @@ Deno.test("log: errors say why, once, and not without end", () => {
   assertStringIncludes(lines[0]!, `error="can't dial: connection refused"`);
 });
 
-Deno.test("log: a line is bounded, whatever is handed over", () => {
+Deno.test("log: truncates oversized values", () => {
   const { log, lines } = open({ format: "json" });
   const deep: Record<string, unknown> = {};
   deep.self = deep;
@@ -150,7 +150,7 @@ Deno.test("log: a line is bounded, whatever is handed over", () => {
   assertStringIncludes(lines[0]!, "1000000 bytes");
 });
 
-Deno.test("log: odd values are written, not thrown over", () => {
+Deno.test("log: handles values that JSON cannot represent", () => {
   const { log, lines } = open({ format: "json" });
   log.logger("a").info("m", {
     big: 12n,
@@ -169,7 +169,7 @@ Deno.test("log: odd values are written, not thrown over", () => {
   assertEquals(["fn" in line, "none" in line], [false, false]);
 });
 
-Deno.test("log sink: lines come out whole and in order, through a writer that takes little", async () => {
+Deno.test("log sink: writes complete lines in order despite short writes", async () => {
   let out = "";
   const sink = new StreamSink({
     write: (bytes) => {
@@ -185,7 +185,7 @@ Deno.test("log sink: lines come out whole and in order, through a writer that ta
   assertEquals(out, lines.map((line) => `${line}\n`).join(""));
 });
 
-Deno.test("log sink: a reader that stalls costs lines, never memory or time", async () => {
+Deno.test("log sink: drops lines instead of blocking or growing if the reader stalls", async () => {
   let out = "";
   const gate = Promise.withResolvers<void>();
   const sink = new StreamSink({
@@ -209,7 +209,7 @@ Deno.test("log sink: a reader that stalls costs lines, never memory or time", as
   assertEquals(out.slice(before), "later\n");
 });
 
-Deno.test("log sink: a closed stream is no reason to fall over", async () => {
+Deno.test("log sink: does not throw if the stream is closed", async () => {
   const sink = new StreamSink({ write: () => Promise.reject(new Error("broken pipe")) });
   sink.write("a");
   await sink.flush(1_000);

@@ -58,7 +58,7 @@ Deno.test("trailing throttle: disposal cancels pending messages", async () => {
   assertEquals([said.length, clock.sleeping], [4, 0]);
 });
 
-Deno.test("log throttle: one event a key and period, and the others are counted", () => {
+Deno.test("log throttle: logs one event per key and period, and counts the rest", () => {
   let now = 0;
   const throttle = new Throttle({ period: 1_000, now: () => now });
   const said: [string, number][] = [];
@@ -74,7 +74,7 @@ Deno.test("log throttle: one event a key and period, and the others are counted"
   assertEquals(said, [["a", 0], ["b", 0], ["a", 2]]);
 });
 
-Deno.test("log throttle: the number of keys is bounded", () => {
+Deno.test("log throttle: limits the number of keys", () => {
   const throttle = new Throttle({ period: 1_000, keys: 10, now: () => 0 });
   let said = 0;
   for (let i = 0; i < 1_000; i++) throttle.run(`peer ${i}`, () => said++);

@@ -1,5 +1,5 @@
 /**
- * Stand-ins for what sessions and links work with: a stream in memory and a clock that a test moves.
+ * Fakes for session and link tests: an in-memory stream and a manual clock.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import type { Clock } from "../../lib/base/clock.ts";
 import type { EndStatus, Peer, PushStream } from "../../lib/net/grpc/push_stream.ts";
 import { flatten, type Message } from "../../lib/wire/compose.ts";
 
-/** A clock that stands still until it is moved. */
+/** A clock that advances only when the test calls `pass`. */
 export class FakeClock implements Clock {
   #now = 1_700_000_000_000;
   readonly #sleepers = new Set<{ until: number; wake: () => void }>();
@@ -30,7 +30,7 @@ export class FakeClock implements Clock {
     });
   }
 
-  /** Moves time on, waking sleepers in order, and lets everything that follows from it happen. */
+  /** Advances the time, waking sleepers in order and letting their continuations run. */
   async pass(ms: number): Promise<void> {
     const end = this.#now + ms;
     await settle();
@@ -51,7 +51,7 @@ export async function settle(): Promise<void> {
   for (let i = 0; i < 5; i++) await new Promise((resolve) => setTimeout(resolve, 0));
 }
 
-/** A stream whose other end is the test. */
+/** An in-memory stream. The test acts as the peer. */
 export class FakeStream implements PushStream {
   readonly path: string = "/test.Service/Stream";
   readonly peer: Peer;
@@ -99,12 +99,12 @@ export class FakeStream implements PushStream {
     this.#over.abort();
   }
 
-  /** The other end sends a message. */
+  /** Delivers a message from the peer. */
   request(bytes: Uint8Array): void {
     this.#callback?.(bytes);
   }
 
-  /** The other end is gone. */
+  /** Simulates the peer disconnecting. */
   leave(): void {
     this.#over.abort();
   }

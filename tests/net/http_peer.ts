@@ -7,7 +7,6 @@ import { once } from "node:events";
 import net from "node:net";
 import tls from "node:tls";
 
-/** The behaviour of an {@link HttpPeer}. */
 export interface HttpPeerOptions {
   readonly tls?: tls.TlsOptions;
   /** Called on a connection's first data. Default: answers with an empty JSON array. */
@@ -52,7 +51,7 @@ export class HttpPeer implements AsyncDisposable {
   }
 }
 
-/** Joins a socket to a loopback port, as a proxy does. */
+/** Pipes a socket to and from a loopback port, as a proxy does. */
 export function relay(socket: net.Socket, port: number): void {
   const onward = net.connect(port, "127.0.0.1");
   for (const [from, to] of [[socket, onward], [onward, socket]] as const) {

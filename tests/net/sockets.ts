@@ -1,5 +1,5 @@
 /**
- * Loopback sockets for tests, and waiting with a limit.
+ * Loopback sockets for tests, and polling with a timeout.
  *
  * @module
  */
@@ -7,15 +7,15 @@ import { Buffer } from "node:buffer";
 import { once } from "node:events";
 import net from "node:net";
 
-/** Both ends of a connection over loopback; disposing it destroys them. */
+/** Both ends of a loopback connection. Disposal destroys them. */
 export interface SocketPair extends AsyncDisposable {
-  /** The end that accepted. */
+  /** The server end. */
   readonly near: net.Socket;
-  /** The end that connected. */
+  /** The client end. */
   readonly far: net.Socket;
 }
 
-/** Connects two sockets. The far end may be half-open, as a peer's may. */
+/** Connects two sockets. The client end allows half-open connections, as a real peer might. */
 export async function socketPair(): Promise<SocketPair> {
   const server = net.createServer({ allowHalfOpen: false });
   server.listen(0, "127.0.0.1");
@@ -40,7 +40,7 @@ export async function socketPair(): Promise<SocketPair> {
   };
 }
 
-/** A raw connection to a port; what comes is collected. */
+/** A raw TCP client that records the bytes it receives. */
 export class RawPeer implements AsyncDisposable {
   readonly socket: net.Socket;
   readonly #chunks: Buffer[] = [];
@@ -66,16 +66,18 @@ export class RawPeer implements AsyncDisposable {
   }
 }
 
-/** Waits until something holds; throws after 5 seconds. */
+/** Polls until the condition is true. Throws after `limit` milliseconds. */
 export async function until(holds: () => boolean, what: string, limit = 20_000): Promise<void> {
   const end = performance.now() + limit;
   while (!holds()) {
-    if (performance.now() > end) throw new Error(`not within ${limit} ms: ${what}`);
+    if (performance.now() > end) {
+      throw new Error(`timed out after ${limit} ms waiting for: ${what}`);
+    }
     await new Promise((resolve) => setTimeout(resolve, 5));
   }
 }
 
-/** Milliseconds of a clock that never steps. */
+/** Returns monotonic time in milliseconds. */
 export function now(): number {
   return performance.now();
 }

@@ -12,7 +12,7 @@ async function verdict(keys: JwtKeys, token: string): Promise<string> {
   return "code" in found ? found.message : found.name;
 }
 
-Deno.test("jwt: only what the issuer signed for us, and is valid now, names anybody", async () => {
+Deno.test("JWT: accepts only current tokens with a trusted key, issuer and audience", async () => {
   await using folder = await TempFolder.create();
   const rsa = new Issuer("RS256");
   const path = await folder.write("jwks", jwks(first, rsa));
@@ -43,7 +43,7 @@ Deno.test("jwt: only what the issuer signed for us, and is valid now, names anyb
   for (const [token, expected] of cases) assertMatch(await verdict(keys, token), expected);
 });
 
-Deno.test("jwt: keys follow their file; a broken one leaves them, a removed one takes them along", async () => {
+Deno.test("JWT: reloads keys, keeps them if the file is invalid, drops them if it is removed", async () => {
   await using folder = await TempFolder.create();
   const path = await folder.write("jwks", jwks(first));
   let [problem, changes] = ["", 0];
@@ -55,7 +55,7 @@ Deno.test("jwt: keys follow their file; a broken one leaves them, a removed one 
   const both =
     async () => [await verdict(keys, first.issue("a")), await verdict(keys, second.issue("b"))];
   await folder.write("jwks", jwks(first, second));
-  await until("it is read", () => changes === 2);
+  await until("the new key is loaded", () => changes === 2);
   assertEquals(await both(), ["a", "b"]);
   for (
     const [text, said] of [["{", "not a JWK Set"], [
@@ -68,6 +68,6 @@ Deno.test("jwt: keys follow their file; a broken one leaves them, a removed one 
     assertEquals(await both(), ["a", "b"]);
   }
   await Deno.remove(path);
-  await until("it is missed", () => changes === 3);
+  await until("the removal is detected", () => changes === 3);
   for (const said of await both()) assertMatch(said, /no keys are loaded/);
 });

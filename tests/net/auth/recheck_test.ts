@@ -8,7 +8,7 @@ import { authority, Bench, client, mutual, stranger } from "../tls/tls_bench.ts"
 
 const EXPIRED: Denial = { code: "UNAUTHENTICATED", message: "expired" };
 
-Deno.test("warden: a stream is checked again every 5 minutes, though nothing is said to change", async () => {
+Deno.test("stream authorizer: rechecks a stream every 5 minutes without a change event", async () => {
   const [clock, stream] = [new FakeClock(), new FakeStream()];
   const expires = clock.now() + 400_000;
   const decide = () => Promise.resolve(clock.now() < expires ? {} : EXPIRED);
@@ -20,7 +20,7 @@ Deno.test("warden: a stream is checked again every 5 minutes, though nothing is 
   assertEquals(stream.signal.aborted, true);
 });
 
-Deno.test("warden: nobody gets in by rules that changed while they were applied, nor by an error", async () => {
+Deno.test("stream authorizer: retries if the rules change mid-check, and denies on error", async () => {
   const slow = Promise.withResolvers<Grant | Denial>();
   const answers = [slow.promise, Promise.resolve(EXPIRED)];
   const said: string[] = [];
@@ -36,7 +36,7 @@ Deno.test("warden: nobody gets in by rules that changed while they were applied,
   assertEquals(said, ["expired", "the credentials could not be checked"]);
 });
 
-Deno.test("tls: a connection ends when its authority is withdrawn or its certificate expires, and no other does", async () => {
+Deno.test("TLS server: evicts only connections whose CA is removed or whose certificate expires", async () => {
   const said: string[] = [];
   let ahead = 0;
   await using bench = await Bench.open({ ...mutual, ca: authority.cert + stranger.cert }, {
@@ -48,13 +48,13 @@ Deno.test("tls: a connection ends when its authority is withdrawn or its certifi
   await using direct = bench.dial(client);
   await using chained = bench.dial({ key: leaf.key, cert: leaf.cert + below.cert });
   await using other = bench.dial(await stranger.issue({ names: "DNS:other.example" }));
-  await until("all are in", () => bench.gates.length === 3);
+  await until("all clients are accepted", () => bench.gates.length === 3);
   await bench.folder.writeTls({ ca: authority.cert });
-  await until("one is out", () => other.closed);
+  await until("the client of the removed CA is evicted", () => other.closed);
   ahead = DAY;
   await bench.security.reload();
   assertMatch(said.join("\n"), /^.*other.example.*not signed by a trusted CA.*$/);
   ahead = 31 * DAY;
-  await until("all are out", () => direct.closed && chained.closed);
+  await until("the expired clients are evicted", () => direct.closed && chained.closed);
   assertMatch(said.at(-1)!, /expired on/);
 });

@@ -3,7 +3,7 @@ import { SourceTokens } from "../../../lib/net/auth/source_tokens.ts";
 import { until } from "../../interop/lib/wait.ts";
 import { TempFolder } from "../../config/testdata/temp_folder.ts";
 
-Deno.test("source tokens: each is its source's; a file that cannot be used keeps only its own source out", async () => {
+Deno.test("source tokens: an unusable token file locks out only its own source", async () => {
   using folder = new TempFolder();
   const paths = new Map([
     ["edge-a", folder.write("a", "alpha\n")],
@@ -21,11 +21,11 @@ Deno.test("source tokens: each is its source's; a file that cannot be used keeps
     "edge-c: sources edge-a and edge-c have the same token; it authenticates as edge-a",
   ]);
   folder.write("missing", "beta");
-  await until("it is read", () => tokens.current.ownerOf("beta") === "edge-b");
+  await until("the new token is loaded", () => tokens.current.ownerOf("beta") === "edge-b");
   assertEquals(tokens.current.ownerOf("alpha"), "edge-a");
 });
 
-Deno.test("source tokens: a file that is taken away or emptied takes its token with it, one that is replaced does not", async () => {
+Deno.test("source tokens: a removed or empty file revokes its token, an invalid one does not", async () => {
   using folder = new TempFolder();
   const paths = new Map([
     ["edge-a", folder.write("a", "alpha")],
@@ -42,12 +42,12 @@ Deno.test("source tokens: a file that is taken away or emptied takes its token w
   Deno.removeSync(folder.at("a"));
   folder.write("b", "\n");
   folder.write("c", "three\nwhole\nlines");
-  await until("two are gone", () => {
+  await until("two tokens are revoked", () => {
     return tokens.current.ownerOf("alpha") === undefined &&
       tokens.current.ownerOf("beta") === undefined;
   });
-  assertEquals(tokens.current.ownerOf("gamma"), "edge-c", "the last good one");
-  assert(tokens.current.has("edge-a"), "nobody else can take its name");
+  assertEquals(tokens.current.ownerOf("gamma"), "edge-c", "the last good token stays in use");
+  assert(tokens.current.has("edge-a"), "the source name stays reserved");
   assert(changes === 1 || changes === 2, `${changes}`);
   for (
     const said of [
@@ -59,7 +59,7 @@ Deno.test("source tokens: a file that is taken away or emptied takes its token w
     ]
   ) assert(problems.includes(said), `${said} is not among ${problems.join("; ")}`);
   folder.write("a", "alpha-2");
-  await until("it is back", () => tokens.current.ownerOf("alpha-2") === "edge-a");
+  await until("the restored token is loaded", () => tokens.current.ownerOf("alpha-2") === "edge-a");
   assertEquals(problems.at(-1), "edge-a: undefined");
 });
 

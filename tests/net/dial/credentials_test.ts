@@ -7,7 +7,7 @@ import { goaway } from "../http2/frames.ts";
 import { Serving } from "../../server/serving.ts";
 import { now, until } from "../sockets.ts";
 
-Deno.test("credentials: after GOAWAY the next call goes over a new connection", async () => {
+Deno.test("credentials: the next call after GOAWAY uses a new connection", async () => {
   await using serving = await Serving.start();
   serving.server.addUnary("/test.Service/Unary", (request) => Promise.resolve(request));
   const gates: Http2Filter[] = [];
@@ -35,7 +35,7 @@ Deno.test("credentials: after GOAWAY the next call goes over a new connection", 
     });
   await call();
   await call();
-  gates[0]!.write(goaway(0x7fff_ffff, 0, "max_age")); // between two frames: nothing else is going on
+  gates[0]!.write(goaway(0x7fff_ffff, 0, "max_age")); // idle, so this lands on a frame boundary
   await until(() => gates[0]!.closed, "the first connection is closed");
   await call();
   await call();
@@ -44,7 +44,7 @@ Deno.test("credentials: after GOAWAY the next call goes over a new connection", 
   client.close();
 });
 
-Deno.test("credentials: tokens do not travel in plaintext", () => {
+Deno.test("credentials: rejects call credentials over plaintext", () => {
   const credentials = filteredCredentials({ now });
   assertThrows(
     () => credentials.compose(grpc.credentials.createEmpty()),
@@ -53,7 +53,7 @@ Deno.test("credentials: tokens do not travel in plaintext", () => {
   );
 });
 
-Deno.test("credentials: channels share no connection", () => {
+Deno.test("credentials: channels do not share connections", () => {
   const [one, other] = [filteredCredentials({ now }), filteredCredentials({ now })];
   assertEquals([one._equals(one), one._equals(other)], [true, false]);
 });

@@ -14,25 +14,25 @@ function dial(port: number, ping: Ping): Promise<PushStream> {
   });
 }
 
-Deno.test("dial: a path that goes black is noticed, though neither side has anything to say", async () => {
+Deno.test("dial: keepalives detect a black-holed idle connection", async () => {
   await using serving = await Serving.start((stream) =>
     stream.onRequest((request) => void stream.write(messageOf(request)))
   );
   await using relay = await Relay.start(serving.port);
   const stream = await dial(relay.port, { every: 100, within: 2000 });
   await stream.write(messageOf(new Uint8Array(3)));
-  await until(() => relay.pings >= 3, "signs of life are asked for");
+  await until(() => relay.pings >= 3, "three keepalives are sent");
   assertEquals(stream.signal.aborted, false);
   relay.black = true;
-  await until(() => stream.signal.aborted, "it is noticed");
+  await until(() => stream.signal.aborted, "the stream fails");
   assertEquals(stream.failure, "the server did not answer a keepalive within 2 s");
 });
 
-Deno.test("dial: a server that is alive and says nothing is left alone", async () => {
+Deno.test("dial: keeps an idle connection whose server answers keepalives", async () => {
   await using serving = await Serving.start((stream) => stream.onRequest(() => {}));
   await using relay = await Relay.start(serving.port);
   const stream = await dial(relay.port, { every: 50, within: 2000 });
-  await until(() => relay.pings >= 10, "it was asked again and again");
+  await until(() => relay.pings >= 10, "ten keepalives are sent");
   assert(!stream.signal.aborted);
   stream.end({ code: "CANCELLED", message: "enough" });
 });

@@ -22,17 +22,17 @@ const server = await authority.issue({
 });
 const client = await authority.issue({ names: "URI:spiffe://example.org/ns/edge/sa/fra" });
 
-Deno.test("dial target: the token is read at each attempt; what is wrong with its file is said without it", async () => {
+Deno.test("dial target: rereads the token on each attempt and keeps it out of errors", async () => {
   await using serving = await Serving.start();
   await using folder = await TempFolder.create();
   const tokenFile = await folder.write("token", "first\n");
   const said = () => serving.streams.at(-1)!.metadata.authorization;
   await dial(serving.port, { tokenFile });
-  await until(() => serving.streams.length === 1, "the stream came");
+  await until(() => serving.streams.length === 1, "the first stream is open");
   assertEquals(said(), ["Bearer first"]);
   await folder.write("token", "  second  \r\n");
   await dial(serving.port, { tokenFile });
-  await until(() => serving.streams.length === 2, "the stream came");
+  await until(() => serving.streams.length === 2, "the second stream is open");
   assertEquals(said(), ["Bearer second"]);
   const wrongs: readonly (readonly [string, string])[] = [
     ["", "is empty"],
@@ -57,7 +57,7 @@ Deno.test("dial target: the token is read at each attempt; what is wrong with it
   assertEquals(serving.streams.length, 2);
 });
 
-Deno.test("dial target: through a proxy, with TLS to the sink, by the sink's name", async () => {
+Deno.test("dial target: tunnels TLS through a proxy, using the sink's host name", async () => {
   await using serving = await SecureServing.start({ ...server, ca: authority.cert });
   await using proxy = await TestProxy.start();
   const { folder, tls } = await files({ ...client, ca: authority.cert });
@@ -77,7 +77,7 @@ Deno.test("dial target: through a proxy, with TLS to the sink, by the sink's nam
   await until(() => proxy.open === 0, "the connection through the proxy is closed");
 });
 
-Deno.test("dial target: :authority is the sink's, with a proxy and without", async () => {
+Deno.test("dial target: :authority names the sink, with or without a proxy", async () => {
   const hosts: string[] = [];
   const gates: Http2Filter[] = [];
   const hooked = new HookedServer({});
@@ -96,12 +96,12 @@ Deno.test("dial target: :authority is the sink's, with a proxy and without", asy
   for (const options of [{}, { proxy: { host: "127.0.0.1", port: proxy.port } }]) {
     const stream = await dial(port, options);
     const count = hosts.length;
-    await until(() => hosts.length > count, "the call came");
+    await until(() => hosts.length > count, "the call arrives");
     stream.cut("enough");
   }
   assertEquals(hosts, [`sink.example:${port}`, `sink.example:${port}`]);
   for (const gate of gates) gate.destroy();
-  await until(() => gates.every((gate) => gate.closed), "every gate is closed");
+  await until(() => gates.every((gate) => gate.closed), "every filter is closed");
   hooked.close();
 });
 
@@ -114,7 +114,7 @@ const REFUSALS: readonly (readonly [string, Answer, RegExp])[] = [
     /^the proxy refused: 407 Proxy Authentication Required; add credentials to the proxy URL: http:/,
   ],
   [
-    "a status without a reason",
+    "a status without a reason phrase",
     (_, socket) => void socket.end("HTTP/1.0 502\r\n\r\n"),
     /^the proxy refused: 502$/,
   ],
@@ -124,17 +124,17 @@ const REFUSALS: readonly (readonly [string, Answer, RegExp])[] = [
     /^the server is not an HTTP proxy$/,
   ],
   [
-    "something like HTTP",
+    "a malformed status line",
     (_, socket) => void socket.write("HTTP/1.1 yes\r\n\r\n"),
     /^the server is not an HTTP proxy$/,
   ],
   [
-    "a head without an end",
+    "oversized headers",
     (_, socket) => void socket.write(`HTTP/1.1 200 OK\r\n${"x: y\r\n".repeat(2000)}`),
     /^the proxy's response headers exceed 8192 bytes$/,
   ],
   [
-    "an end",
+    "a close",
     (_, socket) => void socket.end(),
     /^the proxy closed the connection without a response$/,
   ],
@@ -146,15 +146,15 @@ const REFUSALS: readonly (readonly [string, Answer, RegExp])[] = [
 ];
 
 for (const [what, answer, expected] of REFUSALS) {
-  Deno.test(`dial target: a proxy that answers with ${what} is quoted`, async () => {
+  Deno.test(`dial target: reports a proxy that responds with ${what}`, async () => {
     await using proxy = await TestProxy.start(answer);
     const options = { proxy: { host: "127.0.0.1", port: proxy.port } };
     assertMatch(await reasonOf(dial(9901, options)), expected);
-    await until(() => proxy.open === 0, "nothing is left");
+    await until(() => proxy.open === 0, "the proxy connection is closed");
   });
 }
 
-Deno.test("dial target: a proxy that does not take our password is not asked to be given one", async () => {
+Deno.test("dial target: reports rejected proxy credentials as wrong, not missing", async () => {
   await using refusing = await TestProxy.start((_, socket) =>
     void socket.end("HTTP/1.1 407 No\r\n\r\n")
   );
@@ -166,7 +166,7 @@ Deno.test("dial target: a proxy that does not take our password is not asked to 
   );
 });
 
-Deno.test("dial target: a proxy that is not there is said not to be, and so is a name", async () => {
+Deno.test("dial target: reports a proxy that is unreachable or does not resolve", async () => {
   await using gone = await TestProxy.start();
   const proxy = { host: "127.0.0.1", port: gone.port };
   await gone[Symbol.asyncDispose]();
@@ -181,7 +181,7 @@ Deno.test("dial target: a proxy that is not there is said not to be, and so is a
   );
 });
 
-Deno.test("dial target: a proxy that never answers is left when the time is over", async () => {
+Deno.test("dial target: disconnects from a silent proxy on timeout", async () => {
   await using proxy = await TestProxy.start(() => {});
   const attempt = dial(
     9901,
@@ -189,17 +189,17 @@ Deno.test("dial target: a proxy that never answers is left when the time is over
     AbortSignal.timeout(100),
   );
   await assertRejects(() => attempt, DOMException);
-  await until(() => proxy.open === 0, "nothing is left");
+  await until(() => proxy.open === 0, "the proxy connection is closed");
 });
 
-Deno.test("dial target: what comes right behind the proxy's answer is not lost", async () => {
+Deno.test("dial target: keeps bytes that arrive with the proxy's response", async () => {
   const opening = concat(settings());
   await using proxy = await TestProxy.start((_, socket) => {
     const head = new TextEncoder().encode("HTTP/1.1 200 OK\r\nX-Via: a\r\n\r\n");
-    socket.write(concat(head, opening)); // SETTINGS in one piece with the answer
+    socket.write(concat(head, opening)); // SETTINGS in the same write as the response
     socket.resume();
   });
   const stream = await dial(9901, { proxy: { host: "127.0.0.1", port: proxy.port } });
   stream.cut("enough");
-  await until(() => proxy.open === 0, "nothing is left");
+  await until(() => proxy.open === 0, "the proxy connection is closed");
 });

@@ -27,7 +27,7 @@ const server = await authority.issue({
 });
 const client = await authority.issue({ names: "URI:spiffe://example.org/ns/edge/sa/fra" });
 
-Deno.test("dial target: mutual TLS: a stream carries messages, each knows who the other is", async () => {
+Deno.test("dial target: carries messages and the client identity over mutual TLS", async () => {
   await using serving = await SecureServing.start({ ...server, ca: authority.cert });
   const { folder, tls } = await files({ ...client, ca: authority.cert });
   await using _ = folder;
@@ -39,7 +39,7 @@ Deno.test("dial target: mutual TLS: a stream carries messages, each knows who th
   stream.end();
 });
 
-Deno.test("dial target: a server's name may be another than the host, a wildcard or an IP address", async () => {
+Deno.test("dial target: matches serverName against DNS, wildcard and IP SANs", async () => {
   await using serving = await SecureServing.start(server);
   const { folder, tls } = await files({ ca: authority.cert });
   await using _ = folder;
@@ -56,7 +56,7 @@ Deno.test("dial target: a server's name may be another than the host, a wildcard
   }
 });
 
-Deno.test("dial target: a server's certificate that is not right is said to be what it is", async () => {
+Deno.test("dial target: reports why a server certificate is invalid", async () => {
   await using intermediate = await stranger.subordinate("Intermediate");
   const strange = await intermediate.issue({ names: "DNS:sink.example" });
   const wrongs: readonly (readonly [Pair, RegExp])[] = [
@@ -98,7 +98,7 @@ Deno.test("dial target: a server's certificate that is not right is said to be w
   }
 });
 
-Deno.test("dial target: without a ca the system's authorities count, which know no test's", async () => {
+Deno.test("dial target: verifies against the system CAs if ca is not set", async () => {
   await using serving = await SecureServing.start(server);
   const reason = await reasonOf(dial(serving.port, { tls: { files: { kind: "files" } } }));
   assertMatch(
@@ -107,7 +107,7 @@ Deno.test("dial target: without a ca the system's authorities count, which know 
   );
 });
 
-Deno.test("dial target: the system's authorities are those that SSL_CERT_FILE names, where it does", async () => {
+Deno.test("dial target: reads the system CAs from SSL_CERT_FILE if it is set", async () => {
   await using folder = await (await TempFolder.create()).writeTls({ ca: authority.cert });
   const at = (path: string) => () => path;
   const system = await readSystemCas(at(folder.at("ca.crt")));
@@ -129,7 +129,7 @@ Deno.test("dial target: the system's authorities are those that SSL_CERT_FILE na
   stream.end();
 });
 
-Deno.test("dial target: a server that wants another client certificate, or any, says so through us", async () => {
+Deno.test("dial target: reports a missing or rejected client certificate", async () => {
   await using serving = await SecureServing.start({ ...server, ca: authority.cert });
   const none = await files({ ca: authority.cert });
   await using _none = none.folder;
@@ -144,7 +144,7 @@ Deno.test("dial target: a server that wants another client certificate, or any, 
     /your certificate is not signed by a trusted CA/,
   );
   for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
-    // One that only knows TLS's own words.
+    // This server sends only a TLS alert, without a GOAWAY that explains it.
     const demand = { ...server, ca: authority.cert, requestCert: true, maxVersion };
     await using plain = await Secured.start(demand);
     assertEquals(
@@ -158,7 +158,7 @@ Deno.test("dial target: a server that wants another client certificate, or any, 
   }
 });
 
-Deno.test("dial target: a server that speaks no TLS, no HTTP/2 or nothing is said to be that", async () => {
+Deno.test("dial target: reports a server that does not support TLS or HTTP/2", async () => {
   const { folder, tls } = await files({ ca: authority.cert });
   await using _ = folder;
   await using plain = await Serving.start();
@@ -181,7 +181,7 @@ Deno.test("dial target: a server that speaks no TLS, no HTTP/2 or nothing is sai
   greeter.close();
 });
 
-Deno.test("dial target: an attempt that is given up in the middle of a handshake leaves no connection", async () => {
+Deno.test("dial target: aborting during a handshake closes the connection", async () => {
   const { folder, tls } = await files({ ca: authority.cert });
   await using _ = folder;
   const sockets: net.Socket[] = [];
@@ -198,13 +198,13 @@ Deno.test("dial target: an attempt that is given up in the middle of a handshake
     await until(() => sockets.length > 0, "connected");
     abort.abort(new Error("enough"));
     await assertRejects(() => attempt, Error, "enough");
-    await until(() => sockets.every((socket) => socket.closed), "nothing is left");
+    await until(() => sockets.every((socket) => socket.closed), "the connection is closed");
     sockets.length = 0;
   }
   silent.close();
 });
 
-Deno.test("dial target: files are read at each attempt; what is wrong with them is its reason", async () => {
+Deno.test("dial target: rereads the TLS files on each attempt and reports their errors", async () => {
   await using serving = await SecureServing.start({ ...server, ca: authority.cert });
   const { folder, tls } = await files({ ...client, ca: stranger.cert });
   await using _ = folder;
@@ -225,7 +225,7 @@ Deno.test("dial target: files are read at each attempt; what is wrong with them 
     "spiffe://example.org/ns/edge/sa/fra",
     "spiffe://example.org/ns/edge/sa/renewed",
   ]);
-  await echo(stream, 20); // the first lives on
+  await echo(stream, 20); // the first stream still works
   const old = await authority.issue({ names: "DNS:me", from: LONG_AGO, to: "20210101000000Z" });
   await folder.writeTls(old);
   assertEquals(

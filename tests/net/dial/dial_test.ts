@@ -31,7 +31,7 @@ function dial(
   });
 }
 
-/** A server that speaks HTTP/2 by hand: answers the preface with `hello`, and every later chunk with `then`. */
+/** A raw TCP server that sends `hello` on each connection and discards its input. */
 class RawServer implements AsyncDisposable {
   readonly sockets: net.Socket[] = [];
   readonly #server = net.createServer();
@@ -57,7 +57,7 @@ class RawServer implements AsyncDisposable {
   }
 }
 
-Deno.test("dial: a stream carries messages both ways, in pieces, whole", async () => {
+Deno.test("dial: carries messages of many pieces intact in both directions", async () => {
   const received: Uint8Array[] = [];
   await using serving = await Serving.start((stream) => {
     stream.onRequest((request) => {
@@ -75,9 +75,9 @@ Deno.test("dial: a stream carries messages both ways, in pieces, whole", async (
   await stream.write(message, (count) => taken.push(count));
   assert(taken.every((count) => count <= MAX_WRITE_SIZE));
   assertEquals(taken.reduce((sum, count) => sum + count, 0), message.length + 5);
-  await until(() => answers.length === 1, "the answer came");
+  await until(() => answers.length === 1, "the first response arrives");
   await stream.write(messageOf(bytes(3)));
-  await until(() => answers.length === 2, "both answers came");
+  await until(() => answers.length === 2, "the second response arrives");
   assertEquals(Uint8Array.from(received[0]!), concat(...message.pieces));
   assertEquals(Uint8Array.from(answers[0]!), concat(...message.pieces).subarray(0, 100_000));
   assertEquals(Uint8Array.from(answers[1]!), bytes(3));
@@ -86,7 +86,7 @@ Deno.test("dial: a stream carries messages both ways, in pieces, whole", async (
   assertEquals(stream.failure, undefined);
 });
 
-Deno.test("dial: headers go along, binary ones too", async () => {
+Deno.test("dial: sends text and binary metadata", async () => {
   await using serving = await Serving.start();
   const stream = await dial(serving.port, {
     metadata: { authorization: "Bearer x", "trace-bin": "AP8D" },
@@ -98,7 +98,7 @@ Deno.test("dial: headers go along, binary ones too", async () => {
   stream.cut("enough");
 });
 
-Deno.test("dial: a header that cannot be sent is refused, not dropped", async () => {
+Deno.test("dial: rejects an invalid header instead of dropping it", async () => {
   const error = await assertRejects(
     () => dial(1, { metadata: { "x-name": "Ünïcode\n" } }),
     DialError,
@@ -107,7 +107,7 @@ Deno.test("dial: a header that cannot be sent is refused, not dropped", async ()
   assert(error.cause instanceof Error);
 });
 
-Deno.test("dial: a port where nobody listens is said at once", async () => {
+Deno.test("dial: reports a refused connection", async () => {
   const server = net.createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
   const { port } = server.address() as net.AddressInfo;
@@ -115,7 +115,7 @@ Deno.test("dial: a port where nobody listens is said at once", async () => {
   await assertRejects(() => dial(port), DialError, `connect ECONNREFUSED 127.0.0.1:${port}`);
 });
 
-Deno.test("dial: a server that does not speak is waited for until the signal, and let go", async () => {
+Deno.test("dial: waits for a silent server until the signal aborts, then disconnects", async () => {
   await using mute = await RawServer.start(new Uint8Array());
   const signal = AbortSignal.timeout(100);
   const error = await assertRejects(() => dial(mute.port, { signal }));
@@ -123,19 +123,19 @@ Deno.test("dial: a server that does not speak is waited for until the signal, an
   await until(() => mute.sockets[0]!.closed, "the connection is closed");
 });
 
-Deno.test("dial: a server that speaks something else is refused", async () => {
+Deno.test("dial: rejects a server that does not speak HTTP/2", async () => {
   await using other = await RawServer.start(
     new TextEncoder().encode("HTTP/1.1 400 Bad Request\r\n"),
   );
   await assertRejects(() => dial(other.port), DialError, "the peer does not speak HTTP/2");
 });
 
-Deno.test("dial: an aborted signal ends the attempt before it begins", async () => {
+Deno.test("dial: rejects if the signal is already aborted", async () => {
   const signal = AbortSignal.abort(new Error("not now"));
   await assertRejects(() => dial(1, { signal }), Error, "not now");
 });
 
-Deno.test("dial: a signal ends the stream that came of the attempt", async () => {
+Deno.test("dial: aborting the signal ends the open stream", async () => {
   await using serving = await Serving.start();
   const abort = new AbortController();
   const stream = await dial(serving.port, { signal: abort.signal });
@@ -146,41 +146,41 @@ Deno.test("dial: a signal ends the stream that came of the attempt", async () =>
   await until(() => serving.server.connections === 0, "the connection is closed");
 });
 
-Deno.test("dial: the status of the server is the failure of the stream", async () => {
+Deno.test("dial: reports the server's error status as the stream's failure", async () => {
   await using serving = await Serving.start((stream) => {
     stream.end({ code: "UNAUTHENTICATED", message: "no token" });
   });
   const stream = await dial(serving.port);
-  await until(() => stream.signal.aborted, "the stream is over");
+  await until(() => stream.signal.aborted, "the stream ends");
   assertEquals(stream.failure, "UNAUTHENTICATED: no token");
   await until(() => serving.server.connections === 0, "the connection is closed");
 });
 
-Deno.test("dial: a method that is not served ends the stream with that reason", async () => {
+Deno.test("dial: fails with UNIMPLEMENTED for an unknown method", async () => {
   await using serving = await Serving.start();
   const stream = await dialStream(
     { host: "127.0.0.1", port: serving.port },
     "/test.Service/Other",
     { metadata: {}, signal: new AbortController().signal, now },
   );
-  await until(() => stream.signal.aborted, "the stream is over");
+  await until(() => stream.signal.aborted, "the stream ends");
   assertMatch(stream.failure!, /^UNIMPLEMENTED: .*\/test\.Service\/Other$/);
 });
 
-Deno.test("dial: a server that ends the stream in order leaves no failure", async () => {
+Deno.test("dial: reports no failure if the server ends the stream with OK", async () => {
   await using serving = await Serving.start((stream) => stream.end());
   const stream = await dial(serving.port);
-  await until(() => stream.signal.aborted, "the stream is over");
+  await until(() => stream.signal.aborted, "the stream ends");
   assertEquals(stream.failure, undefined);
 });
 
 const HELLO = concat(settings(), settingsAck());
 
-Deno.test("dial: GOAWAY ends the stream with what the server said, and the connection with it", async () => {
+Deno.test("dial: GOAWAY ends the stream with its debug data and closes the connection", async () => {
   await using raw = await RawServer.start(HELLO);
   const stream = await dial(raw.port);
   raw.sockets[0]!.write(goaway(0, 11, "too_many_pings"));
-  await until(() => stream.signal.aborted, "the stream is over");
+  await until(() => stream.signal.aborted, "the stream ends");
   assertEquals(stream.failure, "the peer is going away (GOAWAY, code 11: too_many_pings)");
   await until(() => raw.sockets[0]!.closed, "the connection is closed");
   const again = await dial(raw.port);
@@ -188,28 +188,28 @@ Deno.test("dial: GOAWAY ends the stream with what the server said, and the conne
   again.cut("enough");
 });
 
-Deno.test("dial: ACKs that nobody asked for do no harm; a broken rule ends the stream with its reason", async () => {
+Deno.test("dial: ignores unsolicited ACKs, and fails on a protocol violation", async () => {
   await using raw = await RawServer.start(HELLO);
   const stream = await dial(raw.port);
   raw.sockets[0]!.write(concat(pingAck(), settingsAck(), pingAck(), settingsAck()));
   await new Promise((resolve) => setTimeout(resolve, 50));
   assert(!stream.signal.aborted);
   raw.sockets[0]!.write(frame(FrameType.pushPromise, 4, 1, bytes(30)));
-  await until(() => stream.signal.aborted, "the stream is over");
+  await until(() => stream.signal.aborted, "the stream ends");
   assertEquals(stream.failure, "the peer violated the HTTP/2 protocol: PUSH_PROMISE");
 });
 
-Deno.test("dial: a connection that breaks ends the stream and what is being written", async () => {
+Deno.test("dial: a connection reset ends the stream and its pending write", async () => {
   await using raw = await RawServer.start(HELLO);
   const stream = await dial(raw.port);
-  const write = stream.write(messageOf(bytes(300_000))); // more than the window
+  const write = stream.write(messageOf(bytes(300_000))); // exceeds the flow-control window
   await new Promise((resolve) => setTimeout(resolve, 50));
   raw.sockets[0]!.resetAndDestroy();
   await assertRejects(() => write, StreamOverError);
   assert(stream.failure !== undefined);
 });
 
-Deno.test("dial: a server that takes nothing takes a bounded part, and can be cut", async () => {
+Deno.test("dial: bounds writes to a server that does not read, and can cut the stream", async () => {
   const huge = frame(FrameType.windowUpdate, 0, 0, Uint8Array.of(0x7f, 0, 0, 0));
   const window = settings(Uint8Array.of(0, 4, 0x7f, 0xff, 0xff, 0xff));
   await using raw = await RawServer.start(concat(window, settingsAck(), huge));
@@ -226,13 +226,13 @@ Deno.test("dial: a server that takes nothing takes a bounded part, and can be cu
   assertEquals(stream.failure, "it took nothing");
 });
 
-Deno.test("dial: a stream is ended at once, also in the middle of a write that goes nowhere", async () => {
+Deno.test("dial: ending or aborting a stream interrupts a blocked write", async () => {
   for (const how of ["signal", "end"] as const) {
     await using raw = await RawServer.start(HELLO);
     const abort = new AbortController();
     const stream = await dial(raw.port, { signal: abort.signal });
     const write = assertRejects(
-      () => stream.write(messageOf(bytes(300_000))), // more than the window
+      () => stream.write(messageOf(bytes(300_000))), // exceeds the flow-control window
       StreamOverError,
       "enough",
     );
@@ -244,20 +244,20 @@ Deno.test("dial: a stream is ended at once, also in the middle of a write that g
   }
 });
 
-Deno.test("dial: a message larger than allowed ends the stream", async () => {
+Deno.test("dial: a message over maxReceive ends the stream", async () => {
   await using serving = await Serving.start((stream) => void stream.write(messageOf(bytes(2000))));
   const stream = await dial(serving.port, { maxReceive: 1000 });
   stream.onRequest(() => {});
-  await until(() => stream.signal.aborted, "the stream is over");
+  await until(() => stream.signal.aborted, "the stream ends");
   assertMatch(stream.failure!, /^RESOURCE_EXHAUSTED: .*2000 vs 1000/);
 });
 
-Deno.test("dial: data before headers does not hang or crash", async () => {
+Deno.test("dial: DATA before HEADERS does not hang or crash", async () => {
   await using raw = await RawServer.start(HELLO);
   const stream = await dial(raw.port);
   stream.onRequest(() => {});
   raw.sockets[0]!.write(data(1, concat(Uint8Array.of(0, 0, 0, 0, 3), bytes(3))));
   await new Promise((resolve) => setTimeout(resolve, 50));
   raw.sockets[0]!.destroy();
-  await until(() => stream.signal.aborted, "the stream is over");
+  await until(() => stream.signal.aborted, "the stream ends");
 });

@@ -3,7 +3,7 @@ import { dialWithTimeout } from "../../../lib/net/dial/dial_timeout.ts";
 import type { PushStream } from "../../../lib/net/grpc/push_stream.ts";
 import { FakeClock, FakeStream, settle } from "../fakes.ts";
 
-/** An attempt that pays no heed to its signal; it comes to what the test says. */
+/** Starts an attempt that ignores its signal. The test settles it through `opening`. */
 function attempt(signal = new AbortController().signal) {
   const clock = new FakeClock();
   const opening = Promise.withResolvers<PushStream>();
@@ -16,7 +16,7 @@ function attempt(signal = new AbortController().signal) {
   return { clock, opening, dialled, given: () => given! };
 }
 
-Deno.test("dial in time: an attempt that hangs is given up, and what comes of it later is ended", async () => {
+Deno.test("dial timeout: rejects at the deadline and ends a stream that opens later", async () => {
   const { clock, opening, dialled } = attempt();
   await clock.pass(5000);
   await assertRejects(() => dialled, Error, "no connection within 5 s");
@@ -26,14 +26,14 @@ Deno.test("dial in time: an attempt that hangs is given up, and what comes of it
   assertEquals(stream.signal.aborted, true);
 });
 
-Deno.test("dial in time: whoever ends it need not wait for the attempt", async () => {
+Deno.test("dial timeout: aborting does not wait for the attempt", async () => {
   const abort = new AbortController();
   const { dialled } = attempt(abort.signal);
   abort.abort(new Error("enough"));
   await assertRejects(() => dialled, Error, "enough");
 });
 
-Deno.test("dial in time: the deadline is nothing to a stream that was opened before it", async () => {
+Deno.test("dial timeout: the deadline does not affect an open stream", async () => {
   const { clock, opening, dialled, given } = attempt();
   const stream = new FakeStream();
   opening.resolve(stream);

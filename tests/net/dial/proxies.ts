@@ -1,5 +1,5 @@
 /**
- * HTTP CONNECT proxies for tests: one that works, and servers that answer what the test says.
+ * An HTTP CONNECT proxy for tests, with scriptable responses.
  *
  * @module
  */
@@ -7,12 +7,12 @@ import { once } from "node:events";
 import net from "node:net";
 import { until } from "../sockets.ts";
 
-/** What a proxy does with the head of a request; gives whether the connection is to be made. */
+/** Handles a request head. Returns true to open the tunnel. */
 export type Answer = (head: string, socket: net.Socket) => boolean | void;
 
-/** A proxy that connects to the port asked for on 127.0.0.1, whatever the name. */
+/** A proxy that connects to the requested port on 127.0.0.1, ignoring the host name. */
 export class TestProxy implements AsyncDisposable {
-  /** Heads of the requests. */
+  /** The request heads received. */
   readonly heads: string[] = [];
   readonly #sockets = new Set<net.Socket>();
   readonly #server: net.Server;
@@ -30,7 +30,7 @@ export class TestProxy implements AsyncDisposable {
     return proxy;
   }
 
-  /** Connections that are open, on either side. */
+  /** Number of open connections, on both sides. */
   get open(): number {
     return [...this.#sockets].filter((socket) => !socket.closed).length;
   }
@@ -61,7 +61,7 @@ export class TestProxy implements AsyncDisposable {
     this.#sockets.add(onward.on("error", () => socket.destroy()));
     onward.on("close", () => socket.destroy());
     socket.on("close", () => onward.destroy());
-    // What the other side says first goes out with the head of the answer, in one piece.
+    // Sends the target's first bytes in the same write as the CONNECT response.
     const begin = (first: Uint8Array) => {
       onward.off("data", begin);
       clearTimeout(timer);

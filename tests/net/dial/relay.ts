@@ -1,5 +1,5 @@
 /**
- * A path between a client and a server that can be cut without either of them being told.
+ * A TCP relay that can simulate a network black hole.
  *
  * @module
  */
@@ -7,10 +7,10 @@ import { once } from "node:events";
 import net from "node:net";
 import { until } from "../sockets.ts";
 
-/** Between a client and a server: passes everything on until it goes black, and then nothing, without a word. */
+/** Forwards traffic until `black` is set, then silently drops all data and closes. */
 export class Relay implements AsyncDisposable {
   black = false;
-  /** HTTP/2 PINGs of the client that came here, ACKs not among them. */
+  /** Number of HTTP/2 PINGs received from the client, excluding ACKs. */
   pings = 0;
   port = 0;
   readonly #sockets: net.Socket[] = [];
@@ -23,7 +23,7 @@ export class Relay implements AsyncDisposable {
         this.#sockets.push(from);
         from.on("error", () => {}).on("close", () => this.black || into.destroy());
         from.on("data", (chunk: Uint8Array) => {
-          // One is 8 bytes of a frame of type 6 on stream 0; this client writes it by itself.
+          // A PING is a 17-byte frame of type 6. This client sends each in its own write.
           if (from === near && chunk.length === 17 && chunk[3] === 6 && chunk[4] === 0) {
             this.pings++;
           }

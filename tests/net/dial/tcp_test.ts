@@ -4,7 +4,7 @@ import net from "node:net";
 import { connectTcp } from "../../../lib/net/dial/tcp.ts";
 import { until } from "../sockets.ts";
 
-/** A port, and the connections that came in. */
+/** Listens on a loopback port and collects the accepted sockets. */
 async function open(): Promise<{ port: number; sockets: net.Socket[]; server: net.Server }> {
   const sockets: net.Socket[] = [];
   const server = net.createServer((socket) => void sockets.push(socket.on("error", () => {})));
@@ -13,7 +13,7 @@ async function open(): Promise<{ port: number; sockets: net.Socket[]; server: ne
   return { port: (server.address() as net.AddressInfo).port, sockets, server };
 }
 
-Deno.test("tcp: an attempt that is given up leaves nothing, one that succeeded is no more the signal's", async () => {
+Deno.test("TCP: aborting cancels a pending attempt but not an established connection", async () => {
   const { port, sockets, server } = await open();
   const abort = new AbortController();
   const address = { host: "127.0.0.1", port };
@@ -24,12 +24,15 @@ Deno.test("tcp: an attempt that is given up leaves nothing, one that succeeded i
   await assertRejects(() => connectTcp(address, abort.signal), Error, "enough");
   assertEquals(socket.destroyed, false);
   socket.destroy();
-  await until(() => sockets.every((one) => one.destroyed || one.readableEnded), "nothing is left");
+  await until(
+    () => sockets.every((one) => one.destroyed || one.readableEnded),
+    "every connection is closed",
+  );
   for (const one of sockets) one.destroy();
   server.close();
 });
 
-Deno.test("tcp: a port where nobody listens is the system's error", async () => {
+Deno.test("TCP: rejects with the system error if the connection is refused", async () => {
   const { port, server } = await open();
   server.close();
   await once(server, "close");
@@ -41,14 +44,14 @@ Deno.test("tcp: a port where nobody listens is the system's error", async () => 
   );
 });
 
-/** The kernel's own table of connections, which the runtime itself may not read. */
+/** Reads the kernel's connection table with `cat`, because the runtime denies access to /proc. */
 async function tcpTable(): Promise<string[]> {
   const { stdout } = await new Deno.Command("cat", { args: ["/proc/net/tcp"] }).output();
   return new TextDecoder().decode(stdout).split("\n");
 }
 
 Deno.test({
-  name: "tcp: the system looks after a connection while it is silent",
+  name: "TCP: enables keepalive",
   ignore: Deno.build.os !== "linux",
   async fn() {
     const { port, sockets, server } = await open();
@@ -58,12 +61,12 @@ Deno.test({
       `0100007F:${one.toString(16).toUpperCase().padStart(4, "0")}`
     );
     const line = (await tcpTable()).find((one) => one.includes(`${from} ${to}`))!;
-    // The column `tr`: 02 is the timer of keepalive; `tm->when`: hundredths of a second.
+    // In column `tr`, 02 is the keepalive timer. `tm->when` is in hundredths of a second.
     const [, timer, left] = / (\d\d):([\dA-F]{8}) /.exec(line.slice(line.indexOf(`${to}`) + 30))!;
     assertEquals(timer, "02");
     assert(parseInt(left!, 16) <= 30_00);
     socket.destroy();
-    await until(() => sockets.length === 1, "it came in");
+    await until(() => sockets.length === 1, "the connection is accepted");
     sockets[0]!.destroy();
     server.close();
   },

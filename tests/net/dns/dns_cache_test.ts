@@ -3,10 +3,10 @@ import { DnsCache } from "../../../lib/net/dns/dns_cache.ts";
 import { SharedLookups } from "../../../lib/net/dns/shared_lookups.ts";
 import { FakeClock, settle } from "../../base/fake_clock.ts";
 
-/** An address book whose resolver is the test. */
+/** A DNS cache with a fake resolver and clock. */
 class Desk implements AsyncDisposable {
   readonly clock = new FakeClock();
-  /** What each name stands for; an Error is thrown; a name that is not here hangs. */
+  /** The result for each name. An Error is thrown, and the lookup of an absent name hangs. */
   readonly zone = new Map<string, readonly string[] | Error>();
   readonly asked: { readonly host: string; readonly at: number }[] = [];
   readonly told: string[][] = [];
@@ -28,7 +28,7 @@ class Desk implements AsyncDisposable {
     });
   }
 
-  /** When a name was asked for, in milliseconds from the beginning. */
+  /** Returns the times at which `host` was looked up, in milliseconds since the start. */
   times(host: string): number[] {
     return this.asked.filter((one) => one.host === host).map(({ at }) => at - 1_000_000);
   }
@@ -49,7 +49,7 @@ class Desk implements AsyncDisposable {
   }
 }
 
-Deno.test("address book: a wanted name is looked up at once; its addresses are sorted, each once", async () => {
+Deno.test("DNS cache: resolves a new name immediately, and sorts and deduplicates addresses", async () => {
   await using desk = new Desk();
   desk.zone.set("a.example", [
     "192.0.2.9",
@@ -66,7 +66,7 @@ Deno.test("address book: a wanted name is looked up at once; its addresses are s
   assertEquals(desk.told, [["a.example"]]);
 });
 
-Deno.test("address book: names are looked up again every 30 s, and only what changed is told, once", async () => {
+Deno.test("DNS cache: refreshes every 30 s and reports each change once", async () => {
   await using desk = new Desk();
   for (const name of ["a", "b", "c"]) desk.zone.set(name, ["192.0.2.1"]);
   desk.book.setNames(["a", "b", "c"]);
@@ -82,7 +82,7 @@ Deno.test("address book: names are looked up again every 30 s, and only what cha
   for (const name of ["a", "b", "c"]) assertEquals(desk.times(name).length, 5);
 });
 
-Deno.test("address book: the time between look-ups is a tenth more or less", async () => {
+Deno.test("DNS cache: jitters the refresh interval by 10%", async () => {
   for (const [random, least, most] of [[0, 27_000, 27_500], [1, 33_000, 33_500]] as const) {
     await using desk = new Desk();
     desk.random = random;
@@ -94,9 +94,9 @@ Deno.test("address book: the time between look-ups is a tenth more or less", asy
   }
 });
 
-Deno.test("address book: a name that is not found is looked up again sooner, each time later, and keeps its last addresses", async () => {
+Deno.test("DNS cache: retries a failed name with backoff and keeps its last addresses", async () => {
   await using desk = new Desk();
-  desk.random = 0; // the whole delay
+  desk.random = 0; // no jitter: the full delay
   desk.zone.set("a", ["192.0.2.1"]);
   desk.book.setNames(["a", "b"]);
   desk.zone.set("b", new Error("ENOTFOUND"));
@@ -120,7 +120,7 @@ Deno.test("address book: a name that is not found is looked up again sooner, eac
   assertEquals(desk.book.status("b"), { addresses: ["192.0.2.7"] });
 });
 
-Deno.test("address book: a name that fails is told once until it is found, and listed with the reason", async () => {
+Deno.test("DNS cache: reports a failing name once per outage and lists the reason", async () => {
   await using desk = new Desk();
   desk.zone.set("a.example", ["192.0.2.1"]).set("b.example", new Error("no such name"));
   desk.book.setNames(["a.example", "b.example"]);
@@ -137,7 +137,7 @@ Deno.test("address book: a name that fails is told once until it is found, and l
   assertEquals([desk.book.failing(), desk.failed.length], [[["b.example", status]], 2]);
 });
 
-Deno.test("address book: what is not wanted any more is forgotten, also while it is looked up", async () => {
+Deno.test("DNS cache: forgets a removed name, even during its lookup", async () => {
   await using desk = new Desk();
   desk.zone.set("a", ["192.0.2.1"]);
   desk.book.setNames(["a", "hangs"]);
@@ -151,7 +151,7 @@ Deno.test("address book: what is not wanted any more is forgotten, also while it
   assertEquals(desk.told, [["b"]]);
 });
 
-Deno.test("address book: of more names than it takes those known stay, and it says how many are left out", async () => {
+Deno.test("DNS cache: over the limit, keeps known names and counts the skipped ones", async () => {
   await using desk = new Desk(3);
   for (const name of ["a", "b", "c", "d", "e"]) desk.zone.set(name, ["192.0.2.1"]);
   assertEquals(desk.book.setNames(["a", "b"]), 0);
@@ -161,7 +161,7 @@ Deno.test("address book: of more names than it takes those known stay, and it sa
   assertEquals(["a", "b", "c", "d", "e"].filter((name) => desk.book.get(name)), ["b", "d", "e"]);
 });
 
-Deno.test("address book: a few look-ups run at once, and names that hang hold up no others", async () => {
+Deno.test("DNS cache: limits concurrent lookups, and hanging names do not block others", async () => {
   await using desk = new Desk();
   const hanging = Array.from({ length: 20 }, (_, i) => `hangs-${i}`);
   desk.zone.set("good", ["192.0.2.1"]);
@@ -176,7 +176,7 @@ Deno.test("address book: a few look-ups run at once, and names that hang hold up
   assert(desk.times("good").length >= 4);
 });
 
-Deno.test("address book: of hundreds of names that hang some wait, and all are looked up once others are given up", async () => {
+Deno.test("DNS cache: caps hanging lookups and eventually tries every name", async () => {
   await using desk = new Desk();
   const hanging = Array.from({ length: 300 }, (_, i) => `hangs-${i}`);
   desk.book.setNames(hanging);
@@ -198,7 +198,7 @@ Deno.test("address book: of hundreds of names that hang some wait, and all are l
   for (const name of hanging) assert(desk.times(name).length >= 1, name);
 });
 
-Deno.test("address book: ten thousand names are told in a few batches, and cost little while nothing is due", async () => {
+Deno.test("DNS cache: reports 10,000 names in a few batches", async () => {
   await using desk = new Desk();
   const names = Array.from({ length: 10_000 }, (_, i) => `s${i}.example`);
   for (const name of names) desk.zone.set(name, ["192.0.2.1"]);
@@ -210,7 +210,7 @@ Deno.test("address book: ten thousand names are told in a few batches, and cost 
   assert(desk.told.length <= 40, `${desk.told.length} batches`);
 });
 
-Deno.test("address book: after its end nothing is looked up or told", async () => {
+Deno.test("DNS cache: neither resolves nor reports after disposal", async () => {
   const desk = new Desk();
   desk.book.setNames(["hangs"]);
   await settle();
@@ -221,7 +221,7 @@ Deno.test("address book: after its end nothing is looked up or told", async () =
   assertEquals([desk.asked.length, desk.told], [1, []]);
 });
 
-Deno.test("address book: with the look-ups of the process an address is its own", async () => {
+Deno.test("DNS cache: resolves an IP address to itself through shared lookups", async () => {
   const clock = new FakeClock();
   const lookUps = new SharedLookups(() => Promise.reject(new Error("not asked for")), clock);
   const told: string[] = [];
@@ -237,7 +237,7 @@ Deno.test("address book: with the look-ups of the process an address is its own"
   assertEquals(told, ["192.0.2.1", "2001:db8::1"]);
 });
 
-Deno.test("address book: a name is pending until something came of it, 5 s at most, which is told", async () => {
+Deno.test("DNS cache: a name is pending until its first result, for at most 5 s", async () => {
   await using desk = new Desk();
   const pending = () => ["found", "lost", "hangs"].filter((name) => desk.book.pending(name));
   desk.zone.set("found", ["192.0.2.1"]);

@@ -3,7 +3,7 @@ import { SharedLookups } from "../../../lib/net/dns/shared_lookups.ts";
 import { connectTcp } from "../../../lib/net/dial/tcp.ts";
 import { FakeClock, settle } from "../fakes.ts";
 
-/** Look-ups whose resolver answers when the test says so; names that begin with `good` do at once. */
+/** Shared lookups that the test settles. Names that start with `good` resolve immediately. */
 class Bench {
   readonly clock = new FakeClock();
   readonly running = new Map<string, PromiseWithResolvers<readonly string[]>>();
@@ -18,12 +18,12 @@ class Bench {
     return answer.promise;
   }, this.clock);
 
-  /** Asks for names that never answer by themselves. */
+  /** Starts lookups that hang until the test settles them. */
   hang(...names: string[]): void {
     for (const name of names) this.lookUps.find(name).catch(() => {});
   }
 
-  /** The system gives up on all that run. */
+  /** Fails every running lookup, as a resolver timeout does. */
   async giveUp(): Promise<void> {
     const running = [...this.running.values()];
     this.running.clear();
@@ -34,7 +34,7 @@ class Bench {
 
 const NAMES = Array.from({ length: 40 }, (_, i) => `hangs-${i}.example`);
 
-Deno.test("look-ups: of forty names that hang a few are looked up at once, and a name that answered goes on being found", async () => {
+Deno.test("shared lookups: limits hanging lookups and still resolves a known good name", async () => {
   const bench = new Bench();
   await bench.lookUps.find("good.example");
   bench.hang(...NAMES);
@@ -46,7 +46,7 @@ Deno.test("look-ups: of forty names that hang a few are looked up at once, and a
   assertEquals(bench.begun.filter((name) => !name.startsWith("hangs")).length, 2);
 });
 
-Deno.test("look-ups: a new name of another domain waits for no more than those that run", async () => {
+Deno.test("shared lookups: a new name in another domain waits only for running lookups", async () => {
   const bench = new Bench();
   bench.hang(...NAMES);
   const found = bench.lookUps.find("good-host");
@@ -57,7 +57,7 @@ Deno.test("look-ups: a new name of another domain waits for no more than those t
   assertEquals([bench.begun[6], bench.running.size], ["good-host", 4]);
 });
 
-Deno.test("look-ups: names that hung leave room for names that are new", async () => {
+Deno.test("shared lookups: names that hung before leave slots for new names", async () => {
   const bench = new Bench();
   bench.hang(...NAMES);
   while (bench.running.size > 0) {
@@ -70,10 +70,10 @@ Deno.test("look-ups: names that hung leave room for names that are new", async (
   assertEquals(bench.running.size, 4);
   assertEquals(await bench.lookUps.find("good.other.example"), ["192.0.2.1"]);
   await bench.giveUp();
-  assertEquals(bench.running.size, 4, "the others have their turn");
+  assertEquals(bench.running.size, 4, "queued names take the freed slots");
 });
 
-Deno.test("look-ups: a name that hung and answers again is as good as any", async () => {
+Deno.test("shared lookups: a name that recovers regains normal priority", async () => {
   const bench = new Bench();
   bench.hang("hangs.example");
   await bench.clock.pass(10_000);
@@ -87,7 +87,7 @@ Deno.test("look-ups: a name that hung and answers again is as good as any", asyn
   assertEquals(await found, ["192.0.2.3"]);
 });
 
-Deno.test("look-ups: whoever asks for a name that is being looked up shares the answer, be it a refusal", async () => {
+Deno.test("shared lookups: concurrent callers share one result, including a failure", async () => {
   const bench = new Bench();
   const both = [bench.lookUps.find("a.example"), bench.lookUps.find("a.example")];
   bench.running.get("a.example")!.reject(new Error("ENOTFOUND"));
@@ -95,7 +95,7 @@ Deno.test("look-ups: whoever asks for a name that is being looked up shares the 
   assertEquals(bench.begun, ["a.example"]);
 });
 
-Deno.test("look-ups: a connection to a name is made to what the system finds", async () => {
+Deno.test("shared lookups: connectTcp resolves a name through the system resolver", async () => {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const accepted = listener.accept();
   const socket = await connectTcp(

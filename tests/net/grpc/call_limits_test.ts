@@ -1,11 +1,11 @@
-/** What honest peers are spared. That each limit is reached is in tests/interop/limits_test.ts. */
+/** Checks that limits spare well-behaved peers. tests/interop/limits_test.ts exceeds each limit. */
 import { assertEquals } from "@std/assert";
 import { STATUS_CODES } from "../../../lib/net/grpc/push_stream.ts";
 import { UnackedWatch } from "../../../lib/server/session/unacked_watch.ts";
 import { Caller, Serving } from "../../server/serving.ts";
 import { until } from "../sockets.ts";
 
-/** 200 requests at once, and no more ever: time stands still. */
+/** Allows a burst of 200 requests. The clock is frozen, so the allowance never refills. */
 const FROZEN = { now: () => 0, bounds: { requests: 20 } };
 
 function flood(caller: Caller, count: number) {
@@ -14,23 +14,23 @@ function flood(caller: Caller, count: number) {
   return call;
 }
 
-Deno.test("call limits: dialling again earns no new burst, and a neighbour keeps its own", async () => {
+Deno.test("call limits: reconnecting does not renew the burst or use up another connection's", async () => {
   let heard = 0;
   await using serving = await Serving.start((stream) => stream.onRequest(() => heard++), FROZEN);
   await using neighbour = new Caller(serving.port);
   flood(neighbour, 0);
-  await until(() => serving.streams.length === 1, "the neighbour is in");
+  await until(() => serving.streams.length === 1, "the neighbour's stream is open");
   for (const burst of [200, 100]) {
     await using caller = new Caller(serving.port);
     assertEquals((await flood(caller, 300).ended()).code, STATUS_CODES.RESOURCE_EXHAUSTED);
-    assertEquals(heard, burst - 1, "the stream itself is one");
+    assertEquals(heard, burst - 1, "opening the stream counts as one request");
     heard = 0;
   }
   flood(neighbour, 190);
-  await until(() => heard === 190, "the neighbour is heard", 10_000);
+  await until(() => heard === 190, "the neighbour's requests arrive", 10_000);
 });
 
-Deno.test("call limits: answers that we asked for do not count", async () => {
+Deno.test("call limits: solicited replies do not count towards the request rate", async () => {
   let heard = 0;
   await using serving = await Serving.start((stream) =>
     stream.onRequest(() => {
@@ -39,21 +39,21 @@ Deno.test("call limits: answers that we asked for do not count", async () => {
     }), FROZEN);
   await using caller = new Caller(serving.port);
   flood(caller, 300);
-  await until(() => heard === 300, "all are heard", 10_000);
+  await until(() => heard === 300, "all requests arrive", 10_000);
 });
 
-Deno.test("call limits: a stream that is over makes room for another", async () => {
+Deno.test("call limits: a finished stream frees its slot", async () => {
   await using serving = await Serving.start(() => {}, { bounds: { streams: 1 } });
   await using caller = new Caller(serving.port);
   const first = caller.call();
   assertEquals((await caller.call().ended()).code, STATUS_CODES.RESOURCE_EXHAUSTED);
   first.raw.cancel();
-  await until(() => serving.server.streams === 0, "the first is gone");
+  await until(() => serving.server.streams === 0, "the first stream is closed");
   caller.call();
-  await until(() => serving.streams.length === 2, "the next is in");
+  await until(() => serving.streams.length === 2, "the next stream is open");
 });
 
-Deno.test("call limits: where it is we who ask, the peer may be silent", async () => {
+Deno.test("call limits: outbound streams have no first-request deadline", async () => {
   await using serving = await Serving.start(() => {}, { bounds: { firstRequest: 1000 } });
   serving.server.addStream("/test.Service/Sink", () => {}, { outbound: true });
   await using caller = new Caller(serving.port);
@@ -62,7 +62,7 @@ Deno.test("call limits: where it is we who ask, the peer may be silent", async (
   assertEquals(asked.status, undefined);
 });
 
-Deno.test("unacked watch: each push has the whole time, whatever the wall clock says", () => {
+Deno.test("unacked watch: each push gets the full timeout, regardless of the wall clock", () => {
   const watch = new UnackedWatch(100);
   const status = { type: "t", pending: true, acks: 0, nacks: 0, parked: 0 };
   const session = { oldestUnacked: -1e9, bytesSent: 0, subscriptions: () => [status] };

@@ -8,10 +8,10 @@ import { unframedClient } from "../../../lib/net/dial/unframed_client.ts";
 import { PATH, Serving } from "../../server/serving.ts";
 import { until } from "../sockets.ts";
 
-// That the hooks do their work is seen in the tests of server and dial-out; here, that a grpc-js
-// without them is refused at once and not found out on the wire.
+// The server and dial tests cover the hooks themselves. These tests check that an incompatible
+// grpc-js is detected early instead of failing on the wire.
 
-Deno.test("grpc-js internals: a server that makes its HTTP/2 server otherwise is refused", () => {
+Deno.test("grpc-js internals: throws if createHttp2Server is missing or not called", () => {
   const prototype = grpc.Server.prototype as unknown as Record<string, unknown>;
   const original = prototype["createHttp2Server"];
   const otherwise = prototype["experimentalCreateConnectionInjectorWithChannelzRef"];
@@ -31,13 +31,13 @@ Deno.test("grpc-js internals: a server that makes its HTTP/2 server otherwise is
   }
 });
 
-Deno.test("grpc-js internals: a call opened outside its stream's event is refused", () => {
+Deno.test("grpc-js internals: throws if a call opens outside its stream event", () => {
   const hooked = new HookedServer({ "grpc.enable_channelz": 0 });
   assertThrows(() => hooked.transport(), GrpcInternalsError, "does not open calls as expected");
   hooked.close();
 });
 
-Deno.test("grpc-js internals: a session ends with its connection", async () => {
+Deno.test("grpc-js internals: destroys a session when its connection closes", async () => {
   await using serving = await Serving.start();
   const hooked = new HookedServer({ "grpc.enable_channelz": 0 });
   const gates: Http2Filter[] = [];
@@ -62,15 +62,15 @@ Deno.test("grpc-js internals: a session ends with its connection", async () => {
     "content-type": "application/grpc",
   });
   request.on("error", () => {}).resume();
-  request.write(new Uint8Array(6)); // nobody reads it
+  request.write(new Uint8Array(6)); // never read
   await until(() => session !== undefined, "the call is open");
-  client.destroy(); // left alone, the runtime keeps the session of such a client for good
+  client.destroy(); // without the hook, the runtime would leak this client's session
   await until(() => gates[0]!.closed, "the connection is closed");
   await until(() => session!.destroyed, "the session is destroyed");
   hooked.close();
 });
 
-Deno.test("grpc-js internals: a channel that works otherwise is refused", () => {
+Deno.test("grpc-js internals: throws if the channel has an unexpected structure", () => {
   const prototype = grpc.Client.prototype as unknown as Record<string, unknown>;
   const original = prototype["getChannel"];
   const dial = () =>
@@ -86,7 +86,7 @@ Deno.test("grpc-js internals: a channel that works otherwise is refused", () => 
   }
 });
 
-Deno.test("grpc-js internals: a client's connections are ours to make", async () => {
+Deno.test("grpc-js internals: a client connects through the supplied connector", async () => {
   const addresses: unknown[] = [];
   const connect = (address: unknown) => {
     addresses.push(address);
@@ -95,7 +95,7 @@ Deno.test("grpc-js internals: a client's connections are ours to make", async ()
   const credentials = grpc.credentials.createInsecure();
   const client = unframedClient("127.0.0.1:9901", credentials, connect, {});
   client.getChannel().getConnectivityState(true);
-  await until(() => addresses.length === 1, "it wants a connection");
+  await until(() => addresses.length === 1, "the connector is called");
   assertEquals(addresses, [{ host: "127.0.0.1", port: 9901 }]);
   client.close();
 });

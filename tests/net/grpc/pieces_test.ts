@@ -9,7 +9,7 @@ const messageOf = (pieces: readonly Uint8Array[]) => ({
   length: pieces.reduce((sum, piece) => sum + piece.length, 0),
 });
 
-/** A message as one gRPC frame. */
+/** Joins the pieces into one length-prefixed gRPC message. */
 function framed(pieces: readonly Uint8Array[]): Uint8Array {
   const body = concat(...pieces);
   const head = new Uint8Array(5);
@@ -17,7 +17,7 @@ function framed(pieces: readonly Uint8Array[]): Uint8Array {
   return concat(head, body);
 }
 
-Deno.test("pieces: a message of any pieces becomes its gRPC frame, in bounded writes", () => {
+Deno.test("grpcWrites: frames any sequence of pieces in writes of bounded size", () => {
   const size = fc.oneof(
     fc.integer({ min: 0, max: 200 }),
     fc.integer({ min: 0, max: 3 * MAX_WRITE_SIZE }),
@@ -34,13 +34,13 @@ Deno.test("pieces: a message of any pieces becomes its gRPC frame, in bounded wr
   );
 });
 
-Deno.test("pieces: many tiny pieces become few writes", () => {
+Deno.test("grpcWrites: coalesces small pieces", () => {
   const pieces = Array.from({ length: 10_000 }, (_, i) => bytes(30, i));
   const writes = [...grpcWrites(messageOf(pieces))];
   assertEquals(writes.length, Math.ceil((300_000 + 5) / MAX_WRITE_SIZE));
 });
 
-Deno.test("pieces: large pieces are shared, not copied", () => {
+Deno.test("grpcWrites: does not copy large pieces", () => {
   const leaf = bytes(40_000);
   const writes = [...grpcWrites(messageOf([bytes(20), leaf, leaf, bytes(9)]))];
   assertEquals(writes.map((write) => write.length), [25, 40_000, 40_000, 9]);

@@ -8,7 +8,7 @@ import { FakeStream, settle } from "../fakes.ts";
 const encode = (text: string) => new TextEncoder().encode(text);
 const decode = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 
-/** A stream whose writes are taken when the test says so. */
+/** A stream whose writes complete only when the test calls `take`. */
 class SlowStream extends FakeStream {
   #taken: PromiseWithResolvers<void> | undefined;
 
@@ -24,7 +24,7 @@ class SlowStream extends FakeStream {
   }
 }
 
-/** A handled stream; requests are answered in capitals, `!` ends the stream. */
+/** Attaches a handler that echoes requests in upper case. The request `!` ends the stream. */
 function open(stream: FakeStream, most?: number) {
   let now = 0;
   const sender = new Sender({ now: () => now++ });
@@ -48,7 +48,7 @@ function open(stream: FakeStream, most?: number) {
   };
 }
 
-Deno.test("answering: one answer at a time, made when it can be written, in order", async () => {
+Deno.test("request-response: builds each response only after the previous one is written", async () => {
   const stream = new SlowStream();
   using opened = open(stream);
   for (const text of ["a", "b", "c"]) stream.request(encode(text));
@@ -64,14 +64,14 @@ Deno.test("answering: one answer at a time, made when it can be written, in orde
   assertEquals([stream.signal.aborted, stream.ended], [true, undefined]);
 });
 
-Deno.test("answering: a stream on which nothing is asked ends when its peer has nothing to ask", () => {
+Deno.test("request-response: ends an idle stream when the peer half-closes", () => {
   const stream = new FakeStream();
   using opened = open(stream);
   opened.halfClose();
   assertEquals([stream.signal.aborted, stream.ended], [true, undefined]);
 });
 
-Deno.test("answering: too many requests, or one too large, end the stream with the bound", async () => {
+Deno.test("request-response: ends the stream on too many or oversized requests", async () => {
   const many = new SlowStream();
   using _many = open(many, 2);
   for (const text of ["a", "b", "c", "d"]) many.request(encode(text));
@@ -83,7 +83,7 @@ Deno.test("answering: too many requests, or one too large, end the stream with t
   assertEquals([large.ended?.code, opened.answered], ["RESOURCE_EXHAUSTED", []]);
 });
 
-Deno.test("answering: an answer may be the end of the stream", async () => {
+Deno.test("request-response: a handler can end the stream with a status", async () => {
   const stream = new FakeStream();
   using opened = open(stream);
   for (const text of ["!", "a"]) stream.request(encode(text));

@@ -10,7 +10,7 @@ import { StreamOverError } from "../../../lib/net/grpc/push_stream.ts";
 import type { Message } from "../../../lib/wire/compose.ts";
 import { FakeStream, settle } from "../fakes.ts";
 
-/** A stream whose reader is the test: nothing is taken until it says so. */
+/** A stream that accepts bytes only when the test calls `take`. */
 class SlowStream extends FakeStream {
   readonly begun: number[] = [];
   #unfinished: {
@@ -25,17 +25,17 @@ class SlowStream extends FakeStream {
   }
 
   override write(message: Message, taken?: (bytes: number) => void): Promise<void> {
-    assert(!this.busy, "one unfinished write a stream");
+    assert(!this.busy, "a stream has at most one pending write");
     this.begun.push(message.length);
     return new Promise((resolve, reject) => {
       this.#unfinished = { left: message.length, taken, resolve, reject };
     });
   }
 
-  /** Takes some of what is being written, or all of it. */
+  /** Accepts `bytes` of the pending write, or all of it by default. */
   take(bytes = Infinity): void {
     const write = this.#unfinished;
-    assert(write !== undefined, "something is being written");
+    assert(write !== undefined, "a write is pending");
     const count = Math.min(bytes, write.left);
     write.left -= count;
     write.taken?.(count);
@@ -51,7 +51,7 @@ class SlowStream extends FakeStream {
   }
 }
 
-/** A sender with a clock and a timer that the test moves. */
+/** A sender with a manual clock and timer. */
 class Desk {
   now = 0;
   readonly sender: Sender;
@@ -72,7 +72,7 @@ class Desk {
     return this.#look !== undefined;
   }
 
-  /** Lets time pass, second by second. */
+  /** Advances the clock in steps of one second. */
   pass(seconds: number): void {
     for (let i = 0; i < seconds; i++) {
       this.now += 1000;
@@ -80,7 +80,7 @@ class Desk {
     }
   }
 
-  /** A stream with so many messages of so many bytes to send. */
+  /** Attaches a stream that has `count` messages of `size` bytes to send. */
   reader(size: number, count = 1, hooks: SendHooks = {}) {
     const stream = new SlowStream();
     const place = this.sender.attach(
@@ -93,7 +93,7 @@ class Desk {
   }
 }
 
-Deno.test("sender: a message is asked for only when it will be written", async () => {
+Deno.test("sender: builds a message only when it can be written", async () => {
   const desk = new Desk({ budget: 100 });
   const first = desk.reader(100, 2);
   let asked = 0;
@@ -106,13 +106,13 @@ Deno.test("sender: a message is asked for only when it will be written", async (
   assertEquals([second.begun.length, asked], [1, 1]);
 });
 
-Deno.test("sender: what is on its way stays within the budget, and over it by one message at most", async () => {
+Deno.test("sender: exceeds the in-flight budget by at most one message", async () => {
   const desk = new Desk({ budget: 250 });
   const readers = Array.from({ length: 6 }, () => desk.reader(100));
   await settle();
   assertEquals(readers.map(({ stream }) => stream.busy), [true, true, true, false, false, false]);
   assertEquals(desk.sender.inFlight, 300);
-  readers[0]!.stream.take(51); // 249 left: there is room
+  readers[0]!.stream.take(51); // 249 bytes remain, which is under the budget
   await settle();
   assertEquals(readers.filter(({ stream }) => stream.busy).length, 4);
   for (let i = 0; i < readers.length; i++) {
@@ -123,7 +123,7 @@ Deno.test("sender: what is on its way stays within the budget, and over it by on
   assertEquals(desk.sender.inFlight, 0);
 });
 
-Deno.test("sender: a message larger than the whole budget goes when nothing else is on its way", async () => {
+Deno.test("sender: sends a message larger than the budget once nothing else is in flight", async () => {
   const desk = new Desk({ budget: 100 });
   const small = desk.reader(100);
   const huge = desk.reader(5000);
@@ -137,7 +137,7 @@ Deno.test("sender: a message larger than the whole budget goes when nothing else
   assertEquals(desk.sender.inFlight, 0);
 });
 
-Deno.test("sender: peers take turns, however much one has to say", async () => {
+Deno.test("sender: serves streams round-robin", async () => {
   const desk = new Desk({ budget: 1 });
   const order: string[] = [];
   const places = ["a", "b", "c"].map((name) => {
@@ -158,7 +158,7 @@ Deno.test("sender: peers take turns, however much one has to say", async () => {
   assertEquals(order.join(""), "abcabcabc");
 });
 
-Deno.test("sender: a wake during a write is not lost, many wakes are one", async () => {
+Deno.test("sender: keeps and coalesces wakes that arrive during a write", async () => {
   const desk = new Desk();
   const reader = desk.reader(10);
   await settle();
@@ -171,7 +171,7 @@ Deno.test("sender: a wake during a write is not lost, many wakes are one", async
   assertEquals(reader.stream.begun, [10, 10]);
 });
 
-Deno.test("sender: a wake with nothing to send costs nothing later", async () => {
+Deno.test("sender: discards a wake that finds nothing to send", async () => {
   const desk = new Desk();
   const reader = desk.reader(10, 0);
   await settle();
@@ -183,7 +183,7 @@ Deno.test("sender: a wake with nothing to send costs nothing later", async () =>
   assertEquals(reader.stream.begun, [10]);
 });
 
-Deno.test("sender: a peer that takes nothing for a minute is cut, with a reason, and told of once", async () => {
+Deno.test("sender: cuts a peer that accepts no data for 60 s and reports it once", async () => {
   const desk = new Desk();
   const cuts: string[] = [];
   const reader = desk.reader(1000, 1, { onCut: (reason) => cuts.push(reason) });
@@ -197,7 +197,7 @@ Deno.test("sender: a peer that takes nothing for a minute is cut, with a reason,
   assertEquals(desk.sender.inFlight, 0);
 });
 
-Deno.test("sender: a slow peer that goes on taking is not cut", async () => {
+Deno.test("sender: does not cut a slow peer that makes progress", async () => {
   const desk = new Desk({ cutAfter: 10_000 });
   const reader = desk.reader(1000);
   await settle();
@@ -212,7 +212,7 @@ Deno.test("sender: a slow peer that goes on taking is not cut", async () => {
   assertEquals([reader.stream.busy, desk.looking], [false, false]);
 });
 
-Deno.test("sender: stalled peers hold up others for a second, and the second time not at all", async () => {
+Deno.test("sender: a stalled peer delays others by one second, the first time only", async () => {
   const desk = new Desk({ budget: 1_000_000 });
   const stalled = Array.from({ length: 5 }, () => desk.reader(1_000_000));
   const quick = desk.reader(500_000);
@@ -222,7 +222,7 @@ Deno.test("sender: stalled peers hold up others for a second, and the second tim
     waited.push(stalled.filter(({ stream }) => stream.busy).length);
     desk.pass(1);
   }
-  assertEquals(waited, [1, 2, 3, 4, 5, 5]); // each was given its second
+  assertEquals(waited, [1, 2, 3, 4, 5, 5]); // each stalled peer held the budget for one second
   quick.stream.take();
   for (const { stream, add, place } of stalled) {
     stream.take();
@@ -235,7 +235,7 @@ Deno.test("sender: stalled peers hold up others for a second, and the second tim
   assert(quick.stream.busy && stalled.every(({ stream }) => stream.busy));
 });
 
-Deno.test("sender: a slow peer that has become quick counts in full again", async () => {
+Deno.test("sender: a slow peer that recovers counts fully against the budget again", async () => {
   const desk = new Desk({ budget: 100_000 });
   const reader = desk.reader(80_000, 3);
   await settle();
@@ -248,7 +248,7 @@ Deno.test("sender: a slow peer that has become quick counts in full again", asyn
   assertEquals(desk.sender.inFlight, 80_000);
 });
 
-Deno.test("sender: a detached stream is not asked again, and its unfinished write still counts", async () => {
+Deno.test("sender: stops polling a detached stream but still counts its pending write", async () => {
   const desk = new Desk();
   const reader = desk.reader(100, 5);
   await settle();
@@ -260,7 +260,7 @@ Deno.test("sender: a detached stream is not asked again, and its unfinished writ
   assertEquals([reader.stream.begun, desk.sender.inFlight], [[100], 0]);
 });
 
-Deno.test("sender: a stream that is over while it waits is passed over", async () => {
+Deno.test("sender: skips a stream that ended while queued", async () => {
   const desk = new Desk({ budget: 1 });
   const [first, gone, last] = [desk.reader(10), desk.reader(10), desk.reader(10)];
   await settle();
@@ -270,7 +270,7 @@ Deno.test("sender: a stream that is over while it waits is passed over", async (
   assertEquals([gone.stream.begun, last.stream.begun], [[], [10]]);
 });
 
-Deno.test("sender: a message that cannot be made ends its own stream alone", async () => {
+Deno.test("sender: an error while building a message ends only that stream", async () => {
   const desk = new Desk();
   const broken = new SlowStream();
   desk.sender.attach(broken, () => {
@@ -285,7 +285,7 @@ Deno.test("sender: a message that cannot be made ends its own stream alone", asy
   assert(fine.stream.busy);
 });
 
-Deno.test("sender: bytes sent are told once a message is taken whole", async () => {
+Deno.test("sender: calls onSent only after the whole message is accepted", async () => {
   const desk = new Desk();
   const sent: number[] = [];
   const reader = desk.reader(100, 2, { onSent: (bytes) => sent.push(bytes) });
@@ -297,7 +297,7 @@ Deno.test("sender: bytes sent are told once a message is taken whole", async () 
   assertEquals(sent, [100]);
 });
 
-Deno.test("sender: its timer runs only while something is written, and disposal stops everything", async () => {
+Deno.test("sender: runs its timer only during writes, and stops when disposed", async () => {
   const desk = new Desk();
   const reader = desk.reader(10, 2);
   assert(!desk.looking);
@@ -311,10 +311,10 @@ Deno.test("sender: its timer runs only while something is written, and disposal 
   assertEquals(reader.stream.begun, [10]);
 });
 
-Deno.test("sender: 5,000 streams woken together are all served, a few in each turn of the event loop", async () => {
+Deno.test("sender: spreads 5,000 simultaneous wakes over event loop turns", async () => {
   let now = 0;
   const sender = new Sender({ now: () => now });
-  const asked = new Map<number, number>(); // by turn of the event loop
+  const asked = new Map<number, number>(); // keyed by event loop turn
   let turn = 0;
   const places = Array.from({ length: 5000 }, () => {
     let due = true;
@@ -333,7 +333,7 @@ Deno.test("sender: 5,000 streams woken together are all served, a few in each tu
     turn++;
   }
   assertEquals(served(), places.length);
-  assert(Math.max(...asked.values()) <= 128, "two turns of the sender at most");
+  assert(Math.max(...asked.values()) <= 128, "at most two time slices per event loop turn");
   await settle();
   assertEquals(sender.inFlight, 0);
   sender[Symbol.dispose]();

@@ -16,7 +16,7 @@ import {
 import { Caller, messageOf, PATH, Serving } from "../../server/serving.ts";
 import { RawPeer, until } from "../sockets.ts";
 
-/** A stream whose reader never opens its window again. */
+/** Opens a stream that is never read, so its flow-control window stays exhausted. */
 function shutWindow(port: number) {
   const session = http2.connect(`http://127.0.0.1:${port}`);
   session.on("error", () => {});
@@ -31,27 +31,27 @@ function shutWindow(port: number) {
   return { session, request };
 }
 
-Deno.test("server: a slow reader gets several megabytes whole, and others do not wait for it", async () => {
+Deno.test("server: a slow reader receives a large message without delaying others", async () => {
   await using serving = await Serving.start();
   await using slow = new Caller(serving.port);
   await using quick = new Caller(serving.port);
   const behind = slow.call();
   behind.raw.pause();
-  await until(() => serving.streams.length === 1, "the first is open");
+  await until(() => serving.streams.length === 1, "the first stream is open");
   const ahead = quick.call();
-  await until(() => serving.streams.length === 2, "the second is open");
+  await until(() => serving.streams.length === 2, "the second stream is open");
   const message = messageOf(...Array.from({ length: 100 }, (_, i) => bytes(60_000, i)));
   const [first, second] = serving.streams as [PushStream, PushStream];
   const writing = first.write(message).then(() => first.write(messageOf(bytes(10))));
   for (let i = 0; i < 3; i++) await second.write(message);
-  await until(() => ahead.received.length === 3, "the quick one has all");
+  await until(() => ahead.received.length === 3, "the fast reader has every message");
   behind.raw.resume();
   await writing;
-  await until(() => behind.received.length === 2, "the slow one has all");
+  await until(() => behind.received.length === 2, "the slow reader has every message");
   assertEquals(behind.received[0]!.length, message.length);
 });
 
-Deno.test("server: a reader whose window is shut takes a bounded part, and is cut", async () => {
+Deno.test("server: bounds writes to an exhausted window, and a cut resets only the stream", async () => {
   await using serving = await Serving.start();
   const { session, request } = shutWindow(serving.port);
   await until(() => serving.streams.length === 1, "the stream is open");
@@ -63,13 +63,13 @@ Deno.test("server: a reader whose window is shut takes a bounded part, and is cu
   await assertRejects(() => write, StreamOverError, "it took nothing");
   assert(stream.signal.aborted);
   assertEquals(stream.failure, "it took nothing");
-  await until(() => request.closed || request.destroyed, "the peer sees it");
+  await until(() => request.closed || request.destroyed, "the peer sees the reset");
   assertEquals(request.rstCode, http2.constants.NGHTTP2_ENHANCE_YOUR_CALM);
-  assert(!session.destroyed, "its connection stays");
+  assert(!session.destroyed, "the connection stays open");
   session.destroy();
 });
 
-Deno.test("server: a peer whose connection takes nothing loses it when it is cut", async () => {
+Deno.test("server: cutting a stream closes a connection that accepts no data", async () => {
   await using serving = await Serving.start();
   await using peer = new RawPeer(serving.port);
   const window = new Uint8Array(4).fill(0x7f);
@@ -90,10 +90,10 @@ Deno.test("server: a peer whose connection takes nothing loses it when it is cut
   assert(stream.progress.taken < 30_000_000, `taken: ${stream.progress.taken}`);
   stream.cut("it took nothing");
   await assertRejects(() => write, StreamOverError);
-  await until(() => serving.server.connections === 0, "the connection is gone");
+  await until(() => serving.server.connections === 0, "the connection is closed");
 });
 
-Deno.test("server: a stream that the peer cancels is over, and so is what is being written", async () => {
+Deno.test("server: cancellation by the peer ends the stream and its pending write", async () => {
   await using serving = await Serving.start();
   await using caller = new Caller(serving.port);
   const call = caller.call();
@@ -104,10 +104,10 @@ Deno.test("server: a stream that the peer cancels is over, and so is what is bei
   call.raw.cancel();
   await assertRejects(() => write, StreamOverError, "the peer disconnected");
   assertEquals([stream.signal.aborted, stream.failure], [true, undefined]);
-  await until(() => serving.server.streams === 0, "the stream is forgotten");
+  await until(() => serving.server.streams === 0, "the stream is released");
 });
 
-Deno.test("server: a connection that breaks ends its streams", async () => {
+Deno.test("server: a connection reset ends its streams", async () => {
   await using serving = await Serving.start();
   const peer = new RawPeer(serving.port);
   peer.socket.write(concat(PREFACE, settings(), headers(1, grpcRequest(PATH))));
@@ -115,11 +115,11 @@ Deno.test("server: a connection that breaks ends its streams", async () => {
   const write = serving.streams[0]!.write(messageOf(new Uint8Array(5_000_000)));
   peer.socket.resetAndDestroy();
   await assertRejects(() => write, StreamOverError);
-  await until(() => serving.server.connections === 0, "the connection is forgotten");
+  await until(() => serving.server.connections === 0, "the connection is released");
   assertEquals(serving.server.streams, 0);
 });
 
-Deno.test("server: a peer that gives no sign of life is dropped, one that does is kept", async () => {
+Deno.test("server: drops only peers that miss a keepalive", async () => {
   await using serving = await Serving.start(() => {}, {
     keepaliveTime: 50,
     keepaliveTimeout: 150,
@@ -128,15 +128,15 @@ Deno.test("server: a peer that gives no sign of life is dropped, one that does i
   const alive = caller.call();
   await using silent = new RawPeer(serving.port);
   silent.socket.write(concat(PREFACE, settings(), settingsAck(), headers(1, grpcRequest(PATH))));
-  await until(() => serving.streams.length === 2, "both are open");
-  await until(() => silent.closed, "the silent one is dropped");
-  await until(() => serving.server.connections === 1, "and forgotten");
+  await until(() => serving.streams.length === 2, "both streams are open");
+  await until(() => silent.closed, "the silent peer is dropped");
+  await until(() => serving.server.connections === 1, "its connection is released");
   await new Promise((resolve) => setTimeout(resolve, 300));
   assertEquals(alive.status, undefined);
   assertEquals(serving.server.streams, 1);
 });
 
-Deno.test("server: a peer that leaves its half of an ended stream open does not keep it", async () => {
+Deno.test("server: closes an ended stream even if the peer keeps its half open", async () => {
   await using serving = await Serving.start((stream) => {
     stream.end({ code: "UNAUTHENTICATED", message: "who are you" });
   });
@@ -155,7 +155,7 @@ Deno.test("server: a peer that leaves its half of an ended stream open does not 
   session.destroy();
 });
 
-Deno.test("server: draining ends every stream with UNAVAILABLE, then every connection", async () => {
+Deno.test("server: draining ends every stream with UNAVAILABLE, then closes connections", async () => {
   await using serving = await Serving.start();
   await using caller = new Caller(serving.port);
   await using idle = new RawPeer(serving.port);
@@ -167,13 +167,13 @@ Deno.test("server: draining ends every stream with UNAVAILABLE, then every conne
   await until(() => drained, "draining ends before its deadline");
   assertEquals(await call.ended(), { code: grpc.status.UNAVAILABLE, details: "shutting down" });
   assertEquals([serving.server.connections, serving.server.streams], [0, 0]);
-  await until(() => idle.closed, "who has no stream is let go too");
+  await until(() => idle.closed, "the idle connection is closed");
   await using late = new RawPeer(serving.port);
   late.socket.write(concat(PREFACE, settings()));
-  await until(() => late.closed, "nobody else is let in");
+  await until(() => late.closed, "a new connection is refused");
 });
 
-Deno.test("server: draining waits for a slow reader until the deadline and no longer", async () => {
+Deno.test("server: draining waits for a slow reader only until the deadline", async () => {
   await using serving = await Serving.start();
   const { session } = shutWindow(serving.port);
   await until(() => serving.streams.length === 1, "the stream is open");

@@ -20,28 +20,27 @@ import { Caller, messageOf, PATH, Serving } from "../../server/serving.ts";
 import { RawPeer, until } from "../sockets.ts";
 import { FULL } from "../../scale.ts";
 
-/** Sends back what comes. */
 function echo(stream: PushStream): void {
   stream.onRequest((request) => void stream.write(messageOf(request)));
 }
 
-Deno.test("server: requests and messages go through whole", async () => {
+Deno.test("server: delivers requests and responses intact", async () => {
   await using serving = await Serving.start(echo);
   await using caller = new Caller(serving.port);
   const call = caller.call();
   for (const length of [1, 0, 300_000]) {
     const before = call.received.length;
     call.send(bytes(length));
-    await until(() => call.received.length > before, "the echo came");
+    await until(() => call.received.length > before, "the echo arrives");
     assertEquals(call.received.at(-1)!.length, length);
   }
   assertEquals(Uint8Array.from(call.received.at(-1)!), bytes(300_000));
   call.raw.end();
   assertEquals(await call.ended(), { code: 0, details: "" });
-  await until(() => serving.server.streams === 0, "the stream is forgotten");
+  await until(() => serving.server.streams === 0, "the stream is released");
 });
 
-Deno.test("server: a stream knows its peer and what it sent along", async () => {
+Deno.test("server: a stream exposes its peer, path and metadata", async () => {
   await using serving = await Serving.start(echo);
   await using caller = new Caller(serving.port);
   const metadata = new grpc.Metadata();
@@ -57,7 +56,7 @@ Deno.test("server: a stream knows its peer and what it sent along", async () => 
   assertEquals(seen["token-bin"], ["AP8D"]);
 });
 
-Deno.test("server: requests are held back until someone wants them", async () => {
+Deno.test("server: buffers requests until a handler is registered", async () => {
   await using serving = await Serving.start();
   await using caller = new Caller(serving.port);
   caller.call().send("one").send("two").send("three");
@@ -65,18 +64,18 @@ Deno.test("server: requests are held back until someone wants them", async () =>
   await new Promise((resolve) => setTimeout(resolve, 50));
   const seen: string[] = [];
   serving.streams[0]!.onRequest((request) => seen.push(new TextDecoder().decode(request)));
-  await until(() => seen.length === 3, "all came");
+  await until(() => seen.length === 3, "all requests arrive");
   assertEquals(seen, ["one", "two", "three"]);
 });
 
-Deno.test("server: a method that is not served is UNIMPLEMENTED at once", async () => {
+Deno.test("server: returns UNIMPLEMENTED for an unknown method without waiting for a request", async () => {
   await using serving = await Serving.start();
   await using caller = new Caller(serving.port);
   const call = caller.call("/test.Service/Other"); // nothing is sent
   assertEquals((await call.ended()).code, grpc.status.UNIMPLEMENTED);
 });
 
-Deno.test("server: a message of many pieces arrives whole and is told of as it is taken", async () => {
+Deno.test("server: sends a message of many pieces intact and reports progress", async () => {
   await using serving = await Serving.start();
   await using caller = new Caller(serving.port);
   const call = caller.call();
@@ -89,11 +88,11 @@ Deno.test("server: a message of many pieces arrives whole and is told of as it i
   assertEquals(taken.reduce((sum, count) => sum + count, 0), message.length + 5);
   assert(taken.every((count) => count <= MAX_WRITE_SIZE));
   assertEquals(stream.progress.taken, message.length + 5);
-  await until(() => call.received.length === 1, "it came");
+  await until(() => call.received.length === 1, "the message arrives");
   assertEquals(Uint8Array.from(call.received[0]!), concat(...message.pieces));
 });
 
-Deno.test("server: one write at a time", async () => {
+Deno.test("server: rejects a write while another is pending", async () => {
   await using serving = await Serving.start();
   await using caller = new Caller(serving.port);
   const call = caller.call();
@@ -103,10 +102,10 @@ Deno.test("server: one write at a time", async () => {
   await assertRejects(() => stream.write(messageOf(bytes(1))), TypeError, "has not finished");
   await first;
   await stream.write(messageOf(bytes(1)));
-  await until(() => call.received.length === 2, "both came");
+  await until(() => call.received.length === 2, "both messages arrive");
 });
 
-Deno.test("server: an end with a status finishes what is being written first", async () => {
+Deno.test("server: finishes the pending write before sending the status", async () => {
   await using serving = await Serving.start();
   await using caller = new Caller(serving.port);
   const call = caller.call();
@@ -121,10 +120,10 @@ Deno.test("server: an end with a status finishes what is being written first", a
   assertEquals(code, grpc.status.INVALID_ARGUMENT);
   assertMatch(details, /^no node id: ünïcode . and % and\nlines$/);
   assertEquals(call.received.map((message) => message.length), [700_000]);
-  await until(() => serving.server.streams === 0, "the stream is forgotten");
+  await until(() => serving.server.streams === 0, "the stream is released");
 });
 
-Deno.test("server: a client's GOAWAY leaves its streams alone", async () => {
+Deno.test("server: a client's GOAWAY does not end its streams", async () => {
   await using serving = await Serving.start(echo);
   await using peer = new RawPeer(serving.port);
   peer.socket.write(concat(PREFACE, settings(), headers(1, grpcRequest(PATH)), goaway(0, 0)));
@@ -132,10 +131,10 @@ Deno.test("server: a client's GOAWAY leaves its streams alone", async () => {
   peer.socket.write(
     data(1, concat(Uint8Array.of(0, 0, 0, 0, 6), new TextEncoder().encode("heyhey"))),
   );
-  await until(() => new TextDecoder().decode(peer.received).includes("heyhey"), "the echo came");
+  await until(() => new TextDecoder().decode(peer.received).includes("heyhey"), "the echo arrives");
 });
 
-Deno.test("server: a request of 100 MB is refused with RESOURCE_EXHAUSTED, and the server lives", async () => {
+Deno.test("server: rejects a 100 MB request with RESOURCE_EXHAUSTED and keeps serving", async () => {
   let requests = 0;
   await using serving = await Serving.start((stream) => stream.onRequest(() => void requests++));
   await using caller = new Caller(serving.port);
@@ -150,22 +149,22 @@ Deno.test("server: a request of 100 MB is refused with RESOURCE_EXHAUSTED, and t
   assertEquals(code, grpc.status.RESOURCE_EXHAUSTED);
   assertMatch(details, /larger than max \(100000000 vs 16777216\)/);
   assertEquals(requests, 0);
-  assert(used() - before < 400_000_000, "what the client itself holds");
+  assert(used() - before < 400_000_000, "memory grows only by the client's own buffers");
   const next = caller.call().send("x");
-  await until(() => requests === 1, "the next is served");
+  await until(() => requests === 1, "the next request is served");
   next.raw.cancel();
 });
 
-Deno.test("server: what is taken at most can be set", async () => {
+Deno.test("server: enforces maxReceive", async () => {
   await using serving = await Serving.start(echo, { maxReceive: 1000 });
   await using caller = new Caller(serving.port);
   const call = caller.call().send(bytes(1000));
-  await until(() => call.received.length === 1, "1,000 bytes pass");
+  await until(() => call.received.length === 1, "a request of 1,000 bytes is accepted");
   call.send(bytes(1001));
   assertEquals((await call.ended()).code, grpc.status.RESOURCE_EXHAUSTED);
 });
 
-/** Sends one message as it is, flag and encoding included; gives the status. */
+/** Sends one message with the given encoding and flag. Returns the echo or the gRPC status. */
 async function sendRaw(port: number, encoding: string, flag: number, body: Uint8Array) {
   const session = http2.connect(`http://127.0.0.1:${port}`);
   session.on("error", () => {});
@@ -190,14 +189,14 @@ async function sendRaw(port: number, encoding: string, flag: number, body: Uint8
     head[0] = flag;
     new DataView(head.buffer).setUint32(1, body.length);
     request.write(concat(head, body));
-    await until(() => status !== undefined || received.length > 0, "an answer");
+    await until(() => status !== undefined || received.length > 0, "a response or status arrives");
     return status === undefined ? concat(...received).subarray(5) : Number(status);
   } finally {
     session.destroy();
   }
 }
 
-Deno.test("server: a compressed request is read, or refused with a clear status", async () => {
+Deno.test("server: decompresses a request, or rejects it with the matching status", async () => {
   await using serving = await Serving.start(echo, { maxReceive: 100_000 });
   const { port } = serving;
   assertEquals(await sendRaw(port, "gzip", 1, gzipSync(bytes(5000))), bytes(5000));
@@ -210,7 +209,7 @@ Deno.test("server: a compressed request is read, or refused with a clear status"
   assertEquals(await sendRaw(port, "gzip", 1, gzipSync(bytes(10))), bytes(10));
 });
 
-Deno.test("server: a request that cannot be handled ends its stream and nothing else", async () => {
+Deno.test("server: a request handler that throws ends only its own stream", async () => {
   await using serving = await Serving.start((stream) => {
     stream.onRequest((request) => {
       if (request.length === 0) throw new RangeError("out of range");
@@ -223,41 +222,41 @@ Deno.test("server: a request that cannot be handled ends its stream and nothing 
   const { code, details } = await broken.ended();
   assertEquals(code, grpc.status.INTERNAL);
   assertMatch(details, /out of range/);
-  await until(() => fine.received.length === 1, "the other goes on");
+  await until(() => fine.received.length === 1, "the other stream gets its first echo");
   fine.send("y");
-  await until(() => fine.received.length === 2, "and on");
+  await until(() => fine.received.length === 2, "the other stream gets its second echo");
 });
 
-Deno.test("server: a stream that was ended delivers no further requests, even while it still writes", async () => {
+Deno.test("server: delivers no requests after end(), even with a write pending", async () => {
   let requests = 0;
   await using serving = await Serving.start((stream) => {
     stream.onRequest(() => {
       requests++;
-      stream.write(messageOf(bytes(1_000_000))).catch(() => {}); // more than the window
+      stream.write(messageOf(bytes(1_000_000))).catch(() => {}); // exceeds the flow-control window
       stream.end({ code: "INVALID_ARGUMENT", message: "not that" });
     });
   });
   await using peer = new RawPeer(serving.port);
   const message = concat(Uint8Array.of(0, 0, 0, 0, 1), bytes(1));
   peer.socket.write(concat(PREFACE, settings(), headers(1, grpcRequest(PATH)), data(1, message)));
-  await until(() => requests === 1, "the request came");
+  await until(() => requests === 1, "the request arrives");
   peer.socket.write(concat(data(1, message), data(1, message)));
   await new Promise((resolve) => setTimeout(resolve, 100));
   assertEquals([requests, serving.server.streams], [1, 1]);
 });
 
-Deno.test("server: streams of one connection have a cap", async () => {
+Deno.test("server: advertises a limit on concurrent streams", async () => {
   await using serving = await Serving.start(() => {}, { bounds: { streams: 2 } });
   const session = http2.connect(`http://127.0.0.1:${serving.port}`);
   session.on("error", () => {});
   await until(
     () => session.remoteSettings?.maxConcurrentStreams === 18,
-    "it is announced, with some to spare",
+    "SETTINGS carries the limit plus headroom",
   );
   session.destroy();
 });
 
-Deno.test("server: a client may ping often, with and without streams", async () => {
+Deno.test("server: tolerates frequent pings on a connection without streams", async () => {
   const said: string[] = [];
   await using serving = await Serving.start(echo, {
     hooks: { violation: ({ reason }) => void said.push(reason) },
@@ -273,7 +272,7 @@ Deno.test("server: a client may ping often, with and without streams", async () 
   session.destroy();
 });
 
-Deno.test("server: unary methods answer, or fail with their status", async () => {
+Deno.test("server: unary methods return a response or a status, and hide internal errors", async () => {
   await using serving = await Serving.start();
   serving.server.addUnary("/test.Service/Unary", (request) => {
     if (request.length === 0) throw new CallError("NOT_FOUND", "nothing there");
@@ -287,7 +286,7 @@ Deno.test("server: unary methods answer, or fail with their status", async () =>
   await assertRejects(() => caller.unary(path, bytes(1)), Error, "13 INTERNAL: internal error");
 });
 
-Deno.test("server: services of grpc-js's own kind are served as they are", async () => {
+Deno.test("server: serves plain grpc-js services", async () => {
   await using serving = await Serving.start();
   const path = "/test.Health/Check";
   const codec = (bytes: Uint8Array) => Buffer.from(bytes);

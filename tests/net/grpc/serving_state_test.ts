@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { ServingState } from "../../../lib/net/grpc/serving_state.ts";
 
-Deno.test("serving state: each watcher hears each change, none after it has had enough", () => {
+Deno.test("serving state: notifies each watcher of every change until it is disposed", () => {
   const state = new ServingState();
   const heard: string[] = [];
   const both = () => heard.push(`both ${state.serving}`);
@@ -18,7 +18,7 @@ Deno.test("serving state: each watcher hears each change, none after it has had 
   assertEquals([heard.length, state.serving], [3, true]);
 });
 
-Deno.test("serving state: a watcher may leave, or another come, while a change is told", () => {
+Deno.test("serving state: watchers can be added and removed during a notification", () => {
   const state = new ServingState(true);
   let heard = 0;
   const watching = state.watch(() => {

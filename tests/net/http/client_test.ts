@@ -49,7 +49,7 @@ Deno.test("HTTP client: posts JSON with a token over mutual TLS", async () => {
   await until(() => peer.open === 0, "the connection is closed");
 });
 
-Deno.test("HTTP client: sends nothing to a server that does not verify", async () => {
+Deno.test("HTTP client: sends nothing to a server that fails verification", async () => {
   for (
     const name of ["forged issuer of a v1 intermediate", "expired: root", "signed by the root"]
   ) {
@@ -125,7 +125,7 @@ Deno.test("HTTP client: reports truncated, non-HTTP and non-JSON responses", asy
   }
 });
 
-Deno.test("HTTP client: reads a large response over TLS up to the connection's end", async () => {
+Deno.test("HTTP client: reads a large close-delimited response over TLS", async () => {
   const text = "é".repeat(4_000_000);
   await using folder = await (await TempFolder.create()).writeTls({ ca: authority.cert });
   const respond = (socket: net.Socket) => socket.end(`HTTP/1.0 200 OK\r\n\r\n"${text}"`);

@@ -19,7 +19,7 @@ const grant = (stream: number, bytes: number) => frame(windowUpdate, 0, stream, 
 const initial = (bytes: number) => frame(settings, 0, 0, `0004${word(bytes)}`);
 const ACK = frame(settings, FrameFlag.ack, 0);
 
-/** A served connection whose inbound bytes come `cut` at a time. */
+/** A server connection that receives its inbound bytes in chunks of `cut` bytes. */
 class Connection {
   readonly data = new DataFrames();
   readonly scanner = new FrameScanner("server", FRAME_LIMITS, this.data);
@@ -28,7 +28,7 @@ class Connection {
     this.comes(PREFACE);
   }
 
-  /** Gives what the runtime sees of it. */
+  /** Feeds inbound bytes to the scanner and returns those that it passes to the runtime. */
   comes(bytes: Uint8Array): Buffer {
     const seen: Uint8Array[] = [];
     for (let at = 0; at < bytes.length; at += this.cut) {
@@ -43,7 +43,7 @@ class Connection {
     this.data.send(stream, { pieces, length: Buffer.concat(pieces).length, taken: () => {} });
   }
 
-  /** Every frame that may be sent now. */
+  /** Yields every DATA frame that flow control allows. */
   *goes(): Generator<{ stream: number; payload: Buffer }> {
     while (this.data.ready) {
       const buffer = Buffer.alloc(40_000);
@@ -59,7 +59,7 @@ class Connection {
   }
 }
 
-Deno.test("data frames: none before the headers are whole, none after a reset", () => {
+Deno.test("data frames: sends none before END_HEADERS or after RST_STREAM", () => {
   const connection = new Connection();
   connection.open(1, [new Uint8Array(70_000)], false);
   assertEquals(connection.sent, 0);
@@ -71,7 +71,7 @@ Deno.test("data frames: none before the headers are whole, none after a reset", 
   assertEquals(connection.sent, 0);
 });
 
-Deno.test("data frames: a new initial window counts from our ACK on", () => {
+Deno.test("data frames: applies a new initial window size once it is acknowledged", () => {
   const connection = new Connection();
   connection.comes(Buffer.concat([initial(3), initial(10)]));
   connection.scanner.outbound(ACK);
@@ -81,7 +81,7 @@ Deno.test("data frames: a new initial window counts from our ACK on", () => {
   assertEquals(connection.sent, 7);
 });
 
-Deno.test("data frames: the runtime sees what is granted beyond what was sent, and what is wrong", () => {
+Deno.test("data frames: forwards only surplus or invalid WINDOW_UPDATEs to the runtime", () => {
   const connection = new Connection();
   connection.open(1, [new Uint8Array(100)]);
   assertEquals([connection.sent, connection.comes(grant(0, 60)).length], [100, 0]);
@@ -89,7 +89,7 @@ Deno.test("data frames: the runtime sees what is granted beyond what was sent, a
   for (const wrong of [grant(1, 0), grant(9, 5)]) assertEquals(connection.comes(wrong), wrong);
 });
 
-Deno.test("data frames: under any grants no window is overdrawn or left unused, and every byte arrives", () => {
+Deno.test("data frames: uses each window exactly and keeps the byte order, for any updates", () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 40_000 }), { minLength: 1, maxLength: 5 });
   const step = fc.tuple(fc.constantFrom(-1, 0, 1, 3), fc.integer({ min: 1, max: 70_000 }));
   const last = [0, 1, 3].map((id) => [id, 1e6] as const);

@@ -1,4 +1,4 @@
-/** DATA frames on real sockets, to peers that read late, never, or leave. */
+/** Tests DATA frames on real sockets, with peers that read late, never read or reset the stream. */
 import { Buffer } from "node:buffer";
 import net from "node:net";
 import tls from "node:tls";
@@ -12,7 +12,7 @@ import { until } from "../sockets.ts";
 const WIDE = Uint8Array.of(0x70, 0, 0, 0);
 const ZERO = new Uint8Array(4);
 
-/** A client whose streams begin with this window. */
+/** A raw HTTP/2 client with the given initial stream window. */
 class Reader implements Disposable {
   readonly frames: { type: number; stream: number; payload: Buffer }[] = [];
   #rest = Buffer.alloc(0);
@@ -47,7 +47,7 @@ class Reader implements Disposable {
   }
 }
 
-/** A way to a port whose answers can be held up: the runtime's TLS reads on while it is paused. */
+/** Starts a relay whose responses can be paused. A paused TLS socket would keep reading. */
 async function valve(port: number, stack: DisposableStack) {
   const far = stack.adopt(net.connect(port, "127.0.0.1"), (one) => one.destroy());
   const server = net.createServer((near) => {
@@ -60,7 +60,7 @@ async function valve(port: number, stack: DisposableStack) {
 }
 
 for (const secure of [false, true]) {
-  Deno.test(`data writer: late readers hold the writer back and get their own bytes, TLS ${secure}`, async () => {
+  Deno.test(`data writer: applies backpressure and keeps each reader's bytes intact, TLS ${secure}`, async () => {
     await using authority = await Authority.create("Test Authority");
     await using serving = secure
       ? await SecureServing.start(await authority.issue({ names: "IP:127.0.0.1" }))
@@ -82,7 +82,7 @@ for (const secure of [false, true]) {
       peers.unshift({ far, reader, body, stream });
     }
     for (const { far, reader, body, stream } of peers) {
-      assert(stream.progress.taken < body.length, "what is not read is not taken");
+      assert(stream.progress.taken < body.length, "the write is blocked until the peer reads");
       far.resume();
       await until(() => reader.of(f.FrameType.headers, 1).length === 2, "trailers", 20_000);
       assert(Buffer.concat(reader.of(f.FrameType.data, 1)).subarray(5).equals(body));
@@ -92,7 +92,7 @@ for (const secure of [false, true]) {
 
 for (const path of [PATH, "/test.Service/Unary"]) {
   for (const code of [0, 8]) {
-    Deno.test(`data writer: a reset (${code}) frees a stream that waits for its window, ${path}`, async () => {
+    Deno.test(`data writer: RST_STREAM (${code}) frees a stream blocked by flow control, ${path}`, async () => {
       let calls = 0;
       const answer = () => f.bytes(++calls);
       await using serving = await Serving.start(
@@ -104,7 +104,10 @@ for (const path of [PATH, "/test.Service/Unary"]) {
       for (const id of [1, 3, 5, 7]) {
         const request = f.data(id, new Uint8Array(5), f.FrameFlag.endStream);
         reader.send(f.headers(id, f.grpcRequest(path)), request);
-        await until(() => reader.of(f.FrameType.headers, id).length > 0, "it is answered");
+        await until(
+          () => reader.of(f.FrameType.headers, id).length > 0,
+          "the response headers arrive",
+        );
         reader.send(f.frame(f.FrameType.rstStream, 0, id, Uint8Array.of(0, 0, 0, code)));
       }
       assertEquals(calls, 4);

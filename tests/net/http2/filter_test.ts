@@ -15,7 +15,7 @@ import {
 } from "./frames.ts";
 import { now, type SocketPair, socketPair, until } from "../sockets.ts";
 
-/** A gate on one end of a loopback connection, and everything it said. */
+/** A filter on one end of a loopback connection. Records its hook calls and events. */
 class Bench implements AsyncDisposable {
   readonly gate: Http2Filter;
   readonly far: SocketPair["far"];
@@ -46,7 +46,7 @@ class Bench implements AsyncDisposable {
     return new Bench(await socketPair(), side);
   }
 
-  /** Reads on both ends. */
+  /** Starts reading on both ends. */
   flow(): this {
     this.gate.on("data", (chunk: Uint8Array) => this.#passed.push(chunk));
     this.far.on("data", (chunk: Uint8Array) => this.#received.push(chunk));
@@ -63,69 +63,69 @@ class Bench implements AsyncDisposable {
 
   async [Symbol.asyncDispose]() {
     await this.#pair[Symbol.asyncDispose]();
-    await until(() => this.gate.closed, "the gate is closed with its socket");
+    await until(() => this.gate.closed, "the filter closes with its socket");
   }
 }
 
-Deno.test("gate: bytes go through both ways", async () => {
+Deno.test("HTTP/2 filter: passes bytes in both directions", async () => {
   await using bench = (await Bench.open("server")).flow();
   const session = concat(PREFACE, headers(1, bytes(30)), data(1, bytes(2000)));
   bench.far.write(session.subarray(0, 100));
-  await until(() => bench.passed.length === 100, "the first part came");
+  await until(() => bench.passed.length === 100, "the first part arrives");
   bench.far.write(session.subarray(100));
   bench.gate.write(data(1, bytes(5000)));
-  await until(() => bench.passed.length === session.length, "all came");
-  await until(() => bench.received.length === 5009, "all went");
+  await until(() => bench.passed.length === session.length, "all inbound bytes arrive");
+  await until(() => bench.received.length === 5009, "all outbound bytes arrive");
   assertEquals(bench.passed, session);
   assertEquals(bench.received, data(1, bytes(5000)));
   assertEquals(bench.said, ["preface"]);
 });
 
-Deno.test("gate: server: a GOAWAY is left out, and the connection goes on", async () => {
+Deno.test("HTTP/2 filter: a server drops GOAWAY and keeps the connection", async () => {
   await using bench = (await Bench.open("server")).flow();
   bench.far.write(concat(PREFACE, goaway(0, 0), data(1, bytes(10))));
-  await until(() => bench.passed.length === 24 + 19, "the rest came");
+  await until(() => bench.passed.length === 24 + 19, "the remaining frames arrive");
   assertEquals(bench.passed, concat(PREFACE, data(1, bytes(10))));
   assertEquals(bench.said, ["preface"]);
 });
 
-Deno.test("gate: client: a GOAWAY is reported, what came before passes, and the connection is closed", async () => {
+Deno.test("HTTP/2 filter: a client reports GOAWAY, passes earlier frames and closes", async () => {
   await using bench = (await Bench.open("client")).flow();
   bench.far.write(concat(settings(), data(1, bytes(10)), goaway(5, 2), data(1, bytes(10))));
-  await until(() => bench.gate.closed && bench.near.closed, "gate and socket are closed");
+  await until(() => bench.gate.closed && bench.near.closed, "the filter and socket are closed");
   assertEquals(bench.passed, concat(settings(), data(1, bytes(10))));
   assertEquals(bench.said[0], "drain 2 5");
 });
 
-Deno.test("gate: PING ACKs pass as often as PINGs went out", async () => {
+Deno.test("HTTP/2 filter: passes one PING ACK per PING sent", async () => {
   for (const side of ["server", "client"] as const) {
     await using bench = (await Bench.open(side)).flow();
     const head = side === "server" ? PREFACE : settings();
     bench.gate.write(side === "server" ? ping() : concat(PREFACE, ping()));
-    await until(() => bench.received.length > 0, "the PING went out");
+    await until(() => bench.received.length > 0, "the PING is sent");
     bench.far.write(concat(head, pingAck(), pingAck(), pingAck(), data(1, bytes(3))));
     const expected = concat(head, pingAck(), data(1, bytes(3)));
-    await until(() => bench.passed.length >= expected.length, "the rest came");
+    await until(() => bench.passed.length >= expected.length, "the remaining frames arrive");
     assertEquals(bench.passed, expected);
   }
 });
 
-Deno.test("gate: a peer that breaks the rules is cut off, and the reason told once", async () => {
+Deno.test("HTTP/2 filter: closes on a protocol violation and reports it once", async () => {
   await using bench = (await Bench.open("server")).flow();
   bench.far.write(concat(PREFACE, data(0, bytes(10))));
   bench.far.write(data(0, bytes(10)));
-  await until(() => bench.gate.closed && bench.near.closed, "gate and socket are closed");
+  await until(() => bench.gate.closed && bench.near.closed, "the filter and socket are closed");
   assertEquals(bench.said, ["violation protocol", "close"]);
 });
 
-Deno.test("gate: no preface, no session", async () => {
+Deno.test("HTTP/2 filter: closes a connection with an invalid preface", async () => {
   await using bench = (await Bench.open("server")).flow();
   bench.far.write("GET / HTTP/1.1\r\n\r\n");
-  await until(() => bench.gate.closed, "the gate is closed");
+  await until(() => bench.gate.closed, "the filter is closed");
   assertEquals([bench.said, bench.passed.length], [["violation preface", "close"], 0]);
 });
 
-Deno.test("gate: back-pressure outward: a peer that does not read stops the writer, and nothing is lost", async () => {
+Deno.test("HTTP/2 filter: applies outbound backpressure without losing data", async () => {
   await using bench = await Bench.open("server");
   bench.far.pause();
   const total = 32 * 1024 * 1024;
@@ -145,22 +145,22 @@ Deno.test("gate: back-pressure outward: a peer that does not read stops the writ
     await new Promise((resolve) => setTimeout(resolve, 100));
     stalled = bench.gate.blocked;
   }
-  assert(stalled, "the gate says that it is blocked");
-  assert(taken < total, `the kernel takes some, not all: ${taken}`);
+  assert(stalled, "the filter reports that it is blocked");
+  assert(taken < total, `the kernel buffers only part of the data: ${taken}`);
   assert(bench.gate.writableLength <= piece.length);
   let received = 0;
   bench.far.on("data", (chunk: Uint8Array) => received += chunk.length);
   bench.far.resume();
-  await until(() => taken >= total && received === taken, "all of it arrives", 10_000);
+  await until(() => taken >= total && received === taken, "all bytes arrive", 10_000);
   assert(!bench.gate.blocked);
 });
 
-Deno.test("gate: writers wait for room, get their turns in order, and never wait for a closed gate", async () => {
+Deno.test("HTTP/2 filter: whenWritable runs callbacks in order, on drain or on close", async () => {
   await using bench = await Bench.open("server");
   bench.far.pause();
   const order: number[] = [];
   bench.gate.whenWritable(() => order.push(0));
-  assertEquals(order, [0]); // there is room at once
+  assertEquals(order, [0]); // called synchronously while writable
   while (!bench.gate.writableNeedDrain || !bench.gate.blocked) {
     bench.gate.write(new Uint8Array(100_000));
     await new Promise((resolve) => setTimeout(resolve, 0));
@@ -169,7 +169,7 @@ Deno.test("gate: writers wait for room, get their turns in order, and never wait
   await new Promise((resolve) => setTimeout(resolve, 50));
   assertEquals(order, [0]);
   bench.far.resume();
-  await until(() => order.length === 4, "all had their turns");
+  await until(() => order.length === 4, "every callback has run");
   assertEquals(order, [0, 1, 2, 3]);
   bench.far.pause();
   while (!bench.gate.writableNeedDrain || !bench.gate.blocked) {
@@ -178,28 +178,28 @@ Deno.test("gate: writers wait for room, get their turns in order, and never wait
   }
   bench.gate.whenWritable(() => order.push(4));
   bench.gate.destroy();
-  await until(() => order.length === 5, "who waited hears of it");
+  await until(() => order.length === 5, "the waiting callback runs on close");
   bench.gate.whenWritable(() => order.push(5));
   assertEquals(order.at(-1), 5);
 });
 
-Deno.test("gate: a peer that asks on and on without reading is cut off", async () => {
+Deno.test("HTTP/2 filter: disconnects a peer that sends PINGs without reading", async () => {
   await using bench = await Bench.open("server");
   bench.far.pause();
   bench.far.write(PREFACE);
   bench.gate.resume();
-  await until(() => bench.said.length === 1, "the preface came");
+  await until(() => bench.said.length === 1, "the preface arrives");
   bench.gate.write(new Uint8Array(25_000_000));
-  await until(() => bench.gate.blocked, "the gate is blocked");
+  await until(() => bench.gate.blocked, "the filter is blocked");
   bench.far.write(ping());
-  await until(() => bench.gate.closed, "the gate is closed");
+  await until(() => bench.gate.closed, "the filter is closed");
   assertEquals(bench.said, ["preface", "violation unread", "close"]);
 });
 
-Deno.test("gate: back-pressure inward: who does not read stops the peer, and nothing is lost", async () => {
+Deno.test("HTTP/2 filter: applies inbound backpressure without losing data", async () => {
   await using bench = await Bench.open("server");
   const piece = data(1, bytes(16_000));
-  const count = 1500; // 24 MB, more than the kernel holds
+  const count = 1500; // 24 MB, more than the kernel buffers
   let sent = 0;
   const send = () => {
     if (sent++ < count) bench.far.write(piece, send);
@@ -210,25 +210,25 @@ Deno.test("gate: back-pressure inward: who does not read stops the peer, and not
     last = sent;
     await new Promise((resolve) => setTimeout(resolve, 100));
   }
-  assert(sent < count, `the peer is stopped: ${sent} of ${count}`);
-  assert(bench.gate.readableLength < 256 * 1024, `held: ${bench.gate.readableLength} bytes`);
+  assert(sent < count, `the peer is blocked: ${sent} of ${count}`);
+  assert(bench.gate.readableLength < 256 * 1024, `buffered: ${bench.gate.readableLength} bytes`);
   let received = 0;
   bench.gate.on("data", (chunk: Uint8Array) => received += chunk.length);
   const expected = PREFACE.length + count * piece.length;
-  await until(() => received === expected, "all of it arrives", 10_000);
+  await until(() => received === expected, "all bytes arrive", 10_000);
 });
 
-Deno.test("gate: a peer that closes only its half loses the connection", async () => {
+Deno.test("HTTP/2 filter: closes the connection when the peer half-closes", async () => {
   await using bench = (await Bench.open("server")).flow();
   bench.far.write(concat(PREFACE, data(1, bytes(10))));
   bench.far.end();
-  await until(() => bench.gate.closed && bench.near.closed, "gate and socket are closed");
+  await until(() => bench.gate.closed && bench.near.closed, "the filter and socket are closed");
   assertEquals(bench.passed.length, 24 + 19);
-  assertEquals(bench.said, ["preface", "end", "close"]); // in order, so the session ends in order
+  assertEquals(bench.said, ["preface", "end", "close"]); // "end" first, for a clean session end
   await until(() => bench.far.readableEnded, "the peer sees the end");
 });
 
-Deno.test("gate: a socket that dies takes the gate along, and a write that waits is settled", async () => {
+Deno.test("HTTP/2 filter: a socket reset closes the filter and settles pending writes", async () => {
   await using bench = await Bench.open("server");
   bench.far.pause();
   let settled = 0;
@@ -241,20 +241,20 @@ Deno.test("gate: a socket that dies takes the gate along, and a write that waits
     });
   };
   write();
-  await until(() => bench.gate.blocked, "the gate is blocked");
+  await until(() => bench.gate.blocked, "the filter is blocked");
   bench.far.resetAndDestroy();
-  await until(() => bench.gate.closed && bench.near.closed, "gate and socket are closed");
+  await until(() => bench.gate.closed && bench.near.closed, "the filter and socket are closed");
   await until(() => settled === written, "every write is settled");
 });
 
-Deno.test("gate: destroying it closes the connection", async () => {
+Deno.test("HTTP/2 filter: destroy() closes the connection", async () => {
   await using bench = (await Bench.open("client")).flow();
   bench.gate.destroy();
-  await until(() => bench.far.readableEnded || bench.far.closed, "the peer sees it");
+  await until(() => bench.far.readableEnded || bench.far.closed, "the peer sees the close");
   assert(bench.near.destroyed);
 });
 
-Deno.test("gate: both addresses can be seen, and who the peer is once it is known", async () => {
+Deno.test("HTTP/2 filter: exposes both addresses and the peer's identity", async () => {
   await using pair = await socketPair();
   const identity = { uris: ["spiffe://example.org/ns/a/sa/b"], dnsNames: [] };
   const gate = new Http2Filter(pair.near, { side: "server", now, identity });

@@ -30,7 +30,7 @@ import {
 } from "./frames.ts";
 import { runs } from "../../scale.ts";
 
-/** Everything a scanner lets pass of these chunks, and how it ended. */
+/** Scans the chunks. Returns the bytes passed, the drop count and any drain or violation. */
 function scan(
   scanner: FrameScanner,
   chunks: readonly Uint8Array[],
@@ -49,7 +49,7 @@ function scan(
   return { passed: concat(...passed), dropped, end };
 }
 
-/** The input whole, cut in two at every place, and byte by byte. */
+/** Returns the input whole, byte by byte, and split in two at every offset. */
 function everyCut(input: Uint8Array): Uint8Array[][] {
   const cuts = [[input], [...input].map((byte) => Uint8Array.of(byte))];
   for (let at = 1; at < input.length; at++) cuts.push([input.subarray(0, at), input.subarray(at)]);
@@ -83,7 +83,7 @@ const SESSION = concat(
   reset(3),
 );
 
-Deno.test("frame scanner: an ordinary session passes unchanged, however it is cut", () => {
+Deno.test("frame scanner: passes a valid session unchanged, at any chunk boundary", () => {
   for (const chunks of everyCut(concat(PREFACE, SESSION))) {
     const { passed, dropped, end } = scan(new FrameScanner("server"), chunks);
     assertEquals(passed, concat(PREFACE, SESSION));
@@ -91,7 +91,7 @@ Deno.test("frame scanner: an ordinary session passes unchanged, however it is cu
   }
 });
 
-Deno.test("frame scanner: whole chunks pass without a copy", () => {
+Deno.test("frame scanner: passes whole chunks without copying", () => {
   const scanner = open("server");
   const chunk = concat(headers(1, bytes(40)), data(1, bytes(500)));
   const { pass } = scanner.inbound(chunk, 0);
@@ -99,7 +99,7 @@ Deno.test("frame scanner: whole chunks pass without a copy", () => {
   assertEquals(pass[0]!.buffer, chunk.buffer);
 });
 
-Deno.test("frame scanner: nothing passes before the preface is whole", () => {
+Deno.test("frame scanner: passes nothing until the preface is complete", () => {
   const scanner = new FrameScanner("server");
   for (const byte of PREFACE.subarray(0, 23)) {
     assertEquals(scanner.inbound(Uint8Array.of(byte), 0).pass, []);
@@ -109,7 +109,7 @@ Deno.test("frame scanner: nothing passes before the preface is whole", () => {
   assert(!scanner.awaitsPreface);
 });
 
-Deno.test("frame scanner: a preface wrong at any byte is refused at that byte", () => {
+Deno.test("frame scanner: rejects a preface at its first wrong byte", () => {
   for (let at = 0; at < PREFACE.length; at++) {
     const wrong = PREFACE.slice();
     wrong[at]! ^= 0x20;
@@ -123,19 +123,19 @@ Deno.test("frame scanner: a preface wrong at any byte is refused at that byte", 
   }
 });
 
-Deno.test("frame scanner: a server begins with SETTINGS, or speaks something else", () => {
+Deno.test("frame scanner: requires a server to start with SETTINGS", () => {
   assertEquals(scan(new FrameScanner("client"), [settings()]).passed, settings());
   for (
     const wrong of [data(1, bytes(3)), settingsAck(), goaway(0, 0, "x".repeat(5000)), bytes(20, 3)]
   ) {
     violates("preface", new FrameScanner("client"), wrong);
   }
-  // One that turns us away need not begin.
+  // A server that refuses the connection may send GOAWAY without SETTINGS.
   const { passed, end } = scan(new FrameScanner("client"), [goaway(0, 12, "not you")]);
   assertEquals([passed.length, end], [0, { drain: { code: 12, lastStream: 0, debug: "not you" } }]);
 });
 
-Deno.test("frame scanner: a client's GOAWAY never passes, wherever it is cut", () => {
+Deno.test("frame scanner: drops a client's GOAWAY, at any chunk boundary", () => {
   const before = headers(1, bytes(40));
   const after = data(1, bytes(30));
   for (const chunks of everyCut(concat(before, goaway(1, 0, "bye"), after))) {
@@ -145,7 +145,7 @@ Deno.test("frame scanner: a client's GOAWAY never passes, wherever it is cut", (
   }
 });
 
-Deno.test("frame scanner: a server's GOAWAY is reported, wherever it is cut, and ends the connection", () => {
+Deno.test("frame scanner: reports a server's GOAWAY and stops, at any chunk boundary", () => {
   const before = data(1, bytes(30));
   for (const chunks of everyCut(concat(before, goaway(7, 11, "too_many_pings"), before))) {
     const { passed, end } = scan(open("client"), chunks);
@@ -154,7 +154,7 @@ Deno.test("frame scanner: a server's GOAWAY is reported, wherever it is cut, and
   }
 });
 
-Deno.test("frame scanner: of a GOAWAY's debug data a bounded part is kept", () => {
+Deno.test("frame scanner: truncates GOAWAY debug data", () => {
   const { end } = scan(open("client"), [goaway(0x7fff_ffff, 0, "x".repeat(5000))]);
   assertEquals(end.drain, { code: 0, lastStream: 0x7fff_ffff, debug: "x".repeat(DEBUG_BYTES) });
 });
@@ -167,7 +167,7 @@ for (const side of ["server", "client"] as const) {
       settingsAck(),
     ]] as const
   ) {
-    Deno.test(`frame scanner: ${side}: as many ${what} ACKs pass as were asked for`, () => {
+    Deno.test(`frame scanner: ${side}: passes one ${what} ACK per ${what} sent`, () => {
       for (const ours of everyCut(concat(asked, data(1, bytes(20)), asked))) {
         for (const chunks of everyCut(concat(answer, answer, answer, data(1, bytes(5))))) {
           const scanner = open(side);
@@ -179,7 +179,7 @@ for (const side of ["server", "client"] as const) {
       }
     });
 
-    Deno.test(`frame scanner: ${side}: an unasked ${what} ACK is not made up for by a later ${what}`, () => {
+    Deno.test(`frame scanner: ${side}: an unsolicited ${what} ACK does not count for a later ${what}`, () => {
       const scanner = open(side);
       assertEquals(scan(scanner, [answer, answer]).passed.length, 0);
       scanner.outbound(asked);
@@ -187,7 +187,7 @@ for (const side of ["server", "client"] as const) {
     });
   }
 
-  Deno.test(`frame scanner: ${side}: our own ACKs ask for nothing`, () => {
+  Deno.test(`frame scanner: ${side}: outbound ACKs do not solicit inbound ACKs`, () => {
     const scanner = open(side);
     scanner.outbound(concat(pingAck(), settingsAck()));
     assertEquals(scan(scanner, [pingAck(), settingsAck()]).passed.length, 0);
@@ -198,7 +198,7 @@ for (const side of ["server", "client"] as const) {
   });
 }
 
-Deno.test("frame scanner: a frame larger than we allow is refused before its payload comes", () => {
+Deno.test("frame scanner: rejects an oversized frame from its header alone", () => {
   const header = data(1, bytes(16_385)).subarray(0, 9);
   violates("frame_size", open("server"), header);
   const roomy = open("server");
@@ -208,7 +208,7 @@ Deno.test("frame scanner: a frame larger than we allow is refused before its pay
   violates("frame_size", roomy, data(1, bytes(32_769)));
 });
 
-Deno.test("frame scanner: frames of a fixed length have that length", () => {
+Deno.test("frame scanner: rejects fixed-size frames of the wrong length", () => {
   for (
     const wrong of [
       frame(FrameType.ping, 0, 0, bytes(7)),
@@ -223,7 +223,7 @@ Deno.test("frame scanner: frames of a fixed length have that length", () => {
   violates("frame_size", open("client"), frame(FrameType.goaway, 0, 0, bytes(7)));
 });
 
-Deno.test("frame scanner: frames of the connection and of streams stay where they belong", () => {
+Deno.test("frame scanner: rejects a stream ID that is invalid for the frame type", () => {
   for (
     const wrong of [
       frame(FrameType.ping, 0, 1, bytes(8)),
@@ -237,7 +237,7 @@ Deno.test("frame scanner: frames of the connection and of streams stay where the
   ) violates("protocol", open("server"), wrong);
 });
 
-Deno.test("frame scanner: a header block is not interrupted, and only it continues", () => {
+Deno.test("frame scanner: rejects interrupted header blocks and stray CONTINUATIONs", () => {
   const begun = headers(1, bytes(20), 0);
   violates("protocol", open("server"), begun, data(1, bytes(3)));
   violates("protocol", open("server"), begun, ping());
@@ -253,14 +253,14 @@ Deno.test("frame scanner: a header block is not interrupted, and only it continu
   );
 });
 
-Deno.test("frame scanner: a header block has a bounded size and a bounded number of parts", () => {
+Deno.test("frame scanner: limits a header block's size and CONTINUATION count", () => {
   const scanner = () => open("server", { headerBlock: 100, continuations: 2 });
   violates("header_flood", scanner(), headers(1, bytes(101)));
   violates("header_flood", scanner(), headers(1, bytes(60), 0), continuation(1, bytes(41)));
   const parts = [headers(1, bytes(1), 0), continuation(1, bytes(1)), continuation(1, bytes(1))];
   violates("header_flood", scanner(), ...parts, continuation(1, bytes(1), FrameFlag.endHeaders));
   const whole = [headers(1, bytes(60), 0), continuation(1, bytes(40), FrameFlag.endHeaders)];
-  assertEquals(scan(scanner(), [...whole, ...whole]).end, {}); // each block counts anew
+  assertEquals(scan(scanner(), [...whole, ...whole]).end, {}); // the limits apply per block
 });
 
 const FLOODS: readonly [ViolationReason, keyof FrameLimits, Uint8Array][] = [
@@ -276,7 +276,7 @@ const FLOODS: readonly [ViolationReason, keyof FrameLimits, Uint8Array][] = [
 ];
 
 for (const [reason, limit, one] of FLOODS) {
-  Deno.test(`frame scanner: ${reason} by frames of type ${one[3]} ends the connection; the same over time does not`, () => {
+  Deno.test(`frame scanner: ${reason}: rejects a burst of type ${one[3]} frames, but not a steady rate`, () => {
     const scanner = open("server", { [limit]: { burst: 5, perSecond: 2 } });
     for (let second = 0; second < 20; second++) {
       assertEquals(scan(scanner, [one, one], second * 1000).end, {});
@@ -286,7 +286,7 @@ for (const [reason, limit, one] of FLOODS) {
   });
 }
 
-Deno.test("frame scanner: PINGs are counted anew when we send DATA or HEADERS", () => {
+Deno.test("frame scanner: outbound DATA or HEADERS resets the PING allowance", () => {
   const scanner = open("server", { pings: { burst: 3, perSecond: 0 } });
   for (const ours of [data(1, bytes(9)), headers(1, bytes(9)), data(3, bytes(1))]) {
     assertEquals(scan(scanner, [ping(), ping(), ping()]).end, {});
@@ -297,20 +297,20 @@ Deno.test("frame scanner: PINGs are counted anew when we send DATA or HEADERS", 
   violates("ping_flood", scanner, ping());
 });
 
-Deno.test("frame scanner: a clock that steps back gives nothing away", () => {
+Deno.test("frame scanner: a clock that steps back does not refill an allowance", () => {
   const scanner = open("server", { resets: { burst: 2, perSecond: 1 } });
   assertEquals(scan(scanner, [reset(1), reset(1)], 5000).end, {});
   assertEquals(scan(scanner, [reset(1)], 0).end.violation?.reason, "reset_flood");
 });
 
-Deno.test("frame scanner: frames of unknown types are left out", () => {
+Deno.test("frame scanner: drops frames of unknown types", () => {
   const { passed, dropped } = scan(open("server"), [
     concat(frame(0x10, 0xff, 0, bytes(30)), data(1, bytes(2)), frame(0xff, 0, 9, bytes(0))),
   ]);
   assertEquals([passed, dropped], [data(1, bytes(2)), 2]);
 });
 
-Deno.test("frame scanner: after a violation nothing passes any more", () => {
+Deno.test("frame scanner: passes nothing after a violation", () => {
   const scanner = open("server");
   violates("protocol", scanner, continuation(1, bytes(3)));
   const { pass, violation } = scanner.inbound(data(1, bytes(3)), 0);
@@ -328,7 +328,7 @@ const anyFrame = fc.record({
 }).map(({ type, flags, stream, length }) => frame(type, flags, stream, bytes(length)));
 
 for (const side of ["server", "client"] as const) {
-  Deno.test(`frame scanner: ${side}: what passes does not depend on how random frames are cut`, () => {
+  Deno.test(`frame scanner: ${side}: output for random frames is independent of chunk boundaries`, () => {
     fc.assert(
       fc.property(
         fc.array(anyFrame, { maxLength: 12 }),
@@ -352,7 +352,7 @@ for (const side of ["server", "client"] as const) {
   });
 }
 
-/** None of the frames that crash or hang the runtime is among these. */
+/** Asserts that `passed` has none of the frames that crash or hang the runtime. */
 function noneThatKills(passed: Uint8Array): void {
   for (let at = 0; at + 9 <= passed.length;) {
     const [length, type, flags] = [

@@ -1,5 +1,5 @@
 /**
- * HTTP/2 frames written by hand, for peers that no library would be.
+ * Builds raw HTTP/2 frames, to simulate peers that a library cannot.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import { FrameFlag, FrameType, PREFACE } from "../../../lib/net/http2/frames.ts"
 
 export { FrameFlag, FrameType, PREFACE };
 
-/** One frame. */
+/** Encodes one frame. */
 export function frame(
   type: number,
   flags: number,
@@ -23,7 +23,6 @@ export function frame(
   return out;
 }
 
-/** Bytes one after the other. */
 export function concat(...parts: readonly Uint8Array[]): Uint8Array {
   const out = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
   let at = 0;
@@ -34,7 +33,7 @@ export function concat(...parts: readonly Uint8Array[]): Uint8Array {
   return out;
 }
 
-/** `count` bytes that are not all alike. */
+/** Returns `count` bytes of a deterministic, non-constant pattern. */
 export function bytes(count: number, seed = 1): Uint8Array {
   const result = new Uint8Array(count);
   for (let i = 0; i < count; i++) result[i] = i * 31 + seed * 17;
@@ -55,7 +54,6 @@ export const headers = (stream: number, block: Uint8Array, flags: number = Frame
 export const continuation = (stream: number, block: Uint8Array, flags = 0) =>
   frame(FrameType.continuation, flags, stream, block);
 
-/** GOAWAY. */
 export function goaway(lastStream: number, code: number, debug = ""): Uint8Array {
   const payload = new Uint8Array(8);
   new DataView(payload.buffer).setUint32(0, lastStream);
@@ -63,7 +61,7 @@ export function goaway(lastStream: number, code: number, debug = ""): Uint8Array
   return frame(FrameType.goaway, 0, 0, concat(payload, new TextEncoder().encode(debug)));
 }
 
-/** A request for a gRPC method, as one header block without Huffman coding or indexing. */
+/** Encodes the header block of a gRPC request, without Huffman coding or dynamic indexing. */
 export function grpcRequest(path: string): Uint8Array {
   const literal = (name: string, value: string) => {
     const text = new TextEncoder();

@@ -3,7 +3,7 @@ import { ConnectionTraffic } from "../../../lib/net/http2/traffic.ts";
 import { UnackedWatch } from "../../../lib/server/session/unacked_watch.ts";
 
 for (const [window, id] of [["stream", 1], ["connection", 0]] as const) {
-  Deno.test(`traffic: ${window} credit is progress only for bulk data that was sent`, () => {
+  Deno.test(`traffic: ${window} credit counts as progress only after bulk data was sent`, () => {
     const traffic = new ConnectionTraffic(() => 0);
     const stream = traffic.of(1);
     traffic.sent(1, 25);
@@ -27,7 +27,7 @@ Deno.test("traffic: a busy stream does not keep a stalled one alive", () => {
   assertEquals([stalled.sendIdle, busy.sendIdle], [2000, 0]);
 });
 
-Deno.test("traffic: a marker confirms the bytes before it, and unanswered markers are bounded", () => {
+Deno.test("traffic: a marker PING confirms earlier bytes, and pending markers are bounded", () => {
   const traffic = new ConnectionTraffic(() => 0);
   const stream = traffic.of(1);
   assertEquals([traffic.takeMarker(), traffic.pingAnswered()], [false, false]);

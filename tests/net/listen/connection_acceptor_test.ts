@@ -7,7 +7,7 @@ import { ClientLeftError } from "../../../lib/net/tls/server_handshake.ts";
 import { settle } from "../fakes.ts";
 import { now } from "../sockets.ts";
 
-/** A door before which connections stay half-open, and whom it turned away. */
+/** An acceptor whose connections never finish their handshake. Records refusals. */
 class Bench implements AsyncDisposable {
   readonly refused: string[] = [];
   readonly #sockets: net.Socket[] = [];
@@ -17,7 +17,7 @@ class Bench implements AsyncDisposable {
     this.#door = new ConnectionAcceptor({ inject() {} }, {
       now,
       secure: (socket) =>
-        // a handshake that does not go on
+        // The handshake never completes.
         new Promise((_, reject) => socket.once("close", () => reject(new ClientLeftError("gone")))),
       hooks: { refused: (reason, address) => void this.refused.push(`${reason} ${address}`) },
       prefaceDeadline: 60_000,
@@ -43,7 +43,7 @@ class Bench implements AsyncDisposable {
 }
 
 for (const cap of ["unfinished", "connections"] as const) {
-  Deno.test(`doorkeeper: an address that leaves connections half-open keeps no other out: ${cap}`, async () => {
+  Deno.test(`acceptor: one address's stalled handshakes cannot exhaust the ${cap} limit`, async () => {
     const limiter = new ConnectionLimiter(cap === "connections" ? 100 : Infinity);
     await using bench = new Bench({ maxUnfinished: cap === "unfinished" ? 100 : 1000, limiter });
     const hog = bench.open("192.0.2.1", 100);
@@ -55,11 +55,11 @@ for (const cap of ["unfinished", "connections"] as const) {
     assertEquals(again!.destroyed, true);
     assertEquals(bench.refused.at(-1), `${cap} 192.0.2.1`);
     await settle();
-    assertEquals(limiter.taken, 100, "what gave way is counted off once");
+    assertEquals(limiter.taken, 100, "the evicted connection is released once");
   });
 }
 
-Deno.test("doorkeeper: where many addresses have few each, those that came first go on", async () => {
+Deno.test("acceptor: refuses a new connection if no address holds many handshakes", async () => {
   await using bench = new Bench({ maxUnfinished: 100, limiter: new ConnectionLimiter(Infinity) });
   for (let i = 0; i < 20; i++) bench.open(`192.0.2.${i}`, 5);
   const [late] = bench.open("198.51.100.1");

@@ -1,14 +1,14 @@
 import { assertEquals } from "@std/assert";
 import { ConnectionLimiter, type PortQuota } from "../../../lib/net/listen/connection_limiter.ts";
 
-/** How many a port gets until it is refused. */
+/** Takes slots until the port is refused or has 1,000, and returns their number. */
 function fill(port: PortQuota): number {
   let count = 0;
   while (count < 1000 && port.take()) count++;
   return count;
 }
 
-Deno.test("connection room: all ports together take no more than there is", () => {
+Deno.test("connection limiter: the limit applies to all ports together", () => {
   const limiter = new ConnectionLimiter(100);
   const ports = [limiter.port(), limiter.port(), limiter.port()];
   for (let i = 0; i < 3000; i++) ports[i % 3]!.take();
@@ -17,15 +17,15 @@ Deno.test("connection room: all ports together take no more than there is", () =
   assertEquals([ports[0]!.take(), ports[1]!.take(), limiter.taken], [true, false, 100]);
 });
 
-Deno.test("connection room: a port that is full leaves some for each of the others", () => {
+Deno.test("connection limiter: reserves slots for the other ports", () => {
   const limiter = new ConnectionLimiter(100);
   const [one, two, three] = [limiter.port(), limiter.port(), limiter.port()];
-  assertEquals(fill(one), 84); // 8 are kept for each
+  assertEquals(fill(one), 84); // 8 are reserved for each of the others
   assertEquals([fill(two), fill(three)], [8, 8]);
   assertEquals(limiter.taken, 100);
 });
 
-Deno.test("connection room: a port that is closed takes nothing; what it took counts until it is given back", () => {
+Deno.test("connection limiter: a closed port takes no slots and holds its own until released", () => {
   const limiter = new ConnectionLimiter(40);
   const [one, two] = [limiter.port(), limiter.port()];
   assertEquals(fill(one), 35);
@@ -35,7 +35,7 @@ Deno.test("connection room: a port that is closed takes nothing; what it took co
   assertEquals([fill(two), limiter.taken], [35, 40]);
 });
 
-Deno.test("connection room: without a cap there is always room", () => {
+Deno.test("connection limiter: never refuses if the limit is infinite", () => {
   const limiter = new ConnectionLimiter(Infinity);
   const [one] = [limiter.port(), limiter.port()];
   assertEquals(fill(one), 1000);

@@ -10,7 +10,7 @@ import {
 import { bytes, concat, data, PREFACE } from "../http2/frames.ts";
 import { now, RawPeer, until } from "../sockets.ts";
 
-/** A listener whose connections go nowhere, and everything it said. */
+/** A listener that collects its connections without serving them, and records hook calls. */
 class Bench implements AsyncDisposable {
   readonly said: string[] = [];
   readonly gates: Http2Filter[] = [];
@@ -43,23 +43,23 @@ class Bench implements AsyncDisposable {
     const listener = await this.#listener;
     await listener[Symbol.asyncDispose]();
     for (const gate of this.gates) gate.destroy();
-    await until(() => this.gates.every((gate) => gate.closed), "every gate is closed");
+    await until(() => this.gates.every((gate) => gate.closed), "every filter is closed");
   }
 }
 
-Deno.test("listener: a client whose preface is whole is handed over, with what it sent", async () => {
+Deno.test("listener: hands over a connection with its buffered bytes after the preface", async () => {
   await using bench = new Bench();
   await using peer = await bench.dial(PREFACE.subarray(0, 10));
   peer.socket.write(concat(PREFACE.subarray(10), data(1, bytes(20))));
-  await until(() => bench.gates.length === 1, "handed over");
+  await until(() => bench.gates.length === 1, "the connection is accepted");
   const received: Uint8Array[] = [];
   bench.gates[0]!.on("data", (chunk: Uint8Array) => received.push(chunk));
-  await until(() => concat(...received).length === 24 + 29, "all came");
+  await until(() => concat(...received).length === 24 + 29, "all bytes arrive");
   assertEquals(bench.gates[0]!.remotePort, peer.socket.localPort);
   assertEquals(bench.said, []);
 });
 
-Deno.test("listener: who does not finish the preface in time is dropped; who did may be idle", async () => {
+Deno.test("listener: drops clients that miss the preface deadline, but not idle ones", async () => {
   await using bench = new Bench({ prefaceDeadline: 60 });
   await using idle = await bench.dial(PREFACE);
   await using silent = await bench.dial();
@@ -70,61 +70,61 @@ Deno.test("listener: who does not finish the preface in time is dropped; who did
   assertEquals(bench.said, ["refused deadline 127.0.0.1", "refused deadline 127.0.0.1"]);
 });
 
-Deno.test("listener: who speaks something else is dropped at once", async () => {
+Deno.test("listener: drops a client that does not speak HTTP/2", async () => {
   await using bench = new Bench();
   await using peer = await bench.dial(new TextEncoder().encode("GET / HTTP/1.1\r\n\r\n"));
   await until(() => peer.closed, "dropped");
   assertEquals([bench.said, bench.gates.length], [["violation preface 127.0.0.1"], 0]);
 });
 
-Deno.test("listener: connections without a preface have a cap of their own", async () => {
+Deno.test("listener: limits connections without a preface separately", async () => {
   await using bench = new Bench({ maxUnfinished: 2 });
   await using _ready = await bench.dial(PREFACE);
-  await until(() => bench.gates.length === 1, "handed over");
+  await until(() => bench.gates.length === 1, "the first connection is accepted");
   await using first = await bench.dial();
   await using _second = await bench.dial();
   await using third = await bench.dial();
-  await until(() => third.closed, "the third is turned away");
+  await until(() => third.closed, "the connection over the limit is refused");
   assertEquals(bench.said, ["refused unfinished 127.0.0.1"]);
-  first.socket.write(PREFACE); // makes room
-  await until(() => bench.gates.length === 2, "handed over");
+  first.socket.write(PREFACE); // frees a slot
+  await until(() => bench.gates.length === 2, "the waiting connection is accepted");
   await using fourth = await bench.dial(PREFACE);
-  await until(() => bench.gates.length === 3, "there is room again");
+  await until(() => bench.gates.length === 3, "the freed slot is used");
   assert(!fourth.closed);
 });
 
 for (const reason of ["connections", "address"] as const) {
-  Deno.test(`listener: there is a cap for ${reason}, and those that are open count`, async () => {
+  Deno.test(`listener: enforces the ${reason} limit on open connections`, async () => {
     await using bench = new Bench(
       reason === "connections" ? { limiter: new ConnectionLimiter(2) } : { maxPerAddress: 2 },
     );
     await using first = await bench.dial(PREFACE);
     await using _second = await bench.dial(PREFACE);
-    await until(() => bench.gates.length === 2, "two are handed over");
+    await until(() => bench.gates.length === 2, "two connections are accepted");
     await using third = await bench.dial(PREFACE);
-    await until(() => third.closed, "the third is turned away");
+    await until(() => third.closed, "the third connection is refused");
     assertEquals(bench.said, [`refused ${reason} 127.0.0.1`]);
     first.socket.destroy();
-    await until(() => bench.gates[0]!.closed, "the first is gone");
+    await until(() => bench.gates[0]!.closed, "the first connection is closed");
     await using fourth = await bench.dial(PREFACE);
-    await until(() => bench.gates.length === 3, "there is room again");
+    await until(() => bench.gates.length === 3, "the freed slot is used");
     assert(!fourth.closed);
   });
 }
 
-Deno.test("listener: ports share the room, what is kept for another port included", async () => {
-  const limiter = new ConnectionLimiter(8); // a quarter of a half is kept for each of two
+Deno.test("listener: ports share one connection limit, with slots reserved for each", async () => {
+  const limiter = new ConnectionLimiter(8); // each port reserves a quarter of its half: 1 slot
   await using one = new Bench({ limiter });
   await using other = new Bench({ limiter });
   await using peers = new AsyncDisposableStack();
   for (let i = 0; i < 7; i++) peers.use(await one.dial(PREFACE));
-  await until(() => one.gates.length === 7, "seven are handed over");
+  await until(() => one.gates.length === 7, "seven connections are accepted");
   await using late = await one.dial(PREFACE);
-  await until(() => late.closed, "the eighth is turned away");
+  await until(() => late.closed, "the eighth connection is refused");
   await using _first = await other.dial(PREFACE);
-  await until(() => other.gates.length === 1, "the other port lets one in");
+  await until(() => other.gates.length === 1, "the other port accepts one connection");
   await using second = await other.dial(PREFACE);
-  await until(() => second.closed, "that was the last");
+  await until(() => second.closed, "the other port refuses a second connection");
   assertEquals([one.said, other.said, limiter.taken], [
     ["refused connections 127.0.0.1"],
     ["refused connections 127.0.0.1"],
@@ -132,7 +132,7 @@ Deno.test("listener: ports share the room, what is kept for another port include
   ]);
 });
 
-Deno.test("listener: a port in use is said to be, with the address", async () => {
+Deno.test("listener: reports a port in use, with its address", async () => {
   const taker = { inject: () => {} };
   await using first = await listen({ host: "127.0.0.1", port: 0 }, taker, { now });
   const { port } = first.address;
@@ -144,7 +144,7 @@ Deno.test("listener: a port in use is said to be, with the address", async () =>
   assertEquals((error.cause as NodeJS.ErrnoException).code, "EADDRINUSE");
 });
 
-Deno.test("listener: an address that is not ours is said to be none", async () => {
+Deno.test("listener: reports an address that is not local", async () => {
   await assertRejects(
     () => listen({ host: "192.0.2.1", port: 0 }, { inject: () => {} }, { now }),
     ListenError,
@@ -152,7 +152,7 @@ Deno.test("listener: an address that is not ours is said to be none", async () =
   );
 });
 
-Deno.test("listener: a host name that is not known is said to be so", async () => {
+Deno.test("listener: reports a host name that does not resolve", async () => {
   await assertRejects(
     () => listen({ host: "no-such-host.invalid", port: 0 }, { inject: () => {} }, { now }),
     ListenError,
@@ -160,7 +160,7 @@ Deno.test("listener: a host name that is not known is said to be so", async () =
   );
 });
 
-Deno.test("listener: IPv6 with and without brackets", async () => {
+Deno.test("listener: accepts IPv6 addresses with and without brackets", async () => {
   for (const host of ["[::1]", "::1"]) {
     const gates: Http2Filter[] = [];
     const taker = { inject: (gate: Http2Filter) => void gates.push(gate) };
@@ -168,7 +168,7 @@ Deno.test("listener: IPv6 with and without brackets", async () => {
     assertEquals(listener.address.host, "::1");
     await using peer = new RawPeer(listener.address.port, "::1");
     peer.socket.write(PREFACE);
-    await until(() => gates.length === 1, "handed over");
+    await until(() => gates.length === 1, "the connection is accepted");
     assertEquals(gates[0]!.remoteAddress, "::1");
     const again = listen({ host, port: listener.address.port }, taker, { now });
     await assertRejects(() => again, ListenError, `[::1]:${listener.address.port}: the port`);
@@ -177,7 +177,7 @@ Deno.test("listener: IPv6 with and without brackets", async () => {
   }
 });
 
-Deno.test("listener: closed, it accepts no more, drops the unfinished and leaves the others", async () => {
+Deno.test("listener: closing stops accepting and drops only connections without a preface", async () => {
   const gates: Http2Filter[] = [];
   const listener = await listen({ host: "127.0.0.1", port: 0 }, {
     inject: (gate) => void gates.push(gate),
@@ -189,27 +189,30 @@ Deno.test("listener: closed, it accepts no more, drops the unfinished and leaves
   unfinished.socket.write(PREFACE.subarray(0, 5));
   await until(() => gates.length === 1 && !unfinished.socket.connecting, "both are connected");
   await listener[Symbol.asyncDispose]();
-  await until(() => unfinished.closed, "the unfinished one is dropped");
+  await until(() => unfinished.closed, "the connection without a preface is dropped");
   assert(!ready.closed);
   await using late = new RawPeer(port);
-  await until(() => late.closed, "nobody listens");
+  await until(() => late.closed, "a new connection is refused");
   gates[0]!.destroy();
   await until(() => gates[0]!.closed, "closed");
 });
 
-Deno.test("listener: a connection knows which address was dialled, as configured", async () => {
+Deno.test("listener: labels each connection with the configured listener address", async () => {
   await using named = new Bench({ name: "0.0.0.0:15010" });
   await using nameless = new Bench();
   await using _one = await named.dial(PREFACE);
   await using _two = await nameless.dial(PREFACE);
-  await until(() => named.gates.length + nameless.gates.length === 2, "both are handed over");
+  await until(
+    () => named.gates.length + nameless.gates.length === 2,
+    "both connections are accepted",
+  );
   assertEquals([named.gates[0]!.listener, nameless.gates[0]!.listener], [
     "0.0.0.0:15010",
     undefined,
   ]);
 });
 
-Deno.test("listener: connections are secured first where that is asked for", async () => {
+Deno.test("listener: runs the TLS handshake before the preface", async () => {
   const identity = { uris: ["spiffe://example.org/ns/a/sa/b"], dnsNames: [] };
   let count = 0;
   await using bench = new Bench({
@@ -219,14 +222,14 @@ Deno.test("listener: connections are secured first where that is asked for", asy
         : Promise.resolve({ socket, identity }),
   });
   await using first = await bench.dial(PREFACE);
-  await until(() => first.closed, "the handshake failed");
+  await until(() => first.closed, "the handshake fails");
   await using _second = await bench.dial(PREFACE);
-  await until(() => bench.gates.length === 1, "handed over");
+  await until(() => bench.gates.length === 1, "the connection is accepted");
   assertEquals(bench.gates[0]!.identity, identity);
   assertEquals(bench.said, ["refused handshake 127.0.0.1"]);
 });
 
-Deno.test("listener: a handshake that ends after the deadline changes nothing any more", async () => {
+Deno.test("listener: ignores a handshake that completes after the deadline", async () => {
   const late = Promise.withResolvers<void>();
   await using bench = new Bench({
     prefaceDeadline: 30,

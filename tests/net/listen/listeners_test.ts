@@ -42,14 +42,14 @@ function makeListeners(
   });
 }
 
-/** A connection to a loopback port, past its preface. */
+/** Connects to the first port and sends the HTTP/2 preface. */
 function dial(listeners: Listeners): RawPeer {
   const peer = new RawPeer(Number(/\d+$/.exec(listeners.ports[0]!.address)![0]));
   peer.socket.write(PREFACE);
   return peer;
 }
 
-Deno.test("listeners: those of peers and those of sources share one room of connections", async () => {
+Deno.test("listeners: listen and receive ports share one connection limit", async () => {
   const limiter = new ConnectionLimiter(2);
   const refused: string[] = [];
   await using peers = new PushServer({ now });
@@ -60,14 +60,14 @@ Deno.test("listeners: those of peers and those of sources share one room of conn
   await receive.configure([PORT]);
   await using _one = dial(listen);
   await using _two = dial(receive);
-  await until(() => peers.connections + sources.connections === 2, "both are let in");
+  await until(() => peers.connections + sources.connections === 2, "both connections are accepted");
   await using third = dial(listen);
   await using fourth = dial(receive);
-  await until(() => third.closed && fourth.closed, "there is no room for more");
+  await until(() => third.closed && fourth.closed, "further connections are refused");
   assertEquals(refused, ["connections", "connections"]);
 });
 
-Deno.test("listeners: a port without TLS files that can be used waits for them, the others are open", async () => {
+Deno.test("listeners: a port waits for usable TLS files while the others open", async () => {
   await using authority = await Authority.create("test");
   await using files = await TempFolder.create();
   await using server = new PushServer({ now });
@@ -96,18 +96,18 @@ Deno.test("listeners: a port without TLS files that can be used waits for them, 
 
   const pair = await authority.issue({ names: "DNS:localhost" });
   await files.writeTls({ key: pair.key });
-  await until(() => told.length === 2, "another reason is told");
+  await until(() => told.length === 2, "the new reason is reported");
   assertMatch(told[1]!, /waits: .* found the key .*, but no certificate/);
   await files.writeTls({ cert: pair.cert });
-  await until(() => listeners.ports[0]!.alive, "it is open");
+  await until(() => listeners.ports[0]!.alive, "the port is open");
   assertEquals(told.slice(2), ["localhost:0 opened"]);
   const [opened, other] = listeners.ports;
   assertEquals(opened!.waitingReason, undefined);
   assertEquals(opened!.tls?.subject, "localhost");
-  assertEquals(other!.address, open!.address); // it was left alone
+  assertEquals(other!.address, open!.address); // not reopened
 });
 
-Deno.test("listeners: what waits can be taken away, and an address in use is no reason to wait", async () => {
+Deno.test("listeners: a waiting port can be removed, and an address in use is an error", async () => {
   await using server = new PushServer({ now });
   await using listeners = new Listeners({ server, folder: "/", hooks: {}, ports: QUIET, retry: 5 });
   const waiting = { ...PORT, tls: { kind: "folder", folder: "no-such-folder" } } as const;
@@ -120,7 +120,7 @@ Deno.test("listeners: what waits can be taken away, and an address in use is no 
   assertEquals(listeners.ports, []);
 });
 
-Deno.test("listeners: what a port waits for may change, and what its files are in want of is said once", async () => {
+Deno.test("listeners: updates the waiting reason and reports a TLS problem only once", async () => {
   await using authority = await Authority.create("test");
   await using files = await TempFolder.create();
   await using server = new PushServer({ now });
@@ -141,13 +141,13 @@ Deno.test("listeners: what a port waits for may change, and what its files are i
   const address = `127.0.0.1:${taken.addr.port}`;
   await listeners.configure([{ ...PORT, address, tls: { kind: "folder", folder: "." } }]);
   await files.writeTls(await authority.issue({ names: "DNS:localhost", to: stamp(DAY) }));
-  await until(() => /already in use/.test(reasons.at(-1)!), "its files are good");
+  await until(() => /already in use/.test(reasons.at(-1)!), "the port waits for its address");
   taken.close();
-  await until(() => listeners.ports[0]!.alive, "it is open");
+  await until(() => listeners.ports[0]!.alive, "the port is open");
   assertEquals(problems.filter((one) => /expires on/.test(one)).length, 1, problems.join());
 });
 
-Deno.test("listeners: where every port waits and nobody is dialled there is nothing to start for", () => {
+Deno.test("listeners: startup fails if every port is waiting and nothing is dialled", () => {
   const [open, waitingReason] = [{}, { waitingReason: "cannot listen on a:1" }];
   const none = { sinks: [], pull: [] };
   const sink = { name: "a", address: "a:1", headers: {}, heartbeat: 1, collections: [], wave: 1 };

@@ -1,14 +1,14 @@
 /**
- * A process that runs out of files: a port in it, which says on standard output what happens. Run by
- * a test.
+ * A child process for the file descriptor tests in port_watch_test.ts. It listens on a port and
+ * prints events to standard output.
  *
  * @module
  */
 import { ConnectionLimiter } from "../../../lib/net/listen/connection_limiter.ts";
 import { listen } from "../../../lib/net/listen/listener.ts";
 
-// As the program does at its start: the runtime takes files for signals when it first needs them, and
-// panics where there are none left.
+// Registered early, as the daemon does: the runtime opens descriptors for signals on first use, and
+// panics if none are left.
 Deno.addSignalListener("SIGTERM", () => Deno.exit(0));
 
 const say = (line: string) => Deno.stdout.writeSync(new TextEncoder().encode(`${line}\n`));

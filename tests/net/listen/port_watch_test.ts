@@ -7,7 +7,7 @@ import { PortWatch, type PortWatchOptions } from "../../../lib/net/listen/port_w
 import { PREFACE } from "../http2/frames.ts";
 import { now, RawPeer, until } from "../sockets.ts";
 
-/** A port that can be deaf: connections still succeed, but nobody takes them. */
+/** A watched port. While `deaf` is set, connections succeed but never reach the watch. */
 class Bench implements AsyncDisposable {
   readonly said: string[] = [];
   readonly admitted: net.Socket[] = [];
@@ -47,12 +47,12 @@ class Bench implements AsyncDisposable {
     return new Bench(server, options);
   }
 
-  /** Connections that are open, probes included. */
+  /** Number of open connections, including probes. */
   get open(): number {
     return this.#sockets.filter((socket) => !socket.closed).length;
   }
 
-  /** How often anybody connected. */
+  /** Number of connections so far, including probes. */
   get connected(): number {
     return this.#sockets.length;
   }
@@ -65,22 +65,22 @@ class Bench implements AsyncDisposable {
   }
 }
 
-Deno.test("port watch: a port that accepts is left alone, and sees nothing of being watched", async () => {
+Deno.test("port watch: leaves a healthy port alone and hides its probes", async () => {
   await using bench = await Bench.start({ deadline: 600_000 });
-  await until(() => bench.connected > 5, "it was dialled a few times");
+  await until(() => bench.connected > 5, "several probes arrive");
   assertEquals([bench.said, bench.admitted.length, bench.watch.alive], [[], 0, true]);
   await using peers = new AsyncDisposableStack();
   const ports: (number | undefined)[] = [];
-  for (let i = 0; i < 20; i++) { // some of them while it is being dialled
+  for (let i = 0; i < 20; i++) { // some of these overlap with a probe
     const peer = peers.use(new RawPeer((bench.server.address() as net.AddressInfo).port));
     await until(() => !peer.socket.connecting, "connected");
     ports.push(peer.socket.localPort);
   }
-  await until(() => bench.admitted.length === 20, "all others come in");
+  await until(() => bench.admitted.length === 20, "every client is admitted");
   assertEquals(bench.admitted.map((socket) => socket.remotePort).sort(), ports.sort());
 });
 
-Deno.test("port watch: a port that accepts nobody is opened anew, once two connections were missed", async () => {
+Deno.test("port watch: reopens a port after two missed probes", async () => {
   await using bench = await Bench.start();
   bench.deaf = true;
   await until(() => bench.said.length === 3, "revived");
@@ -88,25 +88,25 @@ Deno.test("port watch: a port that accepts nobody is opened anew, once two conne
   assert(bench.watch.alive);
 });
 
-Deno.test("port watch: where opening it anew fails it is dead until that succeeds", async () => {
+Deno.test("port watch: reports the port dead until reopening succeeds", async () => {
   await using bench = await Bench.start();
   let failures = 0;
   const mend = bench.reopen;
   bench.reopen = () => ++failures < 3 ? Promise.reject(new Error("no files")) : mend();
   bench.deaf = true;
-  await until(() => failures === 1, "it was tried");
+  await until(() => failures === 1, "the first attempt to reopen fails");
   assert(!bench.watch.alive);
   await until(() => bench.watch.alive, "revived");
   assertEquals(bench.said, ["dead", "reopen", "revived"]);
 });
 
-Deno.test("port watch: it ends at once, in the middle of a connection too", async () => {
+Deno.test("port watch: disposal does not wait for a pending probe", async () => {
   await using bench = await Bench.start({ deadline: 600_000 });
   bench.deaf = true;
-  await until(() => bench.connected > 0, "it is being dialled");
+  await until(() => bench.connected > 0, "a probe is pending");
 });
 
-Deno.test("listener: it is alive until it is closed, and stays open while it is watched", async () => {
+Deno.test("listener: stays alive while it is probed, until it is closed", async () => {
   let injected = 0;
   let admitted = 0;
   const secure = (socket: net.Socket) => {
@@ -129,18 +129,21 @@ Deno.test("listener: it is alive until it is closed, and stays open while it is 
   for (let i = 1; i <= 5; i++) {
     await using peer = new RawPeer(listener.address.port);
     peer.socket.write(PREFACE);
-    await until(() => injected === i, "handed over");
+    await until(() => injected === i, "the connection is accepted");
     await until(() => peer.closed, "closed");
   }
-  assertEquals(admitted, 5, "the watch's own connections are not admitted");
+  assertEquals(admitted, 5, "probes are not admitted");
   await listener[Symbol.asyncDispose]();
   assert(!listener.alive);
 });
 
-Deno.test("listener: a process that ran out of files accepts again when there are some", async () => {
+Deno.test("listener: accepts again after running out of file descriptors", async () => {
   await using process = await OutOfFiles.start("uncapped", 64);
   const crowd = Array.from({ length: 80 }, () => new RawPeer(process.port));
-  await until(() => crowd.every(({ socket }) => !socket.connecting), "the kernel took them");
+  await until(
+    () => crowd.every(({ socket }) => !socket.connecting),
+    "the kernel completes every connection",
+  );
   for (const peer of crowd) await peer[Symbol.asyncDispose]();
   await until(() => process.said.includes("revived"), "revived", 20_000);
   assertEquals(process.said.filter((line) => line !== "revived"), ["dead"]);
@@ -149,12 +152,12 @@ Deno.test("listener: a process that ran out of files accepts again when there ar
   await until(() => peer.closed, "accepted, and closed by the server");
 });
 
-Deno.test("listener: with the cap it has by default a process does not run out of files", async () => {
+Deno.test("listener: the default limit prevents running out of file descriptors", async () => {
   await using process = await OutOfFiles.start("capped", 400);
   const crowd = Array.from({ length: 400 }, () => new RawPeer(process.port));
   await until(
     () => crowd.filter(({ closed }) => closed).length === 192,
-    "the others are turned away",
+    "connections over the limit are refused",
   );
   assertEquals(new Set(process.said), new Set(["refused connections"]));
   for (const peer of crowd) await peer[Symbol.asyncDispose]();
@@ -163,7 +166,7 @@ Deno.test("listener: with the cap it has by default a process does not run out o
   await until(() => peer.closed, "accepted, and closed by the server");
 });
 
-Deno.test("open files: the cap leaves room for what is no connection, and is none where nothing is known", () => {
+Deno.test("file limit: reserves descriptors for other uses, and sets no cap if unknown", () => {
   const limits = (soft: string) => () =>
     `Limit\nMax open files            ${soft}   4096   files\n`;
   assertEquals(maxConnectionsForFileLimit(limits("64")), 16);
@@ -179,7 +182,7 @@ Deno.test("open files: the cap leaves room for what is no connection, and is non
   );
 });
 
-/** A process with a port and few files. */
+/** Runs out_of_files.ts with a low file descriptor limit. */
 class OutOfFiles implements AsyncDisposable {
   readonly said: string[] = [];
   readonly #child: Deno.ChildProcess;
@@ -198,7 +201,7 @@ class OutOfFiles implements AsyncDisposable {
 
   static async start(mode: string, files: number): Promise<OutOfFiles> {
     const process = new OutOfFiles(mode, files);
-    await until(() => process.port > 0, "it listens", 20_000);
+    await until(() => process.port > 0, "the child process listens", 20_000);
     return process;
   }
 

@@ -1,31 +1,30 @@
 /**
- * Certificates for tests, made by openssl while the test runs.
+ * Generates test certificates with openssl.
  *
  * @module
  */
 import { join } from "node:path";
 
-/** A certificate and its key, PEM. */
+/** A certificate and its key, in PEM format. */
 export interface Pair {
   readonly cert: string;
   readonly key: string;
 }
 
-/** What a certificate says. */
 export interface CertificateOptions {
-  /** In openssl's form: `DNS:a.example, URI:spiffe://example.org/a, IP:127.0.0.1`. */
+  /** SANs in openssl's syntax: `DNS:a.example, URI:spiffe://example.org/a, IP:127.0.0.1`. */
   readonly names?: string;
-  /** In openssl's form: `20200101000000Z`. Default: an hour ago. */
+  /** Start of validity in openssl's format: `20200101000000Z`. Default: an hour ago. */
   readonly from?: string;
-  /** Default: in 30 days. */
+  /** End of validity. Default: in 30 days. */
   readonly to?: string;
-  /** Bits of an RSA key. Default: a key of EC P-256. */
+  /** RSA key size in bits. Default: an EC P-256 key. */
   readonly rsa?: number;
-  /** Further lines of extensions in openssl's form. */
+  /** Additional extension lines in openssl's syntax. */
   readonly extensions?: readonly string[];
 }
 
-/** A folder of its own for a test, removed in the end. */
+/** A temporary folder that is removed on disposal. */
 export class TempFolder implements AsyncDisposable {
   readonly path: string;
 
@@ -37,19 +36,19 @@ export class TempFolder implements AsyncDisposable {
     return new TempFolder(await Deno.makeTempDir({ prefix: "pinnace-tls-" }));
   }
 
-  /** The absolute path of a file in it. */
+  /** Returns the absolute path of a file in the folder. */
   at(name: string): string {
     return join(this.path, name);
   }
 
-  /** Writes a file as Kubernetes does: under another name, then renamed. */
+  /** Writes a file atomically by renaming it into place, as Kubernetes does. */
   async write(name: string, text: string): Promise<string> {
     await Deno.writeTextFile(this.at(`.${name}.new`), text);
     await Deno.rename(this.at(`.${name}.new`), this.at(name));
     return this.at(name);
   }
 
-  /** Writes what is given as `tls.crt`, `tls.key` and `ca.crt`. */
+  /** Writes the given parts to `tls.crt`, `tls.key` and `ca.crt`. */
   async writeTls({ cert, key, ca }: Partial<Pair> & { readonly ca?: string }): Promise<this> {
     if (cert !== undefined) await this.write("tls.crt", cert);
     if (key !== undefined) await this.write("tls.key", key);
@@ -87,7 +86,7 @@ export class Authority implements AsyncDisposable {
     return new Authority(folder, cert);
   }
 
-  /** An authority below this one; dates as in {@link CertificateOptions}. */
+  /** Creates an intermediate CA. The dates are as in {@link CertificateOptions}. */
   async subordinate(name: string, from?: string, to?: string): Promise<Authority> {
     const folder = await TempFolder.create();
     const at = {
@@ -106,7 +105,6 @@ export class Authority implements AsyncDisposable {
     return await Authority.#prepared(folder, await Deno.readTextFile(at.cert));
   }
 
-  /** Issues a certificate. */
   async issue(options: CertificateOptions = {}): Promise<Pair> {
     const { names, from, to, rsa, extensions = [] } = options;
     const newKey = rsa === undefined ? NEW_KEY : ["-newkey", `rsa:${rsa}`, "-nodes"];
@@ -134,15 +132,15 @@ export class Authority implements AsyncDisposable {
   }
 }
 
-/** A date that long past. */
+/** A past date in openssl's format. */
 export const LONG_AGO = "20200101000000Z";
 
-/** A date in openssl's form, so many milliseconds from now. */
+/** Returns the time `fromNow` milliseconds from now, in openssl's format. */
 export function stamp(fromNow: number): string {
   return new Date(Date.now() + fromNow).toISOString().replace(/[-:T]|\.\d+/g, "");
 }
 
-/** Milliseconds. */
+/** One day in milliseconds. */
 export const DAY = 24 * 3_600_000;
 
 const NEW_KEY = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"];

@@ -1,5 +1,5 @@
 /**
- * Builds certificate chains with openssl, and asks `openssl verify` about them.
+ * Builds certificate chains with openssl, and checks them with `openssl verify`.
  *
  * @module
  */
@@ -35,7 +35,7 @@ export interface ChainCase {
   readonly refusal?: RegExp;
   /** The role in which the chain is valid despite `refusal`. */
   readonly validFor?: Role;
-  /** We refuse the chain on purpose, though OpenSSL may accept it. */
+  /** Pinnace rejects the chain on purpose, though OpenSSL may accept it. */
   readonly stricter?: boolean;
 }
 
@@ -70,7 +70,7 @@ const LARGE_RSA = { name: "rsa:4160", url: new URL("./testdata/rsa_4160.key", im
 const generated = new Map<string, readonly string[]>();
 let serial = 0x1000;
 
-/** Calls `create` once per recipe. Later calls write copies of the files that it created. */
+/** Calls `create` once per cache key. Later calls write copies of the files that it created. */
 async function shared(
   recipe: unknown,
   paths: readonly string[],

@@ -30,7 +30,7 @@ const VIOLATION = /name constraints that the chain violates/;
 
 type Cases = Readonly<Record<string, ChainCase>>;
 
-/** The same change to the root, the intermediate and the leaf in turn. */
+/** Returns three cases that apply `change` to the root, the intermediate and the leaf. */
 function atEveryLevel(
   name: string,
   change: Partial<Spec>,
@@ -51,7 +51,7 @@ function signedWith(key: string, hash: string, ...options: string[]): Spec[] {
   return [{ ...ca(), key }, { ...leaf(), signing }];
 }
 
-/** One chain with a name that a constraint allows, and one with a name that it forbids. */
+/** Returns one case with a name that the constraint allows, and one with a name it forbids. */
 function constraint(rule: string, allowed: string, forbidden: string): Cases {
   const chain = (
     name: string,

@@ -13,7 +13,7 @@ globalThis.addEventListener("unload", () => void authority[Symbol.asyncDispose](
 const server = await authority.issue({ names: "DNS:localhost" });
 const material = { ca: authority.cert, serverName: "localhost" };
 
-/** Both ends of a connection, secured as a listener and a dial-out do it. */
+/** Both ends of a TLS connection, set up by the listener's and the dialer's handshake code. */
 class Pair implements AsyncDisposable {
   readonly raw: readonly [net.Socket, net.Socket];
   readonly near: net.Socket;
@@ -54,7 +54,7 @@ class Pair implements AsyncDisposable {
 const LARGE = 16 * 1024 * 1024;
 
 for (const side of ["listener", "dial-out"]) {
-  Deno.test(`tls: a ${side} that is paused reads no more, and goes on where it stopped`, async () => {
+  Deno.test(`TLS backpressure: a paused ${side} stops reading and resumes without loss`, async () => {
     await using pair = await Pair.open();
     const [reader, writer] = side === "listener" ? [pair.near, pair.far] : [pair.far, pair.near];
     const raw = pair.raw[side === "listener" ? 0 : 1];
@@ -70,19 +70,19 @@ for (const side of ["listener", "dial-out"]) {
     writer.write(sent);
     await settled(() => raw.bytesRead);
     assert(raw.bytesRead < LARGE / 4, `${raw.bytesRead} bytes were read`);
-    for (let turn = 0; turn < 10; turn++) { // a little at a time
+    for (let turn = 0; turn < 10; turn++) { // one chunk per turn
       const before = received;
       reader.resume();
-      await until(() => received > before, "it goes on");
+      await until(() => received > before, "reading resumes");
     }
     holding = false;
     reader.resume();
-    await until(() => received === LARGE, "all came", 20_000);
+    await until(() => received === LARGE, "all bytes arrive", 20_000);
     assertEquals(hash.digest("hex"), createHash("sha256").update(sent).digest("hex"));
   });
 }
 
-/** Waits until a number stays the same for a while. */
+/** Waits until a positive value stops changing. */
 async function settled(value: () => number): Promise<void> {
   let last = -1;
   let same = 0;
@@ -92,7 +92,7 @@ async function settled(value: () => number): Promise<void> {
       last = value();
       return last > 0 && same > 40;
     },
-    "no more is read",
+    "reading stops",
     20_000,
   );
 }

@@ -8,7 +8,7 @@ import { runs } from "../../scale.ts";
 const authority = await Authority.create("Test Authority");
 globalThis.addEventListener("unload", () => void authority[Symbol.asyncDispose]());
 
-/** The certificate's own bytes. */
+/** Issues a certificate with the given SANs and returns its DER encoding. */
 async function issued(names?: string): Promise<Uint8Array> {
   const { cert } = await authority.issue(names === undefined ? {} : { names });
   return new X509Certificate(cert).raw;
@@ -16,8 +16,8 @@ async function issued(names?: string): Promise<Uint8Array> {
 
 const NOBODY = { uris: [], dnsNames: [], addresses: [] };
 
-Deno.test("identity: every kind of name that matters is read, in order", async () => {
-  const many = Array.from({ length: 40 }, (_, i) => `DNS:host-${i}.example`); // lengths of two bytes
+Deno.test("identity: reads URI, DNS and IP SANs in order", async () => {
+  const many = Array.from({ length: 40 }, (_, i) => `DNS:host-${i}.example`); // forces two-byte DER lengths
   const names = ["URI:spiffe://a/b", "email:x@example", "IP:10.0.0.1", "IP:2001:db8::1", ...many];
   assertEquals(certificateNames(await issued(names.join(","))), {
     uris: ["spiffe://a/b"],
@@ -27,7 +27,7 @@ Deno.test("identity: every kind of name that matters is read, in order", async (
   assertEquals(certificateNames(await issued()), NOBODY);
 });
 
-Deno.test("identity: whatever the bytes, reading them ends, and names are plain", async () => {
+Deno.test("identity: terminates on corrupt input and returns only well-formed names", async () => {
   const real = await issued("URI:spiffe://example.org/ns/a/sa/b, DNS:a.example, IP:10.0.0.1");
   const damage = fc.array(fc.tuple(fc.nat(real.length - 1), fc.nat(255)), { maxLength: 4 });
   fc.assert(
@@ -45,7 +45,7 @@ Deno.test("identity: whatever the bytes, reading them ends, and names are plain"
   }));
 });
 
-Deno.test("identity: no name passes for one of another type", async () => {
+Deno.test("identity: drops names that are malformed for their SAN type", async () => {
   const kept = [
     "*.a.example",
     "a_b.example",
@@ -80,7 +80,7 @@ Deno.test("identity: no name passes for one of another type", async () => {
   });
 });
 
-Deno.test("identity: a host is named in full, by a wildcard for its first label, or by address", () => {
+Deno.test("identity: matches a host by full name, first-label wildcard or IP address", () => {
   const names = {
     uris: ["https://uri.example"],
     dnsNames: ["a.example", "*.b.example", "*.c"],

@@ -1,20 +1,20 @@
 /**
- * An issuer of JWTs for tests. It signs by `node:crypto`, not by the library that verifies.
+ * A JWT issuer for tests. It signs with `node:crypto`, independently of the verifying library.
  *
  * @module
  */
 import { Buffer } from "node:buffer";
 import { generateKeyPairSync, sign } from "node:crypto";
 
-/** What a port is told of every issuer here, but for its keys. */
+/** The issuer and audience of every test token. */
 export const TRUST = { issuer: "https://issuer.example", audience: "pinnace" };
 
-/** A part of a JWT. */
+/** Encodes a JWT header or payload. */
 export function part(value: object): string {
   return Buffer.from(JSON.stringify(value)).toString("base64url");
 }
 
-/** One key. */
+/** Signs tokens with one generated key. */
 export class Issuer {
   readonly #alg: string;
   readonly #pair;
@@ -31,7 +31,7 @@ export class Issuer {
     return this.#pair.publicKey.export({ format: "jwk" });
   }
 
-  /** A token that is good for an hour, unless the claims say otherwise. */
+  /** Returns a token that is valid for an hour, unless `claims` overrides that. */
   issue(sub: string, claims: object = {}, header: object = {}): string {
     const exp = Math.floor(Date.now() / 1000) + 3600;
     const payload = { iss: TRUST.issuer, aud: TRUST.audience, sub, exp, ...claims };
@@ -41,7 +41,7 @@ export class Issuer {
   }
 }
 
-/** The text of a JWKS file. */
+/** Returns the contents of a JWKS file with the issuers' public keys. */
 export function jwks(...issuers: readonly Issuer[]): string {
   return JSON.stringify({ keys: issuers.map(({ jwk }) => jwk) });
 }

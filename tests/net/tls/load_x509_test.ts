@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { imports, sources } from "../../source_files.ts";
 
-Deno.test("X.509 code is imported only through its lazy loader", () => {
+Deno.test("X.509: is imported only through its lazy loader", () => {
   const isLazy = (path: string) =>
     /^lib\/net\/tls\/(x509\/|identity\.ts)|^@peculiar\/|^@noble\/|^asn1js/.test(path);
   const entries = sources("lib").flatMap(imports).filter(({ from, to, typesOnly }) =>

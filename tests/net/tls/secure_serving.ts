@@ -1,5 +1,5 @@
 /**
- * Servers behind TLS, and dialling them as a target.
+ * TLS test servers, and helpers that dial them.
  *
  * @module
  */
@@ -18,7 +18,7 @@ import { bytes } from "../http2/frames.ts";
 import { messageOf, PATH } from "../../server/serving.ts";
 import { now, until } from "../sockets.ts";
 
-/** A push server behind TLS. */
+/** A push server with TLS that echoes every request. */
 export class SecureServing implements AsyncDisposable {
   readonly streams: PushStream[] = [];
   readonly folder: TempFolder;
@@ -72,7 +72,7 @@ export class SecureServing implements AsyncDisposable {
   }
 }
 
-/** A TLS server of the runtime that only shakes hands. */
+/** A plain `node:tls` server that only completes the handshake. */
 export class Secured implements AsyncDisposable {
   readonly #server: tls.Server;
   readonly sockets: tls.TLSSocket[] = [];
@@ -119,11 +119,11 @@ export async function reasonOf(attempt: Promise<unknown>): Promise<string> {
   return error.message;
 }
 
-/** Why there is no stream, or, where one was opened before the server had its say, why it ended. */
+/** Returns the dial error, or the stream's failure if it opened before the server rejected it. */
 export async function fateOf(attempt: Promise<PushStream>): Promise<string> {
   try {
     const stream = await attempt;
-    await until(() => stream.signal.aborted, "the stream is over");
+    await until(() => stream.signal.aborted, "the stream ends");
     return stream.failure ?? "";
   } catch (error) {
     if (error instanceof DialError) return error.message;
@@ -131,12 +131,12 @@ export async function fateOf(attempt: Promise<PushStream>): Promise<string> {
   }
 }
 
-/** Says something on the stream and waits until it comes back. */
+/** Sends a message and asserts that it is echoed. */
 export async function echo(stream: PushStream, length = 300_000): Promise<void> {
   const answers: Uint8Array[] = [];
   stream.onRequest((answer) => answers.push(answer));
   await stream.write(messageOf(bytes(length)));
-  await until(() => answers.length === 1, "the answer came");
+  await until(() => answers.length === 1, "the echo arrives");
   assertEquals(Uint8Array.from(answers[0]!), bytes(length));
 }
 

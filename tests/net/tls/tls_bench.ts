@@ -1,5 +1,5 @@
 /**
- * A port behind TLS, and what its clients see.
+ * A TLS listener, certificates and a client for the TLS server tests.
  *
  * @module
  */
@@ -16,10 +16,10 @@ import { Authority, type Pair, TempFolder } from "./certificates.ts";
 import { PREFACE } from "../http2/frames.ts";
 import { now, until } from "../sockets.ts";
 
-/** Vouches for everybody in these tests. */
+/** The CA that the tests trust. */
 export const authority = await Authority.create("Test Authority");
 
-/** Vouches for nobody. */
+/** A CA that is not trusted by default. */
 export const stranger = await Authority.create("Other Authority");
 
 globalThis.addEventListener("unload", () => {
@@ -27,18 +27,18 @@ globalThis.addEventListener("unload", () => {
   void stranger[Symbol.asyncDispose]();
 });
 
-/** What the port shows. */
+/** The listener's certificate and key. */
 export const server = await authority.issue({ names: "DNS:localhost" });
 
-/** What a client shows. */
+/** A valid client certificate and its key. */
 export const client = await authority.issue({
   names: "URI:spiffe://example.org/ns/edge/sa/fra, DNS:Edge.example",
 });
 
-/** The files of a port that asks its clients for certificates. */
+/** The files of a listener that requires client certificates. */
 export const mutual = { ...server, ca: authority.cert };
 
-/** A listener with TLS whose connections go nowhere, and everything it said. */
+/** A TLS listener that collects its connections without serving them, and records hook calls. */
 export class Bench implements AsyncDisposable {
   readonly said: string[] = [];
   readonly gates: Http2Filter[] = [];
@@ -86,7 +86,7 @@ export class Bench implements AsyncDisposable {
     return this.#listener.address.port;
   }
 
-  /** A client that sends the preface once its handshake is done. */
+  /** Connects a client that sends the HTTP/2 preface after its handshake. */
   dial(options: tls.ConnectionOptions = {}): Client {
     return new Client(this.port, authority.cert, options);
   }
@@ -95,12 +95,12 @@ export class Bench implements AsyncDisposable {
     await this.#listener[Symbol.asyncDispose]();
     await this.security[Symbol.asyncDispose]();
     for (const gate of this.gates) gate.destroy();
-    await until(() => this.gates.every((gate) => gate.closed), "every gate is closed");
+    await until(() => this.gates.every((gate) => gate.closed), "every filter is closed");
     await this.folder[Symbol.asyncDispose]();
   }
 }
 
-/** A TLS client. */
+/** A TLS client that records received data and errors. */
 export class Client implements AsyncDisposable {
   readonly socket: tls.TLSSocket;
   received = "";

@@ -21,7 +21,7 @@ const authority = await Authority.create("Test Authority");
 globalThis.addEventListener("unload", () => void authority[Symbol.asyncDispose]());
 const server = await authority.issue({ names: "DNS:localhost" });
 
-Deno.test("tls: a client that takes nothing takes a bounded part, goes on when it reads, and can be cut", async () => {
+Deno.test("TLS backpressure: bounds writes to a paused client, resumes, and can cut the stream", async () => {
   await using serving = await SecureServing.start(server);
   const raw = net.connect({ port: serving.port, host: "127.0.0.1" });
   const socket = tls.connect({
@@ -47,7 +47,7 @@ Deno.test("tls: a client that takes nothing takes a bounded part, goes on when i
   const taken = stream.progress.taken;
   assert(taken < total / 2, `${taken} bytes taken`);
   socket.on("data", count).resume();
-  await until(() => received > taken + 4 * 1024 * 1024, "it goes on", 20_000);
+  await until(() => received > taken + 4 * 1024 * 1024, "writing resumes", 20_000);
   socket.off("data", count).pause();
   stream.cut("takes nothing");
   await until(() => stream.signal.aborted, "cut");
@@ -55,7 +55,7 @@ Deno.test("tls: a client that takes nothing takes a bounded part, goes on when i
   await until(() => raw.closed, "closed");
 });
 
-/** Waits until a number stays the same for a while. */
+/** Waits until a positive value stops changing. */
 async function settled(value: () => number): Promise<void> {
   let last = -1;
   let same = 0;
@@ -65,7 +65,7 @@ async function settled(value: () => number): Promise<void> {
       last = value();
       return last > 0 && same > 40;
     },
-    "no more is taken",
+    "writing stalls",
     20_000,
   );
 }

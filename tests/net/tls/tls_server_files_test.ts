@@ -6,10 +6,10 @@ import { bytes } from "../http2/frames.ts";
 import { until } from "../sockets.ts";
 import { authority, Bench, client, mutual, server } from "./tls_bench.ts";
 
-Deno.test("tls: files rotated twice: a stream lives on, new handshakes get the new ones", async () => {
+Deno.test("TLS server: rotation applies to new handshakes and keeps open connections", async () => {
   await using bench = await Bench.open(mutual, { settle: 2000 });
   await using first = bench.dial(client);
-  await until(() => bench.gates.length === 1, "handed over");
+  await until(() => bench.gates.length === 1, "the first connection is accepted");
   const [second, third] = [
     await authority.issue({ names: "DNS:localhost, DNS:second.example" }),
     await authority.issue({ names: "DNS:localhost, DNS:third.example" }),
@@ -17,9 +17,9 @@ Deno.test("tls: files rotated twice: a stream lives on, new handshakes get the n
   const shown: (string | undefined)[] = [];
   for (const [at, pair] of [second, third].entries()) {
     await bench.folder.writeTls(pair);
-    await until(() => bench.rotations === at + 1, "in use");
+    await until(() => bench.rotations === at + 1, "the new files are loaded");
     await using one = bench.dial(client);
-    await until(() => bench.gates.length === at + 2, "handed over");
+    await until(() => bench.gates.length === at + 2, "the new connection is accepted");
     shown.push(one.socket.getPeerCertificate().subjectaltname);
   }
   assertEquals(shown, [
@@ -27,11 +27,11 @@ Deno.test("tls: files rotated twice: a stream lives on, new handshakes get the n
     "DNS:localhost, DNS:third.example",
   ]);
   bench.gates[0]!.write(bytes(1000));
-  await until(() => first.received.length === 1000, "the first still lives");
+  await until(() => first.received.length === 1000, "the first connection still receives data");
   assertEquals([bench.problems, bench.security.status().problem], [[], undefined]);
 });
 
-Deno.test("tls: a swap of Kubernetes' ..data link counts as a change", async () => {
+Deno.test("TLS server: reloads when Kubernetes swaps the ..data symlink", async () => {
   await using folder = await TempFolder.create();
   const put = async (name: string, pair: Pair) => {
     await Deno.mkdir(folder.at(name));
@@ -56,7 +56,7 @@ Deno.test("tls: a swap of Kubernetes' ..data link counts as a change", async () 
   assertEquals([rotated, security.status().subject], ["swapped.example", "swapped.example"]);
 });
 
-Deno.test("tls: what does not fit keeps the last good files in use, is told once, and heals", async () => {
+Deno.test("TLS server: reports invalid files, keeps the last good ones and recovers", async () => {
   await using bench = await Bench.open(mutual);
   const other = await authority.issue({ names: "DNS:other.example" });
   const expired = await authority.issue({ from: LONG_AGO, to: "20210101000000Z" });
@@ -80,21 +80,21 @@ Deno.test("tls: what does not fit keeps the last good files in use, is told once
   for (const [wrong, expected] of wrongs) {
     await bench.folder.writeTls(wrong);
     const told = () => expected.test(bench.problems.at(-1)?.message ?? "");
-    await until(told, `told: ${expected}`);
+    await until(told, `the problem is reported: ${expected}`);
     await using _one = bench.dial(client);
     const count = bench.gates.length;
-    await until(() => bench.gates.length === count + 1, "the last good ones are in use");
+    await until(() => bench.gates.length === count + 1, "the last good files are still in use");
   }
   assertEquals(bench.security.status().problem?.severity, "error");
   await bench.folder.writeTls(mutual);
-  await until(() => bench.security.status().problem === undefined, "healed");
+  await until(() => bench.security.status().problem === undefined, "the problem clears");
   assertEquals([bench.problems.at(-1), bench.rotations], [undefined, 0]);
 });
 
-Deno.test("tls: a ca.crt that vanishes does not let clients in without certificates", async () => {
+Deno.test("TLS server: still requires client certificates if ca.crt is removed", async () => {
   await using bench = await Bench.open(mutual);
   await Deno.remove(bench.folder.at("ca.crt"));
-  await until(() => bench.problems.length > 0, "told");
+  await until(() => bench.problems.length > 0, "the problem is reported");
   assertMatch(
     bench.problems[0]!.message,
     /ca\.crt is missing; client certificates are still verified/,
@@ -104,7 +104,7 @@ Deno.test("tls: a ca.crt that vanishes does not let clients in without certifica
   assertEquals(bench.said, ["handshake: the client presented no certificate"]);
 });
 
-Deno.test("tls: a certificate that expires within a week is worth a warning, an expired one an error", async () => {
+Deno.test("TLS server: warns a week before expiry, and reports an error after it", async () => {
   const folder = await (await TempFolder.create()).writeTls(
     await authority.issue({ names: "DNS:localhost", to: stamp(3 * DAY) }),
   );
@@ -124,21 +124,21 @@ Deno.test("tls: a certificate that expires within a week is worth a warning, an 
   assertEquals(security.status().problem!.severity, "error");
 });
 
-Deno.test("tls: a certificate without its issuer is used, with a warning", async () => {
+Deno.test("TLS server: uses a certificate whose issuer is missing, with a warning", async () => {
   await using bench = await Bench.open(mutual);
   await using intermediate = await authority.subordinate("Intermediate");
   const { cert, key } = await intermediate.issue({ names: "DNS:localhost" });
   await bench.folder.writeTls({ cert, key });
-  await until(() => bench.problems.length > 0, "told");
+  await until(() => bench.problems.length > 0, "the warning is reported");
   assertEquals(bench.problems[0]?.severity, "warning");
   assertMatch(bench.problems[0]!.message, /^clients may reject localhost: its issuer CN=Intermedi/);
   await bench.folder.writeTls({ cert: cert + intermediate.cert });
-  await until(() => bench.problems.at(-1) === undefined, "healed");
+  await until(() => bench.problems.at(-1) === undefined, "the warning clears");
   await using _one = bench.dial(client);
-  await until(() => bench.gates.length === 1, "handed over");
+  await until(() => bench.gates.length === 1, "the connection is accepted");
 });
 
-Deno.test("tls: a certificate or an authority that will be valid is said to be so; what is worse stays", async () => {
+Deno.test("TLS server: reports a certificate or CA that is not yet valid, until it is", async () => {
   await using folder = await (await TempFolder.create()).writeTls(mutual);
   let time = Date.parse("2020-06-01");
   await using security = await TlsServer.open({
@@ -149,14 +149,14 @@ Deno.test("tls: a certificate or an authority that will be valid is said to be s
   assertMatch(message(), /^the certificate localhost is not valid before /);
   const { cert, key } = await authority.issue({ names: "DNS:b.example", from: LONG_AGO });
   await folder.writeTls({ cert, key });
-  await security.reload(); // better than nothing
+  await security.reload(); // loaded, because the files in use are not valid either
   assertMatch(message(), /ca\.crt contains no valid CA; one becomes valid on /);
   time = Date.now();
   await security.reload();
   assertEquals(message(), "");
 });
 
-Deno.test("tls: a key file may hold more than the key", async () => {
+Deno.test("TLS server: accepts a key file that also contains the certificate", async () => {
   await using folder = await TempFolder.create();
   await folder.writeTls({ cert: server.cert, key: server.cert + server.key });
   const files = { kind: "folder", folder: folder.path } as const;
@@ -164,7 +164,7 @@ Deno.test("tls: a key file may hold more than the key", async () => {
   assertEquals(security.status().subject, "localhost");
 });
 
-Deno.test("tls: what cannot work is refused at once, with what would", async () => {
+Deno.test("TLS server: fails to open with missing or unusable files", async () => {
   await using folder = await TempFolder.create();
   const files = { kind: "folder", folder: folder.path } as const;
   const opening = (options: Partial<TlsServerOptions> = {}) =>

@@ -5,21 +5,21 @@ import { bytes, PREFACE } from "../http2/frames.ts";
 import { RawPeer, until } from "../sockets.ts";
 import { authority, Bench, client, mutual, server, stranger } from "./tls_bench.ts";
 
-Deno.test("tls: without a ca clients need no certificate, and have no identity", async () => {
+Deno.test("TLS server: without a ca, clients need no certificate and have no identity", async () => {
   await using bench = await Bench.open(server);
   await using one = bench.dial();
-  await until(() => bench.gates.length === 1, "handed over");
+  await until(() => bench.gates.length === 1, "the connection is accepted");
   assertEquals(one.socket.alpnProtocol, "h2");
   assertEquals(bench.gates[0]!.identity, undefined);
   assertEquals(bench.security.status().clients, "none");
   bench.gates[0]!.write(bytes(100_000));
-  await until(() => one.received.length === 100_000, "bytes pass");
+  await until(() => one.received.length === 100_000, "the data arrives");
 });
 
-Deno.test("tls: with a ca a client is who its certificate says", async () => {
+Deno.test("TLS server: with a ca, takes the client's identity from its certificate", async () => {
   await using bench = await Bench.open(mutual);
   await using _one = bench.dial(client);
-  await until(() => bench.gates.length === 1, "handed over");
+  await until(() => bench.gates.length === 1, "the connection is accepted");
   assertEquals(bench.gates[0]!.identity, {
     uris: ["spiffe://example.org/ns/edge/sa/fra"],
     dnsNames: ["edge.example"],
@@ -27,13 +27,13 @@ Deno.test("tls: with a ca a client is who its certificate says", async () => {
   assertEquals([bench.said, bench.security.status().clients], [[], "require"]);
 });
 
-Deno.test("tls: a certificate cannot pass text off as a further name", async () => {
+Deno.test("TLS server: a comma in a SAN cannot inject another name", async () => {
   await using bench = await Bench.open(mutual);
   const forged = await authority.issue({
     extensions: ["subjectAltName=@n\n[n]\nURI.1=spiffe://example.org/x, DNS:admin.example"],
   });
   await using _one = bench.dial(forged);
-  await until(() => bench.gates.length === 1, "handed over");
+  await until(() => bench.gates.length === 1, "the connection is accepted");
   assertEquals(bench.gates[0]!.identity, { uris: [], dnsNames: [] });
 });
 
@@ -42,29 +42,29 @@ globalThis.addEventListener("unload", () => void old[Symbol.asyncDispose]());
 const ofOld = await old.issue({ names: "DNS:a.example" });
 
 const REFUSED: readonly (readonly [string, Pair | Record<never, never>, RegExp])[] = [
-  ["none", {}, /^handshake: the client presented no certificate$/],
+  ["no certificate", {}, /^handshake: the client presented no certificate$/],
   [
-    "one of an unknown authority",
+    "a certificate from an unknown CA",
     await stranger.issue({ names: "URI:spiffe://example.org/ns/edge/sa/fra" }),
     /^handshake: the client's certificate \(spiffe:\/\/example.org\/ns\/edge\/sa\/fra\) is not signed by/,
   ],
   [
-    "one that expired",
+    "an expired certificate",
     await authority.issue({ names: "DNS:old.example", from: LONG_AGO, to: "20210101000000Z" }),
     /^handshake: the client's certificate \(old.example\) expired on 2021-01-01T00:00:00Z$/,
   ],
   [
-    "one not yet valid",
+    "a certificate that is not yet valid",
     await authority.issue({ names: "DNS:new.example", from: stamp(DAY) }),
     /^handshake: the client's certificate \(new.example\) is not valid before /,
   ],
   [
-    "one whose issuer expired",
+    "a certificate whose issuer expired",
     { cert: ofOld.cert + old.cert, key: ofOld.key },
     /^handshake: .* \(a.example\) is invalid: the certificate of its issuer Old expired on 2021/,
   ],
   [
-    "one for servers only",
+    "a server-only certificate",
     await authority.issue({ names: "DNS:a.example", extensions: ["extendedKeyUsage=serverAuth"] }),
     /^handshake: the client's certificate \(a.example\) is not valid for clients: .* lacks clientAuth$/,
   ],
@@ -72,7 +72,7 @@ const REFUSED: readonly (readonly [string, Pair | Record<never, never>, RegExp])
 
 for (const [what, pair, expected] of REFUSED) {
   for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
-    Deno.test(`tls: a client's certificate is needed: ${what} is refused, over ${maxVersion}`, async () => {
+    Deno.test(`TLS server: rejects a client with ${what}, over ${maxVersion}`, async () => {
       await using bench = await Bench.open(mutual);
       await using one = bench.dial({ ...pair, maxVersion });
       await until(() => one.closed && bench.said.length > 0, "refused");
@@ -83,19 +83,19 @@ for (const [what, pair, expected] of REFUSED) {
   }
 }
 
-Deno.test("tls: where a certificate is only asked for, none will do, but no bad one", async () => {
+Deno.test("TLS server: an optional client certificate may be absent but not invalid", async () => {
   await using bench = await Bench.open(mutual, { certificate: "request" });
   await using _none = bench.dial();
-  await until(() => bench.gates.length === 1, "handed over");
+  await until(() => bench.gates.length === 1, "the client without a certificate is accepted");
   assertEquals(bench.gates[0]!.identity, undefined);
   await using bad = bench.dial(await stranger.issue({ names: "DNS:a.example" }));
   await until(() => bad.closed, "refused");
   await using _good = bench.dial(client);
-  await until(() => bench.gates.length === 2, "handed over");
+  await until(() => bench.gates.length === 2, "the client with a valid certificate is accepted");
   assertEquals(bench.gates[1]!.identity?.dnsNames, ["edge.example"]);
 });
 
-Deno.test("tls: who is not allowed is refused by name, and told so", async () => {
+Deno.test("TLS server: rejects a client outside the allow list and sends the reason", async () => {
   const allow = ["spiffe://example.org/ns/mesh/*", "Mesh.Example"];
   await using bench = await Bench.open(mutual, { allow });
   await using one = bench.dial(client);
@@ -108,10 +108,10 @@ Deno.test("tls: who is not allowed is refused by name, and told so", async () =>
   await using _three = bench.dial(
     await authority.issue({ names: "URI:spiffe://example.org/ns/mesh/sa/x" }),
   );
-  await until(() => bench.gates.length === 2, "both are handed over");
+  await until(() => bench.gates.length === 2, "both allowed clients are accepted");
 });
 
-Deno.test("tls: a DNS name that looks like a URI lets nobody in, nor does a URI that ends as a DNS name", async () => {
+Deno.test("TLS server: allow patterns do not match across DNS and URI SANs", async () => {
   await using bench = await Bench.open(mutual, {
     allow: ["spiffe://example.org/ns/mesh/*", "*.example"],
   });
@@ -127,10 +127,10 @@ Deno.test("tls: a DNS name that looks like a URI lets nobody in, nor does a URI 
   }
   assertEquals(bench.gates.length, 0);
   await using _two = bench.dial(await authority.issue({ names: "DNS:mesh.example" }));
-  await until(() => bench.gates.length === 1, "handed over");
+  await until(() => bench.gates.length === 1, "the allowed client is accepted");
 });
 
-Deno.test("tls: a plaintext client and TLS 1.1 are refused with the reason", async () => {
+Deno.test("TLS server: rejects plaintext and TLS 1.1 clients with a reason", async () => {
   await using bench = await Bench.open(server);
   await using plain = new RawPeer(bench.port);
   plain.socket.write(PREFACE);
@@ -144,7 +144,7 @@ Deno.test("tls: a plaintext client and TLS 1.1 are refused with the reason", asy
   assertEquals(bench.gates, []);
 });
 
-Deno.test("tls: a probe that connects and leaves is nobody to refuse; a slow handshake is", async () => {
+Deno.test("TLS server: reports a slow handshake, but not a TCP probe", async () => {
   await using bench = await Bench.open(server, { prefaceDeadline: 100 });
   await using probe = new RawPeer(bench.port);
   await until(() => !probe.socket.connecting, "connected");
@@ -157,26 +157,26 @@ Deno.test("tls: a probe that connects and leaves is nobody to refuse; a slow han
   assertEquals(bench.said, ["deadline: undefined"]);
 });
 
-Deno.test("tls: a client that does not trust us is named as the cause", async () => {
+Deno.test("TLS server: reports a client that rejects the server certificate", async () => {
   await using bench = await Bench.open(server);
   await using one = bench.dial({ ca: stranger.cert });
-  await until(() => one.closed && bench.said.length > 0, "given up");
+  await until(() => one.closed && bench.said.length > 0, "the client aborts the handshake");
   assertMatch(bench.said[0]!, /^handshake: the client rejected the server certificate/);
 });
 
-Deno.test("tls: another ca counts at once, for sessions that are taken up again too", async () => {
+Deno.test("TLS server: a new ca also applies to resumed sessions", async () => {
   await using bench = await Bench.open(mutual);
   await using files = await (await TempFolder.create()).writeTls(client);
   const session = files.at("session");
   assertMatch(await resuming(bench.port, files, ["-sess_out", session]), /^New, /m);
   assertMatch(await resuming(bench.port, files, ["-sess_in", session]), /^Reused, /m);
-  await until(() => bench.gates.length === 2, "both were handed over");
+  await until(() => bench.gates.length === 2, "both connections are accepted");
   assertEquals(bench.gates.map((gate) => gate.identity?.dnsNames), [
     ["edge.example"],
     ["edge.example"],
   ]);
   await bench.folder.writeTls({ ca: stranger.cert });
-  await until(() => bench.rotations === 1, "in use");
+  await until(() => bench.rotations === 1, "the new ca is loaded");
   assertMatch(await resuming(bench.port, files, ["-sess_in", session]), /^Reused, /m);
   await until(() => bench.said.length === 1, "refused");
   assertMatch(bench.said[0]!, /is not signed by a trusted CA/);
@@ -184,7 +184,7 @@ Deno.test("tls: another ca counts at once, for sessions that are taken up again 
 });
 
 for (const version of ["-tls1_2", "-tls1_3"]) {
-  Deno.test(`tls: a client of an intermediate authority takes its session up again, over ${version}`, async () => {
+  Deno.test(`TLS server: resumes the session of an intermediate CA's client, over ${version}`, async () => {
     await using intermediate = await authority.subordinate("Intermediate");
     await using bench = await Bench.open(mutual);
     const own = await intermediate.issue({ names: "DNS:edge.example" });
@@ -196,27 +196,30 @@ for (const version of ["-tls1_2", "-tls1_3"]) {
       const how = [version, "-cert_chain", sent];
       assertMatch(await resuming(bench.port, files, ["-sess_out", session, ...how]), /^New, /m);
       assertMatch(await resuming(bench.port, files, ["-sess_in", session, ...how]), /^Reused, /m);
-      await until(() => bench.gates.length + bench.said.length === 2 * at + 2, "judged");
+      await until(
+        () => bench.gates.length + bench.said.length === 2 * at + 2,
+        "both handshakes finish",
+      );
       assertEquals(bench.said, []);
       await Deno.remove(session);
     }
     await resuming(bench.port, files, ["-sess_out", session, version, "-cert_chain", chain]);
-    await until(() => bench.gates.length === 5, "handed over");
+    await until(() => bench.gates.length === 5, "the connection is accepted");
     await bench.folder.writeTls({ ca: stranger.cert + authority.cert });
-    await until(() => bench.rotations === 1, "in use");
+    await until(() => bench.rotations === 1, "the extended ca is loaded");
     const again = await resuming(bench.port, files, ["-sess_in", session, version]);
     assertMatch(again, /^Reused, /m);
-    await until(() => bench.gates.length + bench.said.length === 6, "judged");
+    await until(() => bench.gates.length + bench.said.length === 6, "the handshake finishes");
     assertEquals(bench.said, []);
     await bench.folder.writeTls({ ca: stranger.cert });
-    await until(() => bench.rotations === 2, "in use");
+    await until(() => bench.rotations === 2, "the replaced ca is loaded");
     await resuming(bench.port, files, ["-sess_in", session, version, "-cert_chain", chain]);
     await until(() => bench.said.length === 1, "refused");
     assertEquals(bench.gates.length, 6);
   });
 }
 
-/** A client that takes its session up again, as Envoy does; gives what it says of it. */
+/** Runs `openssl s_client` to save or resume a session, as Envoy does. Returns its output. */
 async function resuming(
   port: number,
   files: TempFolder,
@@ -234,14 +237,14 @@ async function resuming(
   const child = command.spawn();
   const input = child.stdin.getWriter();
   await input.write(PREFACE);
-  if (session[0] === "-sess_out") { // over TLS 1.3 the session comes after the handshake
-    await until(() => existsSync(session[1]!), "there is a session");
+  if (session[0] === "-sess_out") { // TLS 1.3 sends the session ticket after the handshake
+    await until(() => existsSync(session[1]!), "the session is saved");
   }
-  await input.close(); // it sends the preface and leaves
+  await input.close(); // the client sends the preface and exits
   return new TextDecoder().decode((await child.output()).stdout);
 }
 
-/** A ClientHello that offers TLS 1.1 and nothing newer. */
+/** Returns a ClientHello that offers at most TLS 1.1. */
 function clientHello11(): Uint8Array {
   const suites = [0xc0, 0x09, 0xc0, 0x13, 0x00, 0x2f];
   const body = [3, 2, ...bytes(32), 0, 0, suites.length, ...suites, 1, 0];

@@ -34,7 +34,7 @@ for (const [name, one] of Object.entries(CHAINS)) {
     for (const role of ["server", "client"] as const) {
       const refusal = one.validFor === role ? undefined : one.refusal;
       assertMatch(faultOf(chain, ca, role), refusal ?? /^$/);
-      if (!FULL) continue; // openssl checks the table of cases, not our code
+      if (!FULL) continue; // openssl validates the table of cases, not the verifier
       const accepted = await opensslAccepts(folder, role, one.trust?.includes(0) === false);
       if (!one.stricter) assertEquals(accepted, refusal === undefined, `openssl, as ${role}`);
     }
@@ -45,7 +45,7 @@ for (const [name, one] of Object.entries(CHAINS)) {
   });
 }
 
-Deno.test("chain verification: refuses a leaf with any one bit changed", async () => {
+Deno.test("chain verification: rejects a leaf with any one bit flipped", async () => {
   await using folder = await buildChain(CHAINS["signed by the root"]!);
   const { ca, chain: [leaf] } = materialOf(folder);
   for (let bit = 0; bit < 8 * leaf!.length; bit++) {
@@ -64,7 +64,7 @@ Deno.test("chain verification: reads a CA file as OpenSSL does", async () => {
     "CRLF": [ca.replaceAll("\n", "\r\n"), true],
     "byte order mark": ["\uFEFF" + ca, true],
     "no final newline": [ca.trimEnd(), true],
-    "text around it": [`# root - 2026\nsubject=x\n${ca}the end\n`, true],
+    "surrounding text": [`# root - 2026\nsubject=x\n${ca}the end\n`, true],
     "after a commented block": [commented(stranger.cert) + ca, true],
     "after a block with a commented BEGIN": [`#${stranger.cert}${ca}`, true],
     "commented out": [stranger.cert + commented(ca), false],
@@ -85,7 +85,7 @@ function wrap(tag: number, ...parts: Uint8Array[]): Buffer {
   return Buffer.from(encoded).fill(tag, 0, 1);
 }
 
-Deno.test("chain verification: refuses bad encodings despite a valid signature", async () => {
+Deno.test("chain verification: rejects bad encodings despite a valid signature", async () => {
   await using folder = await buildChain(CHAINS["signed by the root"]!);
   const { ca, chain } = materialOf(folder);
   const blocks = elementsOf(decodeDer(chain[0]!));
