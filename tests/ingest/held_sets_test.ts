@@ -35,7 +35,10 @@ Deno.test("held sets: a held push is not acknowledged unless it is saved", async
   await using b = bench({ pull: [PULL] });
   const server = await sync(b, PULL.url, ...many(30));
   b.disk.failing = new Error("disk full");
-  assertEquals(await take(server), { ok: false, message: "it is held, but not saved: disk full" });
+  assertEquals(await take(server), {
+    ok: false,
+    message: "the push is held but not saved: disk full",
+  });
 });
 
 Deno.test("held sets: the held removal of an unconfigured source survives a restart", async () => {

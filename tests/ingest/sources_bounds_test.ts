@@ -81,7 +81,7 @@ Deno.test("sources: a bound on sources that are connected or gave something stay
   await using _ = sources;
   for (let i = 0; i < MAX_SOURCES; i++) connect(sources, `edge-${i}`);
   const more = sources.connect({ name: "more", address: "127.0.0.1", end: () => {} });
-  assertMatch(String(more.refused), /1000 sources already/);
+  assertMatch(String(more.refused), /too many sources; the limit is 1000/);
 });
 
 Deno.test("sources: what a source adds up to is bounded; it is told, and may give less", async () => {
@@ -91,8 +91,8 @@ Deno.test("sources: what a source adds up to is bounded; it is told, and may giv
   assertEquals(await edge.take(push(["a/1", "a/2", "a/3"]), SIGNAL), { ok: true });
   const refused = await edge.take(push(["a/4", "a/5", "a/6"]), SIGNAL);
   assert(!refused.ok);
-  assertMatch(refused.message, /would be \d+ bytes, and at most 1000 are kept/);
-  assertMatch(sources.status()[0]!.refused!.message, /at most 1000/);
+  assertMatch(refused.message, /would total \d+ bytes; the limit is 1000/);
+  assertMatch(sources.status()[0]!.refused!.message, /the limit is 1000/);
   assertEquals(offered.get("edge"), 3, "nothing of it is taken");
   assertEquals(await edge.take(push([], ["a/3"]), SIGNAL), { ok: true });
   assertEquals(offered.get("edge"), 2);

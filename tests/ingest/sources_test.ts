@@ -39,10 +39,10 @@ Deno.test("sources: a second stream of one source takes the first one's place", 
   const ended: string[] = [];
   const first = b.connect("edge", { end: (reason) => ended.push(reason) });
   const second = b.connect("edge");
-  assertEquals(ended, ["another stream of the same source has taken its place"]);
+  assertEquals(ended, ["replaced by a newer stream from the same source"]);
   assertEquals(await take(first, "a/old"), {
     ok: false,
-    message: "another stream has taken its place",
+    message: "replaced by a newer stream",
   });
   await take(second, "a/new");
   first[Symbol.dispose]();
@@ -130,7 +130,7 @@ Deno.test("sources: rules say who may come, and which namespaces it may fill", a
   ];
   await using b = bench({ receive: { ...RECEIVE, from } });
   const refused = b.sources.connect({ name: "other", address: "127.0.0.1", end: () => {} });
-  assertEquals(refused, { refused: "no rule admits the source other" });
+  assertEquals(refused, { refused: "no rule allows source other" });
   assertEquals(b.connect("spiffe://example.org/edge/1").namespaces, ["a*"]);
   assertEquals(b.allowed, ["spiffe://example.org/edge/1: a*"]);
   const edge = b.connect("edge");
@@ -150,7 +150,7 @@ Deno.test("sources: a rule with capitals counts for a DNS name, when it comes an
   await using b = bench({ receive });
   const [name, address, end] = ["edge.example", "127.0.0.1", () => {}] as const;
   const byToken = b.sources.connect({ name, address, end, namedBy: "token" });
-  assertEquals(byToken, { refused: "no rule admits the source edge.example" });
+  assertEquals(byToken, { refused: "no rule allows source edge.example" });
   const edge = b.sources.connect({ name, address, end, namedBy: "dns" }) as SourceConnection;
   await take(edge, "a/x", "b/y");
   const from = [{ source: "*.EXAMPLE", namespaces: ["b"] }, ...receive.from];
@@ -162,7 +162,7 @@ Deno.test("sources: a disk that fails or hangs holds up no source for long", asy
   await using b = bench();
   const edge = b.connect("edge");
   b.disk.failing = new Error("disk full");
-  const message = "it is served, but not saved: disk full";
+  const message = "the push is served but not saved: disk full";
   assertEquals(await take(edge, "a/x"), { ok: false, message });
   assertEquals(b.names("edge"), ["a/x"]);
   assertEquals(b.sources.status()[0]?.saveError, "disk full");
@@ -345,7 +345,7 @@ Deno.test("sources: a name that was proved once is nobody's who proves nothing, 
   for (const each of [b, next]) {
     assertEquals(
       come(each, "instance").refused,
-      "edge.example has proved its name by certificate or token before, and does not now",
+      "edge.example has authenticated before and must present a certificate or token",
     );
   }
   await take(come(next, "uri") as SourceConnection, "a/z");

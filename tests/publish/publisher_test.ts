@@ -312,7 +312,7 @@ Deno.test("publisher: what would remove too much is held until it is confirmed",
   assertEquals(store.savedId, id);
   assertEquals(b.publisher.status().alerts, []);
   const again = b.publisher.confirm(id);
-  assert(!again.ok && again.message.includes("no snapshot waits"));
+  assert(!again.ok && again.message.includes("no snapshot is waiting"));
   assertEquals(b.kinds(), ["published", "held", "released", "published"]);
 });
 

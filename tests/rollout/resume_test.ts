@@ -91,7 +91,10 @@ Deno.test("resume: on a disk that fails a pin is served, said to be unsaved, and
   const id = await site.publish({ a: "2" });
   await site.publish({ a: "3" });
   site.disk.fault = () => Promise.reject(new Error("I/O error"));
-  assertMatch((await site.rollout.pin(id)).message, /a restart would not know it yet.*I\/O error/);
+  assertMatch(
+    (await site.rollout.pin(id)).message,
+    /not saved yet and would be lost on restart.*I\/O error/,
+  );
   assertEquals([site.served[2], site.alerts], ["a=2", ["rolloutUnsaved", "pinned"]]);
   site.disk.fault = () => {};
   await site.run(5000);

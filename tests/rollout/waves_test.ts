@@ -41,7 +41,7 @@ Deno.test("waves: a peer that does not answer is waited for, named, and becomes 
   await site.publish({ a: "2" });
   await site.run(HOLD);
   assertEquals([site.rollout.status().waves[0]!.waitingFor, site.alerts], [["1b"], []]);
-  assertMatch((await site.rollout.promote({})).message, /^1b of wave 1 has not accepted/);
+  assertMatch((await site.rollout.promote({})).message, /^1b in wave 1 has not accepted/);
   await site.run(STALLED_AFTER);
   assertEquals([site.served[1], site.alerts], ["a=1", ["waveStalled"]]);
   site.sink("1b").frozen = false;
@@ -143,13 +143,16 @@ Deno.test("waves: manual ones wait for a person, who may name what was looked at
   await using site = await Site.start(MANUAL);
   assertEquals(await site.rollout.promote({}), {
     ok: false,
-    message: "nothing waits to be promoted",
+    message: "nothing to promote",
   });
   const seen = await site.publish({ a: "2" });
   const id = await site.publish({ a: "3" });
   await site.run(THROUGH);
   assertEquals([site.served[1], site.alerts], ["a=1", ["waveWaiting"]]);
-  assertEquals((await site.rollout.promote({ id: seen })).message, `what waits is ${id} in wave 1`);
+  assertEquals(
+    (await site.rollout.promote({ id: seen })).message,
+    `no matching change; pending: ${id} in wave 1`,
+  );
   assert((await site.rollout.promote({ id: id.slice(0, 6) })).ok);
   await site.run(THROUGH);
   assertEquals(site.served, ["a=3", "a=3", "a=1"]);
@@ -157,7 +160,10 @@ Deno.test("waves: manual ones wait for a person, who may name what was looked at
 
 Deno.test("waves: what was refused is promoted by force alone, and the wave goes on after that", async () => {
   await using site = await stopped();
-  assertMatch((await site.rollout.promote({})).message, /^2c of wave 2 refused it: no; --force/);
+  assertMatch(
+    (await site.rollout.promote({})).message,
+    /^2c in wave 2 rejected the change: no; use --force/,
+  );
   assert((await site.rollout.promote({ wave: 2, force: true })).ok);
   await site.publish({ a: "2", b: "bad" });
   await site.run(THROUGH);

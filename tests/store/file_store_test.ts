@@ -321,7 +321,7 @@ Deno.test("file store: a disk that is full of our own history gives it up rather
     await assertRejects(
       () => store.save(largeSnapshot(100), { signal }),
       StoreError,
-      "cannot be saved",
+      "cannot save snapshot",
     );
   } finally {
     await Deno.remove(folder, { recursive: true });

@@ -142,7 +142,7 @@ Deno.test("patches: without bases they are not served, and no more are written",
   for (const at of [1, 0]) await files.remove(pathOf(files, at));
   const other = await open(files);
   assertEquals(await other.load(), undefined);
-  assert(other.findings()[0]!.message.includes("it holds only changes, and needs 000000000002-"));
+  assert(other.findings()[0]!.message.includes("is a patch and needs an intact 000000000002-"));
   assertEquals(await save(store, SERIES.slice(3)), "WWppp");
 });
 
@@ -187,5 +187,5 @@ Deno.test("patches: another program reads one with a base beside it, or says whi
     assertEquals(readSnapshotFile(patch!).snapshot.id, SERIES[2]!.id);
     await Deno.remove(base);
   }
-  assertThrows(() => readSnapshotFile(patch!), Error, "needs 000000000002-");
+  assertThrows(() => readSnapshotFile(patch!), Error, "needs an intact 000000000002-");
 });

@@ -90,7 +90,7 @@ Deno.test("snapshot file: a file of a newer release is told from a damaged one",
 Deno.test("snapshot file: content that is not that of the id is damaged, though its checksum fits", () => {
   const snapshot = snapshotOf({ "a/b": "one" });
   const lying = { ...snapshot, id: "0123456789abcdef" };
-  assertThrows(() => decodeSnapshot(fileOf(lying)), SnapshotFileError, "its id");
+  assertThrows(() => decodeSnapshot(fileOf(lying)), SnapshotFileError, "id does not match");
 });
 
 Deno.test("snapshot file: one whose checksum fits and whose sections say something else is damaged", () => {
@@ -159,5 +159,5 @@ Deno.test("snapshot file: the id of a file of an earlier release must be that of
   const old = snapshotOf({ "a/b": "one" }, SETTINGS_1);
   const today = decodeSnapshot(fileOfFormat(1, old)).snapshot;
   const lying = fileOfFormat(1, { ...old, id: today.id });
-  assertThrows(() => decodeSnapshot(lying), SnapshotFileError, "its id");
+  assertThrows(() => decodeSnapshot(lying), SnapshotFileError, "id does not match");
 });

@@ -114,7 +114,7 @@ Deno.test("store watch: a push is not saved into a file that nobody finds any mo
   await b.sources.save(next);
   await Deno.remove(`${b.folder}/received`, { recursive: true });
   const later = stored("edge", { "a/b": "1", "a/c": "3" });
-  await assertRejects(() => b.sources.save(later), StoreError, "cannot be saved");
+  await assertRejects(() => b.sources.save(later), StoreError, "cannot save the resources");
   await b.look();
   await b.sources.save(later);
   assertEquals((await onDisk(b.folder)).sets, [contentOf(later)]);
@@ -150,7 +150,7 @@ Deno.test("store watch: a disk without room is told once, and what was not saved
   const [trouble, ...more] = b.troubles;
   assertEquals([trouble?.since, more], [since, []]);
   assertStringIncludes(trouble!.message, "os error 28");
-  assertStringIncludes(trouble!.hint, "make room");
+  assertStringIncludes(trouble!.hint, "free up disk space");
   b.state.fault = () => {};
   await b.look();
   assertEquals(b.troubles.at(-1), undefined);
@@ -179,10 +179,10 @@ Deno.test("store watch: permissions lost, read-only or failing for a while, it s
 
 Deno.test("store watch: each reason why nothing can be written has its hint", async () => {
   const hints = {
-    EROFS: "mount its disk",
-    EACCES: "let the user",
-    EDQUOT: "make room",
-    EIO: "repair its disk",
+    EROFS: "remount the disk",
+    EACCES: "grant the Pinnace user",
+    EDQUOT: "free up disk space",
+    EIO: "repair the disk",
   };
   await using b = await bench();
   for (const [code, hint] of Object.entries(hints)) {

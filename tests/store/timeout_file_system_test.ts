@@ -32,12 +32,12 @@ Deno.test("timed layer: what answers in time passes as it is, and leaves nothing
 
 Deno.test("timed layer: what hangs fails after 30 s, all else at once as long as it does", async () => {
   const { timed, clock, letGo } = slow("list");
-  const hanging = assertRejects(() => timed.list("/"), Deno.errors.TimedOut, "for 30 s");
+  const hanging = assertRejects(() => timed.list("/"), Deno.errors.TimedOut, "within 30 s");
   await clock.advance(29_999);
   await timed.makeFolder("/a");
   await clock.advance(1);
   await hanging;
-  await assertRejects(() => timed.makeFolder("/b"), Deno.errors.TimedOut, "does not answer");
+  await assertRejects(() => timed.makeFolder("/b"), Deno.errors.TimedOut, "is not responding");
   letGo();
   await settle();
   assertEquals(await timed.makeFolder("/b"), true);

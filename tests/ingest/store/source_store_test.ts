@@ -148,7 +148,7 @@ Deno.test("source store: a set under another's name is not taken for its own", a
   await files.rename(`${RECEIVED}/${name}`, `${RECEIVED}/0123456789abcdef.source`);
   await using store = await open(files);
   assertEquals(await store.load(), []);
-  assertStringIncludes(store.findings()[0]!.message, "another name");
+  assertStringIncludes(store.findings()[0]!.message, "does not match its source");
 });
 
 Deno.test("source store: a file of a newer release is left alone, also when its source comes again", async () => {

@@ -180,7 +180,9 @@ Deno.test("judge worker: disposing it ends what is under way", async () => {
     worker.validate(push(2), OPTIONS, signal),
     worker.validate(push(2), OPTIONS, signal),
   ];
-  const ends = asked.map((one) => assertRejects(() => one, DOMException, "has ended"));
+  const ends = asked.map((one) =>
+    assertRejects(() => one, DOMException, "the validator is closed")
+  );
   await Promise.resolve();
   await worker[Symbol.asyncDispose]();
   await Promise.all(ends);

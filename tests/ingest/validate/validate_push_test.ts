@@ -136,16 +136,16 @@ Deno.test("judge: a time that no sink would take becomes the fixed one", () => {
 
 Deno.test("judge: a name is namespace/name as Kubernetes has it, and a finding says what is right", () => {
   const hints: Record<string, string> = {
-    "/shop/orders": 'write "shop/orders"',
-    "/orders": 'write "namespace/name"',
-    "orders": "write namespace/name",
+    "/shop/orders": 'use "shop/orders"',
+    "/orders": 'use "namespace/name"',
+    "orders": "use namespace/name",
     "a/b/c": "exactly one slash",
-    "Shop/orders": "write shop",
-    "shop/Or_ders": "write or-ders",
-    "shop/": "253 at most",
-    "/": "write",
-    [`${"n".repeat(64)}/x`]: "63 at most",
-    [`x/${"n".repeat(300)}`]: "253 at most",
+    "Shop/orders": "use shop",
+    "shop/Or_ders": "use or-ders",
+    "shop/": "at most 253",
+    "/": "use",
+    [`${"n".repeat(64)}/x`]: "at most 63",
+    [`x/${"n".repeat(300)}`]: "at most 253",
     "": "metadata.name",
   };
   for (const [name, hint] of Object.entries(hints)) {
@@ -194,8 +194,8 @@ Deno.test("judge: a source may fill its namespaces only", () => {
   const push = mcpPush([mcpResource("shop/a"), mcpResource("kube-system/a")]);
   const { findings, message } = refused(validatePush(push, options));
   assertEquals(findings.map((f) => [f.rule, f.subject]), [["receive/namespace", "kube-system/a"]]);
-  assertStringIncludes(message, "1 of 2 resources refused: kube-system/a: ");
-  assertStringIncludes(message, "it may fill shop, team-*");
+  assertStringIncludes(message, "1 of 2 resources rejected: kube-system/a: ");
+  assertStringIncludes(message, "the receiver's settings allow shop, team-*");
 });
 
 Deno.test("judge: what only Pinnace would not publish is a warning", () => {
@@ -216,7 +216,7 @@ Deno.test("judge: the reason names the first resources and counts the others, bo
   assertEquals(findings.length, 20);
   assert(message.length <= 2000, `${message.length}`);
   assert(message.isWellFormed());
-  assert(message.startsWith("500 of 501 resources refused: shop/svc-0 hosts[0]: "), message);
+  assert(message.startsWith("500 of 501 resources rejected: shop/svc-0 hosts[0]: "), message);
   const named = new Set(message.match(/shop\/svc-\d+/g));
   assert(named.size > 2);
   assertStringIncludes(message, `and ${500 - named.size} more`);

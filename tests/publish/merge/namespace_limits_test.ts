@@ -19,7 +19,7 @@ Deno.test("limits: a part may fill what its patterns say, and everything where n
 });
 
 Deno.test("limits: our own configuration has none", () => {
-  assertThrows(() => new NamespaceLimits().set("", ["shop"]), TypeError, "our own configuration");
+  assertThrows(() => new NamespaceLimits().set("", ["shop"]), TypeError, "the local configuration");
 });
 
 Deno.test("limits: a namespace is what stands before the first slash", () => {

@@ -10,9 +10,9 @@ Deno.test("union: an entry where a limited source has no say takes the host from
   union.set("hub", entries(entry("shop/y", { hosts: ["h"] })));
   assertEquals(owners(union), ["shop/y hub"]);
   assertEquals(texts(union), [
-    'error: b/x: b/x of source "edge" is not served: its host "h" is that of shop/y of source "hub", ' +
-    'and source "edge" may not fill the namespace shop; give it another host, or let the source fill ' +
-    "that namespace (receive.from: namespaces) [receive/contested-host]",
+    'error: b/x: b/x from source "edge" is not served: its host "h" belongs to shop/y from ' +
+    'source "hub", and source "edge" may not write to namespace shop; change the host, or allow ' +
+    "the source to write to that namespace (receive.from: namespaces) [receive/contested-host]",
   ]);
   union.set("edge", entries(entry("b/x", { hosts: ["h"] }), entry("b/z")));
   union.set("edge", entries(entry("b-1/x", { hosts: ["h"] })));
@@ -91,7 +91,7 @@ Deno.test("union: limits may be said at any time, and hold when a part goes and 
 
 Deno.test("union: our own configuration is not limited", () => {
   const union = new Union({ merge: "refuse" });
-  assertThrows(() => union.allow("", ["b"]), TypeError, "our own configuration");
+  assertThrows(() => union.allow("", ["b"]), TypeError, "the local configuration");
   union.allow("", []);
 });
 
@@ -102,8 +102,8 @@ Deno.test("union, merging: a limited source gives its endpoints to no entry wher
   union.set("edge", entries(shared("b/x", ["10.6.6.6"])));
   assertEquals(served(union), ["shop/orders : 10.0.0.1"]);
   assertEquals(union.findings().map(({ message }) => message), [
-    'b/x of source "edge" is not served: its host "h" is that of shop/orders of our own ' +
-    'configuration, and source "edge" may not fill the namespace shop',
+    'b/x from source "edge" is not served: its host "h" belongs to shop/orders from the local ' +
+    'configuration, and source "edge" may not write to namespace shop',
   ]);
   union.allow("edge", ["b", "sh*"]);
   assertEquals(served(union), ["shop/orders : 10.0.0.1@local 10.6.6.6@edge"]);

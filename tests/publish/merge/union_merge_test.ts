@@ -168,7 +168,7 @@ Deno.test("union, merging: a merged entry stays the same object while none of th
 Deno.test("union, merging: entries whose hosts, ports, location or resolution differ are not merged", () => {
   const port = { number: 80, protocol: "HTTP", name: "http" };
   const cases: readonly [Partially<ServiceEntry>, RegExp][] = [
-    [{ hosts: ["h", "h2"] }, /their hosts are not all the same/],
+    [{ hosts: ["h", "h2"] }, /their hosts are not identical/],
     [
       { ports: [{ ...port, number: 81 }] },
       /their ports differ \(80\/HTTP http and 81\/HTTP http\)/,
@@ -178,7 +178,7 @@ Deno.test("union, merging: entries whose hosts, ports, location or resolution di
     [{ ports: [] }, /their ports differ \(80\/HTTP http and none\)/],
     [{ location: "MESH_INTERNAL" }, /locations differ \(MESH_EXTERNAL and MESH_INTERNAL\)/],
     [{ resolution: "DNS" }, /resolutions differ \(STATIC and DNS\)/],
-    [{ workloadSelector: { labels: { app: "x" } } }, /a workloadSelector finds the endpoints/],
+    [{ workloadSelector: { labels: { app: "x" } } }, /one of them uses a workloadSelector/],
   ];
   for (const [spec, reason] of cases) {
     const other = shared("n/y", ["10.0.0.2"], spec);
@@ -189,7 +189,7 @@ Deno.test("union, merging: entries whose hosts, ports, location or resolution di
     assertMatch(found!.message, reason);
     assertMatch(
       found!.message,
-      /"h" is that of n\/x of source "a" already, and the two cannot be merged/,
+      /"h" belongs to n\/x from source "a", and the two cannot be merged/,
     );
     union.set("b", entries(shared("n/y", ["10.0.0.2"])));
     assertEquals(served(union), ["n/x a: 10.0.0.1@a 10.0.0.2@b"]);
@@ -211,11 +211,11 @@ Deno.test("union, merging: a difference is gone when the first entry changes; ca
 
 Deno.test("union, merging: hosts that are looked up, and DNS_ROUND_ROBIN, are not merged", () => {
   const cases: readonly [ServiceEntry["resolution"], string[], string[], RegExp | undefined][] = [
-    ["DNS", [], [], /no endpoints: its hosts are looked up/],
+    ["DNS", [], [], /no endpoints and resolves its hosts through DNS/],
     ["DNS", ["one.example"], [], /no endpoints/],
     ["DNS", ["one.example"], ["two.example"], undefined],
     ["DYNAMIC_DNS", [], [], /no endpoints/],
-    ["DNS_ROUND_ROBIN", ["one.example"], ["two.example"], /allows one endpoint only/],
+    ["DNS_ROUND_ROBIN", ["one.example"], ["two.example"], /allows only one endpoint/],
     ["STATIC", [], ["10.0.0.1"], undefined],
     ["NONE", [], [], undefined],
   ];

@@ -102,9 +102,9 @@ Deno.test("union, merging: what is merged into one entry is bounded, by number a
   assertEquals(more.length, 2);
   assertEquals(
     formatFinding(found!),
-    'error: n/y-0003: n/y-0003 of source "b" is not served: its host "h" is that of n/x of source "a" ' +
-      "already, and it has the endpoints of as many others as it may (3 entries, 10 KiB); put the " +
-      "endpoints into fewer entries, or give some of them another host [receive/contested-host]",
+    'error: n/y-0003: n/y-0003 from source "b" is not served: its host "h" belongs to n/x from ' +
+      'source "a", and that entry has reached the merge limit (3 entries, 10 KiB); put the ' +
+      "endpoints in fewer entries, or change the host of some entries [receive/contested-host]",
   );
   union.set("b", entries(...others(2, "10.0.0.2")));
   assertEquals(served(union), ["n/x a: 10.0.0.1@a 10.0.0.2@b 10.0.0.3@c"]);

@@ -84,9 +84,9 @@ Deno.test("union: a contested name is a finding that says who has it, who is lef
   const union = createMerger({ a: [entry("n/x")], b: [entry("n/x", at("10.0.0.1"))] });
   union.set("c", entries(entry("n/x", at("10.0.0.2"))));
   assertEquals(texts(union), [
-    'warning: n/x: ServiceEntry n/x is served as source "a" has it, which had it first; what comes from ' +
-    'sources "b", "c" under that name is left out; give them names of their own, or let one source ' +
-    "alone fill the namespace (receive.from: namespaces) [receive/contested-name]",
+    'warning: n/x: ServiceEntry n/x is served from source "a", which claimed it first; the same ' +
+    'name from sources "b", "c" is ignored; rename one of the resources, or allow only one ' +
+    "source to write to the namespace (receive.from: namespaces) [receive/contested-name]",
   ]);
   union.set("b", undefined);
   union.set("c", entries());
@@ -95,7 +95,7 @@ Deno.test("union: a contested name is a finding that says who has it, who is lef
 
 Deno.test("union: a contested name with equal content is a finding as well, a mild one", () => {
   const union = createMerger({ a: [entry("n/x")], b: [entry("n/x")] });
-  assertMatch(texts(union).join(), /^warning: .*equal content.*"a".*"b".*served once/);
+  assertMatch(texts(union).join(), /^warning: .*identical.*"a".*"b".*served once/);
 });
 
 Deno.test("union: what a person writes in an own file replaces what a source gives under that name", () => {
@@ -104,7 +104,7 @@ Deno.test("union: what a person writes in an own file replaces what a source giv
   assertEquals(owners(union), ["n/x ", "n/y edge"]);
   assertMatch(
     texts(union).join(),
-    /n\/x of our own configuration replaces what comes from source "edge"/,
+    /n\/x from the local configuration overrides the same name from source "edge"/,
   );
   union.set("", entries());
   assertEquals(owners(union), ["n/x edge", "n/y edge"]);
@@ -159,8 +159,8 @@ Deno.test("union: of entries with one host the first is served, whatever namespa
   assertEquals(owners(union), ["n/x a"]);
   assertEquals(union.owner("ServiceEntry", "m/y"), undefined);
   assertEquals(texts(union), [
-    'error: m/y: m/y of source "b" is not served: its host "shop.example.com" is that of n/x of ' +
-    'source "a" already; give one of them another host, or serve the endpoints of both in one ' +
+    'error: m/y: m/y from source "b" is not served: its host "shop.example.com" belongs to n/x ' +
+    'from source "a"; change the host of one entry, or merge their endpoints ' +
     "(receive.merge: endpoints) [receive/contested-host]",
   ]);
   union.set("a", entries(entry("n/x", { hosts: ["other"] })));
@@ -222,7 +222,10 @@ Deno.test("union: our own entry takes its hosts from a source's", () => {
   const union = createMerger({ edge: [entry("n/x", { hosts: ["h"] })] });
   union.set("", entries(entry("n/own", { hosts: ["h"] })));
   assertEquals(owners(union), ["n/own "]);
-  assertMatch(texts(union).join(), /n\/x of source "edge" .*"h" is that of n\/own of our own conf/);
+  assertMatch(
+    texts(union).join(),
+    /n\/x from source "edge" .*"h" belongs to n\/own from the local conf/,
+  );
 });
 
 Deno.test("union: bytes that are no ServiceEntry have no hosts, and are served as they are", () => {
@@ -245,6 +248,6 @@ Deno.test("union: findings are bounded, and say how many more there are", () => 
   assertEquals(found.length, 102);
   assertEquals(found.filter(({ subject }) => subject === undefined).map(formatFinding), [
     "warning: 10 more names come from several sources [receive/contested-name]",
-    "error: 20 more entries are not served for their hosts [receive/contested-host]",
+    "error: 20 more entries are not served due to host conflicts [receive/contested-host]",
   ]);
 });
