@@ -7,7 +7,7 @@ import { disk } from "../../lib/store/file_system.ts";
 import { settle } from "../base/fake_clock.ts";
 import { bench, many, PULL, push, RECEIVE, restarted, sync, take, TYPE } from "./sources_bench.ts";
 
-Deno.test("held sets: a hold from accumulated removals survives a restart and can be confirmed", async () => {
+Deno.test("held sets: a hold from accumulated removals can be confirmed after a restart", async () => {
   await using first = bench();
   const edge = await sync(first, "edge", ...many(40));
   for (const count of [25, 19]) await take(edge, ...many(count));
@@ -20,7 +20,7 @@ Deno.test("held sets: a hold from accumulated removals survives a restart and ca
   assertEquals([third.names("edge").length, third.parts.held], [19, []]);
 });
 
-Deno.test("held sets: a source resumes from the held set, and a repair clears the stored hold", async () => {
+Deno.test("held sets: a source resumes from the held set, and a repair clears the hold", async () => {
   await using first = bench();
   await take(await sync(first, "edge", ...many(30)), "a/svc-0");
   await using second = await restarted(first);
@@ -75,7 +75,7 @@ Deno.test("held sets: the file keeps both sets, and has format 3 only during a h
   }
 });
 
-Deno.test("held sets: losing the receive key holds the removal of a source of any size", async () => {
+Deno.test("held sets: removing the receive key holds the removal of a source of any size", async () => {
   await using b = bench();
   await sync(b, "edge", "a/only");
   b.sources.configure({ pull: [] });

@@ -1,4 +1,4 @@
-/** Pushes to judge, as other sources write them. */
+/** Pushes as other sources encode them, for validation tests. */
 import { convertService } from "../../lib/convert/convert.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
 import type { Resource } from "../../lib/model/resource.ts";
@@ -16,13 +16,13 @@ import {
 } from "../../lib/wire/messages.ts";
 import { service } from "../convert/service.ts";
 
-/** MCP's name of ServiceEntries. */
+/** The MCP collection name of ServiceEntries. */
 export const COLLECTION = "istio/networking/v1alpha3/serviceentries";
 
-/** xDS' name of ServiceEntries. */
+/** The xDS type URL of ServiceEntries. */
 export const TYPE_URL = "networking.istio.io/v1/ServiceEntry";
 
-/** A ServiceEntry that nobody has anything against. */
+/** A valid ServiceEntry that causes no findings. */
 export const ENTRY: Partially<ServiceEntry> = {
   hosts: ["orders.example.com"],
   addresses: ["240.0.0.1"],
@@ -31,7 +31,7 @@ export const ENTRY: Partially<ServiceEntry> = {
   endpoints: [{ address: "10.0.0.1" }],
 };
 
-/** A resource as a source writes it. */
+/** Creates an MCP resource as a source would send it. */
 export function mcpResource(
   name: string,
   entry: Partially<ServiceEntry> = ENTRY,
@@ -43,7 +43,7 @@ export function mcpResource(
   };
 }
 
-/** A push of MCP. */
+/** Encodes an MCP push. */
 export function mcpPush(
   resources: readonly Partially<McpResource>[],
   rest: Partially<Resources> = {},
@@ -57,7 +57,7 @@ export function mcpPush(
   });
 }
 
-/** A push of MCP over xDS, state of the world. */
+/** Encodes a state-of-the-world MCP-over-xDS push. */
 export function sotwPush(
   resources: readonly Partially<McpResource>[],
   typeUrl: string = TYPE_URL,
@@ -73,7 +73,7 @@ export function sotwPush(
   });
 }
 
-/** A push of MCP over xDS, delta. */
+/** Encodes a delta MCP-over-xDS push. */
 export function deltaPush(
   resources: readonly Partially<McpResource>[],
   removedResources: readonly string[] = [],
@@ -91,7 +91,7 @@ export function deltaPush(
   });
 }
 
-/** Resources as our own conversion makes them, `shop/svc-0`…; `mark` tells two of one name apart. */
+/** Converts `count` services, `shop/svc-0`…. A different `mark` gives different content. */
 export function converted(count: number, mark = "a"): Resource[] {
   return Array.from({ length: count }, (_, i) => {
     const { resource } = convertService(service({
@@ -104,7 +104,7 @@ export function converted(count: number, mark = "a"): Resource[] {
   });
 }
 
-/** Resources as judged: from a source that gives them our own versions. */
+/** Returns validated resources whose upstream versions equal their local versions. */
 export function received(count: number, mark = "a"): ReceivedResource[] {
   return converted(count, mark).map((resource) => ({
     resource,

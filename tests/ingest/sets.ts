@@ -1,9 +1,12 @@
-/** Sets of sources to store. */
+/** Source set fixtures for store tests. */
 import type { StoredSource } from "../../lib/ingest/received.ts";
 import { applyPush, emptySet } from "../../lib/ingest/source_set.ts";
 import { contentHash } from "../../lib/wire/hash.ts";
 
-/** A source with ServiceEntries of these texts, by name; it calls each version by the beginning of its text. */
+/**
+ * Creates a source with a ServiceEntry for each name and content. Each upstream version is derived
+ * from the start of the content.
+ */
 export function stored(
   name: string,
   texts: Readonly<Record<string, string>>,
@@ -28,7 +31,7 @@ export function stored(
   return { name, firstSeen: 1000, ...rest, set };
 }
 
-/** A source with `count` ServiceEntries `shop/svc-0`… of about `bytes` bytes each. */
+/** Creates a source with `count` ServiceEntries `shop/svc-0`… of about `bytes` bytes each. */
 export function large(name: string, count: number, bytes = 300): StoredSource {
   return stored(
     name,
@@ -38,7 +41,7 @@ export function large(name: string, count: number, bytes = 300): StoredSource {
   );
 }
 
-/** Everything of a source, to compare. */
+/** Returns a source as plain data, for comparisons. */
 export function contentOf(source: StoredSource): unknown {
   const text = new TextDecoder();
   const { name, firstSeen, namedBy, set } = source;
@@ -54,7 +57,7 @@ export function contentOf(source: StoredSource): unknown {
   };
 }
 
-/** The source after a push that changes and removes. */
+/** Returns the source after an incremental push of these changes and removals. */
 export function changed(
   source: StoredSource,
   texts: Record<string, string>,

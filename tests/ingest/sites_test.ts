@@ -44,7 +44,7 @@ Deno.test("sites: the guard holds a failover to an empty member, across a restar
   assertEquals(served(second), { [SITE]: [] });
 });
 
-Deno.test("sites: a shutdown is no failover, and a restart serves the last acknowledged set", async () => {
+Deno.test("sites: shutdown causes no failover, and a restart serves the last ACKed set", async () => {
   await using first = bench({ receive });
   const one = await sync(first, "one", "a/first");
   await sync(first, "two", "a/standby");
@@ -56,7 +56,7 @@ Deno.test("sites: a shutdown is no failover, and a restart serves the last ackno
   assertEquals(served(second), { [SITE]: ["a/second"] });
 });
 
-Deno.test("sites: grouping, renaming and dissolving remove nothing and need no confirmation", async () => {
+Deno.test("sites: grouping, renaming and dissolving lose nothing and need no confirmation", async () => {
   await using b = bench();
   const all = many(30).sort();
   for (const name of ["one", "two"]) (await sync(b, name, ...all))[Symbol.dispose]();
@@ -127,7 +127,7 @@ Deno.test("forget: the retry of a failed save does not restore the file", async 
   assertEquals(b.disk.sources.size, 0);
 });
 
-Deno.test("forget: says when a member takes its site along", async () => {
+Deno.test("forget: reports when removing the last member also removes the site", async () => {
   await using b = bench({ receive });
   const members = [await sync(b, "one", ...many(30)), await sync(b, "two", "a/x")];
   for (const member of members.reverse()) member[Symbol.dispose]();
@@ -141,7 +141,7 @@ Deno.test("forget: says when a member takes its site along", async () => {
   });
 });
 
-Deno.test("sites: `expect` takes a site with or without its scheme", () => {
+Deno.test("sites: `expect` accepts a site with or without its scheme", () => {
   const expectations = expectedSources({
     receive: { ...receive, expect: ["fra", SITE, "site://muc"] },
     pull: [],

@@ -33,12 +33,12 @@ function content(set: SourceSet): Record<string, string> {
   );
 }
 
-/** Number of resources over all kinds. */
+/** Counts the resources of all kinds. */
 function countOf({ collections }: SourceSet): number {
   return [...collections.values()].reduce((sum, { size }) => sum + size, 0);
 }
 
-Deno.test("source set: a full push replaces its kind, an incremental one changes it", () => {
+Deno.test("source set: a full push replaces its kind, and an incremental push patches it", () => {
   const full = applyPush(emptySet(), push([one("a/b", "1"), one("a/c", "2")]));
   assertEquals(content(full), { "a/b": "1", "a/c": "2" });
   const changed = applyPush(
@@ -58,7 +58,7 @@ Deno.test("source set: a full push replaces its kind, an incremental one changes
   assertEquals(content(full), { "a/b": "1", "a/c": "2" });
 });
 
-Deno.test("source set: what changes nothing gives the same set, and what a source calls it alone is a change", () => {
+Deno.test("source set: a no-op returns the same set, but a new upstream version is a change", () => {
   const set = applyPush(emptySet(), push([one("a/b", "1", "7")]));
   assertStrictEquals(applyPush(set, push([one("a/b", "1", "7")])), set);
   assertStrictEquals(applyPush(set, push([], { incremental: true, removed: ["x/y"] })), set);
@@ -71,7 +71,7 @@ Deno.test("source set: what changes nothing gives the same set, and what a sourc
   );
 });
 
-Deno.test("source set: a push is not kept in memory by what did not change or by one that did", () => {
+Deno.test("source set: does not retain the buffer of a push", () => {
   const buffer = new Uint8Array(1 << 20);
   const inBuffer = (i: number): ReceivedResource => {
     const bytes = buffer.subarray(i * 1024, i * 1024 + 1000);
@@ -84,7 +84,7 @@ Deno.test("source set: a push is not kept in memory by what did not change or by
   }
 });
 
-Deno.test("source set: any pushes one after the other leave what plain maps do", () => {
+Deno.test("source set: matches a plain map after any sequence of pushes", () => {
   const names = fc.integer({ min: 0, max: 300 }).map((i) => `a/${i}`);
   const texts = fc.integer({ min: 0, max: 3 }).map(String);
   const step = fc.record({
@@ -114,7 +114,7 @@ Deno.test("source set: any pushes one after the other leave what plain maps do",
   );
 });
 
-Deno.test("told versions: changes since another map are those that a comparison finds", () => {
+Deno.test("upstream versions: changesSince matches a full comparison", () => {
   const edits = fc.array(fc.tuple(fc.nat(400).map(String), fc.option(fc.nat(2).map(String))), {
     maxLength: 120,
   });
@@ -142,7 +142,7 @@ Deno.test("told versions: changes since another map are those that a comparison 
   );
 });
 
-Deno.test("source set: a small change of a large set leaves nearly all of it alone", () => {
+Deno.test("source set: a small change to a large set shares almost all pieces", () => {
   let set = applyPush(emptySet(), push(received(3000)));
   const before = set.collections.get("ServiceEntry")!;
   const changed = received(1, "b");

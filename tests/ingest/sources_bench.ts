@@ -31,7 +31,7 @@ export const PULL: XdsSourceSettings = {
   namespaces: [],
 };
 
-/** A push that holds these names and nothing else. */
+/** Creates a full push of exactly these names. */
 export function push(...names: string[]): Extract<ValidationResult, { kind: "accepted" }> {
   return {
     kind: "accepted",
@@ -48,7 +48,7 @@ export function push(...names: string[]): Extract<ValidationResult, { kind: "acc
 
 export const many = (count: number) => Array.from({ length: count }, (_, n) => `a/svc-${n}`);
 
-/** Saves at once unless it is told to hang or fail. */
+/** A source store that saves immediately unless `hanging` or `failing` is set. */
 export class Disk implements SourceStore {
   readonly sources = new Map<string, StoredSource>();
   failing: Error | undefined;
@@ -71,7 +71,7 @@ export class Bench implements AsyncDisposable {
   readonly clock = new FakeClock();
   readonly events: SourceEvent[] = [];
   readonly allowed: string[] = [];
-  /** What is in effect, by source. */
+  /** The collections in effect, by source. */
   readonly effect = new Map<string, Collections>();
   readonly offers: string[] = [];
   readonly parts = new SourceStates({ held: () => {}, released: () => {} });
@@ -99,7 +99,7 @@ export class Bench implements AsyncDisposable {
     else this.effect.set(name, collections);
   }
 
-  /** Lets pass what is held of the only source that is. */
+  /** Confirms the hold. Expects exactly one held source. */
   confirm(): void {
     const { name, collections } = this.parts.confirm(this.parts.held[0]!.id)!;
     this.#put(name, collections);
@@ -108,7 +108,7 @@ export class Bench implements AsyncDisposable {
 
   connect(name: string, more: Partial<SourceStreamInfo> = {}) {
     const connected = this.sources.connect({ name, address: "127.0.0.1", end: () => {}, ...more });
-    assert(typeof connected.refused !== "string", "it is let in");
+    assert(typeof connected.refused !== "string", "the source is admitted");
     return connected as SourceConnection;
   }
 
@@ -122,9 +122,9 @@ export class Bench implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     const disposed = this.sources[Symbol.asyncDispose]();
-    await this.clock.advance(2000); // it waits no longer for a save that hangs
+    await this.clock.advance(2000); // the timeout for a hanging save
     await disposed;
-    assertEquals(this.clock.sleeping, 0, "no timer is left");
+    assertEquals(this.clock.sleeping, 0, "no timer remains");
   }
 }
 

@@ -10,7 +10,7 @@ import { resource } from "../snapshot/snapshots.ts";
 
 const SIGNAL = new AbortController().signal;
 
-/** An incremental push of resources of about 200 bytes each. */
+/** Creates an incremental push of resources of about 200 bytes each. */
 function push(
   names: readonly string[],
   removed: readonly string[] = [],
@@ -53,17 +53,17 @@ function registry({ guard = 1, maxSetBytes }: { guard?: number; maxSetBytes?: nu
 
 function connect(sources: Sources, name: string): SourceConnection {
   const connected = sources.connect({ name, address: "127.0.0.1", end: () => {} });
-  assert(typeof connected.refused !== "string", "it is let in");
+  assert(typeof connected.refused !== "string", "the source is admitted");
   return connected as SourceConnection;
 }
 
-Deno.test("sources: whoever tries many names keeps nobody out, and no set is lost for it", async () => {
+Deno.test("sources: a flood of names locks out no source and evicts no set", async () => {
   const { sources, offered } = registry({ guard: 0.5 });
   await using _ = sources;
   const giver = connect(sources, "giver");
   await giver.take(push(["a/x"]), SIGNAL);
   giver[Symbol.dispose]();
-  // What is held back was given all the same, although what it gave last is nothing.
+  // A held source keeps its slot even though its latest set is empty.
   const many = Array.from({ length: 30 }, (_, i) => `b/${i}`);
   const emptied = connect(sources, "emptied");
   await emptied.take(push(many), SIGNAL);
@@ -76,7 +76,7 @@ Deno.test("sources: whoever tries many names keeps nobody out, and no set is los
   assertEquals([offered.get("giver"), offered.get("emptied")], [1, 30]);
 });
 
-Deno.test("sources: a bound on sources that are connected or gave something stays", async () => {
+Deno.test("sources: enforces the limit on sources that are connected or have resources", async () => {
   const { sources } = registry();
   await using _ = sources;
   for (let i = 0; i < MAX_SOURCES; i++) connect(sources, `edge-${i}`);
@@ -84,7 +84,7 @@ Deno.test("sources: a bound on sources that are connected or gave something stay
   assertMatch(String(more.refused), /too many sources; the limit is 1000/);
 });
 
-Deno.test("sources: what a source adds up to is bounded; it is told, and may give less", async () => {
+Deno.test("sources: rejects a push over the set size limit and accepts a smaller one", async () => {
   const { sources, offered } = registry({ maxSetBytes: 1000 });
   await using _ = sources;
   const edge = connect(sources, "edge");
@@ -93,7 +93,7 @@ Deno.test("sources: what a source adds up to is bounded; it is told, and may giv
   assert(!refused.ok);
   assertMatch(refused.message, /would total \d+ bytes; the limit is 1000/);
   assertMatch(sources.status()[0]!.refused!.message, /the limit is 1000/);
-  assertEquals(offered.get("edge"), 3, "nothing of it is taken");
+  assertEquals(offered.get("edge"), 3, "no part of the push is applied");
   assertEquals(await edge.take(push([], ["a/3"]), SIGNAL), { ok: true });
   assertEquals(offered.get("edge"), 2);
   assertEquals(sources.status()[0]!.refused, undefined);

@@ -8,7 +8,7 @@ import { settle } from "../base/fake_clock.ts";
 import { resource } from "../snapshot/snapshots.ts";
 import { Bench, bench, many, PULL, push, RECEIVE, SIGNAL, take, TYPE } from "./sources_bench.ts";
 
-Deno.test("sources: what one gives is saved, then in effect; its versions are told at the next stream", async () => {
+Deno.test("sources: saves and applies a push, and sends its versions on the next stream", async () => {
   await using b = bench();
   const edge = b.connect("edge");
   assertEquals(edge.initialVersions(TYPE), {});
@@ -19,7 +19,7 @@ Deno.test("sources: what one gives is saved, then in effect; its versions are to
   assertEquals(b.connect("edge").initialVersions(TYPE), { "a/x": "a/x@1", "a/y": "a/y@1" });
 });
 
-Deno.test("sources: what a source gave stays while it is away, marked stale, and over a restart", async () => {
+Deno.test("sources: keeps a disconnected source's resources as stale, across a restart", async () => {
   await using b = bench();
   const edge = b.connect("edge", { instance: "edge-1" });
   await take(edge, "a/x");
@@ -34,7 +34,7 @@ Deno.test("sources: what a source gave stays while it is away, marked stale, and
   assertEquals(next.connect("edge").initialVersions(TYPE), { "a/x": "a/x@1" });
 });
 
-Deno.test("sources: a second stream of one source takes the first one's place", async () => {
+Deno.test("sources: a second stream from the same source replaces the first", async () => {
   await using b = bench();
   const ended: string[] = [];
   const first = b.connect("edge", { end: (reason) => ended.push(reason) });
@@ -50,18 +50,18 @@ Deno.test("sources: a second stream of one source takes the first one's place", 
   assertEquals(b.sources.status()[0]?.state, "connected");
 });
 
-Deno.test("sources: one that is away for longer than it is kept is forgotten, unasked", async () => {
+Deno.test("sources: forgets a source that is disconnected for longer than `keep`", async () => {
   await using b = bench({ receive: { ...RECEIVE, keep: 60_000 } });
   const edge = b.connect("edge");
   await take(edge, ...many(40));
   await b.clock.advance(120_000);
-  assertEquals(b.names("edge").length, 40, "it is connected");
+  assertEquals(b.names("edge").length, 40, "a connected source does not expire");
   edge[Symbol.dispose]();
   await b.clock.advance(59_000);
   const again = b.connect("edge");
   again[Symbol.dispose]();
   await b.clock.advance(59_000);
-  assertEquals(b.names("edge").length, 40, "it was there in between");
+  assertEquals(b.names("edge").length, 40, "reconnecting resets the timer");
   await b.clock.advance(1000);
   await settle();
   assertEquals(b.names("edge"), []);
@@ -69,13 +69,13 @@ Deno.test("sources: one that is away for longer than it is kept is forgotten, un
   assertEquals(b.said.at(-1), "edge forgotten");
 });
 
-Deno.test("sources: one that is emptied is held by itself, and is stored once that is confirmed", async () => {
+Deno.test("sources: holds a mass deletion and stores it once confirmed", async () => {
   await using b = bench();
   const edge = b.connect("edge");
   await take(edge, ...many(40));
-  assertEquals(await take(edge, "a/svc-0"), { ok: true }, "it is valid, so it is acknowledged");
+  assertEquals(await take(edge, "a/svc-0"), { ok: true }, "a valid push is acknowledged");
   assertEquals([b.names("edge").length, b.sources.status()[0]?.held], [40, true]);
-  assertEquals(b.sources.status()[0]?.resources, { ServiceEntry: 40 }, "what is in effect");
+  assertEquals(b.sources.status()[0]?.resources, { ServiceEntry: 40 }, "the resources in effect");
   assertEquals(b.disk.sources.get("edge")?.set.collections.get("ServiceEntry")?.size, 40);
   b.confirm();
   await settle();
@@ -83,7 +83,7 @@ Deno.test("sources: one that is emptied is held by itself, and is stored once th
   assertEquals(b.disk.sources.get("edge")?.set.collections.get("ServiceEntry")?.size, 1);
 });
 
-Deno.test("sources: what is held is not stored, even where a save of what came before it still waits", async () => {
+Deno.test("sources: a queued save does not replace the stored set with the held one", async () => {
   await using b = bench();
   const edge = b.connect("edge");
   await take(edge, ...many(40));
@@ -104,7 +104,7 @@ Deno.test("sources: what is held is not stored, even where a save of what came b
   assertEquals([size(), b.sources.status()[0]?.held], [1, false]);
 });
 
-Deno.test("sources: what no rule admits is taken out, if the guard lets it; and comes back with its rule", async () => {
+Deno.test("sources: removing a rule evicts its source unless the guard holds the removal", async () => {
   await using b = bench({ pull: [PULL] });
   await take(b.connect("small"), "a/x");
   await take(b.connect(PULL.url), ...many(40));
@@ -113,17 +113,17 @@ Deno.test("sources: what no rule admits is taken out, if the guard lets it; and 
     pull: [],
   });
   await settle();
-  assertEquals(b.names("small"), [], "few are taken at a word");
-  assertEquals(b.names(PULL.url).length, 40, "many wait for a person");
+  assertEquals(b.names("small"), [], "a small source is removed at once");
+  assertEquals(b.names(PULL.url).length, 40, "a large source needs confirmation");
   b.sources.configure({ pull: [PULL] });
-  assertEquals(b.parts.held, [], "the rule is back");
+  assertEquals(b.parts.held, [], "restoring the rule clears the hold");
   b.sources.configure({ pull: [] });
   b.confirm();
   await settle();
   assertEquals([b.names(PULL.url), b.disk.sources.size], [[], 0]);
 });
 
-Deno.test("sources: rules say who may come, and which namespaces it may fill", async () => {
+Deno.test("sources: rules control admission and the writable namespaces", async () => {
   const from = [
     { source: "spiffe://example.org/edge/*", namespaces: ["a*"] },
     { source: "edge", namespaces: [] },
@@ -145,7 +145,7 @@ Deno.test("sources: rules say who may come, and which namespaces it may fill", a
   assertEquals(edge.initialVersions(TYPE), { "b/x": "b/x@1" });
 });
 
-Deno.test("sources: a rule with capitals counts for a DNS name, when it comes and when rules change", async () => {
+Deno.test("sources: rules match DNS names case-insensitively, on connect and on reload", async () => {
   const receive = { ...RECEIVE, from: [{ source: "Edge.Example", namespaces: ["a"] }] };
   await using b = bench({ receive });
   const [name, address, end] = ["edge.example", "127.0.0.1", () => {}] as const;
@@ -158,7 +158,7 @@ Deno.test("sources: a rule with capitals counts for a DNS name, when it comes an
   assertEquals(edge.namespaces, ["b"]);
 });
 
-Deno.test("sources: a disk that fails or hangs holds up no source for long", async () => {
+Deno.test("sources: a failing or hanging disk does not block a source for long", async () => {
   await using b = bench();
   const edge = b.connect("edge");
   b.disk.failing = new Error("disk full");
@@ -177,7 +177,7 @@ Deno.test("sources: a disk that fails or hangs holds up no source for long", asy
   assertEquals(b.names("edge"), ["a/z"]);
 });
 
-Deno.test("sources: one that we dial and that turns us away each time is neither there nor told of", async () => {
+Deno.test("sources: a pulled source stays stale and emits no events until it responds", async () => {
   await using b = bench({ pull: [PULL] });
   const { url: name } = PULL;
   for (let attempt = 0; attempt < 3; attempt++) {
@@ -191,13 +191,13 @@ Deno.test("sources: one that we dial and that turns us away each time is neither
   assertEquals(b.sources.status()[0]?.state, "connected");
 });
 
-Deno.test("sources: what could not be saved is acknowledged only once it is, and is tried again", async () => {
+Deno.test("sources: acknowledges a push only once it is saved, and retries the save", async () => {
   await using b = bench();
   const edge = b.connect("edge");
   b.disk.failing = new Error("disk full");
   assertEquals((await take(edge, "a/x")).ok, false);
   const again = b.connect("edge");
-  assertEquals(again.initialVersions(TYPE), { "a/x": "a/x@1" }, "it is in effect");
+  assertEquals(again.initialVersions(TYPE), { "a/x": "a/x@1" }, "the unsaved push is in effect");
   assertEquals((await take(again, "a/x")).ok, false, "the disk is still full");
   b.disk.failing = undefined;
   assertEquals(await take(again, "a/x"), { ok: true });
@@ -209,10 +209,10 @@ Deno.test("sources: what could not be saved is acknowledged only once it is, and
   await settle();
   assertEquals(b.sources.status()[0]?.saveError, undefined);
   const stored = b.disk.sources.get("edge")?.set.collections.get("ServiceEntry");
-  assertEquals(Array.from(stored ?? [], ({ name }) => name), ["a/y"], "nobody had to push again");
+  assertEquals(Array.from(stored ?? [], ({ name }) => name), ["a/y"], "saved without another push");
 });
 
-Deno.test("sources: what could not be saved is saved at the end, if it can be", async () => {
+Deno.test("sources: retries a failed save on disposal", async () => {
   const b = bench();
   b.disk.failing = new Error("disk full");
   await take(b.connect("edge"), "a/x");
@@ -221,7 +221,7 @@ Deno.test("sources: what could not be saved is saved at the end, if it can be", 
   assertEquals([...b.disk.sources.keys()], ["edge"]);
 });
 
-Deno.test("sources: one that comes back while it is being forgotten is stored after that", async () => {
+Deno.test("sources: a source that returns during its removal is saved afterwards", async () => {
   await using b = bench({ pull: [PULL] });
   await take(b.connect(PULL.url), "a/x");
   const removed = Promise.withResolvers<void>();
@@ -240,7 +240,7 @@ Deno.test("sources: one that comes back while it is being forgotten is stored af
   assertEquals([b.names(PULL.url), disk.sources.size], [["a/y"], 1]);
 });
 
-Deno.test("sources: one that is forgotten does nothing more of itself", async () => {
+Deno.test("sources: a forgotten source emits no further events and does not expire again", async () => {
   await using b = bench({ receive: { ...RECEIVE, keep: 60_000 } });
   const edge = b.connect("edge");
   await take(edge, "a/x");
@@ -253,7 +253,7 @@ Deno.test("sources: one that is forgotten does nothing more of itself", async ()
   assertEquals(b.names("edge"), ["a/y"]);
 });
 
-Deno.test("sources: what a refused push was about shows until one is taken", async () => {
+Deno.test("sources: shows a rejection in the status until a push is accepted", async () => {
   await using b = bench();
   const edge = b.connect("edge");
   const head = { type: TYPE, nonce: "1", version: "1", incremental: false };
@@ -263,7 +263,7 @@ Deno.test("sources: what a refused push was about shows until one is taken", asy
   assertEquals(b.sources.status()[0]?.refused, undefined);
 });
 
-/** What a snapshot says: each name with the source that gave it. */
+/** Builds the restored state from a map of resource names to their sources. */
 function restored(owners: Readonly<Record<string, string>>): Restored {
   const names = Object.keys(owners);
   const entries = names.map((name) => ({
@@ -280,23 +280,27 @@ function restored(owners: Readonly<Record<string, string>>): Restored {
   };
 }
 
-Deno.test("sources: one whose set is lost has what was served of it, until it gives everything anew", async () => {
+Deno.test("sources: recovers a lost set from the snapshot until the source resends it", async () => {
   await using b = bench();
   await b.sources.load(restored({ "a/x": "edge", "a/y": "edge", "b/z": "other" }));
   assertEquals([b.names("edge"), b.names("other")], [["a/x", "a/y"], ["b/z"]]);
   await settle();
-  assertEquals([...b.disk.sources.keys()].sort(), ["edge", "other"], "and over another restart");
+  assertEquals(
+    [...b.disk.sources.keys()].sort(),
+    ["edge", "other"],
+    "the recovered sets are saved",
+  );
   const edge = b.connect("edge");
   assertEquals(
     edge.initialVersions(TYPE),
     { "a/x": "", "a/y": "" },
-    "it is to give everything anew",
+    "empty versions make the source resend everything",
   );
   await take(edge, "a/y");
   assertEquals(b.names("edge"), ["a/y"]);
 });
 
-Deno.test("sources: what one took back before the process was killed is not served for ever", async () => {
+Deno.test("sources: drops a resource that its source removed just before a kill", async () => {
   await using b = bench();
   await take(b.connect("edge"), "a/x");
   await using next = new Bench(b.disk);
@@ -304,7 +308,7 @@ Deno.test("sources: what one took back before the process was killed is not serv
   assertEquals(next.names("edge"), ["a/x"]);
 });
 
-Deno.test("sources: after a restart each first has what it had, then what it would have", async () => {
+Deno.test("sources: a restart offers the previously served resources first, then the rest", async () => {
   await using b = bench();
   await take(b.connect("first"), "a/contested", "a/x");
   await take(b.connect("second"), "a/contested", "a/y");
@@ -314,7 +318,7 @@ Deno.test("sources: after a restart each first has what it had, then what it wou
   assertEquals(next.names("first"), ["a/contested", "a/x"]);
 });
 
-Deno.test("sources: a clock set back between starts does not put a newcomer first", async () => {
+Deno.test("sources: keeps the source order when the clock moves back between starts", async () => {
   await using b = bench();
   await b.clock.advance(86_400_000);
   await take(b.connect("old"), "a/x");
@@ -327,13 +331,13 @@ Deno.test("sources: a clock set back between starts does not put a newcomer firs
   assertEquals(next.sources.status().map(({ name }) => name), ["old", "new"]);
 });
 
-Deno.test("sources: only who says that it heeds what is held is asked for everything at once", async () => {
+Deno.test("sources: requests everything at once only from a source that can resume", async () => {
   await using b = bench();
   assertEquals(b.connect("galley", { instance: "galley-a" }).cautious, true);
   assertEquals(b.connect("edge", { instance: "edge-1", resumes: true }).cautious, false);
 });
 
-Deno.test("sources: a name that was proved once is nobody's who proves nothing, over restarts too", async () => {
+Deno.test("sources: an authenticated name always requires authentication, across restarts", async () => {
   await using b = bench();
   const come = (bench: Bench, namedBy: string) =>
     bench.sources.connect({ name: "edge.example", address: "::1", namedBy, end: () => {} });
@@ -352,14 +356,14 @@ Deno.test("sources: a name that was proved once is nobody's who proves nothing, 
   assertEquals(next.names("edge.example"), ["a/z"]);
 });
 
-Deno.test("sources: there is a bound on how many there are", async () => {
+Deno.test("sources: limits the number of sources", async () => {
   await using b = bench();
   for (let n = 0; n < MAX_SOURCES; n++) b.connect(`edge-${n}`);
   const more = b.sources.connect({ name: "more", address: "127.0.0.1", end: () => {} });
   assertEquals(typeof more.refused, "string");
 });
 
-Deno.test("sources: a refusal stays in the status until its own kind is accepted", async () => {
+Deno.test("sources: a rejection stays in the status until its own kind is accepted", async () => {
   await using b = bench();
   const source = b.connect("edge");
   const { head } = push();

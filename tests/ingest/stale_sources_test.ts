@@ -7,14 +7,14 @@ function source(name: string, state: SourceStatus["state"]): SourceStatus {
   return { name, state, since: 0, resources: { ServiceEntry: 3 }, streams: 0, held: false };
 }
 
-Deno.test("stale sources: only a disconnected source that hides a connected one's data alerts", () => {
+Deno.test("stale sources: alerts only if a stale source hides a connected source's data", () => {
   const sources = [source("dead", "stale"), source("gone", "stale"), source("live", "connected")];
   const subjects = (overlap: Partial<Overlap>, now = STALE_AFTER) => {
     const overlaps = () => [{ winner: "dead", loser: "live", equal: 0, different: 1, ...overlap }];
     return staleSourceAlerts(sources, overlaps, now).map(({ subject }) => subject);
   };
   assertEquals(subjects({}), ["dead"]);
-  assertEquals(subjects({ equal: 2, different: 0 }), ["dead"], "the live one deleted a service");
+  assertEquals(subjects({ equal: 2, different: 0 }), ["dead"], "the live source deleted a service");
   assertEquals(subjects({ equal: 3, different: 0 }), []);
   assertEquals(subjects({}, STALE_AFTER - 1), []);
   assertEquals(subjects({ winner: "live", loser: "dead" }), []);

@@ -94,7 +94,7 @@ Deno.test("warm-up: a timeout serves and alerts until the source syncs", async (
   assertEquals(w.warmup.alerts(), []);
 });
 
-Deno.test("warm-up: an unlimited one ends by a configuration change, and never starts again", async () => {
+Deno.test("warm-up: a configuration change ends an unlimited warm-up permanently", async () => {
   await using b = bench();
   using w = await start(b, { expect: ["a"], warmup: "unlimited" });
   await b.clock.advance(3 * 86_400_000);
@@ -106,7 +106,7 @@ Deno.test("warm-up: an unlimited one ends by a configuration change, and never s
   }
 });
 
-Deno.test("warm-up: stored state skips it, unless the marker says that it is partial", async () => {
+Deno.test("warm-up: is skipped with stored state, unless the marker shows it is partial", async () => {
   await using b = bench();
   using own = await start(b, {}, { resources: 1 });
   await sync(b, "a");
@@ -122,7 +122,7 @@ Deno.test("warm-up: stored state skips it, unless the marker says that it is par
   );
 });
 
-Deno.test("warm-up: serves despite a full disk, but keeps the marker until the source is saved", async () => {
+Deno.test("warm-up: serves on a full disk, but keeps the marker until the source is saved", async () => {
   await using b = bench();
   using w = await start(b, {});
   b.disk.failing = new Error("disk full");
@@ -150,7 +150,7 @@ Deno.test("warm-up marker: a failed write is retried, and a damaged file still c
   assertEquals(await marker.load(), undefined);
 });
 
-Deno.test("sync progress: silence excuses only unanswered minor kinds of an idle third-party source", async () => {
+Deno.test("sync progress: silence covers only minor kinds of an idle third-party source", async () => {
   const other = "networking.istio.io/v1/Gateway";
   const cases = [
     { accepted: [TYPE, other], answersAll: true, expected: [1, 1] },

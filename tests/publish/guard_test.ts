@@ -15,14 +15,14 @@ function guard(published: Snapshot | undefined, { collections, settings }: Snaps
   return new Guard().check(published?.collections ?? new Map(), collections, options);
 }
 
-/** A snapshot of the services `from` to `to` (not included). */
+/** Creates a snapshot of services `from` (inclusive) to `to` (exclusive). */
 function services(from: number, to: number, limit = 0.5): Snapshot {
   const names = Array.from({ length: to - from }, (_, i) => `a/svc-${from + i}`);
   const settings = { ...SETTINGS, push: { ...SETTINGS.push, guard: limit } };
   return snapshotOf(Object.fromEntries(names.map((name) => [name, "x"])), settings);
 }
 
-Deno.test("guard: what removes the share or more is held: a halved file is one cut in half", () => {
+Deno.test("guard: holds a removal at or above the limit", () => {
   const published = services(0, 100);
   assertEquals(guard(published, services(0, 51)), { pass: true, removed: 49, of: 100, limit: 0.5 });
   assertEquals(guard(published, services(0, 50)), {
@@ -34,36 +34,39 @@ Deno.test("guard: what removes the share or more is held: a halved file is one c
   assertEquals(guard(published, services(0, 0)).pass, false);
 });
 
-Deno.test("guard: additions do not make up for removals", () => {
+Deno.test("guard: additions do not offset removals", () => {
   const verdict = guard(services(0, 100), services(60, 400));
   assertEquals([verdict.pass, verdict.removed], [false, 60]);
 });
 
-Deno.test("guard: counts from 20 published resources on", () => {
+Deno.test("guard: applies from 20 published resources", () => {
   assertEquals(guard(services(0, 19), services(0, 0)).pass, true);
   assertEquals(guard(services(0, 20), services(0, 0)).pass, false);
 });
 
-Deno.test("guard: with nothing published anything passes", () => {
+Deno.test("guard: passes anything when nothing is published", () => {
   assertEquals(guard(undefined, services(0, 100)).pass, true);
   assertEquals(guard(undefined, services(0, 0)).pass, true);
 });
 
-Deno.test("guard: the share is that of the candidate; 1 lets all pass, 0 lets nothing go", () => {
+Deno.test("guard: a limit of 1 allows every removal, and 0 allows none", () => {
   const published = services(0, 100);
   assertEquals(guard(published, services(0, 0, 1)).pass, true);
   assertEquals(guard(published, services(0, 99, 0)).pass, false);
   assertEquals(guard(published, services(0, 200, 0)).pass, true);
 });
 
-Deno.test("guard: changed resources are not removed ones", () => {
+Deno.test("guard: does not count changed resources as removed", () => {
   const names = Array.from({ length: 50 }, (_, i) => `a/svc-${i}`);
   const before = snapshotOf(Object.fromEntries(names.map((name) => [name, "before"])));
   const after = snapshotOf(Object.fromEntries(names.map((name) => [name, "after"])));
   assertEquals(guard(before, after).removed, 0);
 });
 
-/** Offers each `[seconds, number of services]` to one guard, starting from 100; returns what is served. */
+/**
+ * Offers each `[seconds, service count]` to one guard, starting from 100 services. Returns the
+ * count served after each step.
+ */
 function served(steps: readonly (readonly [number, number])[], strict = false): number[] {
   const guard = new Guard();
   let size = 100;
@@ -84,7 +87,7 @@ Deno.test("guard: removals add up over 60 s", () => {
   assertEquals(served([[0, 80], [30, 60], [60, 40]]), [80, 60, 60]);
 });
 
-Deno.test("guard: restored resources no longer count, and newly added ones do", () => {
+Deno.test("guard: restored resources stop counting, and newly added ones count", () => {
   assertEquals(served([[0, 60], [1, 100], [2, 60]]), [60, 100, 60]);
   assertEquals(served([[0, 99], [1, 400], [2, 300], [3, 200]]), [99, 400, 300, 300]);
 });
@@ -97,7 +100,7 @@ Deno.test("guard: a strict hold lasts until the loss is undone", () => {
   assertEquals(served([[0, 99], [1, 98], [2, 100], [3, 99]], true), [100, 100, 100, 99]);
 });
 
-Deno.test("guard: a service that loses all its endpoints counts, however many rules there are", () => {
+Deno.test("guard: counts a service that loses all endpoints, regardless of other kinds", () => {
   const rules = services(0, 200).collections.get("ServiceEntry")!;
   const set = (spec: Parameters<typeof entry>[1]) =>
     entries(...Array.from({ length: 30 }, (_, i) => entry(`a/s${i}`, spec))).set(

@@ -1,4 +1,4 @@
-/** Loads and stores to test publishing with. */
+/** Load fixtures and a scripted store for publisher tests. */
 import type { CollectionChange } from "../../lib/model/change.ts";
 import type { Settings } from "../../lib/model/settings.ts";
 import type { Load } from "../../lib/publish/publisher.ts";
@@ -11,7 +11,7 @@ import type {
 } from "../../lib/store/store.ts";
 import { resource, SETTINGS } from "../snapshot/snapshots.ts";
 
-/** A change of one kind: texts by name. */
+/** Creates a change to one kind from a map of names to content. */
 export function changeOf(
   kind: string,
   entries: Readonly<Record<string, string>>,
@@ -28,7 +28,7 @@ export function changeOf(
   };
 }
 
-/** A load of ServiceEntries, and services that say the same. */
+/** Creates a load of ServiceEntries and matching services. */
 export function loadOf(
   entries: Readonly<Record<string, string>>,
   removed: readonly string[] = [],
@@ -38,12 +38,12 @@ export function loadOf(
   return { usable: true, settings, changes };
 }
 
-/** Names `a/svc-<from>` to `a/svc-<to - 1>`. */
+/** Returns the names `a/svc-<from>` to `a/svc-<to - 1>`. */
 export function names(from: number, to: number): string[] {
   return Array.from({ length: to - from }, (_, i) => `a/svc-${from + i}`);
 }
 
-/** These names, each with the text. */
+/** Maps each name to `text`. */
 export function entriesOf(named: readonly string[], text = "x"): Record<string, string> {
   return Object.fromEntries(named.map((name) => [name, text]));
 }
@@ -55,15 +55,15 @@ interface RunningSave {
   readonly failed: (error: Error) => void;
 }
 
-/** A store whose saves end when and how the test says; without a say, at once and well. */
+/** A store whose saves the test controls. By default they succeed immediately. */
 export class ScriptedStore implements SnapshotStore {
   readonly durable = true;
   readonly place = "/var/store";
   /** Whether saves wait for {@link finish} or {@link fail}. */
   manual = false;
-  /** What a save throws that does not wait. */
+  /** The error that saves reject with, unless {@link manual} is set. */
   error: Error | undefined;
-  /** Most saves that ran at one time. */
+  /** The highest number of concurrent saves. */
   atOnce = 0;
   readonly begun: string[] = [];
   readonly #running: RunningSave[] = [];
@@ -73,7 +73,7 @@ export class ScriptedStore implements SnapshotStore {
     this.#stored = stored;
   }
 
-  /** Id of the newest saved. */
+  /** The id of the newest saved snapshot. */
   get savedId(): string | undefined {
     return this.#stored?.snapshot.id;
   }
@@ -82,19 +82,19 @@ export class ScriptedStore implements SnapshotStore {
     return this.#running.length;
   }
 
-  /** Ends the running save well. */
+  /** Resolves the running save. */
   finish(): void {
     const { snapshot, done } = this.#running.shift()!;
     this.#keep(snapshot);
     done({ written: true, bytes: 1 });
   }
 
-  /** Ends the running save badly. */
+  /** Rejects the running save. */
   fail(message: string): void {
     this.#running.shift()!.failed(new Error(message));
   }
 
-  /** Drops the running save, as the end of its process does. */
+  /** Drops the running save, as a process exit would. */
   forget(): void {
     this.#running.length = 0;
   }

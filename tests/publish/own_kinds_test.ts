@@ -1,4 +1,7 @@
-/** What our own services become besides ServiceEntries, beside what other sources give, over a restart. */
+/**
+ * Tests that resources generated from local services stay local across a restart, with and without
+ * other sources.
+ */
 import { assertEquals } from "@std/assert";
 import { MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
 import { Origins } from "../../lib/publish/merge/origins.ts";
@@ -38,7 +41,9 @@ function loadOf(entries: Entries) {
   return { usable: true, settings: SETTINGS, changes };
 }
 
-/** A publisher that unites our own with other sources', from what is stored. */
+/**
+ * Creates a publisher that merges local and remote resources, optionally from a stored snapshot.
+ */
 function publisherOf(stored?: StoredSnapshot) {
   const cache = new SnapshotCache();
   const createMerger = (snapshot: Snapshot | undefined) => {
@@ -87,8 +92,8 @@ const EVERYTHING = [
 ];
 
 for (const others of [false, true]) {
-  const beside = others ? "beside other sources" : "alone";
-  Deno.test(`own kinds: after a restart all of them are our own still, ${beside}`, async () => {
+  const beside = others ? "with other sources" : "alone";
+  Deno.test(`local kinds: generated resources stay local after a restart (${beside})`, async () => {
     const first = publisherOf();
     await first.publisher.restore();
     first.publisher.take(loadOf(SPLIT), { changedAt: 1, full: true });
@@ -109,7 +114,7 @@ for (const others of [false, true]) {
     const second = publisherOf(reopened(published));
     await second.publisher.restore();
     assertEquals(contents(second.cache.current!.snapshot), expected);
-    // The file says less by now: what it no longer says goes, and nothing of the others'.
+    // Resources dropped from the local file are removed. Those of other sources stay.
     second.publisher.take(loadOf(PLAIN), { changedAt: 2, full: true });
     if (others) {
       const theirs = Collection.of(MCP_RESOURCE_TYPE_URL, [resource("edge/x", "theirs")]);

@@ -1,4 +1,7 @@
-/** The publisher under random schedules of loads, saves that end well, badly or late, and confirmations. */
+/**
+ * Tests the publisher under random schedules of loads, confirmations, and successful, failed or
+ * slow saves.
+ */
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { Guard } from "../../lib/publish/guard.ts";
@@ -39,14 +42,14 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
 );
 
-/** One program at a time on one store; checks each publication as it is made. */
+/** Runs successive publishers on one store, and checks each publication. */
 class World {
   readonly clock = new FakeClock();
   readonly store = new ScriptedStore();
   readonly #confirmed = new Set<string>();
   #cache!: SnapshotCache;
   #publisher!: Publisher;
-  /** What the configuration says. */
+  /** The entries in the current configuration. */
   #configured: Record<string, string> = {};
   #taken = false;
 
@@ -58,7 +61,7 @@ class World {
       assert(snapshot.id !== before?.id, "published twice");
       const served = before?.collections ?? new Map();
       const { pass } = new Guard().check(served, snapshot.collections, { limit: 0.5, now: 0 });
-      assert(pass || this.#confirmed.has(snapshot.id), "passed the guard unconfirmed");
+      assert(pass || this.#confirmed.has(snapshot.id), "passed the guard without confirmation");
       before = snapshot;
     });
     const { clock, store } = this;
@@ -101,7 +104,10 @@ class World {
     await this.start();
   }
 
-  /** With a disk that works, what is configured ends up published, or held; and what is published, saved. */
+  /**
+   * Lets the disk recover, then asserts that the configuration is published or held, and that the
+   * published snapshot is saved.
+   */
   async end(): Promise<void> {
     if (!this.#taken) this.#take(this.#configured);
     for (let i = 0; i < 8; i++) {
@@ -114,7 +120,10 @@ class World {
     await this.#publisher.idle();
     const { published, held, save } = this.#publisher.status();
     const configured = snapshotOf(this.#configured).id;
-    assert([published?.id, held?.id].includes(configured), "the newest is neither served nor held");
+    assert(
+      [published?.id, held?.id].includes(configured),
+      "the newest snapshot is neither served nor held",
+    );
     assertEquals(this.store.savedId, published?.id);
     assertEquals([save.failing, save.running], [undefined, undefined]);
     assertEquals(this.clock.sleeping, 0);
@@ -122,7 +131,7 @@ class World {
   }
 }
 
-Deno.test("publisher: under any schedule the newest ends up published or held, and what is published saved", async () => {
+Deno.test("publisher: publishes and saves, or holds, the newest load under any schedule", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
       const world = new World();

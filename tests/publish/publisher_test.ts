@@ -16,7 +16,7 @@ interface Bench extends AsyncDisposable {
   readonly publisher: Publisher;
   readonly published: Publication[];
   readonly events: PublisherEvent[];
-  /** Kinds of the events, those of `saved` left out. */
+  /** Returns the event kinds, except `saved`. */
   kinds(): string[];
 }
 
@@ -46,7 +46,7 @@ const storedOf = (entries: Record<string, string>) => ({
   sequence: 3,
 });
 
-Deno.test("publisher: restores the newest of the store before any load", async () => {
+Deno.test("publisher: restores the newest stored snapshot before any load", async () => {
   await using b = bench(new ScriptedStore(storedOf({ "a/b": "1" })));
   const stored = await b.publisher.restore();
   assertEquals(stored?.sequence, 3);
@@ -56,7 +56,7 @@ Deno.test("publisher: restores the newest of the store before any load", async (
   assertEquals(b.kinds(), ["restored", "published"]);
 });
 
-Deno.test("publisher: an empty store publishes nothing; one that cannot be read neither, with an alert", async () => {
+Deno.test("publisher: restores nothing from an empty store, and alerts on an unreadable one", async () => {
   await using empty = bench(new ScriptedStore());
   assertEquals(await empty.publisher.restore(), undefined);
   const store = new ScriptedStore();
@@ -98,7 +98,7 @@ Deno.test("publisher: saves, then publishes", async () => {
   assertEquals(b.clock.sleeping, 0);
 });
 
-Deno.test("publisher: a save of more than 250 ms is not waited for; the alert goes when it ends", async () => {
+Deno.test("publisher: waits at most 250 ms for a save, and alerts until it finishes", async () => {
   const store = new ScriptedStore();
   store.manual = true;
   await using b = bench(store);
@@ -114,7 +114,7 @@ Deno.test("publisher: a save of more than 250 ms is not waited for; the alert go
   assertEquals(store.begun.length, 1);
 });
 
-Deno.test("publisher: a save that fails is published at once, and tried again ever more slowly until it works", async () => {
+Deno.test("publisher: publishes at once when a save fails, and retries with backoff", async () => {
   const store = new ScriptedStore();
   store.error = new Error("No space left on device");
   await using b = bench(store);
@@ -142,7 +142,7 @@ Deno.test("publisher: a save that fails is published at once, and tried again ev
   assertEquals(b.clock.sleeping, 0);
 });
 
-Deno.test("publisher: while saving fails, a newer snapshot is saved in place of the older at once", async () => {
+Deno.test("publisher: a newer snapshot replaces a failing save without waiting for backoff", async () => {
   const store = new ScriptedStore();
   store.error = new Error("full");
   await using b = bench(store);
@@ -158,7 +158,7 @@ Deno.test("publisher: while saving fails, a newer snapshot is saved in place of 
   assertEquals(store.savedId, snapshotOf({ "a/b": "2" }).id);
 });
 
-Deno.test("publisher: changes while a save runs merge; only the newest is saved and published, at the earliest time", async () => {
+Deno.test("publisher: coalesces changes during a save and keeps the earliest change time", async () => {
   const store = new ScriptedStore();
   store.manual = true;
   await using b = bench(store);
@@ -178,7 +178,7 @@ Deno.test("publisher: changes while a save runs merge; only the newest is saved 
   assertEquals(store.begun, idsOf(b.published));
 });
 
-Deno.test("publisher: on a disk that hangs every change is published after 250 ms, and one save waits", async () => {
+Deno.test("publisher: on a hung disk, publishes each change after 250 ms and queues one save", async () => {
   const store = new ScriptedStore();
   store.manual = true;
   await using b = bench(store);
@@ -209,7 +209,7 @@ Deno.test("publisher: a load that changes nothing saves and publishes nothing", 
   assert(b.cache.current?.snapshot === snapshot);
 });
 
-Deno.test("publisher: a change that is taken back while another saves is not published", async () => {
+Deno.test("publisher: does not publish a change that is reverted during another save", async () => {
   const store = new ScriptedStore();
   store.manual = true;
   await using b = bench(store);
@@ -222,7 +222,7 @@ Deno.test("publisher: a change that is taken back while another saves is not pub
   assertEquals([b.published.length, store.begun.length], [1, 1]);
 });
 
-Deno.test("publisher: a change of settings alone is a new snapshot with the same resources", async () => {
+Deno.test("publisher: a settings-only change is a new snapshot with the same resources", async () => {
   await using b = bench(new ScriptedStore());
   b.publisher.take(loadOf({ "a/b": "1" }), { changedAt: 1 });
   await b.publisher.idle();
@@ -234,7 +234,7 @@ Deno.test("publisher: a change of settings alone is a new snapshot with the same
   assert(before === after, "the collection is shared");
 });
 
-Deno.test("publisher: a load of which nothing could be made changes nothing", async () => {
+Deno.test("publisher: ignores an unusable load", async () => {
   await using b = bench(new ScriptedStore());
   b.publisher.take(loadOf({ "a/b": "1" }), { changedAt: 1 });
   await b.publisher.idle();
@@ -243,7 +243,7 @@ Deno.test("publisher: a load of which nothing could be made changes nothing", as
   assertEquals(b.published.length, 1);
 });
 
-Deno.test("publisher: the first load holds everything; what it does not name is gone", async () => {
+Deno.test("publisher: the first load and full loads remove the resources they omit", async () => {
   await using b = bench(new ScriptedStore(storedOf({ "a/b": "1", "a/gone": "1" })));
   await b.publisher.restore();
   b.publisher.take(loadOf({ "a/b": "1", "a/c": "1" }), { changedAt: 1 });
@@ -261,7 +261,7 @@ Deno.test("publisher: the first load holds everything; what it does not name is 
   assertEquals(b.cache.current!.snapshot.id, snapshotOf({}).id);
 });
 
-Deno.test("publisher: changes that do not fit together are an error and change nothing", async () => {
+Deno.test("publisher: throws on inconsistent changes and applies none of them", async () => {
   await using b = bench(new ScriptedStore());
   b.publisher.take(loadOf({ "a/b": "1" }), { changedAt: 1 });
   await b.publisher.idle();
@@ -285,7 +285,7 @@ Deno.test("publisher: changes that do not fit together are an error and change n
   assertEquals(b.published.length, 1);
 });
 
-Deno.test("publisher: what would remove too much is held until it is confirmed", async () => {
+Deno.test("publisher: holds a mass deletion until it is confirmed", async () => {
   const store = new ScriptedStore();
   await using b = bench(store);
   b.publisher.take(loadOf(entriesOf(names(0, 100))), { changedAt: 1 });
@@ -316,7 +316,7 @@ Deno.test("publisher: what would remove too much is held until it is confirmed",
   assertEquals(b.kinds(), ["published", "held", "released", "published"]);
 });
 
-Deno.test("publisher: a held candidate is told once, replaced by a newer one, and forgotten when all is back", async () => {
+Deno.test("publisher: reports a hold once, and releases it when replaced or reverted", async () => {
   await using b = bench(new ScriptedStore());
   const all = entriesOf(names(0, 100));
   b.publisher.take(loadOf(all), { changedAt: 1 });
@@ -330,7 +330,7 @@ Deno.test("publisher: a held candidate is told once, replaced by a newer one, an
   b.publisher.take(loadOf({}, names(0, 10)), { changedAt: 4 });
   await b.publisher.idle();
   assertEquals(b.publisher.status().held?.id, snapshotOf({}).id);
-  assert(!b.publisher.confirm(first!).ok, "what was replaced cannot be confirmed");
+  assert(!b.publisher.confirm(first!).ok, "a replaced candidate cannot be confirmed");
   b.publisher.take(loadOf(all), { changedAt: 5 });
   await b.publisher.idle();
   assertEquals(b.publisher.status().held, undefined);
@@ -338,7 +338,7 @@ Deno.test("publisher: a held candidate is told once, replaced by a newer one, an
   assertEquals(b.kinds(), ["published", "held", "released", "held", "released"]);
 });
 
-Deno.test("publisher: other changes wait with what is held, and pass once it is put right", async () => {
+Deno.test("publisher: holds other changes with a mass deletion until it is reverted", async () => {
   await using b = bench(new ScriptedStore());
   b.publisher.take(loadOf(entriesOf(names(0, 100))), { changedAt: 1 });
   await b.publisher.idle();
@@ -367,7 +367,7 @@ Deno.test("publisher: the guard holds across restarts", async () => {
   assertEquals(b.publisher.status().published?.resources, 100);
 });
 
-Deno.test("publisher: what is confirmed goes out although a newer candidate has come, which is judged by it", async () => {
+Deno.test("publisher: publishes a confirmed snapshot, then checks a newer one against it", async () => {
   const store = new ScriptedStore();
   await using b = bench(store);
   b.publisher.take(loadOf(entriesOf(names(0, 100))), { changedAt: 1 });
@@ -381,7 +381,7 @@ Deno.test("publisher: what is confirmed goes out although a newer candidate has 
   assertEquals(idsOf(b.published).slice(1), [id, snapshotOf(entriesOf(names(0, 30))).id]);
 });
 
-Deno.test("publisher: who is told of a held candidate may confirm it, and load anew, then and there", async () => {
+Deno.test("publisher: a held event listener may load and confirm synchronously", async () => {
   const cache = new SnapshotCache();
   const clock = new FakeClock();
   const told: string[] = [];
@@ -404,12 +404,12 @@ Deno.test("publisher: who is told of a held candidate may confirm it, and load a
   assertEquals(told.slice(1), [snapshotOf(left).id, snapshotOf({ ...left, "a/new": "x" }).id]);
 });
 
-Deno.test("publisher: a store in memory is an alert", async () => {
+Deno.test("publisher: alerts on an in-memory store", async () => {
   await using b = bench(new MemoryStore({ keep: 5, now: () => 0 }));
   assertEquals(b.publisher.status().alerts.map((a) => a.kind), ["notDurable"]);
 });
 
-Deno.test("publisher: at its end it saves what is not saved, publishes nothing more, and never hangs", async () => {
+Deno.test("publisher: disposal saves pending data, stops publishing and never hangs", async () => {
   const store = new ScriptedStore();
   store.error = new Error("full");
   const b = bench(store);
@@ -433,7 +433,7 @@ Deno.test("publisher: at its end it saves what is not saved, publishes nothing m
   assertEquals(c.published.length, 0);
 });
 
-fullTest("publisher: one changed service among 10,000 costs the main thread little", async () => {
+fullTest("publisher: changing one of 10,000 services takes little main thread time", async () => {
   const clock: Clock = { now: () => 0, sleep: () => new Promise(() => {}) };
   const cache = new SnapshotCache();
   const publisher = new Publisher({ cache, store: new ScriptedStore(), clock });
@@ -454,7 +454,7 @@ fullTest("publisher: one changed service among 10,000 costs the main thread litt
   assertEquals(cache.current?.snapshot.collections.get("ServiceEntry")?.size, 10_000);
 });
 
-Deno.test("publisher: a large load is taken in steps, and nothing of it shows before the last", async () => {
+Deno.test("publisher: applies a large load in slices and publishes only after the last", async () => {
   await using b = bench(new ScriptedStore());
   const entries = entriesOf(names(0, 3000));
   let steps = 0;

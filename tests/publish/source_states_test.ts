@@ -16,7 +16,7 @@ function entries(from: number, to: number, text = "x"): Collections {
   return new Map([["ServiceEntry", Collection.of(MCP_RESOURCE_TYPE_URL, all)]]);
 }
 
-/** What a bench of parts was told. */
+/** Creates source states that record their events. */
 function parts() {
   const told: string[] = [];
   return {
@@ -28,21 +28,25 @@ function parts() {
   };
 }
 
-Deno.test("parts: what is equal is news to nobody", () => {
+Deno.test("source states: an unchanged offer emits no event", () => {
   const { parts: all, told } = parts();
   assertEquals(all.offer("edge", entries(0, 3), LIMIT), "accepted");
   assertEquals(all.offer("edge", entries(0, 3), LIMIT), "same");
   assertEquals(all.offer("gone", undefined, LIMIT), "same");
-  assertEquals(all.offer("empty", new Map(), LIMIT), "accepted", "it is known from now on");
+  assertEquals(all.offer("empty", new Map(), LIMIT), "accepted", "an empty source is registered");
   assertEquals(all.offer("empty", new Map(), LIMIT), "same");
   assertEquals(told, []);
 });
 
-Deno.test("parts: a source that would lose half of its resources is held, and only that source", () => {
+Deno.test("source states: holds only the source that would lose half of its resources", () => {
   const { parts: all, told } = parts();
   all.offer("edge", entries(0, 40), LIMIT);
   assertEquals(all.offer("edge", entries(0, 20), LIMIT), "held");
-  assertEquals(all.offer("edge", entries(0, 20), LIMIT), "held", "it is told once");
+  assertEquals(
+    all.offer("edge", entries(0, 20), LIMIT),
+    "held",
+    "a repeated hold is reported once",
+  );
   assertEquals(all.offer("other", entries(40, 80), LIMIT), "accepted");
   assertEquals(all.held.map(({ part }) => part), ["edge"]);
   assertEquals(all.offer("edge", entries(0, 30), LIMIT), "accepted");
@@ -50,7 +54,7 @@ Deno.test("parts: a source that would lose half of its resources is held, and on
   assertEquals(told, ["held edge 20/40", "released edge replaced"]);
 });
 
-Deno.test("parts: a source that is no longer configured is held like one that is emptied", () => {
+Deno.test("source states: holds the removal of a source like a mass deletion", () => {
   const { parts: all } = parts();
   all.offer("edge", entries(0, 40), LIMIT);
   assertEquals(all.offer("edge", undefined, LIMIT), "held");
@@ -60,7 +64,7 @@ Deno.test("parts: a source that is no longer configured is held like one that is
   assertEquals(all.offer("edge", undefined, LIMIT), "same");
 });
 
-/** Unites by name; of two with one name the later part's counts. */
+/** Merges by name. The later source wins a conflict. */
 class Overlay implements Merger {
   readonly #parts = new Map<string, Collections>();
   set(part: string, collections: Collections | undefined): void {
@@ -90,7 +94,7 @@ function bench(store = new ScriptedStore()) {
   return { cache, store, publisher, served };
 }
 
-Deno.test("publisher: other sources' resources are published with our own, and survive a restart", async () => {
+Deno.test("publisher: publishes remote and local resources together, across a restart", async () => {
   const { publisher, store, served, cache } = bench();
   publisher.offer("edge", entries(100, 103), { changedAt: 1 });
   await settle();
@@ -105,15 +109,15 @@ Deno.test("publisher: other sources' resources are published with our own, and s
   const { id } = cache.current!.snapshot;
   const next = bench(store);
   await next.publisher.restore();
-  assertEquals(next.served(), 6, "before anything is known of the source");
+  assertEquals(next.served(), 6, "served before the source is restored");
   next.publisher.offer("edge", entries(100, 104), { changedAt: 4, trusted: true });
   next.publisher.take(loadOf(entriesOf(names(0, 2))), { changedAt: 5, full: true });
   await next.publisher.idle();
   assertEquals(next.cache.current?.snapshot.id, id);
-  assertEquals(store.begun.length, 2, "nothing was published anew");
+  assertEquals(store.begun.length, 2, "nothing was republished");
 });
 
-Deno.test("publisher: a source that is held holds up nobody else, and goes out when it is confirmed", async () => {
+Deno.test("publisher: a held source blocks no others and is published once confirmed", async () => {
   const { publisher, served } = bench();
   publisher.take(loadOf(entriesOf(names(0, 2))), { changedAt: 1 });
   publisher.offer("edge", entries(100, 140), { changedAt: 1 });
@@ -130,7 +134,7 @@ Deno.test("publisher: a source that is held holds up nobody else, and goes out w
   assertEquals(served(), 8);
 });
 
-Deno.test("publisher: several offers during a pause go out as one", async () => {
+Deno.test("publisher: publishes the offers made during a pause as one snapshot", async () => {
   const { publisher, cache, served } = bench();
   publisher.take(loadOf(entriesOf(names(0, 2))), { changedAt: 1 });
   await publisher.idle();
@@ -147,7 +151,7 @@ Deno.test("publisher: several offers during a pause go out as one", async () => 
   assertEquals([sizes, cache.current?.changedAt], [[8], 2]);
 });
 
-Deno.test("publisher: a pause holds also what came while something was being saved", async () => {
+Deno.test("publisher: a pause also defers offers made during a save", async () => {
   const { publisher, store, served } = bench();
   store.manual = true;
   publisher.take(loadOf(entriesOf(names(0, 2))), { changedAt: 1 });
@@ -165,7 +169,7 @@ Deno.test("publisher: a pause holds also what came while something was being sav
   assertEquals([served(), store.begun.length], [8, 2]);
 });
 
-Deno.test("publisher: settings take effect while what came with them is held, over a restart too", async () => {
+Deno.test("publisher: applies and saves the settings of a held load", async () => {
   const { publisher, cache, served, store } = bench();
   publisher.take(loadOf(entriesOf(names(0, 40))), { changedAt: 1 });
   await publisher.idle();

@@ -1,4 +1,4 @@
-/** NACKs that arrive when the wave has got a newer snapshot already. */
+/** Tests NACKs that arrive after the wave has received a newer snapshot. */
 import { assertEquals } from "@std/assert";
 import type { Member } from "../../lib/rollout/member.ts";
 import { Wave } from "../../lib/rollout/wave.ts";
@@ -15,13 +15,13 @@ const refusing = (step: number): Member => ({
   refusal: { step, count: 1, total: false, message: "no" },
 });
 
-/** Id of what the wave has passed after one hold. */
+/** Returns the id of the snapshot that has passed the wave after one hold period. */
 function passedWith(wave: Wave, members: readonly Member[], now: number): string {
   for (const at of [now, now + HOLD]) wave.evaluate(members, at);
   return wave.passed.id;
 }
 
-Deno.test("late NACK: it parks what is still there, though the peer then leaves", () => {
+Deno.test("late NACK: parks a change that is still present, even if the peer then leaves", () => {
   const wave = newWave();
   wave.update(snapshotOf({ a: "bad" }), POLICY, 0);
   wave.update(snapshotOf({ a: "bad", b: "1" }), POLICY, 0);
@@ -29,7 +29,7 @@ Deno.test("late NACK: it parks what is still there, though the peer then leaves"
   assertEquals([passedWith(wave, [], 0), wave.phase], [FIRST.id, "stopped"]);
 });
 
-Deno.test("late NACK: of a restless resource the refused version never passes, and its correction does", () => {
+Deno.test("late NACK: blocks the rejected version of a busy resource and passes its fix", () => {
   for (let edits = 0; edits < 10; edits++) {
     const wave = newWave();
     let now = 0;

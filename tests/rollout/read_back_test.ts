@@ -4,7 +4,10 @@ import { resource, snapshotOf } from "../snapshot/snapshots.ts";
 
 type Texts = Readonly<Record<string, string>>;
 
-/** Takes readings; gives what a rollout then sees: the step answered, and the refusal's count and words. */
+/**
+ * Returns a function that records a reading and returns the answered step, followed by the count
+ * and message of any NACK.
+ */
 function reader() {
   const readBack = new ReadBack(5);
   return (step: number, sent: Texts, held: Texts, now: number) => {
@@ -18,14 +21,14 @@ function reader() {
   };
 }
 
-Deno.test("read back: what other sources gave is no difference, nor is one that passes", () => {
+Deno.test("read back: ignores resources from other sources and transient differences", () => {
   const read = reader();
   assertEquals(read(1, { a: "1" }, { a: "1", theirs: "x" }, 0), [1]);
   assertEquals(read(2, { a: "2" }, { a: "1" }, 10), [1]);
   assertEquals(read(2, { a: "2" }, { a: "2" }, 20), [2]);
 });
 
-Deno.test("read back: what lacks, is outdated or was not removed is one refusal while it lasts", () => {
+Deno.test("read back: reports missing, outdated and leftover resources as one NACK", () => {
   const read = reader();
   const held = { a: "1", c: "1" };
   read(1, held, held, 0);

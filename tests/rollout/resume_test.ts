@@ -7,7 +7,10 @@ import { isSampled } from "../scale.ts";
 const FOLDER = "/store/rollout";
 const EDITS = [{ a: "1", b: "bad" }, { a: "2", b: "bad" }, { a: "2", b: "good" }];
 
-/** Runs the edits, with the power cut at one call to the disk; false where there are not so many calls. */
+/**
+ * Runs the edits with a power loss at disk call number `call`. Returns false if there are fewer
+ * calls.
+ */
 async function cutAt(call: number, rollback: boolean): Promise<boolean> {
   await using site = await Site.start(rollback ? { rollback: "auto" } : {});
   site.sink("2c").strict = true;
@@ -16,7 +19,7 @@ async function cutAt(call: number, rollback: boolean): Promise<boolean> {
   let left: SimulatedDisk | undefined;
   first.fault = () => {
     if (++calls < call) return;
-    // Of what was not flushed, another part is left at each call.
+    // Vary the surviving unsynced data with the call number.
     let choices = call;
     left ??= first.afterPowerLoss((count) => choices++ % count);
     throw new Crash();
@@ -28,7 +31,7 @@ async function cutAt(call: number, rollback: boolean): Promise<boolean> {
       await site.run(100);
     }
   }
-  const at = `power cut at call ${call}`;
+  const at = `power loss at call ${call}`;
   assertEquals(site.sink("3a").had, ["a=1", "a=2", "a=2 b=good"], at);
   assertEquals(site.sink("2a").had.indexOf("a=2 b=good"), site.sink("2a").had.length - 1, at);
   assertEquals([site.alerts, site.store.findings()], [[], []], at);
@@ -36,14 +39,14 @@ async function cutAt(call: number, rollback: boolean): Promise<boolean> {
 }
 
 for (const rollback of [false, true]) {
-  Deno.test(`resume: with the power cut at every call to the disk, what was refused never spreads (rollback: ${rollback})`, async () => {
+  Deno.test(`resume: a rejected change never spreads after a power loss (rollback: ${rollback})`, async () => {
     let call = 1;
     while (!isSampled(call) || await cutAt(call, rollback)) call++;
     assert(call > 100, `only ${call} calls`);
   });
 }
 
-Deno.test("resume: an I/O error at any call holds up no wave, and what is parked is saved all the same", async () => {
+Deno.test("resume: an I/O error at any call blocks no wave and loses no parked change", async () => {
   for (let call = 1, calls = Infinity; call <= calls; call++) {
     await using site = await Site.start();
     site.sink("2c").strict = true;
@@ -62,7 +65,7 @@ Deno.test("resume: an I/O error at any call holds up no wave, and what is parked
   }
 });
 
-Deno.test("resume: a wave waits for the peers that it had, but not for ever", async () => {
+Deno.test("resume: a wave waits a limited time for its peers to reconnect", async () => {
   await using site = await Site.start();
   await site.publish({ a: "2" });
   const restarted = site.restart();
@@ -72,10 +75,10 @@ Deno.test("resume: a wave waits for the peers that it had, but not for ever", as
   assertEquals([site.phases[0], site.served[1]], ["returning", "a=1"]);
   await site.run(5 * HOLD);
   assertEquals(site.served[2], "a=2");
-  assertEquals(site.disk.names(FOLDER).length, 2, "what no wave has any more is removed");
+  assertEquals(site.disk.names(FOLDER).length, 2, "unused snapshots are removed");
 });
 
-Deno.test("resume: a damaged copy is taken from the history; a damaged state is an alert", async () => {
+Deno.test("resume: restores a damaged snapshot from history, and alerts on damaged state", async () => {
   await using site = await Site.start();
   await site.publish({ a: "2" });
   site.disk.corrupt(`${FOLDER}/${site.disk.names(FOLDER)[0]}`, (bytes) => bytes.subarray(1));
@@ -86,7 +89,7 @@ Deno.test("resume: a damaged copy is taken from the history; a damaged state is 
   assertEquals([site.served, site.alerts], [["a=2", "a=2", "a=2"], ["rolloutLost"]]);
 });
 
-Deno.test("resume: on a disk that fails a pin is served, said to be unsaved, and saved later", async () => {
+Deno.test("resume: on a failing disk, serves a pin, reports it unsaved and saves it later", async () => {
   await using site = await Site.start();
   const id = await site.publish({ a: "2" });
   await site.publish({ a: "3" });
@@ -102,7 +105,7 @@ Deno.test("resume: on a disk that fails a pin is served, said to be unsaved, and
   assertEquals([site.served[0], site.alerts], ["a=2", ["pinned"]]);
 });
 
-Deno.test("resume: files that were removed meanwhile are missed, and saved again", async () => {
+Deno.test("resume: detects removed files and saves them again", async () => {
   await using site = await Site.start();
   const names = site.disk.names(FOLDER);
   assert(await site.store.check());

@@ -1,4 +1,4 @@
-/** A rollout on a simulated disk, with peers that speak through real protocol machines. */
+/** A rollout on a simulated disk, with peers that use the real protocol state machines. */
 import type { PushSettings, Settings } from "../../lib/model/settings.ts";
 import { collectionsFor } from "../../lib/server/collections.ts";
 import { McpSourceMachine } from "../../lib/protocol/mcp/source.ts";
@@ -15,10 +15,10 @@ import { SimulatedDisk } from "../store/simulated_disk.ts";
 import { SETTINGS, snapshotOf } from "../snapshot/snapshots.ts";
 import { FakeClock } from "../base/fake_clock.ts";
 
-/** The hold of a {@link Site}. Milliseconds. */
+/** The hold time of a {@link Site}, in milliseconds. */
 export const HOLD = 1000;
 
-/** A rollout that follows a cache; by default nobody is in its waves and its time stands still. */
+/** Creates a rollout that follows `cache`. By default it has no members and a fake clock. */
 export function rolloutOn(cache: SnapshotCache, options: Partial<RolloutOptions> = {}): Rollout {
   const { clock = new FakeClock() } = options;
   const now = () => clock.now();
@@ -27,7 +27,7 @@ export function rolloutOn(cache: SnapshotCache, options: Partial<RolloutOptions>
   return new Rollout({ cache, clock, store, history, members: () => [], ...options });
 }
 
-/** Settings that name these waves. */
+/** Returns settings with a peer rule for each of these waves. */
 export function wavesOf(waves: readonly number[], push: Partial<PushSettings> = {}): Settings {
   return {
     ...SETTINGS,
@@ -36,7 +36,7 @@ export function wavesOf(waves: readonly number[], push: Partial<PushSettings> = 
   };
 }
 
-/** `a=1 b=2`. */
+/** Formats a collection as `a=1 b=2`. */
 function textOf(collection: Collection): string {
   const decoder = new TextDecoder();
   return Array.from(collection, ({ name, bytes }) => `${name}=${decoder.decode(bytes)}`).join(" ");
@@ -44,11 +44,13 @@ function textOf(collection: Collection): string {
 
 let keys = 0;
 
-/** An MCP sink. A strict one refuses whatever says `bad`; a frozen one answers nothing. */
+/**
+ * An MCP sink. If `strict`, it NACKs content that contains `bad`. If `frozen`, it never responds.
+ */
 export class ModelSink {
   strict = false;
   frozen = false;
-  /** All that it has accepted, in order. */
+  /** The states that the sink has accepted, in order. */
   readonly had: string[] = [];
   #key!: number;
   #machine!: McpSourceMachine;
@@ -70,7 +72,7 @@ export class ModelSink {
     this.#say("", false);
   }
 
-  /** Takes and answers what there is for it. */
+  /** Receives and answers all pending pushes. */
   follow(rollout: Rollout): void {
     const whole = rollout.of(this.wave)!;
     const { snapshot, step } = this.#membership.shouldOmitParked(whole) ? whole.unparked! : whole;
@@ -98,7 +100,7 @@ export class ModelSink {
   }
 }
 
-/** Three waves of five sinks, all at `a=1`. */
+/** Three waves of five sinks, all starting at `a=1`. */
 export class Site implements AsyncDisposable {
   readonly clock = new FakeClock();
   readonly history = new MemoryStore({ keep: 3, now: () => 0 });
@@ -124,7 +126,7 @@ export class Site implements AsyncDisposable {
     return this.sinks.find((one) => one.name === name)!;
   }
 
-  /** What each wave is served. */
+  /** The content served to each wave. */
   get served(): string[] {
     return this.rollout.status().waves.map(({ wave }) =>
       textOf(this.rollout.of(wave)!.snapshot.collections.get("ServiceEntry")!)
@@ -139,7 +141,7 @@ export class Site implements AsyncDisposable {
     return this.rollout.status().alerts.map(({ kind }) => kind);
   }
 
-  /** Gives the snapshot's id. */
+  /** Publishes a snapshot of these entries and returns its id. */
   async publish(entries: Readonly<Record<string, string>>): Promise<string> {
     this.#newest = snapshotOf(entries, this.settings);
     await this.history.save(this.#newest, { signal: new AbortController().signal });
@@ -147,7 +149,7 @@ export class Site implements AsyncDisposable {
     return this.#newest.id;
   }
 
-  /** Lets time pass, in which sinks answer. */
+  /** Advances the clock while the sinks answer pushes. */
   async run(ms: number): Promise<void> {
     for (let left = ms; left > 0; left -= 100) {
       for (const sink of this.sinks) sink.follow(this.rollout);
@@ -155,7 +157,7 @@ export class Site implements AsyncDisposable {
     }
   }
 
-  /** Another process, on this disk; every sink comes back. */
+  /** Restarts the rollout on `disk` and reconnects every sink. */
   async restart(disk = this.disk.afterKill()): Promise<void> {
     await this[Symbol.asyncDispose]();
     this.disk = disk;

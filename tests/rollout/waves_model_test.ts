@@ -12,7 +12,7 @@ const step = fc.tuple(
   fc.constantFrom(100, 300, 600, 1500),
 );
 
-Deno.test("waves: under any edits, reconnects and restarts nothing refused passes, and nothing hangs", async () => {
+Deno.test("waves: no schedule of edits, reconnects and restarts passes a NACK or stalls", async () => {
   const steps = fc.array(step, { maxLength: 25, size: "max" });
   await fc.assert(
     fc.asyncProperty(fc.boolean(), steps, async (rollback, all) => {

@@ -5,7 +5,7 @@ import { HOLD, ModelSink, Site, wavesOf } from "./site.ts";
 const THROUGH = 4 * HOLD;
 const MANUAL = { waves: { advance: "manual", hold: HOLD } } as const;
 
-/** `b=bad` has passed wave 1, and `2c` has refused it. */
+/** Returns a site where `b=bad` has passed wave 1 and `2c` has rejected it. */
 async function stopped(push: Parameters<typeof Site.start>[0] = {}): Promise<Site> {
   const site = await Site.start(push);
   site.sink("2c").strict = true;
@@ -14,7 +14,7 @@ async function stopped(push: Parameters<typeof Site.start>[0] = {}): Promise<Sit
   return site;
 }
 
-Deno.test("waves: each gets a change when the one before has ACKed it and the hold is over", async () => {
+Deno.test("waves: a change advances after the previous wave ACKs it and the hold ends", async () => {
   await using site = await Site.start();
   await site.publish({ a: "2" });
   await site.run(HOLD - 100);
@@ -26,7 +26,7 @@ Deno.test("waves: each gets a change when the one before has ACKed it and the ho
   for (const { had } of site.sinks) assertEquals(had, ["a=1", "a=2"]);
 });
 
-Deno.test("waves: one wave without rollback gets each change at once, and nothing is stored", async () => {
+Deno.test("waves: a single wave without rollback gets changes at once and stores nothing", async () => {
   await using site = await Site.start({}, [1]);
   site.sink("1a").strict = true;
   await site.publish({ a: "bad" });
@@ -35,7 +35,7 @@ Deno.test("waves: one wave without rollback gets each change at once, and nothin
   assertEquals([site.alerts, site.disk.log], [["refused"], ["list rollout"]]);
 });
 
-Deno.test("waves: a peer that does not answer is waited for, named, and becomes an alert", async () => {
+Deno.test("waves: waits for an unresponsive peer, names it and then alerts", async () => {
   await using site = await Site.start();
   site.sink("1b").frozen = true;
   await site.publish({ a: "2" });
@@ -46,10 +46,10 @@ Deno.test("waves: a peer that does not answer is waited for, named, and becomes 
   assertEquals([site.served[1], site.alerts], ["a=1", ["waveStalled"]]);
   site.sink("1b").frozen = false;
   await site.run(HOLD - 100);
-  assertEquals(site.served[1], "a=1", "the hold counts from the last ACK");
+  assertEquals(site.served[1], "a=1", "the hold starts at the last ACK");
 });
 
-Deno.test("waves: a NACK in the second keeps the change from the third, while other changes flow", async () => {
+Deno.test("waves: a NACK keeps the change from later waves while other changes advance", async () => {
   await using site = await stopped();
   assertEquals([site.phases, site.alerts], [["settled", "stopped", "settled"], ["waveStopped"]]);
   assertEquals(site.rollout.status().waves[1]!.parked?.resources, ["ServiceEntry b"]);
@@ -62,7 +62,7 @@ Deno.test("waves: a NACK in the second keeps the change from the third, while ot
   for (const name of ["2c", "3a"]) assertEquals(site.sink(name).had, ["a=1", "a=2", "a=2 b=good"]);
 });
 
-Deno.test("waves: what is parked stays so when who refused it leaves, or comes back and refuses again", async () => {
+Deno.test("waves: a change stays parked when the rejecting peer reconnects or leaves", async () => {
   await using site = await stopped();
   await site.publish({ a: "2", b: "bad" });
   await site.run(1.5 * HOLD);
@@ -73,8 +73,8 @@ Deno.test("waves: what is parked stays so when who refused it leaves, or comes b
   assertEquals(site.sink("3a").had, ["a=1", "a=2"]);
 });
 
-Deno.test("waves: who comes back and refuses what is parked is served without it, and judges what follows", async () => {
-  for (const wait of [0, 1.5 * HOLD]) { // before the second bad change reaches its wave, and in its hold
+Deno.test("waves: a returning peer is served without parked changes and can NACK new ones", async () => {
+  for (const wait of [0, 1.5 * HOLD]) { // before the second bad change reaches wave 2, and during its hold
     await using site = await stopped();
     const strict = site.sink("2c");
     site.sinks = site.sinks.filter((one) => one !== strict);
@@ -89,7 +89,7 @@ Deno.test("waves: who comes back and refuses what is parked is served without it
   }
 });
 
-Deno.test("rollback: a newcomer that refuses one change and, before it has anything, the next stops both", async () => {
+Deno.test("rollback: a new peer that NACKs two changes before its first ACK stops both", async () => {
   await using site = await Site.start({ rollback: "auto" });
   const strict = Object.assign(site.sink("1a"), { strict: true });
   strict.reconnect();
@@ -101,7 +101,7 @@ Deno.test("rollback: a newcomer that refuses one change and, before it has anyth
   assertEquals(site.served, ["a=1", "a=1", "a=1"]);
 });
 
-Deno.test("waves: an edit that mends only part of what is parked stops the wave again", async () => {
+Deno.test("waves: an edit that fixes only part of a parked change stops the wave again", async () => {
   await using site = await Site.start();
   site.sink("1a").strict = true;
   for (const a of ["2", "3", "2"]) {
@@ -111,7 +111,7 @@ Deno.test("waves: an edit that mends only part of what is parked stops the wave 
   }
 });
 
-Deno.test("waves: a peer that joins gets the snapshot of its wave, and its NACK within the hold counts", async () => {
+Deno.test("waves: a joining peer gets its wave's snapshot, and its NACK in the hold counts", async () => {
   await using site = await Site.start();
   await site.publish({ a: "bad" });
   await site.run(HOLD / 2);
@@ -130,7 +130,7 @@ Deno.test("waves: a mistake that is corrected within the hold never reaches the 
   assertEquals(site.sink("2a").had, ["a=1", "a=2"]);
 });
 
-Deno.test("waves: a resource that never rests does not starve later waves", async () => {
+Deno.test("waves: a constantly changing resource does not starve later waves", async () => {
   await using site = await Site.start();
   for (let edit = 2; edit < 40; edit++) {
     await site.publish({ a: `${edit}`, b: "new" });
@@ -139,7 +139,7 @@ Deno.test("waves: a resource that never rests does not starve later waves", asyn
   assertMatch(site.served[2]!, /b=new/);
 });
 
-Deno.test("waves: manual ones wait for a person, who may name what was looked at", async () => {
+Deno.test("waves: manual waves wait for promotion, optionally of a specific snapshot", async () => {
   await using site = await Site.start(MANUAL);
   assertEquals(await site.rollout.promote({}), {
     ok: false,
@@ -158,7 +158,7 @@ Deno.test("waves: manual ones wait for a person, who may name what was looked at
   assertEquals(site.served, ["a=3", "a=3", "a=1"]);
 });
 
-Deno.test("waves: what was refused is promoted by force alone, and the wave goes on after that", async () => {
+Deno.test("waves: only force promotes a rejected change, and the wave then continues", async () => {
   await using site = await stopped();
   assertMatch(
     (await site.rollout.promote({})).message,
@@ -170,7 +170,7 @@ Deno.test("waves: what was refused is promoted by force alone, and the wave goes
   assertEquals([site.served[2], site.alerts], ["a=2 b=bad", ["refused"]]);
 });
 
-Deno.test("waves: those that come with a change, or get another number, do not get it early", async () => {
+Deno.test("waves: a new or renumbered wave does not get a change early", async () => {
   await using site = await Site.start({}, [1]);
   for (const waves of [[1, 5], [1, 3]]) {
     site.settings = wavesOf(waves, MANUAL);
@@ -181,7 +181,7 @@ Deno.test("waves: those that come with a change, or get another number, do not g
   }
 });
 
-Deno.test("waves: rules are in force everywhere at once; what shapes views goes wave by wave", async () => {
+Deno.test("waves: peer rules apply everywhere at once, and view settings wave by wave", async () => {
   await using site = await Site.start();
   const { envoy } = site.settings;
   site.settings = { ...wavesOf([3, 2, 1]), envoy: { ...envoy, portOffset: 1 } };
@@ -191,7 +191,7 @@ Deno.test("waves: rules are in force everywhere at once; what shapes views goes 
   assertEquals(site.rollout.of(3)!.snapshot.settings, site.settings);
 });
 
-Deno.test("rollback: the wave goes back to what it ACKed last, and gets other changes", async () => {
+Deno.test("rollback: the wave returns to its last ACKed state and gets other changes", async () => {
   await using site = await stopped({ rollback: "auto" });
   await site.publish({ a: "2", b: "bad" });
   await site.run(THROUGH);
@@ -199,7 +199,7 @@ Deno.test("rollback: the wave goes back to what it ACKed last, and gets other ch
   assertEquals(site.served, ["a=2 b=bad", "a=2", "a=2"]);
 });
 
-Deno.test("rollback: what was ACKed and is not promoted yet stays", async () => {
+Deno.test("rollback: keeps an ACKed change that is not yet promoted", async () => {
   await using site = await Site.start({ ...MANUAL, rollback: "auto" });
   site.sink("1a").strict = site.sink("1b").strict = true;
   await site.publish({ a: "2" });
@@ -209,7 +209,7 @@ Deno.test("rollback: what was ACKed and is not promoted yet stays", async () => 
   assertEquals(site.served, ["a=2", "a=1", "a=1"]);
 });
 
-Deno.test("pin: every wave gets it at once and nothing else; unpinned, the newest goes wave by wave", async () => {
+Deno.test("pin: applies to every wave at once, and unpinning rolls out the newest by wave", async () => {
   await using site = await Site.start();
   const id = await site.publish({ a: "2" });
   await site.publish({ a: "3" });

@@ -22,7 +22,7 @@ function nameOf(index: number): string {
   return `namespace-${index % 17}/service-${index}`;
 }
 
-/** Names from a small set, so that patches meet; some, by their hash, end a leaf. */
+/** Names from a small set, so that patches overlap. Some hash to a leaf boundary. */
 const name = fc.oneof(
   fc.nat(600).map(nameOf),
   fc.string({ unit: "binary", maxLength: 2 }),
@@ -39,10 +39,10 @@ const patch: fc.Arbitrary<Patch> = fc.record({
   changed: fc.array(someResource, { maxLength: 60 }),
   removed: fc.array(name, { maxLength: 60 }),
 });
-/** A first content large enough for several leaves, or none at all. */
+/** Initial content, from empty to several leaves. */
 const start = fc.constantFrom(0, 1, 100, 600).map((count) => many(count));
 
-/** What a patch means, on a plain map. */
+/** Applies a patch to the reference model. */
 function apply(model: Map<string, Resource>, { changed, removed }: Patch): void {
   for (const n of removed) model.delete(n);
   for (const r of changed) model.set(r.name, r);
@@ -56,7 +56,7 @@ function pairs(resources: Iterable<Resource>): string[][] {
   return [...resources].map((r) => [r.name, r.version]);
 }
 
-Deno.test("collection: whatever the way, equal content is equal in version, order and pieces", () => {
+Deno.test("collection: version, order and pieces depend only on the content", () => {
   fc.assert(
     fc.property(start, fc.array(patch, { maxLength: 6 }), (first, patches) => {
       const model = new Map(first.map((r) => [r.name, r]));
@@ -77,7 +77,7 @@ Deno.test("collection: whatever the way, equal content is equal in version, orde
   );
 });
 
-Deno.test("collection: every resource is found by name, and no other", () => {
+Deno.test("collection: get finds exactly the resources that are present", () => {
   fc.assert(
     fc.property(start, patch, name, (first, p, other) => {
       const model = new Map(first.map((r) => [r.name, r]));
@@ -90,7 +90,7 @@ Deno.test("collection: every resource is found by name, and no other", () => {
   );
 });
 
-Deno.test("collection: a diff, applied to the old content, gives the new one, and holds no more", () => {
+Deno.test("collection: a diff is minimal and turns the old content into the new", () => {
   fc.assert(
     fc.property(start, patch, patch, (first, one, other) => {
       const from = Collection.of(ANY, first).patch(one.changed, one.removed);
@@ -121,7 +121,7 @@ Deno.test("collection: the pieces of a diff are its changed resources, in order"
   );
 });
 
-Deno.test("collection: a diff is made once, and its pieces once a format", () => {
+Deno.test("collection: caches a diff, and its pieces per format", () => {
   const from = Collection.of(ANY, many(300));
   const to = from.patch([resource(nameOf(5), "2")], []);
   assertStrictEquals(to.diff(from), to.diff(from));
@@ -132,14 +132,14 @@ Deno.test("collection: a diff is made once, and its pieces once a format", () =>
   assertEquals(from.diff(from).pieces("mcp"), []);
 });
 
-Deno.test("collection: from nothing, a diff shares the pieces of the whole", () => {
+Deno.test("collection: a diff from empty shares the collection's pieces", () => {
   const to = Collection.of(ANY, many(1000));
   const diff = to.diff(Collection.empty(ANY));
   assertEquals(pairs(diff.changed), pairs(to));
   to.pieces("mcp").forEach((piece, i) => assertStrictEquals(diff.pieces("mcp")[i], piece));
 });
 
-Deno.test("collection: one change lays out one leaf again and leaves the old collection as it was", () => {
+Deno.test("collection: one change re-encodes one leaf and keeps the old collection intact", () => {
   const before = Collection.of(ANY, many(10_000));
   const version = before.version;
   const old = new Set(before.pieces("sotw"));
@@ -153,7 +153,7 @@ Deno.test("collection: one change lays out one leaf again and leaves the old col
   assertEquals(pairs(after.diff(before).changed), [[nameOf(4711), "2"]]);
 });
 
-Deno.test("collection: a resource put in or taken out lays out two leaves at most", () => {
+Deno.test("collection: an insertion or removal re-encodes at most two leaves", () => {
   const before = Collection.of(ANY, many(3000));
   const old = new Set(before.pieces("mcp"));
   const fresh = (c: Collection) => c.pieces("mcp").filter((piece) => !old.has(piece)).length;
@@ -164,7 +164,7 @@ Deno.test("collection: a resource put in or taken out lays out two leaves at mos
   }
 });
 
-Deno.test("collection: without any one of its resources, the end of a leaf too, it is as if never there", () => {
+Deno.test("collection: removing any resource equals building without it", () => {
   const all = many(600);
   const before = Collection.of(ANY, all);
   let merged = 0;
@@ -174,23 +174,23 @@ Deno.test("collection: without any one of its resources, the end of a leaf too, 
     assertEquals([after.size, after.version], [599, fresh.version], `without ${name}`);
     if (after.pieces("mcp").length < before.pieces("mcp").length) merged++;
   }
-  assert(merged > 0, "some of them ended a leaf");
+  assert(merged > 0, "some removals merge two leaves");
 });
 
-Deno.test("collection: a patch that changes nothing is the collection itself", () => {
+Deno.test("collection: a no-op patch returns the same collection", () => {
   const collection = Collection.of(ANY, many(300));
   assertStrictEquals(collection.patch([], []), collection);
   assertStrictEquals(collection.patch(many(300), ["not/there"]), collection);
   assertStrictEquals(collection.patch([resource(nameOf(1), "1")], [nameOf(1)]), collection);
 });
 
-Deno.test("collection: of two resources with one name the later stays; changed goes before removed", () => {
+Deno.test("collection: the last duplicate wins, and a change overrides a removal", () => {
   const collection = Collection.of(ANY, [resource("a/b", "1"), resource("a/b", "2")]);
   assertEquals(pairs(collection), [["a/b", "2"]]);
   assertEquals(pairs(collection.patch([resource("a/b", "3")], ["a/b"])), [["a/b", "3"]]);
 });
 
-Deno.test("collection: empty", () => {
+Deno.test("collection: handles empty and emptied collections", () => {
   const empty = Collection.empty(ANY);
   assertEquals([empty.size, [...empty], empty.pieces("mcp"), empty.get("a")], [
     0,
@@ -203,7 +203,7 @@ Deno.test("collection: empty", () => {
   assertEquals(empty.diff(Collection.of(ANY, many(3))).removed, many(3).map((r) => r.name).sort());
 });
 
-Deno.test("collection: a version tells a name from a version and one resource from two", () => {
+Deno.test("collection: the version hash respects name, version and resource boundaries", () => {
   const versions = [
     [resource("a", "bc")],
     [resource("ab", "c")],
@@ -214,7 +214,7 @@ Deno.test("collection: a version tells a name from a version and one resource fr
   assertEquals(new Set(versions).size, versions.length);
 });
 
-Deno.test("collection: 200,000 resources after a single one", () => {
+Deno.test("collection: adds 200,000 resources after a single one", () => {
   const later = Array.from({ length: 200_000 }, (_, i) => resource(`b/${i}`, "1"));
   const grown = Collection.of(ANY, [resource("a/first", "1")]).patch(later, []);
   assertEquals(grown.size, 200_001);
@@ -223,7 +223,7 @@ Deno.test("collection: 200,000 resources after a single one", () => {
 });
 
 fullTest(
-  "collection: one of 100,000 resources is patched, hashed and diffed in milliseconds",
+  "collection: patches, hashes and diffs one of 100,000 resources in milliseconds",
   () => {
     let collection = Collection.of(ANY, many(100_000));
     collection.version;
@@ -245,7 +245,7 @@ function hex(pieces: readonly Uint8Array[]): string[] {
   return pieces.map((piece) => piece.toHex());
 }
 
-Deno.test("collection: pieces hold every resource, in order of names", () => {
+Deno.test("collection: pieces contain every resource in name order", () => {
   const collection = Collection.of(ANY, many(700));
   const whole = encodeResources("delta", ANY, sorted(many(700)));
   const pieces = collection.pieces("delta");
@@ -256,7 +256,7 @@ Deno.test("collection: pieces hold every resource, in order of names", () => {
   );
 });
 
-Deno.test("collection: a diff tells new names from changed ones", () => {
+Deno.test("collection: a diff distinguishes added from changed names", () => {
   fc.assert(fc.property(start, patch, (first, { changed, removed }) => {
     const before = Collection.of(ANY, first);
     const diff = before.patch(changed, removed).diff(before);

@@ -4,7 +4,7 @@ import { Collection } from "../../lib/snapshot/collection.ts";
 import { localCollections, makeSnapshot, ORIGINS_ANY_TYPE } from "../../lib/snapshot/snapshot.ts";
 import { resource, snapshotOf } from "./snapshots.ts";
 
-Deno.test("snapshot: our own are what our services become, whatever others call theirs", () => {
+Deno.test("snapshot: identifies local resources by origin, or else by service", () => {
   const service = { name: "orders", namespace: "shop", hosts: ["a.example", "b.example"] };
   const split = { ...service, name: "split", subsets: { v1: {} }, split: { v1: 1 } };
   const own = snapshotOf({

@@ -1,4 +1,4 @@
-/** Snapshots to test with. */
+/** Snapshot fixtures. */
 import { MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
 import type { Resource } from "../../lib/model/resource.ts";
 import type { Settings } from "../../lib/model/settings.ts";
@@ -11,7 +11,7 @@ import {
 } from "../../lib/snapshot/snapshot.ts";
 import { contentHash } from "../../lib/wire/hash.ts";
 
-/** Settings with every key that there is. */
+/** Settings with every required key. */
 export const SETTINGS: Settings = {
   defaults: { namespace: "default", domain: "svc.cluster.local", exportTo: ["*"] },
   include: ["services/"],
@@ -33,13 +33,13 @@ export const SETTINGS: Settings = {
   unknownCollection: "empty",
 };
 
-/** A resource whose bytes say `text`, and whose version follows from them. */
+/** Creates a resource that contains `text` and is versioned by its content hash. */
 export function resource(name: string, text: string): Resource {
   const bytes = new TextEncoder().encode(text);
   return { name, version: contentHash([bytes]), bytes };
 }
 
-/** A snapshot of ServiceEntries, a text by name; its services say the same. */
+/** Creates a snapshot with a ServiceEntry and a matching service for each name and content. */
 export function snapshotOf(
   entries: Readonly<Record<string, string>>,
   settings: Settings = SETTINGS,
@@ -52,7 +52,7 @@ export function snapshotOf(
   return makeSnapshot({ collections, services, settings });
 }
 
-/** A snapshot of `count` ServiceEntries `default/svc-0`…, of about `bytes` bytes each. */
+/** Creates a snapshot of `count` ServiceEntries `default/svc-0`…, of about `bytes` bytes each. */
 export function largeSnapshot(count: number, bytes = 300): Snapshot {
   return snapshotOf(
     Object.fromEntries(
@@ -61,7 +61,7 @@ export function largeSnapshot(count: number, bytes = 300): Snapshot {
   );
 }
 
-/** Every resource of a snapshot as `kind name version text`, sorted: its whole content, to compare. */
+/** Lists every resource of a snapshot as `kind name version text`, for comparisons. */
 export function contentOf(snapshot: Snapshot): string[] {
   const text = new TextDecoder();
   return [...snapshot.collections, ["Service", snapshot.services] as const].flatMap((
@@ -69,7 +69,9 @@ export function contentOf(snapshot: Snapshot): string[] {
   ) => Array.from(collection, (r) => `${kind} ${r.name} ${r.version} ${text.decode(r.bytes)}`));
 }
 
-/** A snapshot of these entries and one more, which makes it large enough for patches. */
+/**
+ * Creates a snapshot of these entries, plus one that makes it large enough to be saved as patches.
+ */
 export function patchable(entries: Record<string, string>): Snapshot {
   return snapshotOf({ "z/z": "x".repeat(135_000), ...entries });
 }

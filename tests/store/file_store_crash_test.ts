@@ -9,22 +9,22 @@ import { runs } from "../scale.ts";
 const { signal } = new AbortController();
 const FOLDER = "/var/store";
 
-/** Snapshots told apart by their number; every other one is like one before, as when a change is taken back. */
+/** Numbered snapshots. Number 4 repeats number 2, as when a change is reverted. */
 const SNAPSHOTS = Array.from({ length: 6 }, (_, i) => snapshotOf({ "a/b": `${i === 4 ? 2 : i}` }));
 
 function open(files: SimulatedDisk): Promise<FileStore> {
   return FileStore.open(FOLDER, { files, now: () => 0, keep: 2 });
 }
 
-/** What one process got done before it crashed, as indices into what it was to save. */
+/** The progress of a process before it crashed, as indices into {@link SNAPSHOTS}. */
 interface Progress {
-  /** The newest whose save resolved. */
+  /** The newest snapshot whose save resolved. */
   saved: number;
-  /** The newest whose save had begun. */
+  /** The newest snapshot whose save started. */
   begun: number;
 }
 
-/** A process: opens the store, saves from `first` to `last`. True if it came to its end. */
+/** Opens the store and saves snapshots `first` to `last`. Returns false after a crash. */
 async function run(
   files: SimulatedDisk,
   progress: Progress,
@@ -45,7 +45,7 @@ async function run(
   }
 }
 
-/** Opens what is left; fails unless it gives a snapshot no older than `saved`, no newer than `begun`, and no damage. */
+/** Asserts that the store is undamaged and loads a snapshot between `saved` and `begun`. */
 async function check(files: SimulatedDisk, { saved, begun }: Progress): Promise<void> {
   await using store = await open(files);
   const stored = await store.load();
@@ -54,7 +54,7 @@ async function check(files: SimulatedDisk, { saved, begun }: Progress): Promise<
   const nothingYet = found === undefined && saved < 0;
   assert(
     nothingYet || (found !== undefined && allowed.includes(found)),
-    `lost: ${found} is none of ${allowed}`,
+    `lost: ${found} is not one of ${allowed}`,
   );
   assertEquals(store.findings(), [], "damaged");
   const next = snapshotOf({ "a/b": "after" });
@@ -62,7 +62,10 @@ async function check(files: SimulatedDisk, { saved, begun }: Progress): Promise<
   assertEquals((await store.load())?.snapshot.id, next.id);
 }
 
-/** Every crash point of a process that saves `last + 1` snapshots, every state a loss of power then leaves. */
+/**
+ * Saves `last + 1` snapshots, and checks every state that a power loss can leave at every crash
+ * point.
+ */
 async function explore(
   last: number,
   lie?: SimulatedDisk["lie"],
@@ -79,17 +82,17 @@ async function explore(
   }
 }
 
-Deno.test("file store: a loss of power at any operation leaves the snapshot before or the new one", async () => {
+Deno.test("file store: a power loss at any operation leaves the previous or new snapshot", async () => {
   const { crashes, states } = await explore(4);
   assert(crashes > 30 && states > 150, `${crashes} crash points, ${states} states`);
 });
 
-Deno.test("file store: the test above notices a disk that does not flush files or folders", async () => {
+Deno.test("file store: the crash harness detects a disk that skips file or folder syncs", async () => {
   await assertRejects(() => explore(1, "sync"), Error, "damaged");
   await assertRejects(() => explore(1, "syncFolder"), Error, "lost");
 });
 
-Deno.test("file store: what was served after a kill is not undone by a loss of power", async () => {
+Deno.test("file store: a snapshot served after a kill survives a later power loss", async () => {
   for (let at = 1, ended = false; !ended; at++) {
     const files = new SimulatedDisk();
     files.fault = crashAt(at);
@@ -99,14 +102,14 @@ Deno.test("file store: what was served after a kill is not undone by a loss of p
     await using store = await open(later);
     const served = (await store.load())?.snapshot.id;
     const index = SNAPSHOTS.findIndex((s: Snapshot) => s.id === served);
-    assert(index >= progress.saved, "a kill lost what was saved");
+    assert(index >= progress.saved, "the kill lost a saved snapshot");
     await forEveryChoice((choose) =>
       check(later.afterPowerLoss(choose), { saved: index, begun: Math.max(index, progress.begun) })
     );
   }
 });
 
-Deno.test("file store: crashes one after the other, kills and losses of power mixed, lose nothing", async () => {
+Deno.test("file store: loses nothing in a sequence of kills and power losses", async () => {
   const life = fc.record({
     crashAt: fc.integer({ min: 1, max: 40 }),
     saves: fc.integer({ min: 0, max: 2 }),

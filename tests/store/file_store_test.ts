@@ -16,7 +16,6 @@ function open(
   return FileStore.open(FOLDER, { files, now: () => 1000, ...options });
 }
 
-/** Snapshot number `i`. */
 const numbered = (i: number) => snapshotOf({ "a/b": String(i) });
 
 async function filled(count: number, options: Partial<FileStoreOptions> = {}) {
@@ -31,7 +30,7 @@ async function newestId(files: SimulatedDisk): Promise<string | undefined> {
   return (await store.load())?.snapshot.id;
 }
 
-Deno.test("file store: on a real disk, the next process finds what this one saved", async () => {
+Deno.test("file store: loads a saved snapshot after reopening on a real disk", async () => {
   const folder = await Deno.makeTempDir();
   try {
     const options = { files: disk, now: Date.now };
@@ -54,14 +53,14 @@ Deno.test("file store: on a real disk, the next process finds what this one save
   }
 });
 
-Deno.test("file store: an empty folder gives nothing", async () => {
+Deno.test("file store: an empty folder has no snapshots", async () => {
   await using store = await open(new SimulatedDisk());
   assertEquals(await store.load(), undefined);
   assertEquals(await store.list(), []);
   assertEquals(await store.read("0123456789abcdef"), undefined);
 });
 
-Deno.test("file store: a file is written, flushed, renamed and its folder flushed, in that order", async () => {
+Deno.test("file store: writes, syncs and renames the file, then syncs the folder", async () => {
   const files = new SimulatedDisk();
   await using store = await open(files);
   files.log.length = 0;
@@ -76,7 +75,7 @@ Deno.test("file store: a file is written, flushed, renamed and its folder flushe
   ]);
 });
 
-Deno.test("file store: the snapshot already newest is not written again", async () => {
+Deno.test("file store: skips saving a snapshot that is already the newest", async () => {
   const files = new SimulatedDisk();
   {
     await using store = await open(files);
@@ -92,7 +91,7 @@ Deno.test("file store: the snapshot already newest is not written again", async 
   assertEquals((await store.load())?.snapshot.id, numbered(0).id);
 });
 
-Deno.test("file store: the newest 20 stay", async () => {
+Deno.test("file store: keeps the newest 20 snapshots", async () => {
   const files = await filled(25);
   assertEquals(files.names(SNAPSHOTS).length, 20);
   await using store = await open(files);
@@ -102,7 +101,7 @@ Deno.test("file store: the newest 20 stay", async () => {
   assertEquals(await store.read(numbered(4).id), undefined);
 });
 
-Deno.test("file store: a clock set back does not change the order", async () => {
+Deno.test("file store: keeps the order when the clock moves backwards", async () => {
   let time = 5000;
   const files = await filled(3, { now: () => time -= 1000 });
   await using store = await open(files);
@@ -110,7 +109,7 @@ Deno.test("file store: a clock set back does not change the order", async () => 
   assertEquals([stored?.snapshot.id, stored?.savedAt], [numbered(2).id, 2000]);
 });
 
-Deno.test("file store: a damaged newest is set aside and reported, the one before is served", async () => {
+Deno.test("file store: sets aside and reports a damaged file, and loads the previous one", async () => {
   const files = await filled(3);
   const name = `000000000003-${numbered(2).id}.snapshot`;
   files.corrupt(`${SNAPSHOTS}/${name}`, (bytes) => {
@@ -125,12 +124,12 @@ Deno.test("file store: a damaged newest is set aside and reported, the one befor
   assertEquals(finding?.position?.file, `${SNAPSHOTS}/${name}`);
   assertStringIncludes(finding?.hint ?? "", `${name}.damaged`);
   assert(files.names(SNAPSHOTS).includes(`${name}.damaged`));
-  // The number of the damaged one is not used again.
+  // The damaged file's sequence number is not reused.
   await store.save(numbered(9), { signal });
   assertEquals((await store.list())[0]?.sequence, 4);
 });
 
-Deno.test("file store: a cut, an empty and a huge file are damaged; five are kept", async () => {
+Deno.test("file store: treats truncated, empty and huge files as damaged, and keeps five", async () => {
   const files = await filled(9);
   const names = files.names(SNAPSHOTS);
   names.slice(2).forEach((name, i) => {
@@ -144,7 +143,7 @@ Deno.test("file store: a cut, an empty and a huge file are damaged; five are kep
   assertEquals(files.names(SNAPSHOTS).filter((name) => name.endsWith(".damaged")).length, 5);
 });
 
-Deno.test("file store: with every file damaged there is nothing to load, and saving works", async () => {
+Deno.test("file store: loads nothing but still saves when every file is damaged", async () => {
   const files = await filled(2);
   for (const name of files.names(SNAPSHOTS)) {
     files.corrupt(`${SNAPSHOTS}/${name}`, (bytes) => bytes.fill(0));
@@ -155,7 +154,7 @@ Deno.test("file store: with every file damaged there is nothing to load, and sav
   assertEquals((await store.load())?.snapshot.id, numbered(5).id);
 });
 
-Deno.test("file store: a file of a newer release stays, is reported, and is never the oldest to go", async () => {
+Deno.test("file store: reports a file from a newer release and never prunes it", async () => {
   const files = await filled(2);
   const [, newer] = files.names(SNAPSHOTS);
   const text = new TextEncoder().encode("pinnace-snapshot 99 {}\nwhatever");
@@ -168,7 +167,7 @@ Deno.test("file store: a file of a newer release stays, is reported, and is neve
   assertEquals(files.names(SNAPSHOTS), [newer!, `000000000005-${numbered(9).id}.snapshot`]);
 });
 
-Deno.test("file store: what an earlier process left unfinished is removed, other people's files are not", async () => {
+Deno.test("file store: removes leftover temporary files but not unrelated files", async () => {
   const files = await filled(1);
   const left = `000000000007-${numbered(3).id}.snapshot.tmp`;
   for (const name of [left, "notes.txt", "1-a.snapshot"]) {
@@ -184,7 +183,7 @@ Deno.test("file store: what an earlier process left unfinished is removed, other
   ]);
 });
 
-Deno.test("file store: a full disk at any operation of a save leaves what was there, and later saves work", async () => {
+Deno.test("file store: a full disk at any step keeps the stored snapshot and allows a retry", async () => {
   for (let at = 1;; at++) {
     const files = await filled(1);
     await using store = await open(files);
@@ -197,12 +196,15 @@ Deno.test("file store: a full disk at any operation of a save leaves what was th
     await store.save(numbered(1), { signal }).catch((error) => failed = error);
     files.fault = () => {};
     if (failed === undefined) {
-      assertEquals(at, 6, "create, write, sync, rename and the folder's sync have failed");
+      assertEquals(at, 6, "create, write, sync, rename and the folder sync each failed once");
       return;
     }
     assert(failed instanceof StoreError, String(failed));
     assertStringIncludes(failed.message, "No space left on device");
-    assert(files.names(SNAPSHOTS).every((name) => !name.endsWith(".tmp")), "left a file");
+    assert(
+      files.names(SNAPSHOTS).every((name) => !name.endsWith(".tmp")),
+      "a temporary file remains",
+    );
     const found = await newestId(files);
     assert([numbered(0).id, numbered(1).id].includes(found!));
     assertEquals((await store.save(numbered(1), { signal })).written, true);
@@ -210,7 +212,7 @@ Deno.test("file store: a full disk at any operation of a save leaves what was th
   }
 });
 
-Deno.test("file store: saves that fail again and again leave no more and more files", async () => {
+Deno.test("file store: repeated save failures do not accumulate files", async () => {
   for (const failing of ["create", "write", "sync", "rename", "syncFolder"]) {
     const files = await filled(2, { keep: 2 });
     await using store = await open(files, { keep: 2 });
@@ -228,7 +230,7 @@ Deno.test("file store: saves that fail again and again leave no more and more fi
   }
 });
 
-Deno.test("file store: a file that the disk will not read is passed over, not set aside", async () => {
+Deno.test("file store: skips an unreadable file without setting it aside", async () => {
   const files = await filled(2);
   const names = files.names(SNAPSHOTS);
   files.fault = (operation, path) => {
@@ -243,7 +245,7 @@ Deno.test("file store: a file that the disk will not read is passed over, not se
   assertEquals(await newestId(files), numbered(1).id);
 });
 
-Deno.test("file store: a folder that cannot be made or read is an error that names it", async () => {
+Deno.test("file store: names the folder when it cannot be created or read", async () => {
   for (const failing of ["makeFolder", "list", "syncFolder"]) {
     const files = new SimulatedDisk();
     files.fault = (operation) => {
@@ -253,7 +255,7 @@ Deno.test("file store: a folder that cannot be made or read is an error that nam
   }
 });
 
-Deno.test("file store: a save given up leaves the store as it was", async () => {
+Deno.test("file store: an aborted save leaves the store unchanged", async () => {
   for (const operation of ["create", "write", "sync"]) {
     const files = await filled(1);
     await using store = await open(files);
@@ -268,7 +270,7 @@ Deno.test("file store: a save given up leaves the store as it was", async () => 
   }
 });
 
-Deno.test("file store: saving 10,000 services never holds the event loop for long", async () => {
+Deno.test("file store: saving 10,000 services does not block the event loop for long", async () => {
   const folder = await Deno.makeTempDir();
   try {
     await using store = await FileStore.open(folder, { files: disk, now: Date.now });
@@ -281,15 +283,15 @@ Deno.test("file store: saving 10,000 services never holds the event loop for lon
     }, 1);
     await store.save(snapshot, { signal });
     clearInterval(timer);
-    // 20 ms are aimed at and seen; the rest is for a machine that is busy with other tests.
+    // The target is 20 ms. The margin is for a machine that is busy with other tests.
     assert(longest < 100, `${longest} ms`);
-    assert(longest > 0, "the save never let go of the event loop");
+    assert(longest > 0, "the save never yielded to the event loop");
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
 });
 
-Deno.test("file store: a disk that is full of our own history gives it up rather than the next snapshot", async () => {
+Deno.test("file store: prunes history to fit the next snapshot on a full disk", async () => {
   const folder = await Deno.makeTempDir();
   const cap = 20_000;
   const used = () =>

@@ -5,7 +5,7 @@ import { snapshotOf } from "../snapshot/snapshots.ts";
 const { signal } = new AbortController();
 const numbered = (i: number) => snapshotOf({ "a/b": String(i) });
 
-Deno.test("memory store: keeps the newest, in order, and no copy of the newest", async () => {
+Deno.test("memory store: keeps the newest snapshots in order and skips a repeated save", async () => {
   await using store = new MemoryStore({ keep: 3, now: () => 42 });
   assertEquals(await store.load(), undefined);
   for (const i of [0, 1, 2, 3, 3]) await store.save(numbered(i), { signal });
@@ -23,7 +23,7 @@ Deno.test("memory store: keeps the newest, in order, and no copy of the newest",
   assertEquals(await store.read(numbered(0).id), undefined);
 });
 
-Deno.test("memory store: begins with its seed, and counts on from there", async () => {
+Deno.test("memory store: starts from its seed and continues the sequence", async () => {
   const seed = { snapshot: numbered(0), savedAt: 1, sequence: 9 };
   await using store = new MemoryStore({ keep: 3, now: () => 2, seed });
   assertEquals(await store.load(), seed);
@@ -31,7 +31,7 @@ Deno.test("memory store: begins with its seed, and counts on from there", async 
   assertEquals((await store.load())?.sequence, 10);
 });
 
-Deno.test("memory store: a save given up before it began saves nothing", async () => {
+Deno.test("memory store: saves nothing if the signal is already aborted", async () => {
   await using store = new MemoryStore({ keep: 3, now: () => 2 });
   const given = AbortSignal.abort(new Error("given up"));
   await assertRejects(() => store.save(numbered(0), { signal: given }), Error, "given up");

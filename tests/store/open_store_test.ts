@@ -8,7 +8,7 @@ const { signal } = new AbortController();
 const FOLDER = "/var/store";
 const OWNER = { pid: 4711, host: "edge-1", started: "2026-01-02T03:04:05.000Z" };
 
-/** A lock that counts who has it. */
+/** A fake lock that counts its holders. */
 class Lock {
   held = 0;
   readonly take: typeof lockStore = () => {
@@ -36,7 +36,7 @@ async function withOneSnapshot(): Promise<SimulatedDisk> {
   return files;
 }
 
-Deno.test("open store: a folder that can be written is locked and kept", async () => {
+Deno.test("open store: locks a writable folder until disposal", async () => {
   const lock = new Lock();
   const files = await withOneSnapshot();
   {
@@ -49,13 +49,13 @@ Deno.test("open store: a folder that can be written is locked and kept", async (
   assertEquals(lock.held, 0);
 });
 
-Deno.test("open store: a store that another process has is an error, never a store in memory", async () => {
+Deno.test("open store: rejects a locked store instead of falling back to memory", async () => {
   const files = await withOneSnapshot();
   const lock = () => Promise.reject(new StoreLockedError(FOLDER, OWNER));
   await assertRejects(() => openStore(FOLDER, { ...options(files), lock }), StoreLockedError);
 });
 
-Deno.test("open store: a folder that can only be read serves what it holds from memory, and says so", async () => {
+Deno.test("open store: serves a read-only folder from memory and reports it", async () => {
   const files = await withOneSnapshot();
   files.fault = (operation) => {
     if (["create", "rename", "remove"].includes(operation)) {
@@ -81,7 +81,7 @@ Deno.test("open store: a folder that can only be read serves what it holds from 
   assertEquals((await store.load())?.snapshot.id, snapshotOf({ "a/b": "new" }).id);
 });
 
-Deno.test("open store: a folder that cannot be made gives an empty store in memory", async () => {
+Deno.test("open store: falls back to an empty memory store if the folder cannot be created", async () => {
   const files = new SimulatedDisk();
   files.fault = (operation) => {
     if (operation === "makeFolder") throw new Deno.errors.PermissionDenied("os error 13");
@@ -93,7 +93,7 @@ Deno.test("open store: a folder that cannot be made gives an empty store in memo
   assertEquals(lock.held, 0);
 });
 
-Deno.test("open store: a folder that fails once it is locked is let go of", async () => {
+Deno.test("open store: releases the lock if the folder fails after locking", async () => {
   const files = new SimulatedDisk();
   files.fault = (operation) => {
     if (operation === "list") throw new Error("os error 5");
@@ -103,7 +103,7 @@ Deno.test("open store: a folder that fails once it is locked is let go of", asyn
   assertEquals([opened.store.durable, lock.held], [false, 0]);
 });
 
-Deno.test("open store: a file system without locks is used, and said so", async () => {
+Deno.test("open store: uses a file system without locks and reports it", async () => {
   const files = await withOneSnapshot();
   const lock = new Lock();
   const take: typeof lockStore = async (folder, owner) => {
@@ -116,7 +116,7 @@ Deno.test("open store: a file system without locks is used, and said so", async 
   assertEquals(opened.store.findings().map((f) => f.rule), ["store/unlocked"]);
 });
 
-Deno.test("open store: once the folder can be written it is locked and has what was served meanwhile", async () => {
+Deno.test("open store: locks the folder and saves the served snapshot once it is writable", async () => {
   const files = await withOneSnapshot();
   const lock = new Lock();
   let fails = true;

@@ -17,7 +17,7 @@ const SERIES = Array.from({ length: 8 }, (_, at) => patchable({ "a/b": `${at}`, 
 const open = (files: SimulatedDisk, keep = 3) =>
   FileStore.open("/store", { files, now: () => 0, keep });
 
-/** Saves each; gives `W` for each whole file and `p` for each patch. */
+/** Saves each snapshot. Returns `W` for each whole file and `p` for each patch. */
 async function save(store: FileStore, snapshots: readonly Snapshot[]): Promise<string> {
   let how = "";
   for (const one of snapshots) how += (await store.save(one, saving)).bytes > 50_000 ? "W" : "p";
@@ -31,13 +31,13 @@ async function newest(files: SimulatedDisk): Promise<string | undefined> {
 const numbers = (files: SimulatedDisk) => files.names(SNAPSHOTS).map((name) => parseInt(name));
 const pathOf = (files: SimulatedDisk, at: number) => `${SNAPSHOTS}/${files.names(SNAPSHOTS)[at]}`;
 
-/** The disk is full with so many files. */
+/** Returns a fault that simulates a full disk once `room` files exist. */
 const roomFor = (files: SimulatedDisk, room: number) => (operation: string) => {
   if (operation !== "create" || numbers(files).length < room) return;
   throw Object.assign(new Error("no space"), { code: "ENOSPC" });
 };
 
-Deno.test("patches: follow two whole files, which stay as long as a patch needs them", async () => {
+Deno.test("patches: follow two whole files, which are kept while a patch needs them", async () => {
   const files = new SimulatedDisk();
   const store = await open(files);
   assertEquals(await save(store, SERIES), "WWpppppp");
@@ -46,10 +46,10 @@ Deno.test("patches: follow two whole files, which stay as long as a patch needs 
   const next = await open(files);
   assertEquals((await next.load())?.snapshot.id, SERIES[7]!.id);
   assertEquals(await save(next, SERIES.slice(0, 3)), "WWp");
-  assertEquals(numbers(files), [1, 9, 10, 11]); // 1 preceded a loss
+  assertEquals(numbers(files), [1, 9, 10, 11]); // 1 is a restore point
 });
 
-Deno.test("patches: do not grow for ever", async () => {
+Deno.test("patches: are replaced by whole files when they grow too large", async () => {
   const entries: Record<string, string> = {};
   const growing = SERIES.map((_, at) =>
     patchable(Object.assign(entries, { [at]: "y".repeat(2500) }))
@@ -57,19 +57,19 @@ Deno.test("patches: do not grow for ever", async () => {
   assertEquals(await save(await open(new SimulatedDisk()), growing), "WWppWWpp");
 });
 
-Deno.test("patches: bases are renewed though the same few resources change", async () => {
+Deno.test("patches: bases are renewed even if the same few resources keep changing", async () => {
   const toggling = Array.from({ length: 103 }, (_, at) => SERIES[at % 2]!);
   assertEquals(await save(await open(new SimulatedDisk()), toggling), `WW${"p".repeat(98)}WWp`);
 });
 
-Deno.test("patches: bases that were cut off are noticed by the next look, or the next save", async () => {
+Deno.test("patches: the next check or save detects truncated bases", async () => {
   for (const looks of [true, false]) {
     const files = new SimulatedDisk();
     const store = await open(files);
     await save(store, SERIES.slice(0, 3));
     for (const at of [0, 1]) files.corrupt(pathOf(files, at), (bytes) => bytes.subarray(0, 1000));
     if (looks) assertEquals([await store.check(), await store.list()], [false, []]);
-    // After a look, also the snapshot that counted as saved is written again.
+    // After a check, the snapshot that counted as saved is rewritten too.
     const next = [SERIES[looks ? 2 : 3]!, ...SERIES.slice(4)];
     assertEquals(await save(store, next), "WWppp");
     assertEquals(store.findings().map(({ rule }) => rule), ["store/damaged", "store/damaged"]);
@@ -77,7 +77,7 @@ Deno.test("patches: bases that were cut off are noticed by the next look, or the
   }
 });
 
-Deno.test("patches: a full disk does not cost the only sound base", async () => {
+Deno.test("patches: a full disk does not prune the only intact base", async () => {
   const files = new SimulatedDisk();
   const store = await open(files);
   await save(store, SERIES);
@@ -87,7 +87,7 @@ Deno.test("patches: a full disk does not cost the only sound base", async () => 
   assertEquals(await newest(files), SERIES[7]!.id);
 });
 
-Deno.test("patches: whatever came, went or came back, either base gives the snapshot", async () => {
+Deno.test("patches: either base restores the snapshot after any sequence of changes", async () => {
   const texts = fc.dictionary(fc.constantFrom("a/a", "a/b", "a/c"), fc.constantFrom("1", "2"));
   const of = (entries: Record<string, string>) =>
     Collection.of("", Object.entries(entries).map((one) => resource(...one)));
@@ -114,7 +114,7 @@ Deno.test("patches: whatever came, went or came back, either base gives the snap
   await fc.assert(property, runs(60));
 });
 
-Deno.test("patches: a damaged file costs no snapshot but its own", async () => {
+Deno.test("patches: a damaged file loses only its own snapshot", async () => {
   for (let at = 0; at < 5; at++) {
     const files = new SimulatedDisk();
     await save(await open(files), SERIES);
@@ -123,7 +123,7 @@ Deno.test("patches: a damaged file costs no snapshot but its own", async () => {
   }
 });
 
-Deno.test("patches: the loss of a base is noticed and made good", async () => {
+Deno.test("patches: a missing base is detected and replaced", async () => {
   const files = new SimulatedDisk();
   const store = await open(files);
   await save(store, SERIES);
@@ -135,7 +135,7 @@ Deno.test("patches: the loss of a base is noticed and made good", async () => {
   assertEquals(await newest(files), SERIES[7]!.id);
 });
 
-Deno.test("patches: without bases they are not served, and no more are written", async () => {
+Deno.test("patches: are neither loaded nor written when both bases are missing", async () => {
   const files = new SimulatedDisk();
   const store = await open(files);
   await save(store, SERIES.slice(0, 3));
@@ -146,7 +146,7 @@ Deno.test("patches: without bases they are not served, and no more are written",
   assertEquals(await save(store, SERIES.slice(3)), "WWppp");
 });
 
-Deno.test("patches: a full disk keeps the newest snapshot, and saves again once there is room", async () => {
+Deno.test("patches: a full disk keeps the newest snapshot, and saves resume with free space", async () => {
   const files = new SimulatedDisk();
   const store = await open(files);
   await save(store, SERIES);
@@ -158,7 +158,7 @@ Deno.test("patches: a full disk keeps the newest snapshot, and saves again once 
   assertEquals(await newest(files), SERIES[5]!.id);
 });
 
-Deno.test("patches: a loss of power at any operation leaves the snapshot before or the new one", async () => {
+Deno.test("patches: a power loss at any operation leaves the previous or new snapshot", async () => {
   const all = [...SERIES.slice(0, 4), snapshotOf({})];
   for (let at = 1, saved = 0; saved < all.length; at++) {
     const files = new SimulatedDisk();
@@ -177,7 +177,7 @@ Deno.test("patches: a loss of power at any operation leaves the snapshot before 
   }
 });
 
-Deno.test("patches: another program reads one with a base beside it, or says which it needs", async () => {
+Deno.test("patches: readSnapshotFile uses a base in the same folder or names the missing one", async () => {
   await using cleanUp = new AsyncDisposableStack();
   const folder = await Deno.makeTempDir();
   cleanUp.defer(() => Deno.remove(folder, { recursive: true }));

@@ -26,7 +26,7 @@ Deno.test("history: keeps a bounded number of restore points", async () => {
   assertEquals((await store.list()).map(({ resources }) => resources), [1, 2, 3, 4, 5, 6, 7, 8, 9]);
 });
 
-Deno.test("history: restore points fit into the head that every release reads", () => {
+Deno.test("history: restore points fit in the header that every release reads", () => {
   const [sequence, savedAt] = [999_999_999_999, 9_999_999_999_999];
   const name = `${sequence}-0123456789abcdef.snapshot`;
   const [head] = encodeSnapshot(largeSnapshot(1), {

@@ -1,7 +1,7 @@
 /**
- * A disk in memory that knows what a loss of power would leave of it: what was flushed stays; of
- * what was not, anything may. Written data may be there, be missing, end anywhere or be zeros or
- * rubbish; each change of a folder may have come through or not, whatever came after it.
+ * An in-memory disk that simulates power loss. Synced data survives. Unsynced data may be intact,
+ * missing, truncated, zeroed or garbled. Each unsynced folder change may survive independently of
+ * later ones.
  */
 import { basename, dirname } from "node:path";
 import type { FileSystem, WritableFile } from "../../lib/store/file_system.ts";
@@ -9,7 +9,7 @@ import type { FileSystem, WritableFile } from "../../lib/store/file_system.ts";
 interface FileNode {
   readonly kind: "file";
   content: Uint8Array;
-  /** What a loss of power leaves for certain; undefined: nothing was ever flushed. */
+  /** The content that is certain to survive a power loss. Undefined if never synced. */
   flushed: Uint8Array | undefined;
 }
 
@@ -17,29 +17,29 @@ interface FolderNode {
   readonly kind: "folder";
   entries: Map<string, Node>;
   flushed: Map<string, Node>;
-  /** Changes since the last flush, in order. */
+  /** Changes since the last sync, in order. */
   pending: ((entries: Map<string, Node>) => void)[];
 }
 
 type Node = FileNode | FolderNode;
 
-/** Picks one of `count` possibilities, counted from 0. */
+/** Returns an index from 0 to `count - 1`. */
 export type Choose = (count: number) => number;
 
-/** Called before each operation (in the middle of each write); what it throws the operation throws. */
+/** Called before each operation, or halfway through a write. If it throws, the operation fails. */
 export type Fault = (operation: string, path: string) => void | Promise<void>;
 
-/** Thrown by every operation from a crash on. */
+/** Thrown by every operation at or after a simulated crash. */
 export class Crash extends Error {
   override readonly name = "Crash";
 }
 
-/** A {@link FileSystem} in memory. The folder `/` is there. */
+/** An in-memory {@link FileSystem}. The root folder exists initially. */
 export class SimulatedDisk implements FileSystem {
   fault: Fault = () => {};
-  /** A flush that does nothing, though it says so. */
+  /** The kind of sync that reports success but does nothing. */
   lie: "sync" | "syncFolder" | undefined;
-  /** Names of the operations done. */
+  /** The operations performed, each as `operation basename`. */
   readonly log: string[] = [];
   readonly #root: FolderNode;
 
@@ -117,17 +117,17 @@ export class SimulatedDisk implements FileSystem {
     node.flushed = node.content;
   }
 
-  /** The names in a folder, sorted. */
+  /** Returns the sorted names in a folder. */
   names(folder: string): string[] {
     return [...this.#folder(folder).entries.keys()].sort();
   }
 
-  /** The same disk for the next process, after this one was killed: nothing is lost. */
+  /** Returns the disk as the next process sees it after a kill, which loses nothing. */
   afterKill(): SimulatedDisk {
     return this.#next(this.#root);
   }
 
-  /** The disk after a loss of power; `choose` settles whatever was not certain. */
+  /** Returns the disk after a power loss. `choose` decides the fate of each unsynced change. */
   afterPowerLoss(choose: Choose): SimulatedDisk {
     return this.#next(survivingFolder(this.#root, choose));
   }
@@ -223,7 +223,7 @@ function survivingFile({ content, flushed }: FileNode, choose: Choose): FileNode
   return { kind: "file", content: bytes, flushed: bytes };
 }
 
-/** Runs `body` once for every sequence of choices that it can be given. */
+/** Runs `body` once for every possible sequence of choices. Returns the number of runs. */
 export async function forEveryChoice(body: (choose: Choose) => Promise<void>): Promise<number> {
   const path: { chosen: number; of: number }[] = [];
   for (let runs = 1;; runs++) {
@@ -239,7 +239,7 @@ export async function forEveryChoice(body: (choose: Choose) => Promise<void>): P
   }
 }
 
-/** A fault that crashes the process at the `at`th operation (from 1) and every later one. */
+/** Returns a fault that crashes operation number `at` (starting at 1) and every later one. */
 export function crashAt(at: number): Fault {
   let count = 0;
   return () => {

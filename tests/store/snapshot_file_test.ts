@@ -13,7 +13,7 @@ import { fileOf, fileOfFormat, SETTINGS_1, SETTINGS_2, withSeal } from "./snapsh
 import { contentOf, largeSnapshot, resource, SETTINGS, snapshotOf } from "../snapshot/snapshots.ts";
 import { runs } from "../scale.ts";
 
-Deno.test("snapshot file: what is read is what was written", () => {
+Deno.test("snapshot file: round-trips a snapshot", () => {
   for (const snapshot of [emptySnapshot(SETTINGS), largeSnapshot(1000)]) {
     const stored = decodeSnapshot(fileOf(snapshot));
     assertEquals(stored.snapshot.id, snapshot.id);
@@ -23,18 +23,18 @@ Deno.test("snapshot file: what is read is what was written", () => {
   }
 });
 
-Deno.test("snapshot file: which source gave what comes back, and is verified like the rest", () => {
+Deno.test("snapshot file: round-trips the origins of resources", () => {
   const snapshot = snapshotOf({ "shop/orders": "x", "edge/a": "y" });
   const entry = { name: "edge/a", version: "spiffe://example.org/edge", bytes: new Uint8Array(0) };
   const origins = new Map([["ServiceEntry", Collection.of(ORIGINS_ANY_TYPE, [entry])]]);
   const file = fileOf(makeSnapshot({ ...snapshot, origins }));
   const { snapshot: read } = decodeSnapshot(file);
-  assertEquals(read.id, snapshot.id, "who gave it is no part of what it is");
+  assertEquals(read.id, snapshot.id, "origins do not affect the id");
   assertEquals([...read.origins!.get("ServiceEntry")!], [entry]);
   assertEquals(decodeSnapshot(fileOf(snapshot)).snapshot.origins, undefined);
 });
 
-Deno.test("snapshot file: any names, texts and sizes come back, every kind and the services apart", () => {
+Deno.test("snapshot file: round-trips arbitrary resources, keeping kinds and services apart", () => {
   const names = fc.string({ unit: "binary", minLength: 1, maxLength: 30 });
   const texts = fc.dictionary(names, fc.string({ unit: "binary", maxLength: 400 }), {
     maxKeys: 30,
@@ -64,7 +64,7 @@ Deno.test("snapshot file: any names, texts and sizes come back, every kind and t
   );
 });
 
-Deno.test("snapshot file: every changed byte and every cut is noticed", () => {
+Deno.test("snapshot file: detects any flipped bit or truncation", () => {
   const bytes = fileOf(snapshotOf({ "a/b": "one", "a/c": "two" }));
   for (let at = 0; at < bytes.length; at++) {
     const flipped = bytes.slice();
@@ -75,7 +75,7 @@ Deno.test("snapshot file: every changed byte and every cut is noticed", () => {
   assertThrows(() => decodeSnapshot(new Uint8Array([...bytes, 0])), SnapshotFileError);
 });
 
-Deno.test("snapshot file: a file of a newer release is told from a damaged one", () => {
+Deno.test("snapshot file: distinguishes a newer format from damage", () => {
   const newer = new TextEncoder().encode(`pinnace-snapshot ${FORMAT + 1} anything\n\x00\x01`);
   for (const read of [decodeHead, decodeSnapshot]) {
     const error = assertThrows(() => read(newer), SnapshotFileError, "newer release");
@@ -87,13 +87,13 @@ Deno.test("snapshot file: a file of a newer release is told from a damaged one",
   }
 });
 
-Deno.test("snapshot file: content that is not that of the id is damaged, though its checksum fits", () => {
+Deno.test("snapshot file: rejects an id mismatch despite a valid checksum", () => {
   const snapshot = snapshotOf({ "a/b": "one" });
   const lying = { ...snapshot, id: "0123456789abcdef" };
   assertThrows(() => decodeSnapshot(fileOf(lying)), SnapshotFileError, "id does not match");
 });
 
-Deno.test("snapshot file: one whose checksum fits and whose sections say something else is damaged", () => {
+Deno.test("snapshot file: rejects malformed sections despite a valid checksum", () => {
   const text = new TextDecoder("latin1").decode(fileOf(snapshotOf({ "a/b": "one" })));
   for (const key of ["collections", "services", "lengths", "names", "version"]) {
     const other = text.replaceAll(`"${key}":`, `"${key.slice(1)}x":`);
@@ -105,7 +105,7 @@ Deno.test("snapshot file: one whose checksum fits and whose sections say somethi
   }
 });
 
-Deno.test("snapshot file: the file is not kept in memory by the resources read from it", () => {
+Deno.test("snapshot file: decoded resources do not retain the file's buffer", () => {
   const file = fileOf(largeSnapshot(600));
   const { snapshot } = decodeSnapshot(file);
   const buffers = new Set<ArrayBufferLike>();
@@ -115,12 +115,12 @@ Deno.test("snapshot file: the file is not kept in memory by the resources read f
   for (const buffer of buffers) assert(buffer.byteLength < file.length / 2);
 });
 
-Deno.test("snapshot file: written in pieces of bounded size", () => {
+Deno.test("snapshot file: is encoded in chunks of bounded size", () => {
   const pieces = [...encodeSnapshot(largeSnapshot(2000, 4096), { sequence: 1, savedAt: 0 })];
   for (const piece of pieces) assert(piece.length < 300 * 1024, `${piece.length}`);
 });
 
-Deno.test("snapshot file: one of the release before is verified as it was, then served with today's settings", () => {
+Deno.test("snapshot file: verifies format 2 as stored, then upgrades its settings", () => {
   const old = snapshotOf({ "a/b": "one" }, SETTINGS_2);
   const { snapshot } = decodeSnapshot(fileOfFormat(2, old));
   assertEquals(contentOf(snapshot), contentOf(old));
@@ -128,7 +128,7 @@ Deno.test("snapshot file: one of the release before is verified as it was, then 
   assertEquals(snapshot.id, makeSnapshot(snapshot).id);
 });
 
-Deno.test("snapshot file: one of the first release is verified as it was, then served with today's settings", () => {
+Deno.test("snapshot file: verifies format 1 as stored, then upgrades its settings", () => {
   const old = snapshotOf({ "a/b": "one" }, SETTINGS_1);
   const file = fileOfFormat(1, old);
   assertEquals(decodeHead(file).id, old.id);
@@ -155,7 +155,7 @@ Deno.test("snapshot file: one of the first release is verified as it was, then s
   assertEquals([again.id, again.settings], [snapshot.id, snapshot.settings]);
 });
 
-Deno.test("snapshot file: the id of a file of an earlier release must be that of its own settings", () => {
+Deno.test("snapshot file: the id in an older format must match the stored settings", () => {
   const old = snapshotOf({ "a/b": "one" }, SETTINGS_1);
   const today = decodeSnapshot(fileOfFormat(1, old)).snapshot;
   const lying = fileOfFormat(1, { ...old, id: today.id });

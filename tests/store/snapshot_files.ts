@@ -1,4 +1,4 @@
-/** Files of snapshots, as today's release writes them and as earlier ones did. */
+/** Snapshot files in the current and older formats. */
 import { assertEquals } from "@std/assert";
 import { createHash } from "node:crypto";
 import type { Settings } from "../../lib/model/settings.ts";
@@ -6,20 +6,20 @@ import { encodeSnapshot, FORMAT } from "../../lib/store/snapshot_file.ts";
 import type { Snapshot } from "../../lib/snapshot/snapshot.ts";
 import { SETTINGS } from "../snapshot/snapshots.ts";
 
-/** The file of a snapshot. */
+/** Encodes a snapshot in the current format. */
 export function fileOf(snapshot: Snapshot, sequence = 7, savedAt = 1234): Uint8Array {
   return new Uint8Array(
     [...encodeSnapshot(snapshot, { sequence, savedAt })].flatMap((piece) => [...piece]),
   );
 }
 
-/** Settings as the releases stored them that wrote format 2. */
+/** Settings as stored in format 2. */
 export const SETTINGS_2 = (() => {
   const { envoy: _envoy, ...rest } = SETTINGS;
   return { ...rest, instance: "edge-2" } as unknown as Settings;
 })();
 
-/** Settings as the release stored them that wrote format 1. */
+/** Settings as stored in format 1. */
 export const SETTINGS_1 = (() => {
   const { envoy: _envoy, peers: _peers, pull: _pull, ...rest } = SETTINGS;
   return {
@@ -29,7 +29,7 @@ export const SETTINGS_1 = (() => {
   } as unknown as Settings;
 })();
 
-/** The file of a snapshot as the release of this format would have written it. */
+/** Encodes a snapshot with the given format number. */
 export function fileOfFormat(format: number, snapshot: Snapshot): Uint8Array {
   const content = fileOf(snapshot).slice(0, -32);
   const first = `pinnace-snapshot ${FORMAT} `;
@@ -38,7 +38,7 @@ export function fileOfFormat(format: number, snapshot: Snapshot): Uint8Array {
   return withSeal(content);
 }
 
-/** A file's content with its checksum behind it. */
+/** Appends the SHA-256 checksum to a file's content. */
 export function withSeal(content: Uint8Array): Uint8Array {
   return new Uint8Array([...content, ...createHash("sha256").update(content).digest()]);
 }

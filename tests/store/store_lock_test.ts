@@ -12,7 +12,7 @@ async function inFolder(body: (folder: string) => Promise<void>): Promise<void> 
   }
 }
 
-Deno.test("store lock: a second one is refused and told who has it", () =>
+Deno.test("store lock: rejects a second locker and names the owner", () =>
   inFolder(async (folder) => {
     await using first = await lockStore(folder, OWNER);
     assertEquals([first.abandonedBy, first.unenforced], [undefined, undefined]);
@@ -24,7 +24,7 @@ Deno.test("store lock: a second one is refused and told who has it", () =>
     }
   }));
 
-Deno.test("store lock: let go of, it is free, and nobody abandoned it", () =>
+Deno.test("store lock: a released lock is free and not reported as abandoned", () =>
   inFolder(async (folder) => {
     for (let i = 0; i < 3; i++) {
       await using lock = await lockStore(folder, OWNER);
@@ -32,7 +32,7 @@ Deno.test("store lock: let go of, it is free, and nobody abandoned it", () =>
     }
   }));
 
-Deno.test("store lock: an owner that cannot be read is refused all the same", () =>
+Deno.test("store lock: rejects a second locker even if the owner record is unreadable", () =>
   inFolder(async (folder) => {
     await using _ = await lockStore(folder, OWNER);
     for (const text of ["", "{", "null", "x".repeat(5000)]) {
@@ -43,7 +43,7 @@ Deno.test("store lock: an owner that cannot be read is refused all the same", ()
     }
   }));
 
-Deno.test("store lock: held by a live process it is refused; killed with SIGKILL it is free at once, and its owner is named", () =>
+Deno.test("store lock: SIGKILL frees the lock at once, and its last owner is reported", () =>
   inFolder(async (folder) => {
     const module = new URL("../../lib/store/store_lock.ts", import.meta.url).href;
     const script = `const { lockStore } = await import(${JSON.stringify(module)});
@@ -65,7 +65,7 @@ Deno.test("store lock: held by a live process it is refused; killed with SIGKILL
       await reader.cancel();
       await child.status;
     }
-    // A live process with the dead one's id (here: the file says it is us) changes nothing.
+    // A live process that reuses the dead owner's pid (here, this process) does not hold the lock.
     await Deno.writeTextFile(`${folder}/lock`, JSON.stringify({ ...OWNER, pid: Deno.pid }));
     await using lock = await lockStore(folder, OWNER);
     assert(lock.abandonedBy?.pid === Deno.pid);

@@ -15,7 +15,10 @@ const { signal } = new AbortController();
 const US = { pid: 1, host: "edge-1", started: "2026-01-02T03:04:05.000Z" };
 const THEM = { ...US, pid: 2 };
 
-/** A watched store on the real disk, with one snapshot and one set; `fault` comes before each file is made. */
+/**
+ * Creates a watched store on the real disk with one snapshot and one source set. `state.fault` runs
+ * before each file is created.
+ */
 async function bench() {
   const parent = await Deno.makeTempDir();
   const folder = `${parent}/store`;
@@ -50,10 +53,10 @@ async function bench() {
       onRestored: (message) => remade.push(message),
     }),
   );
-  /** Looks once, whatever there is to do. */
+  /** Runs one check, including any repair. */
   const look = async () => {
     await clock.advance(CHECK_INTERVAL);
-    await until("it has looked", () => clock.sleeping === 1, { every: 1 });
+    await until("the check has finished", () => clock.sleeping === 1, { every: 1 });
   };
   const all = stack.move();
   const asyncDispose = () => all.disposeAsync();
@@ -63,7 +66,7 @@ async function bench() {
   };
 }
 
-/** The id of the snapshot that a start would serve, and the sets it would have. */
+/** Returns the snapshot id and the source sets that a restart would load. */
 async function onDisk(folder: string) {
   const [newest] = storedFiles(folder);
   await using sources = await FileSourceStore.open(folder, { files: disk });
@@ -73,7 +76,7 @@ async function onDisk(folder: string) {
   };
 }
 
-Deno.test("store watch: a store that is well is left as it is, but for a file that comes and goes", async () => {
+Deno.test("store watch: leaves a healthy store unchanged and removes its probe file", async () => {
   await using b = await bench();
   const before = storedFiles(b.folder);
   for (let i = 0; i < 3; i++) await b.look();
@@ -82,7 +85,7 @@ Deno.test("store watch: a store that is well is left as it is, but for a file th
   assertEquals([...Deno.readDirSync(`${b.folder}/snapshots`)].length, 1);
 });
 
-Deno.test("store watch: a folder that was removed is made anew, ours again, with what is served in it", async () => {
+Deno.test("store watch: recreates, locks and refills a removed folder", async () => {
   await using b = await bench();
   for (const gone of ["", "/snapshots", "/received", "/lock"]) {
     await Deno.remove(b.folder + gone, { recursive: true });
@@ -97,7 +100,7 @@ Deno.test("store watch: a folder that was removed is made anew, ours again, with
   assertEquals((await onDisk(b.folder)).id, two.id);
 });
 
-Deno.test("store watch: files that were removed are saved again though their folders are there", async () => {
+Deno.test("store watch: saves removed files again when their folders still exist", async () => {
   await using b = await bench();
   for (const folder of ["snapshots", "received"]) {
     for (const { name } of Deno.readDirSync(`${b.folder}/${folder}`)) {
@@ -108,7 +111,7 @@ Deno.test("store watch: files that were removed are saved again though their fol
   assertEquals(await onDisk(b.folder), { id: b.one.id, sets: [contentOf(b.set)] });
 });
 
-Deno.test("store watch: a push is not saved into a file that nobody finds any more", async () => {
+Deno.test("store watch: does not append a push to an unlinked file", async () => {
   await using b = await bench();
   const next = stored("edge", { "a/b": "1", "a/c": "2" });
   await b.sources.save(next);
@@ -120,7 +123,7 @@ Deno.test("store watch: a push is not saved into a file that nobody finds any mo
   assertEquals((await onDisk(b.folder)).sets, [contentOf(later)]);
 });
 
-Deno.test("store watch: a store that another process took meanwhile is not written to, until it lets go", async () => {
+Deno.test("store watch: does not write while another process holds the lock", async () => {
   await using b = await bench();
   const place = `${b.folder}/snapshots`;
   await Deno.rename(b.folder, `${b.folder}.away`);
@@ -138,7 +141,7 @@ Deno.test("store watch: a store that another process took meanwhile is not writt
   assertEquals(await onDisk(b.folder), { id: two.id, sets: [contentOf(b.set)] });
 });
 
-Deno.test("store watch: a disk without room is told once, and what was not saved is when there is room", async () => {
+Deno.test("store watch: reports a full disk once and saves when space is available", async () => {
   await using b = await bench();
   b.state.fault = () => {
     throw Object.assign(new Error("No space left on device (os error 28)"), { code: "ENOSPC" });
@@ -158,7 +161,7 @@ Deno.test("store watch: a disk without room is told once, and what was not saved
   assertEquals(b.remade, []);
 });
 
-Deno.test("store watch: permissions lost, read-only or failing for a while, it saves once that is over", async () => {
+Deno.test("store watch: saves after recovering from EACCES, EROFS or EIO", async () => {
   await using b = await bench();
   for (const code of ["EACCES", "EROFS", "EIO"]) {
     const before = await onDisk(b.folder);
@@ -177,7 +180,7 @@ Deno.test("store watch: permissions lost, read-only or failing for a while, it s
   }
 });
 
-Deno.test("store watch: each reason why nothing can be written has its hint", async () => {
+Deno.test("store watch: gives a specific hint for each kind of write error", async () => {
   const hints = {
     EROFS: "remount the disk",
     EACCES: "grant the Pinnace user",
@@ -195,7 +198,7 @@ Deno.test("store watch: each reason why nothing can be written has its hint", as
   assert(b.troubles.every((trouble) => trouble?.since === b.troubles[0]!.since));
 });
 
-Deno.test("store watch: what cannot be saved though there is some room is tried ever more seldom", async () => {
+Deno.test("store watch: backs off while saving keeps failing", async () => {
   const clock = new FakeClock();
   const tries: number[] = [];
   let fails = true;

@@ -3,7 +3,7 @@ import { TimeoutFileSystem } from "../../lib/store/timeout_file_system.ts";
 import { FakeClock, settle } from "../base/fake_clock.ts";
 import { SimulatedDisk } from "./simulated_disk.ts";
 
-/** A disk whose next call of `operation` waits to be let go of. */
+/** Creates a disk on which `operation` blocks until the test releases it. */
 function slow(operation: string) {
   const files = new SimulatedDisk();
   const { promise, resolve: letGo } = Promise.withResolvers<void>();
@@ -13,7 +13,7 @@ function slow(operation: string) {
   return { files, clock, timed, letGo };
 }
 
-Deno.test("timed layer: what answers in time passes as it is, and leaves nothing waiting", async () => {
+Deno.test("timeout file system: passes timely results through and leaves no timer", async () => {
   const { timed, clock } = slow("nothing");
   assertEquals(await timed.makeFolder("/a"), true);
   {
@@ -30,7 +30,7 @@ Deno.test("timed layer: what answers in time passes as it is, and leaves nothing
   assertEquals(clock.sleeping, 0);
 });
 
-Deno.test("timed layer: what hangs fails after 30 s, all else at once as long as it does", async () => {
+Deno.test("timeout file system: times out after 30 s, then fails fast while the call hangs", async () => {
   const { timed, clock, letGo } = slow("list");
   const hanging = assertRejects(() => timed.list("/"), Deno.errors.TimedOut, "within 30 s");
   await clock.advance(29_999);
@@ -43,7 +43,7 @@ Deno.test("timed layer: what hangs fails after 30 s, all else at once as long as
   assertEquals(await timed.makeFolder("/b"), true);
 });
 
-Deno.test("timed layer: a file that opens too late is closed", async () => {
+Deno.test("timeout file system: closes a file that opens after the timeout", async () => {
   const { files, timed, clock, letGo } = slow("create");
   const create = files.create.bind(files);
   let closed = 0;

@@ -15,19 +15,19 @@ async function filled(): Promise<SimulatedDisk> {
   return files;
 }
 
-Deno.test("open source store: a folder that can be written keeps sets", async () => {
+Deno.test("open source store: persists sets in a writable folder", async () => {
   const files = await filled();
   await using opened = await openSourceStore(FOLDER, { files, durable: true });
   assertEquals((await opened.load()).map(contentOf), [contentOf(EDGE)]);
   assertEquals([opened.durable, opened.findings()], [true, []]);
 });
 
-Deno.test("open source store: a folder that cannot be written gives what it holds from memory, and says so", async () => {
+Deno.test("open source store: serves an unwritable folder from memory and reports it", async () => {
   for (const durable of [true, false]) {
     const files = await filled();
     let isBroken = durable;
     files.fault = (operation, path) => {
-      // Once only: what is broken for writing may still be read.
+      // Fail only once, so that the folder can still be read.
       if (!isBroken || operation !== "syncFolder" || path !== `${FOLDER}/received`) return;
       isBroken = false;
       throw new Error("read-only file system");
@@ -47,7 +47,7 @@ Deno.test("open source store: a folder that cannot be written gives what it hold
   }
 });
 
-Deno.test("memory source store: what is saved is there, who came first comes first, until it is removed", async () => {
+Deno.test("memory source store: loads sets in first-seen order until they are removed", async () => {
   const store = new MemorySourceStore();
   const first = stored("first", { "a/b": "1" }, { firstSeen: 1 });
   await store.save(EDGE);
@@ -62,7 +62,7 @@ Deno.test("memory source store: what is saved is there, who came first comes fir
   assertEquals(store.findings(), []);
 });
 
-Deno.test("open source store: once the folder can be written it has what came and lacks what went meanwhile", async () => {
+Deno.test("open source store: applies saves and removals once the folder is writable", async () => {
   const files = await filled();
   {
     await using before = await openSourceStore(FOLDER, { files, durable: true });

@@ -14,7 +14,7 @@ import { runs } from "../../scale.ts";
 
 const head = { type: "", nonce: "", version: "", incremental: true };
 
-Deno.test("source file: what is read is what was written, whatever changed on the way", () => {
+Deno.test("source file: round-trips a set after any sequence of changes", () => {
   const names = fc.string({ unit: "binary", minLength: 1, maxLength: 12 });
   const change = fc.record({
     kindName: fc.constantFrom("ServiceEntry", "Gateway"),
@@ -51,7 +51,7 @@ const STATES = [
   stored("edge", { "a/b": "four", "a/c": "two" }),
 ] as const;
 
-Deno.test("source file: cut anywhere, it gives what was written before the cut", () => {
+Deno.test("source file: a truncated file decodes to its last complete record", () => {
   const bytes = fileOf(...STATES);
   const pieces = piecesOf(...STATES).map(({ length }) => length);
   const ends = pieces.map((_, i) => pieces.slice(0, i + 1).reduce((sum, one) => sum + one));
@@ -72,7 +72,7 @@ Deno.test("source file: cut anywhere, it gives what was written before the cut",
   }
 });
 
-Deno.test("source file: a changed byte in what was saved is damage, in old changes too", () => {
+Deno.test("source file: a flipped bit in any committed record is damage", () => {
   const bytes = fileOf(...STATES);
   const seals = bytes.length - 16;
   for (let at = 0; at < seals; at++) {
@@ -80,7 +80,7 @@ Deno.test("source file: a changed byte in what was saved is damage, in old chang
     flipped[at]! ^= 1 << (at % 8);
     assertEquals(assertThrows(() => decodeSource(flipped), StoredFileError).reason, "damaged");
   }
-  // The last seal says nothing about the set.
+  // The last seal carries no data of the set.
   for (let at = seals; at < bytes.length; at++) {
     const flipped = bytes.slice();
     flipped[at]! ^= 1 << (at % 8);
@@ -89,7 +89,7 @@ Deno.test("source file: a changed byte in what was saved is damage, in old chang
   }
 });
 
-Deno.test("source file: a changed byte in a change that nobody was told is saved is no damage", () => {
+Deno.test("source file: a flipped bit in an unsealed record is not damage", () => {
   const pieces = piecesOf(...STATES);
   const before = pieces.slice(0, 3).flatMap((piece) => [...piece]);
   const record = pieces[3]!;
@@ -101,20 +101,20 @@ Deno.test("source file: a changed byte in a change that nobody was told is saved
   }
 });
 
-Deno.test("source file: a record counts only behind those it was written behind", () => {
+Deno.test("source file: a record is valid only after its original predecessors", () => {
   const [base, , , second] = piecesOf(...STATES);
   const { source, unfinished } = decodeSource(new Uint8Array([...base!, ...second!]));
   assertEquals(contentOf(source), contentOf(STATES[0]));
   assertEquals(unfinished, second!.length);
 });
 
-Deno.test("source file: one without seals and with the time last seen, of format 1, is read, and is to be written anew", () => {
+Deno.test("source file: reads format 1 and marks it for rewriting", () => {
   const { source, unfinished, tail } = decodeSource(FORMAT_1);
   assertEquals(contentOf(source), contentOf(stored("edge", { "a/b": "two", "a/c": "one" })));
   assertEquals([unfinished, tail], [0, undefined]);
 });
 
-Deno.test("source file: a file of a newer release is told from a damaged one", () => {
+Deno.test("source file: distinguishes a newer format from damage", () => {
   const newer = new TextEncoder().encode(`pinnace-source ${SOURCE_FORMAT + 1} anything\n\x00`);
   assertEquals(assertThrows(() => decodeSource(newer), StoredFileError).reason, "newer");
   for (const text of ["", "\n", "pinnace-snapshot 1 {}\n", "pinnace-source 2 -\n"]) {
@@ -123,7 +123,7 @@ Deno.test("source file: a file of a newer release is told from a damaged one", (
   }
 });
 
-Deno.test("source file: written in pieces of bounded size, and not kept in memory by what is read from it", () => {
+Deno.test("source file: uses bounded chunks, and decoded resources do not retain the file", () => {
   const pieces = [...encodeSource(large("edge", 2000, 4096))];
   for (const piece of pieces) assert(piece.length < 300 * 1024, `${piece.length}`);
   const file = new Uint8Array(pieces.reduce((sum, piece) => sum + piece.length, 0));

@@ -1,15 +1,15 @@
-/** Files of sources' sets, as today's release writes them and as the one before did. */
+/** Source files in the current and older formats. */
 import type { StoredSource } from "../../../lib/ingest/received.ts";
 import { diffSets } from "../../../lib/ingest/store/source_diff.ts";
 import { encodeRecord, encodeSource } from "../../../lib/ingest/store/source_file.ts";
 import { sealOf } from "../../../lib/ingest/store/source_record.ts";
 
-/** The file of the first, with the others appended one after the other. */
+/** Encodes `first`, then appends a change for each later state. */
 export function fileOf(first: StoredSource, ...later: readonly StoredSource[]): Uint8Array {
   return new Uint8Array(piecesOf(first, ...later).flatMap((piece) => [...piece]));
 }
 
-/** The set at first, and then a record and a seal for each change. */
+/** Returns the encoded base set, followed by a record and a seal for each change. */
 export function piecesOf(first: StoredSource, ...later: readonly StoredSource[]): Uint8Array[] {
   const base = [...encodeSource(first)];
   const seal = sealOf(base.at(-1)!);
@@ -25,7 +25,7 @@ export function piecesOf(first: StoredSource, ...later: readonly StoredSource[])
   return pieces;
 }
 
-/** As the code wrote it before it wrote format 2: two ServiceEntries, one of them changed in a record. */
+/** A format 1 file with two ServiceEntries and a record that changes one of them. */
 export const FORMAT_1: Uint8Array = Uint8Array.fromBase64([
   "cGlubmFjZS1zb3VyY2UgMSAtCgAAAHwAAAAAeyJuYW1lIjoiZWRnZSIsImZpcnN0U2VlbiI6MTAwMCwibGFzdFNlZW4i",
   "OjIwMDAsImtpbmRzIjpbWyJTZXJ2aWNlRW50cnkiLHsidmVyc2lvbiI6Ijc5NzBiYWY2N2Q0NGRkNjYiLCJzaXplIjoy",

@@ -9,7 +9,7 @@ const RECEIVED = `${FOLDER}/received`;
 
 const open = (files: SimulatedDisk) => FileSourceStore.open(FOLDER, { files });
 
-/** What the next process finds. */
+/** Returns the sets that a restart would load, and asserts that there are no findings. */
 async function found(files: SimulatedDisk): Promise<unknown[]> {
   await using store = await open(files.afterKill());
   const sources = await store.load();
@@ -17,7 +17,7 @@ async function found(files: SimulatedDisk): Promise<unknown[]> {
   return sources.map(contentOf);
 }
 
-Deno.test("source store: small changes of a large set are small writes, and the file stays bounded", async () => {
+Deno.test("source store: appends small changes and keeps the file size bounded", async () => {
   const folder = await Deno.makeTempDir();
   try {
     let edge = large("edge", 500);
@@ -45,7 +45,7 @@ Deno.test("source store: small changes of a large set are small writes, and the 
   }
 });
 
-/** Counts the files that are open, and the bytes written. */
+/** Counts the open files and the bytes written. */
 function counted(files: SimulatedDisk): { opened: number; written: number } {
   const count = { opened: 0, written: 0 };
   const wrap = (open: (path: string) => Promise<WritableFile>) => async (path: string) => {
@@ -70,7 +70,7 @@ function counted(files: SimulatedDisk): { opened: number; written: number } {
   return count;
 }
 
-Deno.test("source store: of many sources only some files stay open, and small changes are small writes for all, after a restart too", async () => {
+Deno.test("source store: limits open files and appends for every source, across a restart", async () => {
   let files = new SimulatedDisk();
   const edges = Array.from({ length: 70 }, (_, i) => large(`edge-${i}`, 50, 20));
   for (let round = 0; round < 2; round++) {
@@ -99,7 +99,7 @@ Deno.test("source store: of many sources only some files stay open, and small ch
   for (const edge of edges) assertEquals(byName.get(edge.name), contentOf(edge));
 });
 
-Deno.test("source store: a file that was removed or changed meanwhile is written anew", async () => {
+Deno.test("source store: rewrites a file that was removed or changed externally", async () => {
   const files = new SimulatedDisk();
   const one = stored("edge", { "a/b": "1" });
   const two = changed(one, { "a/c": "2" });
@@ -120,7 +120,7 @@ function cutShort(files: SimulatedDisk, path: string): Promise<void> {
   return Promise.resolve();
 }
 
-Deno.test("source store: a changed byte in an old change is damage, and no set is made of what is before it", async () => {
+Deno.test("source store: a damaged old record discards the whole file", async () => {
   const files = new SimulatedDisk();
   {
     await using store = await open(files);

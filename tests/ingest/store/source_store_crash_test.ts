@@ -6,20 +6,20 @@ import { isSampled, scaled } from "../../scale.ts";
 
 const FOLDER = "/var/store";
 
-/** Sets told apart by their number. The fourth is too large to be appended. */
+/** Numbered sets. The fourth is too large to be appended. */
 const SETS = Array.from(
   { length: 6 },
   (_, i) => stored("edge", { "a/b": `${i}`.padEnd(i === 3 ? 100_000 : 1, "x"), [`a/${i}`]: "y" }),
 );
 const CONTENTS = SETS.map((set) => JSON.stringify(contentOf(set)));
 
-/** What one process got done before it crashed, as indices into {@link SETS}; -1: nothing. */
+/** The progress of a process before it crashed, as indices into {@link SETS}, or -1 for none. */
 interface Progress {
   saved: number;
   begun: number;
 }
 
-/** A process: opens the store, saves from `first` to `last`. True if it came to its end. */
+/** Opens the store and saves sets `first` to `last`. Returns false after a crash. */
 async function run(
   files: SimulatedDisk,
   progress: Progress,
@@ -40,7 +40,10 @@ async function run(
   }
 }
 
-/** Opens what is left; fails unless it gives a set no older than `saved`, no newer than `begun`, undamaged, and can be saved to. */
+/**
+ * Asserts that the store is undamaged, loads a set between `saved` and `begun`, and accepts further
+ * saves.
+ */
 async function check(files: SimulatedDisk, { saved, begun }: Progress): Promise<void> {
   await using store = await FileSourceStore.open(FOLDER, { files });
   const [found, ...more] = (await store.load()).map((source) => JSON.stringify(contentOf(source)));
@@ -59,7 +62,9 @@ async function check(files: SimulatedDisk, { saved, begun }: Progress): Promise<
   }
 }
 
-/** Every crash point of a process that saves `last + 1` sets, every state a loss of power then leaves. */
+/**
+ * Saves `last + 1` sets, and checks every state that a power loss can leave at every crash point.
+ */
 async function explore(last: number, lie?: SimulatedDisk["lie"]): Promise<[number, number]> {
   let states = 0;
   for (let at = 1;; at++) {
@@ -73,17 +78,17 @@ async function explore(last: number, lie?: SimulatedDisk["lie"]): Promise<[numbe
   }
 }
 
-Deno.test("source store: a loss of power at any operation leaves the set before or the new one", async () => {
+Deno.test("source store: a power loss at any operation leaves the previous or new set", async () => {
   const [crashes, states] = await explore(5);
   assert(crashes > 25 && states > 100, `${crashes} crash points, ${states} states`);
 });
 
-Deno.test("source store: the test above notices a disk that does not flush files or folders", async () => {
+Deno.test("source store: the crash harness detects a disk that skips file or folder syncs", async () => {
   await assertRejects(() => explore(1, "sync"), Error);
   await assertRejects(() => explore(1, "syncFolder"), Error, "lost");
 });
 
-Deno.test("source store: kills and restarts lose nothing, whatever was half done", async () => {
+Deno.test("source store: loses nothing when killed at any operation", async () => {
   for (let at = 1, ended = false; !ended; at++) {
     const files = new SimulatedDisk();
     files.fault = crashAt(at);
@@ -96,7 +101,7 @@ Deno.test("source store: kills and restarts lose nothing, whatever was half done
   }
 });
 
-Deno.test("source store: a loss of power leaves a whole set also where a process appends to what a killed one left", async () => {
+Deno.test("source store: a power loss while appending after a kill leaves a complete set", async () => {
   let states = 0;
   for (let at = 1, ended = false; !ended; at++) {
     for (let next = 1, nextEnded = false; !nextEnded; next++) {
@@ -106,7 +111,8 @@ Deno.test("source store: a loss of power leaves a whole set also where a process
       ended = await run(files, progress, { first: 0, last: 1 });
       const second = files.afterKill();
       second.fault = crashAt(next);
-      // What the first did not flush may go, until the second flushed: only what was promised counts.
+      // The first process's unsynced data may be lost until the second syncs, so only resolved
+      // saves count.
       nextEnded = await run(second, progress, { first: progress.begun + 1, last: 2 });
       if (!isSampled(at + next)) continue;
       states += await forEveryChoice((choose) => check(second.afterPowerLoss(choose), progress));

@@ -10,7 +10,7 @@ const RECEIVED = `${FOLDER}/received`;
 
 const open = (files: SimulatedDisk) => FileSourceStore.open(FOLDER, { files });
 
-/** What the next process finds. */
+/** Returns the sets that a restart would load, and asserts that there are no findings. */
 async function found(files: SimulatedDisk): Promise<unknown[]> {
   await using store = await open(files.afterKill());
   const sources = await store.load();
@@ -18,7 +18,7 @@ async function found(files: SimulatedDisk): Promise<unknown[]> {
   return sources.map(contentOf);
 }
 
-Deno.test("source store: on a real disk, the next process finds every set, changes and all", async () => {
+Deno.test("source store: loads every set with its changes after reopening on a real disk", async () => {
   const folder = await Deno.makeTempDir();
   try {
     let edge = large("spiffe://example.org/edge/1", 700);
@@ -45,7 +45,7 @@ Deno.test("source store: on a real disk, the next process finds every set, chang
   }
 });
 
-Deno.test("source store: the first save writes, flushes, renames and flushes the folder; the next appends and flushes", async () => {
+Deno.test("source store: writes the first save atomically, then appends and syncs", async () => {
   const files = new SimulatedDisk();
   await using store = await open(files);
   const one = stored("edge", { "a/b": "1" });
@@ -69,7 +69,7 @@ Deno.test("source store: the first save writes, flushes, renames and flushes the
   assertEquals(files.log.map((line) => line.split(" ")[0]), ["size", "write", "sync", "write"]);
 });
 
-Deno.test("source store: what is there is not written again; who proved its name better is, though the set is the same", async () => {
+Deno.test("source store: skips an unchanged source but saves a change of authentication", async () => {
   const files = new SimulatedDisk();
   await using store = await open(files);
   const one = stored("edge", { "a/b": "1" });
@@ -85,11 +85,11 @@ Deno.test("source store: what is there is not written again; who proved its name
     await next.load();
     files.log.length = 0;
     await next.save(later);
-    assertEquals(files.log, [], "nor by the next process");
+    assertEquals(files.log, [], "also skipped after a restart");
   }
 });
 
-Deno.test("source store: a version that the source alone tells differently is saved", async () => {
+Deno.test("source store: saves a change of upstream version alone", async () => {
   const files = new SimulatedDisk();
   await using store = await open(files);
   const one = stored("edge", { "a/b": "1", "a/c": "2" });
@@ -100,7 +100,7 @@ Deno.test("source store: a version that the source alone tells differently is sa
   assertEquals(await found(files), [contentOf(two)]);
 });
 
-Deno.test("source store: a source forgotten is gone, and only it", async () => {
+Deno.test("source store: removes only the forgotten source", async () => {
   const files = new SimulatedDisk();
   await using store = await open(files);
   const [one, two] = [stored("edge-1", { "a/b": "1" }), stored("edge-2", { "a/b": "2" })];
@@ -113,7 +113,7 @@ Deno.test("source store: a source forgotten is gone, and only it", async () => {
   assertEquals((await found(files)).length, 2);
 });
 
-Deno.test("source store: a damaged file is set aside and reported, the others are read; saving works again", async () => {
+Deno.test("source store: sets aside and reports a damaged file, and loads the others", async () => {
   const files = new SimulatedDisk();
   {
     await using store = await open(files);
@@ -138,7 +138,7 @@ Deno.test("source store: a damaged file is set aside and reported, the others ar
   assertEquals((await found(files)).length, 2);
 });
 
-Deno.test("source store: a set under another's name is not taken for its own", async () => {
+Deno.test("source store: rejects a file whose name does not match its source", async () => {
   const files = new SimulatedDisk();
   {
     await using store = await open(files);
@@ -151,7 +151,7 @@ Deno.test("source store: a set under another's name is not taken for its own", a
   assertStringIncludes(store.findings()[0]!.message, "does not match its source");
 });
 
-Deno.test("source store: a file of a newer release is left alone, also when its source comes again", async () => {
+Deno.test("source store: preserves a newer release's file, even when its source returns", async () => {
   const files = new SimulatedDisk();
   {
     await using store = await open(files);
@@ -171,7 +171,7 @@ Deno.test("source store: a file of a newer release is left alone, also when its 
   assertEquals(await found(files), [contentOf(own)]);
 });
 
-Deno.test("source store: a file that the disk will not read is passed over, not set aside", async () => {
+Deno.test("source store: skips an unreadable file without setting it aside", async () => {
   const files = new SimulatedDisk();
   {
     await using store = await open(files);
@@ -187,7 +187,7 @@ Deno.test("source store: a file that the disk will not read is passed over, not 
   assertEquals((await found(next)).length, 1);
 });
 
-Deno.test("source store: a full disk at any operation leaves a whole set, and later saves work", async () => {
+Deno.test("source store: a full disk at any step leaves a complete set and allows a retry", async () => {
   const [one, two] = [stored("edge", { "a/b": "1" }), stored("edge", { "a/b": "2" })];
   for (const hasJournal of [true, false]) {
     for (let at = 1, failed = true; failed; at++) {
@@ -211,7 +211,7 @@ Deno.test("source store: a full disk at any operation leaves a whole set, and la
         files.fault = () => {};
         const [left] = await leftOf(files);
         assert([one, two].map((s) => JSON.stringify(contentOf(s))).includes(JSON.stringify(left)));
-        // What was there before, too: nobody knows what the file now holds.
+        // The file's content is unknown after the failure, so the previous set is rewritten too.
         await store.save(one);
         assertEquals(await leftOf(files), [contentOf(one)]);
         await store.save(two);
@@ -222,13 +222,13 @@ Deno.test("source store: a full disk at any operation leaves a whole set, and la
   }
 });
 
-/** What the next process finds, be it with findings. */
+/** Returns the sets that a restart would load, ignoring findings. */
 async function leftOf(files: SimulatedDisk): Promise<unknown[]> {
   await using store = await open(files.afterKill());
   return (await store.load()).map(contentOf);
 }
 
-Deno.test("source store: more sources than it keeps are refused, those there go on", async () => {
+Deno.test("source store: rejects new sources over the limit and still saves existing ones", async () => {
   const files = new SimulatedDisk();
   await using store = await open(files);
   for (let i = 0; i < MAX_SOURCES; i++) await store.save(stored(`edge-${i}`, { "a/b": "1" }));
@@ -246,7 +246,7 @@ Deno.test("source store: more sources than it keeps are refused, those there go 
   assertEquals(files.names(RECEIVED).length, MAX_SOURCES + 1);
 });
 
-Deno.test("source store: a folder that cannot be made or read is an error that names it", async () => {
+Deno.test("source store: names the folder when it cannot be created", async () => {
   const files = new SimulatedDisk();
   files.fault = (operation) => {
     if (operation === "makeFolder") throw new Deno.errors.PermissionDenied("no");
@@ -255,7 +255,7 @@ Deno.test("source store: a folder that cannot be made or read is an error that n
   assertStringIncludes(error.message, RECEIVED);
 });
 
-Deno.test("source store: a folder that cannot be listed at the start gives no sets and says so; what comes is saved", async () => {
+Deno.test("source store: reports a folder that cannot be listed and still saves new sets", async () => {
   const files = new SimulatedDisk();
   await using store = await open(files);
   files.fault = (operation) => {

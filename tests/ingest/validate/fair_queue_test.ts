@@ -8,7 +8,7 @@ function all<T>(turns: FairQueue<T>): T[] {
   return out;
 }
 
-Deno.test("turns: the smaller goes first, equals in the order in which they came", () => {
+Deno.test("fair queue: takes smaller items first, and equal ones in arrival order", () => {
   const turns = new FairQueue<string>();
   for (const [name, size] of [["a", 9], ["b", 2], ["c", 9], ["d", 1]] as const) {
     turns.add(name, size);
@@ -17,7 +17,7 @@ Deno.test("turns: the smaller goes first, equals in the order in which they came
   assertEquals([turns.size, all(turns), turns.size], [3, ["d", "a", "c"], 0]);
 });
 
-Deno.test("turns: how many wait in one queue holds up nobody else", () => {
+Deno.test("fair queue: a backlog in one queue does not block the others", () => {
   const turns = new FairQueue<string>();
   for (let i = 0; i < 4; i++) turns.add(`a${i}`, 5, "a");
   for (let i = 0; i < 2; i++) turns.add(`b${i}`, 7, "b");
@@ -25,19 +25,19 @@ Deno.test("turns: how many wait in one queue holds up nobody else", () => {
   assertEquals(all(turns), ["a0", "alone", "b0", "a1", "b1", "a2", "a3"]);
   turns.add("a4", 5, "a");
   turns.add("other", 5);
-  assertEquals(all(turns), ["a4", "other"], "what was done before does not count");
+  assertEquals(all(turns), ["a4", "other"], "completed work does not count");
 });
 
 interface Piece {
   readonly size: number;
   readonly of: number;
-  /** Its size, with what waited before it in its queue. */
+  /** The item's size plus that of the items ahead of it in its queue. */
   readonly asked: number;
-  /** By whom it was overtaken, and by how much. */
+  /** The total size of the items that overtook this one, by queue. */
   readonly overtaken: Map<number, number>;
 }
 
-Deno.test("turns: nobody who comes again and again overtakes by more than the other asks for", () => {
+Deno.test("fair queue: no queue overtakes an item by more than the item's own backlog", () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 1000 }), { minLength: 1 });
   const some = fc.array(sizes, { minLength: 2, maxLength: 8 });
   fc.assert(fc.property(some, fc.integer({ min: 1, max: 4 }), (parties, atOnce) => {

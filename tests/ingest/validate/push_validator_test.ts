@@ -27,7 +27,7 @@ function firstName(judgement: ValidationResult): string | undefined {
   return judgement.resources[0]?.resource.name;
 }
 
-Deno.test("judge worker: a worker judges as this thread does", async () => {
+Deno.test("validation worker: returns the same results as the main thread", async () => {
   await using worker = new ValidationWorker({ createWorker: start(REAL), small: 0 });
   const pushes = [
     push(500),
@@ -39,7 +39,7 @@ Deno.test("judge worker: a worker judges as this thread does", async () => {
   for (const bytes of pushes) {
     const before = bytes.slice();
     assertEquals(await worker.validate(bytes, OPTIONS, signal), validatePush(bytes, OPTIONS));
-    assertEquals(bytes, before, "the caller's bytes stay");
+    assertEquals(bytes, before, "the caller's buffer is unchanged");
   }
   const judgement = await worker.validate(pushes[0]!, OPTIONS, signal);
   assert(judgement.kind === "accepted");
@@ -47,7 +47,7 @@ Deno.test("judge worker: a worker judges as this thread does", async () => {
   assertEquals(buffers.size, 1);
 });
 
-Deno.test("judge worker: who sends little is not held up by those who send much", async () => {
+Deno.test("validation worker: small pushes do not wait behind large ones", async () => {
   let workers = 0;
   await using worker = new ValidationWorker({
     createWorker: () => {
@@ -59,16 +59,16 @@ Deno.test("judge worker: who sends little is not held up by those who send much"
   const ask = (count: number, name: string) =>
     worker.validate(push(count, name), OPTIONS, signal).then((j) => order.push(firstName(j)));
   await ask(1, "alone");
-  assertEquals(workers, 0, "for a small push no worker is started");
+  assertEquals(workers, 0, "a small push starts no worker");
   const all = [ask(2000, "first"), ask(2000, "second"), ask(100, "less"), ask(1, "small")];
-  assertEquals(worker.waiting, 3, "one is under way");
+  assertEquals(worker.waiting, 3, "the count includes the running push");
   await Promise.all(all);
   const names = ["alone", "small", "first", "less", "second"];
   assertEquals(order, names.map((name) => `shop/${name}-0`));
   assertEquals([worker.waiting, workers], [0, 1]);
 });
 
-Deno.test("judge worker: how many pushes one source has waiting holds up no other", async () => {
+Deno.test("validation worker: one source's backlog does not block another source", async () => {
   await using worker = new ValidationWorker({ createWorker: start(REAL), small: 0 });
   const order: (string | undefined)[] = [];
   const ask = (name: string, queue: string) =>
@@ -79,7 +79,7 @@ Deno.test("judge worker: how many pushes one source has waiting holds up no othe
   assertEquals(order, ["a0", "a1", "b0", "a2"].map((name) => `shop/${name}-0`));
 });
 
-Deno.test("judge worker: its deadline is for the worker, not for the wait", async () => {
+Deno.test("validation worker: the deadline excludes time spent in the queue", async () => {
   const slow = script(`addEventListener("message", ({ data }) => setTimeout(() => {
     const judgement = { kind: "unreadable", message: "seen" };
     postMessage({ kind: "validated", id: data.id, result: judgement });
@@ -94,7 +94,7 @@ Deno.test("judge worker: its deadline is for the worker, not for the wait", asyn
   assertEquals(kinds, new Array(10).fill("unreadable"));
 });
 
-Deno.test("judge worker: what nobody waits for any more is not piled up in the worker", async () => {
+Deno.test("validation worker: aborted requests do not pile up in the worker", async () => {
   const noted: number[] = [];
   await using worker = new ValidationWorker({
     small: 0,
@@ -120,7 +120,7 @@ Deno.test("judge worker: what nobody waits for any more is not piled up in the w
   assertEquals(noted, [large.length, push(2, "last").length]);
 });
 
-Deno.test("judge worker: one that dies is our failure, not the push's, and is replaced", async () => {
+Deno.test("validation worker: a crash is an internal error, and the worker is replaced", async () => {
   let url = FAILING;
   await using worker = new ValidationWorker({ createWorker: () => start(url)(), small: 0 });
   await assertRejects(
@@ -132,7 +132,7 @@ Deno.test("judge worker: one that dies is our failure, not the push's, and is re
   assertEquals(firstName(await worker.validate(push(2), OPTIONS, signal)), "shop/svc-0");
 });
 
-Deno.test("judge worker: an error of ours while judging is no judgement, in the worker or here", async () => {
+Deno.test("validation worker: an exception is an internal error on either thread", async () => {
   for (const small of [0, 1 << 20]) {
     await using worker = new ValidationWorker({ createWorker: start(REAL), small });
     const broken = { protocol: "mcp" } as ValidationOptions;
@@ -145,7 +145,7 @@ Deno.test("judge worker: an error of ours while judging is no judgement, in the 
   }
 });
 
-Deno.test("judge worker: one that hangs is replaced", async () => {
+Deno.test("validation worker: replaces a worker that hangs", async () => {
   let url = HANGING;
   const createWorker = () => start(url)();
   await using worker = new ValidationWorker({ createWorker, small: 0, deadline: 300 });
@@ -154,7 +154,7 @@ Deno.test("judge worker: one that hangs is replaced", async () => {
     ValidationWorkerError,
     "within 0.3 s",
   );
-  url = FAILING; // answers at once, so the next is not the one that hangs
+  url = FAILING; // fails at once, which distinguishes it from the hung worker
   await assertRejects(
     () => worker.validate(push(2), OPTIONS, signal),
     ValidationWorkerError,
@@ -162,7 +162,7 @@ Deno.test("judge worker: one that hangs is replaced", async () => {
   );
 });
 
-Deno.test("judge worker: who gives up does not wait, and does not stop the next", async () => {
+Deno.test("validation worker: an abort rejects at once and does not block later pushes", async () => {
   await using worker = new ValidationWorker({ createWorker: start(REAL), small: 0 });
   const gone = new AbortController();
   const first = worker.validate(push(2000), OPTIONS, gone.signal);
@@ -174,7 +174,7 @@ Deno.test("judge worker: who gives up does not wait, and does not stop the next"
   assertEquals(firstName(await third), "shop/third-0");
 });
 
-Deno.test("judge worker: disposing it ends what is under way", async () => {
+Deno.test("validation worker: disposal rejects pending and later requests", async () => {
   const worker = new ValidationWorker({ createWorker: start(HANGING), small: 0 });
   const asked = [
     worker.validate(push(2), OPTIONS, signal),

@@ -40,14 +40,14 @@ function refused(judgement: ValidationResult): Extract<ValidationResult, { kind:
   return judgement;
 }
 
-/** The rules that a push of MCP with these resources breaks. */
+/** Returns the rules that an MCP push of these resources violates. */
 function rulesOf(...args: Parameters<typeof mcpPush>): string[] {
   const { findings, message } = refused(validatePush(mcpPush(...args), MCP));
   for (const { rule } of findings) assertStringIncludes(message, `[${rule}]`);
   return findings.map(({ rule }) => rule);
 }
 
-Deno.test("judge: what a Pinnace sends comes out as it went in, in all three protocols", () => {
+Deno.test("push validation: preserves resources from Pinnace in all three protocols", () => {
   const resources = converted(300);
   const envelope = { version: "abc", nonce: "n1", removed: ["shop/gone"], incremental: true };
   const layOut = (format: "mcp" | "sotw" | "delta") => [
@@ -71,13 +71,13 @@ Deno.test("judge: what a Pinnace sends comes out as it went in, in all three pro
   }
 });
 
-Deno.test("judge: a resource of another source gets our version and keeps its body, time and maps", () => {
+Deno.test("push validation: assigns a local version and keeps the body and metadata", () => {
   const metadata = {
     createTime: { seconds: 1700000000, nanos: 5 },
     labels: { app: "x" },
     annotations: { "example.com/note": "hello there" },
   };
-  // Fields in another order than ours, and one that is unknown here.
+  // The fields are out of order, and one is unknown.
   const value = new Uint8Array([
     0x28,
     2,
@@ -104,7 +104,7 @@ Deno.test("judge: a resource of another source gets our version and keeps its bo
   assertEquals(new Uint8Array(body!.value), value);
 });
 
-Deno.test("judge: the version follows the content, not what the source calls it or when it made it", () => {
+Deno.test("push validation: the version ignores the upstream version and creation time", () => {
   const versionOf = (...args: Parameters<typeof mcpResource>) =>
     accepted(validatePush(mcpPush([mcpResource(...args)]), MCP)).resources[0]!.resource.version;
   const plain = versionOf("a/b");
@@ -113,7 +113,7 @@ Deno.test("judge: the version follows the content, not what the source calls it 
   assert(versionOf("a/b", { ...ENTRY, location: "MESH_INTERNAL" }) !== plain);
 });
 
-Deno.test("judge: a time that no sink would take becomes the fixed one", () => {
+Deno.test("push validation: replaces a missing or invalid creation time with the fixed one", () => {
   const timeOf = (createTime: { seconds: number | bigint; nanos?: number } | undefined) => {
     const push = mcpPush([mcpResource("a/b", ENTRY, { createTime })]);
     const { bytes } = accepted(validatePush(push, MCP)).resources[0]!.resource;
@@ -134,7 +134,7 @@ Deno.test("judge: a time that no sink would take becomes the fixed one", () => {
   assertEquals(timeOf({ seconds: 0, nanos: 1 }), { seconds: 0, nanos: 1 });
 });
 
-Deno.test("judge: a name is namespace/name as Kubernetes has it, and a finding says what is right", () => {
+Deno.test("push validation: requires a Kubernetes namespace/name and suggests a fix", () => {
   const hints: Record<string, string> = {
     "/shop/orders": 'use "shop/orders"',
     "/orders": 'use "namespace/name"',
@@ -160,7 +160,7 @@ Deno.test("judge: a name is namespace/name as Kubernetes has it, and a finding s
   accepted(validatePush(mcpPush([mcpResource("shop/orders.v1"), mcpResource("0/0")]), MCP));
 });
 
-Deno.test("judge: each fault refuses the push by its rule", () => {
+Deno.test("push validation: rejects each defect under its own rule", () => {
   const one = mcpResource("shop/orders");
   assertEquals(rulesOf([{ body: one.body! }]), ["receive/name"]);
   assertEquals(rulesOf([{ metadata: one.metadata! }]), ["receive/body"]);
@@ -188,7 +188,7 @@ Deno.test("judge: each fault refuses the push by its rule", () => {
   ]);
 });
 
-Deno.test("judge: a source may fill its namespaces only", () => {
+Deno.test("push validation: restricts a source to its namespaces", () => {
   const options: ValidationOptions = { protocol: "mcp", namespaces: ["shop", "team-*"] };
   accepted(validatePush(mcpPush([mcpResource("shop/a"), mcpResource("team-1/a")]), options));
   const push = mcpPush([mcpResource("shop/a"), mcpResource("kube-system/a")]);
@@ -198,7 +198,7 @@ Deno.test("judge: a source may fill its namespaces only", () => {
   assertStringIncludes(message, "the receiver's settings allow shop, team-*");
 });
 
-Deno.test("judge: what only Pinnace would not publish is a warning", () => {
+Deno.test("push validation: a Pinnace-only rule gives a warning", () => {
   const hosts = ["a.example.com", "A.example.com"];
   const judgement = accepted(validatePush(mcpPush([mcpResource("a/b", { ...ENTRY, hosts })]), MCP));
   assertEquals(judgement.findings.map((f) => [f.rule, f.severity, f.subject]), [
@@ -207,7 +207,7 @@ Deno.test("judge: what only Pinnace would not publish is a warning", () => {
   assertEquals(judgement.resources.length, 1);
 });
 
-Deno.test("judge: the reason names the first resources and counts the others, bounded whatever is sent", () => {
+Deno.test("push validation: the rejection names the first resources and counts the rest", () => {
   const bad = Array.from(
     { length: 500 },
     (_, i) => mcpResource(`shop/svc-${i}`, { hosts: ["é ".repeat(2000)] }),
@@ -223,7 +223,7 @@ Deno.test("judge: the reason names the first resources and counts the others, bo
   for (const finding of findings) assert(JSON.stringify(finding).length < 2000);
 });
 
-Deno.test("judge: what is said of names, keys and values of any length stays short", () => {
+Deno.test("push validation: findings stay short for names, keys and values of any length", () => {
   const long = "\u{1f980} ".repeat(100_000);
   const resources = [
     mcpResource(long),
@@ -258,7 +258,7 @@ Deno.test("judge: what is said of names, keys and values of any length stays sho
   assert(JSON.stringify(refused(validatePush(xds, SOTW)).findings).length < 3000);
 });
 
-Deno.test("judge: a trigger and an empty unknown collection are of no kind; an unknown one with resources is refused", () => {
+Deno.test("push validation: ignores triggers, and rejects unknown kinds unless empty", () => {
   for (const collection of [TRIGGER_COLLECTION, ""]) {
     const judgement = accepted(validatePush(mcpPush([mcpResource("///")], { collection }), MCP));
     assertEquals([judgement.head.type, judgement.kindName], [collection, undefined]);
@@ -276,7 +276,7 @@ Deno.test("judge: a trigger and an empty unknown collection are of no kind; an u
   assertEquals(refused(validatePush(sotwPush([mcpResource("a/b")], ""), SOTW)).findings.length, 1);
 });
 
-Deno.test("judge: in xDS, each resource must be MCP's, readable, and called the same outside and inside", () => {
+Deno.test("push validation: xDS resources must be valid MCP resources with matching names", () => {
   const value = mcpResourceCodec.encode(mcpResource("a/b"));
   for (
     const any of [
@@ -296,10 +296,10 @@ Deno.test("judge: in xDS, each resource must be MCP's, readable, and called the 
   assertEquals(refused(validatePush(renamed, DELTA)).findings[0]!.rule, "receive/name");
 });
 
-/** A field of a later release: number 15000, a text. */
+/** An unknown string field, number 15000, as a newer Istio release might add. */
 const LATER = Uint8Array.of(0xc2, 0xa9, 0x07, 1, 65);
 
-Deno.test("judge: every kind is taken under each of its served versions, with fields of later releases", () => {
+Deno.test("push validation: accepts every kind and API version, with unknown fields", () => {
   for (const { collection, kind, versions, message } of KINDS) {
     assert(isKindName(kind));
     const group = message.split(".").slice(0, 2).join(".");
@@ -336,7 +336,7 @@ Deno.test("judge: every kind is taken under each of its served versions, with fi
   );
 });
 
-Deno.test("judge: 50,000 small resources pass, a message of nothing but empty ones does not", () => {
+Deno.test("push validation: accepts 50,000 small resources but not a flood of empty ones", () => {
   const security = "istio/security/v1beta1/peerauthentications";
   const body = {
     typeUrl: "type.googleapis.com/istio.security.v1beta1.PeerAuthentication",
@@ -353,7 +353,7 @@ Deno.test("judge: 50,000 small resources pass, a message of nothing but empty on
   assertEquals(validatePush(empty, MCP).kind, "unreadable");
 });
 
-Deno.test("judge: whatever bytes come, the answer is a judgement", () => {
+Deno.test("push validation: returns a result for arbitrary bytes", () => {
   const whole = mcpPush([mcpResource("shop/orders"), mcpResource("shop/bills")]);
   const mangled = fc.array(fc.tuple(fc.nat(whole.length - 1), fc.nat(255)), { maxLength: 4 }).map(
     (changes) => {
@@ -378,7 +378,7 @@ Deno.test("judge: whatever bytes come, the answer is a judgement", () => {
   );
 });
 
-Deno.test("judge: a time that a person wrote at another Pinnace stays part of the version", () => {
+Deno.test("push validation: a manifest's explicit creation time stays part of the version", () => {
   const versions = ["2021", "2022"].map((year) => {
     const metadata = { name: "b", creationTimestamp: `${year}-01-01T00:00:00Z` };
     const spec = { hosts: ["b.example.com"] };

@@ -1,4 +1,4 @@
-/** A worker that judges pushes. */
+/** Entry point of the validation worker for tests. */
 import { startValidationWorker } from "../../../lib/ingest/validate/worker.ts";
 
 startValidationWorker(self as never);

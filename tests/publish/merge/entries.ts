@@ -1,4 +1,4 @@
-/** ServiceEntries and parts to unite in tests. */
+/** ServiceEntry fixtures for merge tests. */
 import { encodeResource } from "../../../lib/convert/encode_resource.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
 import type { Resource } from "../../../lib/model/resource.ts";
@@ -10,7 +10,7 @@ import {
   serviceEntryCodec,
 } from "../../../lib/wire/messages.ts";
 
-/** A ServiceEntry `namespace/name` of a single host and port, but for what is given. */
+/** Creates the ServiceEntry `namespace/name`, by default with one host and one port. */
 export function entry(
   name: string,
   spec: Partially<ServiceEntry> = {},
@@ -26,12 +26,12 @@ export function entry(
   return encodeResource({ namespace, name: bare, labels, annotations: {} }, body);
 }
 
-/** The same as a part's collections. */
+/** Wraps ServiceEntries as a source's collections. */
 export function entries(...resources: readonly Resource[]): Map<string, Collection> {
   return new Map([["ServiceEntry", Collection.of(MCP_RESOURCE_TYPE_URL, resources)]]);
 }
 
-/** The ServiceEntry in a resource. */
+/** Decodes the ServiceEntry in a resource. */
 export function decoded(resource: Resource | undefined): ServiceEntry {
   return serviceEntryCodec.decode(mcpResourceCodec.decode(resource!.bytes).body!.value);
 }

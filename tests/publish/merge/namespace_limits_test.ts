@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertFalse, assertThrows } from "@std/assert";
 import { NamespaceLimits, namespaceOf } from "../../../lib/publish/merge/namespace_limits.ts";
 
-Deno.test("limits: a part may fill what its patterns say, and everything where nothing was said", () => {
+Deno.test("namespace limits: a source may write to matching namespaces, or all by default", () => {
   const limits = new NamespaceLimits();
   assert(limits.mayWrite("edge", "shop"));
   assertFalse(limits.isLimited("edge"));
@@ -12,16 +12,16 @@ Deno.test("limits: a part may fill what its patterns say, and everything where n
   assert(limits.mayWrite("other", "shop"));
   assert(limits.set("edge", ["shop"]));
   assertEquals(["b", "shop"].map((name) => limits.mayWrite("edge", name)), [false, true]);
-  assertFalse(limits.set("edge", ["shop"]), "that is nothing new");
+  assertFalse(limits.set("edge", ["shop"]), "the same patterns are not a change");
   assert(limits.set("edge", []));
   assert(limits.mayWrite("edge", "b"));
   assertFalse(limits.set("edge", []));
 });
 
-Deno.test("limits: our own configuration has none", () => {
+Deno.test("namespace limits: cannot restrict the local configuration", () => {
   assertThrows(() => new NamespaceLimits().set("", ["shop"]), TypeError, "the local configuration");
 });
 
-Deno.test("limits: a namespace is what stands before the first slash", () => {
+Deno.test("namespace limits: the namespace is the part before the first slash", () => {
   assertEquals(["shop/orders", "shop/a/b", "orders"].map(namespaceOf), ["shop", "shop", ""]);
 });

@@ -1,4 +1,7 @@
-/** What a snapshot remembers of who gave what, and that it suffices to begin again as one was. */
+/**
+ * Tests that a snapshot records the source of each resource, and that this restores ownership after
+ * a restart.
+ */
 import { assertEquals, assertStrictEquals } from "@std/assert";
 import fc from "fast-check";
 import type { MergeMode } from "../../../lib/model/settings.ts";
@@ -9,13 +12,13 @@ import type { Collections } from "../../../lib/publish/source_states.ts";
 import { entries, entry } from "./entries.ts";
 import { runs } from "../../scale.ts";
 
-/** Who gives what is served, our own apart. */
+/** Returns the source of each served resource, except local ones. */
 function owners(origins: Collections): Record<string, string> {
   const all = [...origins.values()].flatMap((collection) => [...collection]);
   return Object.fromEntries(all.map(({ name, version }) => [name, version]));
 }
 
-Deno.test("origins: who gives what is followed; our own is nobody's", () => {
+Deno.test("origins: tracks the source of each resource and omits local ones", () => {
   const union = new Union({ merge: "refuse" });
   const origins = new Origins(union);
   const now = () => owners(origins.current());
@@ -32,7 +35,7 @@ Deno.test("origins: who gives what is followed; our own is nobody's", () => {
   assertStrictEquals(origins.current(), before, "nothing changed");
 });
 
-Deno.test("origins: what was served of each source is found in a snapshot", () => {
+Deno.test("origins: recovers each source's served resources from a snapshot", () => {
   const union = new Union({ merge: "refuse" });
   union.set("", entries(entry("own/o")));
   union.set("edge", entries(entry("e/a"), entry("e/b")));
@@ -44,7 +47,7 @@ Deno.test("origins: what was served of each source is found in a snapshot", () =
   assertEquals(names.sort(), ["edge: e/a e/b", "other: o/z"]);
 });
 
-/** Schedules per test; more by hand: TEST_FULL=1 MODEL_RUNS=20000. */
+/** Schedules per test. For more, set `TEST_FULL=1 MODEL_RUNS=20000`. */
 const RUNS = Number(Deno.env.get("MODEL_RUNS") ?? 300);
 
 const PARTS = ["", "a", "b", "c"];
@@ -65,7 +68,7 @@ const step = fc.record({
 });
 
 for (const merge of ["refuse", "endpoints"] satisfies MergeMode[]) {
-  Deno.test(`origins: begun again in any order (${merge}), everyone has what they had`, () => {
+  Deno.test(`origins: a restart in any order preserves ownership (${merge})`, () => {
     fc.assert(
       fc.property(
         fc.array(step, { maxLength: 20 }),

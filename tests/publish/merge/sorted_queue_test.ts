@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { SortedQueue } from "../../../lib/publish/merge/sorted_queue.ts";
 
-Deno.test("sorted queue: whatever batches come in between, the least of what is there goes first", () => {
+Deno.test("sorted queue: shifts the smallest item after any sequence of batches", () => {
   const number = fc.integer({ min: 0, max: 50 });
   const step = fc.oneof(fc.array(number, { maxLength: 6 }), fc.constant("take" as const));
   fc.assert(fc.property(fc.array(step, { maxLength: 60 }), (steps) => {

@@ -1,10 +1,10 @@
-/** What sources that are limited to namespaces have a say over, and how much goes into one entry. */
+/** Tests how namespace limits affect host conflicts and endpoint merging. */
 import { assertEquals, assertStrictEquals, assertThrows } from "@std/assert";
 import { Union } from "../../../lib/publish/merge/union.ts";
 import { entries, entry } from "./entries.ts";
 import { at, createMerger, owners, served, shared, texts } from "./unions.ts";
 
-Deno.test("union: an entry where a limited source has no say takes the host from it, even if it comes later", () => {
+Deno.test("union: a limited source loses a host to a later entry outside its namespaces", () => {
   const union = createMerger({ edge: [entry("b/x", { hosts: ["h"] })] });
   union.allow("edge", ["b", "b-*"]);
   union.set("hub", entries(entry("shop/y", { hosts: ["h"] })));
@@ -18,33 +18,33 @@ Deno.test("union: an entry where a limited source has no say takes the host from
   union.set("edge", entries(entry("b-1/x", { hosts: ["h"] })));
   assertEquals(owners(union), ["shop/y hub"]);
   union.set("hub", entries(entry("b-2/y", { hosts: ["h"] })));
-  assertEquals(owners(union), ["b-1/x edge"], "who gives the host up gives it to who wants it");
+  assertEquals(owners(union), ["b-1/x edge"], "a released host goes to the other claimant");
   union.set("hub", entries(entry("b-2/y", { hosts: ["h"], ...at("10.0.0.1") })));
   assertEquals(
     owners(union),
     ["b-1/x edge"],
-    "within its namespaces it keeps the host as others do",
+    "within its namespaces, a limited source keeps the host",
   );
 });
 
-Deno.test("union: of two sources limited to namespaces of their own, who had the host first keeps it", () => {
+Deno.test("union: the first claim wins between sources limited to disjoint namespaces", () => {
   const union = createMerger({ b: [entry("b/x", { hosts: ["h"] })] });
   union.allow("b", ["b"]);
   union.allow("a", ["a"]);
   union.set("a", entries(entry("a/x", { hosts: ["h"] })));
   assertEquals(owners(union), ["b/x b"]);
   union.allow("a", ["a", "b"]);
-  assertEquals(owners(union), ["a/x a"], "but who may fill the other's namespace too goes first");
+  assertEquals(owners(union), ["a/x a"], "a source that may write to both namespaces wins");
 });
 
-Deno.test("union: a limited source that is in the way of no entry elsewhere any more goes before one that is", () => {
+Deno.test("union: a limited source that stops blocking outside entries wins the host", () => {
   const union = createMerger({
     "": [entry("n/own", { hosts: ["taken"] })],
     m: [entry("m/x", { hosts: ["h", "j"] })],
     u: [entry("u/x", { hosts: ["h", "k"] })],
   });
   for (const part of ["m", "u"]) union.allow(part, ["m", "u"]);
-  // These are not served themselves.
+  // These two entries are not served.
   union.set("e", entries(entry("e/x", { hosts: ["k", "taken"] })));
   union.set("f", entries(entry("f/x", { hosts: ["j", "taken"] })));
   assertEquals(owners(union), ["m/x m", "n/own "]);
@@ -52,7 +52,7 @@ Deno.test("union: a limited source that is in the way of no entry elsewhere any 
   assertEquals(owners(union), ["n/own ", "u/x u"]);
 });
 
-Deno.test("union: an entry that changes while it comes to be in the way of one elsewhere goes last", () => {
+Deno.test("union: an entry that changes as it starts to block an outside entry ranks last", () => {
   const union = createMerger({
     "": [entry("n/own", { hosts: ["taken"] })],
     p: [entry("p/x", { hosts: ["h"] }), entry("e/x", { hosts: ["other"] })],
@@ -65,7 +65,7 @@ Deno.test("union: an entry that changes while it comes to be in the way of one e
   assertEquals(owners(union), ["n/own ", "p/y d"]);
 });
 
-Deno.test("union: limits may be said at any time, and hold when a part goes and returns", () => {
+Deno.test("union: limits can be set at any time and outlast the removal of a source", () => {
   const union = new Union({ merge: "refuse" });
   union.allow("edge", ["b"]);
   union.set("edge", entries(entry("b/x", { hosts: ["h"] })));
@@ -77,7 +77,7 @@ Deno.test("union: limits may be said at any time, and hold when a part goes and 
   union.set("hub", entries(entry("shop/y", { hosts: ["h"] })));
   assertEquals(owners(union), ["shop/y hub"]);
   union.allow("edge", []);
-  assertEquals(owners(union), ["shop/y hub"], "it has the host now");
+  assertEquals(owners(union), ["shop/y hub"], "the current owner keeps the host");
   union.set("hub", undefined);
   union.set("hub", entries(entry("shop/y", { hosts: ["h"] })));
   assertEquals(owners(union), ["b/x edge"]);
@@ -89,13 +89,13 @@ Deno.test("union: limits may be said at any time, and hold when a part goes and 
   assertStrictEquals(union.collections, collections);
 });
 
-Deno.test("union: our own configuration is not limited", () => {
+Deno.test("union: cannot restrict the local configuration", () => {
   const union = new Union({ merge: "refuse" });
   assertThrows(() => union.allow("", ["b"]), TypeError, "the local configuration");
   union.allow("", []);
 });
 
-Deno.test("union, merging: a limited source gives its endpoints to no entry where it has no say", () => {
+Deno.test("endpoint merge: a limited source cannot add endpoints outside its namespaces", () => {
   const own = shared("shop/orders", ["10.0.0.1"]);
   const union = createMerger({ "": [own] }, "endpoints");
   union.allow("edge", ["b"]);

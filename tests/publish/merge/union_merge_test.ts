@@ -22,7 +22,7 @@ import { createMerger, served, shared } from "./unions.ts";
 const united = (parts: Readonly<Record<string, readonly Resource[]>>) =>
   createMerger(parts, "endpoints");
 
-Deno.test("union, merging: the first entry gets the endpoints of the others; when one leaves, it shrinks", () => {
+Deno.test("endpoint merge: the leader gains and loses the other entries' endpoints", () => {
   const union = united({
     a: [shared("n/x", ["10.0.0.1"])],
     b: [shared("m/y", ["10.0.0.2", "10.0.0.3"])],
@@ -35,10 +35,10 @@ Deno.test("union, merging: the first entry gets the endpoints of the others; whe
   union.set("c", undefined);
   assertEquals(served(union), ["n/x a: 10.0.0.1@a 10.0.0.3@b"]);
   union.set("b", undefined);
-  assertEquals(served(union), ["n/x a: 10.0.0.1"], "alone it is as its source gave it");
+  assertEquals(served(union), ["n/x a: 10.0.0.1"], "a lone entry is served unmodified");
 });
 
-Deno.test("union, merging: when the first leaves, the next takes over, and keeps it when the first returns", () => {
+Deno.test("endpoint merge: the next entry takes over, and stays leader if the first returns", () => {
   const union = united({
     a: [shared("n/x", ["10.0.0.1"])],
     b: [shared("n/y", ["10.0.0.2"])],
@@ -50,7 +50,7 @@ Deno.test("union, merging: when the first leaves, the next takes over, and keeps
   assertEquals(served(union), ["n/y b: 10.0.0.2@b 10.0.0.3@c 10.0.0.1@a"]);
 });
 
-Deno.test("union, merging: after a restart the first is the same, whatever order the parts come in", () => {
+Deno.test("endpoint merge: a restart keeps the leader, regardless of source order", () => {
   const parts = {
     b: [shared("n/y", ["10.0.0.2"])],
     a: [shared("n/x", ["10.0.0.1"])],
@@ -62,7 +62,7 @@ Deno.test("union, merging: after a restart the first is the same, whatever order
   assertEquals(served(union), ["n/y b: 10.0.0.2@b 10.0.0.1@a 10.0.0.3@c"]);
 });
 
-Deno.test("union, merging: our own entry leads, its endpoints are called local", () => {
+Deno.test("endpoint merge: the local entry leads, and its endpoints are labelled local", () => {
   const union = united({
     edge: [shared("n/x", ["10.0.0.1"])],
     "": [shared("n/own", ["10.0.0.2"])],
@@ -70,7 +70,7 @@ Deno.test("union, merging: our own entry leads, its endpoints are called local",
   assertEquals(served(union), ["n/own : 10.0.0.2@local 10.0.0.1@edge"]);
 });
 
-Deno.test("union, merging: endpoints with equal address and ports are one, the earlier", () => {
+Deno.test("endpoint merge: keeps the first of endpoints with equal address and ports", () => {
   const endpoints = (source: string, port: number): Partially<WorkloadEntry>[] => [
     { address: "10.0.0.1", labels: { from: source } },
     { address: "10.0.0.2", ports: { http: port } },
@@ -87,13 +87,13 @@ Deno.test("union, merging: endpoints with equal address and ports are one, the e
   ]);
 });
 
-Deno.test("union, merging: a label that says the source already stays, as with another receiver before us", () => {
+Deno.test("endpoint merge: keeps a source label set by an upstream receiver", () => {
   const endpoints = [{ address: "10.0.0.1", labels: { "pinnace-source": "site-1" } }];
   const union = united({ a: [shared("n/x", [], { endpoints })], b: [shared("n/y", ["10.0.0.2"])] });
   assertEquals(served(union), ["n/x a: 10.0.0.1@site-1 10.0.0.2@b"]);
 });
 
-Deno.test("union, merging: an endpoint keeps the port that its own entry sends it to", () => {
+Deno.test("endpoint merge: an endpoint keeps the target port of its own entry", () => {
   const ports = (targetPort: number) => [
     { number: 80, protocol: "HTTP", name: "http", targetPort },
     { number: 81, protocol: "TCP", name: "tcp" },
@@ -120,7 +120,7 @@ Deno.test("union, merging: an endpoint keeps the port that its own entry sends i
   ]);
 });
 
-Deno.test("union, merging: name, labels and the rest are the first's, the version that of the content", () => {
+Deno.test("endpoint merge: keeps the leader's other fields and recomputes the version", () => {
   const first = entry("n/x", {
     hosts: ["h"],
     addresses: ["240.0.0.1"],
@@ -142,7 +142,7 @@ Deno.test("union, merging: name, labels and the rest are the first's, the versio
   assertEquals(again.bytes, merged.bytes);
 });
 
-Deno.test("union, merging: the first's time of creation stays, and is no part of the version", () => {
+Deno.test("endpoint merge: keeps the leader's creation time and omits it from the version", () => {
   const createTime = { seconds: 1_700_000_000, nanos: 5 };
   const aged = (one: Resource) => {
     const { metadata, body } = mcpResourceCodec.decode(one.bytes);
@@ -158,14 +158,14 @@ Deno.test("union, merging: the first's time of creation stays, and is no part of
   assertEquals(after!.version, before!.version);
 });
 
-Deno.test("union, merging: a merged entry stays the same object while none of those in it changes", () => {
+Deno.test("endpoint merge: reuses the merged entry while its members are unchanged", () => {
   const union = united({ a: [shared("n/x", ["10.0.0.1"])], b: [shared("n/y", ["10.0.0.2"])] });
   const merged = union.collections.get("ServiceEntry")!.get("n/x");
   union.set("b", entries(shared("n/y", ["10.0.0.2"]), entry("n/more")));
   assertStrictEquals(union.collections.get("ServiceEntry")!.get("n/x"), merged);
 });
 
-Deno.test("union, merging: entries whose hosts, ports, location or resolution differ are not merged", () => {
+Deno.test("endpoint merge: refuses different hosts, ports, locations or resolutions", () => {
   const port = { number: 80, protocol: "HTTP", name: "http" };
   const cases: readonly [Partially<ServiceEntry>, RegExp][] = [
     [{ hosts: ["h", "h2"] }, /their hosts are not identical/],
@@ -196,7 +196,7 @@ Deno.test("union, merging: entries whose hosts, ports, location or resolution di
   }
 });
 
-Deno.test("union, merging: a difference is gone when the first entry changes; capitals of a protocol are none", () => {
+Deno.test("endpoint merge: rechecks when the leader changes, and ignores protocol case", () => {
   const of = (number: number, protocol: string) => ({ ports: [{ number, protocol, name: "p" }] });
   const union = united({
     a: [shared("n/x", ["10.0.0.1"], of(80, "HTTP"))],
@@ -209,7 +209,7 @@ Deno.test("union, merging: a difference is gone when the first entry changes; ca
   assertEquals(served(union), ["n/x a: 10.0.0.1"]);
 });
 
-Deno.test("union, merging: hosts that are looked up, and DNS_ROUND_ROBIN, are not merged", () => {
+Deno.test("endpoint merge: refuses DNS entries without endpoints, and DNS_ROUND_ROBIN", () => {
   const cases: readonly [ServiceEntry["resolution"], string[], string[], RegExp | undefined][] = [
     ["DNS", [], [], /no endpoints and resolves its hosts through DNS/],
     ["DNS", ["one.example"], [], /no endpoints/],
@@ -234,7 +234,7 @@ Deno.test("union, merging: hosts that are looked up, and DNS_ROUND_ROBIN, are no
   }
 });
 
-Deno.test("union, merging: the mode can change while it runs", () => {
+Deno.test("endpoint merge: the mode can change at runtime", () => {
   const union = united({ a: [shared("n/x", ["10.0.0.1"])], b: [shared("n/y", ["10.0.0.2"])] });
   const merged = union.collections.get("ServiceEntry")!;
   union.setMerge("endpoints");
@@ -247,7 +247,7 @@ Deno.test("union, merging: the mode can change while it runs", () => {
   assertEquals(union.findings(), []);
 });
 
-Deno.test("union, merging: the entries of one part with one host: one of them gets the others' endpoints", () => {
+Deno.test("endpoint merge: only one of a source's entries for a host gains endpoints", () => {
   const twins = [shared("n/x", ["10.0.0.1"]), shared("n/y", ["10.0.0.2"])];
   const union = united({ a: twins, b: [shared("n/z", ["10.0.0.3"])] });
   assertEquals(served(union), ["n/x a: 10.0.0.1@a 10.0.0.3@b", "n/y a: 10.0.0.2"]);
@@ -259,7 +259,7 @@ Deno.test("union, merging: the entries of one part with one host: one of them ge
   }
 });
 
-Deno.test("union, merging: any source's name becomes the value of a label", () => {
+Deno.test("endpoint merge: converts any source name to a valid label value", () => {
   const isValue = /^[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$/;
   const long = "spiffe://example.org/ns/edge/sa/" + "x".repeat(60);
   const names = [
@@ -277,5 +277,5 @@ Deno.test("union, merging: any source's name becomes the value of a label", () =
   const labels = names.map(sourceLabel);
   for (const label of labels) assertMatch(label, isValue);
   assertEquals(labels.slice(0, 3), ["local", "edge-1", "spiffe-example.org-edge-fra"]);
-  assert(new Set(labels).size === names.length, `each another: ${labels}`);
+  assert(new Set(labels).size === names.length, `labels are not unique: ${labels}`);
 });

@@ -1,11 +1,11 @@
 /**
- * What a union should be, worked out anew at every step.
+ * A reference model of the union that recomputes everything at each step.
  *
  * @module
  */
 import type { MergeMode } from "../../../lib/model/settings.ts";
 
-/** An entry as the model sees it. */
+/** A simplified ServiceEntry. */
 export interface Entry {
   readonly name: string;
   readonly hosts: readonly string[];
@@ -13,7 +13,7 @@ export interface Entry {
   readonly addresses: readonly string[];
 }
 
-/** How many entries may be merged into one here. */
+/** The maximum number of entries merged into a leader. */
 export const MERGED = 2;
 
 interface Claim {
@@ -21,13 +21,13 @@ interface Claim {
   readonly entry: Entry;
 }
 
-/** What is served under a name: whose, and which addresses with the part that each is of. */
+/** A served entry: its owner, and each address with its source label. */
 export interface Served {
   readonly part: string;
   readonly addresses: readonly string[];
 }
 
-/** Parts, who holds which name, who leads with which hosts. Every step goes through everything. */
+/** Tracks the sources, the owner of each name and the leading entries. */
 export class Model {
   #parts: { name: string; entries: ReadonlyMap<string, Entry> }[] = [
     { name: "", entries: new Map() },

@@ -1,6 +1,6 @@
 /**
- * Random parts that come, change and go, with names and hosts that overlap, against a model that works
- * everything out anew each time. fast-check prints seed and path of a failure.
+ * Compares the union with a reference model while random sources with overlapping names and hosts
+ * are added, changed and removed. On failure, fast-check prints the seed and path.
  */
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
@@ -11,7 +11,7 @@ import { decoded, entries, entry } from "./entries.ts";
 import { type Entry, MERGED, Model, type Served } from "./union_model.ts";
 import { runs } from "../../scale.ts";
 
-/** Schedules per test; more by hand: TEST_FULL=1 MODEL_RUNS=20000 deno test --allow-read --allow-env tests/publish/merge/union_model_test.ts */
+/** Schedules per test. For more, set `TEST_FULL=1 MODEL_RUNS=20000`. */
 const RUNS = Number(Deno.env.get("MODEL_RUNS") ?? 1000);
 
 type Step =
@@ -78,7 +78,7 @@ function toResource({ name, hosts, port, addresses }: Entry): Resource {
   });
 }
 
-/** Both, side by side. */
+/** Applies each step to both the union and the model. */
 class World {
   readonly model = new Model();
   readonly union: Union;
@@ -126,7 +126,7 @@ class World {
 
 const sorted = (map: ReadonlyMap<string, Served>) => [...map].sort(([a], [b]) => (a < b ? -1 : 1));
 
-Deno.test("union: whatever comes and goes, it is what a recomputation says", () => {
+Deno.test("union: matches the model after any sequence of changes", () => {
   fc.assert(
     fc.property(mode, fc.oneof(fc.array(step, { maxLength: 25 }), limitedSteps), (merge, steps) => {
       const world = new World(merge);
@@ -142,7 +142,7 @@ Deno.test("union: whatever comes and goes, it is what a recomputation says", () 
   );
 });
 
-Deno.test("union: who is served stays served while it stays as it is and no one writes it in our own files", () => {
+Deno.test("union: an unchanged entry stays served unless a local entry overrides it", () => {
   fc.assert(
     fc.property(mode, fc.array(step, { maxLength: 25 }), (merge, steps) => {
       const world = new World(merge);
@@ -151,7 +151,7 @@ Deno.test("union: who is served stays served while it stays as it is and no one 
         world.do(one);
         if (one.do === "allow" || (one.do !== "merge" && one.part === "")) continue;
         for (const { part, entry } of before) {
-          // A limited one makes way for an entry where it has no say.
+          // A limited source yields to an entry outside its namespaces.
           if ((world.model.limits.get(part) ?? []).length > 0) continue;
           const still = world.parts.get(part)?.get(entry.name);
           if (still === undefined || toResource(still).version !== toResource(entry).version) {
@@ -165,7 +165,7 @@ Deno.test("union: who is served stays served while it stays as it is and no one 
   );
 });
 
-Deno.test("union: no host is served from two parts, and nothing is left out without reason", () => {
+Deno.test("union: serves each host from one source and reports every omitted entry", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 25 }), (steps) => {
       const world = new World("refuse");
@@ -194,7 +194,7 @@ Deno.test("union: no host is served from two parts, and nothing is left out with
   );
 });
 
-Deno.test("union: after a restart what was served is served again", () => {
+Deno.test("union: serves the same entries after a restart", () => {
   const ownAddress = (list: readonly Entry[], part: string) =>
     list.map((one) => ({ ...one, addresses: [`10.1.0.${1 + PARTS.indexOf(part)}`] }));
   fc.assert(

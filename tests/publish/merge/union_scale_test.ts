@@ -1,4 +1,4 @@
-/** That a change costs what it changes, however much there is. */
+/** Tests that the cost of an update depends on the size of the change, not of the union. */
 import { assert, assertEquals } from "@std/assert";
 import { formatFinding } from "../../../lib/model/finding.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
@@ -10,7 +10,7 @@ import { at, served, shared } from "./unions.ts";
 import { fullTest } from "../../scale.ts";
 import { cpuTime } from "../../cpu_time.ts";
 
-/** The same, but counts how often its bytes are looked at. */
+/** Wraps a resource to count the reads of its bytes. */
 function counted(one: Resource, count: () => void): Resource {
   const { name, version, bytes } = one;
   return {
@@ -24,7 +24,7 @@ function counted(one: Resource, count: () => void): Resource {
 }
 
 fullTest(
-  "union: a change among 20,000 entries of one host looks at that entry and at those in its group",
+  "union: a change among 20,000 entries of one host reads only its merge group",
   () => {
     let looks = 0;
     const count = () => void looks++;
@@ -47,18 +47,18 @@ fullTest(
         union.set("b", new Map([["ServiceEntry", next]]));
       }
       const each = (cpuTime() - started) / 20;
-      // Once over 1,000 ms for each, since all were decided and decoded anew.
+      // Decoding and ranking every entry again would take over 1,000 ms per change.
       assert(each < 500, `${merge}: ${each} ms`);
-      assert(looks < 20 * 25_000, `${merge}: ${looks} looks, at lengths above all`);
+      assert(looks < 20 * 25_000, `${merge}: ${looks} reads, mostly of lengths`);
       assertEquals(union.collections.get("ServiceEntry")!.size, 1);
     }
   },
 );
 
-Deno.test("union: a change in one of two parts of 5,000 touches few", () => {
+Deno.test("union: a change in one of two sources of 5,000 entries reads few of them", () => {
   let looks = 0;
   const count = () => void looks++;
-  // Every tenth host is contested.
+  // Every tenth host conflicts.
   const many = (part: string) =>
     Collection.of(
       MCP_RESOURCE_TYPE_URL,
@@ -72,7 +72,7 @@ Deno.test("union: a change in one of two parts of 5,000 touches few", () => {
   union.set("a", new Map([["ServiceEntry", a]]));
   union.set("b", new Map([["ServiceEntry", b]]));
   assertEquals(union.collections.get("ServiceEntry")!.size, 9500);
-  assert(looks >= 10_000, "each was decoded once");
+  assert(looks >= 10_000, "each entry was decoded once");
   const patch = (resources: readonly Resource[]) => {
     const next = b.patch(resources, []);
     looks = 0;
@@ -80,16 +80,16 @@ Deno.test("union: a change in one of two parts of 5,000 touches few", () => {
     return looks;
   };
   const alone = patch([counted(entry("b/e-1", { hosts: ["b-1"], ...at("10.0.0.2") }), count)]);
-  assert(alone < 1500, `${alone} looks: at one entry, and at lengths in its leaf`);
+  assert(alone < 1500, `${alone} reads; expected one entry and the lengths in its leaf`);
   const shared = patch([
     counted(entry("b/e-10", { hosts: ["shared-10"], ...at("10.0.0.2") }), count),
   ]);
-  assert(shared < 3000, `${shared} looks`);
+  assert(shared < 3000, `${shared} reads`);
   const merged = decoded(union.collections.get("ServiceEntry")!.get("a/e-10"));
   assertEquals(merged.endpoints.map(({ address }) => address), ["10.0.0.1", "10.0.0.2"]);
 });
 
-Deno.test("union, merging: what is merged into one entry is bounded, by number and by size", () => {
+Deno.test("endpoint merge: limits the number and size of merged entries", () => {
   const others = (count: number, address: string) =>
     Array.from({ length: count }, (_, i) => shared(`n/y-${`${i}`.padStart(4, "0")}`, [address]));
   const few = { entries: 3, bytes: 10_000 };
@@ -97,7 +97,7 @@ Deno.test("union, merging: what is merged into one entry is bounded, by number a
   union.set("a", entries(shared("n/x", ["10.0.0.1"])));
   union.set("b", entries(...others(5, "10.0.0.2")));
   union.set("c", entries(shared("n/a", ["10.0.0.3"])));
-  assertEquals(served(union), ["n/x a: 10.0.0.1@a 10.0.0.2@b"], "those of b come before c's");
+  assertEquals(served(union), ["n/x a: 10.0.0.1@a 10.0.0.2@b"], "b's entries come before c's");
   const [found, ...more] = union.findings();
   assertEquals(more.length, 2);
   assertEquals(
@@ -114,6 +114,6 @@ Deno.test("union, merging: what is merged into one entry is bounded, by number a
     Array.from({ length: 800 }, (_, i) => `10.1.${i >> 8}.${i & 255}`),
   );
   union.set("b", entries(large));
-  assertEquals(served(union), ["n/x a: 10.0.0.1@a 10.0.0.3@c"], "a small one after it has room");
+  assertEquals(served(union), ["n/x a: 10.0.0.1@a 10.0.0.3@c"], "a later small entry still fits");
   assertEquals(union.findings().map(({ subject }) => subject), ["n/y-0000"]);
 });

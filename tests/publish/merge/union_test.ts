@@ -7,7 +7,7 @@ import { resource } from "../../snapshot/snapshots.ts";
 import { decoded, entries, entry } from "./entries.ts";
 import { at, createMerger, owners, texts } from "./unions.ts";
 
-Deno.test("union: every kind is there, and of one that one part alone has it is that part's own object", () => {
+Deno.test("union: has every kind, and reuses the collection of a kind's only source", () => {
   const union = new Union({ merge: "refuse" });
   assertEquals([...union.collections.keys()], KINDS.map(({ kind }) => kind));
   const own = entries(entry("n/a"));
@@ -23,7 +23,7 @@ Deno.test("union: every kind is there, and of one that one part alone has it is 
 
 const NOTHING = Collection.empty(MCP_RESOURCE_TYPE_URL);
 
-Deno.test("union: collections and their map are the same objects while nothing changes", () => {
+Deno.test("union: returns the same collections and map while nothing changes", () => {
   const union = createMerger({ "": [entry("n/a")], edge: [entry("n/b")] });
   const { collections } = union;
   union.set("edge", entries(entry("n/b")));
@@ -31,13 +31,13 @@ Deno.test("union: collections and their map are the same objects while nothing c
   union.set("unheard of", undefined);
   assertStrictEquals(union.collections, collections);
   union.set("other", entries(entry("n/a", at("10.0.0.9"))));
-  assertStrictEquals(union.collections, collections, "what is left out changes nothing");
+  assertStrictEquals(union.collections, collections, "an ignored entry changes nothing");
   union.set("edge", undefined);
   assertStrictEquals(union.collections.get("Gateway"), collections.get("Gateway"));
   assertEquals(owners(union), ["n/a "]);
 });
 
-Deno.test("union: a collection stays the same object where a part goes that gave nothing to it", () => {
+Deno.test("union: removing a source that contributed nothing keeps the same collection", () => {
   const [x, y] = [entry("n/x"), entry("n/y")];
   const union = createMerger({ a: [x], b: [y], c: [x] });
   union.set("b", undefined);
@@ -46,13 +46,13 @@ Deno.test("union: a collection stays the same object where a part goes that gave
   assertStrictEquals(union.collections.get("ServiceEntry"), collection);
 });
 
-Deno.test("union: a kind that there is not is a mistake of who sets it, and changes nothing", () => {
+Deno.test("union: throws on an unknown kind and changes nothing", () => {
   const union = createMerger({ "": [entry("n/a")] });
   assertThrows(() => union.set("edge", new Map([["Ingress", NOTHING]])), TypeError, "Ingress");
   assertEquals(owners(union), ["n/a "]);
 });
 
-Deno.test("union: a name stays with who had it first, and goes to the next when that one gives it up", () => {
+Deno.test("union: the first source owns a name until it releases it to the next", () => {
   const union = createMerger({
     b: [entry("n/x", at("10.0.0.2"))],
     a: [entry("n/x", at("10.0.0.1"))],
@@ -60,17 +60,17 @@ Deno.test("union: a name stays with who had it first, and goes to the next when 
   union.set("c", entries(entry("n/x", at("10.0.0.3"))));
   assertEquals(owners(union), ["n/x b"]);
   union.set("b", entries(entry("n/x", at("10.0.0.4"))));
-  assertEquals(owners(union), ["n/x b"], "it may change it");
+  assertEquals(owners(union), ["n/x b"], "the owner may update the entry");
   union.set("b", entries());
   assertEquals(owners(union), ["n/x a"]);
   union.set("b", entries(entry("n/x")));
-  assertEquals(owners(union), ["n/x a"], "once given up, it does not come back");
+  assertEquals(owners(union), ["n/x a"], "a released name is not reclaimed");
   union.set("a", undefined);
-  assertEquals(owners(union), ["n/x b"], "it is still before c in order");
+  assertEquals(owners(union), ["n/x b"], "b still ranks before c");
   assertEquals(decoded(union.collections.get("ServiceEntry")!.get("n/x")).endpoints, []);
 });
 
-Deno.test("union: a name is contested in any kind, and only within it", () => {
+Deno.test("union: names conflict within a kind but not across kinds", () => {
   const of = (text: string) => Collection.of(MCP_RESOURCE_TYPE_URL, [resource("n/x", text)]);
   const union = new Union({ merge: "refuse" });
   union.set("a", new Map([["Gateway", of("1")], ["Sidecar", of("1")]]));
@@ -80,7 +80,7 @@ Deno.test("union: a name is contested in any kind, and only within it", () => {
   assertEquals(union.findings().length, 1);
 });
 
-Deno.test("union: a contested name is a finding that says who has it, who is left out, what to do", () => {
+Deno.test("union: a name conflict finding gives the winner, the losers and a remedy", () => {
   const union = createMerger({ a: [entry("n/x")], b: [entry("n/x", at("10.0.0.1"))] });
   union.set("c", entries(entry("n/x", at("10.0.0.2"))));
   assertEquals(texts(union), [
@@ -93,12 +93,12 @@ Deno.test("union: a contested name is a finding that says who has it, who is lef
   assertEquals(texts(union), []);
 });
 
-Deno.test("union: a contested name with equal content is a finding as well, a mild one", () => {
+Deno.test("union: reports a name conflict with identical content as a warning", () => {
   const union = createMerger({ a: [entry("n/x")], b: [entry("n/x")] });
   assertMatch(texts(union).join(), /^warning: .*identical.*"a".*"b".*served once/);
 });
 
-Deno.test("union: what a person writes in an own file replaces what a source gives under that name", () => {
+Deno.test("union: a local resource overrides a source's resource of the same name", () => {
   const union = createMerger({ edge: [entry("n/x"), entry("n/y")] });
   union.set("", entries(entry("n/x", at("10.0.0.1"))));
   assertEquals(owners(union), ["n/x ", "n/y edge"]);
@@ -110,7 +110,7 @@ Deno.test("union: what a person writes in an own file replaces what a source giv
   assertEquals(owners(union), ["n/x edge", "n/y edge"]);
 });
 
-Deno.test("union: after a restart a name goes to who was served, until parts begin to change", () => {
+Deno.test("union: after a restart, the served version wins a name until a source changes", () => {
   const [ofA, ofB] = [entry("n/x", at("10.0.0.1")), entry("n/x", at("10.0.0.2"))];
   const start = () => {
     const union = new Union({ merge: "refuse", served: entries(ofB) });
@@ -122,7 +122,7 @@ Deno.test("union: after a restart a name goes to who was served, until parts beg
   assertEquals(owners(restored), ["n/x b"]);
   const unmatched = start();
   unmatched.set("b", entries(entry("n/x", at("10.0.0.3"))));
-  assertEquals(owners(unmatched), ["n/x a"], "else the order of the parts counts");
+  assertEquals(owners(unmatched), ["n/x a"], "without a match, source order decides");
   const settled = start();
   settled.finishRestore();
   settled.set("b", entries(ofB));
@@ -133,17 +133,17 @@ Deno.test("union: after a restart a name goes to who was served, until parts beg
   assertEquals(owners(changed), ["n/x a", "n/y a"]);
 });
 
-Deno.test("union: after a restart a host goes to the entry that was served", () => {
+Deno.test("union: after a restart, the previously served entry wins a host", () => {
   const [x, y] = [entry("n/x", { hosts: ["h"] }), entry("n/y", { hosts: ["h"] })];
   const union = new Union({ merge: "refuse", served: entries(y) });
   union.set("a", entries(x));
   union.set("b", entries(y));
   assertEquals(owners(union), ["n/y b"]);
   union.set("a", entries(x, entry("n/z")));
-  assertEquals(owners(union), ["n/y b", "n/z a"], "and stays there");
+  assertEquals(owners(union), ["n/y b", "n/z a"], "the entry keeps the host");
 });
 
-Deno.test("union: after a restart an entry that is as it was served goes before one that has changed since", () => {
+Deno.test("union: after a restart, an unchanged entry ranks before a changed one", () => {
   const [x, y] = [entry("n/x", { hosts: ["h1"] }), entry("n/y", { hosts: ["h2"] })];
   const union = new Union({ merge: "refuse", served: entries(x, y) });
   union.set("a", entries(entry("n/x", { hosts: ["h1", "h2"] })));
@@ -151,7 +151,7 @@ Deno.test("union: after a restart an entry that is as it was served goes before 
   assertEquals(owners(union), ["n/y b"]);
 });
 
-Deno.test("union: of entries with one host the first is served, whatever namespace or capitals", () => {
+Deno.test("union: the first entry wins a host, regardless of namespace or case", () => {
   const union = createMerger({
     a: [entry("n/x", { hosts: ["Shop.example.com", "other"] })],
     b: [entry("m/y", { hosts: ["more", "shop.EXAMPLE.com"] })],
@@ -168,7 +168,7 @@ Deno.test("union: of entries with one host the first is served, whatever namespa
   assertEquals(texts(union), []);
 });
 
-Deno.test("union: wildcards are contested by their text alone", () => {
+Deno.test("union: wildcard hosts conflict only with the same wildcard", () => {
   const union = createMerger({
     a: [entry("n/x", { hosts: ["*.example.com"] })],
     b: [entry("n/y", { hosts: ["shop.example.com"] })],
@@ -179,23 +179,23 @@ Deno.test("union: wildcards are contested by their text alone", () => {
   assertEquals(union.findings().map(({ subject }) => subject), ["n/z"]);
 });
 
-Deno.test("union: equal hosts within one part are that part's own affair", () => {
+Deno.test("union: equal hosts within one source do not conflict", () => {
   const twins = [entry("n/x", { hosts: ["h"] }), entry("n/y", { hosts: ["h"] })];
   const union = createMerger({ a: twins, b: [entry("n/b")] });
   assertEquals(owners(union), ["n/b b", "n/x a", "n/y a"]);
   assertEquals(texts(union), []);
 });
 
-Deno.test("union: whoever wants a host of an entry that is there gets none of it, its own hosts included", () => {
+Deno.test("union: an entry that claims another entry's host loses all of its hosts", () => {
   const union = createMerger({
     a: [entry("n/x", { hosts: ["h1"] })],
     b: [entry("n/y", { hosts: ["h2"] })],
   });
   union.set("a", entries(entry("n/x", { hosts: ["h1", "h2"] })));
-  assertEquals(owners(union), ["n/y b"], "a came first, but not to h2");
+  assertEquals(owners(union), ["n/y b"], "b claimed h2 before a");
 });
 
-Deno.test("union: an entry that wants one host more keeps the one it has, if no one has the other", () => {
+Deno.test("union: an entry that adds an unowned host keeps its existing host", () => {
   const union = createMerger({
     "": [entry("n/own", { hosts: ["h3"] })],
     a: [entry("n/v", { hosts: ["other"] })],
@@ -207,7 +207,7 @@ Deno.test("union: an entry that wants one host more keeps the one it has, if no 
   assertEquals(owners(union), ["n/own ", "n/x b"]);
 });
 
-Deno.test("union: an entry that is left out for its name claims no host", () => {
+Deno.test("union: an entry that loses a name conflict claims no host", () => {
   const union = createMerger({
     a: [entry("n/x", { hosts: ["h1"] })],
     b: [entry("n/x", { hosts: ["h2"] })],
@@ -215,10 +215,10 @@ Deno.test("union: an entry that is left out for its name claims no host", () => 
   });
   assertEquals(owners(union), ["n/x a", "n/y c"]);
   union.set("a", undefined);
-  assertEquals(owners(union), ["n/y c"], "it comes after who has the host");
+  assertEquals(owners(union), ["n/y c"], "the current owner keeps the host");
 });
 
-Deno.test("union: our own entry takes its hosts from a source's", () => {
+Deno.test("union: a local entry takes its hosts from a source's entry", () => {
   const union = createMerger({ edge: [entry("n/x", { hosts: ["h"] })] });
   union.set("", entries(entry("n/own", { hosts: ["h"] })));
   assertEquals(owners(union), ["n/own "]);
@@ -228,14 +228,14 @@ Deno.test("union: our own entry takes its hosts from a source's", () => {
   );
 });
 
-Deno.test("union: bytes that are no ServiceEntry have no hosts, and are served as they are", () => {
+Deno.test("union: serves an undecodable ServiceEntry unchanged, without claiming hosts", () => {
   const broken = resource("n/broken", "not a message");
   const union = createMerger({ a: [broken], b: [entry("n/y"), resource("n/empty", "")] });
   assertEquals(owners(union), ["n/broken a", "n/empty b", "n/y b"]);
   assertStrictEquals(union.collections.get("ServiceEntry")!.get("n/broken"), broken);
 });
 
-Deno.test("union: findings are bounded, and say how many more there are", () => {
+Deno.test("union: limits the findings and counts the omitted ones", () => {
   const names = Array.from({ length: 60 }, (_, i) => `n/name-${i}`);
   const hosts = Array.from({ length: 70 }, (_, i) => i);
   const ofHosts = (part: string) =>

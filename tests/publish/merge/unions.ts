@@ -1,4 +1,4 @@
-/** Unions of a few parts, and what to ask of them in tests. */
+/** Helpers that build and inspect unions in tests. */
 import { formatFinding } from "../../../lib/model/finding.ts";
 import type { Resource } from "../../../lib/model/resource.ts";
 import type { MergeMode } from "../../../lib/model/settings.ts";
@@ -6,7 +6,7 @@ import { Union } from "../../../lib/publish/merge/union.ts";
 import type { Partially, ServiceEntry } from "../../../lib/wire/messages.ts";
 import { decoded, entries, entry } from "./entries.ts";
 
-/** Names in the union, each with whose it is. */
+/** Lists the served resources as `name owner`. */
 export function owners(union: Union, kind = "ServiceEntry"): string[] {
   return Array.from(
     union.collections.get(kind)!,
@@ -14,12 +14,12 @@ export function owners(union: Union, kind = "ServiceEntry"): string[] {
   );
 }
 
-/** What it finds, as a person reads it. */
+/** Returns the formatted findings. */
 export function texts(union: Union): string[] {
   return union.findings().map(formatFinding);
 }
 
-/** A union of these parts, in this order. */
+/** Creates a union of these sources, in this order. */
 export function createMerger(
   parts: Readonly<Record<string, readonly Resource[]>>,
   merge: MergeMode = "refuse",
@@ -29,12 +29,12 @@ export function createMerger(
   return union;
 }
 
-/** A single endpoint at this address. */
+/** Returns a spec with a single endpoint at this address. */
 export function at(address: string): Pick<Partially<ServiceEntry>, "endpoints"> {
   return { endpoints: [{ address }] };
 }
 
-/** A ServiceEntry of host `h` with an endpoint at each of these addresses, but for what is given. */
+/** Creates a ServiceEntry for host `h` with an endpoint at each address. `spec` overrides both. */
 export function shared(
   name: string,
   addresses: readonly string[],
@@ -47,7 +47,7 @@ export function shared(
   });
 }
 
-/** What is served: each entry as `name owner: address@source …`. */
+/** Lists the served entries as `name owner: address@source …`. */
 export function served(union: Union): string[] {
   return Array.from(union.collections.get("ServiceEntry")!, (resource) => {
     const ends = decoded(resource).endpoints.map(({ address, labels }) =>
