@@ -46,7 +46,7 @@ Deno.test("bench: every work has a committed result, and the page shows just tho
 Deno.test("bench: the gate refuses a work that has no ratio", () => {
   const verdicts = [{ figure: "file", most: 1, ours: 1, met: true }] as const;
   for (const result of [undefined, { machine: "", measured: {}, verdicts }]) {
-    assertThrows(() => committedRatios("file", result), Error, "no ratio of file");
+    assertThrows(() => committedRatios("file", result), Error, "no ratio for file");
   }
 });
 

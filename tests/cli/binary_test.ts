@@ -85,7 +85,7 @@ fullTest("binary: where DENORT_BIN names no file, one line says so, exit code 1"
   }).output();
   const text = new TextDecoder();
   assertEquals([code, text.decode(stdout)], [1, ""]);
-  assertMatch(text.decode(stderr), /^DENORT_BIN is \/nowhere\/denort, .* denort [\d.]+\n$/);
+  assertMatch(text.decode(stderr), /^cannot use DENORT_BIN=\/nowhere\/denort .* denort [\d.]+\n$/);
 });
 
 fullTest(
@@ -101,10 +101,10 @@ fullTest(
     assertEquals(unfetched.ok, false);
     assertMatch(
       unfetched.output,
-      new RegExp(`^denort ${version} cannot be fetched \\(.+\\); set DENORT_BIN to a local .*\\n$`),
+      new RegExp(`^cannot download denort ${version} \\(.+\\); set DENORT_BIN to a local .*\\n$`),
     );
     const junk = await compile(tiny, to, { env: { ...env, DENORT_BIN: `${dir.path}/denort` } });
     assertEquals(junk.ok, false);
-    assertMatch(junk.output, /^DENORT_BIN is .*\/denort, which is not usable \(.+\); .*\n$/);
+    assertMatch(junk.output, /^cannot use DENORT_BIN=.*\/denort \(.+\); .*\n$/);
   },
 );

@@ -28,7 +28,7 @@ Deno.test("command line: without a configuration it says how to name one", async
   for (const args of [[], ["run"], ["validate"], ["render"]]) {
     const { code, stderr } = await pinnace(...args);
     assertEquals(code, 2);
-    assertStringIncludes(stderr, "name a configuration: --config");
+    assertStringIncludes(stderr, "--config is required, for example --config");
   }
 });
 
@@ -51,10 +51,10 @@ Deno.test("command line: what asks a running Pinnace needs --admin or --config, 
   for (const args of [["status"], ["snapshots", "list"], ["snapshots", "confirm", "x"]]) {
     const neither = await pinnace(...args);
     assertEquals(neither.code, 2);
-    assertStringIncludes(neither.stderr, "--admin host:port, or --config services.yaml");
+    assertStringIncludes(neither.stderr, "--admin host:port or --config is required");
     const admin = await pinnace(...args, "--admin", "127.0.0.1:2");
     assertEquals([admin.code, admin.stdout], [1, ""]);
-    assertStringIncludes(admin.stderr, "error: no Pinnace answers on 127.0.0.1:2");
+    assertStringIncludes(admin.stderr, "error: cannot reach Pinnace at 127.0.0.1:2");
   }
 });
 
@@ -62,9 +62,9 @@ Deno.test("command line: a wrong option of status or probe is exit code 2, befor
   const wrong: [string[], string][] = [
     [["status", "--admin", "a:1", "--format", "xml"], "Allowed choices are text, json"],
     [["probe"], "missing required argument 'address'"],
-    [["probe", "nowhere"], "error: nowhere is not host:port"],
+    [["probe", "nowhere"], "error: invalid address nowhere: expected host:port"],
     [["probe", "a:1", "--protocol", "http"], "Allowed choices are mcp, ads, ads-delta"],
-    [["probe", "a:1", "--timeout", "soon"], "--timeout is a duration"],
+    [["probe", "a:1", "--timeout", "soon"], "invalid --timeout soon: expected a duration"],
     [["probe", "a:1", "--folow"], "Did you mean --follow?"],
   ];
   for (const [args, message] of wrong) {
@@ -78,7 +78,7 @@ Deno.test("command line: an option without its value is no folder that one happe
   for (const args of [["--config", ""], ["--config", "x.yaml", "--store", ""]]) {
     const { code, stderr } = await pinnace(...args);
     assertEquals(code, 2);
-    assertStringIncludes(stderr, `error: ${args.at(-2)} is empty`);
+    assertStringIncludes(stderr, `error: ${args.at(-2)} must not be empty`);
   }
 });
 
@@ -106,7 +106,7 @@ Deno.test("command line: --version is that of deno.json, --help names every comm
 Deno.test("validate: a good configuration is fine, exit code 0", async () => {
   await using dir = await folder({ "p.yaml": GOOD });
   const { code, stdout, stderr } = await pinnace("validate", "--config", `${dir.path}/p.yaml`);
-  assertEquals([code, stdout, stderr], [0, "", "2 services in 1 file: fine\n"]);
+  assertEquals([code, stdout, stderr], [0, "", "2 services in 1 file: OK\n"]);
 });
 
 Deno.test("validate: what is wrong is said with file, line and column, exit code 1", async () => {
@@ -128,7 +128,7 @@ Deno.test("render: prints every resource in the order of names, or those named",
   assertEquals([...one.stdout.matchAll(/^ {2}name: (.*)$/gm)].map(([, n]) => n), ["billing"]);
   const none = await pinnace("render", "--config", `${dir.path}/p.yaml`, "billing");
   assertEquals(none.code, 1);
-  assertStringIncludes(none.stderr, "no resource is named billing");
+  assertStringIncludes(none.stderr, "resource billing not found");
 });
 
 Deno.test("render: a service is printed with what directs its traffic", async () => {
@@ -165,7 +165,7 @@ Deno.test("validate, render: where nothing is our own it is fine, and said that 
     "both.yaml": `receive: "127.0.0.1:9901"\ninclude: ["xds://hub-0.example:15010"]\n${GOOD}`,
   });
   const note = (others: string) =>
-    `this is what our own files give; what other sources do (${others}) is checked and served as it comes\n`;
+    `local files only; remote sources (${others}) are validated and served at run time\n`;
   const hub = "xds://hub-0.example:15010";
   const hubs = [0, 1, 2].map((i) => `xds://hub-${i}.example:15010`).join(", ");
   for (
@@ -180,7 +180,7 @@ Deno.test("validate, render: where nothing is our own it is fine, and said that 
     assertEquals(validated, {
       code: 0,
       stdout: "",
-      stderr: `${services} services in 1 file: fine\n${elsewhere}`,
+      stderr: `${services} services in 1 file: OK\n${elsewhere}`,
     });
     const rendered = await pinnace("render", "--config", config);
     assertEquals([rendered.code, rendered.stderr], [0, elsewhere]);
@@ -192,7 +192,7 @@ Deno.test("validate, render: where nothing is our own it is fine, and said that 
   assertEquals(code, 1);
   assertMatch(
     stderr,
-    /^no resource is named shop\/elsewhere; .*\nthis is what our own files give; /,
+    /^resource shop\/elsewhere not found; .*\nlocal files only; /,
   );
 });
 
@@ -200,8 +200,8 @@ Deno.test("run: with neither a configuration nor a store it exits 1 and says why
   await using dir = await folder({});
   const missing = await pinnace("--config", `${dir.path}/nope.yaml`, "--store", `${dir.path}/s`);
   assertEquals(missing.code, 1);
-  assertStringIncludes(missing.stderr, "nope.yaml is not there");
-  assertStringIncludes(missing.stderr, "there is nothing to serve");
+  assertStringIncludes(missing.stderr, "nope.yaml does not exist");
+  assertStringIncludes(missing.stderr, "nothing to serve");
 });
 
 Deno.test("run: with receive alone it starts, says that no port serves anybody, and is ready", async () => {
@@ -211,6 +211,6 @@ Deno.test("run: with receive alone it starts, says that no port serves anybody, 
     `receive: "127.0.0.1:0"\nlisten: []\nadmin: "${running.admin}"\n`,
   );
   await running.run();
-  await running.logged(/no port for sinks and clients is open: `listen` names none +services=0/);
-  await running.logged(/taking from sources that dial +receive=127\.0\.0\.1:\d+/);
+  await running.logged(/no port for sinks and clients is open: `listen` is empty +services=0/);
+  await running.logged(/accepting connections from sources +receive=127\.0\.0\.1:\d+/);
 });

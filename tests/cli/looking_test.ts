@@ -62,7 +62,7 @@ Deno.test("looking: probe, status, log and events tell one story of a change", a
     assertEquals([event.answers.pending, event.answers.nacks], [0, 0]);
     await running.logged(/"published".*"changed":"\+0 ~1 -0: default\/orders"/);
     await running.logged(/"published".*"files":"pinnace\.yaml"/);
-    await running.logged(/every peer has answered the change.*"acks":2/);
+    await running.logged(/all peers have responded to the change.*"acks":2/);
   });
 
   await t.step("the status shows peers, versions and the change", async () => {
@@ -100,7 +100,7 @@ Deno.test("looking: probe, status, log and events tell one story of a change", a
     assertStringIncludes(stdout, "not today");
     told.abort();
     assertEquals(await picky, 0);
-    await running.logged(/refused by the peer \(NACK\).*"reason":"not today"/);
+    await running.logged(/rejected by the peer \(NACK\).*"reason":"not today"/);
   });
 
   await t.step("what is watched or followed ends with Ctrl-C, as it should", async () => {

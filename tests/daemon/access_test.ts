@@ -132,7 +132,7 @@ async function admin(world: Guarded): Promise<void> {
     "/metrics",
     await stranger.issue({ names: "DNS:edge.example" }),
   );
-  assertMatch(`${impostor.status} ${impostor.text}`, /^403 .*not signed by an authority/);
+  assertMatch(`${impostor.status} ${impostor.text}`, /^403 .*not signed by a trusted CA/);
 }
 
 async function commands(world: Guarded): Promise<void> {
@@ -152,7 +152,7 @@ async function commands(world: Guarded): Promise<void> {
   const renewed = await authority.issue({ names: "DNS:localhost, IP:127.0.0.1" });
   await world.file("tls.key", renewed.key);
   await world.file("tls.crt", renewed.cert);
-  await world.logged(/new TLS files are in use/);
+  await world.logged(/reloaded TLS files/);
   assertMatch((await status()).stdout, /"identity": ?"jwt:team:a"/);
 }
 
@@ -245,16 +245,16 @@ async function spill(world: Guarded): Promise<string[]> {
   await world.write({ more: { sinks: [sink("${SECRET}")], alerts } });
   await world.logged(/"sink":"out"/);
   await world.write({ more: { services: [], alerts } }); // the guard raises an alert
-  await world.logged(/the webhook took no notice/);
+  await world.logged(/webhook notification failed/);
   for (const name of ["jwks", "rules.token", "tls.key"]) {
     await world.file(name, `${CANARY} ${CANARY}`);
   }
-  for (const said of [/not a JWK Set/, /holds spaces/, /holds no private key/]) {
+  for (const said of [/not a JWK Set/, /contains spaces/, /contains no valid private key/]) {
     await world.logged(said);
   }
   const config = `${world.pinnace.folder}/pinnace.yaml`;
   await world.write({ allow: [{ token: CANARY }], more: { sinks: [sink(CANARY)] } });
-  await world.logged(/holds its password/);
+  await world.logged(/contains a literal password/);
   const texts = [JSON.stringify(await pinnace("validate", "-c", config))];
   for (
     const path of [
@@ -314,7 +314,7 @@ async function restarting(world: Guarded): Promise<void> {
   );
   // Client certificates in place of tokens: without its TLS this port would be open to all.
   await world.write({ more: { listen: [{ address: world.pinnace.address, tls: "." }] } });
-  await world.logged(/`listen` takes effect at the next start/);
+  await world.logged(/`listen` requires a restart/);
   assertEquals(await outcome(world.ask(...ISTIO_WAYS[0]!)), UNAUTHENTICATED);
 }
 

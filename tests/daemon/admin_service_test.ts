@@ -90,14 +90,14 @@ function storeIn(folder: string): SnapshotStore {
 Deno.test("office: ready once something is published and a port is open", async () => {
   await using bench = new Bench();
   await bench.office.open(OPEN);
-  assertEquals(await bench.ready(), [503, "there is nothing to serve yet\n"]);
+  assertEquals(await bench.ready(), [503, "no snapshot to serve yet\n"]);
   bench.publish();
   assertEquals(await bench.ready(), [503, "no port is open\n"]);
   const port = { configured: "127.0.0.1:15010", address: "127.0.0.1:15010", alive: true };
   bench.listen = [port];
   assertEquals(await bench.ready(), [200, "ok\n"]);
   bench.listen = [{ ...port, alive: false }];
-  const dead = "127.0.0.1:15010 takes no connections; it is being opened anew\n";
+  const dead = "127.0.0.1:15010 is not accepting connections; reopening it\n";
   assertEquals(await bench.ready(), [503, dead]);
   bench.listen = [port, { ...port, alive: false, waitingReason: "cannot listen on x: no tls.crt" }];
   assertEquals(await bench.ready(), [503, "cannot listen on x: no tls.crt\n"]);
@@ -145,7 +145,7 @@ Deno.test("office: confirming needs the token that is in the store", async () =>
     const headers = { authorization: `Bearer ${token}` };
     const answer = await bench.ask(path, { method: "POST", headers });
     assertEquals(answer.status, 409);
-    assertMatch((await answer.json()).error, /no snapshot waits/);
+    assertMatch((await answer.json()).error, /no snapshot is waiting/);
     assertEquals(bench.warnings, []);
   } finally {
     await Deno.remove(folder, { recursive: true });
@@ -159,7 +159,7 @@ Deno.test("office: a token that cannot be had is warned of, and keeps nobody fro
     await using bench = new Bench(storeIn(folder));
     await bench.office.open(OPEN);
     assertEquals(bench.warnings.length, 1);
-    assertMatch(bench.warnings[0]!, /there is no admin token: .*admin\.token/);
+    assertMatch(bench.warnings[0]!, /admin token is unavailable: .*admin\.token/);
     const status = await bench.ask("/api/v1/status");
     assertEquals(status.status, 200);
     await status.body?.cancel();
@@ -176,7 +176,7 @@ Deno.test("office: without a store on disk there are no actions, and it is said 
   await bench.office.open(OPEN);
   const action = await bench.ask("/api/v1/snapshots/x/confirm", { method: "POST" });
   assertEquals(action.status, 403);
-  assertMatch((await action.json()).error, /without a store on disk/);
+  assertMatch((await action.json()).error, /the store is not on disk/);
 });
 
 Deno.test("office: another admin address replaces the first; one in use names the setting", async () => {
@@ -189,5 +189,8 @@ Deno.test("office: another admin address replaces the first; one in use names th
   using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const admin = `127.0.0.1:${taken.addr.port}`;
   const error = await assertRejects(() => bench.office.open({ ...OPEN, admin }), AdminListenError);
-  assertMatch(error.message, new RegExp(`${admin}: the port is already in use; .admin. in the`));
+  assertMatch(
+    error.message,
+    new RegExp(`${admin}: the port is already in use; change .admin. in the`),
+  );
 });

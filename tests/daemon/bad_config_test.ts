@@ -6,16 +6,16 @@ import { folder, pinnace } from "../cli/command.ts";
 const BROKEN: Readonly<Record<string, readonly [text: string, ...said: string[]]>> = {
   "list.yaml": ["- a\n- b\n", ": error: the file must be a mapping, not a list"],
   "text.yaml": ["orders\n", ': error: the file must be a mapping, not "orders"'],
-  "empty.yaml": ["", ": error: the file is empty; to have no services write `services: []`"],
-  "twice.yaml": ["services: []\nservices: []\n", ":2:1: error: the key is there twice"],
+  "empty.yaml": ["", ": error: file is empty; for no services, write `services: []`"],
+  "twice.yaml": ["services: []\nservices: []\n", ":2:1: error: duplicate key in mapping"],
   "deep.yaml": [
     "services:\n  - name: a\n    name: b\n    ports: [80]\n",
-    ":3:5: error: the key is there twice",
+    ":3:5: error: duplicate key in mapping",
   ],
   "cut.json": ['{ "services": [', ":1:"],
   "manifest.yaml": [
     "apiVersion: networking.istio.io/v1\nkind: ServiceEntry\nmetadata: { name: x }\n",
-    ":1:1: error: default/x: a service needs a host",
+    ":1:1: error: default/x: at least one host is required",
   ],
   "waves.yaml": [
     "sinks: []\npush: { waves: { hodl: 30s } }\n",
@@ -24,28 +24,28 @@ const BROKEN: Readonly<Record<string, readonly [text: string, ...said: string[]]
   ],
   "open.yaml": [
     'listen: ["127.0.0.1:0", "0.0.0.0:15010"]\n',
-    ":1:25: error: 0.0.0.0:15010 is not loopback, and plaintext there can be read",
-    'give `tls`, or, where plaintext is meant, write { address: "0.0.0.0:15010", insecure: true }',
+    ":1:25: error: 0.0.0.0:15010 is not a loopback address, so plaintext traffic can be read",
+    'set `tls`, or allow plaintext with { address: "0.0.0.0:15010", insecure: true }',
   ],
   "unproved.yaml": [
     'receive:\n  address: "0.0.0.0:9901"\n  tls: { cert: a.crt, key: a.key }\n',
-    ":3:3: error: `tls` has no `ca` and there are no `tokens`, so no source can prove who it is",
+    ":3:3: error: sources cannot authenticate: `tls` has no `ca` and `tokens` is not set",
   ],
   "proxy.yaml": [
     'sinks:\n  - { address: "mesh:1", proxy: "https://u:hunter2@proxy:1" }\n',
-    ":2:26: error: `proxy` is no http:// proxy",
+    ":2:26: error: `proxy` must be an http:// URL",
   ],
   "rule.yaml": [
     "peers:\n  - { match: {}, labels: { v: 1.10 } }\n",
-    ":2:28: error: `v` must be text, not the number 1.1",
+    ":2:28: error: `v` must be a string, not the number 1.1",
   ],
   "server.yaml": [
     "include: ['xds://tier']\n",
-    ":1:11: error: tier is not an address",
+    ":1:11: error: invalid address tier",
   ],
   "split.yaml": [
     "services:\n  - name: a\n    ports: [80]\n    split: { v1: 80 }\n    subsets: {}\n",
-    ":4:14: error: default/a: there is no endpoint, so none is in the subset v1",
+    ":4:14: error: default/a: subset v1 is empty because the service has no endpoints",
   ],
   "wrong.yaml": [
     "services:\n  - name: a\n    prots: [80]\n",
@@ -66,17 +66,17 @@ Deno.test("bad configuration: each broken file is named with line, column and wh
       assert(lines.some((line) => line.includes(text)), `${name}: ${text} is not in\n${stderr}`);
     }
   }
-  assertMatch(stderr, /huge\.yaml: error: the file is 50 MiB large, more than 32 MiB/);
+  assertMatch(stderr, /huge\.yaml: error: file is 50 MiB; the limit is 32 MiB/);
   assert(!stderr.includes("hunter2"), "a password is repeated");
-  assertStringIncludes(stderr, "nothing of it can be used");
-  assertMatch(stderr.trimEnd(), /there is nothing to serve: see the findings above$/);
+  assertStringIncludes(stderr, "the configuration is unusable");
+  assertMatch(stderr.trimEnd(), /nothing to serve; see the findings above$/);
 });
 
 Deno.test("bad configuration: an empty folder is told what belongs there", async () => {
   await using dir = await folder({});
   const { code, stderr } = await pinnace("--config", dir.path);
   assertEquals(code, 1);
-  assertMatch(stderr, /the folder \S+ holds no configuration; put a \*\.yaml, .* file there/);
+  assertMatch(stderr, /folder \S+ contains no configuration files; add a \*\.yaml, .* file/);
 });
 
 async function made(path: string): Promise<string> {

@@ -53,7 +53,7 @@ Deno.test("bad peers: each is told what is wrong, and an honest one notices noth
   });
   await t.step("bytes that are no request", async () => {
     const why = await endOf(address, mcp.path, Uint8Array.of(255, 255));
-    assertMatch(why, /^INVALID_ARGUMENT: not a valid request/);
+    assertMatch(why, /^INVALID_ARGUMENT: invalid request/);
   });
   await t.step("no node id", async () => {
     const typeUrl = "networking.istio.io/v1/ServiceEntry";
@@ -64,7 +64,7 @@ Deno.test("bad peers: each is told what is wrong, and an honest one notices noth
       ] as const
     ) {
       const why = await endOf(address, path, bytes);
-      assertMatch(why, /^INVALID_ARGUMENT: .*who sends it: node\.id is empty/);
+      assertMatch(why, /^INVALID_ARGUMENT: node\.id is required in the first request/);
     }
   });
   await t.step("a type that is not served", async () => {
@@ -79,7 +79,7 @@ Deno.test("bad peers: each is told what is wrong, and an honest one notices noth
       const why = await endOf(address, path, bytes);
       assertMatch(
         why,
-        /^INVALID_ARGUMENT: .*Secret" is not served here; served are .*ServiceEntry/,
+        /^INVALID_ARGUMENT: .*Secret" is not served here; supported types: .*ServiceEntry/,
       );
     }
   });

@@ -44,13 +44,13 @@ Deno.test("bad state: too much gone at once waits for a person; the store has on
       assertEquals(code, 1);
       assertMatch(
         stderr,
-        new RegExp(`already in use; \`${setting}\` in the configuration changes it`),
+        new RegExp(`already in use; change \`${setting}\` in the configuration`),
       );
     }
   });
 
   await pinnace.write(services(10));
-  await pinnace.logged(/held back: it would remove too much/);
+  await pinnace.logged(/update needs confirmation: it deletes too many resources/);
   const { held, alerts } = await pinnace.status();
   assertEquals([held.removes, held.of, peer.held.size], [20, 30, 30]);
   assert(alerts.some(({ kind }: Shown) => kind === "held"), JSON.stringify(alerts));
@@ -58,7 +58,7 @@ Deno.test("bad state: too much gone at once waits for a person; the store has on
   await t.step("what is held back survives a restart unpublished", async () => {
     assertEquals((await pinnace.end("SIGTERM")).code, 0);
     await pinnace.run(); // serves what is stored before it has read anything
-    await pinnace.logged(/held back: it would remove too much/);
+    await pinnace.logged(/update needs confirmation: it deletes too many resources/);
     const status = await pinnace.status();
     assertEquals([status.held.id, status.snapshot.services], [held.id, 30]);
   });
@@ -67,7 +67,7 @@ Deno.test("bad state: too much gone at once waits for a person; the store has on
     using late = await Peer.open(pinnace.address, SPEECHES.delta);
     await pinnace.process.expect("the peer holds 30", () => late.held.size === 30);
     const list = await command("snapshots", "list", ...where);
-    assertStringIncludes(list.stdout, `${held.id}  held back`);
+    assertStringIncludes(list.stdout, `${held.id}  needs confirmation`);
     const wrong = await command("snapshots", "confirm", "0123456789abcdef", ...where);
     assertEquals(wrong.code, 1);
     assertStringIncludes(wrong.stderr, held.id);
@@ -88,7 +88,7 @@ Deno.test("bad state: no store, no sink, no restart: each is said, and the rest 
   await peer.holds({ "default/service-0": ["192.0.2.1"] });
 
   await t.step("a store that cannot be written is said, and memory serves", async () => {
-    await pinnace.logged(/the store cannot be written: .*kept in memory only/);
+    await pinnace.logged(/cannot write to the store: .*kept in memory only/);
     const { store, findings, alerts } = await pinnace.status();
     assertEquals(store.durable, false);
     assert(findings.some(({ rule }: Shown) => rule === "store/unwritable"));
@@ -97,11 +97,14 @@ Deno.test("bad state: no store, no sink, no restart: each is said, and the rest 
       ...["snapshots", "confirm", "0", "--config", pinnace.config, "--store", pinnace.store],
     );
     assertEquals(code, 1);
-    assertMatch(stderr, /^error: this needs the admin token: .* without a store on disk\n$/);
+    assertMatch(
+      stderr,
+      /^error: the admin token is required but unavailable: the store is not on disk\n$/,
+    );
   });
 
   await t.step("a sink that does not resolve is warned of and looked up again", async () => {
-    await pinnace.logged(/name does not resolve.*"sink":"lost"/);
+    await pinnace.logged(/cannot resolve the sink's host.*"sink":"lost"/);
     const { sinks } = await pinnace.status();
     assertEquals(sinks.map(({ name }: Shown) => name), ["lost"]);
     assertMatch(sinks[0].unresolved, /no-such-host\.invalid/);
@@ -115,7 +118,7 @@ Deno.test("bad state: no store, no sink, no restart: each is said, and the rest 
       }`,
     );
     for (const key of ["listen", "admin", "instance"]) {
-      await pinnace.logged(new RegExp(`a change of \`${key}\` takes effect at the next start`));
+      await pinnace.logged(new RegExp(`changing \`${key}\` requires a restart`));
     }
     await pinnace.process.expect("the peer holds 2", () => peer.held.size === 2);
     const { listen, sinks } = await pinnace.status();

@@ -104,7 +104,7 @@ Deno.test("client certificates: what cannot be read is said, with what was there
   await until("they were looked at", () => clock.sleeping === 1);
   const broken = certificates.list()[1]!;
   assertEquals(broken.subject, NAME);
-  assertMatch(String(broken.problem), /^the key \S+tls\.key is not that of the certificate/);
+  assertMatch(String(broken.problem), /^the key \S+tls\.key does not match the certificate/);
 
   certificates.configure([]);
   assertEquals([certificates.list(), clock.sleeping], [[], 0]);
@@ -143,7 +143,7 @@ Deno.test("client certificates: the status of a running Pinnace has them, beside
   assertEquals(certificates[1].problem, `${files.at("nowhere")} does not exist`);
   assertEquals(listen.map(({ use }: { use: string }) => use), ["peers", "sources"]);
   const { stdout } = await pinnace("status", "--admin", running.admin);
-  assertMatch(stdout, /listening on 127\.0\.0\.1:\d+, taking from sources on 127\.0\.0\.1:\d+\n/);
-  assertMatch(stdout, /certificate of sink mesh-a \(spiffe:\S+\) ends in 29d\w*\n/);
-  assertMatch(stdout, /certificate of pull xds:\S+: \S+ does not exist\n/);
+  assertMatch(stdout, /listening on 127\.0\.0\.1:\d+, accepting sources on 127\.0\.0\.1:\d+\n/);
+  assertMatch(stdout, /certificate for sink mesh-a \(spiffe:\S+\) expires in 29d\w*\n/);
+  assertMatch(stdout, /certificate for pull xds:\S+: \S+ does not exist\n/);
 });

@@ -21,7 +21,7 @@ function configure({ config, admin }: Running, text: string): Promise<void> {
 function warnings({ process }: Running, setting: string): string[] {
   return process.objects
     .filter((line) => line.category === "listener" && line.level === "warn" && setting in line)
-    .map((line) => `${line[setting]} ${line.msg}`.replace(/,.*/, ""));
+    .map((line) => `${line[setting]} ${line.msg}`.replace(/;.*/, ""));
 }
 
 Deno.test("exposed ports: plaintext and sources without proof are warned of at each start", async () => {
@@ -38,13 +38,15 @@ Deno.test("exposed ports: plaintext and sources without proof are warned of at e
   await using running = await Running.prepare(await sourceLaunch());
 
   const both = [
-    `${sources[0]} plaintext off loopback`,
-    `${sources[0]} no source need prove who it is`,
+    `${sources[0]} plaintext on a non-loopback address (insecure: true)`,
+    `${sources[0]} source authentication is disabled (insecure: true)`,
   ];
   for (const _ of ["new", "with what is stored"]) {
     await configure(running, `${plain}\nreceive: { address: "${sources[0]}", insecure: true }`);
     await running.run();
-    assertEquals(warnings(running, "listen"), [`${open} plaintext off loopback`]);
+    assertEquals(warnings(running, "listen"), [
+      `${open} plaintext on a non-loopback address (insecure: true)`,
+    ]);
     assertEquals(warnings(running, "receive"), both);
     assertEquals((await running.end("SIGTERM")).code, 0);
   }
@@ -52,7 +54,9 @@ Deno.test("exposed ports: plaintext and sources without proof are warned of at e
   const secure = `address: "${sources[1]}", tls: "${tls.path}"`;
   for (
     const [receive, warned] of [
-      [`{ ${secure}, insecure: true }`, [`${sources[1]} no source need prove who it is`]],
+      [`{ ${secure}, insecure: true }`, [
+        `${sources[1]} source authentication is disabled (insecure: true)`,
+      ]],
       [`{ ${secure} }`, []],
     ] as const
   ) {
@@ -82,6 +86,6 @@ Deno.test("exposed ports: what is stored opens no plaintext that is not meant, w
   assertEquals((await moved.end(DEADLINE)).code, 1);
   assertMatch(
     String(moved.objects.at(-1)?.msg),
-    /^cannot listen on \$\{HOST\}:0: it is not loopback, .*`insecure: true`; `listen` in the configuration changes it$/,
+    /^cannot listen on \$\{HOST\}:0: plaintext on a non-loopback address .*`insecure: true` to allow plaintext; change `listen` in the configuration$/,
   );
 });

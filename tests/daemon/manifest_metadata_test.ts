@@ -83,5 +83,5 @@ Deno.test("revisions: explain goes by that of the service, and says who is left 
   const { endpoints, audiences, clients } = explanationSchema.parse(JSON.parse(stdout));
   assertEquals(endpoints.map(({ address }) => address), ["192.0.2.1"]);
   assertEquals(audiences.map(({ gets }) => gets), [true, false, false, true]);
-  assertStringIncludes(clients.envoy!.without[0]!.what, "it is of revision a");
+  assertStringIncludes(clients.envoy!.without[0]!.what, "the service has revision a");
 });

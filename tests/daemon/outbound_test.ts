@@ -33,7 +33,7 @@ async function run(
   return new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
 }
 
-const REACHED = /answers 418/;
+const REACHED = /returned HTTP 418/;
 const respond = (socket: { end(text: string): void }) => socket.end("HTTP/1.1 418 Teapot\r\n\r\n");
 
 for (
@@ -66,13 +66,13 @@ for (
     ]);
     for (const output of outputs) assertMatch(output, isValid ? REACHED : /server's certificate/);
     if (!isValid) return assertEquals(peer.received, "");
-    assertMatch(await run(status), /this system does not know/);
+    assertMatch(await run(status), /this system does not trust/);
     const other = await folder.write("other.crt", stranger.cert);
-    assertMatch(await run([...status, "--ca", other]), /not among ca/);
+    assertMatch(await run([...status, "--ca", other]), /not in ca/);
     assertMatch(await run([...status, "--ca", other], { DENO_CERT: ca }), REACHED);
     const missing = { SSL_CERT_FILE: folder.at("missing.crt") };
     assertMatch(await run(status, { ...missing, DENO_CERT: ca }), REACHED);
-    assertMatch(await run(status, missing), /does not know.*SSL_CERT_FILE: .*missing.crt/);
+    assertMatch(await run(status, missing), /does not trust.*SSL_CERT_FILE: .*missing.crt/);
   });
 }
 
@@ -84,7 +84,7 @@ Deno.test("admin commands: HTTP_PROXY applies to every host but loopback", async
   assertEquals(proxy.received, "");
   assertMatch(
     await run(["status", "--admin", "a.invalid:1"], env),
-    /a.invalid:1, or the proxy 127.0.0.1:\d+, answers 418/,
+    /a.invalid:1, or the proxy 127.0.0.1:\d+, returned HTTP 418/,
   );
   assertMatch(proxy.received, /^GET http:\/\/a.invalid:1\/api\/v1\/status/);
 });
@@ -136,7 +136,7 @@ Deno.test("validate: reports mistakes in `alerts.tls` and `verify.tls` with thei
       ['alerts: { webhook: "http://a.invalid", tls: true }', /p.yaml:2:\d+: .*`tls` is set, but/],
       [
         'verify: { istiod: "https://a.invalid", tls: { cert: a } }',
-        /p.yaml:2:\d+: .*without `key`/,
+        /p.yaml:2:\d+: .*`cert` requires `key`/,
       ],
       ['verify: [{ istiod: "https://a.invalid", tls: { ca: no.crt } }]', /p.yaml:2:\d+: .*no.crt/],
     ] as const

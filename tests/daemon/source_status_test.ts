@@ -97,7 +97,7 @@ Deno.test("source status: what a connected source is not asked for is said", () 
     })[0]!.lastError;
   assertEquals(
     errorOf("connected"),
-    "not asked for now: ServiceEntry, a/b/v1/c, a/b/v1/d; it ended earlier streams at these",
+    "temporarily not requested: ServiceEntry, a/b/v1/c, a/b/v1/d; the source closed earlier streams on these",
   );
   assertEquals(errorOf("stale"), undefined);
 });

@@ -30,11 +30,11 @@ Deno.test("waiting ports: one without its files keeps nobody else from being ser
       [[plain, true], [secure, false]],
     );
     (await Deno.connect({ hostname: "127.0.0.1", port: Number(plain!.split(":")[1]) })).close();
-    await running.logged(new RegExp(`"level":"error".*the port is not open.*${secure}`));
+    await running.logged(new RegExp(`"level":"error".*cannot open port.*${secure}`));
     if (_ === "new") assertEquals((await running.end("SIGTERM")).code, 0);
   }
   await tls.writeTls(await authority.issue({ names: "DNS:localhost" }));
-  await running.logged(/the port is open now/);
+  await running.logged(/port opened/);
   assertEquals((await running.get("/readyz")).status, 200);
   assertEquals((await running.end("SIGTERM")).code, 0);
 });
@@ -46,6 +46,6 @@ Deno.test("waiting ports: where there is no other port and nobody is dialled the
   assertEquals((await running.process.end(DEADLINE)).code, 1);
   assertMatch(
     String(running.process.objects.at(-1)?.msg),
-    /^cannot listen on 127\.0\.0\.1:0 with TLS: .*none does not exist; .*; `listen` in the configuration changes it$/,
+    /^cannot listen on 127\.0\.0\.1:0 with TLS: .*none does not exist; .*; check `listen` in the configuration$/,
   );
 });

@@ -40,7 +40,7 @@ Deno.test("webhook: no redirect is followed, and no error repeats the path", asy
   );
   const url = new URL(`http://127.0.0.1:${server.addr.port}/hush`);
   const post = () => postJson({ url }, {}, new AbortController().signal);
-  await assertRejects(post, HttpCallError, `${url.origin} answers 307`);
+  await assertRejects(post, HttpCallError, `${url.origin} returned HTTP 307`);
   await server.shutdown();
   const { message } = await assertRejects(post, HttpCallError, url.origin);
   assert(!message.includes("hush") && /refused|closed|reset/i.test(message), message);

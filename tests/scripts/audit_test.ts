@@ -64,6 +64,6 @@ Deno.test("audit: the lock file's keys are understood: peers, names alone, versi
   ]);
   assertEquals(splitKey("@a/b@1.0.0_c@2.0.0"), { name: "@a/b", version: "1.0.0" });
   const broken = { ...lock, npm: { ...npm, "a@1.0.0_p@2.0.0": { dependencies: ["c"] } } };
-  assertThrows(() => resolveLock(broken, ["a"]), Error, "stands for 2 packages");
+  assertThrows(() => resolveLock(broken, ["a"]), Error, "matches 2 packages");
   assertThrows(() => resolveLock(lock, ["z"]), Error, "not in deno.lock");
 });

@@ -120,7 +120,7 @@ Deno.test("diff: a file, a folder, a snapshot, a store and a running Pinnace wit
   ];
   for (const side of sides) {
     const { code, out } = await run(sides[0]!, side);
-    assertEquals([side, code, out.includes("\nno difference\n")], [side, 0, true]);
+    assertEquals([side, code, out.includes("\nno differences\n")], [side, 0, true]);
     assertEquals((await run(side, `${other.path}/b.yaml`)).code, 1);
   }
 });
@@ -139,7 +139,7 @@ Deno.test("diff: what other sources give is left out where a configuration says 
   const at = `http://${server.address}/`;
   const { code, out } = await run(at, `${dir.path}/a.yaml`);
   assertEquals(code, 0);
-  assertMatch(out, /^1 of other sources left out/m);
+  assertMatch(out, /^ignored 1 from remote sources/m);
   await using before = await running(own);
   const both = await run(`http://${before.address}`, at);
   assertEquals(both.code, 1);
@@ -159,7 +159,7 @@ Deno.test("diff: objects that cannot be read are said to differ, with the reason
   await using two = await with_("2");
   const { code, out } = await run(`http://${one.address}`, `http://${two.address}`);
   assertEquals(code, 1);
-  assertMatch(out, /^~ Gateway a\/b .*\n {4}its fields cannot be compared: /m);
+  assertMatch(out, /^~ Gateway a\/b .*\n {4}cannot compare fields: /m);
   assert(!out.includes("\x1b"));
 });
 
@@ -170,12 +170,12 @@ Deno.test("diff: what cannot be read is exit code 3, with the reason", async () 
   await Deno.truncate(cut, 200);
   await using empty = await running(undefined);
   const cases: [string, RegExp][] = [
-    [`${dir.path}/nope.yaml`, /nope\.yaml is not there/],
+    [`${dir.path}/nope.yaml`, /nope\.yaml does not exist/],
     [`${dir.path}/bad.yaml`, /bad\.yaml:9:13: error: .*HTPT/],
-    [cut, /cannot be read: its checksum does not match/],
+    [cut, /cannot read .*: checksum mismatch/],
     [`http://${empty.address}`, /there is nothing to serve yet/],
-    ["https://127.0.0.1:1/status", /is no address of a running Pinnace/],
-    ["http://127.0.0.1", /127\.0\.0\.1 is not host:port/],
+    ["https://127.0.0.1:1/status", /invalid admin address/],
+    ["http://127.0.0.1", /invalid address 127\.0\.0\.1: expected host:port/],
   ];
   for (const [side, message] of cases) {
     for (const [old, now] of [[good, side], [side, good]] as const) {
@@ -195,7 +195,7 @@ Deno.test("diff: a listing that is cut off is a failure, not a difference", asyn
   );
   const { code, err } = await run(`http://127.0.0.1:${server.addr.port}`, `${dir.path}/a.yaml`);
   assertEquals(code, 3);
-  assertMatch(err, /was cut off/);
+  assertMatch(err, /truncated response/);
 });
 
 Deno.test("diff: on the command line", async () => {

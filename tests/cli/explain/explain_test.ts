@@ -78,30 +78,32 @@ Deno.test("explain: endpoints are in service, drain, or are left out, and it say
   ]);
   for (const kind of ["istio", "dubbo"] as const) {
     const texts = clients[kind]!.without.map(({ what }) => what);
-    assert(texts.includes("endpoints that drain: 192.0.2.3"), texts.join());
+    assert(texts.includes("draining endpoints: 192.0.2.3"), texts.join());
   }
   const says = clients.envoy!.gets.flatMap(({ says }) => says).join("\n");
   assertMatch(says, /192\.0\.2\.3:50051, 1 draining/);
   const all = CONFIG.replace("version: v1 } }", "version: v1 }, drain: true }")
     .replace("version: v2 } }", "version: v2 }, drain: true }");
   const { out } = await run("orders", {}, all);
-  assertMatch(out, /192\.0\.2\.1 +version=v1 +in service: it drains, but too few endpoints/);
+  assertMatch(out, /192\.0\.2\.1 +version=v1 +in service: drain ignored because too few endpoints/);
 });
 
 Deno.test("explain: who may see it is said of rules for peers, of sinks and of exportTo", async () => {
   const { audiences, visibleTo } = await explained("orders");
-  assertEquals(visibleTo, "every namespace");
+  assertEquals(visibleTo, "all namespaces");
   assertEquals(audiences.map(({ gets, why }) => [gets, why]), [
-    [false, "its namespace is none of other"],
-    [false, "it has not all of the labels site=lab"],
+    [false, "the service's namespace does not match other"],
+    [false, "the service does not have all of the labels site=lab"],
     [true, undefined],
-    [false, "its `collections` have no ServiceEntries"],
+    [false, "its `collections` do not include ServiceEntries"],
   ]);
   assertEquals(audiences[2]!.who, "peers[2] (id shop-*, as envoy)");
-  assertEquals((await explained("shop/billing")).visibleTo, "the namespace shop");
+  assertEquals((await explained("shop/billing")).visibleTo, "only shop");
   const { visibleTo: nobody, clients } = await explained("secret");
-  assertEquals([nobody, clients.envoy!.gets], ["nobody", []]);
-  assertEquals(clients.grpc!.without[0], { what: "`exportTo` shows it to nobody" });
+  assertEquals([nobody, clients.envoy!.gets], ["no namespaces", []]);
+  assertEquals(clients.grpc!.without[0], {
+    what: "`exportTo` hides the service from all namespaces",
+  });
 });
 
 Deno.test("explain: a host that leads elsewhere is said to", async () => {
@@ -141,11 +143,11 @@ Deno.test("explain: a service is found by key, name, host, alias, short name and
   }
   const several = await run("billing");
   assertEquals([several.code, several.out], [1, ""]);
-  assertEquals(several.err, "error: billing may be default/billing, shop/billing; say which\n");
+  assertEquals(several.err, "error: billing is ambiguous; specify default/billing, shop/billing\n");
   const none = await run("ordres");
   assertEquals([none.code, none.err], [
     1,
-    "error: there is no service ordres; did you mean orders?\n",
+    "error: service ordres not found; did you mean orders?\n",
   ]);
 });
 
@@ -155,15 +157,15 @@ Deno.test("explain: the text has a section each, and --as narrows it", async () 
   const titles = [...out.matchAll(/^([A-Z][A-Z ]+)$/gm)].map(([, title]) => title);
   assertEquals(titles, [
     "ENDPOINTS",
-    "BECOMES",
-    "SEEN BY",
-    "SINKS OF ISTIO GET",
-    "ENVOYS GET",
-    "GRPC PROGRAMS GET",
-    "DUBBO APPLICATIONS GET",
+    "ISTIO OBJECTS",
+    "VISIBLE TO",
+    "SERVED TO ISTIO SINKS",
+    "SERVED TO ENVOYS",
+    "SERVED TO GRPC CLIENTS",
+    "SERVED TO DUBBO APPLICATIONS",
   ]);
   const one = await run("orders", { as: "grpc" });
-  assertStringIncludes(one.out, "\nGRPC PROGRAMS GET\n");
+  assertStringIncludes(one.out, "\nSERVED TO GRPC CLIENTS\n");
   assert(!one.out.includes("ENVOYS"), one.out);
 });
 

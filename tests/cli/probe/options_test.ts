@@ -17,21 +17,24 @@ Deno.test("probe: what is written wrongly is told before anything is dialled", (
     assert(typeof read === "string");
     return read;
   };
-  assertMatch(wrong("localhost"), /not host:port/);
-  assertMatch(wrong("localhost:0"), /not host:port/);
-  assertMatch(wrong("a:1", { timeout: "10" }), /--timeout is a duration such as 10s/);
+  assertMatch(wrong("localhost"), /expected host:port/);
+  assertMatch(wrong("localhost:0"), /expected host:port/);
+  assertMatch(
+    wrong("a:1", { timeout: "10" }),
+    /invalid --timeout 10: expected a duration such as 10s/,
+  );
   assertMatch(wrong("a:1", { timeout: "48h" }), /up to 24h/);
-  assertMatch(wrong("a:1", { maxMessage: "1" }), /--max-message is a size/);
-  assertMatch(wrong("a:1", { header: ["x"] }), /--header is key=value/);
-  assertMatch(wrong("a:1", { header: ["TE=x"] }), /--header: te cannot be set; HTTP/);
-  assertMatch(wrong("a:1", { header: ["grpc-timeout=1S"] }), /cannot be set; .* gRPC's own/);
+  assertMatch(wrong("a:1", { maxMessage: "1" }), /invalid --max-message 1: expected a size/);
+  assertMatch(wrong("a:1", { header: ["x"] }), /invalid --header x: expected key=value/);
+  assertMatch(wrong("a:1", { header: ["TE=x"] }), /--header: te cannot be set; .* by HTTP\/2/);
+  assertMatch(wrong("a:1", { header: ["grpc-timeout=1S"] }), /cannot be set; .* reserved for gRPC/);
   assertMatch(wrong("a:1", { header: ["x-bin=1"] }), /x-bin cannot be set/);
-  assertMatch(wrong("a:1", { header: ["a b=1"] }), /the name a b holds more than/);
+  assertMatch(wrong("a:1", { header: ["a b=1"] }), /invalid name a b: use only/);
   const value = wrong("a:1", { header: ["x-token=geheim\u00e9"] });
-  assertEquals(value, "--header: x-token holds more than printable ASCII");
-  assertMatch(wrong("a:1", { cert: "a.crt" }), /--cert and --key go together/);
+  assertEquals(value, "--header: the value of x-token must be printable ASCII");
+  assertMatch(wrong("a:1", { cert: "a.crt" }), /--cert and --key must be used together/);
   assertMatch(wrong("a:1", { proxy: "https://p:1" }), /--proxy: /);
-  assertMatch(wrong("a:1", { tokenFile: "" }), /--token-file is empty/);
+  assertMatch(wrong("a:1", { tokenFile: "" }), /--token-file must not be empty/);
   assertMatch(wrong("a:1", { protocol: "ads", incremental: true }), /--protocol ads-delta/);
 });
 
@@ -119,18 +122,21 @@ Deno.test("probe: what is asked for follows from who asks, what is named, and ho
     });
   }
   const wrong: [Partial<ProbeFlags>, RegExp][] = [
-    [{ protocol: "mcp", userAgent: "x" }, /^--user-agent is for --protocol ads/],
-    [{ as: "envoy", metadata: ["x"] }, /^--metadata is key=value, not x$/],
-    [{ as: "grpc" }, /^--as grpc needs --resource TARGET/],
-    [{ as: "envoy", protocol: "mcp" }, /^--as is for --protocol ads and ads-delta, not mcp$/],
-    [{ protocol: "mcp", type: ["CDS"] }, /^CDS is no collection of MCP; --protocol ads/],
-    [{ protocol: "mcp", resource: ["x"] }, /^--resource is for --protocol ads/],
-    [{ as: "envoy", resource: ["x"] }, /^--resource goes with --type; --as envoy asks for all/],
-    [{ protocol: "ads", resource: ["x"] }, /^--resource goes with --type, or with --as grpc$/],
-    [{ type: ["CDS", "LDS"], resource: ["x"] }, /^--resource goes with one --type/],
-    [{ as: "grpc", type: ["CDS"] }, /^a gRPC program asks by name: --resource/],
-    [{ type: ["EDS", "ServiceEntry"] }, /^EDS and RDS are asked for by name/],
-    [{ as: "dubbo", type: ["CDS", "EDS"] }, /^--as dubbo never asks for CDS/],
+    [{ protocol: "mcp", userAgent: "x" }, /^--user-agent requires --protocol ads/],
+    [{ as: "envoy", metadata: ["x"] }, /^invalid --metadata x: expected key=value$/],
+    [{ as: "grpc" }, /^--as grpc requires --resource TARGET/],
+    [{ as: "envoy", protocol: "mcp" }, /^--as requires --protocol ads or ads-delta$/],
+    [{ protocol: "mcp", type: ["CDS"] }, /^CDS is not an MCP collection; use --protocol ads/],
+    [{ protocol: "mcp", resource: ["x"] }, /^--resource requires --protocol ads/],
+    [
+      { as: "envoy", resource: ["x"] },
+      /^--resource requires --type, because --as envoy subscribes to all/,
+    ],
+    [{ protocol: "ads", resource: ["x"] }, /^--resource requires --type or --as grpc$/],
+    [{ type: ["CDS", "LDS"], resource: ["x"] }, /^--resource requires exactly one --type/],
+    [{ as: "grpc", type: ["CDS"] }, /^gRPC clients subscribe by name; add --resource/],
+    [{ type: ["EDS", "ServiceEntry"] }, /^EDS and RDS are requested by name/],
+    [{ as: "dubbo", type: ["CDS", "EDS"] }, /^--as dubbo does not request CDS/],
   ];
   for (const [extra, expected] of wrong) {
     await t.step(JSON.stringify(extra), () => assertMatch(String(read(extra)), expected));

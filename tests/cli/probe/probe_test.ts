@@ -48,7 +48,7 @@ for (const protocol of ["mcp", "ads", "ads-delta"] as const) {
   Deno.test(`probe: over ${protocol}, every kind is asked for and what is served is printed`, async () => {
     await using server = await serving();
     const { code, out, err } = await run(server.address, { protocol });
-    assertEquals([code, err.replace(/in .*/, "in …")], [0, "15 types answered in …\n"]);
+    assertEquals([code, err.replace(/in .*/, "in …")], [0, "received 15 types in …\n"]);
     assertEquals(out.match(/^\+\S+ {2}\S+ {2}.*version=\S+ nonce=\S+$/gm)?.length, 15);
     assertMatch(out, /^ {2}\+ default\/orders [0-9a-f]{16}\n {2}\+ shop\/billing [0-9a-f]{16}$/m);
     await until(
@@ -97,10 +97,10 @@ for (const protocol of ["mcp", "ads", "ads-delta"] as const) {
     const subscription = () => server.sessions.list()[0]?.subscriptions()[0];
     await until("the NACK", () => subscription()?.nacks === 1);
     assertEquals(subscription()?.lastNack, "not today");
-    assertMatch(probe.out.text, /refused: not today\n/);
+    assertMatch(probe.out.text, /NACKed: not today\n/);
     server.publish({ "default/orders": "other.example" });
     await until("the next is taken", () => subscription()?.acks === 1);
-    assert(!probe.err.text.includes("sent again"), probe.err.text);
+    assert(!probe.err.text.includes("resent"), probe.err.text);
     probe.told.abort();
     assertEquals(await probe.code, 0);
   });
@@ -109,13 +109,13 @@ for (const protocol of ["mcp", "ads", "ads-delta"] as const) {
 Deno.test("probe: one type is one type", async () => {
   await using server = await serving();
   const { err } = await run(server.address, { collection: ["ServiceEntry"] });
-  assertMatch(err, /^1 type answered in /);
+  assertMatch(err, /^received 1 type in /);
 });
 
 Deno.test("probe: without --follow a refusal waits for what the server makes of it", async () => {
   await using server = await serving();
   const { code, out } = await run(server.address, { collection: ["ServiceEntry"], nack: true });
-  assertEquals([code, out.match(/refused: refused by pinnace probe/g)?.length], [0, 1]);
+  assertEquals([code, out.match(/NACKed: refused by pinnace probe/g)?.length], [0, 1]);
 });
 
 Deno.test("probe: a server that sends again what was refused is found out", async () => {
@@ -128,7 +128,7 @@ Deno.test("probe: a server that sends again what was refused is found out", asyn
   });
   const { code, err } = await run(server.address, { collection: ["c"], nack: "no" });
   assertEquals(code, 0);
-  assertStringIncludes(err, "c: the version refused was sent again");
+  assertStringIncludes(err, "c: the server resent the NACKed version");
 });
 
 Deno.test("probe: YAML, JSON and names are what other programs can read", async () => {
@@ -154,7 +154,7 @@ Deno.test("probe: progress is for terminals alone, and is gone at the end", asyn
   assertEquals(plain.err, "");
   const terminal = await run(server.address, { format: "names" }, true);
   assertStringIncludes(terminal.err, "\r\x1b[Kconnecting to 127.0.0.1:");
-  assertMatch(terminal.err, /\d of 15 types answered/);
+  assertMatch(terminal.err, /received \d of 15 types/);
   assert(terminal.err.endsWith("\r\x1b[K"), JSON.stringify(terminal.err));
 });
 
@@ -162,7 +162,7 @@ Deno.test("probe: while it follows, a terminal shows so below what was printed",
   await using server = await serving();
   const only = { collection: ["ServiceEntry"], follow: true };
   const { err, told, code } = start(server.address, only, true);
-  await until("it follows", () => err.text.endsWith("following; Ctrl-C ends it"));
+  await until("it follows", () => err.text.endsWith("watching for updates; press Ctrl-C to stop"));
   told.abort();
   assertEquals(await code, 0);
 });
@@ -211,17 +211,17 @@ Deno.test("probe: nobody there, nobody speaking, somebody speaking otherwise: ea
   await t.step("nobody", async () => {
     const { code, err } = await run("127.0.0.1:1");
     assertEquals(code, 1);
-    assertMatch(err, /^error: 127\.0\.0\.1:1 is not reached: .*(refused|ECONNREFUSED)/);
+    assertMatch(err, /^error: cannot connect to 127\.0\.0\.1:1: .*(refused|ECONNREFUSED)/);
   });
   await t.step("a name that does not resolve", async () => {
     const { code, err } = await run("no-such-host.invalid:1");
     assertEquals(code, 1);
-    assertMatch(err, /^error: no-such-host\.invalid:1 is not reached: /);
+    assertMatch(err, /^error: cannot connect to no-such-host\.invalid:1: /);
   });
   await t.step("silence", async () => {
     const { code, err } = await of(() => {}, "500ms");
     assertEquals(code, 1);
-    assertMatch(err, /no (connection|answer) within 500ms/);
+    assertMatch(err, /timed out after 500ms/);
   });
   await t.step("HTTP/1.1", async () => {
     const { code, err } = await of((connection) => {
@@ -234,7 +234,7 @@ Deno.test("probe: nobody there, nobody speaking, somebody speaking otherwise: ea
   await t.step("a connection that is closed at once", async () => {
     const { code, err } = await of((connection) => connection.close());
     assertEquals(code, 1);
-    assertMatch(err, /^error: 127/);
+    assertMatch(err, /^error: cannot connect to 127/);
   });
 });
 
@@ -251,11 +251,14 @@ Deno.test("probe: a server that answers wrongly is an error that says how", asyn
   };
   await t.step("bytes that are no message", async () => {
     const err = await told((stream) => stream.onRequest(() => send(stream, Uint8Array.of(255))));
-    assertMatch(err, /what the server sent is not of this protocol: cannot decode/);
+    assertMatch(err, /cannot decode the response: cannot decode/);
   });
   await t.step("nothing at all", async () => {
     const err = await told((stream) => stream.onRequest(() => {}), { timeout: "500ms" });
-    assertMatch(err, /no answer within 500ms for istio\/networking\/v1alpha3\/serviceentries/);
+    assertMatch(
+      err,
+      /timed out after 500ms waiting for istio\/networking\/v1alpha3\/serviceentries/,
+    );
   });
   await t.step("another collection, and nothing of what was asked", async () => {
     const err = await told(
@@ -265,8 +268,8 @@ Deno.test("probe: a server that answers wrongly is an error that says how", asyn
         ),
       { timeout: "500ms" },
     );
-    assertMatch(err, /x was sent and not asked for\n/);
-    assertMatch(err, /no answer within/);
+    assertMatch(err, /received x, which was not requested\n/);
+    assertMatch(err, /timed out after \S+ waiting for/);
   });
   await t.step("a response without a nonce", async () => {
     const err = await told(
@@ -279,7 +282,7 @@ Deno.test("probe: a server that answers wrongly is an error that says how", asyn
         ),
       { protocol: "ads" },
     );
-    assertMatch(err, /the server breaks the protocol: .* has no nonce/);
+    assertMatch(err, /protocol violation: .* has no nonce/);
   });
   await t.step("a difference where all there is was asked for", async () => {
     const collection = "istio/networking/v1alpha3/serviceentries";
@@ -290,28 +293,31 @@ Deno.test("probe: a server that answers wrongly is an error that says how", asyn
     );
     assertMatch(
       err,
-      /the server breaks the protocol: .*serviceentries: all there is was asked for/,
+      /protocol violation: .*serviceentries: expected a full push/,
     );
   });
   await t.step("an end with a reason", async () => {
     const err = await told((stream) =>
       stream.onRequest(() => stream.end({ code: "INVALID_ARGUMENT", message: "not that" }))
     );
-    assertMatch(err, /the server ended the stream: INVALID_ARGUMENT: not that\n$/);
+    assertMatch(err, /the server closed the stream: INVALID_ARGUMENT: not that\n$/);
   });
   await t.step("an end at a type that it does not serve", async () => {
     await using server = await badServer((stream) =>
       stream.onRequest(() => stream.end({ code: "INVALID_ARGUMENT", message: "no gateways" }))
     );
     const { err } = await run(server.address);
-    assertMatch(err, /INVALID_ARGUMENT: no gateways; --collection asks only for what you name\n$/);
+    assertMatch(
+      err,
+      /INVALID_ARGUMENT: no gateways; use --collection to request specific types\n$/,
+    );
   });
   await t.step("more than is taken", async () => {
     const err = await told(
       (stream) => stream.onRequest(() => send(stream, new Uint8Array(100_000))),
       { maxMessage: "10KiB" },
     );
-    assertMatch(err, /RESOURCE_EXHAUSTED.*; --max-message says how much is taken\n$/);
+    assertMatch(err, /RESOURCE_EXHAUSTED.*; increase --max-message\n$/);
   });
 });
 
@@ -321,5 +327,5 @@ Deno.test("probe: told to stop before there is an answer, it fails", async () =>
   await new Promise((resolve) => setTimeout(resolve, 100));
   probe.told.abort();
   assertEquals(await probe.code, 1);
-  assertMatch(probe.err.text, /stopped before there was an answer/);
+  assertMatch(probe.err.text, /interrupted while waiting for/);
 });

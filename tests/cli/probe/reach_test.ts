@@ -41,16 +41,16 @@ Deno.test("probe: TLS, mutual TLS, and each way in which it can fail", async (t)
       continue;
     }
     await t.step("an authority that the system does not know", async () => {
-      await refused(["--tls"], /signed by an authority that this system does not know/);
+      await refused(["--tls"], /signed by a CA that this system does not trust/);
     });
     await t.step("another name", async () => {
       await refused([...ca, "--server-name", "hub.example"], /not for hub\.example/);
     });
     await t.step("plaintext where TLS is spoken", async () => {
-      await refused(["--timeout", "5s"], /^error: 127\.0\.0\.1:\d+/);
+      await refused(["--timeout", "5s"], /^error: cannot connect to 127\.0\.0\.1:\d+/);
     });
     await t.step("a file that is not there", async () => {
-      await refused(["--ca", "/no/such.crt"], /\/no\/such\.crt (does not exist|is not there)/);
+      await refused(["--ca", "/no/such.crt"], /\/no\/such\.crt does not exist/);
     });
   }
 });

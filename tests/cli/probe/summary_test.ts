@@ -22,7 +22,7 @@ Deno.test("probe summary: a cluster is its type, and where its endpoints are", (
   const cases: [string, Any][] = [
     ["EDS", clusterCodec.pack({ name: "c", type: "EDS" })],
     [
-      "EDS, endpoints by EDS e, RING_HASH, TLS",
+      "EDS, EDS service name e, RING_HASH, TLS",
       clusterCodec.pack({
         name: "c",
         type: "EDS",
@@ -41,7 +41,7 @@ Deno.test("probe summary: a cluster is its type, and where its endpoints are", (
       }),
     ],
     [
-      "envoy.clusters.aggregate, of a, b, c, 2 more",
+      "envoy.clusters.aggregate, aggregates a, b, c, 2 more",
       clusterCodec.pack({
         clusterType: {
           name: "envoy.clusters.aggregate",
@@ -103,7 +103,7 @@ Deno.test("probe summary: routes are who calls, what is asked, and where it goes
   assertEquals(lines, [
     "a, a:80 /exact → x",
     "a, a:80 /p/* with user → v1 (80), v2 (20)",
-    "a, a:80 ~.*x → the program itself",
+    "a, a:80 ~.*x → non-forwarding action",
     "a, a:80 → no cluster",
     "b → no routes",
   ]);
@@ -140,8 +140,8 @@ Deno.test("probe summary: a listener is where it listens, and what becomes of wh
   assertEquals(lines, [
     "SNI a.example, tls → c",
     "to 240.0.0.1/32, to port 9, h2 → HTTP, routes 80",
-    "all else → echo",
-    "all else → no filters",
+    "default → echo",
+    "default → no filters",
   ]);
   const api = listenerCodec.pack({ apiListener: { apiListener: manager } });
   assertEquals(summarise(api), { text: "API listener, HTTP, routes 80", lines: [] });

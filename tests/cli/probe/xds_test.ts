@@ -155,11 +155,11 @@ Deno.test("probe: what is not there is said, as a failure", async () => {
   await using server = await ViewedServer.start(ROUTED);
   const missing = await run(server.address, { as: "grpc", resource: ["nobody:1"] });
   assertEquals(missing.code, 1);
-  assertMatch(missing.err, /the server does not have LDS nobody:1\n$/);
+  assertMatch(missing.err, /not found on the server: LDS nobody:1\n$/);
   // A server is silent about endpoints that do not exist: they may come.
   const silent = await run(server.address, { type: ["EDS"], resource: ["x"], timeout: "300ms" });
   assertEquals(silent.code, 1);
-  assertMatch(silent.err, /no answer within 300ms for EDS x\n$/);
+  assertMatch(silent.err, /timed out after 300ms waiting for EDS x\n$/);
 });
 
 Deno.test("probe: while it follows, what is not there may come", async () => {
@@ -170,7 +170,7 @@ Deno.test("probe: while it follows, what is not there may come", async () => {
     follow: true,
     format: "names",
   });
-  await until("it says so", () => probe.err.text.includes("does not have LDS orders"));
+  await until("it says so", () => probe.err.text.includes("not found on the server: LDS orders"));
   await server.configure(ROUTED + DATABASE);
   await until("endpoints", () => probe.out.text.includes("ClusterLoadAssignment/"));
   probe.told.abort();
@@ -256,5 +256,5 @@ Deno.test("probe: what a server chose within an xDS resource cannot reach the te
 Deno.test("probe: a name that is not there cannot reach the terminal raw either", async () => {
   await using server = await ViewedServer.start(ROUTED);
   const { err } = await run(server.address, { as: "grpc", resource: ["\x1b[2J"] });
-  assertStringIncludes(err, "does not have LDS \\u{1b}[2J");
+  assertStringIncludes(err, "not found on the server: LDS \\u{1b}[2J");
 });

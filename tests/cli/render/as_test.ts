@@ -93,17 +93,17 @@ Deno.test("render as: types and resources are chosen by name; what is not there 
   assertEquals([chosen.code, chosen.out], [0, "RouteConfiguration/50051\n"]);
   const none = await run({ types: ["RDS"], resources: ["50051", "9"] });
   assertEquals([none.code, none.out], [1, "RouteConfiguration/50051\n"]);
-  assertMatch(none.err, /^no RouteConfiguration for Envoys is named 9$/m);
+  assertMatch(none.err, /^RouteConfiguration 9 not found for Envoys$/m);
   const wrong = await run({ types: ["SDS"] });
   assertEquals([wrong.code, wrong.out], [2, ""]);
-  assertEquals(wrong.err, "error: --type is one of CDS, EDS, LDS, RDS, not SDS\n");
+  assertEquals(wrong.err, "error: invalid --type SDS: expected one of CDS, EDS, LDS, RDS\n");
 });
 
 Deno.test("render as: names are looked up only where that is asked for", async () => {
   const without = await run({ as: "dubbo", format: "text", types: ["EDS"] });
   assertMatch(
     without.err,
-    /^a server would look up billing\.example, other\.example for these clients; --resolve looks them up now$/m,
+    /^Pinnace resolves billing\.example, other\.example at run time; use --resolve to resolve them now$/m,
   );
   const asked: string[] = [];
   const look = (host: string) => {
@@ -116,7 +116,7 @@ Deno.test("render as: names are looked up only where that is asked for", async (
   const { code, out, err } = await run(options, look);
   assertEquals([code, asked.toSorted()], [0, ["billing.example", "other.example"]]);
   assertStringIncludes(out, "2 endpoints: 192.0.2.7:80, 192.0.2.8:80");
-  assertMatch(err, /^warning: other\.example is not found: no such name$/m);
+  assertMatch(err, /^warning: cannot resolve other\.example: no such name$/m);
   assert(!err.includes("--resolve"), err);
 });
 
@@ -159,11 +159,11 @@ Deno.test("render as: on the command line", async () => {
   assertEquals(code, 0);
   assertMatch(stdout, /^RouteConfiguration\/billing\.shop\.svc\.cluster\.local:80$/m);
   const wrong: [string[], string][] = [
-    [["--type", "CDS"], "--type goes with --as envoy, grpc or dubbo"],
-    [["--resolve"], "--resolve goes with --as"],
+    [["--type", "CDS"], "--type requires --as envoy, grpc or dubbo"],
+    [["--resolve"], "--resolve requires --as"],
     [["--as", "nginx"], "Allowed choices are envoy, grpc, dubbo"],
-    [["--as", "envoy", "default/orders"], "named by --resource"],
-    [["--as", "envoy", "--type", "SDS"], "--type is one of CDS, EDS, LDS, RDS"],
+    [["--as", "envoy", "default/orders"], "services share resources; use --resource"],
+    [["--as", "envoy", "--type", "SDS"], "invalid --type SDS: expected one of CDS, EDS, LDS, RDS"],
   ];
   for (const [args, message] of wrong) {
     const { code, stderr } = await pinnace("render", "--config", config, ...args);
@@ -179,6 +179,6 @@ Deno.test("render as: on a terminal it shows how many names are looked up, and c
   const look = () => Promise.resolve(["192.0.2.7"]);
   await renderAsWith(options, { out, err, lookup: look, signal: new AbortController().signal });
   const cleared = "\r\x1b[K";
-  assertStringIncludes(err.text, `${cleared}looking names up: 1 of 2${cleared}`);
+  assertStringIncludes(err.text, `${cleared}resolving DNS names: 1 of 2${cleared}`);
   assert(!err.text.endsWith("of 2"), err.text);
 });

@@ -50,18 +50,22 @@ Deno.test("render: each format says the same objects", async () => {
 
 Deno.test("render: what is not known is said with the nearest that is", async () => {
   const cases: [string[], number, string][] = [
-    [["--kind", "VirtualServices"], 2, "no kind VirtualServices; did you mean VirtualService?"],
-    [["--kind", "Pod"], 2, "no kind Pod; one of ServiceEntry, "],
+    [
+      ["--kind", "VirtualServices"],
+      2,
+      "unknown kind VirtualServices; did you mean VirtualService?",
+    ],
+    [["--kind", "Pod"], 2, "unknown kind Pod; expected one of ServiceEntry, "],
     [
       ["--collection", "istio/networking/v1beta1/gateways"],
       2,
       "did you mean istio/networking/v1alpha3/gateways?",
     ],
-    [["shop/biling"], 1, "no resource is named shop/biling; did you mean shop/billing?"],
-    [["billing"], 1, "no resource is named billing; did you mean shop/billing?"],
-    [["--kind", "VirtualService", "a/b"], 1, "no VirtualService is named a/b; names are"],
-    [["--as", "envoy", "--kind", "Gateway"], 2, "--kind is about objects of Istio"],
-    [["--resolve"], 2, "--resolve goes with --as"],
+    [["shop/biling"], 1, "resource shop/biling not found; did you mean shop/billing?"],
+    [["billing"], 1, "resource billing not found; did you mean shop/billing?"],
+    [["--kind", "VirtualService", "a/b"], 1, "VirtualService a/b not found; use namespace/name"],
+    [["--as", "envoy", "--kind", "Gateway"], 2, "--kind applies only to Istio objects"],
+    [["--resolve"], 2, "--resolve requires --as"],
   ];
   for (const [args, code, message] of cases) {
     const result = await render(...args);

@@ -77,7 +77,7 @@ Deno.test("store choice: the file name alone identifies only a readable config w
   using folder = await site();
   folder.remove("a/staging.yaml");
   const choose = () => folder.choose("b/staging.yaml", "a/data");
-  await assertRejects(choose, StoreError, "is not there");
+  await assertRejects(choose, StoreError, "does not exist");
   for (const text of [`instance: other\n${services("t")}`, "instance: other\nx: [\n"]) {
     folder.write("b/staging.yaml", text);
     await assertRejects(choose, StoreError, "belongs to");

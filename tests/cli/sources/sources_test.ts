@@ -37,7 +37,7 @@ services: [{ name: web, ports: [80/HTTP], endpoints: [10.0.0.${n}] }]
   for (
     const [name, error] of [["pod-2", "pod-2 is connected"], [
       "a/%2F?",
-      "no source a/%2F?;",
+      "unknown source a/%2F?;",
     ]] as const
   ) {
     const { code, stderr } = await sources("forget", name);

@@ -56,13 +56,16 @@ Deno.test("status: where nobody answers, or somebody else, it says so and gives 
   gone.close();
   const nobody = start({ admin: address });
   assertEquals([await nobody.code, nobody.out.text], [1, ""]);
-  assertStringIncludes(nobody.err.text, `error: no Pinnace answers on ${address}: `);
+  assertStringIncludes(nobody.err.text, `error: cannot reach Pinnace at ${address}: `);
   await using other = await admin(() => ({ version: "9" }) as Status);
   const another = start({ admin: other.address });
   assertEquals(await another.code, 1);
-  assertStringIncludes(another.err.text, "is no Pinnace of this version");
+  assertStringIncludes(another.err.text, "not a compatible Pinnace version");
   const wrong = start({ admin: "localhost" });
-  assertEquals([await wrong.code, wrong.err.text], [1, "error: localhost is not host:port\n"]);
+  assertEquals([await wrong.code, wrong.err.text], [
+    1,
+    "error: invalid address localhost: expected host:port\n",
+  ]);
 });
 
 Deno.test("status: off loopback the token comes from --token-file, or from the store", async () => {
@@ -74,10 +77,10 @@ Deno.test("status: off loopback the token comes from --token-file, or from the s
   }
   const without = start({ admin: at });
   assertEquals(await without.code, 1);
-  assertMatch(without.err.text, /needs `authorization.*say --store or --token-file/);
+  assertMatch(without.err.text, /send `authorization.*use --store or --token-file/);
   const missing = start({ admin: at, tokenFile: `${dir.path}/nope` });
   assertEquals(await missing.code, 1);
-  assertMatch(missing.err.text, /nope is not there/);
+  assertMatch(missing.err.text, /nope does not exist/);
 });
 
 Deno.test("status: on a terminal a watch draws in place, cut to its size, and leaves it as it was", async () => {
@@ -148,7 +151,7 @@ Deno.test("status: a watch outlives the process it watches, and says that it is 
   const { out, told, code } = start({ admin: address, watch: true, format: "json" });
   await until("the first", () => out.text.includes("\n"));
   await server[Symbol.asyncDispose]();
-  await until("it is away", () => out.text.includes('{"error":"no Pinnace answers on'));
+  await until("it is away", () => out.text.includes('{"error":"cannot reach Pinnace at'));
   await using _ = await admin(status, "127.0.0.1", Number(address.split(":")[1]));
   await until("it is back", () => out.text.trim().split("\n").length >= 3);
   told.abort();
@@ -203,8 +206,8 @@ Deno.test("snapshots: what the guard holds back of ourselves and of sources is l
   const { code, stdout } = await pinnace("snapshots", "list", "--admin", server.address);
   assertEquals([code, stdout.split("\n")], [0, [
     `${shown.rollout.waves[0]!.snapshot}  not in the history  wave 1 (settled)`,
-    "held  held back: it would remove too much",
-    "h1  held back, of edge\\u{1b}[2J: it would remove too much",
+    "held  needs confirmation: it would remove too much",
+    "h1  needs confirmation (edge\\u{1b}[2J): it would remove too much",
     "",
   ]]);
 });

@@ -27,16 +27,16 @@ Deno.test("status table: the whole of it", () => {
   assertEquals(
     lines(),
     [
-      "edge-1  pinnace 0.1.0, up 1m, listening on 127.0.0.1:15010, [::]:15012 (TLS), taking from sources on [::]:9901 (TLS)",
+      "edge-1  pinnace 0.1.0, up 1m, listening on 127.0.0.1:15010, [::]:15012 (TLS), accepting sources on [::]:9901 (TLS)",
       `snapshot ${id}, published 49s ago, saved: 1 service; ServiceEntry 1`,
       "configuration loaded 10ms ago: 1 error, 0 warnings",
       "alert: held for 10ms: it would remove too much",
-      "certificate of listen (CN=edge) ends in 1d: no such file",
-      "certificate of pull xds://hub.example:15010: /tls/hub does not exist",
+      "certificate for listen (CN=edge) expires in 1d: no such file",
+      "certificate for pull xds://hub.example:15010: /tls/hub does not exist",
       "",
       "PEERS",
       "ADDRESS      NODE      IDENTITY                                       PROTOCOL  AS             COLLECTION  SENT  ACKED  UNACKED  LAST NACK",
-      "192.0.2.1:1  istiod-1  spiffe://example.org/ns/istio-system/sa/istiod  ads       istio, wave 2  t           -     -      70ms     1 held back: no",
+      "192.0.2.1:1  istiod-1  spiffe://example.org/ns/istio-system/sa/istiod  ads       istio, wave 2  t           -     -      70ms     1 parked: no",
       "",
       "SINKS",
       "NAME    ADDRESS              STATE       FOR  TRIES  NEXT    LAST ERROR",
@@ -46,11 +46,11 @@ Deno.test("status table: the whole of it", () => {
       "",
       "SOURCES",
       "NAME                                      VIA      ADDRESS            STATE      FOR  LAST PUSH  RESOURCES       PROBLEM",
-      "spiffe://example.org/edge/fra (edge-fra)  receive  192.0.2.9:40000    connected  5s   4s ago     ServiceEntry 3  refused: shop/a: no host",
+      "spiffe://example.org/edge/fra (edge-fra)  receive  192.0.2.9:40000    connected  5s   4s ago     ServiceEntry 3  rejected: shop/a: no host",
       "xds://hub.example:15010                   pull     hub.example:15010  waiting    9s                              connection refused",
       "",
       "CHANGES",
-      "SEQ  AGE  SERVICES  RESOURCES  ANSWERS       CAUSE",
+      "SEQ  AGE  SERVICES  RESOURCES  RESPONSES     CAUSE",
       "1    49s  +1 ~0 -0  +1 ~0 -0   1 ACK, in 1s  services.yaml",
     ].map((line, at) => at === 8 || at === 18 ? lines()[at]! : line),
   );
@@ -118,7 +118,7 @@ Deno.test("status table: of many subscriptions the one to look at speaks, with -
   const each = lines({ peers: peerOf({ subscriptions }) }, { verbose: true });
   assertEquals(each.slice(at + 3, at + 5).map((line) => line.trim().split(/ +/)), [
     ["Gateway", "g1", "g1"],
-    ["ServiceEntry", "01234567", "fedcba98", "waits"],
+    ["ServiceEntry", "01234567", "fedcba98", "pending"],
   ]);
   const refused = [
     subscriptions[1]!,
@@ -134,10 +134,10 @@ Deno.test("status table: certificates are shown when they end soon or are in tro
     lines({ certificates }).filter((line) => line.startsWith("certificate"));
   assertEquals(shown([{ ...one, notAfter: after(31) }]), []);
   assertEquals(shown([{ ...one, notAfter: after(10) }]), [
-    "certificate of listen (CN=a) ends in 10d",
+    "certificate for listen (CN=a) expires in 10d",
   ]);
   assertEquals(shown([{ ...one, notAfter: after(-2) }]), [
-    "certificate of listen (CN=a) ended 2d ago",
+    "certificate for listen (CN=a) expired 2d ago",
   ]);
 });
 
@@ -162,10 +162,10 @@ Deno.test("status table: whom there is something to see to comes first, at 80 co
   assertMatch(narrow[at + 2]!, /^192\.0\.2\.45:/);
   assertEquals(narrow[at + 3], "  last NACK: shop/a: no host, spiffe://example.org/sink/45");
   assertMatch(narrow[at + 4]!, /^192\.0\.2\.40:.* 1m15s$/);
-  assertEquals(narrow[at + 5], "  no answer for 1m15s, spiffe://example.org/sink/40");
+  assertEquals(narrow[at + 5], "  unacked for 1m15s, spiffe://example.org/sink/40");
   assertMatch(narrow[at + 6]!, /^192\.0\.2\.0:/);
   assertMatch(narrow[at + 7]!, /^192\.0\.2\.1:/); // nothing to say of the one before
-  assertStringIncludes(narrow.join("\n"), "  refused: shop/a: no host\n"); // of a source
+  assertStringIncludes(narrow.join("\n"), "  rejected: shop/a: no host\n"); // of a source
 
   const wide = lines({ peers: manyPeers() }, { width: 200 });
   assertMatch(wide[at + 2]!, /^192\.0\.2\.45:.* shop\/a: no host$/);
@@ -185,15 +185,18 @@ Deno.test("status table: on a small screen every section is seen, with how much 
 Deno.test("status table: a port that is not open, or takes nobody, says so", () => {
   const port = { address: "a:1", use: "peers", tls: true, alive: false } as const;
   const [head] = lines({ listen: [{ ...port, problem: "no tls.crt" }, { ...port, tls: false }] });
-  assertStringIncludes(head!, "listening on a:1 (TLS, not open yet), a:1 (takes no connections)");
+  assertStringIncludes(
+    head!,
+    "listening on a:1 (TLS, not open yet), a:1 (not accepting connections)",
+  );
 });
 
 Deno.test("status table: before anything is published it says so", () => {
   const { snapshot: _, reload: __, ...bare } = status();
   const empty = { peers: [], sinks: [], sources: [], events: [], certificates: [], alerts: [] };
   assertEquals(statusLines({ ...bare, ...empty, findings: [], listen: [] }, PLAIN), [
-    "edge-1  pinnace 0.1.0, up 1m, no port open",
-    "nothing is published yet",
+    "edge-1  pinnace 0.1.0, up 1m, no open ports",
+    "no snapshot published yet",
   ]);
 });
 

@@ -15,7 +15,7 @@ async function validate(files: TempFolder, text: string): Promise<string[]> {
   assertEquals(code, 0, stdout);
   const lines = stdout.replaceAll(`${files.path}/`, "").split("\n").filter((line) => line !== "");
   const count = lines.length === 1 ? "1 warning" : `${lines.length} warnings`;
-  assertMatch(stderr, new RegExp(lines.length === 0 ? "1 file: fine" : `0 errors, ${count}\n`));
+  assertMatch(stderr, new RegExp(lines.length === 0 ? "1 file: OK" : `0 errors, ${count}\n`));
   return lines;
 }
 
@@ -65,14 +65,14 @@ receive:
   ]);
   for (const line of lines) assertMatch(line, / \[config\/files\]$/);
   const said = [
-    /the key other\.key is not that of the certificate tls\.crt; /,
+    /the key other\.key does not match the certificate tls\.crt; /,
     /nowhere does not exist; /,
-    /the key other\.key is not that of the certificate tls\.crt; /,
-    /token holds no certificate; /,
+    /the key other\.key does not match the certificate tls\.crt; /,
+    /token contains no certificate; /,
     /the token file empty is empty/,
     /the token file gone does not exist/,
     /none\.key does not exist; /,
-    /the sources edge-a and edge-b have the same token/,
+    /sources edge-a and edge-b have the same token/,
     /the token file lost does not exist/,
   ];
   said.forEach((pattern, at) => assertMatch(lines[at]!, pattern));

@@ -17,7 +17,7 @@ function bench() {
 
 Deno.test("restart needs: a change is said once, another again, its return as good news", () => {
   const { needs, said } = bench();
-  const warning = "WARN config a change of `admin` takes effect at the next start";
+  const warning = "WARN config changing `admin` requires a restart";
   const first = { ...SETTINGS, admin: "127.0.0.1:1" };
   needs.configured(first);
   assertEquals(said(), [warning]);
@@ -27,7 +27,7 @@ Deno.test("restart needs: a change is said once, another again, its return as go
   assertEquals(said(), [warning]);
   needs.configured(SETTINGS);
   assertEquals(said(), [
-    "INFO config `admin` is as it was at the start; no restart is needed for it",
+    "INFO config `admin` is back to its startup value; no restart is needed for it",
   ]);
 });
 
@@ -37,7 +37,7 @@ Deno.test("restart needs: an admin listener taken out is a change like others", 
   needs.applied(opened);
   const { admin: _, ...without } = opened;
   needs.configured(without);
-  assertEquals(said(), ["WARN config a change of `admin` takes effect at the next start"]);
+  assertEquals(said(), ["WARN config changing `admin` requires a restart"]);
 });
 
 Deno.test("restart needs: the receiver waits for a start; sinks, peers and what is pulled from do not", () => {
@@ -61,7 +61,7 @@ Deno.test("restart needs: the receiver waits for a start; sinks, peers and what 
     collections: [],
   } as const;
   needs.configured({ ...SETTINGS, receive });
-  const warning = "WARN config a change of `receive` takes effect at the next start";
+  const warning = "WARN config changing `receive` requires a restart";
   assertEquals(said(), [warning]);
   needs.configured({
     ...SETTINGS,
@@ -70,7 +70,7 @@ Deno.test("restart needs: the receiver waits for a start; sinks, peers and what 
   assertEquals(said(), [], "who may come in is live");
   needs.configured(SETTINGS);
   assertEquals(said(), [
-    "INFO config `receive` is as it was at the start; no restart is needed for it",
+    "INFO config `receive` is back to its startup value; no restart is needed for it",
   ]);
 });
 
@@ -81,7 +81,7 @@ Deno.test("restart needs: of the limits those on peers wait for a start", () => 
   assertEquals(said(), []);
   needs.configured({ ...SETTINGS, limits: { ...limits, message: 1, names: 1 } });
   assertEquals(said(), [
-    "WARN config a change of `limits.message` takes effect at the next start",
-    "WARN config a change of `limits.names` takes effect at the next start",
+    "WARN config changing `limits.message` requires a restart",
+    "WARN config changing `limits.names` requires a restart",
   ]);
 });

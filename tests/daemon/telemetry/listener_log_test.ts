@@ -21,7 +21,7 @@ Deno.test("listener log: of each client that is refused there is a line in a whi
     `${refusal}handshake peer=192.0.2.2 detail="a certificate expired"`,
     `${refusal}allow peer=192.0.2.1 detail="spiffe://example.org/a is none of those allowed"`,
     `${refusal}address peer=192.0.2.1`,
-    "WARN  listener  connection ended: its peer broke the rules of HTTP/2  reason=frame_size " +
+    "WARN  listener  connection closed: peer violated the HTTP/2 protocol  reason=frame_size " +
     'peer=192.0.2.1 detail="too large"',
   ]);
   now = 10_000;
@@ -37,7 +37,7 @@ Deno.test("listener log: who calls itself something else each time fills no log 
   assertEquals(lines.length, 6);
   assertEquals(
     lines[5],
-    "WARN  listener  connection refused: too many to name each  reason=handshake",
+    "WARN  listener  connection refused: too many to log individually  reason=handshake",
   );
   refused?.("handshake", "192.0.2.2", "a certificate expired");
   assertEquals(lines.length, 7);

@@ -16,7 +16,7 @@ Deno.test("log: a peer that refuses in a loop is one warning a type, and the oth
   sessions.event(peer(1), nack("b"));
   sessions.event({ ...peer(2), address: "192.0.2.2:1" }, nack("a"));
   assertEquals(lines.length, 3);
-  assertMatch(lines[0]!, /refused by the peer \(NACK\).*type=a .*reason="because 0"/);
+  assertMatch(lines[0]!, /rejected by the peer \(NACK\).*type=a .*reason="because 0"/);
   now = 10_000;
   sessions.event(peer(1), nack("a"));
   assertMatch(lines[3]!, /type=a .*unsaid=99/);
@@ -42,7 +42,7 @@ Deno.test("log: a client that does not follow is one warning in a while, with wh
   const sessions = logSessions(log, { now: () => now });
   for (let i = 0; i < 3; i++) sessions.transitionOverdue(peer(1), "clusters");
   assertEquals(lines.length, 1);
-  assertMatch(lines[0]!, /^WARN .*did not follow .*phase=clusters$/);
+  assertMatch(lines[0]!, /^WARN .*did not move to the new clusters .*phase=clusters$/);
   now = 10_000;
   sessions.transitionOverdue(peer(1), "routes");
   assertMatch(lines[1]!, /phase=routes unsaid=2$/);
@@ -61,9 +61,9 @@ Deno.test("log: a change that goes unanswered is a warning, all answered is none
   say({ acks: 0, nacks: 0, lost: 1, waiting: 0, late: true, slowest: 0 });
   say({ acks: 4, nacks: 0, lost: 0, waiting: 0, late: false, slowest: 9 });
   assertEquals(lines, [
-    "WARN  peer  the change goes unanswered by some peers  acks=3 waiting=1 ms=12",
-    "INFO  peer  the peers that were waited for have answered or are gone  acks=0 lost=1 ms=0",
-    "INFO  peer  every peer has answered the change  acks=4 ms=9",
+    "WARN  peer  some peers have not responded to the change  acks=3 waiting=1 ms=12",
+    "INFO  peer  slow peers have responded or disconnected  acks=0 lost=1 ms=0",
+    "INFO  peer  all peers have responded to the change  acks=4 ms=9",
   ]);
 });
 
@@ -103,5 +103,5 @@ Deno.test("log: a peer that makes up types fills no log, and hides nobody else",
   for (let i = 0; i < 1000; i++) sessions.event(peer(1), nack(`type-${i}`));
   sessions.event({ ...peer(2), address: "192.0.2.2:1" }, nack("a"));
   assertEquals(lines.length, 202);
-  assertMatch(lines[200]!, /NACKs: too many to name each/);
+  assertMatch(lines[200]!, /NACKs: too many to log individually/);
 });

@@ -18,7 +18,7 @@ Deno.test("log: TLS files in trouble are said with what would be right, and when
   tlsProblem("[::]:15012", undefined);
   assertEquals(lines, [
     'WARN  tls  it ends soon  use="listen [::]:15012" hint="renew it"',
-    'INFO  tls  the TLS files are as they should be again  use="listen [::]:15012"',
+    'INFO  tls  TLS files are valid again  use="listen [::]:15012"',
   ]);
 });
 
@@ -27,7 +27,7 @@ Deno.test("log: new TLS files are said with whose certificate it is and how long
   const notAfter = Date.parse("2030-01-02T03:04:05Z");
   logPorts(log, "receive").rotated("[::]:9901", { subject: "hub.example", notBefore: 0, notAfter });
   assertEquals(lines, [
-    'INFO  tls  new TLS files are in use  use="receive [::]:9901" subject=hub.example ' +
+    'INFO  tls  reloaded TLS files  use="receive [::]:9901" subject=hub.example ' +
     "notAfter=2030-01-02T03:04:05.000Z",
   ]);
 });
@@ -38,9 +38,9 @@ Deno.test("log: what is not protected of a port is a warning that names the port
   exposed("0.0.0.0:9901", "plaintext");
   exposed("0.0.0.0:9901", "unproven");
   assertEquals(lines, [
-    "WARN  listener  plaintext off loopback, as `insecure: true` has it: it can be read and changed " +
-    "on its way  receive=0.0.0.0:9901",
-    "WARN  listener  no source need prove who it is, as `insecure: true` has it: each is believed its " +
+    "WARN  listener  plaintext on a non-loopback address (insecure: true); traffic can be read " +
+    "and modified  receive=0.0.0.0:9901",
+    "WARN  listener  source authentication is disabled (insecure: true); any source can claim any " +
     "name  receive=0.0.0.0:9901",
   ]);
 });
@@ -51,8 +51,8 @@ Deno.test("log: a port that died is an error, until it takes connections again",
   dead("[::]:15012");
   revived("[::]:15012");
   assertEquals(lines, [
-    'ERROR listener  the port takes no connections; it is opened anew until it does  listen="[::]:15012"',
-    'INFO  listener  the port takes connections again  listen="[::]:15012"',
+    'ERROR listener  port is not accepting connections; reopening it  listen="[::]:15012"',
+    'INFO  listener  port is accepting connections again  listen="[::]:15012"',
   ]);
 });
 
@@ -62,7 +62,7 @@ Deno.test("log: a port that waits for its TLS files is an error with the reason,
   waiting("[::]:9901", "the key is not that of the certificate");
   opened("[::]:9901");
   assertEquals(lines, [
-    'ERROR listener  the port is not open; it is opened as soon as that is mended  receive="[::]:9901" reason="the key is not that of the certificate"',
-    'INFO  listener  the port is open now  receive="[::]:9901"',
+    'ERROR listener  cannot open port; retrying  receive="[::]:9901" reason="the key is not that of the certificate"',
+    'INFO  listener  port opened  receive="[::]:9901"',
   ]);
 });

@@ -42,5 +42,8 @@ Deno.test("log: a source that is held back again and again is said once in a whi
   assertEquals(lines.length, 6);
   await clock.advance(10_000);
   assertEquals(lines.length, 7);
-  assertMatch(lines[6]!, /held back: .*id=h99 source=edge .*snapshots confirm h99" unsaid=194$/);
+  assertMatch(
+    lines[6]!,
+    /update needs confirmation: .*id=h99 source=edge .*snapshots confirm h99" unsaid=194$/,
+  );
 });

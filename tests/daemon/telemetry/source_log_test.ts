@@ -23,9 +23,9 @@ Deno.test("log: sources that come, go and are refused", () => {
   say({ kind: "forgotten", name, why: "expired" });
   assertEquals(lines.map((line) => line.split("  ").slice(0, 3).join("|")), [
     "INFO|source|source connected",
-    "WARN|source|a source's push is refused (NACK)",
-    "WARN|source|source away; what it gave last stays",
-    'ERROR source|what a source gave is not saved; it is served all the same|source=spiffe://example.org/edge error="disk full"',
+    "WARN|source|rejected a push from the source (NACK)",
+    "WARN|source|source disconnected; keeping its resources",
+    'ERROR source|cannot save the source\'s resources; serving them anyway|source=spiffe://example.org/edge error="disk full"',
     "INFO|source|source forgotten",
   ]);
   assertMatch(lines[1]!, /reason="shop\/a: no host"$/);
@@ -36,7 +36,7 @@ Deno.test("log: who is not let in as a source, and why, once in a while", () => 
   const observer = logReceiver(log);
   for (let i = 0; i < 5; i++) observer.denied("192.0.2.1:1", "no rule of `receive.from` names it");
   assertEquals(lines.length, 1);
-  assertMatch(lines[0]!, /a source is not let in .*peer=192\.0\.2\.1:1 reason="no rule/);
+  assertMatch(lines[0]!, /access denied for source .*peer=192\.0\.2\.1:1 reason="no rule/);
 });
 
 Deno.test("log: a server that we pull from is said to be away once, and when it is back", () => {
@@ -54,8 +54,8 @@ Deno.test("log: a token that cannot be used is said, and when it can again", () 
   say("edge-fra", "/tokens/edge-fra is empty");
   say("edge-fra", undefined);
   assertEquals(lines, [
-    'WARN  source  the source\'s token cannot be used  source=edge-fra problem="/tokens/edge-fra is empty"',
-    "INFO  source  the token is as it should be again  source=edge-fra",
+    'WARN  source  cannot use the source token  source=edge-fra problem="/tokens/edge-fra is empty"',
+    "INFO  source  source token is usable again  source=edge-fra",
   ]);
 });
 
@@ -71,9 +71,9 @@ Deno.test("log: a source that comes and goes in a loop is a line in a while, the
   say({ kind: "connected", name: "other", address: "192.0.2.2:1" });
   assertEquals(lines.map((line) => line.split(/ {2,}/)[2]), [
     "source connected",
-    "source away; what it gave last stays",
+    "source disconnected; keeping its resources",
     "source connected",
-    "source away; what it gave last stays",
+    "source disconnected; keeping its resources",
     "source connected",
   ]);
   await clock.advance(10_000);
@@ -93,7 +93,7 @@ Deno.test("log: streams of a source that end in a loop, and sets of its that are
   observer.closed(stream("other", 100), "reason");
   assertEquals(lines.map((line) => line.split(/ {2,}/)[2]), [
     "stream ended",
-    "taken, and held back: it would remove too much",
+    "source update needs confirmation: it deletes too many resources",
     "stream ended",
   ]);
 });
@@ -107,7 +107,7 @@ Deno.test("log: what a source is not asked for is a warning, once in a while", (
   const collections = () => [one, { ...one, collection: "a/b/v1/d", askedAgainAt: 9 }];
   for (let i = 0; i < 5; i++) observer.opened({ ...stream("edge", i), collections });
   assertEquals(lines.length, 1);
-  assertMatch(lines[0]!, /^WARN .* ended earlier streams .*source=edge collections=.*a\/b\/v1\/d/);
+  assertMatch(lines[0]!, /^WARN .* closed earlier streams .*source=edge collections=.*a\/b\/v1\/d/);
 });
 
 const PUSHED = { kind: "pushed", type: "t", resources: 3, removed: 20, held: true } as const;
