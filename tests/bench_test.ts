@@ -17,23 +17,23 @@ const verdictOf = (file: number) =>
     floor: spreadsOf([{ publish: 100 }]),
   });
 
-Deno.test("bench: our median is held against the best rival's", () => {
+Deno.test("bench: compares the Pinnace median with the best alternative", () => {
   assertEquals(verdictOf(50).best, { rival: "floor", theirs: 100, ratio: 0.5 });
   assertEquals([verdictOf(50).met, verdictOf(51).met], [true, false]);
 });
 
-Deno.test("bench: the gate fails where a ratio is worse by half in every try", () => {
+Deno.test("bench: the check fails if a ratio regresses by over 50% in every run", () => {
   const passes = (...tries: number[]) =>
     compare([verdictOf(20)], tries.map((one) => [verdictOf(one)]))[0]!.ok;
   assertEquals([passes(29), passes(31, 29), passes(31, 40), passes()], [true, true, false, false]);
 });
 
-Deno.test("bench: the fit tells linear from quadratic", () => {
+Deno.test("bench: the fitted exponent distinguishes linear from quadratic", () => {
   assertAlmostEquals(exponent([[1, 3], [10, 30], [100, 300]]), 1);
   assertAlmostEquals(exponent([[1, 3], [10, 300]]), 2);
 });
 
-Deno.test("bench: every work has a committed result, and the page shows just those", () => {
+Deno.test("bench: every workload has a committed result, and docs/performance.md matches", () => {
   const [results, page] = [
     JSON.parse(read("../bench/results.json")),
     read("../docs/performance.md"),
@@ -43,7 +43,7 @@ Deno.test("bench: every work has a committed result, and the page shows just tho
   assertEquals(bare(withTables(page, results)), bare(page));
 });
 
-Deno.test("bench: the gate refuses a work that has no ratio", () => {
+Deno.test("bench: the check rejects a workload without a ratio", () => {
   const verdicts = [{ figure: "file", most: 1, ours: 1, met: true }] as const;
   for (const result of [undefined, { machine: "", measured: {}, verdicts }]) {
     assertThrows(() => committedRatios("file", result), Error, "no ratio for file");
@@ -51,7 +51,7 @@ Deno.test("bench: the gate refuses a work that has no ratio", () => {
 });
 
 Deno.test(
-  "bench: a signal leaves no process and no folder",
+  "bench: a signal cleans up child processes and the temporary folder",
   { ignore: Deno.build.os !== "linux" },
   async () => {
     const folder = await Deno.makeTempDir();
@@ -70,7 +70,7 @@ Deno.test(
     bench.signal("SIGTERM");
     await bench.end();
     const look = new Deno.Command("readlink", { args: [`/proc/${bench.objects[0]!.pid}/exe`] });
-    await until(() => !look.outputSync().success, "the server is gone");
+    await until(() => !look.outputSync().success, "the server has exited");
     assertEquals(existsSync(folder), false);
   },
 );

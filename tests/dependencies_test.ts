@@ -4,7 +4,7 @@ import { imports, ROOT, sources } from "./source_files.ts";
 const map: Record<string, string> = JSON.parse(Deno.readTextFileSync(`${ROOT}/deno.json`)).imports;
 const docs = Deno.readTextFileSync(`${ROOT}/docs/dependencies.md`);
 
-/** Packages in the first column of the tables of a section. */
+/** Returns the packages in the first column of a section's tables. */
 function explained(heading: string): string[] {
   const section = docs.split(/^## /m).find((part) => part.startsWith(heading));
   assert(section !== undefined, `docs/dependencies.md has no section "${heading}"`);
@@ -12,7 +12,7 @@ function explained(heading: string): string[] {
     .flatMap((row) => [...row.split("|")[1]!.matchAll(/`([^`]+)`/g)].map(([, name]) => name!));
 }
 
-/** Packages of the import map that the files import. */
+/** Returns the packages in the import map that these folders import. */
 function used(...folders: string[]): string[] {
   const specifiers = folders.flatMap(sources).flatMap(imports).map(({ to }) => to);
   return Object.keys(map).filter((name) =>
@@ -20,7 +20,7 @@ function used(...folders: string[]): string[] {
   );
 }
 
-Deno.test("dependencies: docs/dependencies.md explains each package of the import map, no other", () => {
+Deno.test("dependencies: docs/dependencies.md lists exactly the packages of the import map", () => {
   assertEquals(
     [
       ...explained("In the program"),
@@ -31,7 +31,7 @@ Deno.test("dependencies: docs/dependencies.md explains each package of the impor
   );
 });
 
-Deno.test("dependencies: each package is used where docs/dependencies.md says", () => {
+Deno.test("dependencies: each package is listed in the section where it is used", () => {
   const program = used("lib", "main.ts");
   assertEquals(explained("In the program").toSorted(), program.toSorted());
   const scripts = explained("In scripts and their tests");
@@ -41,7 +41,7 @@ Deno.test("dependencies: each package is used where docs/dependencies.md says", 
   assertEquals(scripts.toSorted(), others.filter((name) => !tests.includes(name)).toSorted());
 });
 
-Deno.test("dependencies: versions are exact, but for the linked packages", () => {
+Deno.test("dependencies: versions are exact, except for linked packages", () => {
   const links: string[] = JSON.parse(Deno.readTextFileSync(`${ROOT}/deno.json`)).links;
   const linked = links.map((link) =>
     JSON.parse(Deno.readTextFileSync(`${ROOT}/${link}/deno.json`)).name

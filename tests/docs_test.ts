@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { ROOT } from "./source_files.ts";
 
-Deno.test("docs: every decision is in the list of decisions, in order, under its number", () => {
+Deno.test("docs: the ADR index lists every decision in order, under its number", () => {
   const folder = `${ROOT}/docs/adr`;
   const files = [...Deno.readDirSync(folder)].map(({ name }) => name)
     .filter((name) => name !== "README.md").sort();
@@ -11,6 +11,6 @@ Deno.test("docs: every decision is in the list of decisions, in order, under its
   rows.forEach(([, number, file], at) => {
     assertEquals([Number(number), Number(file!.slice(0, 4))], [at + 1, at + 1]);
     const title = Deno.readTextFileSync(`${folder}/${file}`).split("\n")[0]!;
-    assert(title.startsWith(`# ${number}. `), `${file} begins with ${title}`);
+    assert(title.startsWith(`# ${number}. `), `${file} has the title ${title}`);
   });
 });

@@ -9,14 +9,14 @@ const names = [...Deno.readDirSync(FOLDER)].filter(({ isDirectory }) => isDirect
   .map(({ name }) => name).sort();
 
 for (const name of names) {
-  Deno.test(`examples: ${name} is free of errors and warnings`, () => {
+  Deno.test(`examples: ${name} has no errors or warnings`, () => {
     const { findings, manifests } = readConfig(`${FOLDER}/${name}/pinnace.yaml`);
     assertEquals(findings.map(formatFinding), []);
-    assert(manifests.length > 0, "it shows manifests");
+    assert(manifests.length > 0, "the example has manifests");
   });
 }
 
-Deno.test("examples: the list of them names each, and nothing else", () => {
+Deno.test("examples: the README lists exactly the existing examples", () => {
   const text = Deno.readTextFileSync(`${FOLDER}/README.md`);
   const listed = [...text.matchAll(/^\| `([a-z-]+)` /gm)].map(([, name]) => name!);
   assertEquals(listed.toSorted(), names);

@@ -1,5 +1,5 @@
 /**
- * Source text for workers that must not answer.
+ * Source code for workers that must never respond.
  *
  * @module
  */

@@ -49,7 +49,7 @@ function allowed({ from, to, typesOnly }: Import): boolean {
 
 Deno.test("imports: folders import only from lower layers", () => {
   const inside = all.filter(({ to }) => /^(lib|proto)\/|^main\.ts$/.test(to));
-  assert(inside.length > 30, "the walk finds the program's imports");
+  assert(inside.length > 30, "the scan finds the program's imports");
   assertEquals(inside.filter((one) => !allowed(one)).map(({ from, to }) => `${from} → ${to}`), []);
 });
 
@@ -62,7 +62,7 @@ Deno.test("imports: no folder has too many files", () => {
   assertEquals([...folders.keys()].filter((one) => folders.get(one)!.length > MAX_FILES), []);
 });
 
-Deno.test("imports: packages are those of the import map, none of the tests'", () => {
+Deno.test("imports: the program uses only non-test packages from the import map", () => {
   const map = JSON.parse(Deno.readTextFileSync(`${ROOT}/deno.json`)).imports;
   const named = (to: string, name: string) => to === name || to.startsWith(`${name}/`);
   const packages = all.filter(({ to }) => !/^(lib|proto|vendor)\/|^main\.ts$|^node:/.test(to));
@@ -72,7 +72,7 @@ Deno.test("imports: packages are those of the import map, none of the tests'", (
   assertEquals(testing.map(({ from, to }) => `${from} → ${to}`), []);
 });
 
-Deno.test("imports: each file imported exists, and none leaves the program", () => {
+Deno.test("imports: every imported file exists and is part of the program", () => {
   const files = new Set([...sources("lib"), ...sources("proto"), ...sources("main.ts")]
     .map(({ path }) => path));
   const relative = all.filter(({ to }) => to.endsWith(".ts"));
@@ -96,7 +96,7 @@ Deno.test("imports: there are no cycles, types included", () => {
   for (const file of next.keys()) assertEquals(cycle(file, []), undefined);
 });
 
-Deno.test("imports: the walk sees every way to import", () => {
+Deno.test("imports: the scan recognises every import form", () => {
   const text = [
     'import { a } from "./a.ts";',
     'import type { B } from "../wire/b.ts";',
@@ -124,7 +124,7 @@ Deno.test("imports: the walk sees every way to import", () => {
   ]);
 });
 
-Deno.test("imports: a wrong direction is caught", () => {
+Deno.test("imports: the layer check rejects forbidden imports", () => {
   const one = (from: string, to: string, typesOnly = false) => allowed({ from, to, typesOnly });
   assert(!one("lib/model/kind.ts", "lib/wire/hash.ts"));
   assert(!one("lib/config/load.ts", "lib/convert/convert.ts", true));

@@ -7,12 +7,12 @@ const unit = Deno.readTextFileSync(`${ROOT}/packaging/pinnace.service`);
 const container = Deno.readTextFileSync(`${ROOT}/packaging/Containerfile`);
 const install = Deno.readTextFileSync(`${ROOT}/docs/install.md`);
 
-/** What the unit sets, by key; a key may be there again and again. */
+/** Returns every value of a key in the systemd unit. Keys can repeat. */
 function settings(key: string): string[] {
   return [...unit.matchAll(new RegExp(`^${key}=(.*)$`, "gm"))].map(([, value]) => value!);
 }
 
-/** Instructions of the container file, those that go over lines as one. */
+/** The Containerfile instructions, with continuation lines joined. */
 const instructions = container.replaceAll(/\\\n\s*/g, "").split("\n")
   .filter((line) => /^[A-Z]+ /.test(line))
   .map((line) => [line.slice(0, line.indexOf(" ")), line.slice(line.indexOf(" ") + 1)] as const);
@@ -21,7 +21,7 @@ function instruction(name: string): string[] {
   return instructions.filter(([key]) => key === name).map(([, value]) => value);
 }
 
-Deno.test("packaging: the unit gives the service its store, its files and nothing else", () => {
+Deno.test("packaging: the systemd unit is sandboxed to its configuration and store", () => {
   const must: Readonly<Record<string, string>> = {
     User: "pinnace",
     StateDirectory: "pinnace",
@@ -60,7 +60,7 @@ fullTest("packaging: systemd-analyze accepts the unit and rates its exposure low
   assertEquals(judged.code, 0, new TextDecoder().decode(judged.stdout));
 });
 
-Deno.test("packaging: the container runs as a number, writes to its volume alone, and has no shell to call", () => {
+Deno.test("packaging: the container has a numeric user, one volume and needs no shell", () => {
   assertEquals(instruction("USER"), ["65532:65532"]);
   assertEquals(instruction("VOLUME"), ["/var/lib/pinnace"]);
   assertEquals(instruction("RUN"), []);
@@ -69,7 +69,11 @@ Deno.test("packaging: the container runs as a number, writes to its volume alone
   }
   const [health] = instruction("HEALTHCHECK");
   assertMatch(health!, /CMD \["\/usr\/local\/bin\/pinnace", "status"/);
-  assertMatch(health!, /"--store", "\/var\/lib\/pinnace"/, "the admin token is there");
+  assertMatch(
+    health!,
+    /"--store", "\/var\/lib\/pinnace"/,
+    "the health check needs the admin token",
+  );
   for (const copied of instruction("COPY")) {
     const from = copied.split(" ").at(-2)!;
     if (!from.startsWith("dist/")) Deno.statSync(`${ROOT}/${from}`);

@@ -10,7 +10,7 @@ async function documents(): Promise<string[]> {
   return docs;
 }
 
-Deno.test("pins: every document names the version of Deno that .deno-version pins", async () => {
+Deno.test("pins: the documentation uses the Deno version in .deno-version", async () => {
   const pinned = (await Deno.readTextFile(new URL(".deno-version", ROOT))).trim();
   const named: string[] = [];
   for (const path of await documents()) {
@@ -19,6 +19,6 @@ Deno.test("pins: every document names the version of Deno that .deno-version pin
       ...[...text.matchAll(/\bdeno@([\w.-]+)/g)].map(([, version]) => `${path} ${version}`),
     );
   }
-  assert(named.length >= 4, "documents say how to run Pinnace");
+  assert(named.length >= 4, "the documentation mentions the Deno version");
   assertEquals(named.filter((name) => !name.endsWith(` ${pinned}`)), []);
 });

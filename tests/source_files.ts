@@ -1,15 +1,13 @@
 /**
- * Reads the program's own sources for the tests that look at them.
+ * Reads source files and their imports for tests of the repository's structure.
  *
  * @module
  */
 import { dirname, join, posix, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 
-/** The repository's root. */
 export const ROOT = dirname(dirname(fileURLToPath(import.meta.url)));
 
-/** One source file. */
 export interface SourceFile {
   /** Relative to the root, with `/`. */
   readonly path: string;
@@ -18,15 +16,15 @@ export interface SourceFile {
 
 /** One `import`, `export … from`, `import()` or worker of a source file. */
 export interface Import {
-  /** The file that imports, relative to the root. */
+  /** The importing file, relative to the root. */
   readonly from: string;
-  /** The file imported, relative to the root; a bare specifier for a package. */
+  /** The imported file relative to the root, or the bare specifier of a package. */
   readonly to: string;
-  /** Whether only types are taken: nothing of it is there when the program runs. */
+  /** Whether only types are imported, so that the import has no effect at run time. */
   readonly typesOnly: boolean;
 }
 
-/** Every .ts file below a folder of the root, or the file itself. */
+/** Returns every .ts file under a path relative to the root. The path can also be a file. */
 export function sources(path: string): SourceFile[] {
   const absolute = join(ROOT, path);
   if (Deno.statSync(absolute).isFile) return [read(absolute)];
@@ -43,13 +41,12 @@ function read(absolute: string): SourceFile {
   return { path, text: Deno.readTextFileSync(absolute) };
 }
 
-// What the formatter leaves behind is regular enough for these. Comments are taken out before.
+// Regular expressions suffice because the code is formatted and comments are removed first.
 const STATEMENT = /^(import|export)\s+(type\s+)?([^"';]*?)\s*\bfrom\s+"([^"]+)"/gm;
 const BARE = /^import\s+"([^"]+)"/gm;
 const DYNAMIC = /\bimport\(\s*"([^"]+)"/g;
 const WORKER = /\bnew URL\(\s*"(\.[^"]+\.ts)"/g;
 
-/** What a file imports. */
 export function imports(file: SourceFile): Import[] {
   const text = withoutComments(file.text);
   const found: Import[] = [];
@@ -68,7 +65,7 @@ export function imports(file: SourceFile): Import[] {
   return found;
 }
 
-/** `{ type A, type B }`. */
+/** Returns whether a clause has the form `{ type A, type B }`. */
 function onlyTypes(clause: string): boolean {
   const names = /^\{([\s\S]*)\}$/.exec(clause)?.[1];
   if (names === undefined) return false;
@@ -76,7 +73,7 @@ function onlyTypes(clause: string): boolean {
     .every((name) => name.startsWith("type "));
 }
 
-/** The text with comments blanked out; line ends stay. Strings that hold `//` are left alone. */
+/** Replaces comments with spaces. Keeps line breaks, and strings that contain `//`. */
 export function withoutComments(text: string): string {
   const pattern = /"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|\/\*[\s\S]*?\*\/|\/\/[^\n]*/g;
   return text.replace(

@@ -8,10 +8,10 @@ import { fullTest } from "../scale.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 
-/** Finds nothing but what it is given. */
+/** Deno flags that rule out any module other than the bundle. */
 const ALONE = ["--no-config", "--no-lock", "--no-remote", "--no-npm", "--cached-only"];
 
-fullTest("binary: the bundle is the whole program, and all that is compiled", async (t) => {
+fullTest("binary: the bundle is self-contained and is all that gets compiled", async (t) => {
   await using dir = await folder({});
   const place = `${dir.path}/bundle`;
   const bundled = `${place}/${ENTRY}`;
@@ -25,10 +25,10 @@ fullTest("binary: the bundle is the whole program, and all that is compiled", as
   );
   const program = [...parts.values()].join("\n");
 
-  await t.step("it holds program, worker and descriptor, no tests, nothing of tests", () => {
+  await t.step("the bundle contains the program, worker and descriptors, but no test code", () => {
     const modules = [...program.matchAll(/^\/\/ (\S+\.[cm]?[jt]s)$/gm)].map(([, name]) => name!);
     for (const name of ["main.ts", "lib/config/worker/worker.ts", "proto/descriptor.ts"]) {
-      assert(modules.includes(name), `${name} is not in it`);
+      assert(modules.includes(name), `${name} is missing from the bundle`);
     }
     const known = /^(main\.ts|lib\/|proto\/(?:descriptor|envoy_types)\.ts$|vendor\/std_log\/|npm:)/;
     assertEquals(modules.filter((name) => !known.test(name)), []);
@@ -39,7 +39,7 @@ fullTest("binary: the bundle is the whole program, and all that is compiled", as
     assertEquals(imported.filter((of) => !of.startsWith("node:")), []);
   });
 
-  await t.step("it does all that the source does, from an empty folder, offline", async () => {
+  await t.step("the bundle passes the smoke test offline, from an empty folder", async () => {
     await smoke({
       command: Deno.execPath(),
       args: ["run", "--no-prompt", ...ALONE, V8_FLAGS, ...PERMISSIONS, bundled],
@@ -48,9 +48,9 @@ fullTest("binary: the bundle is the whole program, and all that is compiled", as
     });
   });
 
-  await t.step("compiled, nothing else is embedded, and least is allowed", async () => {
+  await t.step("the binary embeds only the bundle, with minimal permissions", async () => {
     const binary = `${dir.path}/pinnace`;
-    // Deno itself stands in for the runtime that is to be fetched; what is embedded is the same.
+    // Deno stands in for the denort download. The embedded data is the same.
     const made = await compile(bundled, binary, {
       env: { ...Deno.env.toObject(), DENORT_BIN: Deno.execPath() },
     });
@@ -59,9 +59,9 @@ fullTest("binary: the bundle is the whole program, and all that is compiled", as
     const { files, permissions } = await readEmbedded(binary, runtime);
     assert(files.has(ENTRY));
     for (const [name, text] of files) {
-      assert(parts.get(name) === text, `${name} is embedded as it is`);
+      assert(parts.get(name) === text, `${name} is embedded unchanged`);
       const needed = parts.keys().filter((part) => text.includes(`"./${part}"`));
-      assertEquals([...needed.filter((part) => !files.has(part))], [], `what ${name} imports`);
+      assertEquals([...needed.filter((part) => !files.has(part))], [], `imports of ${name}`);
     }
     const allowed = Object.entries(permissions)
       .filter(([name, value]) => name.startsWith("allow_") && value !== null);
@@ -76,7 +76,7 @@ fullTest("binary: the bundle is the whole program, and all that is compiled", as
   });
 });
 
-fullTest("binary: where DENORT_BIN names no file, one line says so, exit code 1", async () => {
+fullTest("binary: exits 1 with a one-line error if DENORT_BIN is not a file", async () => {
   const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
     args: ["task", "--quiet", "compile"],
     cwd: ROOT,
@@ -89,11 +89,11 @@ fullTest("binary: where DENORT_BIN names no file, one line says so, exit code 1"
 });
 
 fullTest(
-  "binary: where the runtime cannot be had, one line says which and names DENORT_BIN",
+  "binary: an unavailable runtime gives a one-line error that mentions DENORT_BIN",
   async () => {
     await using dir = await folder({ "tiny.js": "console.log(1);", "denort": "not a program" });
     const [tiny, to] = [`${dir.path}/tiny.js`, `${dir.path}/tiny`];
-    const proxy = `http://127.0.0.1:${freePort()}`; // nobody is there
+    const proxy = `http://127.0.0.1:${freePort()}`; // nothing listens on this port
     const { DENORT_BIN: _, ...env } = Deno.env.toObject();
     const offline = { DENO_DIR: `${dir.path}/cache`, HTTPS_PROXY: proxy, https_proxy: proxy };
     const unfetched = await compile(tiny, to, { env: { ...env, ...offline } });

@@ -1,5 +1,5 @@
 /**
- * Runs the program as a command.
+ * Runs the Pinnace command line from tests.
  *
  * @module
  */
@@ -8,7 +8,6 @@ import { FULL } from "../scale.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 
-/** What came of a command. */
 export interface CommandResult {
   readonly code: number;
   readonly stdout: string;
@@ -29,7 +28,7 @@ export async function spawnPinnace(...args: string[]): Promise<CommandResult> {
   return { code, stdout: text.decode(stdout), stderr: text.decode(stderr) };
 }
 
-/** `pinnace ARGS…` under way, with a pipe for its standard output. It is to be waited for. */
+/** Starts `pinnace ARGS…` with piped stdout. The caller must wait for the process. */
 export async function startPinnace(...args: string[]): Promise<Deno.ChildProcess> {
   return (await command(args, "null")).spawn();
 }
@@ -49,7 +48,7 @@ async function command(
   });
 }
 
-/** A temporary folder with these files; it goes when disposed. */
+/** Creates a temporary folder with these files. Disposing it removes the folder. */
 export async function folder(
   files: Readonly<Record<string, string>>,
 ): Promise<{ readonly path: string } & AsyncDisposable> {

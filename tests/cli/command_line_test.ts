@@ -12,19 +12,19 @@ const GOOD = `services:
     endpoints: [192.0.2.2]
 `;
 
-Deno.test("command line: a misspelt option gets a suggestion and exit code 2", async () => {
+Deno.test("command line: suggests a misspelt option and exits 2", async () => {
   const { code, stderr } = await pinnace("--confg", "x.yaml");
   assertEquals(code, 2);
   assertStringIncludes(stderr, "unknown option '--confg'\n(Did you mean --config?)");
 });
 
-Deno.test("command line: a misspelt command gets a suggestion and exit code 2", async () => {
+Deno.test("command line: suggests a misspelt command and exits 2", async () => {
   const { code, stderr } = await pinnace("rendr", "--config", "x.yaml");
   assertEquals(code, 2);
   assertStringIncludes(stderr, "unknown command 'rendr'\n(Did you mean render?)");
 });
 
-Deno.test("command line: without a configuration it says how to name one", async () => {
+Deno.test("command line: reports a missing --config", async () => {
   for (const args of [[], ["run"], ["validate"], ["render"]]) {
     const { code, stderr } = await pinnace(...args);
     assertEquals(code, 2);
@@ -32,7 +32,7 @@ Deno.test("command line: without a configuration it says how to name one", async
   }
 });
 
-Deno.test("command line: docs/commands.md explains every option", async () => {
+Deno.test("command line: docs/commands.md documents every option", async () => {
   const docs = await Deno.readTextFile("docs/commands.md");
   const explained = new Set(docs.match(/--[a-z][a-z-]+/g));
   for (
@@ -47,7 +47,7 @@ Deno.test("command line: docs/commands.md explains every option", async () => {
   }
 });
 
-Deno.test("command line: what asks a running Pinnace needs --admin or --config, not both", async () => {
+Deno.test("command line: admin commands require --admin or --config", async () => {
   for (const args of [["status"], ["snapshots", "list"], ["snapshots", "confirm", "x"]]) {
     const neither = await pinnace(...args);
     assertEquals(neither.code, 2);
@@ -58,7 +58,7 @@ Deno.test("command line: what asks a running Pinnace needs --admin or --config, 
   }
 });
 
-Deno.test("command line: a wrong option of status or probe is exit code 2, before anything is dialled", async () => {
+Deno.test("command line: invalid status and probe options exit 2 before connecting", async () => {
   const wrong: [string[], string][] = [
     [["status", "--admin", "a:1", "--format", "xml"], "Allowed choices are text, json"],
     [["probe"], "missing required argument 'address'"],
@@ -74,7 +74,7 @@ Deno.test("command line: a wrong option of status or probe is exit code 2, befor
   }
 });
 
-Deno.test("command line: an option without its value is no folder that one happens to be in", async () => {
+Deno.test("command line: rejects an empty path instead of using the working directory", async () => {
   for (const args of [["--config", ""], ["--config", "x.yaml", "--store", ""]]) {
     const { code, stderr } = await pinnace(...args);
     assertEquals(code, 2);
@@ -82,7 +82,7 @@ Deno.test("command line: an option without its value is no folder that one happe
   }
 });
 
-Deno.test("command line: --version is that of deno.json, --help names every command", async () => {
+Deno.test("command line: --version matches deno.json and --help lists the commands", async () => {
   const { version } = JSON.parse(await Deno.readTextFile("deno.json"));
   assertEquals(await pinnace("--version"), { code: 0, stdout: `pinnace ${version}\n`, stderr: "" });
   const help = await pinnace("--help");
@@ -103,20 +103,20 @@ Deno.test("command line: --version is that of deno.json, --help names every comm
   }
 });
 
-Deno.test("validate: a good configuration is fine, exit code 0", async () => {
+Deno.test("validate: exits 0 for a valid configuration", async () => {
   await using dir = await folder({ "p.yaml": GOOD });
   const { code, stdout, stderr } = await pinnace("validate", "--config", `${dir.path}/p.yaml`);
   assertEquals([code, stdout, stderr], [0, "", "2 services in 1 file: OK\n"]);
 });
 
-Deno.test("validate: what is wrong is said with file, line and column, exit code 1", async () => {
+Deno.test("validate: reports errors with file, line and column, and exits 1", async () => {
   await using dir = await folder({ "p.yaml": GOOD.replace("number: 80", "number: 0") });
   const { code, stdout } = await pinnace("validate", "--config", `${dir.path}/p.yaml`);
   assertEquals(code, 1);
   assertMatch(stdout, /p\.yaml:7:\d+: error: .*\[/);
 });
 
-Deno.test("render: prints every resource in the order of names, or those named", async () => {
+Deno.test("render: prints all resources sorted by name, or only the named ones", async () => {
   await using dir = await folder({ "p.yaml": GOOD });
   const all = await pinnace("render", "--config", `${dir.path}/p.yaml`);
   assertEquals(all.code, 0);
@@ -131,7 +131,7 @@ Deno.test("render: prints every resource in the order of names, or those named",
   assertStringIncludes(none.stderr, "resource billing not found");
 });
 
-Deno.test("render: a service is printed with what directs its traffic", async () => {
+Deno.test("render: prints a service together with its traffic rules", async () => {
   const endpoint = "{ address: 192.0.2.1, labels: { version: v1 } }";
   const split = (name: string) =>
     `  - { name: ${name}, hosts: [${name}.example, "*.${name}.example"], ports: [80/HTTP], ` +
@@ -157,7 +157,7 @@ Deno.test("render: a service is printed with what directs its traffic", async ()
   ]);
 });
 
-Deno.test("validate, render: where nothing is our own it is fine, and said that others give the rest", async () => {
+Deno.test("validate, render: succeed without local services and mention remote sources", async () => {
   const pulled = Array.from({ length: 5 }, (_, i) => `"xds://hub-${i}.example:15010"`).join(", ");
   await using dir = await folder({
     "receive.yaml": 'receive: "127.0.0.1:9901"\n',
@@ -196,7 +196,7 @@ Deno.test("validate, render: where nothing is our own it is fine, and said that 
   );
 });
 
-Deno.test("run: with neither a configuration nor a store it exits 1 and says why", async () => {
+Deno.test("run: exits 1 with a reason if there is no configuration and no store", async () => {
   await using dir = await folder({});
   const missing = await pinnace("--config", `${dir.path}/nope.yaml`, "--store", `${dir.path}/s`);
   assertEquals(missing.code, 1);
@@ -204,7 +204,7 @@ Deno.test("run: with neither a configuration nor a store it exits 1 and says why
   assertStringIncludes(missing.stderr, "nothing to serve");
 });
 
-Deno.test("run: with receive alone it starts, says that no port serves anybody, and is ready", async () => {
+Deno.test("run: becomes ready with only `receive` and logs that no discovery port is open", async () => {
   await using running = await Running.prepare(await quickLaunch());
   await Deno.writeTextFile(
     running.config,

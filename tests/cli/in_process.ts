@@ -28,7 +28,7 @@ class Output {
   readonly node = { write: (text: string) => void (this.text += text) };
 }
 
-/** What a command sees in place of the real process. */
+/** The streams and signal listeners that a command sees instead of the real ones. */
 class Surroundings {
   readonly stdout = new Output();
   readonly stderr = new Output();
@@ -113,7 +113,7 @@ export class InProcess implements AsyncDisposable {
         if (ended === undefined) return await attempt();
         const value = await Promise.try(attempt).catch(() => undefined);
         if (value !== undefined && value !== false) return value;
-        throw new HopelessError(`pinnace ended with ${ended.code} before this: ${what}`);
+        throw new HopelessError(`pinnace exited with ${ended.code} while waiting for: ${what}`);
       }, options);
     } catch (cause) {
       throw new Error(`${cause}\n${this.text.slice(-40).join("\n")}`, { cause });
@@ -122,11 +122,14 @@ export class InProcess implements AsyncDisposable {
 
   /** Waits for the exit, at most `deadline` milliseconds. */
   end(deadline = DEADLINE): Promise<Deno.CommandStatus> {
-    return this.expect("it ends", () => this.#ended, { deadline, every: 5 });
+    return this.expect("the command exits", () => this.#ended, { deadline, every: 5 });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await until("it handles signals", () => this.#ended ?? this.#own.listeners.has("SIGTERM"));
+    await until(
+      "the command handles signals",
+      () => this.#ended ?? this.#own.listeners.has("SIGTERM"),
+    );
     this.signal("SIGTERM");
     await this.end();
   }

@@ -1,4 +1,4 @@
-/** Looking at a running Pinnace, as a person does: with the commands, and permissions, of the program. */
+/** Inspects a running Pinnace through its own commands, as an operator would. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { eventsSchema } from "../../lib/admin/event_schema.ts";
 import { probeUntil } from "../../lib/cli/probe/probe.ts";
@@ -13,14 +13,14 @@ import { quickLaunch, Running, sourceLaunch } from "../daemon/running.ts";
 const service = (address: string) =>
   `services:\n  - name: orders\n    ports: [443/GRPC]\n    endpoints: [${address}]\n`;
 
-Deno.test("looking: probe, status, log and events tell one story of a change", async (t) => {
+Deno.test("inspection: probe, status, log and events agree about a change", async (t) => {
   await using running = await Running.start(await quickLaunch(), service("192.0.2.1"));
   const { address, admin } = running;
   using sotw = await Peer.open(address, SPEECHES.sotw);
   using mcp = await Peer.open(address, SPEECHES.mcp);
   for (const peer of [sotw, mcp]) await peer.holds({ "default/orders": ["192.0.2.1"] });
 
-  await t.step("a probe shows what is served", async () => {
+  await t.step("probe shows the served resources", async () => {
     for (const protocol of ["mcp", "ads", "ads-delta"]) {
       const { code, stdout, stderr } = await pinnace(
         ...["probe", address, "--protocol", protocol, "--format", "names"],
@@ -30,7 +30,7 @@ Deno.test("looking: probe, status, log and events tell one story of a change", a
   });
 
   await t.step(
-    "a probe shows what clients get that are no istiod, and so does rendering",
+    "probe and render agree on what xDS clients receive",
     async () => {
       for (
         const client of [["envoy"], ["grpc", "--resource", "orders.default.svc.cluster.local"]]
@@ -49,10 +49,10 @@ Deno.test("looking: probe, status, log and events tell one story of a change", a
     },
   );
 
-  await t.step("a change is told with its file, its names and its answers", async () => {
+  await t.step("events and log show the file, names and ACKs of a change", async () => {
     await running.write(service("192.0.2.2"));
     for (const peer of [sotw, mcp]) await peer.holds({ "default/orders": ["192.0.2.2"] });
-    const event = await until("both have answered", async () => {
+    const event = await until("both peers have ACKed", async () => {
       const answer = await running.get("/api/v1/events?limit=1");
       const [newest] = eventsSchema.parse(JSON.parse(answer.text)).events;
       return newest?.answers.acks === 2 && newest;
@@ -65,7 +65,7 @@ Deno.test("looking: probe, status, log and events tell one story of a change", a
     await running.logged(/all peers have responded to the change.*"acks":2/);
   });
 
-  await t.step("the status shows peers, versions and the change", async () => {
+  await t.step("status shows peers, versions and the change", async () => {
     const { code, stdout } = await pinnace("status", "--admin", admin);
     assertEquals(code, 0);
     assertMatch(stdout, /smoke +ads +istio +ServiceEntry +([0-9a-f]{8}) +\1/);
@@ -73,7 +73,7 @@ Deno.test("looking: probe, status, log and events tell one story of a change", a
     assertMatch(stdout, /\+0 ~1 -0 +\+0 ~1 -0 +2 ACK, in \w+ +pinnace\.yaml/);
   });
 
-  await t.step("a refusal is in the status while its peer is there", async () => {
+  await t.step("status shows a NACK while the peer is connected", async () => {
     const options = readProbeOptions(address, {
       protocol: "mcp",
       collection: ["ServiceEntry"],
@@ -88,7 +88,7 @@ Deno.test("looking: probe, status, log and events tell one story of a change", a
     const told = new AbortController();
     const screens = { out: new KeptScreen(), err: new KeptScreen() };
     const picky = probeUntil(options, screens, told.signal);
-    await until("the status shows it", async () => {
+    await until("the status shows the NACK", async () => {
       const { peers } = await running.status();
       return peers.some(({ node, subscriptions: [one] }: {
         node: string;
@@ -103,7 +103,7 @@ Deno.test("looking: probe, status, log and events tell one story of a change", a
     await running.logged(/rejected by the peer \(NACK\).*"reason":"not today"/);
   });
 
-  await t.step("what is watched or followed ends with Ctrl-C, as it should", async () => {
+  await t.step("status --watch and probe --follow exit 0 on Ctrl-C", async () => {
     const { command, args, cwd } = await sourceLaunch();
     const watches = [
       ["status", "--admin", admin, "--watch"],
@@ -111,7 +111,7 @@ Deno.test("looking: probe, status, log and events tell one story of a change", a
     ];
     for (const own of watches) {
       await using process = Process.start({ name: own[0]!, command, args: [...args, ...own], cwd });
-      await process.expect("it shows something", () => process.text.length > 0);
+      await process.expect("the command prints output", () => process.text.length > 0);
       process.signal("SIGINT");
       assertEquals([own[0], (await process.end()).code], [own[0], 0]);
     }

@@ -1,5 +1,5 @@
 /**
- * The smoke test: what every form of the program has to do, from its start to its end.
+ * The smoke test that every build of the program must pass, from startup to shutdown.
  *
  * @module
  */
@@ -10,7 +10,10 @@ import { type Launch, Running } from "../daemon/running.ts";
 const service = (name: string, address: string) =>
   `services:\n  - name: ${name}\n    ports: ["443:8443/GRPC"]\n    endpoints: [${address}]\n`;
 
-/** Starts it, changes, breaks and mends its configuration, ends it, and starts it again over a broken one. */
+/**
+ * Starts Pinnace, changes and then breaks its configuration, stops it, and restarts it with the
+ * broken configuration.
+ */
 export async function smoke(launch: Launch): Promise<void> {
   await using pinnace = await Running.start(launch, service("orders", "192.0.2.1"));
   const peers = await Promise.all(
@@ -34,16 +37,16 @@ export async function smoke(launch: Launch): Promise<void> {
   const loads = pinnace.process.text.filter((line) => line.includes("loaded")).length;
   pinnace.process.signal("SIGHUP");
   await pinnace.process.expect(
-    "SIGHUP loads again",
+    "SIGHUP triggers a reload",
     () => pinnace.process.text.filter((line) => line.includes("loaded")).length > loads,
   );
 
   const { code, ms } = await pinnace.end("SIGTERM");
   assertEquals(code, 0);
-  assert(ms < 5000, `it took ${ms} ms to end`);
-  for (const peer of peers) assertMatch(peer.over ?? "it goes on", /^UNAVAILABLE: .*shutting down/);
+  assert(ms < 5000, `shutdown took ${ms} ms`);
+  for (const peer of peers) assertMatch(peer.over ?? "still open", /^UNAVAILABLE: .*shutting down/);
 
-  await pinnace.run(); // the configuration is still broken: the store serves
+  await pinnace.run(); // the configuration is still broken, so the stored snapshot is served
   using late = await Peer.open(pinnace.address, SPEECHES.sotw);
   await late.holds({ "default/orders": ["192.0.2.2"] });
   assertEquals((await pinnace.end("SIGINT")).code, 0);

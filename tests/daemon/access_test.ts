@@ -1,4 +1,7 @@
-/** Identity and rights of the running program, on all its ports. The steps share one process, whose output is searched for every secret that they used. */
+/**
+ * Tests authentication and authorization on every port of the daemon. The steps share one process,
+ * whose output is searched for every secret that they used.
+ */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { XDS_TYPES } from "../../lib/model/xds_type.ts";
 import { ADS_PATHS, xdsPaths } from "../../lib/server/services/method_paths.ts";
@@ -38,7 +41,10 @@ const MESH_CONFIG: Way = [
   }),
 ];
 
-/** Clusters, by each method that gives them. A rule of `peers` would give this node more than its rights. */
+/**
+ * Returns a request for each method that serves clusters. A `peers` rule matches this node and
+ * covers more namespaces than its permissions.
+ */
 function clusterWays(): Way[] {
   const type = XDS_TYPES.find(({ shortName }) => shortName === "CDS")!;
   const asked = { node: { id: "greedy", userAgentName: "envoy" }, typeUrl: type.typeUrl };
@@ -55,9 +61,9 @@ function clusterWays(): Way[] {
 
 const services = (text: string) => ["orders", "vault"].filter((name) => text.includes(name)).join();
 
-/** The services that the first answer tells of, or the code of the refusal. */
+/** Returns the services in the first response, or the gRPC status code if the call is rejected. */
 async function outcome(asked: Asked): Promise<string | number> {
-  await until("it is answered", () => asked.answers > 0 || (asked.status?.code ?? 0) > 0, {
+  await until("a response or an error", () => asked.answers > 0 || (asked.status?.code ?? 0) > 0, {
     every: 5,
   });
   return asked.answers > 0 ? services(asked.text) : asked.status!.code;
@@ -69,7 +75,7 @@ async function opened(world: Guarded, token: string): Promise<Asked> {
   return asked;
 }
 
-const ending = async (asked: Asked) => (await until("it ends", () => asked.status)).code;
+const ending = async (asked: Asked) => (await until("the call ends", () => asked.status)).code;
 
 async function reading(world: Guarded): Promise<void> {
   const expected = [
@@ -183,17 +189,17 @@ async function writing(world: Guarded): Promise<void> {
   await using free = dial(JWTS.edge);
   await free.hears(`? ${ENTRIES}`);
   free.push("1", [], { resources });
-  await until("it is served", served);
+  await until("the resource is served", served);
   await world.write({ from: [{ source: "jwt:edge-*", kinds: ["WorkloadEntry"] }] });
-  assertEquals((await until("it ends", () => free.call.status)).code, UNAVAILABLE);
-  await until("what it may not give is gone", async () => !await served());
+  assertEquals((await until("the stream ends", () => free.call.status)).code, UNAVAILABLE);
+  await until("the disallowed resource is removed", async () => !await served());
   await using limited = dial(JWTS.edge);
   await limited.hears(`? ${WORKLOADS}`);
   limited.push("2", [], { resources });
-  await until("it is refused", () => limited.said.some((line) => line.startsWith("- 2")));
+  await until("the push is NACKed", () => limited.said.some((line) => line.startsWith("- 2")));
   assertEquals(await served(), false);
   await world.write({ from: [{ source: "nobody" }] });
-  assertEquals((await until("it ends", () => limited.call.status)).code, PERMISSION_DENIED);
+  assertEquals((await until("the stream ends", () => limited.call.status)).code, PERMISSION_DENIED);
 }
 
 async function rotating(world: Guarded): Promise<void> {
@@ -203,7 +209,7 @@ async function rotating(world: Guarded): Promise<void> {
   await world.file("jwks", jwks(issuer, next));
   const renewed = await Promise.all(
     [tokenOf("next"), next.issue("team:a")].map((token) =>
-      until("the new one counts", () => opened(world, token), { every: 200 })
+      until("the new credential is accepted", () => opened(world, token), { every: 200 })
     ),
   );
   assertEquals(old.map(({ status }) => status), [undefined, undefined]);
@@ -223,7 +229,7 @@ async function withdrawing(world: Guarded): Promise<void> {
   assertEquals(
     await outcome(await opened(world, tokenOf("next"))),
     "vault",
-    "the guard holds the services",
+    "the guard holds the deletion of the services",
   );
   assertEquals((await world.http("/api/v1/resources", tokenOf("rules"))).status, 403);
   assertEquals(stays!.status, undefined);
@@ -235,13 +241,13 @@ function filesIn(folder: string): string[] {
   );
 }
 
-/** Puts secrets where they belong and where they do not; gives what admin and `validate` say then. */
+/** Puts secrets in valid and invalid places, and returns the admin API and `validate` output. */
 async function spill(world: Guarded): Promise<string[]> {
   const sink = (secret: string) => ({
     ...{ name: "out", address: "127.0.0.1:1", tokenFile: "all.token" },
     ...{ headers: { "x-api-key": secret }, proxy: `http://user:${secret}@127.0.0.1:1` },
   });
-  const alerts = { webhook: `http://127.0.0.1:${world.receive}/\${SECRET}` }; // no HTTP/1.1 there
+  const alerts = { webhook: `http://127.0.0.1:${world.receive}/\${SECRET}` }; // this port does not speak HTTP/1.1
   await world.write({ more: { sinks: [sink("${SECRET}")], alerts } });
   await world.logged(/"sink":"out"/);
   await world.write({ more: { services: [], alerts } }); // the guard raises an alert
@@ -289,7 +295,7 @@ async function secrets(world: Guarded): Promise<void> {
   );
   assert(
     stored.some((text) => text.includes("user:${SECRET}@")),
-    "stored settings can be searched",
+    "the stored settings are searchable as text",
   );
   const places = { answers, stored, log: [process.objects, process.text], calls: world.asked };
   const wanted = [
@@ -307,30 +313,30 @@ async function restarting(world: Guarded): Promise<void> {
   const renewed = await authority.issue({ names: "DNS:localhost" });
   await world.file("tls.key", renewed.key);
   await world.file("tls.crt", renewed.cert);
-  await world.run(); // its configuration is broken
+  await world.run(); // the configuration is broken
   await until(
-    "stored rules hold",
+    "the stored access rules apply",
     async () => await outcome(world.ask(...ISTIO_WAYS[0]!)) === UNAUTHENTICATED,
   );
-  // Client certificates in place of tokens: without its TLS this port would be open to all.
+  // Switch from tokens to client certificates. Without TLS, this port would be open to everyone.
   await world.write({ more: { listen: [{ address: world.pinnace.address, tls: "." }] } });
   await world.logged(/`listen` requires a restart/);
   assertEquals(await outcome(world.ask(...ISTIO_WAYS[0]!)), UNAUTHENTICATED);
 }
 
-Deno.test("access: the running program", async (t) => {
+Deno.test("access: the daemon enforces its rules on every port", async (t) => {
   await using world = await Guarded.prepare();
   await world.run();
   const steps = {
-    "every protocol gives a caller what its rights cover, and no more": reading,
-    "side services tell nothing beyond rights; health is free": sideServices,
-    "admin: GET reads and POST acts, by token, JWT or certificate": admin,
-    "commands speak TLS and check the name; admin takes a new certificate": commands,
-    "a source gives only its kinds, as the rules are now": writing,
-    "tokens and keys are rotated without an end of a stream, and withdrawn with one": rotating,
-    "a change of allow reaches open streams, even where the guard holds the load": withdrawing,
-    "no secret is in log, findings, status, metrics, answers or store": secrets,
-    "neither a broken configuration nor one that needs a restart opens a port": restarting,
+    "every protocol serves only what the caller is authorized to read": reading,
+    "CSDS and reflection require access, but health checks do not": sideServices,
+    "the admin API authorizes reads and actions by token, JWT or certificate": admin,
+    "commands verify the admin certificate, which is reloaded when it changes": commands,
+    "a source can push only the kinds that the current rules allow": writing,
+    "rotating tokens and keys keeps streams open, and revoking them closes streams": rotating,
+    "a change to `allow` applies to open streams even if the guard holds the load": withdrawing,
+    "no secret appears in logs, findings, status, metrics, responses or the store": secrets,
+    "a broken configuration or a pending restart does not disable authentication": restarting,
   };
   for (const [name, step] of Object.entries(steps)) await t.step(name, () => step(world));
 });

@@ -16,7 +16,7 @@ import { bench as logBench } from "../log/log_bench.ts";
 
 const OPEN = { ...SETTINGS, admin: "127.0.0.1:0" };
 
-/** An office over real parts, and what can be asked of it. */
+/** An `AdminService` with a real cache, publisher and rollout. */
 class Bench implements AsyncDisposable {
   readonly cache = new SnapshotCache();
   readonly warnings: string[] = [];
@@ -53,7 +53,7 @@ class Bench implements AsyncDisposable {
     this.office = new AdminService(sources);
   }
 
-  /** Publishes a snapshot of one entry. */
+  /** Publishes a snapshot with one ServiceEntry. */
   publish(): void {
     this.cache.publish({ snapshot: snapshotOf({ "shop/a": "x" }), changedAt: Date.now() });
   }
@@ -74,7 +74,7 @@ class Bench implements AsyncDisposable {
   }
 }
 
-/** A store that says it is in this folder. */
+/** Returns a memory store that claims to be durable and located in this folder. */
 function storeIn(folder: string): SnapshotStore {
   const memory = new MemoryStore({ keep: 3, now: Date.now });
   return new Proxy(memory, {
@@ -87,7 +87,7 @@ function storeIn(folder: string): SnapshotStore {
   });
 }
 
-Deno.test("office: ready once something is published and a port is open", async () => {
+Deno.test("admin service: is ready once a snapshot is published and a port is open", async () => {
   await using bench = new Bench();
   await bench.office.open(OPEN);
   assertEquals(await bench.ready(), [503, "no snapshot to serve yet\n"]);
@@ -112,14 +112,14 @@ Deno.test("office: ready once something is published and a port is open", async 
   ]);
 });
 
-Deno.test("office: ready without a port where sinks are only dialled", async () => {
+Deno.test("admin service: is ready without a port if `listen` is empty", async () => {
   await using bench = new Bench();
   await bench.office.open({ ...OPEN, listen: [] });
   bench.publish();
   assertEquals(await bench.ready(), [200, "ok\n"]);
 });
 
-Deno.test("office: status and metrics are there before anything is published", async () => {
+Deno.test("admin service: serves status and metrics before the first snapshot", async () => {
   await using bench = new Bench();
   await bench.office.open(OPEN);
   const status = statusSchema.parse(await (await bench.ask("/api/v1/status")).json());
@@ -132,7 +132,7 @@ Deno.test("office: status and metrics are there before anything is published", a
   );
 });
 
-Deno.test("office: confirming needs the token that is in the store", async () => {
+Deno.test("admin service: confirming requires the token from the store", async () => {
   const folder = await Deno.makeTempDir();
   try {
     await using bench = new Bench(storeIn(folder));
@@ -152,7 +152,7 @@ Deno.test("office: confirming needs the token that is in the store", async () =>
   }
 });
 
-Deno.test("office: a token that cannot be had is warned of, and keeps nobody from being served", async () => {
+Deno.test("admin service: warns about an unavailable token and still serves reads", async () => {
   const folder = await Deno.makeTempDir();
   try {
     await Deno.mkdir(`${folder}/admin.token`);
@@ -171,7 +171,7 @@ Deno.test("office: a token that cannot be had is warned of, and keeps nobody fro
   }
 });
 
-Deno.test("office: without a store on disk there are no actions, and it is said why", async () => {
+Deno.test("admin service: rejects actions with a reason if the store is not on disk", async () => {
   await using bench = new Bench();
   await bench.office.open(OPEN);
   const action = await bench.ask("/api/v1/snapshots/x/confirm", { method: "POST" });
@@ -179,7 +179,7 @@ Deno.test("office: without a store on disk there are no actions, and it is said 
   assertMatch((await action.json()).error, /the store is not on disk/);
 });
 
-Deno.test("office: another admin address replaces the first; one in use names the setting", async () => {
+Deno.test("admin service: moves to a new address, and names the setting if it is in use", async () => {
   await using bench = new Bench();
   await bench.office.open(OPEN);
   const first = bench.office.address!;

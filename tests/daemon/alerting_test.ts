@@ -3,7 +3,7 @@ import { Alerting } from "../../lib/daemon/alerting.ts";
 import { Log } from "../../lib/log/log.ts";
 import { SETTINGS } from "../snapshot/snapshots.ts";
 
-Deno.test("alerting: what was logged where it came about is not logged again", async () => {
+Deno.test("alerting: does not log alerts that were already logged at their origin", async () => {
   const kinds: string[] = [];
   const said = Promise.withResolvers<void>();
   const sink = (line: string) => {

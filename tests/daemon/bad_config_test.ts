@@ -1,8 +1,8 @@
-/** Configurations that cannot be used: what the person who starts Pinnace is told. */
+/** Tests the errors that Pinnace prints at startup for unusable configurations. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { folder, pinnace } from "../cli/command.ts";
 
-/** Broken files, and what is said of each: where, and what is wrong or would be right. */
+/** Broken files by name: the content, then the expected fragments of the error. */
 const BROKEN: Readonly<Record<string, readonly [text: string, ...said: string[]]>> = {
   "list.yaml": ["- a\n- b\n", ": error: the file must be a mapping, not a list"],
   "text.yaml": ["orders\n", ': error: the file must be a mapping, not "orders"'],
@@ -54,7 +54,7 @@ const BROKEN: Readonly<Record<string, readonly [text: string, ...said: string[]]
   ],
 };
 
-Deno.test("bad configuration: each broken file is named with line, column and what is wrong", async () => {
+Deno.test("bad configuration: reports each broken file with line, column and cause", async () => {
   const texts = Object.entries(BROKEN).map(([name, [text]]) => [name, text]);
   await using dir = await folder(Object.fromEntries(texts));
   await Deno.truncate(await made(`${dir.path}/huge.yaml`), 50 * 1024 * 1024);
@@ -63,16 +63,16 @@ Deno.test("bad configuration: each broken file is named with line, column and wh
   for (const [name, [, ...said]] of Object.entries(BROKEN)) {
     for (const text of said) {
       const lines = stderr.split("\n").filter((line) => line.includes(`${dir.path}/${name}:`));
-      assert(lines.some((line) => line.includes(text)), `${name}: ${text} is not in\n${stderr}`);
+      assert(lines.some((line) => line.includes(text)), `${name}: ${text} not found in\n${stderr}`);
     }
   }
   assertMatch(stderr, /huge\.yaml: error: file is 50 MiB; the limit is 32 MiB/);
-  assert(!stderr.includes("hunter2"), "a password is repeated");
+  assert(!stderr.includes("hunter2"), "the output contains a password");
   assertStringIncludes(stderr, "the configuration is unusable");
   assertMatch(stderr.trimEnd(), /nothing to serve; see the findings above$/);
 });
 
-Deno.test("bad configuration: an empty folder is told what belongs there", async () => {
+Deno.test("bad configuration: explains which files an empty folder needs", async () => {
   await using dir = await folder({});
   const { code, stderr } = await pinnace("--config", dir.path);
   assertEquals(code, 1);

@@ -1,4 +1,4 @@
-/** What peers may do wrong, told to them in words, while others notice nothing. */
+/** Tests that misbehaving peers get a clear error and do not affect other peers. */
 import { assertEquals, assertMatch } from "@std/assert";
 import {
   deltaDiscoveryRequestCodec,
@@ -13,7 +13,7 @@ import { quickLaunch, Running } from "./running.ts";
 
 const SERVICES = "services:\n  - name: orders\n    ports: [443/GRPC]\n    endpoints: [192.0.2.1]\n";
 
-/** Opens a stream, sends this, and waits for why the stream ends. */
+/** Sends the bytes on a new stream and returns the reason that the stream ended. */
 async function endOf(address: string, path: string, bytes: Uint8Array): Promise<string> {
   const stream = await openStream(address, path);
   stream.onRequest(() => {});
@@ -21,11 +21,11 @@ async function endOf(address: string, path: string, bytes: Uint8Array): Promise<
   return await over(stream);
 }
 
-/** Waits at most so many milliseconds for it. */
+/** Rejects if the promise does not settle within `ms` milliseconds. */
 async function deadline<T>(promise: Promise<T>, ms: number): Promise<T> {
   let timer: ReturnType<typeof setTimeout> | undefined;
   const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(`nothing within ${ms} ms`)), ms);
+    timer = setTimeout(() => reject(new Error(`timed out after ${ms} ms`)), ms);
   });
   try {
     return await Promise.race([promise, late]);
@@ -40,22 +40,22 @@ function over(stream: PushStream): Promise<string> {
   });
 }
 
-Deno.test("bad peers: each is told what is wrong, and an honest one notices nothing", async (t) => {
+Deno.test("bad peers: each gets an error, and a well-behaved peer is unaffected", async (t) => {
   await using pinnace = await Running.start(await quickLaunch(), SERVICES);
   const { address } = pinnace;
   const { sotw, delta, mcp } = SPEECHES;
   using honest = await Peer.open(address, sotw);
   await honest.holds({ "default/orders": ["192.0.2.1"] });
 
-  await t.step("a request of 100 MB", async () => {
+  await t.step("a 100 MB request", async () => {
     const why = await endOf(address, sotw.path, new Uint8Array(100_000_000));
     assertMatch(why, /^RESOURCE_EXHAUSTED: .*100000000/);
   });
-  await t.step("bytes that are no request", async () => {
+  await t.step("an undecodable request", async () => {
     const why = await endOf(address, mcp.path, Uint8Array.of(255, 255));
     assertMatch(why, /^INVALID_ARGUMENT: invalid request/);
   });
-  await t.step("no node id", async () => {
+  await t.step("a missing node ID", async () => {
     const typeUrl = "networking.istio.io/v1/ServiceEntry";
     for (
       const [path, bytes] of [
@@ -67,7 +67,7 @@ Deno.test("bad peers: each is told what is wrong, and an honest one notices noth
       assertMatch(why, /^INVALID_ARGUMENT: node\.id is required in the first request/);
     }
   });
-  await t.step("a type that is not served", async () => {
+  await t.step("an unsupported type", async () => {
     const typeUrl = "type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.Secret";
     const node = { id: "x" };
     for (
@@ -83,11 +83,11 @@ Deno.test("bad peers: each is told what is wrong, and an honest one notices noth
       );
     }
   });
-  await t.step("a method that is not served", async () => {
+  await t.step("an unknown method", async () => {
     const why = await endOf(address, "/nope.Nope/Nope", Uint8Array.of());
     assertMatch(why, /^UNIMPLEMENTED: .*\/nope\.Nope\/Nope/);
   });
-  await t.step("an unknown collection is answered empty", async () => {
+  await t.step("an unknown collection gets an empty response", async () => {
     const stream = await openStream(address, mcp.path);
     const answer = new Promise<Uint8Array>((resolve) => stream.onRequest(resolve));
     send(stream, requestResourcesCodec.encode({ collection: "k8s/apps/v1/deployments" }));
@@ -99,7 +99,7 @@ Deno.test("bad peers: each is told what is wrong, and an honest one notices noth
     const [hostname, port] = address.split(":");
     using plain = await Deno.connect({ hostname: hostname!, port: Number(port) });
     await plain.write(new TextEncoder().encode("GET / HTTP/1.1\r\nHost: x\r\n\r\n"));
-    const answer = plain.read(new Uint8Array(1024)).catch(() => null); // closed or reset, at once
+    const answer = plain.read(new Uint8Array(1024)).catch(() => null); // closed or reset immediately
     assertEquals(await deadline(answer, 5_000), null);
   });
 

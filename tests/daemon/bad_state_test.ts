@@ -1,10 +1,10 @@
-/** What may be wrong around the program: its store, its ports, its sinks, its edits. */
+/** Tests problems in the daemon's environment: its store, ports, sinks and configuration edits. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { pinnace as command, spawnPinnace } from "../cli/command.ts";
 import { Peer, SPEECHES } from "./peer.ts";
 import { quickLaunch, Running } from "./running.ts";
 
-/** Whatever the status shows of these; its schema has a test of its own. */
+/** The fields of status entries that these tests read. The schema is tested separately. */
 interface Shown {
   readonly rule?: string;
   readonly kind?: string;
@@ -20,20 +20,20 @@ function services(count: number): string {
   return `services:\n${list.join("")}`;
 }
 
-Deno.test("bad state: too much gone at once waits for a person; the store has one owner", async (t) => {
+Deno.test("bad state: a mass deletion needs confirmation, and the store has one owner", async (t) => {
   const launch = await quickLaunch();
   await using pinnace = await Running.start(launch, services(30));
   using peer = await Peer.open(pinnace.address, SPEECHES.delta);
-  await pinnace.process.expect("the peer holds 30", () => peer.held.size === 30);
+  await pinnace.process.expect("the peer has 30 resources", () => peer.held.size === 30);
   const where = ["--config", pinnace.config, "--store", pinnace.store];
 
-  await t.step("a second process is told who has the store", async () => {
+  await t.step("a second process reports which process has the store", async () => {
     const { code, stderr } = await spawnPinnace(...where);
     assertEquals(code, 1);
     assertStringIncludes(stderr, `in use by process ${pinnace.process.pid} `);
   });
 
-  await t.step("a port in use is named with the setting that changes it", async () => {
+  await t.step("the error for a port in use names the setting", async () => {
     await using second = await Running.prepare(launch);
     for (
       const [setting, other] of [["admin", `listen: []`], ["listen", "admin: false"]] as const
@@ -55,17 +55,17 @@ Deno.test("bad state: too much gone at once waits for a person; the store has on
   assertEquals([held.removes, held.of, peer.held.size], [20, 30, 30]);
   assert(alerts.some(({ kind }: Shown) => kind === "held"), JSON.stringify(alerts));
 
-  await t.step("what is held back survives a restart unpublished", async () => {
+  await t.step("a held snapshot stays unpublished after a restart", async () => {
     assertEquals((await pinnace.end("SIGTERM")).code, 0);
-    await pinnace.run(); // serves what is stored before it has read anything
+    await pinnace.run(); // serves the stored snapshot before reading the configuration
     await pinnace.logged(/update needs confirmation: it deletes too many resources/);
     const status = await pinnace.status();
     assertEquals([status.held.id, status.snapshot.services], [held.id, 30]);
   });
 
-  await t.step("a wrong id publishes nothing, the right one what is held back", async () => {
+  await t.step("only the correct ID confirms the held snapshot", async () => {
     using late = await Peer.open(pinnace.address, SPEECHES.delta);
-    await pinnace.process.expect("the peer holds 30", () => late.held.size === 30);
+    await pinnace.process.expect("the peer has 30 resources", () => late.held.size === 30);
     const list = await command("snapshots", "list", ...where);
     assertStringIncludes(list.stdout, `${held.id}  needs confirmation`);
     const wrong = await command("snapshots", "confirm", "0123456789abcdef", ...where);
@@ -74,11 +74,11 @@ Deno.test("bad state: too much gone at once waits for a person; the store has on
     assertEquals(late.held.size, 30);
     const right = await command("snapshots", "confirm", held.id, ...where);
     assertEquals([right.code, right.stderr], [0, ""]);
-    await pinnace.process.expect("the peer holds 10", () => late.held.size === 10);
+    await pinnace.process.expect("the peer has 10 resources", () => late.held.size === 10);
   });
 });
 
-Deno.test("bad state: no store, no sink, no restart: each is said, and the rest is served", async (t) => {
+Deno.test("bad state: keeps serving despite store, sink and restart warnings", async (t) => {
   await using pinnace = await Running.prepare(await quickLaunch());
   await Deno.writeTextFile(pinnace.store, "a file where the folder ought to be");
   const sinks = 'sinks: [{ name: lost, address: "no-such-host.invalid:9901" }]\n';
@@ -87,7 +87,7 @@ Deno.test("bad state: no store, no sink, no restart: each is said, and the rest 
   using peer = await Peer.open(pinnace.address, SPEECHES.sotw);
   await peer.holds({ "default/service-0": ["192.0.2.1"] });
 
-  await t.step("a store that cannot be written is said, and memory serves", async () => {
+  await t.step("an unwritable store is reported, and snapshots are kept in memory", async () => {
     await pinnace.logged(/cannot write to the store: .*kept in memory only/);
     const { store, findings, alerts } = await pinnace.status();
     assertEquals(store.durable, false);
@@ -103,14 +103,14 @@ Deno.test("bad state: no store, no sink, no restart: each is said, and the rest 
     );
   });
 
-  await t.step("a sink that does not resolve is warned of and looked up again", async () => {
+  await t.step("an unresolvable sink is reported in the log and the status", async () => {
     await pinnace.logged(/cannot resolve the sink's host.*"sink":"lost"/);
     const { sinks } = await pinnace.status();
     assertEquals(sinks.map(({ name }: Shown) => name), ["lost"]);
     assertMatch(sinks[0].unresolved, /no-such-host\.invalid/);
   });
 
-  await t.step("a change that needs a restart says so, and the rest of it is live", async () => {
+  await t.step("a change that needs a restart is logged, and the rest is applied", async () => {
     await Deno.writeTextFile(
       pinnace.config,
       `listen: ["127.0.0.1:1"]\nadmin: false\ninstance: other\nlog: { format: json }\n${
@@ -120,7 +120,7 @@ Deno.test("bad state: no store, no sink, no restart: each is said, and the rest 
     for (const key of ["listen", "admin", "instance"]) {
       await pinnace.logged(new RegExp(`changing \`${key}\` requires a restart`));
     }
-    await pinnace.process.expect("the peer holds 2", () => peer.held.size === 2);
+    await pinnace.process.expect("the peer has 2 resources", () => peer.held.size === 2);
     const { listen, sinks } = await pinnace.status();
     const port = { address: pinnace.address, use: "peers", tls: false, alive: true };
     assertEquals([listen, sinks], [[port], []]);

@@ -18,7 +18,7 @@ globalThis.addEventListener("unload", () => void authority[Symbol.asyncDispose](
 const NAME = "spiffe://example.org/edge";
 const OURS = { names: `URI:${NAME}` };
 
-/** Sleeps as it is told, and knows what day it is. */
+/** A fake clock for sleeps whose `now` is the real time plus `ahead` milliseconds. */
 class Calendar extends FakeClock {
   ahead = 0;
 
@@ -39,7 +39,7 @@ function pull(tls: ClientTlsSettings): XdsSourceSettings {
 
 const folder = (path: string): ClientTlsSettings => ({ files: { kind: "folder", folder: path } });
 
-Deno.test("client certificates: looked for where one of ours may be shown", () => {
+Deno.test("client certificates: lists the sinks and pulls that may present one", () => {
   const settings = {
     ...SETTINGS,
     sinks: [
@@ -62,13 +62,13 @@ Deno.test("client certificates: looked for where one of ours may be shown", () =
   ]);
 });
 
-Deno.test("client certificates: looked at once a minute, and no more often", async () => {
+Deno.test("client certificates: reads the files once a minute", async () => {
   await using files = await TempFolder.create();
   await files.writeTls({ ...await authority.issue(OURS), ca: authority.cert });
   const clock = new Calendar();
   using certificates = new ClientCertificates(clock);
   certificates.configure([{ use: "sink mesh-a", files: folder(files.path).files }]);
-  await until("it was looked at", () => clock.sleeping === 1);
+  await until("the first read", () => clock.sleeping === 1);
   const first = certificates.list()[0]!;
   assertEquals([first.use, first.subject, first.problem], ["sink mesh-a", NAME, undefined]);
 
@@ -76,11 +76,11 @@ Deno.test("client certificates: looked at once a minute, and no more often", asy
   await clock.advance(59_000);
   assertEquals(certificates.list(), [first]);
   await clock.advance(1000);
-  await until("it was looked at again", () => clock.sleeping === 1);
+  await until("the second read", () => clock.sleeping === 1);
   assertEquals(certificates.list()[0]!.notAfter! - first!.notAfter! > 50 * DAY, true);
 });
 
-Deno.test("client certificates: what cannot be read is said, with what was there before", async () => {
+Deno.test("client certificates: reports unreadable files and keeps the last subject", async () => {
   await using files = await TempFolder.create();
   const clock = new Calendar();
   using certificates = new ClientCertificates(clock);
@@ -89,19 +89,19 @@ Deno.test("client certificates: what cannot be read is said, with what was there
     { use: "sink mesh-a", files: folder(files.path).files },
   ];
   certificates.configure(uses);
-  await until("they were looked at", () => clock.sleeping === 1);
+  await until("the first read", () => clock.sleeping === 1);
   const gone = { use: "sink gone", problem: `${files.at("nowhere")} does not exist` };
-  assertEquals(certificates.list(), [gone]); // the other folder is there, and has none
+  assertEquals(certificates.list(), [gone]); // the other folder exists but has no certificate
 
   const { cert, key } = await authority.issue(OURS);
   await files.writeTls({ cert, key });
   await clock.advance(60_000);
-  await until("they were looked at", () => clock.sleeping === 1);
+  await until("the second read", () => clock.sleeping === 1);
   assertEquals(certificates.list().map(({ subject }) => subject), [undefined, NAME]);
 
   await files.writeTls({ key: (await authority.issue(OURS)).key });
   await clock.advance(60_000);
-  await until("they were looked at", () => clock.sleeping === 1);
+  await until("the third read", () => clock.sleeping === 1);
   const broken = certificates.list()[1]!;
   assertEquals(broken.subject, NAME);
   assertMatch(String(broken.problem), /^the key \S+tls\.key does not match the certificate/);
@@ -110,20 +110,20 @@ Deno.test("client certificates: what cannot be read is said, with what was there
   assertEquals([certificates.list(), clock.sleeping], [[], 0]);
 });
 
-Deno.test("client certificates: one that has expired is a problem, and its end is known", async () => {
+Deno.test("client certificates: reports an expired certificate with its expiry time", async () => {
   await using files = await TempFolder.create();
   await files.writeTls(await authority.issue(OURS));
   const clock = new Calendar();
   using certificates = new ClientCertificates(clock);
   certificates.configure([{ use: "sink mesh-a", files: folder(files.path).files }]);
-  await until("it was looked at", () => clock.sleeping === 1);
+  await until("the first read", () => clock.sleeping === 1);
   clock.ahead = 31 * DAY;
   const { notAfter, problem } = certificates.list()[0]!;
   assertEquals(notAfter! < clock.now(), true);
   assertMatch(String(problem), /^the certificate spiffe:\/\/example\.org\/edge expired on 20/);
 });
 
-Deno.test("client certificates: the status of a running Pinnace has them, beside who dials what", async () => {
+Deno.test("client certificates: the status shows them and the use of each port", async () => {
   await using files = await TempFolder.create();
   await files.writeTls({ ...await authority.issue(OURS), ca: authority.cert });
   await using running = await Running.start(
@@ -135,7 +135,7 @@ Deno.test("client certificates: the status of a running Pinnace has them, beside
       "services: []",
     ].join("\n"),
   );
-  const { certificates, listen } = await until("both were looked at", async () => {
+  const { certificates, listen } = await until("both certificates are listed", async () => {
     const status = await running.status();
     return status.certificates.length === 2 && status;
   });

@@ -1,18 +1,17 @@
 /**
- * What `deno compile` put into a binary, read back from the binary itself.
+ * Reads the files and permissions that `deno compile` embedded in a binary.
  *
  * @module
  */
 
-/** The embedded program. */
 export interface Embedded {
-  /** As written for the runtime: `allow_net: []` allows all, `null` nothing. */
+  /** In the runtime's format: `allow_net: []` allows everything and `null` allows nothing. */
   readonly permissions: Readonly<Record<string, unknown>>;
-  /** The files, by name. */
+  /** File contents by name. */
   readonly files: ReadonlyMap<string, string>;
 }
 
-/** Stands at the beginning (twice) and at the end of what is embedded. */
+/** Appears twice at the start of the embedded data and once at its end. */
 const MARK = "d3n0l4nd";
 
 interface Entry {
@@ -20,15 +19,15 @@ interface Entry {
 }
 
 /**
- * Reads what a binary has beyond its runtime, which is `runtime` bytes long. Throws where it is not
- * built as those of the pinned Deno are.
+ * Reads the data that follows the first `runtime` bytes of a binary. Throws if the layout is not
+ * that of the pinned Deno version.
  */
 export async function readEmbedded(binary: string, runtime: number): Promise<Embedded> {
   const bytes = await readFrom(binary, runtime);
   const view = new DataView(bytes.buffer);
   const text = new TextDecoder("latin1").decode(bytes);
   const start = text.lastIndexOf(MARK + MARK);
-  if (start < 0) throw new Error(`nothing is embedded in ${binary}`);
+  if (start < 0) throw new Error(`no embedded data in ${binary}`);
   const length = (at: number) => Number(view.getBigUint64(at, true));
   const json = (from: number, size: number) =>
     JSON.parse(new TextDecoder().decode(bytes.subarray(from, from + size)));
@@ -39,7 +38,7 @@ export async function readEmbedded(binary: string, runtime: number): Promise<Emb
   const entries: readonly Entry[] = json(tree, length(tree - 8));
   const content = tree + length(tree - 8) + 8;
   const end = content + length(content - 8);
-  if (text.slice(end, end + MARK.length) !== MARK) throw new Error("what is embedded has no end");
+  if (text.slice(end, end + MARK.length) !== MARK) throw new Error("missing end marker");
   const files = entries.map(({ File: { n, o: [at, size] } }) => {
     const from = content + at;
     return [n, new TextDecoder().decode(bytes.subarray(from, from + size))] as const;

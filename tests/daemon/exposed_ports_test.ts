@@ -1,4 +1,4 @@
-/** Ports that others can dial and that protect less than they could: meant, and said at each start. */
+/** Tests that insecure non-loopback ports need an explicit opt-in and are logged at every start. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { freePorts } from "../interop/lib/ports.ts";
 import { Process } from "../interop/lib/process.ts";
@@ -6,25 +6,25 @@ import { Authority, TempFolder } from "../net/tls/certificates.ts";
 import { Running, sourceLaunch } from "./running.ts";
 import { DEADLINE } from "../interop/lib/wait.ts";
 
-/** This machine's, but not to us: any name but localhost counts as elsewhere. */
+/** A loopback address that Pinnace treats as non-loopback, like any name other than localhost. */
 const ELSEWHERE = "127.1";
 
 const SERVICE = "services:\n  - name: orders\n    ports: [443/GRPC]\n    endpoints: [192.0.2.1]\n";
 
-/** What is written, with an admin listener and a log that can be read. */
+/** Writes the configuration, adding an admin listener and JSON logging. */
 function configure({ config, admin }: Running, text: string): Promise<void> {
   const head = `admin: "${admin}"\nlog: { format: json }\n`;
   return Deno.writeTextFile(config, `${head}${text}\n${SERVICE}`);
 }
 
-/** What was warned of about the ports of this setting, with the port. */
+/** Returns the warnings about this setting's ports, each prefixed with its address. */
 function warnings({ process }: Running, setting: string): string[] {
   return process.objects
     .filter((line) => line.category === "listener" && line.level === "warn" && setting in line)
     .map((line) => `${line[setting]} ${line.msg}`.replace(/;.*/, ""));
 }
 
-Deno.test("exposed ports: plaintext and sources without proof are warned of at each start", async () => {
+Deno.test("exposed ports: warns about plaintext and unauthenticated sources at every start", async () => {
   await using authority = await Authority.create("test");
   await using tls = await TempFolder.create();
   await tls.writeTls({
@@ -41,7 +41,7 @@ Deno.test("exposed ports: plaintext and sources without proof are warned of at e
     `${sources[0]} plaintext on a non-loopback address (insecure: true)`,
     `${sources[0]} source authentication is disabled (insecure: true)`,
   ];
-  for (const _ of ["new", "with what is stored"]) {
+  for (const _ of ["new", "from the store"]) {
     await configure(running, `${plain}\nreceive: { address: "${sources[0]}", insecure: true }`);
     await running.run();
     assertEquals(warnings(running, "listen"), [
@@ -60,7 +60,7 @@ Deno.test("exposed ports: plaintext and sources without proof are warned of at e
       [`{ ${secure} }`, []],
     ] as const
   ) {
-    await Deno.remove(running.store, { recursive: true }); // else its ports are opened first
+    await Deno.remove(running.store, { recursive: true }); // otherwise the stored ports are opened first
     await configure(running, `listen: ["localhost:0"]\nreceive: ${receive}`);
     await running.run();
     assertEquals([warnings(running, "listen"), warnings(running, "receive")], [[], [...warned]]);
@@ -68,7 +68,7 @@ Deno.test("exposed ports: plaintext and sources without proof are warned of at e
   }
 });
 
-Deno.test("exposed ports: what is stored opens no plaintext that is not meant, whatever variables say by now", async () => {
+Deno.test("exposed ports: a changed variable cannot expose a stored plaintext port", async () => {
   const launch = await sourceLaunch();
   await using running = await Running.prepare({ ...launch, env: { HOST: "localhost" } });
   await configure(running, `listen: ["\${HOST}:0"]`);

@@ -1,5 +1,5 @@
 /**
- * A running Pinnace whose ports all have rules, and the secrets that it is shown.
+ * A Pinnace process with access rules on every port, and the credentials to test it with.
  *
  * @module
  */
@@ -11,13 +11,13 @@ import { freePorts } from "../interop/lib/ports.ts";
 import { Issuer, jwks, TRUST } from "../net/tls/issuer.ts";
 import { mutual } from "../net/tls/tls_bench.ts";
 
-/** In every secret of these tests. */
+/** A marker contained in every secret of these tests. */
 export const CANARY = "c4n4ry";
 
-/** The token of this holder. */
+/** Returns the token with this name. */
 export const tokenOf = (name: string): string => `${CANARY}-${name}`;
 
-/** Whose JWTs count. */
+/** The trusted JWT issuer. */
 export const issuer = new Issuer();
 
 const HOLDERS = ["all", "shop", "rules", "unlisted"];
@@ -27,7 +27,7 @@ const BEARERS = {
   jwt: { ...TRUST, jwks: "jwks" },
 };
 
-/** Who reads what at first. */
+/** The initial `allow` rules. */
 export const ALLOW: readonly object[] = [
   { token: "all" },
   { token: "shop", namespaces: ["shop"] },
@@ -40,27 +40,27 @@ const service = (namespace: string, name: string) => ({
   endpoints: ["10.0.0.1"],
 });
 
-/** One call with one request, and all that came back. */
+/** The responses and final status of one gRPC call. */
 export class Asked {
   text = "";
   answers = 0;
   status: grpc.StatusObject | undefined;
 }
 
-/** What a test says of the configuration. */
+/** Overrides for the default configuration. */
 export interface Rules {
   readonly allow?: readonly object[];
   readonly from?: readonly object[];
   readonly more?: Partial<PinnaceConfig>;
 }
 
-/** Disposing it ends all calls and the process. */
+/** The process and its clients. Disposing it ends all calls and the process. */
 export class Guarded implements AsyncDisposable {
   readonly pinnace: Pinnace;
   readonly receive: number;
-  /** `https://host:port`. */
+  /** The admin URL, as `https://host:port`. */
   readonly admin: string;
-  /** Every call that was made. */
+  /** Every call made so far. */
   readonly asked: Asked[] = [];
   readonly #client: grpc.Client;
 
@@ -75,7 +75,7 @@ export class Guarded implements AsyncDisposable {
     );
   }
 
-  /** Files are written; nothing runs yet. */
+  /** Writes the files without starting the process. */
   static async prepare(): Promise<Guarded> {
     const guarded = new Guarded(
       await Pinnace.prepare({ services: [] }, { env: { SECRET: CANARY } }),
@@ -92,13 +92,13 @@ export class Guarded implements AsyncDisposable {
     return guarded;
   }
 
-  /** Starts the process, and waits until it has read its files. */
+  /** Starts the process and waits until it has read its files. */
   async run(): Promise<void> {
     await this.pinnace.run({ ready: false });
     await this.logged(/status and metrics/);
   }
 
-  /** Replaces a file beside the configuration; gives its path. */
+  /** Atomically replaces a file next to the configuration and returns its path. */
   async file(name: string, text: string): Promise<string> {
     const path = `${this.pinnace.folder}/${name}`;
     await Deno.writeTextFile(`${path}.new`, text);
@@ -122,7 +122,7 @@ export class Guarded implements AsyncDisposable {
     });
   }
 
-  /** Sends one request to a method; its side stays open where the method is a stream. */
+  /** Sends one request to a gRPC method. Streaming calls stay open. */
   ask(path: string, request: Uint8Array, token?: string): Asked {
     const { requestSerialize, responseDeserialize } = rawMethod(path, true);
     const metadata = writeMetadata(token === undefined ? {} : { authorization: `Bearer ${token}` });
@@ -143,7 +143,7 @@ export class Guarded implements AsyncDisposable {
     return asked;
   }
 
-  /** Asks the admin listener, with a token or a certificate. */
+  /** Sends a request to the admin API with a token or a client certificate. */
   async http(
     path: string,
     who?: string | { readonly cert: string; readonly key: string },
@@ -162,11 +162,11 @@ export class Guarded implements AsyncDisposable {
     return { status: response.status, text: await response.text() };
   }
 
-  /** Waits for a line of the log. */
+  /** Waits for a matching log line. */
   async logged(pattern: RegExp): Promise<void> {
     const { process } = this.pinnace;
     await process.expect(
-      `it logs ${pattern}`,
+      `a log line matches ${pattern}`,
       () => process.objects.some((line) => pattern.test(JSON.stringify(line))),
     );
   }

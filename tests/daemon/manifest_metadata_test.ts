@@ -1,4 +1,4 @@
-/** What the metadata of manifests decide: times, labels and revisions. */
+/** Tests the effects of manifest metadata: timestamps, labels and revisions. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { explanationSchema } from "../../lib/cli/explain/schema.ts";
 import { CatalogueBuilder } from "../../lib/view/catalogue.ts";
@@ -23,7 +23,7 @@ const workload = (metadata: object, address: string, app = "s") =>
 const routes = (metadata: object, destination: object = { host: HOST }) =>
   object("VirtualService", metadata, { hosts: [HOST], http: [{ route: [{ destination }] }] });
 
-Deno.test("manifests: another creationTimestamp is a change, and diff shows it", async () => {
+Deno.test("manifests: diff shows a changed creationTimestamp", async () => {
   const of = (year: number) => service({ name: "s", creationTimestamp: `${year}-01-01T00:00:00Z` });
   await using dir = await folder({ "a.yaml": of(2021), "b.yaml": of(2022) });
   const { stdout } = await pinnace("diff", `${dir.path}/a.yaml`, `${dir.path}/b.yaml`);
@@ -33,7 +33,7 @@ Deno.test("manifests: another creationTimestamp is a change, and diff shows it",
   );
 });
 
-Deno.test("manifests: labels of a WorkloadEntry's metadata go before those of its spec", () => {
+Deno.test("manifests: a WorkloadEntry's metadata labels override its spec labels", () => {
   using conf = new Case({
     "istio/a.yaml": service() + workload({ name: "w", labels: { app: "s" } }, "192.0.2.1", "other"),
   });
@@ -43,7 +43,7 @@ Deno.test("manifests: labels of a WorkloadEntry's metadata go before those of it
   assertEquals(endpoints.map(({ address }) => address), ["192.0.2.1"]);
 });
 
-Deno.test("revisions: objects of two are no rivals, nor of use to each other; nothing is told twice", () => {
+Deno.test("revisions: each is analysed separately, without duplicate findings", () => {
   const to = { host: HOST, subset: "v1" };
   const subsets = [{ name: "v1", labels: { version: "v1" } }];
   using conf = new Case({
@@ -64,13 +64,13 @@ Deno.test("revisions: objects of two are no rivals, nor of use to each other; no
 
 const WORKLOADS = workload({ name: "w" }, "192.0.2.1") + workload(ofRevision("b"), "192.0.2.2");
 
-Deno.test("revisions: render --as shows what is for all, as a server gives it", async () => {
+Deno.test("revisions: render --as shows only objects without a revision", async () => {
   await using dir = await folder({ "a.yaml": service() + WORKLOADS });
   const { stdout } = await pinnace("render", "-c", dir.path, "--as", "envoy", "--format", "text");
   assertStringIncludes(stdout, "1 endpoint: 192.0.2.1:80");
 });
 
-Deno.test("revisions: explain goes by that of the service, and says who is left out", async () => {
+Deno.test("revisions: explain uses the service's revision and shows excluded peers", async () => {
   const peers = [{ revision: "a" }, { revision: "b" }, { as: "envoy" }, {}].map((rule, index) => ({
     match: { id: `p${index}` },
     ...rule,

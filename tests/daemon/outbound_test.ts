@@ -1,4 +1,4 @@
-/** CAs and proxies of the program's clients, with its real permissions and environment. */
+/** Tests the CAs and proxies of outbound connections, with real permissions and environment. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { pinnace } from "../cli/command.ts";
 import { TempFolder } from "../net/tls/certificates.ts";
@@ -43,7 +43,7 @@ for (
     "wrong key usage: intermediate",
   ]
 ) {
-  fullTest(`admin commands: every source of CAs gives the same result: ${name}`, async () => {
+  fullTest(`admin commands: every CA source gives the same result: ${name}`, async () => {
     await using folder = await buildChain({
       ...CHAINS[name]!,
       ...(name.includes("v1") && { send: [2] }),
@@ -89,7 +89,7 @@ Deno.test("admin commands: HTTP_PROXY applies to every host but loopback", async
   assertMatch(proxy.received, /^GET http:\/\/a.invalid:1\/api\/v1\/status/);
 });
 
-Deno.test("admin commands: an https proxy is verified, then tunnels TLS", async () => {
+Deno.test("admin commands: verify an https proxy, then tunnel TLS through it", async () => {
   await using folder = await (await TempFolder.create()).writeTls({ ca: authority.cert });
   await using peer = await HttpPeer.start({ tls: server, respond });
   await using proxy = await HttpPeer.start({
@@ -122,14 +122,14 @@ alerts: { webhook: "https://localhost:${webhook.port}", tls: { ca: ca.crt } }
   await running.run();
   const targets = () => [...new Set(proxy.heads.map((head) => head.split(" ")[1]))].sort();
   await running.process.expect(
-    "all have connected",
+    "the sink, pull and webhook have connected",
     () => webhook.received.includes("verifyFailed") && targets().length >= 2,
     { deadline: 30_000 },
   );
   assertEquals(targets(), ["pull.invalid:2", "sink.invalid:1"]);
 });
 
-Deno.test("validate: reports mistakes in `alerts.tls` and `verify.tls` with their position", async () => {
+Deno.test("validate: reports errors in `alerts.tls` and `verify.tls` with their position", async () => {
   await using folder = await TempFolder.create();
   for (
     const [line, expected] of [

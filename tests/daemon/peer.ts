@@ -1,5 +1,6 @@
 /**
- * Peers of a running Pinnace: one stream each, one collection, every push ACKed.
+ * Test peers for a running Pinnace. Each has one stream, subscribes to ServiceEntries and ACKs
+ * every push.
  *
  * @module
  */
@@ -21,7 +22,7 @@ const ADS = "/envoy.service.discovery.v3.AggregatedDiscoveryService";
 const COLLECTION = "istio/networking/v1alpha3/serviceentries";
 const TYPE_URL = "networking.istio.io/v1/ServiceEntry";
 
-/** What a peer holds: the addresses of its endpoints, by `namespace/name`. */
+/** A peer's endpoint addresses by `namespace/name`. */
 export type Held = Map<string, string[]>;
 
 interface Speech {
@@ -36,7 +37,7 @@ function put(held: Held, bytes: Uint8Array): void {
   held.set(metadata!.name, endpoints.map(({ address }) => address));
 }
 
-/** The ways to speak to Pinnace. */
+/** The protocols that a test peer can use. */
 export const SPEECHES: Readonly<Record<"sotw" | "delta" | "mcp", Speech>> = {
   sotw: {
     path: `${ADS}/StreamAggregatedResources`,
@@ -86,7 +87,7 @@ export const SPEECHES: Readonly<Record<"sotw" | "delta" | "mcp", Speech>> = {
   },
 };
 
-/** A peer with one stream. Disposing it ends the stream. */
+/** A peer with one stream. Disposing it closes the stream. */
 export class Peer implements Disposable {
   readonly held: Held = new Map();
   readonly #stream: PushStream;
@@ -100,22 +101,22 @@ export class Peer implements Disposable {
     send(stream, speech.request("", ""));
   }
 
-  /** Opens a stream to `host:port` and asks for all ServiceEntries. */
+  /** Opens a stream to `host:port` and subscribes to all ServiceEntries. */
   static async open(address: string, speech: Speech): Promise<Peer> {
     return new Peer(await openStream(address, speech.path), speech);
   }
 
-  /** Why the stream is over, once it is. */
+  /** The reason that the stream ended, or `undefined` while it is open. */
   get over(): string | undefined {
-    return this.#stream.signal.aborted ? this.#stream.failure ?? "the peer left" : undefined;
+    return this.#stream.signal.aborted ? this.#stream.failure ?? "closed by the peer" : undefined;
   }
 
-  /** Waits until it holds exactly these names with these endpoint addresses. */
+  /** Waits until the peer has exactly these resources and endpoint addresses. */
   async holds(expected: Readonly<Record<string, readonly string[]>>): Promise<void> {
     const wanted = JSON.stringify(Object.entries(expected).sort());
-    await until(`a peer holds ${wanted}`, () => {
+    await until(`the peer has ${wanted}`, () => {
       const actual = JSON.stringify([...this.held].sort());
-      if (actual !== wanted) throw new Error(`it holds ${actual}`);
+      if (actual !== wanted) throw new Error(`the peer has ${actual}`);
       return true;
     }, { deadline: 20_000 });
   }
@@ -125,18 +126,18 @@ export class Peer implements Disposable {
   }
 }
 
-/** A stream to a method, for what no well-behaved peer does. */
+/** Opens a raw stream to a gRPC method, for example to send invalid requests. */
 export function openStream(address: string, path: string): Promise<PushStream> {
   const at = address.lastIndexOf(":");
   return dialStream({ host: address.slice(0, at), port: Number(address.slice(at + 1)) }, path, {
     metadata: {},
     signal: AbortSignal.timeout(60_000),
     now: () => performance.now(),
-    maxReceive: 256 * 1024 * 1024, // peers that take whatever comes, as today's istiod does
+    maxReceive: 256 * 1024 * 1024, // accept large messages, as istiod does
   });
 }
 
-/** Sends one message; that the stream is over shows elsewhere. */
+/** Sends one message. Write errors are ignored because the stream reports its own failure. */
 export function send(stream: PushStream, bytes: Uint8Array): void {
   stream.write({ pieces: [bytes], length: bytes.length }).catch(() => {});
 }

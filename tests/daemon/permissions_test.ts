@@ -1,4 +1,6 @@
-/** What the program may do: each permission that it has is needed, and paths may be as few as there are. */
+/**
+ * Tests that every Deno permission is needed, and that file access can be limited to a few paths.
+ */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { PERMISSIONS } from "../../scripts/compile.ts";
 import { freePort } from "../interop/lib/ports.ts";
@@ -8,7 +10,7 @@ import { fullTest } from "../scale.ts";
 
 const ROOT = new URL("../../", import.meta.url).pathname;
 
-/** A folder with a configuration, a folder for a store, and the program started on them with these flags. */
+/** Starts Pinnace with these Deno flags in a temporary folder with a configuration and a store. */
 async function start(flags: (place: string) => readonly string[]) {
   const port = freePort();
   await using stack = new AsyncDisposableStack();
@@ -33,15 +35,15 @@ async function start(flags: (place: string) => readonly string[]) {
   return { process, dir, [Symbol.asyncDispose]: asyncDispose };
 }
 
-/** What it logged, once it serves or has ended. */
+/** Returns the log once the process is serving or has exited. */
 async function settled(process: Process): Promise<string> {
-  await process.expect("it serves or ends", () => {
+  await process.expect("the process serves or exits", () => {
     return process.ended !== undefined || process.text.some((line) => /serving MCP/.test(line));
   });
   return process.text.join("\n");
 }
 
-fullTest("permissions: with all of them but one it cannot do its work", async (t) => {
+fullTest("permissions: each one is required", async (t) => {
   const without: Readonly<Record<string, RegExp>> = {
     "--allow-net": /Requires net access/,
     "--allow-read": /Requires read access/,
@@ -59,7 +61,7 @@ fullTest("permissions: with all of them but one it cannot do its work", async (t
   }
 });
 
-Deno.test("permissions: of the file system, reading configuration and program and writing the store is enough", async () => {
+Deno.test("permissions: file access can be limited to the program, config and store", async () => {
   await using started = await start((place) => [
     ...["--deny-import", "--allow-net", "--allow-env", "--allow-sys=hostname"],
     `--allow-read=${ROOT},${place},/etc/ssl/certs`,

@@ -1,4 +1,6 @@
-/** Each archive holds the configurations and stores of an edge and a receiver, and what they served. */
+/**
+ * Each archive contains the configurations, stores and expected output of an edge and a receiver.
+ */
 import { assertEquals } from "@std/assert";
 import { readSnapshotFile, storedFiles } from "../../lib/store/stored_file.ts";
 import { freePort } from "../interop/lib/ports.ts";
@@ -16,7 +18,7 @@ async function served({ address }: Running): Promise<string> {
 }
 
 for (const { name } of Deno.readDirSync(ARCHIVES)) {
-  Deno.test(`stores of release ${name} open with their history, sources and pin`, async () => {
+  Deno.test(`released stores: ${name} opens with its history, sources and pin`, async () => {
     await using fixture = await folder({});
     await new Deno.Command("tar", { args: ["xzf", ARCHIVES + name], cwd: fixture.path }).output();
     const read = (file: string) => Deno.readTextFileSync(`${fixture.path}/${file}`);

@@ -13,7 +13,7 @@ const launch = await quickLaunch();
 
 const many = (count: number) => services(...Array.from({ length: count }, (_, i) => `s${i}`));
 
-/** The number of published resources, and the kinds of alerts. */
+/** Waits for this number of published resources and these kinds of alerts. */
 function reaches(edge: Running, resources: number, alerts: string[]) {
   return until("the expected state", async () => {
     const listed = (await edge.get("/api/v1/resources")).text.trim().split("\n").length - 2;
@@ -56,7 +56,7 @@ Deno.test("restart: a removed sink is not dialled and a removed port is not open
   assertEquals(edge.process.text.filter((line) => line.includes(`127.0.0.1:${receive}`)), []);
 });
 
-Deno.test("restart: a hold from accumulated removals survives, and so does the default instance", async () => {
+Deno.test("restart: keeps a hold from accumulated removals and the default instance name", async () => {
   await using edge = await Running.start(launch, many(40));
   await edge.write(many(28));
   await reaches(edge, 28, []);
@@ -67,10 +67,13 @@ Deno.test("restart: a hold from accumulated removals survives, and so does the d
   await new ConfigRecordStore(edge.store, disk, async () => {}).save({ id }, new AbortController());
   await edge.run();
   await reaches(edge, 28, ["held"]);
-  await until("the stored name", async () => (await edge.status()).instance === "old-host");
+  await until(
+    "the stored instance name",
+    async () => (await edge.status()).instance === "old-host",
+  );
 });
 
-Deno.test("restart: an empty folder is held at any size, until the files are back", async () => {
+Deno.test("restart: holds an emptied folder of any size until its files are back", async () => {
   await using edge = await withFolder({ "a.yaml": many(2) }, services("own"));
   await edge.end("SIGTERM");
   await Deno.remove(`${edge.folder}/s/a.yaml`);
@@ -80,7 +83,7 @@ Deno.test("restart: an empty folder is held at any size, until the files are bac
   await reaches(edge, 4, []);
 });
 
-Deno.test("restart: without a copy of a broken file nothing is served, also after another restart", async () => {
+Deno.test("restart: keeps withholding if a broken file has no stored copy", async () => {
   const files = { "a.yaml": services("a"), "b.yaml": "services: [" };
   await using edge = await withFolder(files, "", await sourceLaunch());
   await reaches(edge, 1, ["configIncomplete"]);
@@ -123,7 +126,7 @@ for (const [name, outdate] of Object.entries(OUTDATING)) {
   });
 }
 
-Deno.test("store: one in memory never reports a snapshot as saved, and names --store", async () => {
+Deno.test("store: a memory store never reports a snapshot as saved, and suggests --store", async () => {
   await using edge = await Running.prepare(launch);
   await Deno.writeTextFile(edge.store, "not a folder");
   await edge.write(many(1));

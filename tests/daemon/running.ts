@@ -1,5 +1,5 @@
 /**
- * A running Pinnace, however it is started: from source, as a bundle, as a binary.
+ * Runs Pinnace for a test, from source, as a bundle or as a binary.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { Process } from "../interop/lib/process.ts";
 import { DEADLINE } from "../interop/lib/wait.ts";
 import { FULL } from "../scale.ts";
 
-/** How the program is started; its own arguments follow `args`. */
+/** The command that starts Pinnace. Its own arguments follow `args`. */
 export interface Launch {
   readonly command: string;
   readonly args: readonly string[];
@@ -19,7 +19,7 @@ export interface Launch {
 
 const ROOT = new URL("../../", import.meta.url);
 
-/** The source, with the permissions of the start task. */
+/** Returns a command that runs the source with the permissions of the `pinnace` task. */
 export async function sourceLaunch(): Promise<Launch> {
   const { tasks } = JSON.parse(await Deno.readTextFile(new URL("deno.json", ROOT)));
   const args = String(tasks.pinnace).split(" ").slice(1);
@@ -34,7 +34,7 @@ export async function quickLaunch(): Promise<Launcher> {
   return FULL ? await sourceLaunch() : "in-process";
 }
 
-/** A Pinnace with a folder, a configuration and a store of its own. */
+/** A Pinnace instance with its own folder, configuration and store. */
 export class Running implements AsyncDisposable {
   readonly folder: string;
   readonly address: string;
@@ -50,12 +50,12 @@ export class Running implements AsyncDisposable {
     this.#launch = launch;
   }
 
-  /** A folder and ports; nothing runs yet. */
+  /** Allocates a folder and ports without starting the process. */
   static async prepare(launch: Launcher): Promise<Running> {
     return new Running(await Deno.makeTempDir({ prefix: "pinnace-cli-" }), launch);
   }
 
-  /** Prepared, with this configuration, and ready. */
+  /** Starts an instance with this configuration and waits until it is ready. */
   static async start(launch: Launcher, text: string): Promise<Running> {
     const running = await Running.prepare(launch);
     await running.write(text);
@@ -64,7 +64,7 @@ export class Running implements AsyncDisposable {
   }
 
   get process(): Process | InProcess {
-    if (this.#process === undefined) throw new Error("it does not run");
+    if (this.#process === undefined) throw new Error("the process is not running");
     return this.#process;
   }
 
@@ -76,7 +76,7 @@ export class Running implements AsyncDisposable {
     return `${this.folder}/store`;
   }
 
-  /** Saves the configuration: its own settings, then `text`. */
+  /** Atomically writes the configuration: the port and log settings, then `text`. */
   async write(text: string): Promise<void> {
     const head = [
       `listen: ["${this.address}"]`,
@@ -90,13 +90,13 @@ export class Running implements AsyncDisposable {
   /** Starts the process and waits until it is ready, at most `deadline` milliseconds. */
   async run(deadline = DEADLINE): Promise<void> {
     this.launch();
-    await this.process.expect("it is ready", async () => {
-      if (this.#process?.ended !== undefined) throw new Error("it has ended");
+    await this.process.expect("the process is ready", async () => {
+      if (this.#process?.ended !== undefined) throw new Error("the process has exited");
       return (await this.get("/readyz")).status === 200;
     }, { deadline, every: 30 });
   }
 
-  /** Starts the process. */
+  /** Starts the process without waiting for it. */
   launch(): void {
     const own = ["--config", this.config, "--store", this.store];
     if (this.#launch === "in-process") {
@@ -113,27 +113,27 @@ export class Running implements AsyncDisposable {
     });
   }
 
-  /** Asks the admin listener. */
+  /** Sends a GET request to the admin API. */
   async get(path: string): Promise<{ readonly status: number; readonly text: string }> {
     const response = await fetch(`http://${this.admin}${path}`);
     return { status: response.status, text: await response.text() };
   }
 
-  /** The status, as JSON. */
-  // deno-lint-ignore no-explicit-any -- its schema has a test of its own
+  /** Returns the parsed status. */
+  // deno-lint-ignore no-explicit-any -- the schema is tested separately
   async status(): Promise<any> {
     return JSON.parse((await this.get("/api/v1/status")).text);
   }
 
-  /** Waits for a log line. */
+  /** Waits for a matching log line. */
   logged(pattern: RegExp): Promise<unknown> {
     return this.process.expect(
-      `it logs ${pattern}`,
+      `a log line matches ${pattern}`,
       () => this.process.text.some((line) => pattern.test(line)),
     );
   }
 
-  /** Ends the process by a signal; gives its exit code and how long that took, in milliseconds. */
+  /** Sends the signal, and returns the exit code and the time to exit in milliseconds. */
   async end(signal: Deno.Signal): Promise<{ readonly code: number; readonly ms: number }> {
     const from = performance.now();
     this.process.signal(signal);

@@ -36,7 +36,7 @@ const HELD: HeldCandidate = {
   message: "it would remove too much",
 };
 
-Deno.test("source status: each source has its own streams, pull and held set, and no other's", () => {
+Deno.test("source status: matches streams, pulls and held updates to their source", () => {
   const all = sourceStatuses({
     known: [
       known("edge-a"),
@@ -63,7 +63,7 @@ Deno.test("source status: each source has its own streams, pull and held set, an
   ]);
 });
 
-Deno.test("source status: a stream is looked at a few times, however many sources there are", () => {
+Deno.test("source status: reads each stream a constant number of times", () => {
   const names = Array.from({ length: 300 }, (_, i) => `edge-${i}`);
   let looked = 0;
   const streams = names.map((name) => ({
@@ -74,10 +74,10 @@ Deno.test("source status: a stream is looked at a few times, however many source
     },
   }));
   sourceStatuses({ known: names.map((name) => known(name)), streams, pulls: [], held: [] });
-  assert(looked <= 3 * names.length, `looked ${looked} times`);
+  assert(looked <= 3 * names.length, `read ${looked} times`);
 });
 
-Deno.test("source status: what a connected source is not asked for is said", () => {
+Deno.test("source status: lists the collections not requested from a connected source", () => {
   const collections = () =>
     [
       "istio/networking/v1alpha3/serviceentries",

@@ -1,4 +1,4 @@
-/** Ports whose TLS files cannot be used when the program starts. */
+/** Tests ports whose TLS files are unusable at startup. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { freePorts } from "../interop/lib/ports.ts";
 import { Authority, TempFolder } from "../net/tls/certificates.ts";
@@ -12,13 +12,13 @@ function configure({ config, admin }: Running, listen: string): Promise<void> {
   return Deno.writeTextFile(config, `${head}\n${SERVICE}`);
 }
 
-Deno.test("waiting ports: one without its files keeps nobody else from being served, and is opened once it has them", async () => {
+Deno.test("waiting ports: a port opens once its TLS files exist, without blocking others", async () => {
   await using authority = await Authority.create("test");
   await using tls = await TempFolder.create();
   const [plain, secure] = freePorts(2).map((port) => `127.0.0.1:${port}`);
   await using running = await Running.prepare(await quickLaunch());
   await configure(running, `"${plain}", { address: "${secure}", tls: "${tls.path}" }`);
-  for (const _ of ["new", "with what is stored"]) {
+  for (const _ of ["new", "from the store"]) {
     running.launch();
     await running.logged(/"serving MCP and ADS"/);
     const { status, text } = await running.get("/readyz");
@@ -39,7 +39,7 @@ Deno.test("waiting ports: one without its files keeps nobody else from being ser
   assertEquals((await running.end("SIGTERM")).code, 0);
 });
 
-Deno.test("waiting ports: where there is no other port and nobody is dialled the start fails and says why", async () => {
+Deno.test("waiting ports: startup fails if there is no other port and no sink", async () => {
   await using running = await Running.prepare(await quickLaunch());
   await configure(running, `{ address: "127.0.0.1:0", tls: "${running.folder}/none" }`);
   running.launch();

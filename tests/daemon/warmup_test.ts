@@ -1,4 +1,4 @@
-/** Warm-up of real processes, as their peers and operators see it. */
+/** Tests the daemon's warm-up as peers and operators see it. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { xdsType } from "../../lib/model/xds_type.ts";
 import { xdsPaths } from "../../lib/server/services/method_paths.ts";
@@ -20,7 +20,7 @@ const edge = (name: string, port: number, ...names: string[]) =>
 const withheld = async (one: Running): Promise<string> =>
   (await one.status()).withheld?.[0].message ?? "";
 
-Deno.test("warm-up: the first response of every protocol is complete, after a restart and in a later wave", async () => {
+Deno.test("warm-up: first responses are complete, even after a restart and in a later wave", async () => {
   const [port, upperPort] = freePorts(2) as [number, number];
   await using upper = await Running.start(
     launch,
@@ -85,7 +85,7 @@ ${services("own")}`,
   await peer.holds(all);
 });
 
-Deno.test("warm-up: waits for a pull, alerts on a timeout, and accepts sources without resources", async () => {
+Deno.test("warm-up: waits for pulls, alerts on a timeout and accepts empty sources", async () => {
   const [port] = freePorts(1) as [number];
   await using server = await Running.prepare(launch);
   await server.write(`instance: server\n${services()}`);
@@ -111,7 +111,7 @@ include: ["xds://${server.address}"]
   assertEquals(await withheld(receiver), "");
 });
 
-Deno.test("warm-up: a pull has its own time limit, and shows that its server is warming up", async () => {
+Deno.test("warm-up: a pull has its own time limit and shows that its server is warming up", async () => {
   await using server = await Running.start(
     launch,
     `instance: server\nreceive: { address: "127.0.0.1:${freePorts(1)[0]}", warmup: unlimited }\n`,

@@ -3,7 +3,10 @@ import { HttpCallError, postJson } from "../../lib/net/http/json_call.ts";
 import { MAX_ATTEMPTS, MAX_QUEUED, Webhook } from "../../lib/daemon/webhook.ts";
 import { FakeClock } from "../base/fake_clock.ts";
 
-/** Sends notices 0, 1, … to a webhook that answers as `status` says, for an hour. */
+/**
+ * Sends notifications 0, 1, … and advances the clock by an hour. `status` gives the HTTP status of
+ * each attempt.
+ */
 async function deliver(notices: number, status: (attempt: number) => number) {
   const clock = new FakeClock();
   const tried: unknown[] = [];
@@ -21,19 +24,19 @@ async function deliver(notices: number, status: (attempt: number) => number) {
   return { tried, ...webhook.counts };
 }
 
-Deno.test("webhook: a notice is tried until it is taken, and later ones wait for it", async () => {
+Deno.test("webhook: retries a notification until it is delivered, preserving order", async () => {
   const done = await deliver(2, (attempt) => attempt < 3 ? 503 : 200);
   assertEquals(done, { tried: [0, 0, 0, 1], delivered: 2, failed: 2, dropped: 0 });
 });
 
-Deno.test("webhook: attempts and the queue are bounded", async () => {
+Deno.test("webhook: limits the number of attempts and the queue length", async () => {
   assertEquals((await deliver(1, () => 500)).tried.length, MAX_ATTEMPTS);
   assertEquals((await deliver(1, () => 400)).tried.length, 1);
   const { tried, dropped } = await deliver(MAX_QUEUED + 3, () => 200);
   assertEquals([tried.slice(0, 2), dropped], [[0, 3], 2]);
 });
 
-Deno.test("webhook: no redirect is followed, and no error repeats the path", async () => {
+Deno.test("webhook: does not follow redirects or include the URL path in errors", async () => {
   const server = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen: () => {} },
     ({ url }) => url.endsWith("/on") ? new Response() : Response.redirect(`${url}/on`, 307),

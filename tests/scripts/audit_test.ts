@@ -15,13 +15,13 @@ function locked(license: unknown, integrity = HASH): LockedPackage {
   return { key: "a@1.0.0", integrity, ...rest, manifest: { name: "a", version: "1.0.0", license } };
 }
 
-Deno.test("audit: every package is locked by SHA-512 and has a licence that we may pass on", async () => {
+Deno.test("audit: every package has a SHA-512 hash and an allowed licence", async () => {
   const packages = await lockedPackages(await programRoots());
   assertEquals(packages.length > 40, true);
   assertEquals(findProblems(packages), []);
 });
 
-Deno.test("audit: what has no hash, no licence or another one is named", () => {
+Deno.test("audit: reports a missing hash and a missing or disallowed licence", () => {
   for (const fine of ["MIT", "(MIT OR GPL-3.0-only)", "Apache-2.0 AND BSD-3-Clause"]) {
     assertEquals(findProblems([locked(fine)]), [], fine);
   }
@@ -35,7 +35,7 @@ Deno.test("audit: what has no hash, no licence or another one is named", () => {
   assertEquals(findProblems([uncached]).length, 1);
 });
 
-Deno.test("audit: a list that cannot be asked is told from one that knows nothing, and from one that does", () => {
+Deno.test("audit: distinguishes no vulnerabilities, some, and a failed check", () => {
   assertEquals(parseAuditOutput(0, "No known vulnerabilities found\n", ""), { kind: "none" });
   const found = "Found 2 vulnerabilities\nSeverity: 1 low, 1 high\n";
   assertEquals(parseAuditOutput(1, found, "").kind, "some");
@@ -47,7 +47,7 @@ Deno.test("audit: a list that cannot be asked is told from one that knows nothin
   assertEquals(parseAuditOutput(0, "", "").kind, "unasked");
 });
 
-Deno.test("audit: the lock file's keys are understood: peers, names alone, versions", () => {
+Deno.test("audit: resolves lock file keys with peer suffixes, bare names and versions", () => {
   const npm = {
     "a@1.0.0_p@2.0.0": { dependencies: ["b", "c@1.0.0"] },
     "b@3.0.0": {},

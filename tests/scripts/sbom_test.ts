@@ -1,4 +1,4 @@
-// What the library checks with is found only where it is asked for.
+// The CycloneDX validator finds these optional dependencies only if they are imported.
 import "ajv";
 import "ajv-formats";
 import "ajv-formats-draft2019";
@@ -7,7 +7,7 @@ import { assert, assertEquals } from "@std/assert";
 import { lockedPackages, programRoots } from "../../scripts/locked_packages.ts";
 import { billOfMaterials } from "../../scripts/sbom.ts";
 
-/** What is looked at of a component. */
+/** The fields of a component that these tests read. */
 interface Component {
   readonly "bom-ref": string;
   readonly name: string;
@@ -19,7 +19,7 @@ interface Component {
 
 const validator = new Validation.JsonStrictValidator(Spec.Version.v1dot6);
 
-Deno.test("sbom: it is valid CycloneDX 1.6, the same each time, and names every locked package by hash", async () => {
+Deno.test("sbom: is valid, reproducible CycloneDX 1.6 with a hash for every package", async () => {
   const packages = await lockedPackages(await programRoots());
   const text = billOfMaterials(packages, "2.9.6");
   assertEquals(await validator.validate(text), null);
@@ -40,7 +40,7 @@ Deno.test("sbom: it is valid CycloneDX 1.6, the same each time, and names every 
   assert(needs.get("@grpc/grpc-js@1.14.7")!.some((ref) => ref.startsWith("@grpc/proto-loader@")));
 });
 
-Deno.test("sbom: what only tests need is excluded, what the program needs is not", async () => {
+Deno.test("sbom: marks runtime packages as required and test packages as excluded", async () => {
   const packages = await lockedPackages(await programRoots());
   const text = billOfMaterials(packages, "2.9.6");
   const scopes = new Map<string, string>(
@@ -56,7 +56,7 @@ Deno.test("sbom: what only tests need is excluded, what the program needs is not
   }
 });
 
-Deno.test("sbom: the validation notices what is none", async () => {
+Deno.test("sbom: the validator rejects an invalid document", async () => {
   const packages = await lockedPackages(await programRoots());
   const bom = JSON.parse(billOfMaterials(packages, "2.9.6"));
   bom.components[0].type = "boat";

@@ -44,13 +44,13 @@ async function report(old: string, now: string): Promise<DiffReport> {
   return diffSchema.parse(JSON.parse((await run(old, now, { format: "json" })).out));
 }
 
-/** What a Pinnace with this configuration would have published. */
+/** Returns the snapshot that Pinnace would publish for this configuration. */
 function published(config: string): Snapshot {
   const { result: { changes, settings } } = readConfig(config);
   return applyChanges(emptySnapshot(settings!), changes, settings!, { full: true });
 }
 
-/** An admin listener of a Pinnace that has published this. */
+/** Opens an admin listener that reports this snapshot as published. */
 function running(snapshot: Snapshot | undefined): Promise<AdminServer> {
   return openAdmin({
     host: "127.0.0.1",
@@ -82,7 +82,7 @@ async function store(path: string, snapshot: Snapshot, sequence: number): Promis
   return `${path}/snapshots/${name}`;
 }
 
-Deno.test("diff: what is added, removed and changed, field by field, with bytes", async () => {
+Deno.test("diff: shows added, removed and changed objects with fields and sizes", async () => {
   await using dir = await folder({ "a.yaml": OLD, "b.yaml": NEW });
   const { code, out, err } = await run(`${dir.path}/a.yaml`, `${dir.path}/b.yaml`);
   assertEquals([code, err], [1, ""]);
@@ -97,14 +97,14 @@ Deno.test("diff: what is added, removed and changed, field by field, with bytes"
   const sizes = [entries!.old.bytes, entries!.new.bytes].map((all, i) =>
     all - (i === 0 ? entries!.removed : entries!.added)[0]!.bytes
   );
-  assertEquals(sizes[0], sizes[1], "what did not change has its bytes on both sides");
+  assertEquals(sizes[0], sizes[1], "unchanged objects have the same size on both sides");
   assertEquals(virtuals!.changed[0]!.fields, [
     { path: "spec.http[0].route[0].weight", old: 80, new: 50 },
     { path: "spec.http[0].route[1].weight", old: 20, new: 50 },
   ]);
 });
 
-Deno.test("diff: a file, a folder, a snapshot, a store and a running Pinnace with the same are equal", async () => {
+Deno.test("diff: the same content is equal as file, folder, snapshot, store and instance", async () => {
   await using dir = await folder({ "a.yaml": OLD });
   const snapshot = published(`${dir.path}/a.yaml`);
   await using other = await folder({ "b.yaml": NEW });
@@ -125,7 +125,7 @@ Deno.test("diff: a file, a folder, a snapshot, a store and a running Pinnace wit
   }
 });
 
-Deno.test("diff: what other sources give is left out where a configuration says nothing of it", async () => {
+Deno.test("diff: ignores objects from remote sources if one side is a configuration", async () => {
   await using dir = await folder({ "a.yaml": OLD });
   const own = published(`${dir.path}/a.yaml`);
   const foreign = resource("far/away", "no message");
@@ -146,7 +146,7 @@ Deno.test("diff: what other sources give is left out where a configuration says 
   assertMatch(both.out, /^\+ ServiceEntry far\/away {2}10 bytes$/m);
 });
 
-Deno.test("diff: objects that cannot be read are said to differ, with the reason", async () => {
+Deno.test("diff: reports undecodable objects as changed, with the reason", async () => {
   await using dir = await folder({ "a.yaml": OLD });
   const own = published(`${dir.path}/a.yaml`);
   const with_ = (text: string) => {
@@ -163,7 +163,7 @@ Deno.test("diff: objects that cannot be read are said to differ, with the reason
   assert(!out.includes("\x1b"));
 });
 
-Deno.test("diff: what cannot be read is exit code 3, with the reason", async () => {
+Deno.test("diff: exits 3 with the reason if a side cannot be read", async () => {
   await using dir = await folder({ "a.yaml": OLD, "bad.yaml": OLD.replace("HTTP", "HTPT") });
   const good = `${dir.path}/a.yaml`;
   const cut = await store(`${dir.path}/data`, published(good), 1);
@@ -186,7 +186,7 @@ Deno.test("diff: what cannot be read is exit code 3, with the reason", async () 
   }
 });
 
-Deno.test("diff: a listing that is cut off is a failure, not a difference", async () => {
+Deno.test("diff: treats a truncated listing as a failure, not a difference", async () => {
   await using dir = await folder({ "a.yaml": OLD });
   const head = JSON.stringify({ snapshot: "s", instance: "i", resources: 1 });
   await using server = Deno.serve(
@@ -198,7 +198,7 @@ Deno.test("diff: a listing that is cut off is a failure, not a difference", asyn
   assertMatch(err, /truncated response/);
 });
 
-Deno.test("diff: on the command line", async () => {
+Deno.test("diff: runs from the command line and validates its arguments", async () => {
   await using dir = await folder({ "a.yaml": OLD, "b.yaml": NEW });
   const [a, b] = [`${dir.path}/a.yaml`, `${dir.path}/b.yaml`];
   assertEquals((await pinnace("diff", a, b)).code, 1);
@@ -210,6 +210,6 @@ Deno.test("diff: on the command line", async () => {
   }
 });
 
-Deno.test("diff: docs/api/diff.schema.json is that of the schema (else run deno task schema)", async () => {
+Deno.test("diff: docs/api/diff.schema.json is up to date (run deno task schema)", async () => {
   assertEquals(await Deno.readTextFile("docs/api/diff.schema.json"), diffJsonSchema());
 });

@@ -55,7 +55,7 @@ async function explained(service: string): Promise<Explanation> {
   return explanationSchema.parse(JSON.parse(out));
 }
 
-Deno.test("explain: where it comes from, and what it becomes of what", async () => {
+Deno.test("explain: shows where a service is defined and the objects it generates", async () => {
   const { service, file, line, objects, traffic } = await explained("orders");
   assertEquals([service, file.split("/").at(-1), line], ["shop/orders", "p.yaml", 12]);
   assertEquals(objects.map(({ kind, name, madeOf }) => [kind, name, madeOf]), [
@@ -69,7 +69,7 @@ Deno.test("explain: where it comes from, and what it becomes of what", async () 
   ]);
 });
 
-Deno.test("explain: endpoints are in service, drain, or are left out, and it says why", async () => {
+Deno.test("explain: shows whether each endpoint is in service or draining, and why", async () => {
   const { endpoints, clients } = await explained("orders");
   assertEquals(endpoints.map(({ address, state }) => [address, state]), [
     ["192.0.2.1", "in service"],
@@ -88,7 +88,7 @@ Deno.test("explain: endpoints are in service, drain, or are left out, and it say
   assertMatch(out, /192\.0\.2\.1 +version=v1 +in service: drain ignored because too few endpoints/);
 });
 
-Deno.test("explain: who may see it is said of rules for peers, of sinks and of exportTo", async () => {
+Deno.test("explain: shows visibility by peer rule, sink and exportTo", async () => {
   const { audiences, visibleTo } = await explained("orders");
   assertEquals(visibleTo, "all namespaces");
   assertEquals(audiences.map(({ gets, why }) => [gets, why]), [
@@ -106,7 +106,7 @@ Deno.test("explain: who may see it is said of rules for peers, of sinks and of e
   });
 });
 
-Deno.test("explain: a host that leads elsewhere is said to", async () => {
+Deno.test("explain: flags a host that belongs to another service", async () => {
   const { hosts } = await explained("shop/billing");
   assertEquals(hosts, [
     { host: "billing.default.svc.cluster.local", takenBy: "default/billing" },
@@ -114,22 +114,25 @@ Deno.test("explain: a host that leads elsewhere is said to", async () => {
   ]);
 });
 
-Deno.test("explain: what a kind of client does not get names the rule and its paragraph", async () => {
+Deno.test("explain: links an unsupported feature to its rule and documentation", async () => {
   const { clients } = await explained("orders");
   const split = clients.dubbo!.without.find(({ rule }) => rule === "view/dubbo-split");
   assertEquals(split?.docs, "docs/rules.md#viewdubbo-split");
   const shared = clients.dubbo!.gets.find(({ type }) => type === "RouteConfiguration");
   assertEquals(shared?.shared, true);
-  assert(!shared!.says.some((line) => line.includes("billing")), "it says its own part only");
+  assert(
+    !shared!.says.some((line) => line.includes("billing")),
+    "only this service's part is summarised",
+  );
 });
 
-Deno.test("explain: findings on the service are among what is said, with their lines", async () => {
+Deno.test("explain: includes the service's findings with their lines", async () => {
   const { findings } = await explained("default/billing");
   assertEquals(findings.map(({ rule, line }) => [rule, line]), [["pinnace/repeated-endpoint", 23]]);
   assertEquals((await explained("orders")).findings, []);
 });
 
-Deno.test("explain: a service is found by key, name, host, alias, short name and wildcard", async () => {
+Deno.test("explain: finds a service by key, name, host, alias, short name or wildcard", async () => {
   const cases = {
     "shop/orders": "shop/orders",
     "orders": "shop/orders",
@@ -151,7 +154,7 @@ Deno.test("explain: a service is found by key, name, host, alias, short name and
   ]);
 });
 
-Deno.test("explain: the text has a section each, and --as narrows it", async () => {
+Deno.test("explain: text output has a section per client type, and --as selects one", async () => {
   const { code, out, err } = await run("orders");
   assertEquals([code, err], [0, ""]);
   const titles = [...out.matchAll(/^([A-Z][A-Z ]+)$/gm)].map(([, title]) => title);
@@ -169,13 +172,13 @@ Deno.test("explain: the text has a section each, and --as narrows it", async () 
   assert(!one.out.includes("ENVOYS"), one.out);
 });
 
-Deno.test("explain: an error of the configuration is said, and is a failure", async () => {
+Deno.test("explain: reports a configuration error and exits 1", async () => {
   const { code, out, err } = await run("orders", {}, CONFIG.replace("80/HTTP", "80/HTPT"));
   assertEquals([code, out], [1, ""]);
   assertMatch(err, /p\.yaml:22:13: error: .*HTPT/);
 });
 
-Deno.test("explain: on the command line", async () => {
+Deno.test("explain: runs from the command line and validates its arguments", async () => {
   await using dir = await folder({ "p.yaml": CONFIG });
   const config = `${dir.path}/p.yaml`;
   const { code, stdout } = await pinnace("explain", "--config", config, "orders", "--as", "istio");
@@ -185,6 +188,6 @@ Deno.test("explain: on the command line", async () => {
   assertEquals((await pinnace("explain", "--config", config, "x", "--as", "nginx")).code, 2);
 });
 
-Deno.test("explain: docs/api/explain.schema.json is that of the schema (else run deno task schema)", async () => {
+Deno.test("explain: docs/api/explain.schema.json is up to date (run deno task schema)", async () => {
   assertEquals(await Deno.readTextFile("docs/api/explain.schema.json"), explainJsonSchema());
 });

@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { load } from "js-yaml";
 import { dumpYaml } from "../../../lib/cli/output/dump_yaml.ts";
 
-Deno.test("written yaml: a text that some YAML reads as something else is in quotes", () => {
+Deno.test("YAML output: quotes strings that some parsers read as another type", () => {
   const texts = "1.5_0 1_0e3 0X1F 0B1 0O17 1.2_e3 -0x1F +0x10 .5_0 1e_3 0_x1 -_1 010 1_000 yes n ~"
     .split(" ");
   for (const text of texts) {
@@ -13,7 +13,7 @@ Deno.test("written yaml: a text that some YAML reads as something else is in quo
   }
 });
 
-Deno.test("written yaml: other texts and numbers are plain, and all is read back", () => {
+Deno.test("YAML output: leaves other values unquoted and round-trips them", () => {
   const value = { a: "_1", b: "v1.2", c: 5, d: 1.5, e: true, f: "10.0.0.1", g: ["a b", "1_a"] };
   const text = dumpYaml(value);
   assertEquals(text.includes("'"), false);

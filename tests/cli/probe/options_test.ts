@@ -11,7 +11,7 @@ const FLAGS: ProbeFlags = {
   maxMessage: "64MiB",
 };
 
-Deno.test("probe: what is written wrongly is told before anything is dialled", () => {
+Deno.test("probe options: rejects invalid values", () => {
   const wrong = (address: string, flags: Partial<ProbeFlags> = {}) => {
     const read = readProbeOptions(address, { ...FLAGS, ...flags });
     assert(typeof read === "string");
@@ -38,7 +38,7 @@ Deno.test("probe: what is written wrongly is told before anything is dialled", (
   assertMatch(wrong("a:1", { protocol: "ads", incremental: true }), /--protocol ads-delta/);
 });
 
-Deno.test("probe: options become what is dialled", () => {
+Deno.test("probe options: builds the dial target", () => {
   const read = readProbeOptions("xds://[::1]:15010", {
     ...FLAGS,
     protocol: "ads",
@@ -63,7 +63,7 @@ Deno.test("probe: options become what is dialled", () => {
   });
 });
 
-Deno.test("probe: what is asked for follows from who asks, what is named, and how it is spoken", async (t) => {
+Deno.test("probe options: derives subscriptions from the client type, names and protocol", async (t) => {
   const { protocol: _, ...flags } = FLAGS;
   const read = (extra: Partial<ProbeFlags>) => {
     const options = readProbeOptions("a:1", { ...flags, ...extra });
@@ -79,36 +79,36 @@ Deno.test("probe: what is asked for follows from who asks, what is named, and ho
   };
   const envoy = [["CDS", "all"], ["LDS", "all"], ["EDS", []], ["RDS", []]];
   const good: [string, Partial<ProbeFlags>, Record<string, unknown>][] = [
-    ["nothing: MCP, as ever", {}, { protocol: "mcp", as: undefined, walks: false }],
-    ["a client: ADS", { as: "envoy" }, { protocol: "ads", types: envoy, walks: true }],
-    ["its protocol", { as: "dubbo", protocol: "ads-delta" }, {
+    ["no flags default to MCP", {}, { protocol: "mcp", as: undefined, walks: false }],
+    ["--as defaults to ADS", { as: "envoy" }, { protocol: "ads", types: envoy, walks: true }],
+    ["--protocol overrides the default", { as: "dubbo", protocol: "ads-delta" }, {
       protocol: "ads-delta",
       walks: true,
     }],
-    ["targets of gRPC", { as: "grpc", resource: ["t", "t"] }, {
+    ["--as grpc subscribes to its targets", { as: "grpc", resource: ["t", "t"] }, {
       types: [["LDS", ["t"]], ["RDS", []], ["CDS", []], ["EDS", []]],
       walks: true,
     }],
-    ["an xDS type: as an Envoy", { type: ["CDS"] }, {
+    ["an xDS type implies --as envoy", { type: ["CDS"] }, {
       protocol: "ads",
       as: "envoy",
       types: [["CDS", "all"]],
       walks: false,
     }],
-    ["a type by its name, its URL and less", {
+    ["a type can be a name, a message name or a type URL", {
       type: ["Listener", "type.googleapis.com/envoy.config.listener.v3.Listener"],
       collection: ["envoy.config.listener.v3.Listener"],
     }, { types: [["LDS", "all"]] }],
-    ["a type with names", { type: ["rds"], resource: ["80"] }, {
+    ["--resource selects names of a type", { type: ["rds"], resource: ["80"] }, {
       types: [["RDS", ["80"]]],
       walks: false,
     }],
-    ["endpoints without names: those of clusters", { type: ["EDS"] }, {
+    ["EDS without names follows the clusters", { type: ["EDS"] }, {
       types: envoy,
       walks: true,
       shown: ["EDS"],
     }],
-    ["names of Istio's kinds too", {
+    ["--resource also selects Istio resources", {
       type: ["ServiceEntry"],
       protocol: "ads",
       resource: ["shop/a"],
@@ -143,7 +143,7 @@ Deno.test("probe: what is asked for follows from who asks, what is named, and ho
   }
 });
 
-Deno.test("probe: it says that it is who it is like, unless told otherwise", () => {
+Deno.test("probe options: the node imitates the client type unless overridden", () => {
   const node = (extra: Partial<ProbeFlags>) => {
     const { protocol: _p, node: _n, ...flags } = FLAGS;
     const options = readProbeOptions("a:1", { ...flags, ...extra });
@@ -163,7 +163,7 @@ Deno.test("probe: it says that it is who it is like, unless told otherwise", () 
   ]);
 });
 
-Deno.test("probe: metadata go along as texts", () => {
+Deno.test("probe options: sends node metadata as strings", () => {
   const { protocol: _, ...flags } = FLAGS;
   const metadata = ["GENERATOR=grpc", "a=b=c", "__proto__=x"];
   const options = readProbeOptions("a:1", { ...flags, as: "envoy", metadata });

@@ -16,7 +16,7 @@ const FLAGS: ProbeFlags = {
   maxMessage: "64MiB",
 };
 
-/** A probe under way. */
+/** Starts a probe without waiting for it. */
 function start(address: string, flags: Partial<ProbeFlags> = {}, terminal = false) {
   const options = readProbeOptions(address, { ...FLAGS, ...flags });
   if (typeof options === "string") throw new Error(options);
@@ -26,7 +26,7 @@ function start(address: string, flags: Partial<ProbeFlags> = {}, terminal = fals
   return { out, err, code, told };
 }
 
-/** A probe that ends by itself. */
+/** Runs a probe until it exits. */
 async function run(address: string, flags: Partial<ProbeFlags> = {}, terminal = false) {
   const { out, err, code } = start(address, flags, terminal);
   return { code: await code, out: out.text, err: err.text };
@@ -45,19 +45,19 @@ function send(stream: PushStream, bytes: Uint8Array): void {
 }
 
 for (const protocol of ["mcp", "ads", "ads-delta"] as const) {
-  Deno.test(`probe: over ${protocol}, every kind is asked for and what is served is printed`, async () => {
+  Deno.test(`probe over ${protocol}: requests every kind and prints the resources`, async () => {
     await using server = await serving();
     const { code, out, err } = await run(server.address, { protocol });
     assertEquals([code, err.replace(/in .*/, "in …")], [0, "received 15 types in …\n"]);
     assertEquals(out.match(/^\+\S+ {2}\S+ {2}.*version=\S+ nonce=\S+$/gm)?.length, 15);
     assertMatch(out, /^ {2}\+ default\/orders [0-9a-f]{16}\n {2}\+ shop\/billing [0-9a-f]{16}$/m);
     await until(
-      "the server has its answers, and the stream is over",
+      "the session is closed",
       () => server.sessions.list().length === 0,
     );
   });
 
-  Deno.test(`probe: over ${protocol}, what changes is followed until it is told to stop`, async () => {
+  Deno.test(`probe over ${protocol}: --follow prints changes until interrupted`, async () => {
     await using server = await serving();
     const probe = start(server.address, {
       protocol,
@@ -71,13 +71,13 @@ for (const protocol of ["mcp", "ads", "ads-delta"] as const) {
     server.publish({ "default/orders": "other.example" });
     const gone = protocol === "ads" ? "1 resource" : "- shop/billing";
     await until("the change", () => probe.out.text.slice(before).includes(gone));
-    await until("its ACK", () => server.sessions.list()[0]?.subscriptions()[0]?.acks === 2);
+    await until("the second ACK", () => server.sessions.list()[0]?.subscriptions()[0]?.acks === 2);
     probe.told.abort();
     assertEquals(await probe.code, 0);
     assertEquals(probe.out.text.slice(before).includes("shop/billing"), protocol !== "ads");
   });
 
-  Deno.test(`probe: over ${protocol}, it ends when nobody reads what it prints any more`, async () => {
+  Deno.test(`probe over ${protocol}: exits when its output is closed`, async () => {
     await using server = await serving();
     const probe = start(server.address, { protocol, collection: ["ServiceEntry"], follow: true });
     await until("the first push", () => probe.out.text.includes("shop/billing"));
@@ -86,7 +86,7 @@ for (const protocol of ["mcp", "ads", "ads-delta"] as const) {
     assertEquals([await probe.code, probe.err.text], [0, ""]);
   });
 
-  Deno.test(`probe: over ${protocol}, a refusal reaches the server with its reason, and what is sent again is said`, async () => {
+  Deno.test(`probe over ${protocol}: --nack sends the reason and ACKs the next version`, async () => {
     await using server = await serving();
     const probe = start(server.address, {
       protocol,
@@ -99,26 +99,26 @@ for (const protocol of ["mcp", "ads", "ads-delta"] as const) {
     assertEquals(subscription()?.lastNack, "not today");
     assertMatch(probe.out.text, /NACKed: not today\n/);
     server.publish({ "default/orders": "other.example" });
-    await until("the next is taken", () => subscription()?.acks === 1);
+    await until("the next version is ACKed", () => subscription()?.acks === 1);
     assert(!probe.err.text.includes("resent"), probe.err.text);
     probe.told.abort();
     assertEquals(await probe.code, 0);
   });
 }
 
-Deno.test("probe: one type is one type", async () => {
+Deno.test("probe: the summary uses the singular for one type", async () => {
   await using server = await serving();
   const { err } = await run(server.address, { collection: ["ServiceEntry"] });
   assertMatch(err, /^received 1 type in /);
 });
 
-Deno.test("probe: without --follow a refusal waits for what the server makes of it", async () => {
+Deno.test("probe: --nack without --follow waits for the server's reaction", async () => {
   await using server = await serving();
   const { code, out } = await run(server.address, { collection: ["ServiceEntry"], nack: true });
   assertEquals([code, out.match(/NACKed: refused by pinnace probe/g)?.length], [0, 1]);
 });
 
-Deno.test("probe: a server that sends again what was refused is found out", async () => {
+Deno.test("probe: reports a server that resends a NACKed version", async () => {
   let nonces = 0;
   await using server = await badServer((stream) => {
     stream.onRequest(() => {
@@ -131,7 +131,7 @@ Deno.test("probe: a server that sends again what was refused is found out", asyn
   assertStringIncludes(err, "c: the server resent the NACKed version");
 });
 
-Deno.test("probe: YAML, JSON and names are what other programs can read", async () => {
+Deno.test("probe: yaml, json and names output is machine-readable", async () => {
   await using server = await serving();
   const only = { collection: ["ServiceEntry"] };
   const yaml = await run(server.address, { ...only, format: "yaml" });
@@ -148,7 +148,7 @@ Deno.test("probe: YAML, JSON and names are what other programs can read", async 
   assertEquals(names.out, "ServiceEntry/default/orders\nServiceEntry/shop/billing\n");
 });
 
-Deno.test("probe: progress is for terminals alone, and is gone at the end", async () => {
+Deno.test("probe: shows progress only on a terminal and clears it at the end", async () => {
   await using server = await serving();
   const plain = await run(server.address, { format: "names" });
   assertEquals(plain.err, "");
@@ -158,16 +158,19 @@ Deno.test("probe: progress is for terminals alone, and is gone at the end", asyn
   assert(terminal.err.endsWith("\r\x1b[K"), JSON.stringify(terminal.err));
 });
 
-Deno.test("probe: while it follows, a terminal shows so below what was printed", async () => {
+Deno.test("probe: --follow shows a status line on a terminal", async () => {
   await using server = await serving();
   const only = { collection: ["ServiceEntry"], follow: true };
   const { err, told, code } = start(server.address, only, true);
-  await until("it follows", () => err.text.endsWith("watching for updates; press Ctrl-C to stop"));
+  await until(
+    "the status line",
+    () => err.text.endsWith("watching for updates; press Ctrl-C to stop"),
+  );
   told.abort();
   assertEquals(await code, 0);
 });
 
-Deno.test("probe: what a server chose cannot reach the terminal raw", async () => {
+Deno.test("probe: escapes control characters from the server", async () => {
   const evil = "\x1b[2J\x07\u009b\u202e\nfake";
   await using server = await badServer((stream) => {
     stream.onRequest(() => {
@@ -188,7 +191,7 @@ Deno.test("probe: what a server chose cannot reach the terminal raw", async () =
   }
 });
 
-Deno.test("probe: nobody there, nobody speaking, somebody speaking otherwise: each is said", async (t) => {
+Deno.test("probe: reports connection failures", async (t) => {
   const of = async (serve: (c: Deno.Conn) => void, timeout = "2s") => {
     using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
     const open: Deno.Conn[] = [];
@@ -203,22 +206,22 @@ Deno.test("probe: nobody there, nobody speaking, somebody speaking otherwise: ea
     for (const connection of open) {
       try {
         connection.close();
-      } catch { /* it is */ }
+      } catch { /* already closed */ }
     }
     await accepting;
     return result;
   };
-  await t.step("nobody", async () => {
+  await t.step("connection refused", async () => {
     const { code, err } = await run("127.0.0.1:1");
     assertEquals(code, 1);
     assertMatch(err, /^error: cannot connect to 127\.0\.0\.1:1: .*(refused|ECONNREFUSED)/);
   });
-  await t.step("a name that does not resolve", async () => {
+  await t.step("an unresolvable host", async () => {
     const { code, err } = await run("no-such-host.invalid:1");
     assertEquals(code, 1);
     assertMatch(err, /^error: cannot connect to no-such-host\.invalid:1: /);
   });
-  await t.step("silence", async () => {
+  await t.step("a silent server", async () => {
     const { code, err } = await of(() => {}, "500ms");
     assertEquals(code, 1);
     assertMatch(err, /timed out after 500ms/);
@@ -231,15 +234,18 @@ Deno.test("probe: nobody there, nobody speaking, somebody speaking otherwise: ea
     assertEquals(code, 1);
     assertMatch(err, /^error: .*does not speak HTTP\/2/);
   });
-  await t.step("a connection that is closed at once", async () => {
+  await t.step("a connection that closes immediately", async () => {
     const { code, err } = await of((connection) => connection.close());
     assertEquals(code, 1);
     assertMatch(err, /^error: cannot connect to 127/);
   });
 });
 
-Deno.test("probe: a server that answers wrongly is an error that says how", async (t) => {
-  const told = async (behave: (stream: PushStream) => void, flags: Partial<ProbeFlags> = {}) => {
+Deno.test("probe: reports invalid server responses", async (t) => {
+  const errorFrom = async (
+    behave: (stream: PushStream) => void,
+    flags: Partial<ProbeFlags> = {},
+  ) => {
     await using server = await badServer(behave);
     const { code, err } = await run(server.address, {
       collection: ["ServiceEntry"],
@@ -249,19 +255,21 @@ Deno.test("probe: a server that answers wrongly is an error that says how", asyn
     assertEquals(code, 1);
     return err;
   };
-  await t.step("bytes that are no message", async () => {
-    const err = await told((stream) => stream.onRequest(() => send(stream, Uint8Array.of(255))));
+  await t.step("undecodable bytes", async () => {
+    const err = await errorFrom((stream) =>
+      stream.onRequest(() => send(stream, Uint8Array.of(255)))
+    );
     assertMatch(err, /cannot decode the response: cannot decode/);
   });
-  await t.step("nothing at all", async () => {
-    const err = await told((stream) => stream.onRequest(() => {}), { timeout: "500ms" });
+  await t.step("no response", async () => {
+    const err = await errorFrom((stream) => stream.onRequest(() => {}), { timeout: "500ms" });
     assertMatch(
       err,
       /timed out after 500ms waiting for istio\/networking\/v1alpha3\/serviceentries/,
     );
   });
-  await t.step("another collection, and nothing of what was asked", async () => {
-    const err = await told(
+  await t.step("only a collection that was not requested", async () => {
+    const err = await errorFrom(
       (stream) =>
         stream.onRequest(() =>
           send(stream, resourcesCodec.encode({ collection: "x", nonce: "1" }))
@@ -272,7 +280,7 @@ Deno.test("probe: a server that answers wrongly is an error that says how", asyn
     assertMatch(err, /timed out after \S+ waiting for/);
   });
   await t.step("a response without a nonce", async () => {
-    const err = await told(
+    const err = await errorFrom(
       (stream) =>
         stream.onRequest(() =>
           send(
@@ -284,9 +292,9 @@ Deno.test("probe: a server that answers wrongly is an error that says how", asyn
     );
     assertMatch(err, /protocol violation: .* has no nonce/);
   });
-  await t.step("a difference where all there is was asked for", async () => {
+  await t.step("an incremental push instead of a full one", async () => {
     const collection = "istio/networking/v1alpha3/serviceentries";
-    const err = await told((stream) =>
+    const err = await errorFrom((stream) =>
       stream.onRequest(() =>
         send(stream, resourcesCodec.encode({ collection, nonce: "1", incremental: true }))
       )
@@ -296,13 +304,13 @@ Deno.test("probe: a server that answers wrongly is an error that says how", asyn
       /protocol violation: .*serviceentries: expected a full push/,
     );
   });
-  await t.step("an end with a reason", async () => {
-    const err = await told((stream) =>
+  await t.step("a stream closed with an error status", async () => {
+    const err = await errorFrom((stream) =>
       stream.onRequest(() => stream.end({ code: "INVALID_ARGUMENT", message: "not that" }))
     );
     assertMatch(err, /the server closed the stream: INVALID_ARGUMENT: not that\n$/);
   });
-  await t.step("an end at a type that it does not serve", async () => {
+  await t.step("a stream closed because of an unsupported type", async () => {
     await using server = await badServer((stream) =>
       stream.onRequest(() => stream.end({ code: "INVALID_ARGUMENT", message: "no gateways" }))
     );
@@ -312,8 +320,8 @@ Deno.test("probe: a server that answers wrongly is an error that says how", asyn
       /INVALID_ARGUMENT: no gateways; use --collection to request specific types\n$/,
     );
   });
-  await t.step("more than is taken", async () => {
-    const err = await told(
+  await t.step("a message over the size limit", async () => {
+    const err = await errorFrom(
       (stream) => stream.onRequest(() => send(stream, new Uint8Array(100_000))),
       { maxMessage: "10KiB" },
     );
@@ -321,7 +329,7 @@ Deno.test("probe: a server that answers wrongly is an error that says how", asyn
   });
 });
 
-Deno.test("probe: told to stop before there is an answer, it fails", async () => {
+Deno.test("probe: fails if interrupted before a response", async () => {
   await using server = await badServer((stream) => stream.onRequest(() => {}));
   const probe = start(server.address);
   await new Promise((resolve) => setTimeout(resolve, 100));

@@ -1,5 +1,5 @@
 /**
- * Servers to probe: our own over a cache, and ones that misbehave.
+ * Test servers for the probe: a real Pinnace server and one that misbehaves.
  *
  * @module
  */
@@ -22,7 +22,7 @@ import { mcpResourceCodec, serviceEntryCodec } from "../../../lib/wire/messages.
 import type { Screen } from "../../../lib/cli/output/terminal.ts";
 import { SETTINGS } from "../../snapshot/snapshots.ts";
 
-/** A ServiceEntry with this host. */
+/** Returns a ServiceEntry resource with this host. */
 export function entry(name: string, host: string): Resource {
   const body = serviceEntryCodec.pack({ hosts: [host], ports: [{ number: 80, name: "http" }] });
   const version = contentHash([new TextEncoder().encode(name + host)]);
@@ -30,7 +30,7 @@ export function entry(name: string, host: string): Resource {
   return { name, version, bytes };
 }
 
-/** Our own server, on a loopback port, over a cache. */
+/** A real discovery server on a loopback port, backed by a snapshot cache. */
 export class ProbedServer implements AsyncDisposable {
   readonly cache = new SnapshotCache();
   readonly sessions: Sessions;
@@ -67,7 +67,7 @@ export class ProbedServer implements AsyncDisposable {
     return `127.0.0.1:${this.#listener.address.port}`;
   }
 
-  /** Publishes these ServiceEntries, hosts by name. */
+  /** Publishes ServiceEntries, given as a map from name to host. */
   publish(hosts: Readonly<Record<string, string>>): void {
     const resources = Object.entries(hosts).map(([name, host]) => entry(name, host));
     const empty = emptySnapshot(SETTINGS);
@@ -85,7 +85,7 @@ export class ProbedServer implements AsyncDisposable {
   }
 }
 
-/** A server whose streams are handed to `behave`. */
+/** Starts a server that passes each stream to `behave`. */
 export async function badServer(
   behave: (stream: PushStream) => void,
 ): Promise<AsyncDisposable & { readonly address: string }> {
@@ -107,7 +107,7 @@ export async function badServer(
   };
 }
 
-/** A screen that keeps what is written. */
+/** A screen that records its output. */
 export class KeptScreen implements Screen {
   readonly isTerminal: boolean;
   readonly colours = false;
@@ -131,7 +131,7 @@ export class KeptScreen implements Screen {
     return this.#gone.signal;
   }
 
-  /** Nobody reads any more; as of a pipe, that is noticed when something is written. */
+  /** Simulates the reader leaving. As with a pipe, the next write detects it. */
   leave(): void {
     this.#left = true;
   }

@@ -1,4 +1,4 @@
-/** What the probe shows to whom it dials, with the permissions that the program has. */
+/** Tests the probe's TLS, token and proxy options through the command line. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { TlsServer } from "../../../lib/net/tls/tls_server.ts";
 import { Authority, TempFolder } from "../../net/tls/certificates.ts";
@@ -8,7 +8,7 @@ import { badServer, ProbedServer } from "./probed_server.ts";
 
 const KIND = ["--collection", "ServiceEntry", "--format", "names"];
 
-Deno.test("probe: TLS, mutual TLS, and each way in which it can fail", async (t) => {
+Deno.test("probe: connects over TLS and mutual TLS, and explains failures", async (t) => {
   await using authority = await Authority.create("Test Authority");
   const server = await authority.issue({ names: "IP:127.0.0.1" });
   const client = await authority.issue({ names: "URI:spiffe://example.org/probe" });
@@ -40,22 +40,22 @@ Deno.test("probe: TLS, mutual TLS, and each way in which it can fail", async (t)
       });
       continue;
     }
-    await t.step("an authority that the system does not know", async () => {
+    await t.step("an untrusted CA", async () => {
       await refused(["--tls"], /signed by a CA that this system does not trust/);
     });
-    await t.step("another name", async () => {
+    await t.step("a wrong server name", async () => {
       await refused([...ca, "--server-name", "hub.example"], /not for hub\.example/);
     });
-    await t.step("plaintext where TLS is spoken", async () => {
+    await t.step("plaintext to a TLS port", async () => {
       await refused(["--timeout", "5s"], /^error: cannot connect to 127\.0\.0\.1:\d+/);
     });
-    await t.step("a file that is not there", async () => {
+    await t.step("a missing CA file", async () => {
       await refused(["--ca", "/no/such.crt"], /\/no\/such\.crt does not exist/);
     });
   }
 });
 
-Deno.test("probe: headers and a token go along, through a proxy where one is named", async () => {
+Deno.test("probe: sends headers and a token through a proxy", async () => {
   const seen: (string | undefined)[] = [];
   await using server = await badServer((stream) => {
     seen.push(stream.metadata["x-site"]?.[0], stream.metadata["authorization"]?.[0]);

@@ -1,4 +1,4 @@
-/** The probe asks for what real clients were recorded to ask for, world after world. */
+/** Compares the probe's subscriptions with those of recorded clients as the services change. */
 import { assertEquals } from "@std/assert";
 import { probeUntil } from "../../../lib/cli/probe/probe.ts";
 import { readProbeOptions } from "../../../lib/cli/probe/options.ts";
@@ -12,10 +12,10 @@ import { ViewedServer } from "./viewed_server.ts";
 
 const RECORDED = new URL("../../testdata/recorded/", import.meta.url);
 
-/** From here on a recorded client refuses something, which the probe does not. */
+/** The last world to compare. After it the recorded clients send NACKs, and the probe does not. */
 const LAST = "service removed";
 
-/** Names asked for, sorted, by short name of the type; `*`: all. */
+/** Sorted subscribed names by short type name. `*` is a wildcard subscription. */
 type AskedFor = Readonly<Record<string, readonly string[]>>;
 
 const CLIENTS: readonly [file: string, protocol: ProbeProtocol, flags: Partial<ProbeFlags>][] = [
@@ -28,7 +28,7 @@ const CLIENTS: readonly [file: string, protocol: ProbeProtocol, flags: Partial<P
 ];
 
 for (const [file, protocol, flags] of CLIENTS) {
-  Deno.test(`probe: it asks for what was recorded in ${file}, world after world`, async () => {
+  Deno.test(`probe: subscribes like the client recorded in ${file}`, async () => {
     const transcript: Transcript = JSON.parse(
       await Deno.readTextFile(new URL(`${file}.json`, RECORDED)),
     );
@@ -48,7 +48,7 @@ for (const [file, protocol, flags] of CLIENTS) {
     const code = probeUntil(options, { out, err }, told.signal);
     for (const world of Object.keys(WORLDS)) {
       await server.configure(config(world));
-      await until(`in the world "${world}" it asks for what was recorded`, () => {
+      await until(`subscriptions match the recording in world "${world}"`, () => {
         assertEquals(probeAsks(server), recorded.get(world));
         return true;
       }, { deadline: 20_000 });
@@ -63,7 +63,7 @@ function config(world: string): string {
   return JSON.stringify({ services: WORLDS[world] });
 }
 
-/** What the probe asks for, as the server sees it. */
+/** Returns the probe's subscriptions as the server sees them. */
 function probeAsks({ sessions }: ViewedServer): AskedFor {
   const [session] = sessions.list();
   const subscribed = new Map(session?.subscriptions().map((one) => [one.type, one]));
@@ -75,7 +75,7 @@ function probeAsks({ sessions }: ViewedServer): AskedFor {
   }));
 }
 
-/** What was asked for at the end of each world. */
+/** Returns the recorded subscriptions at the end of each world. */
 function askedFor({ mode, steps }: Transcript): ReadonlyMap<string, AskedFor> {
   const names = new Map<string, Set<string>>(XDS_TYPES.map(({ shortName }) => [
     shortName,
@@ -89,7 +89,7 @@ function askedFor({ mode, steps }: Transcript): ReadonlyMap<string, AskedFor> {
       Object.fromEntries(Array.from(names, ([type, of]) => [type, [...of].sort()])),
     );
   for (const step of steps) {
-    if (step.do === "lost") break; // it says all again from here on
+    if (step.do === "lost") break; // the client reconnects and repeats its subscriptions
     if (step.do === "world") {
       note();
       world = step.world;

@@ -18,7 +18,7 @@ function push(
   return { type, version: "1", nonce: "n", incremental: false, resources, removed: [], ...extra };
 }
 
-Deno.test("probe ledger: a type asked for whole is answered by any push", () => {
+Deno.test("subscription tracker: any push answers a wildcard subscription", () => {
   const ledger = new SubscriptionTracker([{ typeUrl: "a" }, { typeUrl: "b" }]);
   ledger.record(push("a", []), false);
   assertEquals(ledger.progress(), { asked: 2, answered: 1, missing: ["b"], absent: [] });
@@ -26,7 +26,7 @@ Deno.test("probe ledger: a type asked for whole is answered by any push", () => 
   assertEquals(ledger.progress().missing, ["b"]);
 });
 
-Deno.test("probe ledger: endpoints may come a few at a time, and are missing until they came", () => {
+Deno.test("subscription tracker: endpoints can arrive over several pushes", () => {
   const ledger = new SubscriptionTracker([{ typeUrl: EDS, names: ["a", "b"] }]);
   assertEquals(ledger.progress().missing, ["EDS a", "EDS b"]);
   ledger.record(push(EDS, ["a"]), false);
@@ -35,7 +35,7 @@ Deno.test("probe ledger: endpoints may come a few at a time, and are missing unt
   assertEquals(ledger.progress(), { asked: 1, answered: 1, missing: [], absent: [] });
 });
 
-Deno.test("probe ledger: a whole answer of clusters says by silence what is not there", () => {
+Deno.test("subscription tracker: a cluster omitted from a full push is absent", () => {
   const ledger = new SubscriptionTracker([{ typeUrl: CDS, names: ["a", "b"] }]);
   ledger.record(push(CDS, ["a"]), false);
   assertEquals(ledger.progress(), { asked: 1, answered: 0, missing: [], absent: ["CDS b"] });
@@ -45,7 +45,7 @@ Deno.test("probe ledger: a whole answer of clusters says by silence what is not 
   assertEquals(ledger.progress().absent, ["CDS a"]);
 });
 
-Deno.test("probe ledger: a difference says what is gone, and is silent on the rest", () => {
+Deno.test("subscription tracker: a delta push marks only removed names as absent", () => {
   const ledger = new SubscriptionTracker([{ typeUrl: CDS, names: ["a", "b"] }]);
   ledger.record(push(CDS, ["a"], { incremental: true }), false);
   assertEquals(ledger.progress().missing, ["CDS b"]);
@@ -58,7 +58,7 @@ Deno.test("probe ledger: a difference says what is gone, and is silent on the re
   });
 });
 
-Deno.test("probe ledger: names that are found are asked for from then on, those let go no longer", () => {
+Deno.test("subscription tracker: follows names as they are added and dropped", () => {
   const ledger = new SubscriptionTracker([{ typeUrl: EDS, names: [] }]);
   assertEquals(ledger.progress(), { asked: 0, answered: 0, missing: [], absent: [] });
   ledger.setNames(new Map([[EDS, ["a"]], ["other", ["x"]]]));
@@ -70,7 +70,7 @@ Deno.test("probe ledger: names that are found are asked for from then on, those 
   assertEquals(ledger.progress(), { asked: 0, answered: 0, missing: [], absent: [] });
 });
 
-Deno.test("probe ledger: of what is refused nothing more is waited for, until it is accepted", () => {
+Deno.test("subscription tracker: does not wait for a NACKed type until it is ACKed", () => {
   const ledger = new SubscriptionTracker([{ typeUrl: EDS, names: ["a", "b"] }]);
   ledger.record(push(EDS, ["a"]), true);
   assertEquals(ledger.progress(), { asked: 1, answered: 1, missing: [], absent: [] });

@@ -18,7 +18,7 @@ const endpoint = (address: string, healthStatus?: "DRAINING" | "UNHEALTHY") => (
 });
 const text = (any: Any) => summarise(any).text;
 
-Deno.test("probe summary: a cluster is its type, and where its endpoints are", () => {
+Deno.test("probe summary: a cluster shows its type and the source of its endpoints", () => {
   const cases: [string, Any][] = [
     ["EDS", clusterCodec.pack({ name: "c", type: "EDS" })],
     [
@@ -53,7 +53,7 @@ Deno.test("probe summary: a cluster is its type, and where its endpoints are", (
   for (const [expected, any] of cases) assertEquals(text(any), expected);
 });
 
-Deno.test("probe summary: an assignment is counted, by what matters in operation", () => {
+Deno.test("probe summary: an assignment counts endpoints, localities and health states", () => {
   assertEquals(text(clusterLoadAssignmentCodec.pack({ clusterName: "c" })), "no endpoints");
   const assignment = clusterLoadAssignmentCodec.pack({
     endpoints: [
@@ -74,7 +74,7 @@ Deno.test("probe summary: an assignment is counted, by what matters in operation
   );
 });
 
-Deno.test("probe summary: routes are who calls, what is asked, and where it goes", () => {
+Deno.test("probe summary: a route shows its domains, match and destination", () => {
   const { text, lines } = summarise(routeConfigurationCodec.pack({
     virtualHosts: [
       {
@@ -109,13 +109,13 @@ Deno.test("probe summary: routes are who calls, what is asked, and where it goes
   ]);
 });
 
-Deno.test("probe summary: what is many is cut, and said how much", () => {
+Deno.test("probe summary: truncates a long list and counts the rest", () => {
   const virtualHosts = Array.from({ length: 50 }, (_, i) => ({ domains: [`h${i}`], routes: [] }));
   const { text, lines } = summarise(routeConfigurationCodec.pack({ virtualHosts }));
   assertEquals([text, lines.length, lines.at(-1)], ["50 virtual hosts", 21, "… 30 more"]);
 });
 
-Deno.test("probe summary: a listener is where it listens, and what becomes of which connection", () => {
+Deno.test("probe summary: a listener shows its address and filter chains", () => {
   const manager = httpConnectionManagerCodec.pack({ rds: { routeConfigName: "80" } });
   const { text, lines } = summarise(listenerCodec.pack({
     address: at("127.0.0.1", 443),
@@ -147,7 +147,7 @@ Deno.test("probe summary: a listener is where it listens, and what becomes of wh
   assertEquals(summarise(api), { text: "API listener, HTTP, routes 80", lines: [] });
 });
 
-Deno.test("probe summary: what is not known or broken is its type and size", () => {
+Deno.test("probe summary: an unknown or corrupt resource shows its type and size", () => {
   assertEquals(text({ typeUrl: "a.B", value: new Uint8Array(1) }), "a.B, 1 byte");
   assertEquals(text({ typeUrl: "", value: new Uint8Array(2) }), "no type, 2 bytes");
   assertMatch(

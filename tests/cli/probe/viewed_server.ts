@@ -1,6 +1,6 @@
 /**
- * Our own server, serving every kind of client what a configuration says: with the recipes and rules
- * that the program has.
+ * A real discovery server that serves a configuration to every client type, using the production
+ * view builders.
  *
  * @module
  */
@@ -25,7 +25,7 @@ import { NO_ADDRESSES } from "../../../lib/view/translator.ts";
 import { systemSlices } from "../../../lib/base/slices.ts";
 import { folder } from "../command.ts";
 
-/** A server on a loopback port. Disposing it ends it. */
+/** A server on a loopback port. Disposing it stops it. */
 export class ViewedServer implements AsyncDisposable {
   readonly #cache = new SnapshotCache();
   readonly #sender = new Sender({ now: () => performance.now() });
@@ -57,7 +57,7 @@ export class ViewedServer implements AsyncDisposable {
     });
   }
 
-  /** A server of this configuration. */
+  /** Starts a server with this YAML configuration. */
   static async start(config: string): Promise<ViewedServer> {
     const now = () => performance.now();
     const server = new PushServer({ now });
@@ -71,7 +71,7 @@ export class ViewedServer implements AsyncDisposable {
     return `127.0.0.1:${this.#listener.address.port}`;
   }
 
-  /** Serves this configuration, YAML, from now on. */
+  /** Publishes this YAML configuration. */
   async configure(config: string): Promise<void> {
     await using dir = await folder({ "pinnace.yaml": config });
     const { result, findings } = readConfig(`${dir.path}/pinnace.yaml`);

@@ -51,7 +51,7 @@ const routes = (...clusters: string[]) =>
     virtualHosts: [{ routes: clusters.map((cluster) => ({ route: { cluster } })) }],
   });
 
-/** Names by short name of their type, without types of which none is wanted. */
+/** Returns the names by short type name, omitting types that have none. */
 function short(wanted: NamesByType): Record<string, readonly string[]> {
   return Object.fromEntries(
     [...wanted].filter(([, names]) => names.length > 0)
@@ -59,7 +59,7 @@ function short(wanted: NamesByType): Record<string, readonly string[]> {
   );
 }
 
-Deno.test("probe walk: what each kind of client begins with", () => {
+Deno.test("probe walk: starts with the initial subscriptions of each client type", () => {
   const types = (as: "envoy" | "grpc" | "dubbo", targets: readonly string[] = []) =>
     new ProbeWalk({ as, targets }).types.map(({ typeUrl, names }) => [
       xdsTypeByUrl(typeUrl)!.shortName,
@@ -75,14 +75,14 @@ Deno.test("probe walk: what each kind of client begins with", () => {
   assertEquals(types("dubbo"), [["LDS", "all"], ["RDS", []], ["EDS", []]]);
 });
 
-Deno.test("probe walk: endpoints go by the name that the cluster says, else by the cluster's", () => {
+Deno.test("probe walk: uses the EDS service name, or else the cluster name", () => {
   const walk = new ProbeWalk({ as: "envoy", targets: [] });
   const dns = clusterCodec.pack({ name: "dns", type: "STRICT_DNS" });
   const wanted = walk.record(push("Cluster", { a: eds("a"), b: eds("b", "of-b"), dns }));
   assertEquals(short(wanted), { EDS: ["a", "of-b"] });
 });
 
-Deno.test("probe walk: a whole answer says what is gone, a difference what changed", () => {
+Deno.test("probe walk: a full push replaces clusters and a delta push patches them", () => {
   const whole = new ProbeWalk({ as: "envoy", targets: [] });
   whole.record(push("Cluster", { a: eds("a"), b: eds("b") }));
   assertEquals(short(whole.record(push("Cluster", { b: eds("b") }))), { EDS: ["b"] });
@@ -94,7 +94,7 @@ Deno.test("probe walk: a whole answer says what is gone, a difference what chang
   assertEquals(short(more), { EDS: ["b", "c"] });
 });
 
-Deno.test("probe walk: an Envoy follows no clusters of routes; it has them all", () => {
+Deno.test("probe walk: Envoy does not request the clusters of routes by name", () => {
   const walk = new ProbeWalk({ as: "envoy", targets: [] });
   walk.record(push("Listener", { l: proxied("80") }));
   assertEquals(short(walk.record(push("RouteConfiguration", { "80": routes("c") }))), {
@@ -102,7 +102,7 @@ Deno.test("probe walk: an Envoy follows no clusters of routes; it has them all",
   });
 });
 
-Deno.test("probe walk: a gRPC program goes from its target to its endpoints, and back when routes change", () => {
+Deno.test("probe walk: gRPC follows its target to endpoints and drops unused names", () => {
   const walk = new ProbeWalk({ as: "grpc", targets: ["t"] });
   assertEquals(short(walk.record(push("Listener", { t: listener("r") }))), { RDS: ["r"] });
   assertEquals(short(walk.record(push("RouteConfiguration", { r: routes("a", "b", "a") }))), {
@@ -116,11 +116,11 @@ Deno.test("probe walk: a gRPC program goes from its target to its endpoints, and
     EDS: ["b"],
   });
   assertEquals(short(walk.record(push("Listener", {}))), {});
-  // What was let go is not remembered: it has to come again.
+  // Dropped resources are forgotten, so the server must send them again.
   assertEquals(short(walk.record(push("Listener", { t: listener("r") }))), { RDS: ["r"] });
 });
 
-Deno.test("probe walk: routes that a listener has within lead to clusters too", () => {
+Deno.test("probe walk: follows inline routes to clusters", () => {
   const walk = new ProbeWalk({ as: "grpc", targets: ["t"] });
   const routeConfig = { virtualHosts: [{ routes: [{ route: { cluster: "c" } }] }] };
   const any = listenerCodec.pack({
@@ -129,7 +129,7 @@ Deno.test("probe walk: routes that a listener has within lead to clusters too", 
   assertEquals(short(walk.record(push("Listener", { t: any }))), { CDS: ["c"] });
 });
 
-Deno.test("probe walk: clusters of clusters are asked for, in a circle too", () => {
+Deno.test("probe walk: follows aggregate clusters, including cycles", () => {
   const walk = new ProbeWalk({ as: "grpc", targets: ["t"] });
   const group = (name: string, ...clusters: string[]) =>
     clusterCodec.pack({
@@ -153,7 +153,7 @@ Deno.test("probe walk: clusters of clusters are asked for, in a circle too", () 
   });
 });
 
-Deno.test("probe walk: a Dubbo application asks for endpoints by the clusters of its routes", () => {
+Deno.test("probe walk: Dubbo requests endpoints for the clusters in its routes", () => {
   const walk = new ProbeWalk({ as: "dubbo", targets: [] });
   walk.record(push("Listener", { l: proxied("r") }));
   assertEquals(short(walk.record(push("RouteConfiguration", { r: routes("c") }))), {
@@ -162,13 +162,13 @@ Deno.test("probe walk: a Dubbo application asks for endpoints by the clusters of
   });
 });
 
-Deno.test("probe walk: what is no such message leads nowhere", () => {
+Deno.test("probe walk: skips undecodable resources", () => {
   const walk = new ProbeWalk({ as: "envoy", targets: [] });
   const broken = { typeUrl: clusterCodec.typeUrl, value: Uint8Array.of(255) };
   assertEquals(short(walk.record(push("Cluster", { broken, a: eds("a") }))), { EDS: ["a"] });
 });
 
-Deno.test("probe walk: each client looks where it would in a listener", () => {
+Deno.test("probe walk: each client type reads only its own part of a listener", () => {
   const of = (as: "envoy" | "grpc" | "dubbo", any: Any) => {
     const walk = new ProbeWalk({ as, targets: as === "grpc" ? ["l"] : [] });
     return short(walk.record(push("Listener", { l: any })));

@@ -40,12 +40,12 @@ const DATABASE = `  - name: db
     endpoints: [192.0.2.9]
 `;
 
-/** Lines of names, sorted: types come in whichever order the server takes. */
+/** Returns the output lines, sorted because types can arrive in any order. */
 function names(out: string): string[] {
   return out.trimEnd().split("\n").sort();
 }
 
-/** What the only peer asks for: numbers of names by short name of the type. */
+/** Returns the number of names that the only peer subscribes to, by message name. */
 function asked({ sessions }: ViewedServer): Record<string, number | "all"> {
   const [session] = sessions.list() as [SessionInfo];
   return Object.fromEntries(
@@ -54,7 +54,7 @@ function asked({ sessions }: ViewedServer): Record<string, number | "all"> {
 }
 
 for (const protocol of ["ads", "ads-delta"] as const) {
-  Deno.test(`probe as envoy, ${protocol}: clusters and listeners are all asked for, the rest by name`, async () => {
+  Deno.test(`probe as envoy, ${protocol}: requests all CDS and LDS, and EDS and RDS by name`, async () => {
     await using server = await ViewedServer.start(ROUTED + DATABASE);
     const { code, out, err } = await run(server.address, {
       as: "envoy",
@@ -81,15 +81,15 @@ for (const protocol of ["ads", "ads-delta"] as const) {
     );
   });
 
-  Deno.test(`probe as envoy, ${protocol}: names follow as services come and go`, async () => {
+  Deno.test(`probe as envoy, ${protocol}: updates subscriptions as services change`, async () => {
     await using server = await ViewedServer.start(ROUTED);
     const probe = start(server.address, { as: "envoy", protocol, format: "names", follow: true });
     await until("the routes", () => probe.out.text.includes("RouteConfiguration/50051"));
     await server.configure(ROUTED + DATABASE);
     const added = "ClusterLoadAssignment/outbound|5432||db.default.svc.cluster.local";
-    await until("endpoints of what is new", () => probe.out.text.includes(added));
+    await until("the new service's endpoints", () => probe.out.text.includes(added));
     await server.configure(`services:\n${DATABASE}`);
-    await until("routes are no longer asked for", () => {
+    await until("the routes are unsubscribed", () => {
       const { ClusterLoadAssignment, RouteConfiguration } = asked(server);
       return ClusterLoadAssignment === 1 && RouteConfiguration === 0;
     });
@@ -97,7 +97,7 @@ for (const protocol of ["ads", "ads-delta"] as const) {
     assertEquals([await probe.code, probe.err.text], [0, ""]);
   });
 
-  Deno.test(`probe as grpc, ${protocol}: from the target to its endpoints, by names alone`, async () => {
+  Deno.test(`probe as grpc, ${protocol}: follows the target to its endpoints by name`, async () => {
     await using server = await ViewedServer.start(ROUTED + DATABASE);
     const probe = start(server.address, {
       as: "grpc",
@@ -119,7 +119,7 @@ for (const protocol of ["ads", "ads-delta"] as const) {
   });
 }
 
-Deno.test("probe as dubbo: from its listener over routes to endpoints, without clusters", async () => {
+Deno.test("probe as dubbo: follows the listener to routes and endpoints, without CDS", async () => {
   await using server = await ViewedServer.start(ROUTED);
   const { code, out, err } = await run(server.address, { as: "dubbo", format: "names" });
   assertEquals([code, err], [0, ""]);
@@ -130,7 +130,7 @@ Deno.test("probe as dubbo: from its listener over routes to endpoints, without c
   ]);
 });
 
-Deno.test("probe: one type with names is asked for and nothing else", async () => {
+Deno.test("probe: --type with --resource requests only those resources", async () => {
   await using server = await ViewedServer.start(ROUTED + DATABASE);
   for (const protocol of ["ads", "ads-delta"] as const) {
     const { code, out, err } = await run(server.address, {
@@ -143,7 +143,7 @@ Deno.test("probe: one type with names is asked for and nothing else", async () =
   }
 });
 
-Deno.test("probe: endpoints without names are those of all clusters, and alone are printed", async () => {
+Deno.test("probe: EDS without names prints only the endpoints of all clusters", async () => {
   await using server = await ViewedServer.start(ROUTED + DATABASE);
   const { code, out } = await run(server.address, { type: ["EDS"], format: "names" });
   assertEquals(code, 0);
@@ -151,18 +151,18 @@ Deno.test("probe: endpoints without names are those of all clusters, and alone a
   assertEquals(new Set(names(out).map((line) => line.split("/")[0])).size, 1);
 });
 
-Deno.test("probe: what is not there is said, as a failure", async () => {
+Deno.test("probe: reports a missing resource and exits 1", async () => {
   await using server = await ViewedServer.start(ROUTED);
   const missing = await run(server.address, { as: "grpc", resource: ["nobody:1"] });
   assertEquals(missing.code, 1);
   assertMatch(missing.err, /not found on the server: LDS nobody:1\n$/);
-  // A server is silent about endpoints that do not exist: they may come.
+  // A server does not report missing endpoints, because they may appear later.
   const silent = await run(server.address, { type: ["EDS"], resource: ["x"], timeout: "300ms" });
   assertEquals(silent.code, 1);
   assertMatch(silent.err, /timed out after 300ms waiting for EDS x\n$/);
 });
 
-Deno.test("probe: while it follows, what is not there may come", async () => {
+Deno.test("probe: --follow waits for a missing resource to appear", async () => {
   await using server = await ViewedServer.start(`services:\n${DATABASE}`);
   const probe = start(server.address, {
     as: "grpc",
@@ -170,14 +170,17 @@ Deno.test("probe: while it follows, what is not there may come", async () => {
     follow: true,
     format: "names",
   });
-  await until("it says so", () => probe.err.text.includes("not found on the server: LDS orders"));
+  await until(
+    "the listener is reported missing",
+    () => probe.err.text.includes("not found on the server: LDS orders"),
+  );
   await server.configure(ROUTED + DATABASE);
   await until("endpoints", () => probe.out.text.includes("ClusterLoadAssignment/"));
   probe.told.abort();
   assertEquals(await probe.code, 0);
 });
 
-Deno.test("probe: text says what each resource is about", async () => {
+Deno.test("probe: text output summarises each resource", async () => {
   await using server = await ViewedServer.start(ROUTED);
   const { out } = await run(server.address, { as: "envoy" });
   assertMatch(out, /\+ outbound\|50051\|\|orders\S+ {2}EDS$/m);
@@ -192,7 +195,7 @@ Deno.test("probe: text says what each resource is about", async () => {
   );
 });
 
-Deno.test("probe: YAML and JSON are whole, with what is within decoded", async () => {
+Deno.test("probe: yaml and json output decodes nested Any messages", async () => {
   await using server = await ViewedServer.start(ROUTED);
   const yaml = await run(server.address, { type: ["LDS"], format: "yaml" });
   const [listener] = (loadAll(yaml.out) as Listener[]).filter(Boolean);
@@ -214,10 +217,10 @@ interface Listener {
   }[];
 }
 
-Deno.test("probe: a type that is refused leads to no names", async () => {
+Deno.test("probe: does not follow references in NACKed resources", async () => {
   await using server = await ViewedServer.start(ROUTED);
   const probe = start(server.address, { as: "envoy", nack: "no", follow: true, format: "names" });
-  await until("both are refused", () => {
+  await until("both types are NACKed", () => {
     const [session] = server.sessions.list();
     return session?.subscriptions().filter(({ nacks }) => nacks === 1).length === 2;
   });
@@ -226,7 +229,7 @@ Deno.test("probe: a type that is refused leads to no names", async () => {
   assertEquals(await probe.code, 0);
 });
 
-Deno.test("probe: what a server chose within an xDS resource cannot reach the terminal raw", async () => {
+Deno.test("probe: escapes control characters inside xDS resources", async () => {
   const evil = "\x1b[2J\x07\u009b\u202e\nfake";
   await using server = await badServer((stream) => {
     stream.onRequest(() => {
@@ -253,7 +256,7 @@ Deno.test("probe: what a server chose within an xDS resource cannot reach the te
   }
 });
 
-Deno.test("probe: a name that is not there cannot reach the terminal raw either", async () => {
+Deno.test("probe: escapes control characters in the name of a missing resource", async () => {
   await using server = await ViewedServer.start(ROUTED);
   const { err } = await run(server.address, { as: "grpc", resource: ["\x1b[2J"] });
   assertStringIncludes(err, "not found on the server: LDS \\u{1b}[2J");

@@ -32,7 +32,7 @@ const OPTIONS: Omit<RenderAsOptions, "config"> = {
   resolve: false,
 };
 
-const nobody = () => Promise.reject(new Error("nobody looks names up"));
+const nobody = () => Promise.reject(new Error("unexpected DNS lookup"));
 
 async function run(
   options: Partial<RenderAsOptions>,
@@ -52,7 +52,7 @@ interface Typed {
   readonly name?: string;
 }
 
-Deno.test("render as: each kind of client gets types of its own, in the order CDS, EDS, LDS, RDS", async () => {
+Deno.test("render --as: prints each client's types in the order CDS, EDS, LDS, RDS", async () => {
   const kinds = async (as: RenderAsOptions["as"]) => {
     const { code, out } = await run({ as });
     assertEquals(code, 0);
@@ -64,7 +64,7 @@ Deno.test("render as: each kind of client gets types of its own, in the order CD
   assertEquals(await kinds("dubbo"), all.slice(1));
 });
 
-Deno.test("render as: YAML is a document a resource, of types that Envoy knows", async () => {
+Deno.test("render --as: yaml output has one Envoy document per resource", async () => {
   const { out } = await run({ format: "yaml" });
   const documents = loadAll(out) as Typed[];
   assert(documents.length > 6);
@@ -73,7 +73,7 @@ Deno.test("render as: YAML is a document a resource, of types that Envoy knows",
   }
 });
 
-Deno.test("render as: JSON is a line a resource", async () => {
+Deno.test("render --as: json output has one line per resource", async () => {
   const { out } = await run({ format: "json", types: ["RDS"], resources: ["50051"] });
   const [line, ...more] = out.trimEnd().split("\n");
   assertEquals(more, []);
@@ -82,13 +82,13 @@ Deno.test("render as: JSON is a line a resource", async () => {
   assertStringIncludes(JSON.stringify(host.routes), '"weight":80');
 });
 
-Deno.test("render as: text says what each is about", async () => {
+Deno.test("render --as: text output summarises each resource", async () => {
   const { out } = await run({ format: "text", types: ["EDS"] });
   assertMatch(out, /^type\.googleapis\.com\/envoy\.config\.endpoint\.v3\.ClusterLoadAssignment\n/);
   assertMatch(out, /3 endpoints: 192\.0\.2\.1:50051, .*192\.0\.2\.3:50051, 1 draining$/m);
 });
 
-Deno.test("render as: types and resources are chosen by name; what is not there is a failure", async () => {
+Deno.test("render --as: filters by type and name, and fails if one is missing", async () => {
   const chosen = await run({ types: ["RouteConfiguration", "LDS"], resources: ["50051"] });
   assertEquals([chosen.code, chosen.out], [0, "RouteConfiguration/50051\n"]);
   const none = await run({ types: ["RDS"], resources: ["50051", "9"] });
@@ -99,7 +99,7 @@ Deno.test("render as: types and resources are chosen by name; what is not there 
   assertEquals(wrong.err, "error: invalid --type SDS: expected one of CDS, EDS, LDS, RDS\n");
 });
 
-Deno.test("render as: names are looked up only where that is asked for", async () => {
+Deno.test("render --as: resolves DNS names only with --resolve", async () => {
   const without = await run({ as: "dubbo", format: "text", types: ["EDS"] });
   assertMatch(
     without.err,
@@ -120,13 +120,13 @@ Deno.test("render as: names are looked up only where that is asked for", async (
   assert(!err.includes("--resolve"), err);
 });
 
-Deno.test("render as: what these clients do not get is said as a warning, and is no failure", async () => {
+Deno.test("render --as: warns about unsupported features and exits 0", async () => {
   const { code, err } = await run({ as: "dubbo" });
   assertEquals(code, 0);
   assertMatch(err, /^warning: default\/orders: for Dubbo applications: .* \[view\/\S+\]$/m);
 });
 
-Deno.test("render as: an error of the configuration leaves its service out and is a failure", async () => {
+Deno.test("render --as: omits an invalid service and exits 1", async () => {
   const broken = CONFIG.replace("80/HTTP", "0/HTTP");
   const { code, out, err } = await run({ types: ["CDS"] }, nobody, broken);
   assertEquals(code, 1);
@@ -134,7 +134,7 @@ Deno.test("render as: an error of the configuration leaves its service out and i
   assert(!out.includes("billing"), out);
 });
 
-Deno.test("render as: told to stop while names are looked up, it does", async () => {
+Deno.test("render --as: can be interrupted during DNS resolution", async () => {
   await using dir = await folder({ "p.yaml": CONFIG });
   const [out, err] = [new KeptScreen(), new KeptScreen()];
   const told = new AbortController();
@@ -150,7 +150,7 @@ Deno.test("render as: told to stop while names are looked up, it does", async ()
   await assertRejects(() => done, DOMException);
 });
 
-Deno.test("render as: on the command line", async () => {
+Deno.test("render --as: runs from the command line and validates its arguments", async () => {
   await using dir = await folder({ "p.yaml": CONFIG });
   const config = `${dir.path}/p.yaml`;
   const { code, stdout } = await pinnace(
@@ -172,7 +172,7 @@ Deno.test("render as: on the command line", async () => {
   }
 });
 
-Deno.test("render as: on a terminal it shows how many names are looked up, and clears that away", async () => {
+Deno.test("render --as: shows DNS progress on a terminal and clears it", async () => {
   await using dir = await folder({ "p.yaml": CONFIG });
   const [out, err] = [new KeptScreen(), new KeptScreen({ isTerminal: true })];
   const options = { config: `${dir.path}/p.yaml`, ...OPTIONS, as: "dubbo", resolve: true } as const;

@@ -25,7 +25,7 @@ const names = async (...args: string[]) => {
   return [code, ...stdout.trimEnd().split("\n")];
 };
 
-Deno.test("render: by kind, by collection, by name, and by these together", async () => {
+Deno.test("render: filters by kind, collection and name, alone or combined", async () => {
   const [orders, virtual, rule] = ["ServiceEntry", "VirtualService", "DestinationRule"]
     .map((kind) => `${kind}/default/orders`);
   const billing = "ServiceEntry/shop/billing";
@@ -40,7 +40,7 @@ Deno.test("render: by kind, by collection, by name, and by these together", asyn
   assertEquals(await names("--kind", "Gateway"), [0, ""]);
 });
 
-Deno.test("render: each format says the same objects", async () => {
+Deno.test("render: every format prints the same objects", async () => {
   const yaml = loadAll((await render("shop/billing")).stdout);
   const json = (await render("shop/billing", "--format", "json")).stdout.trimEnd().split("\n");
   assertEquals(json.map((line) => JSON.parse(line)), yaml);
@@ -48,7 +48,7 @@ Deno.test("render: each format says the same objects", async () => {
   assertMatch(stdout, /^ServiceEntry\/shop\/billing {2}[0-9a-f]{16} {2}\d+ bytes {2}p\.yaml\n$/);
 });
 
-Deno.test("render: what is not known is said with the nearest that is", async () => {
+Deno.test("render: suggests the closest match for an unknown kind or name", async () => {
   const cases: [string[], number, string][] = [
     [
       ["--kind", "VirtualServices"],

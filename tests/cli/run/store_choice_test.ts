@@ -13,7 +13,7 @@ import { StoreError } from "../../../lib/store/store.ts";
 import { services } from "../../config/testdata/load_case.ts";
 import { TempFolder } from "../../config/testdata/temp_folder.ts";
 
-/** `a/staging.yaml` with its store `a/data`, and `a/prod.yaml`. */
+/** Creates `a/staging.yaml` with its store `a/data`, and `a/prod.yaml`. */
 async function site() {
   const folder = new TempFolder();
   const absolute = folder.write("a/staging.yaml", `instance: staging\n${services("s")}`);
@@ -42,7 +42,7 @@ async function site() {
   return Object.assign(folder, { choose });
 }
 
-Deno.test("store choice: another config gets its own default store, and is refused an explicit one", async () => {
+Deno.test("store choice: a second config gets its own store unless it adopts the first", async () => {
   using folder = await site();
   for (const hasRecord of [true, false]) {
     if (!hasRecord) folder.remove("a/data/config.state");
@@ -73,7 +73,7 @@ Deno.test("store choice: a config in a new release folder is recognised by its i
   await assertRejects(() => folder.choose("b/staging.yaml", "a/data"), StoreError, "belongs to");
 });
 
-Deno.test("store choice: the file name alone identifies only a readable config without an instance", async () => {
+Deno.test("store choice: matches by file name only for a readable config without an instance", async () => {
   using folder = await site();
   folder.remove("a/staging.yaml");
   const choose = () => folder.choose("b/staging.yaml", "a/data");

@@ -1,4 +1,4 @@
-/** Replacing an edge: the alert, `pinnace sources`, and sites, with real processes. */
+/** Tests replacing an edge with real processes: the alert, `pinnace sources` and site failover. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { freePorts } from "../../interop/lib/ports.ts";
 import { until } from "../../interop/lib/wait.ts";
@@ -6,7 +6,7 @@ import { pinnace } from "../command.ts";
 import { Peer, SPEECHES } from "../../daemon/peer.ts";
 import { quickLaunch, Running, sourceLaunch } from "../../daemon/running.ts";
 
-Deno.test("sources: a replaced edge raises an alert and can be forgotten; a site fails over by itself", async () => {
+Deno.test("sources: a replaced edge alerts until forgotten, and a site fails over", async () => {
   const launch = await sourceLaunch();
   const address = `127.0.0.1:${freePorts(1)[0]}`;
   const config = (from: string) =>

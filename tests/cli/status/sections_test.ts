@@ -10,14 +10,14 @@ function section(title: string, rows: number): Section {
   return { title, columns: `${title} columns`, groups };
 }
 
-Deno.test("status sections: where there is room for all, all is shown", () => {
+Deno.test("status sections: shows everything if it fits", () => {
   const all = ["head 1", "head 2", "", "A", "A columns", "A 1", "", "B", "B columns", "B 1"];
   const sections = [section("A", 1), section("B", 1)];
   assertEquals(sectionLines(HEAD, sections, { rotation: 3, titleLine }), all);
   assertEquals(sectionLines(HEAD, sections, { rows: all.length, rotation: 3, titleLine }), all);
 });
 
-Deno.test("status sections: a long one leaves the others their share, and says how much is left out", () => {
+Deno.test("status sections: truncates a long section and counts the hidden rows", () => {
   const sections = [section("A", 200), section("B", 1), section("C", 3)];
   assertEquals(sectionLines(HEAD, sections, { rows: 16, rotation: 5, titleLine }), [
     ...HEAD,
@@ -27,7 +27,7 @@ Deno.test("status sections: a long one leaves the others their share, and says h
   ]);
 });
 
-Deno.test("status sections: on a screen too small for all each has its turn, and none is higher than it", () => {
+Deno.test("status sections: rotates on a small screen and never exceeds its height", () => {
   const sections = ["A", "B", "C", "D"].map((title) => section(title, 20));
   const seen = new Set<string>();
   for (let turn = 0; turn < 4; turn++) {
@@ -40,7 +40,7 @@ Deno.test("status sections: on a screen too small for all each has its turn, and
   assertEquals([...seen].sort(), ["A", "B", "C", "D", "h"]);
 });
 
-Deno.test("status sections: a long head leaves room for a section", () => {
+Deno.test("status sections: truncates a long header to make room for a section", () => {
   const head = Array.from({ length: 20 }, (_, at) => `head ${at}`);
   assertEquals(sectionLines(head, [section("A", 2)], { rows: 7, rotation: 0, titleLine }), [
     ...["head 0", "head 1", "… 18 more lines"],

@@ -10,7 +10,7 @@ import { KeptScreen } from "../probe/probed_server.ts";
 
 const TOKEN = "t".repeat(64);
 
-/** An admin listener that shows what `shown` gives. */
+/** Opens an admin listener that reports the status returned by `shown`. */
 function admin(shown: () => Status, host = "127.0.0.1", port = 0): Promise<AdminServer> {
   return openAdmin({
     host,
@@ -31,7 +31,7 @@ function admin(shown: () => Status, host = "127.0.0.1", port = 0): Promise<Admin
   });
 }
 
-/** The command under way. */
+/** Starts the status command without waiting for it. */
 function start(options: Partial<StatusOptions>, out = new KeptScreen()) {
   const err = new KeptScreen();
   const told = new AbortController();
@@ -40,7 +40,7 @@ function start(options: Partial<StatusOptions>, out = new KeptScreen()) {
   return { out, err, told, code };
 }
 
-Deno.test("status: a table, or JSON as the schema says", async () => {
+Deno.test("status: prints a table, or JSON that matches the schema", async () => {
   await using server = await admin(status);
   const table = start({ admin: server.address });
   assertEquals([await table.code, table.err.text], [0, ""]);
@@ -50,7 +50,7 @@ Deno.test("status: a table, or JSON as the schema says", async () => {
   assertEquals(statusSchema.parse(JSON.parse(json.out.text)), status());
 });
 
-Deno.test("status: where nobody answers, or somebody else, it says so and gives 1", async () => {
+Deno.test("status: exits 1 for an unreachable, incompatible or invalid address", async () => {
   using gone = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const address = `127.0.0.1:${gone.addr.port}`;
   gone.close();
@@ -68,7 +68,7 @@ Deno.test("status: where nobody answers, or somebody else, it says so and gives 
   ]);
 });
 
-Deno.test("status: off loopback the token comes from --token-file, or from the store", async () => {
+Deno.test("status: reads the token for a non-loopback listener from a file or the store", async () => {
   await using dir = await folder({ "admin.token": `${TOKEN}\n`, "other": "no" });
   await using server = await admin(status, "0.0.0.0");
   const at = `127.0.0.1:${server.address.split(":").at(-1)}`;
@@ -83,7 +83,7 @@ Deno.test("status: off loopback the token comes from --token-file, or from the s
   assertMatch(missing.err.text, /nope does not exist/);
 });
 
-Deno.test("status: on a terminal a watch draws in place, cut to its size, and leaves it as it was", async () => {
+Deno.test("status --watch: redraws in place, fits the terminal and restores it", async () => {
   let shown = status();
   await using server = await admin(() => shown);
   const screen = new KeptScreen({ isTerminal: true, columns: 60, rows: 8 });
@@ -91,20 +91,20 @@ Deno.test("status: on a terminal a watch draws in place, cut to its size, and le
   await until("the first frame", () => out.text.includes("more lines"));
   assert(out.text.startsWith("\x1b[?1049h\x1b[?25l\x1b[H"), JSON.stringify(out.text));
   shown = { ...shown, instance: "edge-2" };
-  await until("the next", () => out.text.includes("\x1b[H\x1b[Kedge-2"));
+  await until("the next frame", () => out.text.includes("\x1b[H\x1b[Kedge-2"));
   told.abort();
   assertEquals(await code, 0);
   assert(out.text.endsWith("\x1b[?25h\x1b[?1049l"), JSON.stringify(out.text));
   const frames = out.text.split("\x1b[H").slice(1);
   for (const frame of frames) {
     const lines = frame.split("\x1b[J")[0]!.split("\n");
-    // How many lines a section takes goes by how long ago things were: a line may stay free.
+    // Section heights depend on elapsed times, so a row may stay empty.
     assert(lines.length <= 8, `${lines.length} lines`);
     for (const line of lines) assert(line.replace("\x1b[K", "").length <= 60, line);
   }
 });
 
-Deno.test("status: on a small terminal a watch shows each section, however many peers there are", async () => {
+Deno.test("status --watch: shows every section on a small terminal with many peers", async () => {
   const [peer] = status().peers;
   const peers = Array.from({ length: 200 }, (_, key) => ({ ...peer!, key }));
   await using server = await admin(() => ({ ...status(), peers }));
@@ -118,7 +118,7 @@ Deno.test("status: on a small terminal a watch shows each section, however many 
   assertEquals(await code, 0);
 });
 
-Deno.test("status: elsewhere a watch says what changed, and nothing when only time passes", async () => {
+Deno.test("status --watch: without a terminal, prints only meaningful changes", async () => {
   let shown = status();
   let asked = 0;
   await using server = await admin(() => {
@@ -136,7 +136,7 @@ Deno.test("status: elsewhere a watch says what changed, and nothing when only ti
     };
   });
   const { out, told, code } = start({ admin: server.address, watch: true });
-  await until("it looked again", () => asked >= 3);
+  await until("three polls", () => asked >= 3);
   assertEquals(out.text.match(/^edge-1/gm)?.length, 1);
   shown = { ...shown, instance: "edge-2" };
   await until("the change", () => /^edge-2/m.test(out.text));
@@ -145,33 +145,36 @@ Deno.test("status: elsewhere a watch says what changed, and nothing when only ti
   assert(!out.text.includes("\x1b"));
 });
 
-Deno.test("status: a watch outlives the process it watches, and says that it is away", async () => {
+Deno.test("status --watch: reports an outage and recovers", async () => {
   const server = await admin(status);
   const { address } = server;
   const { out, told, code } = start({ admin: address, watch: true, format: "json" });
-  await until("the first", () => out.text.includes("\n"));
+  await until("the first status", () => out.text.includes("\n"));
   await server[Symbol.asyncDispose]();
-  await until("it is away", () => out.text.includes('{"error":"cannot reach Pinnace at'));
+  await until(
+    "the outage is reported",
+    () => out.text.includes('{"error":"cannot reach Pinnace at'),
+  );
   await using _ = await admin(status, "127.0.0.1", Number(address.split(":")[1]));
-  await until("it is back", () => out.text.trim().split("\n").length >= 3);
+  await until("the status after the outage", () => out.text.trim().split("\n").length >= 3);
   told.abort();
   assertEquals(await code, 0);
   for (const line of out.text.trim().split("\n")) JSON.parse(line);
 });
 
-Deno.test("status: a watch ends when nobody reads it any more", async () => {
+Deno.test("status --watch: exits when its output is closed", async () => {
   let shown = status();
   await using server = await admin(() => shown);
   for (const format of ["text", "json"] as const) {
     const { out, err, code } = start({ admin: server.address, watch: true, format });
-    await until("the first", () => out.text.includes("\n"));
+    await until("the first status", () => out.text.includes("\n"));
     out.leave();
     shown = { ...shown, instance: `${shown.instance}-again` };
     assertEquals([await code, err.text], [0, ""]);
   }
 });
 
-Deno.test("status: a watch whose pipe is closed at the other end ends", async () => {
+Deno.test("status --watch: the process exits 0 on a broken pipe", async () => {
   let shown = status();
   await using server = await admin(() => shown);
   const process = await startPinnace("status", "--watch", "--admin", server.address);
@@ -185,7 +188,7 @@ Deno.test("status: a watch whose pipe is closed at the other end ends", async ()
   assertEquals([code, signal], [0, null]);
 });
 
-Deno.test("status: told to stop, it waits for no answer", async () => {
+Deno.test("status: stops waiting for a response when interrupted", async () => {
   using silent = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const accepted = silent.accept();
   const { told, code } = start({ admin: `127.0.0.1:${silent.addr.port}`, watch: true });
@@ -196,7 +199,7 @@ Deno.test("status: told to stop, it waits for no answer", async () => {
   assert(performance.now() - began < 5000);
 });
 
-Deno.test("snapshots: what the guard holds back of ourselves and of sources is listed, fit for a terminal", async () => {
+Deno.test("snapshots list: shows held local and source updates, with names escaped", async () => {
   const shown = status();
   const [edge] = shown.sources;
   await using server = await admin(() => ({

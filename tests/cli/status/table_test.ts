@@ -22,7 +22,7 @@ const subscription = (
   more: Partial<Status["peers"][number]["subscriptions"][0]>,
 ) => ({ type, pending: false, acks: 1, nacks: 0, parked: 0, ...more });
 
-Deno.test("status table: the whole of it", () => {
+Deno.test("status table: renders every section", () => {
   const id = status().snapshot!.id;
   assertEquals(
     lines(),
@@ -56,7 +56,7 @@ Deno.test("status table: the whole of it", () => {
   );
 });
 
-Deno.test("status table: no line is wider than the terminal, whatever peers say of themselves", () => {
+Deno.test("status table: fits the terminal width even with long peer fields", () => {
   const peers = peerOf({
     node: "節".repeat(200),
     identity: `spiffe://${"x".repeat(300)}`,
@@ -69,13 +69,13 @@ Deno.test("status table: no line is wider than the terminal, whatever peers say 
   }
 });
 
-Deno.test("status table: where there is no terminal nothing is cut", () => {
+Deno.test("status table: does not truncate without a terminal", () => {
   const lastNack = "no ".repeat(600).trim();
   const peers = peerOf({ subscriptions: [subscription("t", { lastNack })] });
   assertStringIncludes(lines({ peers }).join("\n"), lastNack);
 });
 
-Deno.test("status table: what peers choose cannot reach the terminal raw", () => {
+Deno.test("status table: escapes control characters from peers", () => {
   const evil = "\x1b]0;title\x07\x1b[2J\r\nfake line\u202e";
   const all = status();
   const shown = lines({
@@ -97,12 +97,12 @@ Deno.test("status table: what peers choose cannot reach the terminal raw", () =>
   for (const line of shown) assert(!/[\x00-\x1f\x7f-\x9f\u202e]/.test(line), JSON.stringify(line));
 });
 
-Deno.test("status table: colours only where they are wanted", () => {
+Deno.test("status table: emits colours only if they are enabled", () => {
   assert(!lines().join("").includes("\x1b"));
   assertStringIncludes(lines({}, { colours: true }).join("\n"), "\x1b[32mup\x1b[0m");
 });
 
-Deno.test("status table: of many subscriptions the one to look at speaks, with -V each has its line", () => {
+Deno.test("status table: shows the worst subscription, or all of them with -V", () => {
   const subscriptions = [
     subscription("networking.istio.io/v1/Gateway", { sentVersion: "g1", ackedVersion: "g1" }),
     subscription("networking.istio.io/v1/ServiceEntry", {
@@ -127,7 +127,7 @@ Deno.test("status table: of many subscriptions the one to look at speaks, with -
   assertStringIncludes(lines({ peers: peerOf({ subscriptions: refused }) })[at + 2]!, "PeerAuth");
 });
 
-Deno.test("status table: certificates are shown when they end soon or are in trouble", () => {
+Deno.test("status table: shows certificates that expire soon or have expired", () => {
   const one = { use: "listen", subject: "CN=a" };
   const after = (days: number) => new Date(NOW + days * 86_400_000).toISOString();
   const shown = (certificates: Status["certificates"]) =>
@@ -141,7 +141,7 @@ Deno.test("status table: certificates are shown when they end soon or are in tro
   ]);
 });
 
-/** Many peers that have nothing to see to, two of the last that have. */
+/** Returns 50 peers, of which two near the end have problems. */
 function manyPeers(): Status["peers"] {
   const [{ oldestUnackedMs: _, ...peer }] = status().peers as [Status["peers"][number]];
   const calm = subscription("istio/networking/v1alpha3/serviceentries", { sentVersion: "1" });
@@ -155,7 +155,7 @@ function manyPeers(): Status["peers"] {
   return peers;
 }
 
-Deno.test("status table: whom there is something to see to comes first, at 80 columns with a line that says what", () => {
+Deno.test("status table: lists peers with problems first, with a detail line if narrow", () => {
   const narrow = lines({ peers: manyPeers() }, { width: 80 });
   const at = narrow.indexOf("PEERS");
   assertMatch(narrow[at + 1]!, /^ADDRESS .* ACKED {2,}UNACKED$/);
@@ -164,15 +164,15 @@ Deno.test("status table: whom there is something to see to comes first, at 80 co
   assertMatch(narrow[at + 4]!, /^192\.0\.2\.40:.* 1m15s$/);
   assertEquals(narrow[at + 5], "  unacked for 1m15s, spiffe://example.org/sink/40");
   assertMatch(narrow[at + 6]!, /^192\.0\.2\.0:/);
-  assertMatch(narrow[at + 7]!, /^192\.0\.2\.1:/); // nothing to say of the one before
-  assertStringIncludes(narrow.join("\n"), "  rejected: shop/a: no host\n"); // of a source
+  assertMatch(narrow[at + 7]!, /^192\.0\.2\.1:/); // a healthy peer has no detail line
+  assertStringIncludes(narrow.join("\n"), "  rejected: shop/a: no host\n"); // a source's detail line
 
   const wide = lines({ peers: manyPeers() }, { width: 200 });
   assertMatch(wide[at + 2]!, /^192\.0\.2\.45:.* shop\/a: no host$/);
   assertMatch(wide[at + 3]!, /^192\.0\.2\.40:.* 1m15s$/);
 });
 
-Deno.test("status table: on a small screen every section is seen, with how much of it is left out", () => {
+Deno.test("status table: shows every section on a small screen and counts hidden rows", () => {
   const shown = lines({ peers: manyPeers(), certificates: [] }, { width: 80, rows: 20 });
   assertEquals(shown.length, 20);
   const text = shown.join("\n");
@@ -182,7 +182,7 @@ Deno.test("status table: on a small screen every section is seen, with how much 
   assertStringIncludes(text, "  last NACK: shop/a");
 });
 
-Deno.test("status table: a port that is not open, or takes nobody, says so", () => {
+Deno.test("status table: marks ports that are not open or not accepting connections", () => {
   const port = { address: "a:1", use: "peers", tls: true, alive: false } as const;
   const [head] = lines({ listen: [{ ...port, problem: "no tls.crt" }, { ...port, tls: false }] });
   assertStringIncludes(
@@ -191,7 +191,7 @@ Deno.test("status table: a port that is not open, or takes nobody, says so", () 
   );
 });
 
-Deno.test("status table: before anything is published it says so", () => {
+Deno.test("status table: reports that no snapshot is published yet", () => {
   const { snapshot: _, reload: __, ...bare } = status();
   const empty = { peers: [], sinks: [], sources: [], events: [], certificates: [], alerts: [] };
   assertEquals(statusLines({ ...bare, ...empty, findings: [], listen: [] }, PLAIN), [
@@ -200,7 +200,7 @@ Deno.test("status table: before anything is published it says so", () => {
   ]);
 });
 
-Deno.test("status table: ten thousand peers take no longer than a glance", () => {
+Deno.test("status table: renders 10,000 peers quickly", () => {
   const [peer] = status().peers;
   const peers = Array.from({ length: 10_000 }, (_, key) => ({ ...peer!, key }));
   const began = cpuTime();

@@ -8,7 +8,9 @@ const SERVICE = `services:
     endpoints: [192.0.2.1]
 `;
 
-/** The lines of `pinnace validate`, without the folder; they must end with the number of warnings. */
+/**
+ * Runs `pinnace validate`, checks the warning count, and returns the findings with relative paths.
+ */
 async function validate(files: TempFolder, text: string): Promise<string[]> {
   const config = await files.write("p.yaml", text + SERVICE);
   const { code, stdout, stderr } = await pinnace("validate", "--config", config);
@@ -19,7 +21,7 @@ async function validate(files: TempFolder, text: string): Promise<string[]> {
   return lines;
 }
 
-Deno.test("validate: files that are named and cannot be used are a warning where they are named", async () => {
+Deno.test("validate: warns about an unusable file at the setting that refers to it", async () => {
   await using authority = await Authority.create("test");
   await using files = await TempFolder.create();
   const [pair, other] = [
@@ -78,7 +80,7 @@ receive:
   said.forEach((pattern, at) => assertMatch(lines[at]!, pattern));
 });
 
-Deno.test("validate: files that are as they should be are fine", async () => {
+Deno.test("validate: accepts valid certificate, key and token files", async () => {
   await using authority = await Authority.create("test");
   await using files = await TempFolder.create();
   const pair = await authority.issue({ names: "DNS:hub.example" });

@@ -20,7 +20,7 @@ const BAD = `services:
 
 const RULES_PAGE = Deno.readTextFileSync(new URL("../../../docs/rules.md", import.meta.url));
 
-Deno.test("validate: text says where each rule is explained, apart from the findings", async () => {
+Deno.test("validate: prints findings to stdout and rule links to stderr", async () => {
   await using dir = await folder({ "p.yaml": BAD });
   const { code, stdout, stderr } = await pinnace("validate", "--config", `${dir.path}/p.yaml`);
   assertEquals(code, 1);
@@ -33,7 +33,7 @@ Deno.test("validate: text says where each rule is explained, apart from the find
   assertMatch(stderr, /^0 services in 1 file: 2 errors, 0 warnings$/m);
 });
 
-Deno.test("validate: findings come by file and line, whichever file was read first", async () => {
+Deno.test("validate: sorts findings by file and line", async () => {
   const warned = (name: string) =>
     `services:\n  - name: ${name}\n    ports: ["80/HTTP"]\n    endpoints: [192.0.2.1, 192.0.2.1]\n`;
   await using dir = await folder({
@@ -58,7 +58,7 @@ Deno.test("validate: findings come by file and line, whichever file was read fir
   assertEquals(new Set(places).size, 3);
 });
 
-Deno.test("validate: SARIF has a rule for each finding, and regions where there are lines", async () => {
+Deno.test("validate: SARIF has a rule and a region for each finding", async () => {
   await using dir = await folder({ "a b.yaml": BAD });
   const { code, stdout } = await pinnace(
     ...["validate", "--config", `${dir.path}/a b.yaml`, "--format", "sarif"],
@@ -79,7 +79,7 @@ Deno.test("validate: SARIF has a rule for each finding, and regions where there 
   }
 });
 
-Deno.test("validate: SARIF of what has no place, or only a file, has no region", () => {
+Deno.test("validate: SARIF omits the region of a finding without a line", () => {
   const log = JSON.parse(JSON.stringify(sarifLog([
     { severity: "warning", rule: "config/files", message: "m", position: { file: "a b/c.yaml" } },
     { severity: "error", rule: "config/read", message: "m" },
@@ -91,7 +91,7 @@ Deno.test("validate: SARIF of what has no place, or only a file, has no region",
   assertEquals([two.locations, two.level, one.level], [undefined, "error", "warning"]);
 });
 
-Deno.test("rule docs: every rule leads to a heading of docs/rules.md, and is said in one sentence", () => {
+Deno.test("rule docs: every rule has a heading in docs/rules.md and a summary", () => {
   const anchors = new Set(
     [...RULES_PAGE.matchAll(/^#+ (.+)$/gm)].map(([, heading]) =>
       heading!.toLowerCase().replace(/[^a-z0-9 -]/g, "").replaceAll(" ", "-")
@@ -105,22 +105,22 @@ Deno.test("rule docs: every rule leads to a heading of docs/rules.md, and is sai
   for (const id of [...named, ...RULES.map(({ id }) => id)]) {
     const [page, anchor = ""] = ruleLink(id).split("#");
     assertEquals([page, anchors.has(anchor)], ["docs/rules.md", true], id);
-    assert(Object.hasOwn(RULE_SUMMARIES, id), `docs/rules.md says nothing of ${id}`);
+    assert(Object.hasOwn(RULE_SUMMARIES, id), `docs/rules.md has no summary for ${id}`);
   }
 });
 
-Deno.test("rule docs: the committed sentences are those of docs/rules.md (else run deno task schema)", () => {
+Deno.test("rule docs: the summaries match docs/rules.md (run deno task schema)", () => {
   assertEquals({ ...RULE_SUMMARIES }, { ...ruleSummaries(RULES_PAGE) });
   const page =
     "### istio/a\n\n_error_. It is e.g. `b`. And [so](x) on.\n\n| `config/c` | A [d](e) |\n";
   assertEquals(ruleSummaries(page), { "config/c": "A d", "istio/a": "It is e.g. b" });
 });
 
-Deno.test("validate: docs/api/validate.schema.json is that of the schema (else run deno task schema)", async () => {
+Deno.test("validate: docs/api/validate.schema.json is up to date (run deno task schema)", async () => {
   assertEquals(await Deno.readTextFile("docs/api/validate.schema.json"), validateJsonSchema());
 });
 
-Deno.test("validate: a finding is one line, and a file cannot steer the terminal", async () => {
+Deno.test("validate: prints each finding on one line and escapes control characters", async () => {
   await using dir = await folder({
     "p.yaml": '{ apiVersion: v1, kind: Pod, metadata: { name: "a\\e[2J\\nb" } }\n',
   });

@@ -26,7 +26,7 @@ function result(id: number, full: boolean): LoadResult {
   };
 }
 
-/** A reloader over a loader whose loads end when the test says so. */
+/** A `Reloader` with a loader whose loads the test completes by hand. */
 class Bench {
   readonly loads: ((id: number) => void)[] = [];
   readonly taken: { full: boolean; changedAt: number }[] = [];
@@ -51,7 +51,7 @@ class Bench {
   });
 }
 
-Deno.test("reloader: lines that come after their load are taken, those of an older one are not", async () => {
+Deno.test("reloader: applies late positions only to the latest load", async () => {
   const { reloader, loads, states } = new Bench();
   const first = reloader.reload(1);
   loads[0]!(1);
@@ -66,16 +66,16 @@ Deno.test("reloader: lines that come after their load are taken, those of an old
   assertEquals(reloader.state?.findings, [finding()]);
 });
 
-Deno.test("reloader: lines that overtake their load are not lost", async () => {
+Deno.test("reloader: keeps positions that arrive before their load", async () => {
   const { reloader, loads, states } = new Bench();
   const load = reloader.reload(1);
   loads[0]!(1);
-  assertEquals(reloader.setPositions(1, [finding(3)]), false); // the load is still on its way
+  assertEquals(reloader.setPositions(1, [finding(3)]), false); // the load has not completed yet
   await load;
   assertEquals(states.map(({ findings }) => findings), [[finding(3)]]);
 });
 
-Deno.test("reloader: what asks during a load becomes one further load, with the earliest time", async () => {
+Deno.test("reloader: coalesces requests during a load and keeps the earliest time", async () => {
   const { reloader, loads, taken } = new Bench();
   const all = [reloader.reload(5), reloader.reload(9), reloader.reload(8)];
   loads[0]!(1);
@@ -86,7 +86,7 @@ Deno.test("reloader: what asks during a load becomes one further load, with the 
   assertEquals(loads.length, 2);
 });
 
-Deno.test("reloader: changes that do not fit are loaded anew, whole; other failures are said", async () => {
+Deno.test("reloader: does a full load if changes do not apply, and rethrows other errors", async () => {
   const bench = new Bench();
   const { reloader, loads, taken } = bench;
   bench.refuse = new RangeError("no such resource");

@@ -15,7 +15,7 @@ function bench() {
   return { needs, said: () => lines.splice(0) };
 }
 
-Deno.test("restart needs: a change is said once, another again, its return as good news", () => {
+Deno.test("restart tracker: logs each change once, and logs when it is reverted", () => {
   const { needs, said } = bench();
   const warning = "WARN config changing `admin` requires a restart";
   const first = { ...SETTINGS, admin: "127.0.0.1:1" };
@@ -31,7 +31,7 @@ Deno.test("restart needs: a change is said once, another again, its return as go
   ]);
 });
 
-Deno.test("restart needs: an admin listener taken out is a change like others", () => {
+Deno.test("restart tracker: removing the admin listener requires a restart", () => {
   const { needs, said } = bench();
   const opened = { ...SETTINGS, admin: "127.0.0.1:1" };
   needs.applied(opened);
@@ -40,7 +40,7 @@ Deno.test("restart needs: an admin listener taken out is a change like others", 
   assertEquals(said(), ["WARN config changing `admin` requires a restart"]);
 });
 
-Deno.test("restart needs: the receiver waits for a start; sinks, peers and what is pulled from do not", () => {
+Deno.test("restart tracker: `receive` requires a restart, but sinks, peers and pulls do not", () => {
   const { needs, said } = bench();
   const { address } = SETTINGS.listen[0]!;
   const dial = { address, headers: {} };
@@ -67,14 +67,14 @@ Deno.test("restart needs: the receiver waits for a start; sinks, peers and what 
     ...SETTINGS,
     receive: { ...receive, from: [{ source: "a", namespaces: [] }] },
   });
-  assertEquals(said(), [], "who may come in is live");
+  assertEquals(said(), [], "`receive.from` applies without a restart");
   needs.configured(SETTINGS);
   assertEquals(said(), [
     "INFO config `receive` is back to its startup value; no restart is needed for it",
   ]);
 });
 
-Deno.test("restart needs: of the limits those on peers wait for a start", () => {
+Deno.test("restart tracker: only the limits on peer requests require a restart", () => {
   const { needs, said } = bench();
   const { limits } = SETTINGS;
   needs.configured({ ...SETTINGS, limits: { ...limits, file: 1, streams: 1000 } });

@@ -12,7 +12,7 @@ function bench() {
   return { said, clock, observer };
 }
 
-Deno.test("ack summary: one line once every peer has answered, with the slowest", async () => {
+Deno.test("ack summary: reports once all peers respond, with the slowest time", async () => {
   const { said, clock, observer } = bench();
   for (const key of [1, 2, 3]) observer.sent(peer(key), push("a"), CHANGE);
   observer.event(peer(1), ack("a"), 10);
@@ -24,7 +24,7 @@ Deno.test("ack summary: one line once every peer has answered, with the slowest"
   assertEquals(said, [{ acks: 2, nacks: 1, lost: 0, waiting: 0, late: false, slowest: 40 }]);
 });
 
-Deno.test("ack summary: peers that are sent to one after the other are one line", async () => {
+Deno.test("ack summary: combines consecutive pushes into one summary", async () => {
   const { said, clock, observer } = bench();
   for (const key of [1, 2, 3]) {
     observer.sent(peer(key), push("a"), CHANGE);
@@ -35,7 +35,7 @@ Deno.test("ack summary: peers that are sent to one after the other are one line"
   assertEquals(said, [{ acks: 3, nacks: 0, lost: 0, waiting: 0, late: false, slowest: 3 }]);
 });
 
-Deno.test("ack summary: first answers to subscriptions are no changes", async () => {
+Deno.test("ack summary: ignores initial responses to subscriptions", async () => {
   const { said, clock, observer } = bench();
   observer.sent(peer(1), push("a"), { bytes: 1, change: false });
   observer.event(peer(1), ack("a"));
@@ -43,7 +43,7 @@ Deno.test("ack summary: first answers to subscriptions are no changes", async ()
   assertEquals(said, []);
 });
 
-Deno.test("ack summary: a peer that leaves holds up nothing", async () => {
+Deno.test("ack summary: does not wait for a disconnected peer", async () => {
   const { said, clock, observer } = bench();
   observer.sent(peer(1), push("a"), CHANGE);
   observer.sent(peer(2), push("a"), CHANGE);
@@ -55,7 +55,7 @@ Deno.test("ack summary: a peer that leaves holds up nothing", async () => {
   assertEquals(said, [{ acks: 1, nacks: 0, lost: 2, waiting: 0, late: false, slowest: 5 }]);
 });
 
-Deno.test("ack summary: a peer that never answers is said after 10 s, and once more when it leaves", async () => {
+Deno.test("ack summary: reports a silent peer after 10 s and again when it disconnects", async () => {
   const { said, clock, observer } = bench();
   observer.sent(peer(1), push("a"), CHANGE);
   observer.sent(peer(2), push("a"), CHANGE);
@@ -70,7 +70,7 @@ Deno.test("ack summary: a peer that never answers is said after 10 s, and once m
   assertEquals(said.slice(1), [{ acks: 0, nacks: 0, lost: 1, waiting: 0, late: true, slowest: 0 }]);
 });
 
-Deno.test("ack summary: a peer that never answers holds up no other change", async () => {
+Deno.test("ack summary: a silent peer does not delay later summaries", async () => {
   const { said, clock, observer } = bench();
   observer.sent(peer(1), push("a"), CHANGE);
   await clock.advance(11_000);
@@ -83,9 +83,9 @@ Deno.test("ack summary: a peer that never answers holds up no other change", asy
   assertEquals(said.slice(1).map(({ acks, waiting }) => [acks, waiting]), [[1, 0], [1, 0], [1, 0]]);
 });
 
-Deno.test("ack summary: where changes never pause, only what is really late is said to wait", async () => {
+Deno.test("ack summary: under continuous changes, counts only overdue peers as waiting", async () => {
   const { said, clock, observer } = bench();
-  observer.sent(peer(1), push("a"), CHANGE); // never answers
+  observer.sent(peer(1), push("a"), CHANGE); // never responds
   for (let i = 0; i < 300; i++) {
     observer.sent(peer(2 + (i % 2)), push("a"), CHANGE);
     await clock.advance(50);
@@ -94,7 +94,7 @@ Deno.test("ack summary: where changes never pause, only what is really late is s
   assertEquals(said.map(({ waiting }) => waiting), [1]);
 });
 
-Deno.test("ack summary: disposed, it says nothing more", async () => {
+Deno.test("ack summary: reports nothing after disposal", async () => {
   const { said, clock, observer } = bench();
   observer.sent(peer(1), push("a"), CHANGE);
   observer[Symbol.dispose]();

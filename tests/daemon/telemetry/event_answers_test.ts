@@ -15,7 +15,7 @@ function bench() {
   return { observer: recordAnswers(events), publish, answers };
 }
 
-Deno.test("event answers: the first answer to a subscription is no answer to a change", () => {
+Deno.test("event answers: ignores the ACK of an initial response", () => {
   const { observer, publish, answers } = bench();
   publish();
   observer.sent(peer(1), push(TYPE), { bytes: 1, change: false });
@@ -23,7 +23,7 @@ Deno.test("event answers: the first answer to a subscription is no answer to a c
   assertEquals(answers(), [{ acks: 0, nacks: 0, lost: 0, pending: 0 }]);
 });
 
-Deno.test("event answers: one push that carries two changes answers both", () => {
+Deno.test("event answers: a push with two changes counts for both", () => {
   const { observer, publish, answers } = bench();
   publish();
   observer.sent(peer(1), push(TYPE), { bytes: 1, change: false });
@@ -32,11 +32,11 @@ Deno.test("event answers: one push that carries two changes answers both", () =>
   observer.sent(peer(1), push(TYPE), { bytes: 1, change: true });
   assertEquals(answers().map(({ pending }) => pending), [0, 1, 1]);
   observer.event(peer(1), nack(TYPE));
-  observer.event(peer(1), nack(TYPE)); // whatever a peer repeats
+  observer.event(peer(1), nack(TYPE)); // a repeated NACK is not counted
   assertEquals(answers().map(({ nacks, pending }) => [nacks, pending]), [[0, 0], [1, 0], [1, 0]]);
 });
 
-Deno.test("event answers: a stream that ends loses what was on its way", () => {
+Deno.test("event answers: counts pending pushes as lost when the stream closes", () => {
   const { observer, publish, answers } = bench();
   publish();
   observer.sent(peer(1), push(TYPE), { bytes: 1, change: false });
@@ -48,7 +48,7 @@ Deno.test("event answers: a stream that ends loses what was on its way", () => {
   assertEquals(answers()[1], { acks: 0, nacks: 0, lost: 1, pending: 0 });
 });
 
-Deno.test("event answers: a push replaced before its answer is answered along with its successor", () => {
+Deno.test("event answers: an ACK also counts for the pushes that it supersedes", () => {
   const { observer, publish, answers } = bench();
   publish();
   observer.sent(peer(1), push(TYPE), { bytes: 1, change: false });
@@ -60,7 +60,7 @@ Deno.test("event answers: a push replaced before its answer is answered along wi
   assertEquals(answers().map(({ acks, pending }) => [acks, pending]), [[0, 0], [1, 0], [1, 0]]);
 });
 
-Deno.test("event answers: what changed another kind is not counted", () => {
+Deno.test("event answers: ignores pushes of a kind that did not change", () => {
   const { observer, publish, answers } = bench();
   const gateways = "networking.istio.io/v1/Gateway";
   publish();

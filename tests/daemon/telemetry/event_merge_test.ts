@@ -1,4 +1,4 @@
-/** The history of events over the real publisher: changes that merge, are held, and come out of the store. */
+/** Tests the event log with a real publisher: merged, held and restored changes. */
 import { assertEquals } from "@std/assert";
 import { EventLog } from "../../../lib/admin/events.ts";
 import { type Cause, MAX_CAUSES } from "../../../lib/model/cause.ts";
@@ -20,7 +20,7 @@ class Bench implements AsyncDisposable {
     this.publisher = new Publisher({ cache, store, clock });
   }
 
-  /** A file says this of `a/<file>`. */
+  /** Publishes a file change that sets `a/<file>` to `text`. */
   change(file: string, text: string): void {
     const causes: Cause[] = [{ kind: "file", name: `${file}.yaml`, what: "changed" }];
     const load = loadOf({ [`a/${file}`]: text });
@@ -35,7 +35,7 @@ class Bench implements AsyncDisposable {
   }
 }
 
-Deno.test("events: changes that merge while one is saved are one event with every reason", async () => {
+Deno.test("events: changes merged during a save are one event with all causes", async () => {
   await using bench = new Bench();
   const { store, events, publisher } = bench;
   bench.change("first", "x");
@@ -60,7 +60,7 @@ Deno.test("events: changes that merge while one is saved are one event with ever
   assertEquals(events.list().length, 3);
 });
 
-Deno.test("events: of very many reasons the first stay, and the others are counted", async () => {
+Deno.test("events: keeps the first causes and counts the rest", async () => {
   await using bench = new Bench();
   const { store, events, publisher } = bench;
   bench.change("first", "x");
@@ -79,7 +79,7 @@ Deno.test("events: of very many reasons the first stay, and the others are count
   assertEquals([services.added.count, services.added.names.length], [250, 50]);
 });
 
-Deno.test("events: what a person confirms says so, and a change that is held is none yet", async () => {
+Deno.test("events: a held change becomes an event only when it is confirmed", async () => {
   await using bench = new Bench();
   const { events, publisher, clock } = bench;
   const all = names(0, 40);
@@ -97,7 +97,7 @@ Deno.test("events: what a person confirms says so, and a change that is held is 
   assertEquals(confirmed!.services.removed.count, 30);
 });
 
-Deno.test("events: what comes out of the store says so", async () => {
+Deno.test("events: a restored snapshot has the cause `start`", async () => {
   await using before = new Bench();
   before.change("first", "x");
   await before.publisher.idle();

@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { logListeners } from "../../../lib/daemon/telemetry/listener_log.ts";
 import { bench } from "../../log/log_bench.ts";
 
-Deno.test("listener log: of each client that is refused there is a line in a while, and none hides another", () => {
+Deno.test("listener log: throttles refusals separately for each client and reason", () => {
   const { log, lines } = bench();
   let now = 0;
   const { refused, violation } = logListeners(log, { now: () => now });
@@ -29,7 +29,7 @@ Deno.test("listener log: of each client that is refused there is a line in a whi
   assertEquals(lines.at(-1), `${lines[0]} unsaid=999`);
 });
 
-Deno.test("listener log: who calls itself something else each time fills no log and hides nobody", () => {
+Deno.test("listener log: a client that varies its errors cannot flood the log or hide others", () => {
   const { log, lines } = bench();
   let now = 0;
   const { refused } = logListeners(log, { now: () => now });

@@ -24,7 +24,7 @@ const STREAM: ReceivedStreamInfo = {
 
 const HEAD = { type: "t", nonce: "1", version: "v", incremental: false };
 
-/** Metrics of which nothing is read but what was counted. */
+/** Returns metrics with empty gauges, so that only counters change. */
 function counted(): Metrics {
   return new Metrics({
     version: "0",
@@ -54,11 +54,11 @@ function counted(): Metrics {
 async function has(metrics: Metrics, samples: readonly string[]): Promise<void> {
   const lines = (await metrics.render()).split("\n");
   for (const line of samples) {
-    assert(lines.includes(line), `${line} is not among\n${lines.join("\n")}`);
+    assert(lines.includes(line), `${line} not found in\n${lines.join("\n")}`);
   }
 }
 
-Deno.test("metering: what sources give is counted once, whoever else hears of it", async () => {
+Deno.test("metering: counts each source push once across all observers", async () => {
   await using metrics = counted();
   const [sources, receiver, pulls] = [
     meterSources(metrics),
@@ -93,7 +93,7 @@ Deno.test("metering: what sources give is counted once, whoever else hears of it
   ]);
 });
 
-Deno.test("metering: a publication counts once under each sort of cause", async () => {
+Deno.test("metering: counts a publication once for each kind of cause", async () => {
   await using metrics = counted();
   const publication = {
     snapshot: snapshotOf({}),
@@ -113,7 +113,7 @@ Deno.test("metering: a publication counts once under each sort of cause", async 
   ]);
 });
 
-Deno.test("metering: sessions count pushes, answers, what was paced and what was overdue", async () => {
+Deno.test("metering: counts pushes, ACKs, NACKs, throttling and overdue transitions", async () => {
   await using metrics = counted();
   const sessions = meterSessions(metrics);
   sessions.opened(peer(1));

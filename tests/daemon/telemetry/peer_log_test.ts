@@ -4,12 +4,12 @@ import { logLinks, logSessions, logSummaries } from "../../../lib/daemon/telemet
 import { bench } from "../../log/log_bench.ts";
 import { nack, peer } from "./session_events.ts";
 
-Deno.test("log: a peer that refuses in a loop is one warning a type, and the others are counted", () => {
+Deno.test("peer log: logs repeated NACKs once per type and counts the rest", () => {
   const { log, lines } = bench();
   let now = 0;
   const sessions = logSessions(log, { now: () => now });
   for (let i = 0; i < 100; i++) {
-    // It may come back each time.
+    // The peer may reconnect from a new port each time.
     const session = { ...peer(i), address: `192.0.2.1:${1000 + i}` };
     sessions.event(session, nack("a", `because ${i}`));
   }
@@ -22,7 +22,7 @@ Deno.test("log: a peer that refuses in a loop is one warning a type, and the oth
   assertMatch(lines[3]!, /type=a .*unsaid=99/);
 });
 
-Deno.test("log: streams of a peer that end in a loop are a line in a while, and the others are counted", () => {
+Deno.test("peer log: throttles repeated stream closures and counts the rest", () => {
   const { log, lines } = bench();
   let now = 0;
   const sessions = logSessions(log, { now: () => now });
@@ -36,7 +36,7 @@ Deno.test("log: streams of a peer that end in a loop are a line in a while, and 
   assertMatch(lines[2]!, /stream ended .*reason=x unsaid=99$/);
 });
 
-Deno.test("log: a client that does not follow is one warning in a while, with what it was at", () => {
+Deno.test("peer log: throttles overdue transitions and includes the phase", () => {
   const { log, lines } = bench();
   let now = 0;
   const sessions = logSessions(log, { now: () => now });
@@ -48,13 +48,13 @@ Deno.test("log: a client that does not follow is one warning in a while, with wh
   assertMatch(lines[1]!, /phase=routes unsaid=2$/);
 });
 
-Deno.test("log: a refusal names the identity that the peer proved", () => {
+Deno.test("peer log: a NACK includes the peer's authenticated identity", () => {
   const { log, lines } = bench();
   logSessions(log).event({ ...peer(1), identity: "spiffe://example.org/a" }, nack("a"));
   assertMatch(lines[0]!, /identity=spiffe:\/\/example\.org\/a/);
 });
 
-Deno.test("log: a change that goes unanswered is a warning, all answered is none", () => {
+Deno.test("peer log: warns about a change only if some peers have not responded", () => {
   const { log, lines } = bench();
   const say = logSummaries(log);
   say({ acks: 3, nacks: 0, lost: 0, waiting: 1, late: false, slowest: 12.4 });
@@ -67,7 +67,7 @@ Deno.test("log: a change that goes unanswered is a warning, all answered is none
   ]);
 });
 
-Deno.test("log: a sink is said to be away once, and when it is back", () => {
+Deno.test("peer log: logs a sink outage once, and its recovery", () => {
   const { log, lines } = bench();
   const observer = logLinks(log);
   for (let i = 0; i < 5; i++) observer.down("mesh-a", "192.0.2.1:1", "refused", 1000);
@@ -82,7 +82,7 @@ Deno.test("log: a sink is said to be away once, and when it is back", () => {
   ]);
 });
 
-Deno.test("log: replicas of a sink that went away while they were down are forgotten", () => {
+Deno.test("peer log: forgets sink replicas that disappear while they are down", () => {
   const { log } = bench();
   let now = 0;
   const down = new DownTargets(() => now);
@@ -93,11 +93,11 @@ Deno.test("log: replicas of a sink that went away while they were down are forgo
     if (i % 3 === 0) stays();
     now += 10_000;
   }
-  assertEquals(down.size < 100, true, `${down.size} are remembered`);
-  assertEquals(down.failed("mesh-a 192.0.2.1:1", 30_000), true); // it is dialled all the time
+  assertEquals(down.size < 100, true, `${down.size} targets are tracked`);
+  assertEquals(down.failed("mesh-a 192.0.2.1:1", 30_000), true); // still being retried
 });
 
-Deno.test("log: a peer that makes up types fills no log, and hides nobody else", () => {
+Deno.test("peer log: a peer that invents types cannot flood the log or hide others", () => {
   const { log, lines } = bench();
   const sessions = logSessions(log, { now: () => 0 });
   for (let i = 0; i < 1000; i++) sessions.event(peer(1), nack(`type-${i}`));

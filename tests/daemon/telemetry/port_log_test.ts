@@ -2,14 +2,14 @@ import { assertEquals } from "@std/assert";
 import { logPorts } from "../../../lib/daemon/telemetry/port_log.ts";
 import { Log } from "../../../lib/log/log.ts";
 
-/** A log whose lines are kept, without their times. */
+/** Returns a log that records its lines without timestamps. */
 function bench() {
   const lines: string[] = [];
   const sink = (line: string) => void lines.push(line.replace(/^\S+ /, "").trimEnd());
   return { log: new Log({ level: "info", format: "text", sink }), lines };
 }
 
-Deno.test("log: TLS files in trouble are said with what would be right, and when it is over", () => {
+Deno.test("port log: logs a TLS file problem with its hint, and its recovery", () => {
   const { log, lines } = bench();
   const { tlsProblem } = logPorts(log, "listen");
   tlsProblem("[::]:15012", undefined);
@@ -22,7 +22,7 @@ Deno.test("log: TLS files in trouble are said with what would be right, and when
   ]);
 });
 
-Deno.test("log: new TLS files are said with whose certificate it is and how long it lasts", () => {
+Deno.test("port log: logs reloaded TLS files with subject and expiry", () => {
   const { log, lines } = bench();
   const notAfter = Date.parse("2030-01-02T03:04:05Z");
   logPorts(log, "receive").rotated("[::]:9901", { subject: "hub.example", notBefore: 0, notAfter });
@@ -32,7 +32,7 @@ Deno.test("log: new TLS files are said with whose certificate it is and how long
   ]);
 });
 
-Deno.test("log: what is not protected of a port is a warning that names the port and the setting", () => {
+Deno.test("port log: warns about an insecure port with its address and setting", () => {
   const { log, lines } = bench();
   const { exposed } = logPorts(log, "receive");
   exposed("0.0.0.0:9901", "plaintext");
@@ -45,7 +45,7 @@ Deno.test("log: what is not protected of a port is a warning that names the port
   ]);
 });
 
-Deno.test("log: a port that died is an error, until it takes connections again", () => {
+Deno.test("port log: logs a dead port as an error, and its recovery", () => {
   const { log, lines } = bench();
   const { dead, revived } = logPorts(log, "listen");
   dead("[::]:15012");
@@ -56,7 +56,7 @@ Deno.test("log: a port that died is an error, until it takes connections again",
   ]);
 });
 
-Deno.test("log: a port that waits for its TLS files is an error with the reason, until it is open", () => {
+Deno.test("port log: logs why a port is waiting for TLS files, and when it opens", () => {
   const { log, lines } = bench();
   const { waiting, opened } = logPorts(log, "receive");
   waiting("[::]:9901", "the key is not that of the certificate");

@@ -6,7 +6,7 @@ import { FakeClock } from "../../base/fake_clock.ts";
 import { snapshotOf } from "../../snapshot/snapshots.ts";
 import { bench } from "../../log/log_bench.ts";
 
-Deno.test("log: what was published comes with its files, sources and names", () => {
+Deno.test("publish log: includes the files, sources and names of a change", () => {
   const { log, lines } = bench();
   using changes = new Throttle(STATE_CHANGES);
   const say = logPublisher(log, changes);
@@ -27,7 +27,7 @@ Deno.test("log: what was published comes with its files, sources and names", () 
   assertMatch(lines[1]!, /services=2 save=saved$/);
 });
 
-Deno.test("log: a source that is held back again and again is said once in a while, the last always", async () => {
+Deno.test("publish log: throttles repeated holds but always logs the last one", async () => {
   const { log, lines } = bench();
   const clock = new FakeClock();
   using changes = new Throttle({ ...STATE_CHANGES, clock });

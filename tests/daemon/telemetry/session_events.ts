@@ -1,10 +1,10 @@
-/** What sessions tell their observers, made by hand. */
+/** Fixtures for the events that sessions pass to their observers. */
 import { Collection } from "../../../lib/snapshot/collection.ts";
 import type { SessionInfo } from "../../../lib/server/session/session.ts";
 
 const collection = Collection.empty("x");
 
-/** A full push of this type. */
+/** Returns a full push of this type. */
 export const push = (type: string) => ({
   type,
   nonce: "1",
@@ -12,15 +12,12 @@ export const push = (type: string) => ({
   content: { kind: "full", collection } as const,
 });
 
-/** The peer took it. */
 export const ack = (type: string) =>
   ({ kind: "ack", type, nonce: "1", version: "v", collection }) as const;
 
-/** The peer refused it. */
 export const nack = (type: string, message = "no") =>
   ({ kind: "nack", type, nonce: "1", version: "v", code: 3, message, names: [] }) as const;
 
-/** A session with this key. */
 export function peer(key: number): SessionInfo {
   const info = {
     key,

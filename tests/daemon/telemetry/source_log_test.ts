@@ -10,7 +10,7 @@ import type { ReceivedStreamInfo } from "../../../lib/sources/mcp/receiver_obser
 import { FakeClock } from "../../base/fake_clock.ts";
 import { bench } from "../../log/log_bench.ts";
 
-Deno.test("log: sources that come, go and are refused", () => {
+Deno.test("source log: logs connections, rejections, save failures and removal", () => {
   const { log, lines } = bench();
   using changes = new Throttle(STATE_CHANGES);
   const say = logSources(log, changes);
@@ -31,7 +31,7 @@ Deno.test("log: sources that come, go and are refused", () => {
   assertMatch(lines[1]!, /reason="shop\/a: no host"$/);
 });
 
-Deno.test("log: who is not let in as a source, and why, once in a while", () => {
+Deno.test("source log: throttles access denials and includes the reason", () => {
   const { log, lines } = bench();
   const observer = logReceiver(log);
   for (let i = 0; i < 5; i++) observer.denied("192.0.2.1:1", "no rule of `receive.from` names it");
@@ -39,7 +39,7 @@ Deno.test("log: who is not let in as a source, and why, once in a while", () => 
   assertMatch(lines[0]!, /access denied for source .*peer=192\.0\.2\.1:1 reason="no rule/);
 });
 
-Deno.test("log: a server that we pull from is said to be away once, and when it is back", () => {
+Deno.test("source log: logs a pull outage once, and its recovery", () => {
   const { log, lines } = bench();
   const observer = logPulls(log);
   for (let i = 0; i < 5; i++) observer.down("xds://hub:1", "192.0.2.1:1", "refused", 1000);
@@ -48,7 +48,7 @@ Deno.test("log: a server that we pull from is said to be away once, and when it 
   assertEquals(lines.map((line) => line.slice(0, 5).trim()), ["WARN", "INFO", "WARN"]);
 });
 
-Deno.test("log: a token that cannot be used is said, and when it can again", () => {
+Deno.test("source log: logs an unusable token, and its recovery", () => {
   const { log, lines } = bench();
   const say = logTokenProblems(log);
   say("edge-fra", "/tokens/edge-fra is empty");
@@ -59,7 +59,7 @@ Deno.test("log: a token that cannot be used is said, and when it can again", () 
   ]);
 });
 
-Deno.test("log: a source that comes and goes in a loop is a line in a while, the last always", async () => {
+Deno.test("source log: throttles a flapping source but always logs its last state", async () => {
   const { log, lines } = bench();
   const clock = new FakeClock();
   using changes = new Throttle({ ...STATE_CHANGES, clock });
@@ -81,7 +81,7 @@ Deno.test("log: a source that comes and goes in a loop is a line in a while, the
   assertMatch(lines[5]!, /source connected {2}source=edge address=192\.0\.2\.1:99 unsaid=194$/);
 });
 
-Deno.test("log: streams of a source that end in a loop, and sets of its that are held back, are a line in a while", () => {
+Deno.test("source log: throttles repeated stream closures and held updates", () => {
   const { log, lines } = bench();
   const observer = logReceiver(log);
   using changes = new Throttle(STATE_CHANGES);
@@ -98,7 +98,7 @@ Deno.test("log: streams of a source that end in a loop, and sets of its that are
   ]);
 });
 
-Deno.test("log: what a source is not asked for is a warning, once in a while", () => {
+Deno.test("source log: throttles warnings about postponed collections", () => {
   const { log, lines } = bench();
   const observer = logReceiver(log);
   const one = { collection: "a/b/v1/c", requested: true, unanswered: 0, acks: 0, nacks: 0 };
