@@ -87,7 +87,7 @@ Deno.test("load: two services that come to DestinationRules of one name are an e
   const yaml = `services:\n${service("a", `, hosts: [a.example, b.example]${subsets}`)}` +
     service("a-host-2", subsets);
   assertEquals(one.changes(yaml), []);
-  const message = "2 services come to a DestinationRule named default/a-host-2";
+  const message = "2 services produce a DestinationRule named default/a-host-2";
   const said = one.said();
   assertEquals(said.length, 2);
   for (const line of said) assert(line.includes(message), line);
@@ -98,9 +98,9 @@ Deno.test("load: ports that envoy.portOffset takes out of range are told with th
   const ports = "  - { name: a, ports: [80/HTTP, 60000/HTTP], endpoints: [10.0.0.1] }\n";
   one.changes(`envoy: { portOffset: 10000 }\nservices:\n${ports}`);
   assertEquals(one.said(), [
-    "c.yaml:3:33: warning: default/a: port 60000 and `envoy.portOffset` (10000) come to 70000, " +
-    "which is no port: Envoys get no listener for it; choose an offset of at most 5535, " +
-    "or another port [config/port-offset]",
+    "c.yaml:3:33: warning: default/a: port 60000 plus `envoy.portOffset` (10000) is 70000, " +
+    "which is out of range; Envoys get no listener for it; use an offset of at most 5535, or " +
+    "another port [config/port-offset]",
   ]);
   one.changes(`envoy: { portOffset: 5535 }\nservices:\n${ports}`);
   assertEquals(one.said(), []);
@@ -113,9 +113,9 @@ Deno.test("load: an alias that another service goes by, and a wildcard over othe
       service("w", ', hosts: ["*.svc.cluster.local"], split: { v1: 1 }'),
   );
   assertEquals(one.said().map((line) => line.slice(0, line.indexOf(";"))), [
-    "c.yaml:2:158: warning: default/a: the alias b.default is also short for default/b, " +
-    "which clients cannot reach by it any more",
-    'c.yaml:4:151: warning: default/w: what directs the traffic of "*.svc.cluster.local" also ' +
-    "directs that of default/a, default/b, with hosts under it",
+    "c.yaml:2:158: warning: default/a: the alias b.default is also a name of default/b, which " +
+    "clients can no longer reach by that name",
+    'c.yaml:4:151: warning: default/w: the traffic rules for "*.svc.cluster.local" also apply ' +
+    "to default/a, default/b, whose hosts match the wildcard",
   ]);
 });

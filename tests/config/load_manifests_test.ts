@@ -93,7 +93,7 @@ Deno.test("manifests: a file that holds none any more is broken, unless it says 
   conf.load({ "istio/a.yaml": "services: []\n" });
   assertEquals(conf.objects, ["Gateway edge/g"]);
   assertEquals(conf.said().length, 1);
-  assert(conf.said()[0]!.includes("the manifests are gone, which were 1 object"));
+  assert(conf.said()[0]!.includes("manifests are missing, but the file previously had 1 object"));
   conf.load({ "istio/a.yaml": "{ apiVersion: v1, kind: List, items: [] }\n" });
   assertEquals(conf.objects, []);
   assertEquals(conf.said(), []);
@@ -116,13 +116,13 @@ Deno.test("manifests: one name, or one host in a namespace, is in conflict, with
   conf.load();
   const cases = {
     [entry("a", "b.example.com")]:
-      "2 objects come to a ServiceEntry named default/a; also ServiceEntry default/a of istio/a.yaml",
+      "2 objects produce a ServiceEntry named default/a; conflicts with ServiceEntry default/a in istio/a.yaml",
     [entry("b", "A.example.com")]:
-      "2 objects of namespace default have the host a.example.com; also ServiceEntry default/a of istio/a.yaml",
+      "2 objects in namespace default have the host a.example.com; conflicts with ServiceEntry default/a in istio/a.yaml",
     [entry("ours", "b.example.com")]:
-      "2 objects come to a ServiceEntry named default/ours; also item 1 of c.yaml",
+      "2 objects produce a ServiceEntry named default/ours; conflicts with item 1 in c.yaml",
     [entry("b", "ours.default.svc.cluster.local")]:
-      "2 objects of namespace default have the host ours.default.svc.cluster.local; also item 1 of c.yaml",
+      "2 objects in namespace default have the host ours.default.svc.cluster.local; conflicts with item 1 in c.yaml",
   };
   for (const [text, message] of Object.entries(cases)) {
     conf.load({ "istio/b.yaml": text });
@@ -145,7 +145,7 @@ spec: { hosts: [x.example.com], http: [{ route: [{ destination: { host: s } }] }
 `,
   });
   conf.load();
-  assert(conf.said().some((line) => line.includes("come to a VirtualService named default/s")));
+  assert(conf.said().some((line) => line.includes("produce a VirtualService named default/s")));
 });
 
 Deno.test("manifests: objects that did not change are not sent again, and a file not parsed again", () => {
@@ -194,10 +194,12 @@ Deno.test("manifests: a snapshot knows its own objects without knowing of other 
 
 Deno.test("manifests: what YAML 1.1 reads otherwise is refused, with its place", () => {
   const cases = {
-    "enabled: yes": "7:14: error: `yes` without quotes is true for kubectl and Istio",
-    "weight: 010": "7:13: error: `010` without quotes is an octal number",
-    "weight: 1_000": "7:13: error: `1_000` without quotes is another number",
-    "on: x": "7:5: error: `on` without quotes is true",
+    "enabled: yes": "7:14: error: unquoted `yes` is ambiguous: kubectl and Istio read it as true",
+    "weight: 010":
+      "7:13: error: unquoted `010` is ambiguous: kubectl and Istio read it as an octal number",
+    "weight: 1_000":
+      "7:13: error: unquoted `1_000` is ambiguous: kubectl and Istio read it as a YAML 1.1 number",
+    "on: x": "7:5: error: unquoted `on` is ambiguous: kubectl and Istio read it as true",
   };
   for (const [line, message] of Object.entries(cases)) {
     using conf = new Case({
@@ -233,7 +235,7 @@ spec: { selector: { matchLabels: { app: x } }, portLevelMtls: { ${key}: { mode: 
   using conf = new Case({ "istio/a.yaml": policy("8080") });
   assertEquals(conf.load().findings, []);
   conf.load({ "istio/a.yaml": policy("8080.0") });
-  assert(conf.said()[0]?.includes("the key 8080.0 is not text"), conf.said()[0]);
+  assert(conf.said()[0]?.includes("key 8080.0 must be a string"), conf.said()[0]);
 });
 
 Deno.test("manifests: a plain TCP port that another has already is told, of ours or of a manifest [C17]", () => {
@@ -247,7 +249,8 @@ Deno.test("manifests: a plain TCP port that another has already is told, of ours
   });
   conf.load();
   assertEquals(conf.said().map((line) => line.replace(/; .*/, "")).slice(1), [
-    "istio/a.yaml:6:11: warning: default/a: TCP port 5432 without an address is taken by default/ours already",
+    "istio/a.yaml:6:11: warning: default/a: TCP port 5432 without an address is already used " +
+    "by default/ours",
   ]);
 });
 
@@ -273,7 +276,7 @@ Deno.test("manifests: a template that was not filled in is told at its place", (
   });
   conf.load();
   assert(
-    conf.said()[0]?.startsWith("istio/a.yaml:4:19: error: `{{` begins a template"),
+    conf.said()[0]?.startsWith("istio/a.yaml:4:19: error: `{{` starts an unrendered template"),
     conf.said()[0],
   );
 });

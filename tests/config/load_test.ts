@@ -10,7 +10,7 @@ Deno.test("load: nothing at the path is a finding, and nothing is usable", () =>
   const result = none.load();
   assertEquals([result.ok, result.usable, result.changes.length], [false, false, 0]);
   assertEquals(none.said(), [
-    "c.yaml: error: c.yaml is not there; check what --config names [config/read]",
+    "c.yaml: error: c.yaml does not exist; check the --config path [config/read]",
   ]);
   assertEquals(result.watch, [none.folder.at("c.yaml")]);
 });
@@ -18,7 +18,7 @@ Deno.test("load: nothing at the path is a finding, and nothing is usable", () =>
 Deno.test("load: an empty folder is a finding, and nothing is usable", () => {
   using none = new Case({ "conf/.hidden.yaml": services("a"), "conf/notes.txt": "x" }, "conf");
   assertEquals(none.load().usable, false);
-  assertStringIncludes(none.said()[0]!, "the folder conf holds no configuration");
+  assertStringIncludes(none.said()[0]!, "folder conf contains no configuration files");
 });
 
 Deno.test("load: a folder stands for its yaml, yml and json files, not for those below or with a dot", () => {
@@ -51,8 +51,10 @@ Deno.test("load: settings may be spread over the files of a folder, but each sta
   assertEquals(
     conf.said(),
     [
-      "conf/a.yaml:1:1: error: `instance` stands in d.yaml as well; keep one [config/duplicate-setting]",
-      "conf/d.yaml:1:1: error: `instance` stands in a.yaml as well; keep one [config/duplicate-setting]",
+      "conf/a.yaml:1:1: error: `instance` is also set in d.yaml; set it in one file only " +
+      "[config/duplicate-setting]",
+      "conf/d.yaml:1:1: error: `instance` is also set in a.yaml; set it in one file only " +
+      "[config/duplicate-setting]",
     ].map((line, index) => index === 0 ? line.replace(":1:1", ":1:1") : line),
   );
   conf.folder.write("conf/d.yaml", services("d"));
@@ -61,26 +63,29 @@ Deno.test("load: settings may be spread over the files of a folder, but each sta
 });
 
 const BROKEN: Readonly<Record<string, { content: string | Uint8Array; says: RegExp }>> = {
-  "is empty": { content: "", says: /^b\.yaml: error: the file is empty.*services: \[\]/ },
-  "holds comments alone": { content: "# nothing\n", says: /the file is empty/ },
-  "holds null": { content: "---\n", says: /the file is empty/ },
+  "is empty": { content: "", says: /^b\.yaml: error: file is empty.*services: \[\]/ },
+  "holds comments alone": { content: "# nothing\n", says: /file is empty/ },
+  "holds null": { content: "---\n", says: /file is empty/ },
   "is a list": {
     content: "- name: b\n",
-    says: /must be a mapping, not a list; put `services:` above/,
+    says: /must be a mapping, not a list; add `services:` above/,
   },
   "is a text": { content: "hello\n", says: /must be a mapping, not "hello"/ },
-  "has no services key": { content: "{}\n", says: /`services` is gone, which held 1 service/ },
+  "has no services key": {
+    content: "{}\n",
+    says: /`services` is missing, but the file previously had 1 service/,
+  },
   "has an empty services key": {
     content: "services:\n",
     says: /^b\.yaml:1:1: error: `services` is empty/,
   },
   "has a key twice": {
     content: `${services("b")}services: []\n`,
-    says: /^b\.yaml:3:1: error: the key is there twice/,
+    says: /^b\.yaml:3:1: error: duplicate key in mapping/,
   },
   "holds two documents": {
     content: `${services("b")}---\n${services("x")}`,
-    says: /^b\.yaml:4:1: error: the file holds several documents that are no Istio manifests/,
+    says: /^b\.yaml:4:1: error: file has more than one document that is not an Istio manifest/,
   },
   "is indented with a tab": {
     content: "services:\n\t- name: b\n",
@@ -92,17 +97,17 @@ const BROKEN: Readonly<Record<string, { content: string | Uint8Array; says: RegE
   },
   "is not UTF-8": {
     content: new Uint8Array([...new TextEncoder().encode("services: []\n# "), 0xff, 10]),
-    says: /^b\.yaml:2: error: the file is not UTF-8; save it as UTF-8/,
+    says: /^b\.yaml:2: error: file is not valid UTF-8; save it as UTF-8/,
   },
   "is UTF-16": { content: new Uint8Array([0xff, 0xfe, 0x61, 0]), says: /is UTF-16, not UTF-8/ },
   "holds a NUL": {
     content: "services: []\0\n",
-    says: /^b\.yaml:1: error: the file holds a NUL byte/,
+    says: /^b\.yaml:1: error: file contains a NUL byte/,
   },
   "has an unknown tag": { content: "services: !list []\n", says: /unknown .* tag/ },
   "is an Istio manifest": {
     content: "apiVersion: networking.istio.io/v1\nkind: ServiceEntry\nspec: {}\n",
-    says: /`services` is gone, which held 1 service/,
+    says: /`services` is missing, but the file previously had 1 service/,
   },
   "has a manifest that is wrong": {
     content: `${services("b")}---\nkind: Gateway\napiVersion: networking.istio.io/v1\n` +
@@ -111,11 +116,11 @@ const BROKEN: Readonly<Record<string, { content: string | Uint8Array; says: RegE
   },
   "holds a setting": {
     content: `${services("b")}listen: []\n`,
-    says: /^b\.yaml:3:1: error: `listen` does not belong here/,
+    says: /^b\.yaml:3:1: error: `listen` is not allowed here/,
   },
   "has a service of the wrong form": {
     content: `${services("b", "x")}  - { name: y }\n`,
-    says: /^b\.yaml:4:5: error: `ports` is missing/,
+    says: /^b\.yaml:4:5: error: `ports` is required/,
   },
   "has a service that a rule refuses": {
     content: `services:\n${service("b")}${service("x", ", labels: { error: so }")}`,
@@ -123,13 +128,13 @@ const BROKEN: Readonly<Record<string, { content: string | Uint8Array; says: RegE
   },
   "has an alias in itself": {
     content: "services: &a [*a]\n",
-    says: /an alias stands inside what it is an alias of/,
+    says: /an alias refers to a node that contains it/,
   },
   "is blown up by aliases": {
     content: "x0: &x0 [a, a, a, a, a, a, a, a, a, a]\n" +
       Array.from({ length: 9 }, (_, i) => `x${i + 1}: &x${i + 1} [${`*x${i}, `.repeat(10)}]\n`)
         .join(""),
-    says: /aliases make the file larger/,
+    says: /aliases expand the file to more than/,
   },
   "is nested too deep": { content: `services: ${"[".repeat(5000)}`, says: /nesting exceeded/ },
 };
@@ -203,7 +208,7 @@ Deno.test("load: a file cut off within a line keeps its last good content though
   assertEquals(conf.names(), ["a", "bravo"]);
   conf.folder.write("c.yaml", whole.slice(0, whole.indexOf("  - name: bravo") - 2));
   assertEquals(conf.names(), ["a", "bravo"]);
-  assertStringIncludes(conf.said()[0]!, "it looks cut off");
+  assertStringIncludes(conf.said()[0]!, "file looks truncated");
   conf.folder.write("c.yaml", whole.slice(0, whole.indexOf("  - name: bravo")));
   assertEquals(conf.names(), ["a"], "ended with a newline it is meant");
 });
@@ -214,7 +219,8 @@ Deno.test("load: a file whose last line is not ended, as it was before, is not t
   using conf = new Case({ "c.yaml": text(80) });
   assertEquals(conf.names(), ["a", "b"]);
   const unended = [
-    "c.yaml: error: the file ends without a newline, unlike before: it looks cut off; if that is all, end it with a newline [config/cut-off]",
+    "c.yaml: error: file looks truncated: its final newline is missing; if the file is " +
+    "complete, add a trailing newline [config/cut-off]",
   ];
   conf.folder.write("c.yaml", text(81).slice(0, text(81).indexOf("  - name: b") - 1));
   assertEquals([conf.names(), conf.said()], [["a", "b"], unended]);
@@ -322,7 +328,7 @@ Deno.test("load: a service of the seed that is refused by now is said and left o
   );
   using after = new Case({ "c.yaml": "[" }, "c.yaml", seed);
   assertEquals(after.names(), ["a"]);
-  assertStringIncludes(after.said().join("\n"), "default/b: so; it was published before");
+  assertStringIncludes(after.said().join("\n"), "default/b: so; it was published earlier");
 });
 
 Deno.test("load: with nothing but broken files and no seed, nothing is usable", () => {
@@ -352,9 +358,9 @@ Deno.test("load: a file that is gone takes its services along; a folder or file 
   assertEquals(conf.names(), ["b", "single", "y"]);
   assertEquals(conf.last?.kept, ["services/b.yaml", "single.yaml", "teams/y/s.yaml"]);
   assertEquals(conf.said(), [
-    "c.yaml:1:11: error: services/ is not there [config/include]",
-    "c.yaml:1:22: error: single.yaml is not there [config/include]",
-    "c.yaml:1:35: error: teams/*/s.yaml is not there [config/include]",
+    "c.yaml:1:11: error: services/ does not exist [config/include]",
+    "c.yaml:1:22: error: single.yaml does not exist [config/include]",
+    "c.yaml:1:35: error: teams/*/s.yaml does not exist [config/include]",
   ]);
   assertEquals(conf.reader.hasChanged(), false, "what is out of reach is no change at each poll");
   conf.folder.write("c.yaml", `include: []\n${services()}`);
@@ -374,7 +380,7 @@ Deno.test("load: a file named twice, or --config's own, is read once", () => {
 Deno.test("load: an entry of include that holds nothing is a warning", () => {
   using conf = new Case({ "c.yaml": `include: ["none*.yaml"]\n${services("a")}` });
   assertEquals(conf.load().ok, true);
-  assertEquals(conf.said(), ["c.yaml:1:11: warning: none*.yaml holds no file [config/include]"]);
+  assertEquals(conf.said(), ["c.yaml:1:11: warning: none*.yaml matches no files [config/include]"]);
 });
 
 Deno.test("load: the same service in two files is an error at both, and both keep what was good", () => {
@@ -389,8 +395,8 @@ Deno.test("load: the same service in two files is an error at both, and both kee
   assertEquals(conf.last?.kept, ["b.yaml"]);
   const said = conf.said();
   assertEquals(said.length, 2);
-  assertMatch(said[0]!, /^a\.yaml:2:5: error: default\/a: .*item 2 of b\.yaml/);
-  assertMatch(said[1]!, /^b\.yaml:3:5: error: default\/a: .*item 1 of a\.yaml/);
+  assertMatch(said[0]!, /^a\.yaml:2:5: error: default\/a: .*item 2 in b\.yaml/);
+  assertMatch(said[1]!, /^b\.yaml:3:5: error: default\/a: .*item 1 in a\.yaml/);
   conf.folder.write("a.yaml", services("a2"));
   assertEquals(conf.names(), ["a", "a2", "b2"], "moved in two steps");
   assertEquals(conf.last?.ok, true);
@@ -409,12 +415,12 @@ Deno.test("load: the same host in one namespace, and the same alias, are conflic
   assertEquals(conf.names(), ["a", "b"]);
   assertMatch(
     conf.said()[1]!,
-    /^b\.yaml:2:\d+: error: one\/b: 2 services of namespace one have the host/,
+    /^b\.yaml:2:\d+: error: one\/b: 2 services in namespace one have the host/,
   );
   conf.folder.write("a.yaml", `services:\n${host("a", "one", ", aliases: [x]")}`);
   conf.folder.write("b.yaml", `services:\n${host("b", "two", ", aliases: [x]")}`);
   conf.load();
-  assert(conf.said().some((line) => line.includes("answer to the name x")), conf.said().join("\n"));
+  assert(conf.said().some((line) => line.includes("use the name x")), conf.said().join("\n"));
 });
 
 Deno.test("load: a conflict within a file is that file's own error", () => {
@@ -426,8 +432,8 @@ Deno.test("load: a conflict within a file is that file's own error", () => {
   conf.load();
   conf.folder.write("b.yaml", services("x", "y", "x"));
   assertEquals(conf.names(), ["a", "b"]);
-  assertMatch(conf.said()[0]!, /^b\.yaml:2:5: error: default\/x: .*item 3 of this file/);
-  assertMatch(conf.said()[1]!, /^b\.yaml:4:5: error: default\/x: .*item 1 of this file/);
+  assertMatch(conf.said()[0]!, /^b\.yaml:2:5: error: default\/x: .*item 3 in this file/);
+  assertMatch(conf.said()[1]!, /^b\.yaml:4:5: error: default\/x: .*item 1 in this file/);
 });
 
 Deno.test("load: a file sent back for a conflict draws in whoever took what it still has", () => {
@@ -537,34 +543,34 @@ Deno.test("load: a file larger than the limit is not read", () => {
   assertEquals(conf.names(), ["a"]);
   assert(cpuTime() - start < 1000);
   assertEquals(conf.said(), [
-    "big.yaml: error: the file is 50 MiB large, more than 32 MiB; spread the services over several " +
-    "files, or raise limits.file for included ones [config/size]",
+    "big.yaml: error: file is 50 MiB; the limit is 32 MiB; split the services across several " +
+    "files, or raise limits.file (included files only) [config/size]",
   ]);
   conf.folder.write("c.yaml", "include: [a.yaml]\nlimits: { file: 1KiB }\n");
   conf.folder.write("a.yaml", services("b") + "#".repeat(1024));
   assertEquals(conf.names(), ["a"]);
-  assertStringIncludes(conf.said()[0]!, "more than 1 KiB");
+  assertStringIncludes(conf.said()[0]!, "the limit is 1 KiB");
 });
 
 Deno.test("load: a --config file of 50 MB is a finding", () => {
   using conf = new Case({ "c.yaml": "" });
   Deno.truncateSync(conf.folder.at("c.yaml"), 50_000_000);
   assertEquals(conf.load().usable, false);
-  assertStringIncludes(conf.said()[0]!, "the file is 47.7 MiB large, more than 32 MiB");
+  assertStringIncludes(conf.said()[0]!, "file is 47.7 MiB; the limit is 32 MiB");
 });
 
 Deno.test("load: what is no file is not waited for", () => {
   using conf = new Case({ "c.yaml": "include: [pipe]\n" + services("a") });
   new Deno.Command("mkfifo", { args: [conf.folder.at("pipe")] }).outputSync();
   conf.load();
-  assertMatch(conf.said()[0]!, /pipe.*is not a file/);
+  assertMatch(conf.said()[0]!, /pipe.*is not a regular file/);
 });
 
 Deno.test("load: a link to nowhere is a finding", () => {
   using conf = new Case({ "services/a.yaml": services("a"), "c.yaml": "include: [services/]\n" });
   Deno.symlinkSync("nowhere.yaml", conf.folder.at("services/b.yaml"));
   assertEquals(conf.names(), ["a"]);
-  assertEquals(conf.said(), ["services/b.yaml: error: the file is not there [config/read]"]);
+  assertEquals(conf.said(), ["services/b.yaml: error: file does not exist [config/read]"]);
 });
 
 Deno.test("load: thousands of equal findings are counted, not listed", () => {
@@ -576,7 +582,7 @@ Deno.test("load: thousands of equal findings are counted, not listed", () => {
   });
   const { findings, ok } = conf.load();
   assertEquals([ok, findings.length], [true, 51]);
-  assertEquals(findings.at(-1)?.message, "2950 more of the same in this file");
+  assertEquals(findings.at(-1)?.message, "2950 more from this rule");
 });
 
 Deno.test("load: a variable that is not set is an error, and settings keep variables unexpanded", () => {
@@ -589,8 +595,8 @@ Deno.test("load: a variable that is not set is an error, and settings keep varia
   conf.folder.write("c.yaml", 'sinks: [{ address: "a:1", headers: { x: "${NOT_SET}" } }]\n');
   conf.load();
   assertEquals(conf.said(), [
-    "c.yaml:1:38: error: the environment variable NOT_SET is not set; set NOT_SET, or write the text " +
-    "itself [config/environment]",
+    "c.yaml:1:38: error: environment variable NOT_SET is not set; set NOT_SET, or use a " +
+    "literal value [config/environment]",
   ]);
 });
 
@@ -618,8 +624,8 @@ Deno.test("load: a file that holds too many values for its parser is refused unp
   using conf = new Case({ "c.yaml": `services: [${"a,".repeat(6_100_000)}a]\n` });
   const { stats, usable } = conf.load();
   assertEquals([usable, conf.said()], [false, [
-    "c.yaml: error: the file holds more than 6000000 values; spread the services over several files " +
-    "[config/size]",
+    "c.yaml: error: file has more than 6000000 values; split the services across several " +
+    "files [config/size]",
   ]]);
   assert(stats.totalMs < 2000, `${stats.totalMs} ms`);
 });
@@ -633,7 +639,10 @@ Deno.test("load: files that are too large together are refused one by one", () =
   const said = conf.said();
   assertEquals(said.length, 5);
   for (const line of said.slice(0, 4)) assertStringIncludes(line, "NUL byte");
-  assertStringIncludes(said[4]!, "s/f.yaml: error: the files of the configuration are too large");
+  assertStringIncludes(
+    said[4]!,
+    "s/f.yaml: error: total size of the configuration files exceeds the limit",
+  );
   assertEquals(conf.reader.hasChanged(), false);
 });
 
@@ -643,6 +652,6 @@ Deno.test("load: after a thousand services with errors the rest of a file is not
   assertEquals(findings.length, 52);
   assertStringIncludes(
     conf.said().join("\n"),
-    "after 1000 with errors 4001 more services were not read",
+    "stopped after 1000 invalid services; skipped 4001 services",
   );
 });

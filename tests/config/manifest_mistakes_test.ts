@@ -8,7 +8,7 @@ function said(text: string, name = "x.yaml"): string[] {
 }
 
 const BODY = "metadata: { name: a }\nspec: { servers: [] }\n";
-const KINDS = "carried are ServiceEntry, WorkloadEntry, WorkloadGroup, VirtualService, " +
+const KINDS = "supported kinds: ServiceEntry, WorkloadEntry, WorkloadGroup, VirtualService, " +
   "DestinationRule, Gateway, Sidecar, EnvoyFilter, ProxyConfig, AuthorizationPolicy, " +
   "PeerAuthentication, RequestAuthentication, Telemetry, WasmPlugin, TrafficExtension";
 
@@ -17,48 +17,48 @@ Deno.test("manifests: of a kind that is not said, or written otherwise, it is to
   const cases: [string, string][] = [
     [
       `apiversion: networking.istio.io/v1\nkind: Gateway\n${BODY}`,
-      'a manifest has no key "apiversion"; did you mean apiVersion?',
+      'unknown manifest key "apiversion"; did you mean apiVersion?',
     ],
-    [`${api}Kind: Gateway\n${BODY}`, 'a manifest has no key "Kind"; did you mean kind?'],
+    [`${api}Kind: Gateway\n${BODY}`, 'unknown manifest key "Kind"; did you mean kind?'],
     [
       BODY,
       "`apiVersion` and `kind` are missing; for example apiVersion: networking.istio.io/v1, kind: VirtualService",
     ],
     [
       `apiVersion: networking.istio.io\nkind: Gateway\n${BODY}`,
-      '"networking.istio.io" names no version; write networking.istio.io/v1',
+      '"networking.istio.io" has no version; use networking.istio.io/v1',
     ],
     [
       `apiVersion: serving.knative.dev/v1\nkind: Service\n${BODY}`,
-      `"Service of serving.knative.dev" is no kind of object that is carried here; ${KINDS}`,
+      `unsupported kind "Service.serving.knative.dev"; ${KINDS}`,
     ],
     [
       `apiVersion: v1\nkind: ConfigMap\n${BODY}`,
-      `"ConfigMap" is no kind of object that is carried here; ${KINDS}`,
+      `unsupported kind "ConfigMap"; ${KINDS}`,
     ],
   ];
   for (const [text, expected] of cases) assertEquals(said(text), [expected]);
   const marked = `${api}kind: Gateway\n${BODY}---\n\u{feff}${api}kind: Gateway\n${BODY}`;
   assertEquals(said(marked).at(-1)!.split("; ").slice(1), [
-    "a byte order mark stands before it",
-    "take it out",
+    "remove the byte order mark before the key",
   ]);
 });
 
 Deno.test("manifests: a file with services is ours, whatever keys it has besides", () => {
-  assertEquals(said("kind: x\nservices: []\n"), ["unknown key `kind`; known here: services"]);
+  assertEquals(said("kind: x\nservices: []\n"), ["unknown key `kind`; valid keys: services"]);
 });
 
 Deno.test("manifests: a list has items, and no other keys than a list has", () => {
   for (const kind of ["List", "VirtualServiceList"]) {
     assertEquals(said(`apiVersion: v1\nkind: ${kind}\n`), [
-      "`items` must be a list, not nothing; `items: []` says that there are none",
+      "`items` must be a list, not nothing; for an empty list, write `items: []`",
     ]);
     assertEquals(said(`apiVersion: v1\nkind: ${kind}\nitem: []\n`), [
-      "a list has no key `item`; did you mean items?",
+      "unknown key `item` in a list; did you mean items?",
     ]);
   }
   assertEquals(said('[{ "apiVersion": "v1", "kind": "Gateway" }]\n', "x.json"), [
-    "the file must be a mapping, not a list; write { apiVersion: v1, kind: List, items: […] }, or a document for each",
+    "the file must be a mapping, not a list; use { apiVersion: v1, kind: List, items: […] }, " +
+    "or one document per manifest",
   ]);
 });

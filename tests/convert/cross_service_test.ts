@@ -90,7 +90,7 @@ Deno.test("together: whoever clashes is found, and nobody else", () => {
       assertEquals(actual.length > 0, expected);
       for (const { service: index, finding } of actual) {
         const other = services.find(({ namespace, name }) =>
-          finding.message.includes(`${namespace}/${name} `)
+          new RegExp(`used by ${namespace}/${name}\\b`).test(finding.message)
         )!;
         assert(clash(services[index]!, other), finding.message);
       }

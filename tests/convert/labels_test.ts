@@ -40,7 +40,7 @@ Deno.test("labels: a thousand bad ones are counted, not listed", () => {
   const endpoints = Array.from({ length: 1_000 }, () => endpoint({ labels: { a: "b:c" } }));
   const { service: left, findings } = dropLabels(service({ endpoints }));
   assertEquals(findings.length, 21);
-  assertEquals(findings.at(-1)!.message, "980 more of the same");
+  assertEquals(findings.at(-1)!.message, "980 more from this rule");
   assert(left.endpoints.every(({ labels }) => Object.keys(labels).length === 0));
 });
 

@@ -17,7 +17,7 @@ function rule(parts: Partial<Rule<number>>): Rule<number> {
 Deno.test("rules: findings of one rule are bounded, and what is beyond is counted", () => {
   const findings = runRules([rule({})], { metadata: METADATA, spec: 100 });
   assertEquals(findings.length, 21);
-  assertEquals(findings.at(-1)!.message, "80 more of the same");
+  assertEquals(findings.at(-1)!.message, "80 more from this rule");
   assertEquals(runRules([rule({})], { metadata: METADATA, spec: 20 }).length, 20);
 });
 

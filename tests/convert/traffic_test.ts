@@ -94,7 +94,7 @@ Deno.test("traffic: a label of a subset that no endpoint may have is refused", (
   assertEquals(resources, []);
   assertEquals(findings.map(({ rule, path, hint }) => [rule, path!.join("."), hint]), [
     ["pinnace/subset-label", "subsets.a.b c", undefined],
-    ["pinnace/subset-label", "subsets.a.e", "write f-g, here and at the endpoints"],
+    ["pinnace/subset-label", "subsets.a.e", "use f-g, here and on the endpoints"],
   ]);
 });
 
@@ -176,8 +176,8 @@ Deno.test("wildcards: services under the wildcard of one with a split are told, 
   const under = service({ name: "u", hosts: ["a.b.Example.com"] });
   assertEquals(found(under), [[
     0,
-    'what directs the traffic of "*.example.com" also directs that of default/u, ' +
-    "with hosts under it",
+    'the traffic rules for "*.example.com" also apply to default/u, whose hosts match the ' +
+    "wildcard",
   ]]);
   assertEquals(found({ ...under, hosts: ["example.com"] }), []);
   assertEquals(found(split({ name: "u", hosts: ["a.example.com"] })), []);

@@ -168,8 +168,8 @@ Deno.test("codec: a value that does not fit is refused with its place and what w
     [{ hosts: ["\ud800"] }, ".hosts[0]: expected well-formed Unicode"],
     [{ workloadSelector: { labels: { "\udc00": "" } } }, "expected keys of well-formed Unicode"],
     [{ workloadSelector: null }, ".workloadSelector: expected an object, got null"],
-    [{ host: [] }, 'no field is named "host"'],
-    [{ workload_selector: {} }, 'no field is named "workload_selector"'],
+    [{ host: [] }, 'unknown field "host"'],
+    [{ workload_selector: {} }, 'unknown field "workload_selector"'],
   ];
   for (const [value, message] of refused) {
     const error = assertThrows(() => encode(ENTRY, value), WireError, message);
@@ -199,11 +199,11 @@ Deno.test("codec: an unknown type is named", () => {
   for (
     const name of ["istio.mcp.v1alpha1.Nothing", "istio.mcp", "RequestResources", "", "__proto__"]
   ) {
-    assertThrows(() => encode(name, {}), WireError, `no message type is named ${name}`);
+    assertThrows(() => encode(name, {}), WireError, `unknown message type ${name}`);
     assertThrows(
       () => decode(name, new Uint8Array(0)),
       WireError,
-      `no message type is named ${name}`,
+      `unknown message type ${name}`,
     );
   }
   const notMessages = [`${ENTRY}.Resolution`, "istio.mcp.v1alpha1.ResourceSource"];

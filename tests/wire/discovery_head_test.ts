@@ -41,7 +41,11 @@ Deno.test("discovery head: a response cut anywhere within a field is refused, ne
   for (let end = 0; end <= bytes.length; end++) {
     const cut = bytes.subarray(0, end);
     if (whole.has(end)) readDiscoveryHead(cut, "sotw");
-    else assertThrows(() => readDiscoveryHead(cut, "sotw"), WireError, "not a discovery response");
+    else {assertThrows(
+        () => readDiscoveryHead(cut, "sotw"),
+        WireError,
+        "invalid discovery response",
+      );}
   }
 });
 

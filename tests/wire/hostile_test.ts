@@ -206,5 +206,5 @@ Deno.test("hostile bytes: a varint of more than ten bytes is refused in fields t
     return decode("istio.mcp.v1alpha1.Metadata", Uint8Array.from([0xc0, 0x3e, ...varint]));
   };
   read(10);
-  assertThrows(() => read(11), WireError, "more than ten bytes");
+  assertThrows(() => read(11), WireError, "longer than 10 bytes");
 });

@@ -86,7 +86,7 @@ Deno.test("istio json: integers of 64 bits are exact as texts, and refused where
     kind: "value",
     path: [],
     message: "this is too large to be exact as a number",
-    hint: "put it in quotes",
+    hint: "quote the value",
   }]);
   assertEquals(
     complaint(type, "probes", 9007199254740992),
@@ -133,12 +133,12 @@ Deno.test("istio json: an Any holds the message that its type names", () => {
   });
   const messages = (value: unknown) =>
     problemsOf(`${GOOGLE}.Any`, value).map(({ message }) => message);
-  assertEquals(messages({ "@type": duration }), ["this must have `value` beside `@type`"]);
+  assertEquals(messages({ "@type": duration }), ["this must have `value` as well as `@type`"]);
   assertEquals(messages({ "@type": duration, value: "1h", and: 1 }), [
-    "`and` is no field of an Any of this type",
+    "unknown field `and` in an Any of this type",
   ]);
   assertEquals(messages({ "@type": "a/no.such.Type" }), [
-    "this has a type that is not known here: a/no.such.Type",
+    "this has an unknown type: a/no.such.Type",
   ]);
   assertEquals(messages({ "@type": port, number: "http", nam: "a" }).length, 2);
 });
@@ -149,17 +149,17 @@ Deno.test("istio json: what Istio refuses is refused with what would be right", 
   const aDuration = "must be a duration such as 30s or 1h30m, not";
   const rows: [string, string, unknown, string][] = [
     [route, "timeout", 5, `\`timeout\` ${aDuration} the number 5 (write 5s, if seconds are meant)`],
-    [route, "timeout", "5", `\`timeout\` ${aDuration} "5" (write 5s, if seconds are meant)`],
-    [route, "timeout", "1d", `\`timeout\` ${aDuration} "1d" (write 24h)`],
-    [route, "timeout", "2 days", `\`timeout\` ${aDuration} "2 days" (write 48h)`],
-    [route, "timeout", "30sec", `\`timeout\` ${aDuration} "30sec" (write 30s)`],
-    [route, "timeout", "1h 30m", `\`timeout\` ${aDuration} "1h 30m" (write 1h30m)`],
-    [route, "timeout", "30S", `\`timeout\` ${aDuration} "30S" (write 30s)`],
+    [route, "timeout", "5", `\`timeout\` ${aDuration} "5" (use 5s if you mean seconds)`],
+    [route, "timeout", "1d", `\`timeout\` ${aDuration} "1d" (use 24h)`],
+    [route, "timeout", "2 days", `\`timeout\` ${aDuration} "2 days" (use 48h)`],
+    [route, "timeout", "30sec", `\`timeout\` ${aDuration} "30sec" (use 30s)`],
+    [route, "timeout", "1h 30m", `\`timeout\` ${aDuration} "1h 30m" (use 1h30m)`],
+    [route, "timeout", "30S", `\`timeout\` ${aDuration} "30S" (use 30s)`],
     [
       route,
       "timeout",
       "soon",
-      `\`timeout\` ${aDuration} "soon" (the units are h, m, s, ms, us and ns)`,
+      `\`timeout\` ${aDuration} "soon" (valid units are h, m, s, ms, us and ns)`,
     ],
     [
       entry,
@@ -168,15 +168,25 @@ Deno.test("istio json: what Istio refuses is refused with what would be right", 
       "`location` must be one of MESH_EXTERNAL, MESH_INTERNAL, " +
       'not "MESH_EXTERN" (did you mean MESH_EXTERNAL?)',
     ],
-    [entry, "hosts", "a.example", '`hosts` must be a list, not "a.example" (begin it with `- `)'],
+    [
+      entry,
+      "hosts",
+      "a.example",
+      '`hosts` must be a list, not "a.example" (start each item with `- `)',
+    ],
     [
       entry,
       "hosts",
       [1.1],
-      "item 1 of `hosts` must be text, not the number 1.1 (put it in quotes, " +
-      "else YAML reads it as a number (1.10 as 1.1))",
+      "item 1 of `hosts` must be a string, not the number 1.1 (quote the value, or YAML reads " +
+      "it as a number (1.10 becomes 1.1))",
     ],
-    [entry, "hosts", [true], 'item 1 of `hosts` must be text, not true (write "true", in quotes)'],
+    [
+      entry,
+      "hosts",
+      [true],
+      'item 1 of `hosts` must be a string, not true (use "true" with the quotes)',
+    ],
     [
       `${NETWORKING}.HTTPMatchRequest`,
       "uri",
@@ -187,19 +197,21 @@ Deno.test("istio json: what Istio refuses is refused with what would be right", 
       `${NETWORKING}.HTTPMatchRequest`,
       "ignoreUriCase",
       "yes",
-      '`ignoreUriCase` must be true or false, not "yes" (write true, without quotes)',
+      '`ignoreUriCase` must be true or false, not "yes" (use true without quotes)',
     ],
     [
       `${NETWORKING}.Percent`,
       "value",
       Infinity,
-      '`value` must be a number that JSON knows, not the number Infinity (write "Infinity", in quotes)',
+      '`value` must be a finite number, not the number Infinity (use "Infinity" with the ' +
+      "quotes)",
     ],
     [
       `${NETWORKING}.HTTPBody`,
       "bytes",
       "-_-_",
-      '`bytes` must be bytes in base64, not "-_-_" (use the alphabet with + and /, not that for URLs)',
+      '`bytes` must be base64-encoded bytes, not "-_-_" (use the standard alphabet with + and ' +
+      "/, not the URL-safe one)",
     ],
     [
       "istio.security.v1beta1.PeerAuthentication",
@@ -211,7 +223,7 @@ Deno.test("istio json: what Istio refuses is refused with what would be right", 
       "istio.security.v1beta1.PeerAuthentication",
       "portLevelMtls",
       { "80": {}, " 80": {} },
-      "`portLevelMtls` has the key 80 twice, written in two ways",
+      "`portLevelMtls` has the key 80 twice, with different spellings",
     ],
   ];
   for (const [type, name, value, expected] of rows) {
@@ -232,8 +244,8 @@ Deno.test("istio json: every problem is told at once, with the path as it was wr
   const problems = problemsOf(`${NETWORKING}.VirtualService`, value);
   assertEquals(problems.map(({ kind, path, hint }) => [kind, path.join("."), hint]), [
     ["unknown-field", "http.0.match.0.uri.prefx", "did you mean prefix?"],
-    ["unknown-field", "http.0.per_try_timeout", "it belongs into `retries`"],
-    ["value", "http.1.cors_policy.max_age", "write 5s, if seconds are meant"],
+    ["unknown-field", "http.0.per_try_timeout", "move it under `retries`"],
+    ["value", "http.1.cors_policy.max_age", "use 5s if you mean seconds"],
     ["value", "http.1.route.0.destination.port.number", undefined],
     ["unknown-field", "htpp", "did you mean http?"],
     ["unknown-field", "exact", undefined],
@@ -251,8 +263,8 @@ Deno.test("istio json: of two that exclude each other Istio takes one, and that 
   assertEquals(both.problems[0], {
     kind: "conflict",
     path: ["exact"],
-    message: "only one of `exact` and `regex` may be set; Istio takes the latter",
-    hint: "take out `exact`",
+    message: "only one of `exact` and `regex` may be set; Istio uses the latter",
+    hint: "remove `exact`",
   });
   assertEquals(readIstioJson(type, { exact: "a", prefix: null }), {
     message: { exact: "a" },
@@ -263,8 +275,8 @@ Deno.test("istio json: of two that exclude each other Istio takes one, and that 
   assertEquals(port.problems, [{
     kind: "conflict",
     path: ["target_port"],
-    message: "`target_port` and `targetPort` are one field; Istio takes the latter",
-    hint: "take out `target_port`",
+    message: "`target_port` and `targetPort` are the same field; Istio uses the latter",
+    hint: "remove `target_port`",
   }]);
 });
 
@@ -300,6 +312,6 @@ Deno.test("istio json: what is told is bounded, and what is nested too deep refu
   assertEquals(problem!.path.length, 51);
   assertEquals(
     problem!.message,
-    "item 1 is nested deeper than 100 messages, which no proxy reads",
+    "item 1 is nested more than 100 messages deep, which proxies reject",
   );
 });

@@ -67,7 +67,11 @@ Deno.test("resources head: whatever bytes the codec takes for a push have the sa
 
 Deno.test("resources head: what is no message is refused, and so is what has too many fields for its size", () => {
   for (const bytes of [[0x0a, 0xff], [0x0f], [0xff, 0xff, 0xff], [0x12, 0x05, 0x41]]) {
-    assertThrows(() => readResourcesHead(Uint8Array.from(bytes)), WireError, "not a push");
+    assertThrows(
+      () => readResourcesHead(Uint8Array.from(bytes)),
+      WireError,
+      "invalid Resources message",
+    );
   }
   const empty = Uint8Array.from({ length: 200_000 }, (_, i) => i % 2 === 0 ? 0x1a : 0);
   assertThrows(() => readResourcesHead(empty), WireError, "too many fields");

@@ -76,16 +76,16 @@ Deno.test("traffic: a subset that no endpoint is in is an error, with the neares
   ]);
   // Each label is there, but not together.
   assertEquals(found(`${ENDPOINTS}, subsets: { b: { color: blue, version: v2 } }`), [
-    "error pinnace/empty-subset subsets.b: no endpoint has the labels color: blue, version: v2; " +
-    "label endpoints so",
+    "error pinnace/empty-subset subsets.b: no endpoint has the labels color: blue, version: " +
+    "v2; add the labels to an endpoint",
   ]);
 });
 
 Deno.test("traffic: without endpoints there is no subset, but those of a selector are not known", () => {
   for (const without of ["endpoints: []", "hosts: [a.example]"]) {
     assertEquals(found(`${without}, split: { v1: 1 }`), [
-      "error pinnace/empty-subset split.v1: there is no endpoint, so none is in the subset v1; " +
-      "give the service `endpoints`",
+      "error pinnace/empty-subset split.v1: subset v1 is empty because the service has no " +
+      "endpoints; add `endpoints` to the service",
     ]);
   }
   assertEquals(found("workloadSelector: { labels: { app: a } }, split: { v1: 1 }"), []);
@@ -95,24 +95,23 @@ Deno.test("traffic: without endpoints there is no subset, but those of a selecto
 });
 
 Deno.test("traffic: names of subsets and weights have a form", () => {
-  const name = "cannot be the name of a subset: write lower-case letters, digits and -, " +
-    "at most 63 of them";
-  assertEquals(malformed("split: { V1: 1 }"), [`split.V1: the key \`V1\` ${name}`]);
+  const name = "is an invalid subset name: use at most 63 lower-case letters, digits and -";
+  assertEquals(malformed("split: { V1: 1 }"), [`split.V1: key \`V1\` ${name}`]);
   assertEquals(malformed("subsets: { v1.2: { a: b } }"), [
-    `subsets.v1.2: the key \`v1.2\` ${name}`,
+    `subsets.v1.2: key \`v1.2\` ${name}`,
   ]);
-  assertEquals(malformed("subsets: { a: {} }"), ["subsets.a: `a` must hold at least one label"]);
+  assertEquals(malformed("subsets: { a: {} }"), ["subsets.a: `a` must have at least one label"]);
   assertEquals(malformed("split: {}"), [
-    "split: `split` must give some subset a weight above 0",
+    "split: `split` must have at least one weight above 0",
   ]);
   const many = Array.from({ length: 101 }, (_, i) => `s${i}: 1`).join(", ");
-  assertEquals(malformed(`split: { ${many} }`), ["split: `split` must hold at most 100 subsets"]);
+  assertEquals(malformed(`split: { ${many} }`), ["split: `split` must have at most 100 subsets"]);
   assertEquals(malformed("split: { a: 0, b: 0 }"), [
-    "split: `split` must give some subset a weight above 0",
+    "split: `split` must have at least one weight above 0",
   ]);
   for (const weight of ["-1", "1000001"]) {
     assertEquals(malformed(`split: { a: ${weight}, b: 1 }`), [
-      "split.a: `a` must be a whole number from 0 to 1000000",
+      "split.a: `a` must be an integer from 0 to 1000000",
     ]);
   }
   assertEquals(malformed("split: { a: 0.5, b: 1 }").length, 1);
@@ -123,12 +122,13 @@ Deno.test("traffic: minHealthy is a share or a percentage", () => {
   assertEquals(["0.5", "50%", "0", "100%", "12.5%"].map(share), [0.5, 0.5, 0, 1, 0.125]);
   for (const text of ["1.5", "-0.1", "101%", "50", "half", "'50 %'"]) {
     assertEquals(malformed(`minHealthy: ${text}`), [
-      "minHealthy: `minHealthy` must be a share: 0 to 1, or 0% to 100%",
+      "minHealthy: `minHealthy` must be a fraction from 0 to 1, or a percentage from 0% to " +
+      "100%",
     ], text);
   }
   assertEquals(found("endpoints: [], minHealthy: 1"), [
-    "warning config/never minHealthy: `minHealthy` is about the endpoints written here: " +
-    "there are none",
+    "warning config/never minHealthy: `minHealthy` applies only to inline endpoints, but the " +
+    "service has none",
   ]);
 });
 
@@ -136,9 +136,10 @@ Deno.test("traffic: failover is a list of localities, each of which can count", 
   assertEquals(of(`${ENDPOINTS}, failover: [eu/fra, eu]`).service.failover, ["eu/fra", "eu"]);
   assertEquals(found(`${ENDPOINTS}, failover: [eu/fra, eu]`), []);
   assertEquals(found(`${ENDPOINTS}, failover: [eu, eu/fra, eu]`), [
-    "warning config/never failover.1: eu/fra never counts: eu comes before it and holds it; " +
-    "put it before the wider one",
-    "warning config/never failover.2: eu never counts: eu comes before it and holds it; remove one",
+    "warning config/never failover.1: eu/fra has no effect: the earlier entry eu covers it; " +
+    "move it before the broader entry",
+    "warning config/never failover.2: eu has no effect: the earlier entry eu covers it; " +
+    "remove the duplicate",
   ]);
   assertEquals(found(`${ENDPOINTS}, failover: [eu/fre, us]`), [
     "warning config/never failover.0: no endpoint is in eu/fre; did you mean eu/fra?",
@@ -151,11 +152,11 @@ Deno.test("traffic: failover is a list of localities, each of which can count", 
     ], text);
   }
   assertEquals(malformed("failover: []"), [
-    "failover: `failover` must not be empty; leave it out where all localities are alike",
+    "failover: `failover` must not be empty; omit it to treat all localities equally",
   ]);
   assertEquals(found("workloadSelector: { labels: { a: b } }, failover: [eu]"), [
-    "warning config/never failover: `failover` orders the endpoints written here, " +
-    "and a selector picks them",
+    "warning config/never failover: `failover` applies only to inline endpoints, but this " +
+    "service uses `workloadSelector`",
   ]);
 });
 
@@ -171,7 +172,8 @@ Deno.test("traffic: an alias is a name without a port", () => {
   assertEquals(malformed("aliases: [a, b.c, d_e, F-1, 10.0.0.1]"), []);
   for (const alias of ["a:80", "'*'", "'*.a'", "a b", "-a", "a.", "a/b", "''"]) {
     assertEquals(malformed(`aliases: [${alias}]`), [
-      "aliases.0: item 1 of `aliases` must be a name of letters, digits, -, _ and ., without a port",
+      "aliases.0: item 1 of `aliases` must contain only letters, digits, -, _ and ., and have " +
+      "no port",
     ], alias);
   }
 });

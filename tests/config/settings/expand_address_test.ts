@@ -30,14 +30,14 @@ Deno.test("expand address: what is wrong is told apart, and no variable's value 
   assertEquals(expandAddress("${GONE}:80", environment), {
     ok: false,
     reason: "variable",
-    message: "the environment variable GONE is not set",
-    hint: "set GONE, or write the text itself",
+    message: "environment variable GONE is not set",
+    hint: "set GONE, or use a literal value",
   });
   assertEquals(expandAddress("${SECRET}", environment), {
     ok: false,
     reason: "form",
-    message: "${SECRET} is not an address",
-    hint: "write host:port, as in 127.0.0.1:15010 or [::1]:15010",
+    message: "invalid address ${SECRET}",
+    hint: "use host:port, such as 127.0.0.1:15010 or [::1]:15010",
   });
 });
 

@@ -53,7 +53,7 @@ Deno.test("expand dial: nothing is left to expand, and paths are absolute", () =
 });
 
 Deno.test("expand dial: what cannot be expanded is said, without what variables hold", () => {
-  const gone = "the environment variable GONE is not set; set GONE, or write the text itself";
+  const gone = "environment variable GONE is not set; set GONE, or use a literal value";
   for (
     const text of [
       "'${GONE}:1'",
@@ -66,11 +66,11 @@ Deno.test("expand dial: what cannot be expanded is said, without what variables 
   ) assertEquals(wrong(text), gone, text);
   assertEquals(
     wrong("'${HOST}'"),
-    "${HOST} is not an address; write host:port, as in 127.0.0.1:15010 or [::1]:15010",
+    "invalid address ${HOST}; use host:port, such as 127.0.0.1:15010 or [::1]:15010",
   );
   assertEquals(
     wrong("{ address: 'a:1', proxy: '${PASSWORD}' }"),
-    "`proxy` does not begin with http://; write http://host:port or http://user:password@host:port",
+    "`proxy` must start with http://; use http://host:port or http://user:password@host:port",
   );
 });
 
@@ -83,7 +83,7 @@ Deno.test("expand files: a folder, files, and nothing where there is nothing", (
   assertEquals(expandFile("${TLS}", options), { ok: true, path: "/run/tls" });
   assertEquals(expandFile("${EMPTY}", options), {
     ok: false,
-    message: "${EMPTY} is no path: there is nothing in it",
-    hint: "give its variables a value, or write the path",
+    message: "${EMPTY} expands to an empty path",
+    hint: "set its variables, or use a literal path",
   });
 });

@@ -30,7 +30,7 @@ Deno.test("schema: an unknown key is an error with the nearest known one", () =>
     "push.Quiet: unknown key `Quiet`; did you mean `quiet`?",
   ]);
   assertEquals(settings("watch: { interval: 1s }"), [
-    "watch.interval: unknown key `interval`; known here: poll",
+    "watch.interval: unknown key `interval`; valid keys: poll",
   ]);
   assertEquals(service("endpoint: []"), [
     "endpoint: unknown key `endpoint`; did you mean `endpoints`?",
@@ -47,25 +47,25 @@ Deno.test("schema: every mistake is said at once, unknown keys beside wrong valu
 
 Deno.test("schema: settings do not belong into an included file", () => {
   assertEquals(wrong(includedFileSchema, "{ services: [], sinks: [] }"), [
-    "sinks: `sinks` does not belong here; an included file holds `services` alone; settings go into " +
-    "the --config file",
+    "sinks: `sinks` is not allowed here; an included file may contain only `services`; move " +
+    "settings to the --config file",
   ]);
-  assertEquals(wrong(includedFileSchema, "{}"), [": `services` is missing"]);
+  assertEquals(wrong(includedFileSchema, "{}"), [": `services` is required"]);
 });
 
 Deno.test("schema: a label that YAML would read as a number is refused, with what to do", () => {
-  const hint = "put it in quotes, else YAML reads it as something else (1.10 as 1.1)";
+  const hint = "quote the value; otherwise YAML converts it (1.10 becomes 1.1)";
   assertEquals(service("labels: { version: 1.10 }"), [
-    `labels.version: \`version\` must be text, not the number 1.1; ${hint}`,
+    `labels.version: \`version\` must be a string, not the number 1.1; ${hint}`,
   ]);
   assertEquals(service("labels: { canary: true }"), [
-    `labels.canary: \`canary\` must be text, not true; ${hint}`,
+    `labels.canary: \`canary\` must be a string, not true; ${hint}`,
   ]);
   assertEquals(service("endpoints: [{ address: x, labels: { v: 2 } }]"), [
-    `endpoints.0.labels.v: \`v\` must be text, not the number 2; ${hint}`,
+    `endpoints.0.labels.v: \`v\` must be a string, not the number 2; ${hint}`,
   ]);
   assertEquals(service("labels: { v: ~ }"), [
-    "labels.v: `v` is empty; give text, or leave the key out",
+    "labels.v: `v` is empty; set it to a string, or remove the key",
   ]);
   assertEquals(service('labels: { v: "1.10", yes: no }'), []);
 });
@@ -78,28 +78,34 @@ Deno.test("schema: ports in all their forms", () => {
     ),
     [],
   );
-  const form = "is no port; write number:targetPort/PROTOCOL, as in 443:8443/GRPC or 80/HTTP";
+  const form =
+    "must be a port in the form number[:targetPort][/PROTOCOL], such as 443:8443/GRPC or " +
+    "80/HTTP";
   assertEquals(ports('["GRPC/443"]'), [`ports.0: item 1 of \`ports\` ${form}`]);
   for (const port of ["0", '"0"', "65536", '"65536/TCP"', '"80:0"', "{ number: 70000 }", "1.5"]) {
     assertEquals(ports(`[${port}]`).length, 1, port);
   }
-  assertEquals(ports("[]"), ["ports: `ports` must hold at least one port"]);
+  assertEquals(ports("[]"), ["ports: `ports` must have at least one port"]);
   assertEquals(ports("80"), ["ports: `ports` must be a list, not the number 80"]);
   assertEquals(ports("[[80]]"), [
-    "ports.0: item 1 of `ports` must be a number or text or a mapping, not a list",
+    "ports.0: item 1 of `ports` must be a number or a string or a mapping, not a list",
   ]);
   assertEquals(ports("[{ number: 80, potocol: TCP }]"), [
     "ports.0.potocol: unknown key `potocol`; did you mean `protocol`?",
   ]);
-  assertEquals(ports("[{ name: http }]"), ["ports.0: `number` is missing"]);
+  assertEquals(ports("[{ name: http }]"), ["ports.0: `number` is required"]);
 });
 
 Deno.test("schema: a name that cannot be one comes with one that could", () => {
   const name = (text: string) => wrong(serviceSchema, `{ name: "${text}", ports: [80] }`);
   assertEquals(name("providers:com.test.X"), [
-    "name: `name` must be lower-case letters, digits, - and .; providers-com.test.x would do",
+    "name: `name` must contain only lower-case letters, digits, - and ., and start and end " +
+    "with a letter or digit; try providers-com.test.x",
   ]);
-  assertEquals(name("-"), ["name: `name` must be lower-case letters, digits, - and ."]);
+  assertEquals(name("-"), [
+    "name: `name` must contain only lower-case letters, digits, - and ., and start and end " +
+    "with a letter or digit",
+  ]);
   assertEquals(name("orders"), []);
   assertEquals(service("namespace: a/b").length, 1);
 });
@@ -127,13 +133,14 @@ Deno.test("schema: durations and sizes have a unit and bounds", () => {
     ],
   );
   assertEquals(settings("watch: { poll: 5 }"), [
-    "watch.poll: `poll` must be text, not the number 5; put it in quotes, else YAML reads it as something else (1.10 as 1.1)",
+    "watch.poll: `poll` must be a string, not the number 5; quote the value; otherwise YAML " +
+    "converts it (1.10 becomes 1.1)",
   ]);
   assertEquals(settings("watch: { poll: 1d }"), [
-    "watch.poll: `poll` is no duration; write a number and a unit, as in 100ms, 5s or 1m30s",
+    "watch.poll: `poll` must be a duration such as 100ms, 5s or 1m30s",
   ]);
   assertEquals(settings("limits: { file: 32MB }"), [
-    "limits.file: `file` is no size; write a number and a unit, as in 512KiB or 32MiB",
+    "limits.file: `file` must be a size such as 512KiB or 32MiB",
   ]);
   assertEquals(settings("push: { guard: 2 }"), ["push.guard: `guard` must be from 0 to 1"]);
 });
@@ -141,6 +148,6 @@ Deno.test("schema: durations and sizes have a unit and bounds", () => {
 Deno.test("schema: the whole file, for editors, holds what is checked piece by piece", () => {
   assertEquals(wrong(wholeFileSchema, "{ instance: a, services: [{ name: a, ports: [80] }] }"), []);
   assertEquals(wrong(wholeFileSchema, "{ services: [{ name: a }] }"), [
-    "services.0: `ports` is missing",
+    "services.0: `ports` is required",
   ]);
 });

@@ -6,16 +6,25 @@ const admin = (rest: string) => `admin: { address: "0.0.0.0:1", tls: t, ${rest} 
 
 Deno.test("access: rules that cannot mean what they say are told", () => {
   const cases: [string, RegExp][] = [
-    [listen("allow: [{ namespaces: [a] }]"), /does not say whom/],
-    [listen("tokens: { a: f }, allow: [{ anyone: true, token: a }]"), /names someone/],
-    [listen("tokens: { a: f }, allow: [{ token: a, jwt: b }]"), /bears one token/],
+    [listen("allow: [{ namespaces: [a] }]"), /does not specify a client/],
+    [
+      listen("tokens: { a: f }, allow: [{ anyone: true, token: a }]"),
+      /combines `anyone` with a specific client/,
+    ],
+    [listen("tokens: { a: f }, allow: [{ token: a, jwt: b }]"), /sends only one token/],
     [listen("tokens: { a: f }, allow: [{ token: b }]"), /matches no name/],
-    [listen("allow: [{ jwt: a }]"), /no JWT counts/],
-    [listen("allow: [{ identity: a }]"), /no `tls` here/],
-    [listen("tls: t, allow: ['*', { identity: a, kinds: [Sidecar] }]"), /item 2 .* never counts/],
-    ['listen: ["127.0.0.1:0", { address: "127.0.0.1:0", tokens: { a: f } }]', /twice/],
-    [admin("tokens: { a: f }"), /only where `allow` names/],
-    [admin("allow: [{ identity: a, act: true, namespaces: [a] }]"), /every namespace/],
+    [listen("allow: [{ jwt: a }]"), /JWT authentication is not configured/],
+    [listen("allow: [{ identity: a }]"), /`tls` is not set/],
+    [listen("tls: t, allow: ['*', { identity: a, kinds: [Sidecar] }]"), /item 2 .* never applies/],
+    [
+      'listen: ["127.0.0.1:0", { address: "127.0.0.1:0", tokens: { a: f } }]',
+      /duplicate listener address/,
+    ],
+    [admin("tokens: { a: f }"), /no effect without `allow` rules/],
+    [
+      admin("allow: [{ identity: a, act: true, namespaces: [a] }]"),
+      /cannot be limited to namespaces/,
+    ],
   ];
   for (const [yaml, said] of cases) assertMatch(wrong(yaml).join("\n"), said, yaml);
   assertEquals(wrong(admin("tokens: { a: f }, allow: [b, { token: a, act: true }]")), []);

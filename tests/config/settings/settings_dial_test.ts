@@ -7,13 +7,13 @@ const sink = (more: string, address = "mesh.example:9901") =>
 
 Deno.test("sinks: each has a name of its own; one address twice is a warning", () => {
   assertEquals(wrong("sinks: ['a:1', { name: x, address: 'b:1' }, { name: x, address: 'c:1' }]"), [
-    "error sinks.2: two sinks are named x, items 2 and 3",
+    "error sinks.2: duplicate sink name x in items 2 and 3",
   ]);
   assertEquals(wrong("sinks: ['a:1', 'a:1']"), [
-    "error sinks.1: two sinks are named a:1, items 1 and 2",
+    "error sinks.1: duplicate sink name a:1 in items 1 and 2",
   ]);
   assertEquals(wrong("sinks: ['a:1', { name: b, address: 'a:1' }]"), [
-    "warning sinks.1: the sinks 1 and 2 have the same address",
+    "warning sinks.1: sinks 1 and 2 have the same address",
   ]);
 });
 
@@ -21,9 +21,9 @@ Deno.test("sinks: headers that are gRPC's own are refused", () => {
   assertEquals(
     wrong("sinks: [{ address: 'a:1', headers: { grpc-timeout: x, x-bin: y, te: z } }]"),
     [
-      "error sinks.0.headers.grpc-timeout: the header grpc-timeout cannot be set",
-      "error sinks.0.headers.x-bin: the header x-bin cannot be set",
-      "error sinks.0.headers.te: the header te cannot be set",
+      "error sinks.0.headers.grpc-timeout: header grpc-timeout cannot be set",
+      "error sinks.0.headers.x-bin: header x-bin cannot be set",
+      "error sinks.0.headers.te: header te cannot be set",
     ],
   );
 });
@@ -74,26 +74,26 @@ Deno.test("sinks: TLS as a folder, by the system's CAs, or by its files", () => 
 
 Deno.test("sinks: files of TLS that do not go together are an error", () => {
   assertEquals(wrong(sink("tls: { cert: c }")), [
-    "error sinks.0.tls.cert: `cert` stands without `key`",
+    "error sinks.0.tls.cert: `cert` requires `key`",
   ]);
   assertEquals(wrong(sink("tls: { ca: a, key: k }")), [
-    "error sinks.0.tls.key: `key` stands without `cert`",
+    "error sinks.0.tls.key: `key` requires `cert`",
   ]);
   assertEquals(wrong(sink("tls: { folder: f, ca: a }")), [
-    "error sinks.0.tls.ca: `ca` stands beside `folder`, which holds it already",
+    "error sinks.0.tls.ca: `ca` cannot be combined with `folder`",
   ]);
   assertEquals(wrong(sink('tls: { folder: "${A}" }')), [
-    "error sinks.0.tls.folder: the environment variable A is not set",
+    "error sinks.0.tls.folder: environment variable A is not set",
   ]);
   assertEquals(wrong(sink('tls: { ca: "${A}" }')), [
-    "error sinks.0.tls.ca: the environment variable A is not set",
+    "error sinks.0.tls.ca: environment variable A is not set",
   ]);
   assertEquals(wrong(sink("tls: { ca: a, cert: c, key: k }")), []);
 });
 
 Deno.test("sinks: forms of TLS that are none are said with what would be right", () => {
   assertEquals(malformed(sink("tls: false")), [
-    "sinks.0.tls: `tls` must be text or true or a mapping, not false",
+    "sinks.0.tls: `tls` must be a string or true or a mapping, not false",
   ]);
   assertEquals(malformed(sink('tls: ""')), ["sinks.0.tls: `tls` must not be empty"]);
   assertEquals(malformed(sink("tls: { servername: a }")), [
@@ -117,20 +117,21 @@ Deno.test("sinks: a proxy is http://, and no message repeats it", () => {
     ]
   ) assertEquals(proxy(good), [], good);
   const bad: Readonly<Record<string, string>> = {
-    "secret:3128": "`proxy` does not begin with http://",
+    "secret:3128": "`proxy` must start with http://",
     "https://secret:3128":
-      "`proxy` is no http:// proxy; CONNECT over plain HTTP is the only kind there is",
+      "`proxy` must be an http:// URL; only CONNECT over plain HTTP is supported",
     "socks5://u:secret@p:1":
-      "`proxy` is no http:// proxy; CONNECT over plain HTTP is the only kind there is",
-    "http://u:secret@proxy": "`proxy` names no host and port that can be dialled",
-    "http://u:secret@proxy:0": "`proxy` names no host and port that can be dialled",
-    "http://proxy:1/secret": "`proxy` names no host and port that can be dialled",
-    "http://secret@proxy:1": "`proxy` has a user without a password",
-    "http://u:secret%@proxy:1": "`proxy` has a % in its user or password that begins no escape",
+      "`proxy` must be an http:// URL; only CONNECT over plain HTTP is supported",
+    "http://u:secret@proxy": "`proxy` must have a valid host and a non-zero port",
+    "http://u:secret@proxy:0": "`proxy` must have a valid host and a non-zero port",
+    "http://proxy:1/secret": "`proxy` must have a valid host and a non-zero port",
+    "http://secret@proxy:1": "`proxy` has a user name but no password",
+    "http://u:secret%@proxy:1":
+      "`proxy` has an invalid percent-escape in its user name or password",
     "http://u%3a:secret@proxy:1":
-      "`proxy` has a user or password with a character that a proxy cannot be sent",
+      "`proxy` has a colon in its user name or a control character in its credentials",
     "http://u:secret%0a@proxy:1":
-      "`proxy` has a user or password with a character that a proxy cannot be sent",
+      "`proxy` has a colon in its user name or a control character in its credentials",
   };
   for (const [text, message] of Object.entries(bad)) {
     assertEquals(proxy(text), [`error sinks.0.proxy: ${message}`], text);
@@ -138,23 +139,22 @@ Deno.test("sinks: a proxy is http://, and no message repeats it", () => {
     assert(told.length === 1 && !told[0]!.includes("secret"), told.join());
   }
   assertEquals(wrong(sink("proxy: '${PROXY}'")), [
-    "error sinks.0.proxy: the environment variable PROXY is not set",
+    "error sinks.0.proxy: environment variable PROXY is not set",
   ]);
 });
 
 Deno.test("sinks: a token in plaintext off loopback is a warning, wherever it comes from", () => {
   const said = (key: string, way = "") =>
-    `warning sinks.0.${key}: the token for mesh travels in plaintext${way}: whoever is on its way ` +
-    "can take it";
+    `warning sinks.0.${key}: token for mesh is sent in plaintext${way} and can be intercepted`;
   const [file, header] = ["tokenFile: t", "headers: { authorization: '${T}' }"];
   assertEquals(wrong(sink(file)), [said("tokenFile")]);
-  assertEquals(hints(sink(file)), ["give `tls`"]);
+  assertEquals(hints(sink(file)), ["set `tls`"]);
   assertEquals(wrong(sink(header), { T: "t" }), [said("headers.authorization")]);
   assertEquals(wrong(sink("headers: { x-site: x }")), []);
   assertEquals(wrong(sink(`${file}, tls: true`)), []);
   assertEquals(wrong(sink(file, "127.0.0.1:1")), []);
   assertEquals(wrong(sink(file, "localhost:1")), []);
-  const proxied = said("tokenFile", ", through the proxy as well");
+  const proxied = said("tokenFile", ", including through the proxy,");
   assertEquals(wrong(sink(`${file}, proxy: "http://127.0.0.1:3128"`)), [proxied]);
   assertEquals(wrong(sink(`${file}, proxy: "http://proxy:3128"`, "localhost:1")), [proxied]);
   assertEquals(wrong(sink(`${file}, proxy: "http://[::1]:3128"`, "localhost:1")), []);
@@ -164,14 +164,14 @@ Deno.test("sinks: headers that look secret, in plaintext off loopback, are a war
   const env = { S: "hunter2" };
   const headers = (name: string, more = "") => sink(`headers: { ${name}: "\${S}" }${more}`);
   const said = (name: string, way = "") =>
-    `warning sinks.0.headers.${name}: the header ${name} for mesh, which looks like a secret, travels ` +
-    `in plaintext${way}: whoever is on its way can take it`;
+    `warning sinks.0.headers.${name}: header ${name} for mesh, which looks like a secret, is ` +
+    `sent in plaintext${way} and can be intercepted`;
   for (const name of ["x-api-key", "x-auth-token", "client-secret", "cookie"]) {
     assertEquals(wrong(headers(name), env), [said(name)]);
     assertEquals(wrong(headers(name, ", tls: true"), env), []);
   }
   const proxied = headers("x-token", ', proxy: "http://proxy:3128"');
-  assertEquals(wrong(proxied, env), [said("x-token", ", through the proxy as well")]);
+  assertEquals(wrong(proxied, env), [said("x-token", ", including through the proxy,")]);
   assertEquals(wrong(headers("x-site"), env), []);
   assertEquals(wrong('sinks: [{ address: "127.0.0.1:1", headers: { x-token: "${S}" } }]', env), []);
   assertEquals(wrong('include: [{ xds: "a:1", headers: { x-token: "${S}" } }]', env), [
@@ -183,20 +183,20 @@ Deno.test("sinks: a token is given once", () => {
   assertEquals(
     wrong(sink("tls: true, tokenFile: t, headers: { authorization: '${T}' }"), { T: "t" }),
     [
-      "error sinks.0.headers.authorization: `tokenFile` is sent as the header authorization, which " +
-      "is among `headers` too",
+      "error sinks.0.headers.authorization: `tokenFile` sets the authorization header, which " +
+      "is also in `headers`",
     ],
   );
   assertEquals(wrong(sink('tls: true, tokenFile: "${EMPTY}"'), { EMPTY: "" }), [
-    "error sinks.0.tokenFile: ${EMPTY} is empty, so it is no path",
+    "error sinks.0.tokenFile: ${EMPTY} expands to an empty path",
   ]);
 });
 
 Deno.test("sinks: a secret that is written out is an error, which does not repeat it", () => {
   const env = { NAME: "x", PASSWORD: "hunter2" };
   const password =
-    "error sinks.0.proxy: `proxy` holds its password as it is written, and so would " +
-    "the stored snapshots";
+    "error sinks.0.proxy: `proxy` contains a literal password, which would be saved in stored " +
+    "snapshots";
   for (
     const bad of [
       "http://edge:hunter2@127.0.0.1:1",
@@ -216,8 +216,8 @@ Deno.test("sinks: a secret that is written out is an error, which does not repea
   const headers = (text: string) => sink(`tls: true, headers: ${text}`);
   for (const name of ["authorization", "x-api-key", "cookie", "x-auth-token", "client-secret"]) {
     assertEquals(wrong(headers(`{ ${name}: Basic hunter2 }`)), [
-      `error sinks.0.headers.${name}: the header ${name} holds its secret as it is written, and so ` +
-      "would the stored snapshots",
+      `error sinks.0.headers.${name}: header ${name} contains a literal secret, which would ` +
+      "be saved in stored snapshots",
     ]);
     assertEquals(wrong(headers(`{ ${name}: "Basic \${PASSWORD}" }`), env), [], name);
   }
@@ -227,10 +227,11 @@ Deno.test("sinks: a secret that is written out is an error, which does not repea
     password.replace("sinks", "include"),
   ]);
   assertEquals(hints(sink('proxy: "http://u:p@127.0.0.1:1"')), [
-    "write http://user:${NAME}@host:port, with the password in the variable NAME",
+    "put the password in an environment variable and use http://user:${NAME}@host:port",
   ]);
   assertEquals(hints(headers("{ authorization: Bearer hunter2 }")), [
-    "write ${NAME}, with the secret in the variable NAME, or `tokenFile` for a bearer token",
+    "put the secret in an environment variable and use ${NAME}, or `tokenFile` for a bearer " +
+    "token",
   ]);
 });
 
@@ -238,25 +239,26 @@ Deno.test("sinks: the value of a header is not repeated", () => {
   const [said] = malformed(sink("headers: { x-token: 4711 }"));
   assertEquals(
     said,
-    "sinks.0.headers.x-token: `x-token` must be text, not a number; put it in quotes, else YAML " +
-      "reads it as something else (1.10 as 1.1)",
+    "sinks.0.headers.x-token: `x-token` must be a string, not a number; quote the value; " +
+      "otherwise YAML converts it (1.10 becomes 1.1)",
   );
 });
 
 Deno.test("sinks: names of headers are what gRPC takes, and not our own", () => {
   assertEquals(malformed(sink("headers: { X-Token: x }")), [
-    "sinks.0.headers.X-Token: the key `X-Token` must be lower-case letters, digits, _ . and -",
+    "sinks.0.headers.X-Token: key `X-Token` must contain only lower-case letters, digits, _, " +
+    ". and -",
   ]);
   const own = sink("headers: { x-pinnace-instance: x }");
   assertEquals(wrong(own), [
-    "error sinks.0.headers.x-pinnace-instance: the header x-pinnace-instance cannot be set",
+    "error sinks.0.headers.x-pinnace-instance: header x-pinnace-instance cannot be set",
   ]);
-  assertEquals(hints(own), ["it is sent with `instance`; set that"]);
+  assertEquals(hints(own), ["set `instance` instead"]);
   const resumes = sink('headers: { x-pinnace-resumes: "1" }');
   assertEquals(wrong(resumes), [
-    "error sinks.0.headers.x-pinnace-resumes: the header x-pinnace-resumes cannot be set",
+    "error sinks.0.headers.x-pinnace-resumes: header x-pinnace-resumes cannot be set",
   ]);
-  assertEquals(hints(resumes), ["names that begin with x-pinnace- are for Pinnace to send"]);
+  assertEquals(hints(resumes), ["the prefix x-pinnace- is reserved for Pinnace"]);
 });
 
 Deno.test("sinks: collections are MCP's names of what Pinnace knows, each once", () => {
@@ -273,16 +275,16 @@ Deno.test("sinks: collections are MCP's names of what Pinnace knows, each once",
     ]
   ) {
     assertEquals(of(`[${near}]`), [
-      `sinks.0.collections.0: "${near}" is no collection that Pinnace knows; did you mean ${entries}?`,
+      `sinks.0.collections.0: unknown collection "${near}"; did you mean ${entries}?`,
     ]);
   }
   const [far] = of("[pods]");
   assert(
-    far!.startsWith('sinks.0.collections.0: "pods" is no collection that Pinnace knows; known: '),
+    far!.startsWith('sinks.0.collections.0: unknown collection "pods"; valid collections: '),
   );
   assert(far!.includes("istio/telemetry/v1alpha1/telemetries"));
   assertEquals(of(`[${entries}, ${entries}]`), [
-    "sinks.0.collections.1: item 2 of `collections` repeats item 1; leave one of them out",
+    "sinks.0.collections.1: item 2 of `collections` duplicates item 1; remove one of them",
   ]);
 });
 
@@ -295,6 +297,6 @@ Deno.test("sinks: waves are numbered from 1 to 1000", () => {
     ]);
   }
   assertEquals(malformed(sink("wave: 1.5")), [
-    "sinks.0.wave: `wave` must be a whole number, not the number 1.5",
+    "sinks.0.wave: `wave` must be an integer, not the number 1.5",
   ]);
 });

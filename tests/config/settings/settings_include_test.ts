@@ -49,23 +49,23 @@ Deno.test("include: an item is either a file or a server", () => {
 });
 
 Deno.test("include: the address of a server is host:port and can be dialled", () => {
-  assertEquals(wrong("include: ['xds://']"), ["error include.0: an empty text is not an address"]);
-  assertEquals(wrong("include: ['xds://a']"), ["error include.0: a is not an address"]);
+  assertEquals(wrong("include: ['xds://']"), ['error include.0: invalid address ""']);
+  assertEquals(wrong("include: ['xds://a']"), ["error include.0: invalid address a"]);
   assertEquals(wrong("include: ['xds://a:0']"), [
-    "error include.0: a:0 has no port that can be dialled",
+    "error include.0: cannot connect to a:0: the port must not be 0",
   ]);
   assertEquals(wrong("include: [a, { xds: 'xds://a:1' }]"), [
-    "error include.1.xds: xds://a:1 is not an address",
+    "error include.1.xds: invalid address xds://a:1",
   ]);
   assertEquals(wrong("include: ['xds://${HOST}:1']", { HOST: "a" }), []);
   assertEquals(wrong("include: ['xds://${HOST}:1']"), [
-    "error include.0: the environment variable HOST is not set",
+    "error include.0: environment variable HOST is not set",
   ]);
 });
 
 Deno.test("include: one server twice is an error, however it is written", () => {
   assertEquals(wrong("include: ['xds://a:1', b, { xds: '${A}' }]", { A: "a:1" }), [
-    "error include.2.xds: the items 1 and 3 of `include` are the same server",
+    "error include.2.xds: items 1 and 3 of `include` refer to the same server",
   ]);
   assertEquals(wrong("include: ['xds://a:1', 'xds://a:2']"), []);
 });
@@ -76,36 +76,36 @@ Deno.test("include: a server is dialled by the rules of sinks", () => {
       "include: [{ xds: 'a.example:1', tokenFile: t, proxy: 'proxy:1', headers: { grpc-x: y } }]",
     ),
     [
-      "error include.0.proxy: `proxy` does not begin with http://",
-      "error include.0.headers.grpc-x: the header grpc-x cannot be set",
-      "warning include.0.tokenFile: the token for xds://a.example:1 travels in plaintext, through " +
-      "the proxy as well: whoever is on its way can take it",
+      "error include.0.proxy: `proxy` must start with http://",
+      "error include.0.headers.grpc-x: header grpc-x cannot be set",
+      "warning include.0.tokenFile: token for xds://a.example:1 is sent in plaintext, " +
+      "including through the proxy, and can be intercepted",
     ],
   );
   assertEquals(malformed("include: [{ xds: 'a:1', wave: 1 }]"), [
-    "include.0.wave: unknown key `wave`; known here: xds, tls, tokenFile, proxy, headers, " +
+    "include.0.wave: unknown key `wave`; valid keys: xds, tls, tokenFile, proxy, headers, " +
     "namespaces, warmup",
   ]);
   assertEquals(malformed("include: [{ xds: 'a:1', namespaces: [] }]"), [
-    "include.0.namespaces: `namespaces` must not be empty; leave it out for every namespace, or " +
-    "name those that are meant",
+    "include.0.namespaces: `namespaces` must not be empty; list namespaces, or omit it to " +
+    "select all",
   ]);
 });
 
 Deno.test("include: no other scheme can be included", () => {
   assertEquals(wrong("include: ['https://a/b.yaml', 'XDS://a:1']"), [
-    "error include.0: https:// is nothing that can be included",
-    "error include.1: XDS:// is nothing that can be included",
+    "error include.0: unsupported scheme https:// in `include`",
+    "error include.1: unsupported scheme XDS:// in `include`",
   ]);
   assertEquals(hints("include: ['grpc://a:1']"), [
-    "write xds://host:port for an MCP-over-xDS server; all else is files",
+    "use xds://host:port for an MCP-over-xDS server, or a path for files",
   ]);
 });
 
 Deno.test("include: so many items that looking them up takes seconds are refused", () => {
   const items = (count: number) => `include: [${new Array(count).fill("a").join(", ")}]`;
   assertEquals(malformed(items(5001)), [
-    "include: `include` must have at most 5000 items; name a folder or a pattern instead",
+    "include: `include` must have at most 5000 items; use a folder or a glob pattern instead",
   ]);
   assertEquals(input(items(5000)).include!.length, 5000);
 });
@@ -118,7 +118,10 @@ Deno.test("include: of a name that is longer than any file's no more is repeated
     const { findings } = loadOnce(config, { converter: PLAIN_CONVERTER, hostName: "test" });
     assertEquals(findings.length, 1);
     const { message } = findings[0]!;
-    assert(message.length < 600 && / (?:has too long a name|is not there)$/.test(message), message);
+    assert(
+      message.length < 600 && / (?:has a name that is too long|does not exist)$/.test(message),
+      message,
+    );
   }
 });
 
@@ -134,7 +137,7 @@ Deno.test("include: a file that is not there is pointed at, servers before it or
     hostName: "test",
   });
   assertEquals(findings.map((f) => formatFinding(f).replace(`${folder.path}/`, "")), [
-    "c.yaml:5:5: error: gone.yaml is not there [config/include]",
+    "c.yaml:5:5: error: gone.yaml does not exist [config/include]",
   ]);
   assertEquals(settings, undefined);
 });
@@ -146,7 +149,7 @@ Deno.test("include: an included file names no server", () => {
   const { findings } = loadOnce(config, { converter: PLAIN_CONVERTER, hostName: "test" });
   assert(
     findings.some(({ message, hint }) =>
-      message === "`include` does not belong here" && hint!.includes("--config file")
+      message === "`include` is not allowed here" && hint!.includes("--config file")
     ),
   );
 });

@@ -39,7 +39,7 @@ Deno.test("listen: plaintext on loopback needs no saying", () => {
 });
 
 Deno.test("listen: plaintext off loopback is an error, unless it is meant", () => {
-  const said = "is not loopback, and plaintext there can be read and changed on its way";
+  const said = "is not a loopback address, so plaintext traffic can be read or modified in transit";
   for (const host of ["0.0.0.0", "[::]", "10.0.0.1", "pinnace.example", "127.1", "localhost.x"]) {
     assertEquals(wrong(`listen: ["${host}:1"]`), [`error listen.0: ${host}:1 ${said}`]);
     assertEquals(wrong(`listen: [{ address: "${host}:1" }]`), [
@@ -49,7 +49,7 @@ Deno.test("listen: plaintext off loopback is an error, unless it is meant", () =
     assertEquals(wrong(`listen: [{ address: "${host}:1", tls: server }]`), []);
   }
   assertEquals(hints('listen: ["0.0.0.0:1"]'), [
-    'give `tls`, or, where plaintext is meant, write { address: "0.0.0.0:1", insecure: true }',
+    'set `tls`, or allow plaintext with { address: "0.0.0.0:1", insecure: true }',
   ]);
 });
 
@@ -57,54 +57,54 @@ Deno.test("listen: whether it is loopback is asked of the address that a variabl
   const yaml = 'listen: ["${AT}"]';
   assertEquals(wrong(yaml, { AT: "127.0.0.1:1" }), []);
   assertEquals(wrong(yaml, { AT: "10.0.0.1:1" }), [
-    "error listen.0: ${AT} is not loopback, and plaintext there can be read and changed on its way",
+    "error listen.0: ${AT} is not a loopback address, so plaintext traffic can be read or " +
+    "modified in transit",
   ]);
 });
 
 Deno.test("listen: `allow` needs certificates, and someone who vouches for them", () => {
   const allow = "allow: [a.example]";
   assertEquals(wrong(`listen: [{ address: "127.0.0.1:1", ${allow} }]`), [
-    "error listen.0.allow: `allow` is about client certificates, but there is no `tls` here",
+    "error listen.0.allow: `allow` matches client certificates, but `tls` is not set",
   ]);
   assertEquals(wrong(`listen: [{ address: "0.0.0.0:1", ${allow}, tls: { cert: c, key: k } }]`), [
-    "error listen.0.allow: `allow` is about client certificates, but `tls` has no `ca` that " +
-    "vouches for them",
+    "error listen.0.allow: `allow` matches client certificates, but `tls` has no `ca` to " +
+    "verify them",
   ]);
   assertEquals(wrong(`listen: [{ address: "0.0.0.0:1", ${allow}, tls: folder }]`), []);
 });
 
 Deno.test("listen: `insecure` beside `tls` has no effect, which is said", () => {
   assertEquals(wrong('listen: [{ address: "0.0.0.0:1", tls: server, insecure: true }]'), [
-    "warning listen.0.insecure: `insecure` has no effect beside `tls`: there is no plaintext on " +
-    "this address",
+    "warning listen.0.insecure: `insecure` has no effect when `tls` is set",
   ]);
 });
 
 Deno.test("listen: variables in paths of files are looked up", () => {
   const folder = 'listen: [{ address: "0.0.0.0:1", tls: "${TLS}/server" }]';
   assertEquals(wrong(folder, { TLS: "/run" }), []);
-  assertEquals(wrong(folder), ["error listen.0.tls: the environment variable TLS is not set"]);
+  assertEquals(wrong(folder), ["error listen.0.tls: environment variable TLS is not set"]);
   const files = 'listen: [{ address: "0.0.0.0:1", tls: { cert: c, key: "${KEY}", ca: "${CA}" } }]';
   assertEquals(wrong(files, { KEY: "" }), [
-    "error listen.0.tls.key: ${KEY} is empty, so it is no path",
-    "error listen.0.tls.ca: the environment variable CA is not set",
+    "error listen.0.tls.key: ${KEY} expands to an empty path",
+    "error listen.0.tls.ca: environment variable CA is not set",
   ]);
 });
 
 Deno.test("listen: forms that are none are said with what would be right", () => {
   const item = (more: string) => malformed(`listen: [{ address: "127.0.0.1:1", ${more} }]`);
-  assertEquals(item("tls: { cert: a }"), ["listen.0.tls: `key` is missing"]);
+  assertEquals(item("tls: { cert: a }"), ["listen.0.tls: `key` is required"]);
   assertEquals(item("tls: { cert: a, key: b, caa: c }"), [
     "listen.0.tls.caa: unknown key `caa`; did you mean `ca`?",
   ]);
   assertEquals(item("tls: true"), [
-    "listen.0.tls: `tls` must be text or a mapping, not true",
+    "listen.0.tls: `tls` must be a string or a mapping, not true",
   ]);
   assertEquals(item("tls: x, allow: []"), [
-    "listen.0.allow: `allow` must not be empty: that could mean nobody or everybody; leave it " +
-    "out to let in whomever the CA vouches for",
+    "listen.0.allow: `allow` must not be empty, which could mean allow all or deny all; omit " +
+    "it to allow every client with a certificate signed by the CA",
   ]);
-  const pattern = "must be a SPIFFE URI (spiffe://…) or a DNS name, in which * stands for any text";
+  const pattern = "must be a SPIFFE URI (spiffe://…) or a DNS name, with * as a wildcard";
   for (const bad of ["https://a/b", "a b", "spiffe://", ""]) {
     assertEquals(item(`allow: ["${bad}"]`), [`listen.0.allow.0: item 1 of \`allow\` ${pattern}`]);
   }

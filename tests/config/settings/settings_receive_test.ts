@@ -47,24 +47,25 @@ receive:
 
 Deno.test("receive: plaintext off loopback is an error, unless it is meant", () => {
   const said =
-    "0.0.0.0:9901 is not loopback, and plaintext there can be read and changed on its way";
+    "0.0.0.0:9901 is not a loopback address, so plaintext traffic can be read or modified in " +
+    "transit";
   assertEquals(wrong('receive: "0.0.0.0:9901"'), [`error receive: ${said}`]);
   assertEquals(wrong(at("merge: refuse")), [`error receive.address: ${said}`]);
   assertEquals(wrong(at("insecure: true")), []);
   assertEquals(wrong('receive: "[::1]:9901"'), []);
   assertEquals(wrong('receive: "${AT}"', { AT: "localhost:0" }), []);
-  assertEquals(wrong("receive: 'localhost'"), ["error receive: localhost is not an address"]);
+  assertEquals(wrong("receive: 'localhost'"), ["error receive: invalid address localhost"]);
 });
 
 Deno.test("receive: TLS by which no source can prove who it is is an error, unless it is meant", () => {
-  const said = "error receive.tls: `tls` has no `ca` and there are no `tokens`, so no source can " +
-    "prove who it is";
+  const said =
+    "error receive.tls: sources cannot authenticate: `tls` has no `ca` and `tokens` is not set";
   const tls = "tls: { cert: c, key: k }";
   assertEquals(wrong(at(tls)), [said]);
   assertEquals(wrong(at(`${tls}, tokens: {}`)), [said]);
   assertEquals(wrong(at(tls, "127.0.0.1:9901")), [said]);
   assertEquals(hints(at(tls)), [
-    "give `ca` or `tokens`, or, where anybody may fill in anything, `insecure: true`",
+    "set `ca` or `tokens`, or set `insecure: true` to accept unauthenticated sources",
   ]);
   for (
     const good of [
@@ -79,43 +80,42 @@ Deno.test("receive: TLS by which no source can prove who it is is an error, unle
 Deno.test("receive: tokens that come in plaintext are a warning, but not on loopback", () => {
   const tokens = "insecure: true, tokens: { a: a.token }";
   assertEquals(wrong(at(tokens)), [
-    "warning receive.tokens: tokens come to 0.0.0.0:9901 in plaintext: whoever is on their way " +
-    "can take them",
+    "warning receive.tokens: tokens are sent to 0.0.0.0:9901 in plaintext and can be " +
+    "intercepted",
   ]);
   assertEquals(wrong(at(tokens, "127.0.0.1:9901")), []);
 });
 
 Deno.test("receive: each token is in a file of its own, under a name that can be one", () => {
   assertEquals(wrong(at("tls: t, tokens: { a: x, b: y, c: x }")), [
-    "error receive.tokens.c: a and c have the same file, so they cannot be told apart",
+    "error receive.tokens.c: tokens a and c use the same file, so they cannot be distinguished",
   ]);
   assertEquals(wrong(at('tls: t, tokens: { a: "${FILE}" }')), [
-    "error receive.tokens.a: the environment variable FILE is not set",
+    "error receive.tokens.a: environment variable FILE is not set",
   ]);
   assertEquals(malformed(at('tls: t, tokens: { "a b": x }')), [
-    "receive.tokens.a b: the key `a b` must be letters, digits, and -_. in between",
+    "receive.tokens.a b: key `a b` must be letters and digits, with -, _ or . in between",
   ]);
 });
 
 Deno.test("receive: a source that can never be matched is a warning", () => {
   assertEquals(wrong(at('tls: t, from: [a, "b*", { source: a, namespaces: [x] }]')), [
-    "warning receive.from.2: item 3 of `from` never counts: item 1 matches the same sources, and " +
-    "the first counts",
+    "warning receive.from.2: item 3 of `from` never applies: item 1 matches the same sources " +
+    "first",
   ]);
   assertEquals(wrong(at('tls: t, from: [a, "*", b]')), [
-    "warning receive.from.2: item 3 of `from` never counts: item 2 matches every source, and the " +
-    "first counts",
+    "warning receive.from.2: item 3 of `from` never applies: item 2 matches every source first",
   ]);
 });
 
 Deno.test("receive: lists that could mean all or nothing must name something", () => {
   assertEquals(malformed(at("from: []")), [
-    "receive.from: `from` must not be empty: that could mean nobody or everybody; leave it out " +
-    "for every source, or take out `receive` for none",
+    "receive.from: `from` must not be empty, which could mean allow all or deny all; omit it " +
+    "to accept every source, or remove `receive` to accept none",
   ]);
   assertEquals(malformed(at("from: [{ source: a, namespaces: [] }]")), [
-    "receive.from.0.namespaces: `namespaces` must not be empty; leave it out for every namespace, " +
-    "or name those that are meant",
+    "receive.from.0.namespaces: `namespaces` must not be empty; list namespaces, or omit it " +
+    "to select all",
   ]);
 });
 
@@ -125,19 +125,20 @@ Deno.test("receive: forms that are none are said with what would be right", () =
     'receive.merge: `merge` must be one of endpoints, refuse, not "endpoint"; did you mean endpoints?',
   ]);
   assertEquals(malformed(at("from: [{ namespaces: [a] }]")), [
-    "receive.from.0: `source` is missing",
+    "receive.from.0: `source` is required",
   ]);
   assertEquals(malformed(at("from: [{ source: a, namespaces: [Shop] }]")), [
-    "receive.from.0.namespaces.0: item 1 of `namespaces` must be the name of a namespace, in " +
-    "which * stands for any text",
+    "receive.from.0.namespaces.0: item 1 of `namespaces` must be a namespace name, with * as " +
+    "a wildcard",
   ]);
   assertEquals(malformed(at("allow: [a]")), [
-    "receive.allow: `allow` does not belong here; `from` says which sources are taken in",
+    "receive.allow: `allow` is not allowed here; use `from` to select the sources that are " +
+    "accepted",
   ]);
-  assertEquals(malformed("receive: {}"), ["receive: `address` is missing"]);
+  assertEquals(malformed("receive: {}"), ["receive: `address` is required"]);
   assertEquals(malformed("receive: 9901"), [
-    "receive: `receive` must be text or a mapping, not the number 9901; put it in quotes, else " +
-    "YAML reads it as something else (1.10 as 1.1)",
+    "receive: `receive` must be a string or a mapping, not the number 9901; quote the value; " +
+    "otherwise YAML converts it (1.10 becomes 1.1)",
   ]);
 });
 
@@ -145,10 +146,10 @@ Deno.test("receive: it has an address of its own", () => {
   const places = (yaml: string) =>
     checkReceiveAddress(normalise(yaml)).map(({ message }) => message);
   assertEquals(places('receive: "127.0.0.1:15010"'), [
-    "127.0.0.1:15010 is the address of `listen` as well",
+    "127.0.0.1:15010 is also used by `listen`",
   ]);
   assertEquals(places('receive: "127.0.0.1:15014"'), [
-    "127.0.0.1:15014 is the address of `admin` as well",
+    "127.0.0.1:15014 is also used by `admin`",
   ]);
   assertEquals(places('{ admin: false, listen: ["[::1]:0"], receive: "[::1]:0" }'), []);
   assertEquals(places('receive: "127.0.0.1:9901"'), []);

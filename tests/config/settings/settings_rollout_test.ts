@@ -11,7 +11,10 @@ Deno.test("rollout settings: defaults are filled in, and `verify` is one or seve
 });
 
 Deno.test("rollout settings: what is no URL, or holds a secret, is refused and not repeated", () => {
-  assertMatch(wrong("verify: [{ istiod: 'a:1' }]").join(), /verify.0.istiod: `istiod` is no URL/);
+  assertMatch(
+    wrong("verify: [{ istiod: 'a:1' }]").join(),
+    /verify.0.istiod: `istiod` is not a valid HTTP URL/,
+  );
   for (const rest of ["me:hush@a/", "a/?token=hush", "a/T0/hush0123456789abcdefgh", "a/$hush"]) {
     const found = wrong(`alerts: { webhook: "https://${rest}" }`);
     assertEquals([found.length, found[0]!.includes("hush")], [1, false], rest);

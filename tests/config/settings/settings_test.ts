@@ -134,18 +134,18 @@ Deno.test("settings: envoy.bind is an address, and one off loopback is told", ()
   }
   for (const bind of ["0.0.0.0", "::", "192.0.2.1"]) {
     assertEquals(wrong(`envoy: { bind: "${bind}" }`), [
-      `warning envoy.bind: Envoys listen on ${bind}, where other machines may reach them: ` +
-      "such an Envoy is an open proxy to every service",
+      `warning envoy.bind: Envoys listen on ${bind}, which other machines may be able to ` +
+      "reach; each Envoy is then an open proxy to every service",
     ]);
   }
   for (const bind of ["localhost", "127.0.0.1:80", "[::1]", "fe80::1%eth0", "1"]) {
     assertEquals(malformed(`envoy: { bind: "${bind}" }`), [
-      "envoy.bind: `bind` must be an IP address, as in 127.0.0.1 or ::1",
+      "envoy.bind: `bind` must be an IP address such as 127.0.0.1 or ::1",
     ]);
   }
   for (const offset of ["-1", "65535"]) {
     assertEquals(malformed(`envoy: { portOffset: ${offset} }`), [
-      "envoy.portOffset: `portOffset` must be a whole number from 0 to 65534",
+      "envoy.portOffset: `portOffset` must be an integer from 0 to 65534",
     ]);
   }
 });
@@ -153,33 +153,35 @@ Deno.test("settings: envoy.bind is an address, and one off loopback is told", ()
 Deno.test("settings: an address is host:port", () => {
   const bad = ["localhost", "127.0.0.1:", ":80", "a:99999", "http://a:80", "::1:80", "a b:1"];
   for (const address of bad) {
-    assertEquals(wrong(`listen: ["${address}"]`), [`error listen.0: ${address} is not an address`]);
+    assertEquals(wrong(`listen: ["${address}"]`), [`error listen.0: invalid address ${address}`]);
   }
   for (const address of ["localhost:80", "127.0.0.1:0", "[::1]:80", "[fe80::1%eth0]:80"]) {
     const yaml = `listen: [{ address: "${address}", insecure: true }]`;
     assertEquals(wrong(yaml), []);
   }
-  assertEquals(wrong("sinks: ['a:0']"), ["error sinks.0: a:0 has no port that can be dialled"]);
-  assertEquals(wrong("admin: { address: x }"), ["error admin.address: x is not an address"]);
+  assertEquals(wrong("sinks: ['a:0']"), [
+    "error sinks.0: cannot connect to a:0: the port must not be 0",
+  ]);
+  assertEquals(wrong("admin: { address: x }"), ["error admin.address: invalid address x"]);
 });
 
 Deno.test("settings: variables are looked up, but no value is repeated in a message", () => {
   const yaml = 'sinks: [{ address: "${HOST}", headers: { x: "${TOKEN}" } }]';
   assertEquals(wrong(yaml, { HOST: "a:1", TOKEN: "t" }), []);
   assertEquals(wrong(yaml, {}), [
-    "error sinks.0.address: the environment variable HOST is not set",
-    "error sinks.0.headers.x: the environment variable TOKEN is not set",
+    "error sinks.0.address: environment variable HOST is not set",
+    "error sinks.0.headers.x: environment variable TOKEN is not set",
   ]);
   assertEquals(wrong(yaml, { HOST: "secret", TOKEN: "secret\n" }), [
-    "error sinks.0.address: ${HOST} is not an address",
-    "error sinks.0.headers.x: the header x holds more than printable ASCII",
+    "error sinks.0.address: invalid address ${HOST}",
+    "error sinks.0.headers.x: header x must be printable ASCII",
   ]);
 });
 
 Deno.test("settings: an admin listener off loopback is a warning, since its token travels in plaintext", () => {
   const said = (path: string) =>
-    `warning ${path}: \`admin\` can be reached from other machines, in plaintext: whoever is on the ` +
-    "way can read the status, and take the token that confirms what is held";
+    `warning ${path}: \`admin\` is reachable from other machines in plaintext, so the status ` +
+    "and the token that confirms held changes can be intercepted";
   assertEquals(wrong("admin: '0.0.0.0:15014'"), [said("admin")]);
   assertEquals(wrong("admin: { address: '[::]:15014' }"), [said("admin.address")]);
   assertEquals(wrong("admin: '${A}'", { A: "192.0.2.1:1" }), [said("admin")]);
@@ -190,7 +192,7 @@ Deno.test("settings: an admin listener off loopback is a warning, since its toke
 
 Deno.test("settings: listening twice, and waiting longer than the longest, are errors", () => {
   assertEquals(wrong("listen: ['localhost:1', { address: 'localhost:1' }]"), [
-    "error listen.1.address: localhost:1 is listened on twice",
+    "error listen.1.address: duplicate listener address localhost:1",
   ]);
   assertEquals(wrong("listen: ['[::1]:0', '[::1]:0']"), []);
   assertEquals(wrong("push: { max: 10ms }"), []);
@@ -229,7 +231,8 @@ Deno.test("settings: of a proxy or header with a $ that begins no variable nothi
   const yaml =
     "sinks: [{ address: 'a:1', proxy: 'http://u:${hunter 2}@h:1', headers: { x: 'a${b c}' } }]";
   assertEquals(wrong(yaml), [
-    "error sinks.0.proxy: `proxy` holds a $ that begins no variable",
-    "error sinks.0.headers.x: the header x holds a $ that begins no variable",
+    "error sinks.0.proxy: `proxy` contains a $ that does not start a valid variable reference",
+    "error sinks.0.headers.x: header x contains a $ that does not start a valid variable " +
+    "reference",
   ]);
 });

@@ -173,7 +173,7 @@ Deno.test("watch worker: one that gives no sign of life is an error, whether or 
     const events = watchInWorker({ createWorker: () => workerOf(code), interval: 200 })(["/"]);
     const first = events[Symbol.asyncIterator]().next();
     assertEquals(await events.ready, isReady);
-    await assertRejects(() => first, Error, "no sign of life");
+    await assertRejects(() => first, Error, "is not responding");
   }
 });
 

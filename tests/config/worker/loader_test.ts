@@ -99,7 +99,7 @@ Deno.test("loader: a worker that hangs is replaced when its time is over", async
     deadline: 2000,
   });
   const failed = await loader.load();
-  assertStringIncludes(failed.findings[0]!.message, "no answer within 2 s");
+  assertStringIncludes(failed.findings[0]!.message, "no reply from the worker within 2 s");
   assertEquals(await loader.probe(), false, "polling does not try again at once");
   url = FAILING;
   const next = await loader.load();

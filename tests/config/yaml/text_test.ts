@@ -58,11 +58,11 @@ Deno.test("expand: variables, once; $$ is a dollar; anything else with a dollar 
   assertEquals(of("${B}"), "${A}$$");
   assertEquals(of("${EMPTY}"), "");
   assertEquals(of("$$ $${A} $$$$"), "$ ${A} $$");
-  assertEquals(of("a${NONE}b${A}"), "the environment variable NONE is not set");
-  assertEquals(of("a$b"), "$ is not a variable");
-  assertEquals(of("${}"), "${} is not a variable");
-  assertEquals(of("${a-b}"), "${a-b} is not a variable");
-  assertEquals(of("${A"), "$ is not a variable");
+  assertEquals(of("a${NONE}b${A}"), "environment variable NONE is not set");
+  assertEquals(of("a$b"), "invalid variable reference $");
+  assertEquals(of("${}"), "invalid variable reference ${}");
+  assertEquals(of("${a-b}"), "invalid variable reference ${a-b}");
+  assertEquals(of("${A"), "invalid variable reference $");
 });
 
 Deno.test("nearest: one slip, another case, other separators; not just anything", () => {

@@ -13,7 +13,8 @@ const route = (destination: string, more = "") =>
 
 Deno.test("analysis: a destination whose host nothing has is told", () => {
   assertEquals(said(ENTRY + route("{ host: ordres.example.com }")), [
-    'VirtualService v http.0.route.0.destination.host: nothing here has the host "ordres.example.com" [pinnace/unknown-host]',
+    'VirtualService v http.0.route.0.destination.host: unknown host "ordres.example.com" ' +
+    "[pinnace/unknown-host]",
   ]);
 });
 
@@ -48,7 +49,8 @@ Deno.test("analysis: a host that the namespace does not see is told with whose i
 ---
 ${route("{ host: pay.example.com }")}`;
   assertEquals(said(objects), [
-    'VirtualService v http.0.route.0.destination.host: "pay.example.com" is a host of pay/e, which the namespace shop does not see [pinnace/unknown-host]',
+    'VirtualService v http.0.route.0.destination.host: "pay.example.com" belongs to pay/e, ' +
+    "which is not exported to namespace shop [pinnace/unknown-host]",
   ]);
 });
 
@@ -63,8 +65,9 @@ Deno.test("analysis: a subset that no DestinationRule has is told", () => {
   const rule = (subset: string) =>
     `{ kind: DestinationRule, name: d, spec: { host: orders.example.com, subsets: [{ name: ${subset} }] } }\n---\n`;
   const destination = route("{ host: orders.example.com, subset: v1 }");
-  const message = 'VirtualService v http.0.route.0.destination.subset: "orders.example.com" has ' +
-    'no subset "v1": such requests fail [pinnace/unknown-subset]';
+  const message =
+    'VirtualService v http.0.route.0.destination.subset: "orders.example.com" has no subset ' +
+    '"v1", so requests to it fail [pinnace/unknown-subset]';
   assertEquals(said(ENTRY + rule("v2") + destination), [message]);
   assertEquals(said(ENTRY + destination), [message], "and so is one without any");
   assertEquals(said(ENTRY + rule("v1") + destination), []);
@@ -78,7 +81,8 @@ Deno.test("analysis: a delegate that is not there is told", () => {
   const leaf = `---
 { kind: VirtualService, name: leaf, namespace: pay, spec: { http: [{ route: [{ destination: { host: orders.example.com } }] }] } }`;
   assertEquals(said(ENTRY + root("{ name: leaf }") + "\n" + leaf), [
-    "VirtualService root http.0.delegate: there is no VirtualService shop/leaf here to delegate to [pinnace/unknown-delegate]",
+    "VirtualService root http.0.delegate: delegate VirtualService shop/leaf not found " +
+    "[pinnace/unknown-delegate]",
   ]);
   assertEquals(said(ENTRY + root("{ name: leaf, namespace: pay }") + "\n" + leaf), []);
 });
@@ -87,8 +91,10 @@ Deno.test("analysis: of two VirtualServices of sidecars for one host one is heed
   const virtual = (name: string, more: string) =>
     `{ kind: VirtualService, name: ${name}, spec: { hosts: [orders.example.com], http: [{ route: [{ destination: { host: orders.example.com } }] }]${more} } }\n---\n`;
   assertEquals(said(ENTRY + virtual("a", "") + virtual("b", "")), [
-    'VirtualService a hosts.0: shop/b is for "orders.example.com" as well: sidecars heed one of the two [pinnace/virtual-service-rivals]',
-    'VirtualService b hosts.0: shop/a is for "orders.example.com" as well: sidecars heed one of the two [pinnace/virtual-service-rivals]',
+    'VirtualService a hosts.0: shop/b also routes "orders.example.com"; sidecars use only one ' +
+    "of the two [pinnace/virtual-service-rivals]",
+    'VirtualService b hosts.0: shop/a also routes "orders.example.com"; sidecars use only one ' +
+    "of the two [pinnace/virtual-service-rivals]",
   ]);
   assertEquals(said(ENTRY + virtual("a", ", exportTo: [x]") + virtual("b", ", exportTo: [y]")), []);
   const gateway =
@@ -102,12 +108,13 @@ Deno.test("analysis: a Gateway that is not there, or has no such host, is told",
   const virtual = (name: string) =>
     `{ kind: VirtualService, name: v, spec: { hosts: [orders.example.com], gateways: [${name}], http: [{ route: [{ destination: { host: orders.example.com } }] }] } }`;
   assertEquals(said(ENTRY + virtual("g")), [
-    "VirtualService v gateways.0: there is no Gateway shop/g here [pinnace/unknown-gateway]",
+    "VirtualService v gateways.0: unknown Gateway shop/g [pinnace/unknown-gateway]",
   ]);
   assertEquals(said(ENTRY + gateway("*.example.com") + virtual("g")), []);
   assertEquals(said(ENTRY + gateway("shop/orders.example.com") + virtual("shop/g")), []);
   assertEquals(said(ENTRY + gateway("*.example.org") + virtual("g")), [
-    'VirtualService v hosts.0: Gateway shop/g serves no host that "orders.example.com" fits [pinnace/host-not-in-gateway]',
+    "VirtualService v hosts.0: Gateway shop/g serves no host that matches " +
+    '"orders.example.com" [pinnace/host-not-in-gateway]',
   ]);
 });
 
@@ -115,8 +122,10 @@ Deno.test("analysis: two Gateways that open one port of the same workloads for o
   const gateway = (name: string, selector: string) =>
     `{ kind: Gateway, name: ${name}, spec: { selector: { istio: ${selector} }, servers: [{ hosts: [a.example.com], port: { number: 80, name: http, protocol: HTTP } }] } }\n---\n`;
   assertEquals(said(gateway("a", "x") + gateway("b", "x")), [
-    'Gateway a servers.0: shop/b serves "a.example.com" on port 80 of the same workloads [pinnace/gateway-rivals]',
-    'Gateway b servers.0: shop/a serves "a.example.com" on port 80 of the same workloads [pinnace/gateway-rivals]',
+    'Gateway a servers.0: shop/b also serves "a.example.com" on port 80 of the same workloads ' +
+    "[pinnace/gateway-rivals]",
+    'Gateway b servers.0: shop/a also serves "a.example.com" on port 80 of the same workloads ' +
+    "[pinnace/gateway-rivals]",
   ]);
   assertEquals(said(gateway("a", "x") + gateway("b", "y")), []);
 });
@@ -127,7 +136,8 @@ Deno.test("analysis: a selector that none of the namespace's WorkloadEntries fit
   const workload = (app: string) =>
     `{ kind: WorkloadEntry, name: w, spec: { address: 10.0.0.1, labels: { app: ${app} } } }`;
   assertEquals(said(entry + workload("t")), [
-    'ServiceEntry s workloadSelector.labels: none of the 1 WorkloadEntries of shop has "app=s" [pinnace/selector-matches-nothing]',
+    "ServiceEntry s workloadSelector.labels: none of the 1 WorkloadEntries in shop has " +
+    '"app=s" [pinnace/selector-matches-nothing]',
   ]);
   assertEquals(said(entry + workload("s")), []);
   assertEquals(said(entry + `{ kind: Gateway, name: g, spec: {} }`), [], "pods may be meant");
@@ -137,8 +147,10 @@ Deno.test("analysis: two Sidecars for the same workloads are told", () => {
   const sidecar = (name: string, selector: string) =>
     `{ kind: Sidecar, name: ${name}, spec: { ${selector} egress: [{ hosts: ["./*"] }] } }\n---\n`;
   assertEquals(said(sidecar("a", "") + sidecar("b", "")), [
-    "Sidecar a : shop/b is for every workload of shop as well: one Sidecar counts, and which is not sure [pinnace/selector-rivals]",
-    "Sidecar b : shop/a is for every workload of shop as well: one Sidecar counts, and which is not sure [pinnace/selector-rivals]",
+    "Sidecar a : shop/b also selects every workload in shop; Istio applies only one Sidecar, " +
+    "and the choice is unspecified [pinnace/selector-rivals]",
+    "Sidecar b : shop/a also selects every workload in shop; Istio applies only one Sidecar, " +
+    "and the choice is unspecified [pinnace/selector-rivals]",
   ]);
   const labels = "workloadSelector: { labels: { app: x } },";
   assertEquals(said(sidecar("a", labels) + sidecar("b", "")), []);
@@ -151,7 +163,10 @@ Deno.test("analysis: very many findings of one rule are counted", () => {
   ).join("\n---\n");
   const found = said(lines);
   assertEquals(found.length, 101);
-  assertEquals(found.at(-1), "DestinationRule d149 : 50 more of the same [pinnace/unknown-host]");
+  assertEquals(
+    found.at(-1),
+    "DestinationRule d149 : 50 more from this rule [pinnace/unknown-host]",
+  );
 });
 
 Deno.test("analysis: what was read of an object is read again for another domain", () => {

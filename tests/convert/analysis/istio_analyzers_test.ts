@@ -14,9 +14,8 @@ Deno.test("analysis: two Telemetries or ProxyConfigs for every workload of a nam
     assertEquals(
       said(object("a") + object("b")),
       ["a", "b"].map((name, i) =>
-        `${kind} ${name} : shop/${
-          ["b", "a"][i]
-        } is for every workload of shop as well: one ${kind} counts, and which is not sure [pinnace/selector-rivals]`
+        `${kind} ${name} : shop/${["b", "a"][i]} also selects every workload in shop; Istio ` +
+        `applies only one ${kind}, and the choice is unspecified [pinnace/selector-rivals]`
       ),
     );
     assertEquals(said(object("a") + object("b", "{}", "pay")), []);
@@ -28,10 +27,10 @@ Deno.test("analysis: two Telemetries or ProxyConfigs for every workload of a nam
 });
 
 Deno.test("analysis: one host and port of two protocols is told at both places [IST0177]", () => {
-  const rule = "sidecars take one of the two [pinnace/service-entry-protocols]";
+  const rule = "sidecars use only one of the two [pinnace/service-entry-protocols]";
   assertEquals(said(entry("a", port("HTTP")) + entry("b", port("tls"), "pay")), [
-    `ServiceEntry a ports.0.protocol: pay/b has "a.example.com" on port 80 as TLS, and not HTTP: ${rule}`,
-    `ServiceEntry b ports.0.protocol: shop/a has "a.example.com" on port 80 as HTTP, and not TLS: ${rule}`,
+    `ServiceEntry a ports.0.protocol: pay/b declares "a.example.com" on port 80 as TLS, not HTTP; ${rule}`,
+    `ServiceEntry b ports.0.protocol: shop/a declares "a.example.com" on port 80 as HTTP, not TLS; ${rule}`,
   ]);
   assertEquals(said(entry("a", port("HTTP")) + entry("b", port("http"))), []);
   assertEquals(said(entry("a", port("TCP")) + entry("b", port('""'))), [], "TCP is the default");
@@ -48,8 +47,8 @@ const virtual = (name: string) =>
   `{ kind: VirtualService, name: v, spec: { hosts: [b.example.com], gateways: [${name}], http: [{ redirect: { uri: / } }] } }`;
 
 Deno.test("analysis: a Gateway's host is for the namespaces that it names [IST0132]", () => {
-  const message = "VirtualService v hosts.0: Gateway edge/g serves " +
-    '"b.example.com", but not for VirtualServices of the namespace shop [pinnace/host-not-in-gateway]';
+  const message = 'VirtualService v hosts.0: Gateway edge/g serves "b.example.com", but not for ' +
+    "VirtualServices in namespace shop [pinnace/host-not-in-gateway]";
   assertEquals(said(gateway("g", "other/b.example.com") + virtual("edge/g")), [message]);
   assertEquals(said(gateway("g", "./b.example.com") + virtual("edge/g")), [message]);
   for (
@@ -64,7 +63,8 @@ Deno.test("analysis: a Gateway's name may be of the old form, or of the own name
   for (const name of ["g.edge.svc.cluster.local", "g.edge"]) {
     assertEquals(said(gateway("g", "b.example.com") + virtual(name)), [], name);
     assertEquals(said(gateway("g", "c.example.com") + virtual(name)), [
-      'VirtualService v hosts.0: Gateway edge/g serves no host that "b.example.com" fits [pinnace/host-not-in-gateway]',
+      'VirtualService v hosts.0: Gateway edge/g serves no host that matches "b.example.com" ' +
+      "[pinnace/host-not-in-gateway]",
     ]);
   }
   assertEquals(said(gateway("g", "b.example.com", "", "shop") + virtual("./g")), []);
@@ -75,9 +75,13 @@ Deno.test("analysis: a certificate in two Gateways of the same workloads is told
   const found = said(
     gateway("a", "a.example.com", tls("c")) + gateway("b", "b.example.com", tls("c")),
   );
-  assertEquals(found.map((line) => line.split(" as well")[0]), [
-    "Gateway a servers.0.tls: edge/b of the same workloads has this certificate",
-    "Gateway b servers.0.tls: edge/a of the same workloads has this certificate",
+  assertEquals(found, [
+    "Gateway a servers.0.tls: edge/b uses the same certificate on the same workloads; a " +
+    "client that reuses an HTTP/2 connection for the other host gets a 404 " +
+    "[pinnace/gateway-certificate-shared]",
+    "Gateway b servers.0.tls: edge/a uses the same certificate on the same workloads; a " +
+    "client that reuses an HTTP/2 connection for the other host gets a 404 " +
+    "[pinnace/gateway-certificate-shared]",
   ]);
   assertEquals(
     said(gateway("a", "a.example.com", tls("c")) + gateway("b", "b.example.com", tls("d"))),
@@ -96,10 +100,12 @@ Deno.test("analysis: what has hosts of its own, or is not exported to the root, 
   const leaf = (more: string) =>
     `{ kind: VirtualService, name: leaf, namespace: pay, spec: { ${more} http: [{ redirect: { uri: / } }] } }`;
   assertEquals(said(root + leaf("hosts: [b.example.com],")), [
-    "VirtualService root http.0.delegate: VirtualService pay/leaf has hosts of its own, so that nothing is delegated to it [pinnace/unknown-delegate]",
+    "VirtualService root http.0.delegate: VirtualService pay/leaf cannot be a delegate " +
+    "because it has hosts [pinnace/unknown-delegate]",
   ]);
   assertEquals(said(root + leaf('exportTo: ["."],')), [
-    "VirtualService root http.0.delegate: VirtualService pay/leaf is not exported to the namespace shop [pinnace/unknown-delegate]",
+    "VirtualService root http.0.delegate: VirtualService pay/leaf is not exported to " +
+    "namespace shop [pinnace/unknown-delegate]",
   ]);
   assertEquals(said(root + leaf("exportTo: [shop],")), []);
 });
@@ -110,7 +116,8 @@ Deno.test("analysis: a subset that no listed endpoint is in is told", () => {
     "{ kind: DestinationRule, name: d, spec: { host: a.example.com, subsets: [{ name: v1, labels: { v: one } }, { name: all }] } }";
   const listed = (label: string) => `, endpoints: [{ address: 10.0.0.1, labels: { v: ${label} } }]`;
   assertEquals(said(of(listed("two"))), [
-    'DestinationRule d subsets.0.labels: no endpoint of "a.example.com" has "v=one": requests to the subset fail [pinnace/subset-matches-nothing]',
+    'DestinationRule d subsets.0.labels: no endpoint of "a.example.com" has "v=one", so ' +
+    "requests to the subset fail [pinnace/subset-matches-nothing]",
   ]);
   assertEquals(said(of(listed("one"))), []);
   assertEquals(said(of(", workloadSelector: { labels: { app: a } }")), [], "they are not listed");

@@ -21,7 +21,9 @@ Deno.test("envoy filter: an operation beside another filter is told without a pr
     saidBy("pinnace/envoy-patch-order", "EnvoyFilter", filter(operation, applyTo, more));
   for (const operation of ["INSERT_BEFORE", "INSERT_AFTER", "REPLACE", "REMOVE"]) {
     assertEquals(told(operation, "HTTP_FILTER"), [
-      `configPatches.0.patch.operation: ${operation} needs what other filters may add or take away, and nothing says which comes first → give the EnvoyFilter a \`priority\`, or use INSERT_FIRST or ADD`,
+      `configPatches.0.patch.operation: ${operation} depends on what other EnvoyFilters add ` +
+      "or remove, and their order is not specified → give the EnvoyFilter a `priority`, or " +
+      "use INSERT_FIRST or ADD",
     ]);
     assertEquals(told(operation, "HTTP_FILTER", { priority: 10 }), []);
   }
@@ -40,7 +42,7 @@ Deno.test("virtual service: a delay's share in `percent` is told, with what to w
     }],
   });
   assertEquals(saidBy("pinnace/fault-percent", "VirtualService", delay({ percent: 5 })), [
-    "http.0.fault.delay.percent: `percent` is out of use → write percentage: { value: 5 }",
+    "http.0.fault.delay.percent: `percent` is deprecated → use percentage: { value: 5 }",
   ]);
   assertEquals(
     saidBy("pinnace/fault-percent", "VirtualService", delay({ percentage: { value: 5 } })),

@@ -34,48 +34,49 @@ Deno.test("localities: an overlap is noticed as Istio notices it, in the order o
 Deno.test("localities: in a map, where Istio knows no order, an overlap that it may notice is refused", () => {
   const to = { "eu/fra": 50, "eu/*": 50 };
   assertEquals(ofSetting({ distribute: [{ from: "us", to }] }), [
-    `error istio/locality-names ${AT}.distribute.0.to.eu/fra: ` +
-    '"eu/fra" overlaps with another locality of the list → name each place once',
+    `error istio/locality-names ${AT}.distribute.0.to.eu/fra: "eu/fra" overlaps another ` +
+    "locality in the list → list each locality once",
   ]);
 });
 
 Deno.test("localities: wildcards stand at the end, and no part is empty", () => {
   assertEquals(ofSetting({ distribute: [{ from: "*/fra", to: { "eu/": 100 } }] }), [
-    `error istio/locality-names ${AT}.distribute.0.from: ` +
-    'the wildcard of "*/fra" is not at its end → write us-east/* or us-east/zone-a/*',
-    `error istio/locality-names ${AT}.distribute.0.to.eu/: ` +
-    '"eu/" is not a locality as Istio reads it → write region, region/zone or region/zone/subzone',
+    `error istio/locality-names ${AT}.distribute.0.from: the wildcard in "*/fra" must be at ` +
+    "the end → use a pattern such as us-east/* or us-east/zone-a/*",
+    `error istio/locality-names ${AT}.distribute.0.to.eu/: invalid locality "eu/" → use ` +
+    "region, region/zone or region/zone/subzone",
   ]);
 });
 
 Deno.test("localities: shares add up to 100", () => {
   assertEquals(ofSetting({ distribute: [{ from: "us", to: { eu: 80, us: 10 } }] }), [
-    `error istio/locality-weights ${AT}.distribute.0.to: the shares add up to 90 → 100 in all`,
+    `error istio/locality-weights ${AT}.distribute.0.to: locality weights add up to 90 → they ` +
+    "must add up to 100",
   ]);
   assertEquals(ofSetting({ distribute: [{ from: "us", to: { eu: 100, us: 0 } }] }), [
-    `error istio/locality-weights ${AT}.distribute.0.to.us: ` +
-    "0 is no share of the load → 1 to 100; leave out localities that get nothing",
+    `error istio/locality-weights ${AT}.distribute.0.to.us: invalid locality weight 0 → use 1 ` +
+    "to 100, and omit localities that should get no traffic",
   ]);
 });
 
 Deno.test("localities: failover is from region to region, and needs outlier detection", () => {
   assertEquals(ofSetting({ failover: [{ from: "eu/fra", to: "us" }] }), [
-    `error istio/failover-region ${AT}.failover.0.from: "eu/fra" is not a region → ` +
-    "a region alone, without zone and wildcard: zones fail over by themselves",
+    `error istio/failover-region ${AT}.failover.0.from: "eu/fra" is not a region → use a ` +
+    "region without a zone or wildcard; zones fail over automatically",
   ]);
   assertEquals(ofSetting({ failover: [{ from: "eu", to: "eu" }] }), [
-    `error istio/failover-region ${AT}.failover.0.to: "eu" fails over to itself → ` +
-    "name another region",
+    `error istio/failover-region ${AT}.failover.0.to: "eu" fails over to itself → choose a ` +
+    "different region",
   ]);
   const failoverPriority = ["topology.kubernetes.io/zone"];
   assertEquals(ofSetting({ failover: [{ from: "eu", to: "us" }], failoverPriority }), [
     `error istio/failover-priority-label ${AT}.failoverPriority.0: ` +
-    '"topology.kubernetes.io/zone": `failover` already goes by the topology → ' +
-    "name labels of your own here",
+    '"topology.kubernetes.io/zone": `failover` already uses the topology labels → list only ' +
+    "non-topology labels here",
   ]);
   const trafficPolicy = { loadBalancer: { localityLbSetting: { failoverPriority: ["tier"] } } };
   assertEquals(said("DestinationRule", { host: "api.example.com", trafficPolicy }), [
-    `warning istio/failover-outlier-detection ${AT}: ` +
-    "without outlier detection nothing ever fails over → add `outlierDetection` to the policy",
+    `warning istio/failover-outlier-detection ${AT}: failover has no effect without outlier ` +
+    "detection → add `outlierDetection` to the policy",
   ]);
 });

@@ -19,23 +19,23 @@ Deno.test("destination rule: the host is a domain name, with a wildcard or witho
   assertEquals(said("DestinationRule", { host: "*.example.com" }), []);
   assertEquals(said("DestinationRule", { host: "*" }), []);
   assertEquals(said("DestinationRule", {}), [
-    "error istio/destination-host host: the rule needs a host → " +
-    "the host of a service in full, or with a wildcard: *.example.com",
+    "error istio/destination-host host: host is required → use a fully qualified service " +
+    "host, or a wildcard such as *.example.com",
   ]);
   assertEquals(said("DestinationRule", { host: "orders" }), [
-    'warning pinnace/short-host host: the host "orders" has no domain: Istio adds namespace "shop" ' +
-    "and the domain of the cluster → name it in full, as the service names it",
+    'warning pinnace/short-host host: host "orders" has no domain: Istio appends namespace ' +
+    '"shop" and the cluster domain → use the fully qualified host of the service',
   ]);
 });
 
 Deno.test("destination rule: subsets have names of their own and labels that workloads can have", () => {
   const subsets = [{ name: "v1.2" }, { name: "v2", labels: { "a b": "c" } }, { name: "v2" }];
   assertEquals(said("DestinationRule", { host: HOST, subsets }), [
-    'error istio/subset-name subsets.0.name: "v1.2" cannot be the name of a subset → ' +
-    "letters, digits and '-', 63 at most, a letter or digit at either end",
-    'error istio/subset-name-unique subsets.2.name: two subsets are named "v2" → ' +
-    "give each a name of its own",
-    'error istio/subset-labels subsets.1.labels.a b: "a b" cannot be the key of a label',
+    'error istio/subset-name subsets.0.name: invalid subset name "v1.2" → use at most 63 ' +
+    "letters, digits and '-', starting and ending with a letter or digit",
+    'error istio/subset-name-unique subsets.2.name: duplicate subset name "v2" → give each ' +
+    "subset a unique name",
+    'error istio/subset-labels subsets.1.labels.a b: invalid label key "a b"',
   ]);
 });
 
@@ -46,19 +46,19 @@ Deno.test("destination rule: one with a selector is for its own namespace only, 
   assertEquals(ofExport([".", "istio-system"]), []);
   assertEquals(ofExport(["shop"], { workloadSelector }), []);
   assertEquals(ofExport(["*"], { workloadSelector }), [
-    "error istio/selector-export-to exportTo: a rule with a selector is for its own namespace only" +
-    ' → exportTo: ["."]',
+    "error istio/selector-export-to exportTo: a rule with a selector can only be exported to " +
+    'its own namespace → set exportTo: ["."]',
   ]);
   assertEquals(ofExport(["~"]), [
-    'error istio/export-to exportTo.0: only a service can be shown to nobody ("~") → ' +
-    '"*" is all of them, "." this one, else a name',
+    'error istio/export-to exportTo.0: only a service can be exported to no namespace ("~") → ' +
+    'use "*" for all namespaces, "." for this one, or a name',
   ]);
 });
 
 Deno.test("destination rule: a policy says something, wherever it stands", () => {
-  const hint = "give it loadBalancer, connectionPool, outlierDetection, tls, or remove it";
+  const hint = "set one of loadBalancer, connectionPool, outlierDetection, tls, or remove it";
   assertEquals(ofPolicy({}), [
-    `error istio/traffic-policy-empty trafficPolicy: the policy says nothing → ${hint}`,
+    `error istio/traffic-policy-empty trafficPolicy: traffic policy is empty → ${hint}`,
   ]);
   const subsets = [{
     name: "v1",
@@ -66,11 +66,11 @@ Deno.test("destination rule: a policy says something, wherever it stands", () =>
   }];
   assertEquals(said("DestinationRule", { host: HOST, subsets }), [
     "error istio/traffic-policy-empty subsets.0.trafficPolicy.portLevelSettings.0: " +
-    `the policy says nothing → ${hint}`,
+    `traffic policy is empty → ${hint}`,
   ]);
   assertEquals(ofPolicy({ portLevelSettings: [{ tls: {} }] }), [
-    "error istio/port-policy-port trafficPolicy.portLevelSettings.0: " +
-    "the policy of a port does not say which → port: { number: 80 }",
+    "error istio/port-policy-port trafficPolicy.portLevelSettings.0: port-level policy has no " +
+    "port → for example port: { number: 80 }",
   ]);
   assertEquals(ofPolicy({ retryBudget: {} }), []);
 });
@@ -78,44 +78,44 @@ Deno.test("destination rule: a policy says something, wherever it stands", () =>
 Deno.test("destination rule: durations are whole milliseconds; only TCP may idle for ever", () => {
   const tcp = { connectTimeout: "0s", idleTimeout: "0s", tcpKeepalive: { time: "1.0005s" } };
   assertEquals(ofPolicy({ connectionPool: { tcp } }), [
-    "error istio/duration trafficPolicy.connectionPool.tcp.connectTimeout: " +
-    "a duration is a millisecond at least → write 1ms, 30s, 5m or 1.5h",
-    "error istio/duration trafficPolicy.connectionPool.tcp.tcpKeepalive.time: " +
-    "Istio takes no part of a millisecond → write 1ms, 30s, 5m or 1.5h",
+    "error istio/duration trafficPolicy.connectionPool.tcp.connectTimeout: duration must be " +
+    "at least 1ms → use a value such as 1ms, 30s, 5m or 1.5h",
+    "error istio/duration trafficPolicy.connectionPool.tcp.tcpKeepalive.time: duration must " +
+    "be a whole number of milliseconds → use a value such as 1ms, 30s, 5m or 1.5h",
   ]);
 });
 
 Deno.test("destination rule: a connection pool has limits that are none below 0", () => {
   assertEquals(ofPolicy({ connectionPool: {} }), [
-    "error istio/connection-pool-empty trafficPolicy.connectionPool: " +
-    "the connection pool says nothing → give it `tcp` or `http`, or remove it",
+    "error istio/connection-pool-empty trafficPolicy.connectionPool: connection pool is empty " +
+    "→ set `tcp` or `http`, or remove it",
   ]);
   const http = { maxRetries: -1, h2UpgradePolicy: "UPGRADE", useClientProtocol: true };
   assertEquals(ofPolicy({ connectionPool: { http: { ...http, http2KeepAlive: {} } } }), [
-    "error istio/connection-pool-limit trafficPolicy.connectionPool.http.maxRetries: " +
-    "-1 is no limit → a number above 0; 0 is the default of the field",
+    "error istio/connection-pool-limit trafficPolicy.connectionPool.http.maxRetries: invalid " +
+    "limit -1 → use a positive number, or 0 for the default",
     "error istio/connection-pool-upgrade trafficPolicy.connectionPool.http.useClientProtocol: " +
-    "connections are either upgraded to HTTP/2 or of the client's protocol, not both → " +
-    "remove `h2UpgradePolicy: UPGRADE` or `useClientProtocol`",
+    "cannot both upgrade connections to HTTP/2 and preserve the client's protocol → remove " +
+    "`h2UpgradePolicy: UPGRADE` or `useClientProtocol`",
     "error istio/connection-pool-keep-alive trafficPolicy.connectionPool.http.http2KeepAlive: " +
-    "keep-alive of HTTP/2 needs `interval` → interval: 30s",
+    "HTTP/2 keepalive requires `interval` → for example interval: 30s",
     "error istio/connection-pool-keep-alive trafficPolicy.connectionPool.http.http2KeepAlive: " +
-    "keep-alive of HTTP/2 needs `timeout` → timeout: 10s",
+    "HTTP/2 keepalive requires `timeout` → for example timeout: 10s",
   ]);
 });
 
 Deno.test("destination rule: outlier detection counts failures to connect only when told apart", () => {
   assertEquals(ofPolicy({ outlierDetection: { consecutiveLocalOriginFailures: 5 } }), [
     "error istio/outlier-local-failures " +
-    "trafficPolicy.outlierDetection.consecutiveLocalOriginFailures: " +
-    "failures to connect are not counted apart from those of the server → " +
-    "add splitExternalLocalOriginErrors: true",
+    "trafficPolicy.outlierDetection.consecutiveLocalOriginFailures: local origin failures are " +
+    "not counted separately from upstream errors → add splitExternalLocalOriginErrors: true",
   ]);
   assertEquals(ofPolicy({ outlierDetection: { maxEjectionPercent: 101, consecutiveErrors: 1 } }), [
     "error istio/outlier-percentage trafficPolicy.outlierDetection.maxEjectionPercent: " +
-    "101 is no percentage → 0 to 100",
-    "warning istio/outlier-consecutive-errors trafficPolicy.outlierDetection.consecutiveErrors: " +
-    "`consecutiveErrors` is out of use → consecutiveGatewayErrors or consecutive5xxErrors",
+    "invalid percentage 101 → use 0 to 100",
+    "warning istio/outlier-consecutive-errors " +
+    "trafficPolicy.outlierDetection.consecutiveErrors: `consecutiveErrors` is deprecated → " +
+    "use consecutiveGatewayErrors or consecutive5xxErrors",
   ]);
 });
 
@@ -123,13 +123,13 @@ Deno.test("destination rule: a consistent hash has a named cookie and a table of
   const at = "trafficPolicy.loadBalancer.consistentHash";
   const attributes = [{ name: "a" }, { name: "a" }, {}];
   assertEquals(ofBalancer({ consistentHash: { httpCookie: { attributes } } }), [
-    `error istio/hash-cookie-name ${at}.httpCookie.name: a cookie needs a name`,
-    `error istio/hash-cookie-attribute ${at}.httpCookie.attributes.2.name: ` +
-    "an attribute of a cookie needs a name → for example SameSite",
-    `error istio/hash-cookie-attribute ${at}.httpCookie.attributes.1.name: ` +
-    'the attribute "a" is there twice → remove one',
+    `error istio/hash-cookie-name ${at}.httpCookie.name: cookie name is required`,
+    `error istio/hash-cookie-attribute ${at}.httpCookie.attributes.2.name: cookie attribute ` +
+    "name is required → for example SameSite",
+    `error istio/hash-cookie-attribute ${at}.httpCookie.attributes.1.name: duplicate cookie ` +
+    'attribute "a" → remove one',
   ]);
-  const hint = "a prime number below 5000011; Envoy's own is 65537";
+  const hint = "use a prime below 5000011; Envoy's default is 65537";
   const sizes: [number, string[]][] = [
     [65537, []],
     [65536, [
@@ -137,7 +137,7 @@ Deno.test("destination rule: a consistent hash has a named cookie and a table of
     ]],
     [5000011, [
       `error istio/maglev-table-size ${at}.maglev.tableSize: ` +
-      `a table of 5000011 is more than Envoy takes → ${hint}`,
+      `table size 5000011 exceeds Envoy's limit → ${hint}`,
     ]],
   ];
   for (const [tableSize, expected] of sizes) {
@@ -154,16 +154,17 @@ Deno.test("destination rule: a prime of 64 bits is answered at once", () => {
 
 Deno.test("destination rule: warming up has a duration, and is of two load balancers", () => {
   assertEquals(ofBalancer({ warmup: { aggression: 0, minimumPercent: 101 } }), [
-    "error istio/warmup trafficPolicy.loadBalancer.warmup: `warmup` needs a duration → duration: 30s",
-    "error istio/warmup trafficPolicy.loadBalancer.warmup.minimumPercent: " +
-    "101 is no percentage → 0 to 100",
-    "error istio/warmup trafficPolicy.loadBalancer.warmup.aggression: " +
-    "an aggression of 0 never warms up → above 0; 1 grows evenly",
+    "error istio/warmup trafficPolicy.loadBalancer.warmup: `warmup` requires a duration → for " +
+    "example duration: 30s",
+    "error istio/warmup trafficPolicy.loadBalancer.warmup.minimumPercent: invalid percentage " +
+    "101 → use 0 to 100",
+    "error istio/warmup trafficPolicy.loadBalancer.warmup.aggression: invalid aggression 0 → " +
+    "use a value above 0; 1 ramps up linearly",
   ]);
   assertEquals(ofBalancer({ simple: "RANDOM", warmup: { duration: "30s" } }), [
-    "warning pinnace/warmup-ignored trafficPolicy.loadBalancer.warmup: " +
-    "with RANDOM, new endpoints get their full share at once → " +
-    "ROUND_ROBIN and LEAST_REQUEST warm up",
+    "warning pinnace/warmup-ignored trafficPolicy.loadBalancer.warmup: with RANDOM, new " +
+    "endpoints get their full share of traffic immediately → use ROUND_ROBIN or " +
+    "LEAST_REQUEST, which support warmup",
   ]);
   assertEquals(ofBalancer({ simple: "ROUND_ROBIN", warmup: { duration: "30s" } }), []);
 });
@@ -172,52 +173,48 @@ Deno.test("destination rule: TLS has certificates of one origin, and uses them",
   const ofTls = (tls: unknown, more = {}) =>
     said("DestinationRule", { host: HOST, trafficPolicy: { tls }, ...more });
   assertEquals(ofTls({ mode: "MUTUAL", privateKey: "/key.pem" }), [
-    "error istio/tls-mutual-certificate trafficPolicy.tls.clientCertificate: " +
-    "TLS of mode MUTUAL needs `clientCertificate` → " +
-    "or `credentialName`; ISTIO_MUTUAL takes Istio's own certificates",
+    "error istio/tls-mutual-certificate trafficPolicy.tls.clientCertificate: TLS mode MUTUAL " +
+    "requires `clientCertificate` → set it or `credentialName`, or use ISTIO_MUTUAL for " +
+    "Istio's certificates",
   ]);
   const workloadSelector = { matchLabels: { app: "client" } };
   const both = { mode: "SIMPLE", credentialName: "a", caCertificates: "/ca.pem" };
   assertEquals(ofTls(both, { workloadSelector }), [
-    "error istio/tls-credential-or-files trafficPolicy.tls.caCertificates: " +
-    "certificates come from `credentialName` or from files, not both → " +
-    "remove `caCertificates` or `credentialName`",
+    "error istio/tls-credential-or-files trafficPolicy.tls.caCertificates: `credentialName` " +
+    "cannot be combined with certificate files → remove `caCertificates` or `credentialName`",
   ]);
   const unverified = { mode: "SIMPLE", insecureSkipVerify: true, subjectAltNames: ["a"] };
   assertEquals(ofTls(unverified), [
-    "error istio/tls-skip-verify trafficPolicy.tls.subjectAltNames: " +
-    "`subjectAltNames` says what to verify, `insecureSkipVerify` to verify nothing → " +
-    "remove one of them",
+    "error istio/tls-skip-verify trafficPolicy.tls.subjectAltNames: `subjectAltNames` " +
+    "conflicts with `insecureSkipVerify`, which disables verification → remove one of them",
   ]);
   assertEquals(ofTls({ credentialName: "configmap://other/ca", mode: "SIMPLE" }), [
-    "error istio/tls-config-map trafficPolicy.tls.credentialName: " +
-    '"configmap://other/ca" is no ConfigMap of namespace "shop" → write configmap://shop/NAME',
+    'error istio/tls-config-map trafficPolicy.tls.credentialName: "configmap://other/ca" does ' +
+    'not name a ConfigMap in namespace "shop" → use configmap://shop/NAME',
   ]);
   assertEquals(ofTls({ mode: "ISTIO_MUTUAL", caCertificates: "/ca.pem" }), [
-    "warning pinnace/tls-ignored trafficPolicy.tls.caCertificates: " +
-    "mode ISTIO_MUTUAL takes Istio's own certificates and leaves caCertificates aside → " +
-    "mode SIMPLE, or MUTUAL with a certificate of one's own",
+    "warning pinnace/tls-ignored trafficPolicy.tls.caCertificates: mode ISTIO_MUTUAL uses " +
+    "Istio's certificates and ignores caCertificates → use mode SIMPLE, or MUTUAL with your " +
+    "own certificate",
   ]);
   assertEquals(ofTls({ mode: "SIMPLE", credentialName: "a" }), [
-    "warning pinnace/tls-gateway-credential trafficPolicy.tls.credentialName: " +
-    "without a `workloadSelector` only gateways use the credential; " +
-    "sidecars leave TLS out and send plain text → " +
-    "select the workloads that are to use it, or name files",
+    "warning pinnace/tls-gateway-credential trafficPolicy.tls.credentialName: without a " +
+    "`workloadSelector`, only gateways use the credential; sidecars skip TLS and send " +
+    "plaintext → select the workloads that should use it, or use certificate files",
   ]);
 });
 
 Deno.test("destination rule: a tunnel goes to one host, and has no PROXY protocol besides", () => {
   const tunnel = { protocol: "GET", targetHost: "*.example.com", targetPort: 443 };
   assertEquals(ofPolicy({ tunnel, proxyProtocol: { version: 2 } }), [
-    "error istio/tunnel-or-proxy-protocol trafficPolicy.proxyProtocol: " +
-    "a connection is either tunnelled or begins with the PROXY protocol, not both → " +
-    "remove `tunnel` or `proxyProtocol`",
-    "error istio/tunnel trafficPolicy.tunnel.protocol: " +
-    '"GET" is no protocol of a tunnel → CONNECT or POST',
-    "error istio/tunnel trafficPolicy.tunnel.targetHost: " +
-    '"*.example.com" is neither a domain name nor an IP address → ' +
-    "where the far end of the tunnel goes to: api.example.com or 10.0.0.1",
-    "error istio/proxy-protocol-version trafficPolicy.proxyProtocol.version: " +
-    "the PROXY protocol has no version 2 → V1 or V2",
+    "error istio/tunnel-or-proxy-protocol trafficPolicy.proxyProtocol: tunneling and the " +
+    "PROXY protocol cannot be combined → remove `tunnel` or `proxyProtocol`",
+    'error istio/tunnel trafficPolicy.tunnel.protocol: unsupported tunnel protocol "GET" → ' +
+    "use CONNECT or POST",
+    'error istio/tunnel trafficPolicy.tunnel.targetHost: "*.example.com" is neither a domain ' +
+    "name nor an IP address → set the tunnel's final destination, such as api.example.com or " +
+    "10.0.0.1",
+    "error istio/proxy-protocol-version trafficPolicy.proxyProtocol.version: unknown PROXY " +
+    "protocol version 2 → use V1 or V2",
   ]);
 });
