@@ -4,7 +4,7 @@ import { ConfigReader } from "../../lib/config/load.ts";
 import { PLAIN_CONVERTER } from "./testdata/plain_converter.ts";
 import { TempFolder } from "./testdata/temp_folder.ts";
 
-Deno.test("causes: a first load is compared with what was published before", () => {
+Deno.test("causes: compares the first load with the previously published state", () => {
   using folder = new TempFolder();
   folder.write("c.yaml", `include: [more/]\n${services("main")}`);
   for (const name of ["a", "b", "c"]) folder.write(`more/${name}.yaml`, services(name));
@@ -31,7 +31,7 @@ const services = (...names: string[]) =>
     names.map((n) => `  - { name: ${n}, ports: [80], endpoints: [10.0.0.1] }\n`).join("")
   }`;
 
-Deno.test("causes: each load says which files changed what is in effect", () => {
+Deno.test("causes: reports the files that changed the effective config", () => {
   using folder = new TempFolder();
   folder.write("c.yaml", `include: [more/]\n${services("main")}`);
   folder.write("more/a.yaml", services("a"));
@@ -39,7 +39,7 @@ Deno.test("causes: each load says which files changed what is in effect", () => 
   const reader = new ConfigReader(config, { converter: PLAIN_CONVERTER, hostName: "test" });
   const causes = () => reader.load().causes;
 
-  assertEquals(causes(), [], "of a first load, nothing is known");
+  assertEquals(causes(), [], "an unseeded first load has no causes");
   assertEquals(causes(), []);
   folder.write("more/a.yaml", services("a", "b"));
   folder.write("more/new.yaml", services("new"));

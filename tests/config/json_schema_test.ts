@@ -11,12 +11,12 @@ const ROOT = new URL("../../", import.meta.url);
 const EXAMPLE = new URL("config.example.yaml", ROOT);
 const options = { converter: istioConverter(), hostName: "test" };
 
-Deno.test("json schema: the committed file is what the schema gives (deno task schema)", () => {
+Deno.test("JSON schema: the committed file is up to date (deno task schema)", () => {
   const committed = JSON.parse(Deno.readTextFileSync(new URL("config.schema.json", ROOT)));
   assertEquals(committed, JSON.parse(JSON.stringify(configJsonSchema())));
 });
 
-Deno.test("example: it names the schema in its first line and loads without a finding", () => {
+Deno.test("example config: references the schema and loads without findings", () => {
   const text = Deno.readTextFileSync(EXAMPLE);
   const [, schema] = /^# yaml-language-server: \$schema=(\S+)\n/.exec(text)!;
   assert(Deno.statSync(new URL(schema!, ROOT)).isFile);
@@ -28,7 +28,7 @@ Deno.test("example: it names the schema in its first line and loads without a fi
   ]);
 });
 
-/** The example with everything that is commented out put in, as a reader who tries it all would have it. */
+/** Returns the example config with every commented-out setting enabled. */
 function uncommented(): string {
   const isKey = /^( *)# ((?:- )?(?:[a-zA-Z]+:| {2,}(?:- )?\S).*)$/;
   return Deno.readTextFileSync(EXAMPLE).split("\n").slice(1)
@@ -38,7 +38,7 @@ function uncommented(): string {
 
 const ENVIRONMENT: Readonly<Record<string, string>> = { SITE: "fra", PROXY_PASSWORD: "secret" };
 
-Deno.test("example: what is commented out is right too, and shows the defaults", () => {
+Deno.test("example config: commented-out settings are valid and show the defaults", () => {
   using folder = new TempFolder();
   const config = folder.write("c.yaml", uncommented());
   const all = loadOnce(config, { ...options, environment: (name) => ENVIRONMENT[name] });
@@ -91,7 +91,7 @@ Deno.test("example: what is commented out is right too, and shows the defaults",
   });
 });
 
-Deno.test("example: every key of the schema is in it", () => {
+Deno.test("example config: contains every schema key", () => {
   const text = Deno.readTextFileSync(EXAMPLE);
   const keys = [...new Set(keysOf(configJsonSchema()))];
   const missing = keys.filter((key) => !new RegExp(`[\\s{]${key}:`).test(text));
@@ -107,7 +107,7 @@ function keysOf(schema: unknown): string[] {
   );
 }
 
-Deno.test("docs: every key of the schema is in docs/config.md or docs/limits.md", () => {
+Deno.test("docs: docs/config.md or docs/limits.md mentions every schema key", () => {
   const text = ["config", "limits"].map((name) =>
     Deno.readTextFileSync(new URL(`docs/${name}.md`, ROOT))
   ).join();

@@ -1,11 +1,11 @@
-/** Loads with the real conversion: a service becomes objects of several kinds. */
+/** Tests loading with the real converter, which turns a service into objects of several kinds. */
 import { assert, assertEquals } from "@std/assert";
 import { ConfigReader } from "../../lib/config/load.ts";
 import { istioConverter } from "../../lib/daemon/config/converter.ts";
 import { formatFinding } from "../../lib/model/finding.ts";
 import { TempFolder } from "./testdata/temp_folder.ts";
 
-/** A configuration that is written and loaded again and again. */
+/** A config file that a test rewrites and reloads. */
 class Case implements Disposable {
   readonly #folder = new TempFolder();
   readonly reader = new ConfigReader(this.#folder.at("c.yaml"), {
@@ -13,7 +13,7 @@ class Case implements Disposable {
     hostName: "test",
   });
 
-  /** Writes the file and loads; gives what changed, a line a kind. */
+  /** Writes and loads the file. Returns the changes, one line per kind. */
   changes(yaml: string): string[] {
     this.#folder.write("c.yaml", yaml);
     return this.reader.load().changes.map(({ kind, names, removed }) =>
@@ -21,7 +21,7 @@ class Case implements Disposable {
     );
   }
 
-  /** What the last load had to say. */
+  /** Returns the formatted findings of the last load. */
   said(): string[] {
     return this.reader.locate().map((finding) =>
       formatFinding(finding).replaceAll(`${this.#folder.path}/`, "")
@@ -38,7 +38,7 @@ const ENDPOINTS = "endpoints: [{ address: 10.0.0.1, labels: { version: v1 } }, "
 const service = (name: string, more = "") =>
   `  - { name: ${name}, ports: [80/HTTP], ${ENDPOINTS}${more} }\n`;
 
-Deno.test("load: what directs traffic comes, changes and goes with its service", () => {
+Deno.test("load: adds, updates and removes traffic objects with their service", () => {
   using one = new Case();
   const split = (v1: number) => service("a", `, split: { v1: ${v1}, v2: 50 }`);
   assertEquals(one.changes(`services:\n${split(50)}${service("b")}`), [
@@ -70,7 +70,7 @@ Deno.test("load: what directs traffic comes, changes and goes with its service",
   assertEquals(one.said(), []);
 });
 
-Deno.test("load: an error of what directs traffic keeps the last good content", () => {
+Deno.test("load: keeps the last good content after an error in traffic settings", () => {
   using one = new Case();
   one.changes(`services:\n${service("a", ", split: { v1: 1, v2: 1 }")}`);
   assertEquals(one.changes(`services:\n${service("a", ", split: { v1: 1, v3: 1 }")}`), []);
@@ -81,7 +81,7 @@ Deno.test("load: an error of what directs traffic keeps the last good content", 
   assertEquals(one.reader.services[0]!.service.split, { v1: 1, v2: 1 });
 });
 
-Deno.test("load: two services that come to DestinationRules of one name are an error", () => {
+Deno.test("load: rejects two services that generate the same DestinationRule name", () => {
   using one = new Case();
   const subsets = ", subsets: { v1: { version: v1 } }";
   const yaml = `services:\n${service("a", `, hosts: [a.example, b.example]${subsets}`)}` +
@@ -93,7 +93,7 @@ Deno.test("load: two services that come to DestinationRules of one name are an e
   for (const line of said) assert(line.includes(message), line);
 });
 
-Deno.test("load: ports that envoy.portOffset takes out of range are told with their place", () => {
+Deno.test("load: locates a port that envoy.portOffset pushes out of range", () => {
   using one = new Case();
   const ports = "  - { name: a, ports: [80/HTTP, 60000/HTTP], endpoints: [10.0.0.1] }\n";
   one.changes(`envoy: { portOffset: 10000 }\nservices:\n${ports}`);
@@ -106,7 +106,7 @@ Deno.test("load: ports that envoy.portOffset takes out of range are told with th
   assertEquals(one.said(), []);
 });
 
-Deno.test("load: an alias that another service goes by, and a wildcard over others, are told with their place", () => {
+Deno.test("load: locates a shadowing alias and a wildcard that covers other services", () => {
   using one = new Case();
   one.changes(
     `services:\n${service("a", ", aliases: [pay, b.default]")}${service("b")}` +

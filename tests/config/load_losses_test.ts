@@ -14,7 +14,7 @@ type Edits = Record<string, string | undefined>;
 
 const rules = ({ last }: Case) => last!.findings.map(({ rule }) => rule);
 
-/** Yields the site after the edits: while running, after a restart, and when edited while stopped. */
+/** Yields the edited site three times: while running, after a restart, and edited while stopped. */
 function* edited(edits: Edits): Generator<Case> {
   const apply = (site: Case) => {
     for (const [name, text] of Object.entries(edits)) {
@@ -77,14 +77,14 @@ for (const [name, edits] of Object.entries(MISTAKES)) {
   });
 }
 
-Deno.test("load: a removal that no error explains takes effect, unless a start finds it", () => {
+Deno.test("load: applies a removal unrelated to an error, except at startup", () => {
   for (const error of [{ "shop/b.yaml": "services: [" }, MISTAKES["a mistyped folder"]]) {
     const sites = edited({ ...error, "core/a.yaml": services("auth") });
     assertEquals(Array.from(sites, (site) => site.names().includes("dns")), [false, false, true]);
   }
 });
 
-Deno.test("load: a deferred removal is reported, and takes effect when the error is fixed", () => {
+Deno.test("load: reports a deferred removal and applies it once the error is fixed", () => {
   for (const site of edited(MISTAKES["a move into a broken file"]!)) {
     site.folder.write("shop/b.yaml", "");
     assertEquals([site.names(), rules(site).at(-1)], [ALL, "config/removal-deferred"]);
@@ -93,7 +93,7 @@ Deno.test("load: a deferred removal is reported, and takes effect when the error
   }
 });
 
-Deno.test("load: include can be emptied, shortened, or replaced by the services themselves", () => {
+Deno.test("load: include can be emptied, shortened or replaced by inline services", () => {
   const cases = [["include: []\n", []], ["include: [core/]\n", ["auth", "dns"]], [
     services(...ALL),
     ALL,
@@ -105,7 +105,7 @@ Deno.test("load: include can be emptied, shortened, or replaced by the services 
   }
 });
 
-Deno.test("load: a mistyped or lost xds entry keeps its pull", () => {
+Deno.test("load: keeps the pull source when its xds entry is mistyped or lost", () => {
   using site = new Case({ "c.yaml": `include: ["xds://127.0.0.1:1"]\n` });
   const { pull } = site.load().settings!;
   for (const text of [`include: ["xds/127.0.0.1:1"]\n`, "services: []\n"]) {
@@ -114,7 +114,7 @@ Deno.test("load: a mistyped or lost xds entry keeps its pull", () => {
   }
 });
 
-Deno.test("load: a setting that may have moved to a broken file stays until that file loads", () => {
+Deno.test("load: keeps a setting that may have moved to a broken file until it loads", () => {
   const settings = "defaults: { namespace: shop }\nsinks: [127.0.0.1:1]\n";
   const files = { "a.yaml": settings + services("a"), "b.yaml": "instance: edge\n" };
   for (const target of ["b.yaml", "new.yaml"]) {
@@ -134,7 +134,7 @@ Deno.test("load: a setting that may have moved to a broken file stays until that
   }
 });
 
-Deno.test("load: only a start reports an emptied folder as vanished", () => {
+Deno.test("load: reports an emptied folder as vanished only at startup", () => {
   const vanished = (edits: Edits) =>
     Array.from(edited(edits), (site) => site.load().vanished ?? false);
   assertEquals(vanished({ "shop/b.yaml": undefined }), [false, false, true]);
@@ -145,7 +145,7 @@ Deno.test("load: only a start reports an emptied folder as vanished", () => {
   ]);
 });
 
-Deno.test("load: names the inputs that have no last good content", () => {
+Deno.test("load: lists the inputs that have no last good content", () => {
   using site = new Case({ ...SITE, "core/a.yaml": "[", "c.yaml": "include: [core/, shop/, x/]\n" });
   assertEquals(site.load().lacking, ["core/a.yaml", "`include`"]);
 });

@@ -1,4 +1,4 @@
-/** Istio manifests among the files of a configuration, with the real conversion. */
+/** Tests configs that include Istio manifests, using the real converter. */
 import { assert, assertEquals } from "@std/assert";
 import { localCollections } from "../../lib/snapshot/snapshot.ts";
 import { Case, entry } from "./testdata/manifest_case.ts";
@@ -9,7 +9,7 @@ metadata: { name: g, namespace: edge }
 spec: { selector: { istio: edge }, servers: [{ hosts: ["*"], port: { number: 80, name: http, protocol: HTTP } }] }
 `;
 
-Deno.test("manifests: several documents, JSON and lists are read, empty documents passed over", () => {
+Deno.test("manifests: reads multi-document YAML, JSON and lists; skips empty documents", () => {
   using conf = new Case({
     "istio/a.yaml": `---\n${entry("a", "a.example.com")}---\n---\n${GATEWAY}---\n`,
     "istio/b.json": JSON.stringify({
@@ -39,7 +39,7 @@ Deno.test("manifests: several documents, JSON and lists are read, empty document
   ]);
 });
 
-Deno.test("manifests: services of ours may stand in the same file", () => {
+Deno.test("manifests: can share a file with services", () => {
   using conf = new Case({
     "istio/a.yaml":
       `services: [{ name: ours, ports: ["80/HTTP"], endpoints: [10.0.0.1] }]\n---\n${GATEWAY}`,
@@ -48,7 +48,7 @@ Deno.test("manifests: services of ours may stand in the same file", () => {
   assertEquals(conf.objects, ["ServiceEntry default/ours", "Gateway edge/g"]);
 });
 
-Deno.test("manifests: findings have their places, in every document and item of a list", () => {
+Deno.test("manifests: locates findings in every document and list item", () => {
   using conf = new Case({
     "istio/a.yaml": `${GATEWAY}---
 apiVersion: v1
@@ -71,7 +71,7 @@ items:
   ]);
 });
 
-Deno.test("manifests: a file that is broken keeps its last good objects, also over a restart", () => {
+Deno.test("manifests: a broken file keeps its last good objects across a restart", () => {
   using conf = new Case({ "istio/a.yaml": GATEWAY, "istio/b.yaml": entry("b", "b.example.com") });
   conf.load();
   const broken = `${GATEWAY}---\n${
@@ -87,7 +87,7 @@ Deno.test("manifests: a file that is broken keeps its last good objects, also ov
   assertEquals(conf.objects, both);
 });
 
-Deno.test("manifests: a file that holds none any more is broken, unless it says so", () => {
+Deno.test("manifests: removing all from a file requires an explicit empty list", () => {
   using conf = new Case({ "istio/a.yaml": GATEWAY });
   conf.load();
   conf.load({ "istio/a.yaml": "services: []\n" });
@@ -99,7 +99,7 @@ Deno.test("manifests: a file that holds none any more is broken, unless it says 
   assertEquals(conf.said(), []);
 });
 
-Deno.test("manifests: a removed file takes its objects along", () => {
+Deno.test("manifests: deleting a file removes its objects", () => {
   using conf = new Case({ "istio/a.yaml": GATEWAY, "istio/b.yaml": entry("b", "b.example.com") });
   conf.load();
   conf.remove("istio/a.yaml");
@@ -108,7 +108,7 @@ Deno.test("manifests: a removed file takes its objects along", () => {
   assertEquals(conf.objects, ["ServiceEntry default/b"]);
 });
 
-Deno.test("manifests: one name, or one host in a namespace, is in conflict, with services too", () => {
+Deno.test("manifests: duplicate names and hosts conflict, including with services", () => {
   using conf = new Case({
     "c.yaml": "include: [istio/]\nservices: [{ name: ours, ports: ['80/HTTP'] }]\n",
     "istio/a.yaml": entry("a", "a.example.com"),
@@ -132,7 +132,7 @@ Deno.test("manifests: one name, or one host in a namespace, is in conflict, with
   }
 });
 
-Deno.test("manifests: what our services become is in conflict with manifests of that kind", () => {
+Deno.test("manifests: conflict with generated objects of the same kind and name", () => {
   using conf = new Case({
     "c.yaml": `include: [istio/]
 services:
@@ -148,7 +148,7 @@ spec: { hosts: [x.example.com], http: [{ route: [{ destination: { host: s } }] }
   assert(conf.said().some((line) => line.includes("produce a VirtualService named default/s")));
 });
 
-Deno.test("manifests: objects that did not change are not sent again, and a file not parsed again", () => {
+Deno.test("manifests: does not resend unchanged objects or reparse unchanged files", () => {
   using conf = new Case({
     "istio/a.yaml": `${GATEWAY}---\n${entry("a", "a.example.com")}`,
     "istio/b.yaml": entry("b", "b.example.com"),
@@ -163,7 +163,7 @@ Deno.test("manifests: objects that did not change are not sent again, and a file
   assertEquals(result.stats.manifests, 3);
 });
 
-Deno.test("manifests: objects are looked at together with what services become", () => {
+Deno.test("manifests: are analysed together with generated objects", () => {
   using conf = new Case({
     "c.yaml":
       "include: [istio/]\nservices: [{ name: ours, ports: ['80/HTTP'], endpoints: [10.0.0.1] }]\n",
@@ -185,14 +185,14 @@ spec:
   ]);
 });
 
-Deno.test("manifests: a snapshot knows its own objects without knowing of other sources", () => {
+Deno.test("manifests: count among a snapshot's local objects", () => {
   using conf = new Case({ "istio/a.yaml": `${GATEWAY}---\n${entry("a", "a.example.com")}` });
   conf.load();
   const own = localCollections(conf.snapshot);
   assertEquals([...own.values()].reduce((sum, { size }) => sum + size, 0), 2);
 });
 
-Deno.test("manifests: what YAML 1.1 reads otherwise is refused, with its place", () => {
+Deno.test("manifests: rejects and locates scalars that YAML 1.1 reads differently", () => {
   const cases = {
     "enabled: yes": "7:14: error: unquoted `yes` is ambiguous: kubectl and Istio read it as true",
     "weight: 010":
@@ -217,7 +217,7 @@ spec:
   }
 });
 
-Deno.test("manifests: in our own files, and in quotes, such scalars are what they look like", () => {
+Deno.test("manifests: accepts ambiguous scalars in quotes and in service files", () => {
   using conf = new Case({
     "c.yaml": "include: [istio/]\nservices: [{ name: no, ports: ['80/HTTP'] }]\n",
     "istio/a.yaml": GATEWAY.replace("{ name: g,", '{ name: g, labels: { a: "yes" },'),
@@ -225,7 +225,7 @@ Deno.test("manifests: in our own files, and in quotes, such scalars are what the
   assertEquals(conf.load().findings, []);
 });
 
-Deno.test("manifests: a whole number is a key, written as that number is", () => {
+Deno.test("manifests: accepts an integer key only in canonical form", () => {
   const policy = (key: string) =>
     `apiVersion: security.istio.io/v1
 kind: PeerAuthentication
@@ -238,7 +238,7 @@ spec: { selector: { matchLabels: { app: x } }, portLevelMtls: { ${key}: { mode: 
   assert(conf.said()[0]?.includes("key 8080.0 must be a string"), conf.said()[0]);
 });
 
-Deno.test("manifests: a plain TCP port that another has already is told, of ours or of a manifest [C17]", () => {
+Deno.test("manifests: warns about a TCP port that a service already uses", () => {
   using conf = new Case({
     "c.yaml":
       "include: [istio/]\nservices: [{ name: ours, ports: ['5432/TCP'], endpoints: [10.0.0.1] }]\n",
@@ -254,7 +254,7 @@ Deno.test("manifests: a plain TCP port that another has already is told, of ours
   ]);
 });
 
-Deno.test("manifests: generateName is passed over beside a name, and refused in its place", () => {
+Deno.test("manifests: ignores generateName next to a name and rejects it alone", () => {
   using conf = new Case({ "istio/a.yaml": entry("a-x1, generateName: a-", "a.example.com") });
   assertEquals(conf.load().findings, []);
   const { findings } = conf.load({
@@ -263,14 +263,14 @@ Deno.test("manifests: generateName is passed over beside a name, and refused in 
   assertEquals(findings.map(({ rule }) => rule), ["pinnace/manifest-metadata"]);
 });
 
-Deno.test("manifests: somebody else's kind that ends in List is no list", () => {
+Deno.test("manifests: does not treat a foreign kind ending in List as a list", () => {
   using conf = new Case({
     "istio/a.yaml": "{ apiVersion: example.com/v1, kind: AllowList, spec: {} }\n",
   });
   assertEquals(conf.load().findings.map(({ rule }) => rule), ["pinnace/manifest-kind"]);
 });
 
-Deno.test("manifests: a template that was not filled in is told at its place", () => {
+Deno.test("manifests: locates an unrendered template", () => {
   using conf = new Case({
     "istio/a.yaml": `# {{ x }}\n${entry("{{ .Values.name }}", "a.example.com")}`,
   });

@@ -6,7 +6,7 @@ import { PLAIN_CONVERTER } from "./testdata/plain_converter.ts";
 import { TempFolder } from "./testdata/temp_folder.ts";
 import { runs } from "../scale.ts";
 
-/** What a file may hold: services of these names and this weight, or something broken, or nothing at all. */
+/** The state of a file: valid services with one weight, broken content, or deleted. */
 type Holding =
   | { readonly kind: "services"; readonly names: readonly string[]; readonly weight: number }
   | { readonly kind: "broken"; readonly text: string }
@@ -41,7 +41,7 @@ function textOf({ names, weight }: Holding & { kind: "services" }): string {
   return `services:${items.length === 0 ? " []" : ""}\n${items.join("")}`;
 }
 
-/** Names of a file's services with the weight that says which content they are of. */
+/** Maps service names to the weight that identifies the file version they came from. */
 type Content = ReadonlyMap<string, number>;
 
 const contentOf = ({ names, weight }: Holding & { kind: "services" }): Content =>
@@ -58,7 +58,7 @@ function effectiveOf(reader: ConfigReader): Map<string, Content> {
 
 const show = (content: Content | undefined) => [...content ?? []].sort().join(" ");
 
-Deno.test("load: whatever happens to files, each has in effect what it holds or what it had, and changes add up", () => {
+Deno.test("load: under random edits, serves current or last good content and consistent deltas", () => {
   fc.assert(
     fc.property(fc.array(step, { minLength: 1, maxLength: 12 }), (steps) => {
       using folder = new TempFolder();
@@ -84,7 +84,7 @@ Deno.test("load: whatever happens to files, each has in effect what it holds or 
         const wasDeferring = deferring;
         deferring = result.findings.some(({ rule }) => rule === "config/removal-deferred");
         if (deferring) assert(!result.ok, "only an error defers a removal");
-        // A deferred service is in effect beside the content of its former file.
+        // A deferred service stays in effect alongside the content of its former file.
         if (result.ok || !(deferring || wasDeferring)) checkFiles(now, before, effectiveOf(reader));
         checkNoLoss(now, before, effectiveOf(reader));
         const loaded = reader.services.map(({ record }) => `${record.name} ${record.version}`);
@@ -103,11 +103,13 @@ Deno.test("load: whatever happens to files, each has in effect what it holds or 
 function apply(sent: Map<string, string>, { changes, full }: LoadResult): void {
   if (full) sent.clear();
   const change = changes.find(({ kind }) => kind === "Service");
-  change?.removed.forEach((name) => assert(sent.delete(name), `${name} was never there`));
+  change?.removed.forEach((name) =>
+    assert(sent.delete(name), `${name} was removed but never sent`)
+  );
   change?.names.forEach((name, index) => sent.set(name, change.versions[index]!));
 }
 
-/** A service that was in effect stays so while any file still defines it. */
+/** Asserts that a service stays in effect while any file still defines it. */
 function checkNoLoss(
   now: ReadonlyMap<string, Holding>,
   before: ReadonlyMap<string, Content>,
@@ -135,7 +137,7 @@ function checkFiles(
     else {
       const holds = contentOf(holding);
       assert(is === show(holds) || is === was, `${file}: ${is}, not ${show(holds)} or ${was}`);
-      // Nobody else claims, now or by what is in effect, what it holds: then it is in effect.
+      // Content must be in effect unless another file claims a name, on disk or in effect.
       const others = [
         ...good.filter(([other]) => other !== file).flatMap(([, { names }]) => names),
         ...[...before].filter(([other]) => other !== file).flatMap(([, had]) => [...had.keys()]),

@@ -5,7 +5,7 @@ import { TempFolder } from "./testdata/temp_folder.ts";
 import { Case, seedOf, service, services } from "./testdata/load_case.ts";
 import { cpuTime } from "../cpu_time.ts";
 
-Deno.test("load: nothing at the path is a finding, and nothing is usable", () => {
+Deno.test("load: reports a missing config path as unusable", () => {
   using none = new Case({});
   const result = none.load();
   assertEquals([result.ok, result.usable, result.changes.length], [false, false, 0]);
@@ -15,13 +15,13 @@ Deno.test("load: nothing at the path is a finding, and nothing is usable", () =>
   assertEquals(result.watch, [none.folder.at("c.yaml")]);
 });
 
-Deno.test("load: an empty folder is a finding, and nothing is usable", () => {
+Deno.test("load: reports an empty folder as unusable", () => {
   using none = new Case({ "conf/.hidden.yaml": services("a"), "conf/notes.txt": "x" }, "conf");
   assertEquals(none.load().usable, false);
   assertStringIncludes(none.said()[0]!, "folder conf contains no configuration files");
 });
 
-Deno.test("load: a folder stands for its yaml, yml and json files, not for those below or with a dot", () => {
+Deno.test("load: reads a folder's yaml, yml and json files, but no subfolders or dotfiles", () => {
   using conf = new Case({
     "conf/a.yaml": services("a"),
     "conf/b.yml": services("b"),
@@ -35,7 +35,7 @@ Deno.test("load: a folder stands for its yaml, yml and json files, not for those
   assertEquals(conf.reader.services.map(({ file }) => file), ["a.yaml", "b.yml", "c.json"]);
 });
 
-Deno.test("load: settings may be spread over the files of a folder, but each stands in one", () => {
+Deno.test("load: settings can be split across files, but each appears only once", () => {
   using conf = new Case({
     "conf/a.yaml": "instance: edge\n",
     "conf/b.yaml": "defaults: { namespace: shop }\n",
@@ -47,7 +47,7 @@ Deno.test("load: settings may be spread over the files of a folder, but each sta
 
   conf.folder.write("conf/d.yaml", `instance: other\n${services("d")}`);
   assertEquals(conf.names(), ["c"]);
-  assertEquals(conf.last?.settings?.instance, "edge", "the last good one stays");
+  assertEquals(conf.last?.settings?.instance, "edge", "keeps the last good value");
   assertEquals(
     conf.said(),
     [
@@ -64,13 +64,13 @@ Deno.test("load: settings may be spread over the files of a folder, but each sta
 
 const BROKEN: Readonly<Record<string, { content: string | Uint8Array; says: RegExp }>> = {
   "is empty": { content: "", says: /^b\.yaml: error: file is empty.*services: \[\]/ },
-  "holds comments alone": { content: "# nothing\n", says: /file is empty/ },
-  "holds null": { content: "---\n", says: /file is empty/ },
+  "contains only comments": { content: "# nothing\n", says: /file is empty/ },
+  "contains null": { content: "---\n", says: /file is empty/ },
   "is a list": {
     content: "- name: b\n",
     says: /must be a mapping, not a list; add `services:` above/,
   },
-  "is a text": { content: "hello\n", says: /must be a mapping, not "hello"/ },
+  "is a string": { content: "hello\n", says: /must be a mapping, not "hello"/ },
   "has no services key": {
     content: "{}\n",
     says: /`services` is missing, but the file previously had 1 service/,
@@ -79,11 +79,11 @@ const BROKEN: Readonly<Record<string, { content: string | Uint8Array; says: RegE
     content: "services:\n",
     says: /^b\.yaml:1:1: error: `services` is empty/,
   },
-  "has a key twice": {
+  "has a duplicate key": {
     content: `${services("b")}services: []\n`,
     says: /^b\.yaml:3:1: error: duplicate key in mapping/,
   },
-  "holds two documents": {
+  "contains two documents": {
     content: `${services("b")}---\n${services("x")}`,
     says: /^b\.yaml:4:1: error: file has more than one document that is not an Istio manifest/,
   },
@@ -91,7 +91,7 @@ const BROKEN: Readonly<Record<string, { content: string | Uint8Array; says: RegE
     content: "services:\n\t- name: b\n",
     says: /^b\.yaml:2:1: error: tab characters/,
   },
-  "is cut in a bracket": {
+  "is truncated inside a bracket": {
     content: "services:\n  - { name: bb, ports: [80",
     says: /^b\.yaml:2:\d+: error: .*flow/,
   },
@@ -100,7 +100,7 @@ const BROKEN: Readonly<Record<string, { content: string | Uint8Array; says: RegE
     says: /^b\.yaml:2: error: file is not valid UTF-8; save it as UTF-8/,
   },
   "is UTF-16": { content: new Uint8Array([0xff, 0xfe, 0x61, 0]), says: /is UTF-16, not UTF-8/ },
-  "holds a NUL": {
+  "contains a NUL": {
     content: "services: []\0\n",
     says: /^b\.yaml:1: error: file contains a NUL byte/,
   },
@@ -109,38 +109,38 @@ const BROKEN: Readonly<Record<string, { content: string | Uint8Array; says: RegE
     content: "apiVersion: networking.istio.io/v1\nkind: ServiceEntry\nspec: {}\n",
     says: /`services` is missing, but the file previously had 1 service/,
   },
-  "has a manifest that is wrong": {
+  "has an invalid manifest": {
     content: `${services("b")}---\nkind: Gateway\napiVersion: networking.istio.io/v1\n` +
       "metadata: { name: g }\nspec:\n  servers: []\n  selectr: {}\n",
     says: /^b\.yaml:9:3: error: default\/g: .*selectr.*did you mean selector\?/,
   },
-  "holds a setting": {
+  "contains a setting": {
     content: `${services("b")}listen: []\n`,
     says: /^b\.yaml:3:1: error: `listen` is not allowed here/,
   },
-  "has a service of the wrong form": {
+  "has a malformed service": {
     content: `${services("b", "x")}  - { name: y }\n`,
     says: /^b\.yaml:4:5: error: `ports` is required/,
   },
-  "has a service that a rule refuses": {
+  "has a service that violates a rule": {
     content: `services:\n${service("b")}${service("x", ", labels: { error: so }")}`,
     says: /^b\.yaml:3:\d+: error: default\/x: so \[test\/label\]/,
   },
-  "has an alias in itself": {
+  "has a recursive alias": {
     content: "services: &a [*a]\n",
     says: /an alias refers to a node that contains it/,
   },
-  "is blown up by aliases": {
+  "expands too far through aliases": {
     content: "x0: &x0 [a, a, a, a, a, a, a, a, a, a]\n" +
       Array.from({ length: 9 }, (_, i) => `x${i + 1}: &x${i + 1} [${`*x${i}, `.repeat(10)}]\n`)
         .join(""),
     says: /aliases expand the file to more than/,
   },
-  "is nested too deep": { content: `services: ${"[".repeat(5000)}`, says: /nesting exceeded/ },
+  "is nested too deeply": { content: `services: ${"[".repeat(5000)}`, says: /nesting exceeded/ },
 };
 
 for (const [how, { content, says }] of Object.entries(BROKEN)) {
-  Deno.test(`load: a file that ${how} keeps its last good content while others go on`, () => {
+  Deno.test(`load: a file that ${how} keeps its last good content; others update`, () => {
     using conf = new Case({
       "c.yaml": "include: [a.yaml, b.yaml]\n",
       "a.yaml": services("a"),
@@ -154,11 +154,11 @@ for (const [how, { content, says }] of Object.entries(BROKEN)) {
     assertMatch(conf.said()[0]!, says);
     conf.folder.write("b.yaml", services("d"));
     assertEquals(conf.names(), ["a", "c", "d"]);
-    assertEquals([conf.last?.ok, conf.said()], [true, []], "findings clear when the file is right");
+    assertEquals([conf.last?.ok, conf.said()], [true, []], "findings clear once the file is fixed");
   });
 }
 
-Deno.test("load: of a key that is written at the wrong level it is said where it belongs", () => {
+Deno.test("load: says where a misplaced key belongs", () => {
   using conf = new Case({
     "c.yaml": `services:
   - name: a
@@ -178,7 +178,7 @@ Deno.test("load: of a key that is written at the wrong level it is said where it
   ]);
 });
 
-Deno.test("load: a byte order mark, CRLF, a leading --- and a final ... do no harm", () => {
+Deno.test("load: accepts a byte order mark, CRLF and document markers", () => {
   using conf = new Case({
     "c.yaml":
       "\ufeff---\r\nservices:\r\n  - name: a\r\n    ports: [80]\r\n    prots: []\r\n...\r\n",
@@ -194,7 +194,7 @@ Deno.test("load: a byte order mark, CRLF, a leading --- and a final ... do no ha
   assertEquals(conf.names(), ["a"]);
 });
 
-Deno.test("load: anchors and merge keys work", () => {
+Deno.test("load: supports anchors and merge keys", () => {
   using conf = new Case({
     "c.yaml": "services:\n  - &a { name: a, ports: [80], endpoints: [10.0.0.1] }\n" +
       "  - { <<: *a, name: b }\n",
@@ -202,7 +202,7 @@ Deno.test("load: anchors and merge keys work", () => {
   assertEquals(conf.names(), ["a", "b"]);
 });
 
-Deno.test("load: a file cut off within a line keeps its last good content though it is right YAML", () => {
+Deno.test("load: a file truncated mid-line keeps its last good content even if it parses", () => {
   const whole = "services:\n  - name: a\n    ports: [80]\n  - name: bravo\n    ports: [80]\n";
   using conf = new Case({ "c.yaml": whole });
   assertEquals(conf.names(), ["a", "bravo"]);
@@ -210,10 +210,10 @@ Deno.test("load: a file cut off within a line keeps its last good content though
   assertEquals(conf.names(), ["a", "bravo"]);
   assertStringIncludes(conf.said()[0]!, "file looks truncated");
   conf.folder.write("c.yaml", whole.slice(0, whole.indexOf("  - name: bravo")));
-  assertEquals(conf.names(), ["a"], "ended with a newline it is meant");
+  assertEquals(conf.names(), ["a"], "a trailing newline confirms the content");
 });
 
-Deno.test("load: a file whose last line is not ended, as it was before, is not taken, whatever changed above", () => {
+Deno.test("load: rejects a changed file that lost its trailing newline", () => {
   const text = (port: number, more = "\n") =>
     `services:\n  - name: a\n    ports: [${port}]\n  - name: b\n    ports: [80]${more}`;
   using conf = new Case({ "c.yaml": text(80) });
@@ -225,14 +225,18 @@ Deno.test("load: a file whose last line is not ended, as it was before, is not t
   conf.folder.write("c.yaml", text(81).slice(0, text(81).indexOf("  - name: b") - 1));
   assertEquals([conf.names(), conf.said()], [["a", "b"], unended]);
   conf.folder.write("c.yaml", text(81, "\n    addresses: [192.0.2.1]"));
-  assertEquals([conf.names(), conf.said()], [["a", "b"], unended], "longer ones too");
+  assertEquals([conf.names(), conf.said()], [["a", "b"], unended], "applies to a longer file too");
   conf.folder.write("c.yaml", text(80, ""));
   assertEquals([conf.names(), conf.said()], [["a", "b"], []], "nothing is missing");
   conf.folder.write("c.yaml", text(81, ""));
-  assertEquals([conf.names(), conf.said()], [["a", "b"], []], "it did not end in one before");
+  assertEquals(
+    [conf.names(), conf.said()],
+    [["a", "b"], []],
+    "the previous content had no trailing newline either",
+  );
 });
 
-Deno.test("load: only an explicit empty list empties", () => {
+Deno.test("load: only an explicit empty list removes all services", () => {
   using conf = new Case({ "c.yaml": `instance: x\n${services("a")}` });
   assertEquals(conf.names(), ["a"]);
   conf.folder.write("c.yaml", "instance: x\n");
@@ -245,7 +249,7 @@ Deno.test("load: only an explicit empty list empties", () => {
   ]);
 });
 
-Deno.test("load: a broken file is right from the start of a process too, by the seed", () => {
+Deno.test("load: restores a broken file's services from the seed at startup", () => {
   using before = new Case({
     "c.yaml": "instance: edge\ninclude: [services/]\n",
     "services/a.yaml": services("a1", "a2"),
@@ -269,7 +273,7 @@ Deno.test("load: a broken file is right from the start of a process too, by the 
   assertEquals(after.names(), ["a1", "b", "c"]);
 });
 
-Deno.test("load: with a broken --config file settings and include come from the seed", () => {
+Deno.test("load: restores settings and include from the seed if the main file is broken", () => {
   using before = new Case({
     "c.yaml": `instance: edge\ninclude: [services/]\nlisten: [127.0.0.1:7000]\n${services("main")}`,
     "services/a.yaml": services("a"),
@@ -283,14 +287,14 @@ Deno.test("load: with a broken --config file settings and include come from the 
   assertEquals(after.names(), ["a", "b", "main"]);
   assertEquals(after.last?.settings, before.last?.settings);
   after.folder.write("services/a.yaml", services("a"));
-  assertEquals(after.names(), ["a", "main"], "still so in the loads after the first");
+  assertEquals(after.names(), ["a", "main"], "the seed also applies to later loads");
   assertEquals(after.last?.settings, before.last?.settings);
   after.folder.write("c.yaml", "instance: new\ninclude: []\nservices: []\n");
   assertEquals(after.names(), []);
   assertEquals(after.last?.settings?.instance, "new");
 });
 
-Deno.test("load: whom we dial and who may dial us come from the seed as well", () => {
+Deno.test("load: restores listeners, sinks, sources and peers from the seed", () => {
   const settings = `
 include: [services/, "xds://127.0.0.1:7001"]
 listen: [{ address: "0.0.0.0:7002", tls: server, allow: [a.example] }]
@@ -319,7 +323,7 @@ peers: [{ match: { id: "a*" }, as: grpc, namespaces: [shop] }]
   assertEquals(after.last?.settings?.receive, { ...receive!, address: "127.0.0.1:7004" });
 });
 
-Deno.test("load: a service of the seed that is refused by now is said and left out", () => {
+Deno.test("load: reports and drops a seeded service that fails validation", () => {
   using before = new Case({ "c.yaml": services("a", "b") });
   before.load();
   const seed = seedOf(
@@ -331,14 +335,14 @@ Deno.test("load: a service of the seed that is refused by now is said and left o
   assertStringIncludes(after.said().join("\n"), "default/b: so; it was published earlier");
 });
 
-Deno.test("load: with nothing but broken files and no seed, nothing is usable", () => {
+Deno.test("load: is unusable with only broken files and no seed", () => {
   using conf = new Case({ "c.yaml": "include: [a.yaml]\n", "a.yaml": "services: [" });
   assertEquals(conf.load().usable, false);
   conf.folder.write("a.yaml", services());
-  assertEquals(conf.load().usable, true, "but an explicit empty list is");
+  assertEquals(conf.load().usable, true, "an explicit empty list is usable");
 });
 
-Deno.test("load: a file that is gone takes its services along; a folder or file out of reach does not", () => {
+Deno.test("load: removes a deleted file's services but keeps those of a missing include", () => {
   using conf = new Case({
     "c.yaml": "include: [services/, single.yaml, 'teams/*/s.yaml']\n",
     "services/a.yaml": services("a"),
@@ -362,12 +366,12 @@ Deno.test("load: a file that is gone takes its services along; a folder or file 
     "c.yaml:1:22: error: single.yaml does not exist [config/include]",
     "c.yaml:1:35: error: teams/*/s.yaml does not exist [config/include]",
   ]);
-  assertEquals(conf.reader.hasChanged(), false, "what is out of reach is no change at each poll");
+  assertEquals(conf.reader.hasChanged(), false, "a missing include is not a change");
   conf.folder.write("c.yaml", `include: []\n${services()}`);
-  assertEquals(conf.names(), [], "taken out of `include` they go");
+  assertEquals(conf.names(), [], "removing the entries removes their services");
 });
 
-Deno.test("load: a file named twice, or --config's own, is read once", () => {
+Deno.test("load: reads a file once even if several entries match it", () => {
   using conf = new Case({
     "c.yaml": `include: ["*.yaml", a.yaml, "**/a.yaml"]\n${services("main")}`,
     "a.yaml": services("a"),
@@ -377,13 +381,13 @@ Deno.test("load: a file named twice, or --config's own, is read once", () => {
   assertEquals(conf.last?.stats.files, 3);
 });
 
-Deno.test("load: an entry of include that holds nothing is a warning", () => {
+Deno.test("load: warns about an include entry that matches no files", () => {
   using conf = new Case({ "c.yaml": `include: ["none*.yaml"]\n${services("a")}` });
   assertEquals(conf.load().ok, true);
   assertEquals(conf.said(), ["c.yaml:1:11: warning: none*.yaml matches no files [config/include]"]);
 });
 
-Deno.test("load: the same service in two files is an error at both, and both keep what was good", () => {
+Deno.test("load: reports a duplicate service in both files and keeps their last good content", () => {
   using conf = new Case({
     "c.yaml": "include: [a.yaml, b.yaml]\n",
     "a.yaml": services("a"),
@@ -402,7 +406,7 @@ Deno.test("load: the same service in two files is an error at both, and both kee
   assertEquals(conf.last?.ok, true);
 });
 
-Deno.test("load: the same host in one namespace, and the same alias, are conflicts; in two namespaces they are not", () => {
+Deno.test("load: hosts conflict within a namespace, aliases across namespaces", () => {
   const host = (name: string, namespace: string, more = "") =>
     `  - { name: ${name}, namespace: ${namespace}, hosts: [api.example], ports: [80]${more} }\n`;
   using conf = new Case({
@@ -423,7 +427,7 @@ Deno.test("load: the same host in one namespace, and the same alias, are conflic
   assert(conf.said().some((line) => line.includes("use the name x")), conf.said().join("\n"));
 });
 
-Deno.test("load: a conflict within a file is that file's own error", () => {
+Deno.test("load: a conflict within a file affects only that file", () => {
   using conf = new Case({
     "c.yaml": "include: [a.yaml, b.yaml]\n",
     "a.yaml": services("a"),
@@ -436,7 +440,7 @@ Deno.test("load: a conflict within a file is that file's own error", () => {
   assertMatch(conf.said()[1]!, /^b\.yaml:4:5: error: default\/x: .*item 1 in this file/);
 });
 
-Deno.test("load: a file sent back for a conflict draws in whoever took what it still has", () => {
+Deno.test("load: reverting a file also reverts files that took over its services", () => {
   using conf = new Case({
     "c.yaml": "include: [a.yaml, b.yaml, c2.yaml]\n",
     "a.yaml": services("moved"),
@@ -444,14 +448,14 @@ Deno.test("load: a file sent back for a conflict draws in whoever took what it s
     "c2.yaml": services("c"),
   });
   conf.load();
-  conf.folder.write("a.yaml", services("c")); // gives up `moved`, but is in conflict with c2
-  conf.folder.write("b.yaml", services("b", "moved")); // took it over
+  conf.folder.write("a.yaml", services("c")); // Drops `moved`, but conflicts with c2.yaml.
+  conf.folder.write("b.yaml", services("b", "moved")); // Takes over `moved`.
   assertEquals(conf.names(), ["b", "c", "moved"]);
   assertEquals(conf.last?.kept, ["a.yaml", "b.yaml"]);
   assertStringIncludes(conf.said().join("\n"), "the last good content of a.yaml");
 });
 
-Deno.test("load: two files that are in conflict from the start have neither in effect, and others go on", () => {
+Deno.test("load: skips both files of a conflict at startup and loads the rest", () => {
   using conf = new Case({
     "c.yaml": "include: [a.yaml, b.yaml, d.yaml]\n",
     "a.yaml": services("a", "x"),
@@ -462,7 +466,7 @@ Deno.test("load: two files that are in conflict from the start have neither in e
   assertEquals([conf.last?.ok, conf.last?.usable], [false, true]);
 });
 
-Deno.test("load: defaults reach included files, and a change of them changes every service", () => {
+Deno.test("load: defaults apply to included files, and changing them updates services", () => {
   using conf = new Case({
     "c.yaml": "defaults: { namespace: one, domain: corp }\ninclude: [a.yaml]\n",
     "a.yaml": services("a"),
@@ -476,7 +480,7 @@ Deno.test("load: defaults reach included files, and a change of them changes eve
   assertEquals(conf.last?.changes[0]?.removed, ["one/a"]);
 });
 
-Deno.test("load: defaults of a --config file that is sent back do not reach other files", () => {
+Deno.test("load: defaults from a rejected main file do not apply to other files", () => {
   using conf = new Case({
     "c.yaml": `defaults: { namespace: one }\ninclude: [a.yaml]\n${services("main")}`,
     "a.yaml": services("a"),
@@ -495,7 +499,7 @@ Deno.test("load: defaults of a --config file that is sent back do not reach othe
   assertEquals(conf.reader.services.map(({ name }) => name), ["one/main", "one/a", "one/b"]);
 });
 
-Deno.test("load: only what changed is parsed, converted and sent", () => {
+Deno.test("load: parses, converts and sends only what changed", () => {
   let conversions = 0;
   const converter = {
     ...PLAIN_CONVERTER,
@@ -518,7 +522,7 @@ Deno.test("load: only what changed is parsed, converted and sent", () => {
   assertEquals(reader.load().stats.filesParsed, 0);
 });
 
-Deno.test("load: a change says names, versions and bodies of what is new, and what is gone", () => {
+Deno.test("load: a change carries names, versions, bodies and removals", () => {
   using conf = new Case({ "c.yaml": services("a", "b") });
   const first = conf.load();
   assertEquals(first.full, true);
@@ -535,7 +539,7 @@ Deno.test("load: a change says names, versions and bodies of what is new, and wh
   }
 });
 
-Deno.test("load: a file larger than the limit is not read", () => {
+Deno.test("load: does not read a file over the size limit", () => {
   using conf = new Case({ "c.yaml": "include: [a.yaml, big.yaml]\n", "a.yaml": services("a") });
   const big = conf.folder.write("big.yaml", "");
   Deno.truncateSync(big, 50 * 1024 * 1024);
@@ -552,28 +556,28 @@ Deno.test("load: a file larger than the limit is not read", () => {
   assertStringIncludes(conf.said()[0]!, "the limit is 1 KiB");
 });
 
-Deno.test("load: a --config file of 50 MB is a finding", () => {
+Deno.test("load: rejects a 50 MB main file", () => {
   using conf = new Case({ "c.yaml": "" });
   Deno.truncateSync(conf.folder.at("c.yaml"), 50_000_000);
   assertEquals(conf.load().usable, false);
   assertStringIncludes(conf.said()[0]!, "file is 47.7 MiB; the limit is 32 MiB");
 });
 
-Deno.test("load: what is no file is not waited for", () => {
+Deno.test("load: does not block on a FIFO", () => {
   using conf = new Case({ "c.yaml": "include: [pipe]\n" + services("a") });
   new Deno.Command("mkfifo", { args: [conf.folder.at("pipe")] }).outputSync();
   conf.load();
   assertMatch(conf.said()[0]!, /pipe.*is not a regular file/);
 });
 
-Deno.test("load: a link to nowhere is a finding", () => {
+Deno.test("load: reports a dangling symlink", () => {
   using conf = new Case({ "services/a.yaml": services("a"), "c.yaml": "include: [services/]\n" });
   Deno.symlinkSync("nowhere.yaml", conf.folder.at("services/b.yaml"));
   assertEquals(conf.names(), ["a"]);
   assertEquals(conf.said(), ["services/b.yaml: error: file does not exist [config/read]"]);
 });
 
-Deno.test("load: thousands of equal findings are counted, not listed", () => {
+Deno.test("load: summarizes thousands of identical findings", () => {
   using conf = new Case({
     "c.yaml": "services:\n" +
       Array.from({ length: 3000 }, (_, i) => service(`s${i}`, ", labels: { warning: hm }")).join(
@@ -585,7 +589,7 @@ Deno.test("load: thousands of equal findings are counted, not listed", () => {
   assertEquals(findings.at(-1)?.message, "2950 more from this rule");
 });
 
-Deno.test("load: a variable that is not set is an error, and settings keep variables unexpanded", () => {
+Deno.test("load: rejects an unset variable and keeps variables unexpanded in settings", () => {
   using conf = new Case({
     "c.yaml": 'sinks: [{ address: "${SET}.example:1", headers: { x: "${SET}" } }]\n',
   });
@@ -600,7 +604,7 @@ Deno.test("load: a variable that is not set is an error, and settings keep varia
   ]);
 });
 
-Deno.test("load: hasChanged sees a new file, a file that is gone, and other content", () => {
+Deno.test("load: hasChanged detects added, deleted and edited files", () => {
   using conf = new Case({ "c.yaml": "include: [s/]\n", "s/a.yaml": services("a") });
   conf.load();
   assertEquals(conf.reader.hasChanged(), false);
@@ -620,7 +624,7 @@ Deno.test("load: hasChanged sees a new file, a file that is gone, and other cont
   assertEquals(conf.reader.hasChanged(), false);
 });
 
-Deno.test("load: a file that holds too many values for its parser is refused unparsed", () => {
+Deno.test("load: rejects a file with too many values before parsing it", () => {
   using conf = new Case({ "c.yaml": `services: [${"a,".repeat(6_100_000)}a]\n` });
   const { stats, usable } = conf.load();
   assertEquals([usable, conf.said()], [false, [
@@ -630,10 +634,10 @@ Deno.test("load: a file that holds too many values for its parser is refused unp
   assert(stats.totalMs < 2000, `${stats.totalMs} ms`);
 });
 
-Deno.test("load: files that are too large together are refused one by one", () => {
+Deno.test("load: rejects files once the total size limit is exceeded", () => {
   using conf = new Case({ "c.yaml": "include: [s/]\n", "s/a.yaml": services("a") });
   for (const name of ["b", "c", "d", "e", "f"]) {
-    Deno.truncateSync(conf.folder.write(`s/${name}.yaml`, ""), 30 * 1024 * 1024); // of NULs
+    Deno.truncateSync(conf.folder.write(`s/${name}.yaml`, ""), 30 * 1024 * 1024); // The file contains only NUL bytes.
   }
   assertEquals(conf.names(), ["a"]);
   const said = conf.said();
@@ -646,7 +650,7 @@ Deno.test("load: files that are too large together are refused one by one", () =
   assertEquals(conf.reader.hasChanged(), false);
 });
 
-Deno.test("load: after a thousand services with errors the rest of a file is not read", () => {
+Deno.test("load: stops reading a file after 1000 invalid services", () => {
   using conf = new Case({ "c.yaml": `services: [${"a, ".repeat(5000)}a]\n` });
   const { findings } = conf.load();
   assertEquals(findings.length, 52);

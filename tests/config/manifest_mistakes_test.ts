@@ -1,4 +1,4 @@
-/** What is said of documents that are no manifests, though they were meant to be. */
+/** Tests the findings for documents that were meant to be manifests but are malformed. */
 import { assertEquals } from "@std/assert";
 import { Case } from "./testdata/manifest_case.ts";
 
@@ -12,7 +12,7 @@ const KINDS = "supported kinds: ServiceEntry, WorkloadEntry, WorkloadGroup, Virt
   "DestinationRule, Gateway, Sidecar, EnvoyFilter, ProxyConfig, AuthorizationPolicy, " +
   "PeerAuthentication, RequestAuthentication, Telemetry, WasmPlugin, TrafficExtension";
 
-Deno.test("manifests: of a kind that is not said, or written otherwise, it is told what to write", () => {
+Deno.test("manifests: suggests a fix for a missing, misspelled or unsupported kind", () => {
   const api = "apiVersion: networking.istio.io/v1\n";
   const cases: [string, string][] = [
     [
@@ -44,11 +44,11 @@ Deno.test("manifests: of a kind that is not said, or written otherwise, it is to
   ]);
 });
 
-Deno.test("manifests: a file with services is ours, whatever keys it has besides", () => {
+Deno.test("manifests: treats a file with a services key as a service file", () => {
   assertEquals(said("kind: x\nservices: []\n"), ["unknown key `kind`; valid keys: services"]);
 });
 
-Deno.test("manifests: a list has items, and no other keys than a list has", () => {
+Deno.test("manifests: a list requires items and rejects unknown keys", () => {
   for (const kind of ["List", "VirtualServiceList"]) {
     assertEquals(said(`apiVersion: v1\nkind: ${kind}\n`), [
       "`items` must be a list, not nothing; for an empty list, write `items: []`",

@@ -1,9 +1,9 @@
-/** Values of manifests that JSON, or the wire, does not tell apart. */
+/** Tests manifest values that JSON or the wire format cannot distinguish. */
 import { assert, assertEquals } from "@std/assert";
 import { CatalogueBuilder } from "../../lib/view/catalogue.ts";
 import { Case, entry } from "./testdata/manifest_case.ts";
 
-Deno.test("manifests: an edit that JSON could not show is read, and not taken for what was there", () => {
+Deno.test("manifests: detects edits between values that JSON cannot distinguish", () => {
   const plugin = (value: string) =>
     `apiVersion: extensions.istio.io/v1alpha1
 kind: WasmPlugin
@@ -26,7 +26,7 @@ spec: { url: "oci://example.com/p:v1", sha256: "${
   assert(before.join() !== sent().join(), "the sign is sent");
 });
 
-Deno.test("manifests: weight 0 is told, and Istio gets the object as it was written", () => {
+Deno.test("manifests: warns about weight 0 and sends the object to Istio unchanged", () => {
   const spec = (weight: string) =>
     `  endpoints: [{ address: 192.0.2.1${weight} }, { address: 192.0.2.2 }]\n`;
   const text = (weight: string) =>
@@ -46,7 +46,7 @@ Deno.test("manifests: weight 0 is told, and Istio gets the object as it was writ
   assertEquals(clients(), ["192.0.2.1", "192.0.2.2"]);
 });
 
-Deno.test("manifests: a service whose endpoints all have weight 0 has none, nor has one that selects such", () => {
+Deno.test("manifests: clients get no endpoints if all inline or selected weights are 0", () => {
   const workload = (weight: string) =>
     `---
 apiVersion: networking.istio.io/v1

@@ -4,7 +4,7 @@ import { ConfigReader } from "../../lib/config/load.ts";
 import { PLAIN_CONVERTER } from "./testdata/plain_converter.ts";
 import { TempFolder } from "./testdata/temp_folder.ts";
 
-/** A configuration of the files `a`, `b` and `c`, loaded once. */
+/** Loads a config that includes the files `a`, `b` and `c`. */
 function loaded(folder: TempFolder) {
   const write = (name: string, port: number) =>
     folder.write(`more/${name}.yaml`, `services: [{ name: ${name}, ports: [${port}] }]\n`);
@@ -22,7 +22,7 @@ function replacing<K extends keyof typeof Deno>(key: K, by: typeof Deno[K]): Dis
   return { [Symbol.dispose]: () => void (Deno[key] = real) };
 }
 
-Deno.test("read ahead: the next load reads only what differed, the one after it everything", () => {
+Deno.test("read-ahead: the next load reads only changed files, the one after reads all", () => {
   using folder = new TempFolder();
   const { reader, write, changed } = loaded(folder);
   write("a", 81);
@@ -35,10 +35,10 @@ Deno.test("read ahead: the next load reads only what differed, the one after it 
   assertEquals([changed(), read.splice(0)], [["more/a.yaml"], ["a.yaml"]]);
   assertEquals([changed(), read.splice(0).length], [[], 4]);
   for (let edit = 0; edit < 50; edit++) reader.readAhead();
-  assertEquals(read.length, 8, "a storm of edits is not read ahead");
+  assertEquals(read.length, 8, "a burst of edits does not trigger repeated reads");
 });
 
-Deno.test("read ahead: what happens before the load is in it, though no event told of it", () => {
+Deno.test("read-ahead: the load includes later changes that raised no event", () => {
   using folder = new TempFolder();
   const { reader, write, changed } = loaded(folder);
   reader.readAhead();
@@ -48,7 +48,7 @@ Deno.test("read ahead: what happens before the load is in it, though no event to
   assertEquals(changed(), ["more/a.yaml", "more/d.yaml", "more/b.yaml"]);
 });
 
-Deno.test("read ahead: content decides where a file system keeps no times (F5)", () => {
+Deno.test("read-ahead: compares content if the file system has no timestamps", () => {
   using folder = new TempFolder();
   const { statSync } = Deno;
   using _ = replacing("statSync", (path) => ({ ...statSync(path), mtime: null, ctime: null }));

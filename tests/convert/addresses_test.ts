@@ -14,7 +14,7 @@ const ipv4 = fc.tuple(octet, octet, octet, octet).map((octets) => octets.join(".
 const ipv6 = fc.array(fc.nat(0xffff), { minLength: 8, maxLength: 8 })
   .map((groups) => ipaddr.fromByteArray(groups.flatMap((g) => [g >> 8, g & 255])).toString());
 
-Deno.test("addresses: every address that is one has a range of itself alone", () => {
+Deno.test("addresses: a single address has a range of one", () => {
   fc.assert(fc.property(fc.oneof(ipv4, ipv6), (address) => {
     assert(isAddress(address), address);
     const { first, last } = toRange(address)!;
@@ -22,7 +22,7 @@ Deno.test("addresses: every address that is one has a range of itself alone", ()
   }));
 });
 
-Deno.test("addresses: a prefix holds exactly the addresses that ipaddr.js says", () => {
+Deno.test("addresses: prefix ranges agree with ipaddr.js", () => {
   const pair = fc.oneof(
     fc.tuple(ipv4, fc.nat(32), ipv4, fc.boolean()),
     fc.tuple(ipv6, fc.nat(128), ipv6, fc.boolean()),
@@ -38,7 +38,7 @@ Deno.test("addresses: a prefix holds exactly the addresses that ipaddr.js says",
   }));
 });
 
-/** The address with the first bit after the prefix flipped, or the last bit of it. */
+/** Flips the first bit after the prefix, or the last bit of a full-length prefix. */
 function flipBit(address: string, bits: number): string {
   const bytes = ipaddr.parse(address).toByteArray();
   const at = Math.min(bits, bytes.length * 8 - 1);
@@ -46,12 +46,12 @@ function flipBit(address: string, bits: number): string {
   return ipaddr.fromByteArray(bytes).toString();
 }
 
-Deno.test("addresses: the families never meet", () => {
+Deno.test("addresses: IPv4 and IPv6 ranges never overlap", () => {
   const [four, six] = [toRange("0.0.0.0/0")!, toRange("::/0")!];
   assert(four.last < six.first || six.last < four.first);
 });
 
-Deno.test("addresses: whatever is an address has a range, zones and all", () => {
+Deno.test("addresses: every valid address has a range, even with a zone", () => {
   const odd = [...ADDRESSES, "fe80::1%a%b", "::ffff:1.2.3.4%z", "1::1.2.3.4"];
   assert(odd.some(isAddressOrPrefix) && !odd.every(isAddressOrPrefix));
   for (const text of odd) {

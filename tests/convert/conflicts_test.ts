@@ -8,17 +8,17 @@ function rulesAndServices(...services: Parameters<typeof conflicts>[0]) {
   return conflicts(services).map(({ rule, what, claimants }) => [rule, what, ...claimants]);
 }
 
-Deno.test("conflicts: none between services that share nothing", () => {
+Deno.test("conflicts: finds none between unrelated services", () => {
   assertEquals(rulesAndServices(service({ name: "a" }), service({ name: "b" })), []);
 });
 
-Deno.test("conflicts: one name in one namespace", () => {
+Deno.test("conflicts: detects a duplicate name within a namespace", () => {
   const [a, b] = [service({ hosts: ["a.example.com"] }), service({ hosts: ["b.example.com"] })];
   assertEquals(rulesAndServices(a, b), [["pinnace/same-name", "default/orders", 0, 1]]);
   assertEquals(rulesAndServices(a, { ...b, namespace: "shop" }), []);
 });
 
-Deno.test("conflicts: one host in one namespace, whatever the capitals", () => {
+Deno.test("conflicts: detects a duplicate host within a namespace, ignoring case", () => {
   const a = service({ name: "a", hosts: ["x.example.com", "api.example.com"] });
   const b = service({ name: "b", hosts: ["API.example.com"] });
   assertEquals(rulesAndServices(a, b, service({ name: "c" })), [
@@ -27,7 +27,7 @@ Deno.test("conflicts: one host in one namespace, whatever the capitals", () => {
   assertEquals(rulesAndServices(a, { ...b, namespace: "shop" }), []);
 });
 
-Deno.test("conflicts: one alias, in any namespace, and an alias that is another's host", () => {
+Deno.test("conflicts: detects an alias that matches another alias or host", () => {
   const a = service({ name: "a", aliases: ["pay"] });
   const b = service({ name: "b", namespace: "shop", aliases: ["Pay"] });
   const c = service({ name: "c", hosts: ["pay"] });
@@ -36,7 +36,7 @@ Deno.test("conflicts: one alias, in any namespace, and an alias that is another'
   assertEquals(rulesAndServices(service({ aliases: ["x"], hosts: ["x"] })), []);
 });
 
-Deno.test("conflicts: everyone involved is named, once", () => {
+Deno.test("conflicts: lists each claimant once", () => {
   const services = Array.from({ length: 4 }, () => service({ aliases: ["a", "a"] }));
   const found = rulesAndServices(...services);
   assertEquals(found.map(([rule]) => rule), [
@@ -47,7 +47,7 @@ Deno.test("conflicts: everyone involved is named, once", () => {
   for (const [, , ...indexes] of found) assertEquals(indexes, [0, 1, 2, 3]);
 });
 
-fullTest("conflicts: 100,000 services are looked at in a moment, alike or not", () => {
+fullTest("conflicts: checks 100,000 distinct or identical services quickly", () => {
   const claims = (i: number, alias: string) => ({
     name: `s${i}`,
     namespace: "default",

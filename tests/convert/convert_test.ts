@@ -11,7 +11,7 @@ function resource(parts: Partial<Service> = {}) {
   return resource;
 }
 
-Deno.test("convert: a resource is an MCP resource with a ServiceEntry in it", () => {
+Deno.test("convert: wraps the ServiceEntry in an MCP resource", () => {
   const { name, version, bytes } = resource({ labels: { a: "b" }, annotations: { c: "d" } });
   assertEquals(name, "default/orders");
   const { metadata, body } = mcpResourceCodec.decode(bytes);
@@ -26,7 +26,7 @@ Deno.test("convert: a resource is an MCP resource with a ServiceEntry in it", ()
   assertEquals(serviceEntryCodec.decode(body!.value).hosts, ["orders.default.svc.cluster.local"]);
 });
 
-Deno.test("convert: equal services give equal bytes, in whichever order their maps were written", () => {
+Deno.test("convert: map order does not affect the bytes", () => {
   const one = resource({
     labels: { a: "1", b: "2", "10": "x", "9": "y" },
     annotations: { c: "", d: "" },
@@ -40,7 +40,7 @@ Deno.test("convert: equal services give equal bytes, in whichever order their ma
   assertEquals(other, one);
 });
 
-Deno.test("convert: the bytes of a service are these, on every instance and in every release", () => {
+Deno.test("convert: the bytes are stable across instances and releases", () => {
   const { bytes, version } = resource({ labels: { a: "b" } });
   assertEquals(version, "492c2cce7ddea4b9");
   assertEquals(
@@ -55,7 +55,7 @@ Deno.test("convert: the bytes of a service are these, on every instance and in e
   );
 });
 
-Deno.test("convert: what a sink would treat otherwise has another version", () => {
+Deno.test("convert: every change visible to a sink changes the version", () => {
   const versions = [
     {},
     { endpoints: [endpoint({ weight: 2 })] },
@@ -78,11 +78,11 @@ Deno.test("convert: what a sink would treat otherwise has another version", () =
   for (const version of versions) assert(/^[0-9a-f]{16}$/.test(version), version);
 });
 
-Deno.test("convert: aliases are no part of a ServiceEntry", () => {
+Deno.test("convert: aliases do not affect the ServiceEntry", () => {
   assertEquals(resource({ aliases: ["x"] }), resource());
 });
 
-Deno.test("convert: an error keeps a service back, a warning does not", () => {
+Deno.test("convert: an error suppresses the resource, a warning does not", () => {
   const refused = convertService(service({ hosts: ["*"] }));
   assertEquals(refused.resource, undefined);
   assertEquals(refused.findings.map(({ severity }) => severity), ["error"]);
@@ -91,7 +91,7 @@ Deno.test("convert: an error keeps a service back, a warning does not", () => {
   assertEquals(warned.findings.map(({ severity }) => severity), ["warning"]);
 });
 
-Deno.test("convert: findings say which service, and where in it", () => {
+Deno.test("convert: findings name the service and the path", () => {
   const { findings } = convertService(
     service({
       endpoints: [endpoint({ address: "10.0.0.2" }), endpoint({ ports: { "no-such": 1 } })],
@@ -107,12 +107,12 @@ Deno.test("convert: findings say which service, and where in it", () => {
   }]);
 });
 
-Deno.test("convert: of two findings about one thing the one that says less is left out", () => {
+Deno.test("convert: drops the less specific of two overlapping findings", () => {
   const { findings } = convertService(service({ hosts: ["*example.com"] }));
   assertEquals(findings.map(({ rule }) => rule), ["pinnace/partial-wildcard"]);
 });
 
-Deno.test("convert: a value that the wire cannot hold is a finding, not an exception", () => {
+Deno.test("convert: reports an unencodable value instead of throwing", () => {
   for (
     const parts of [
       { endpoints: [endpoint({ weight: 2 ** 32 })] },
@@ -128,7 +128,7 @@ Deno.test("convert: a value that the wire cannot hold is a finding, not an excep
   }
 });
 
-Deno.test("convert: a name that Kubernetes would not take is refused, with one that it would", () => {
+Deno.test("convert: rejects an invalid Kubernetes name and suggests a valid one", () => {
   const { resource, findings } = convertService(service({ name: "providers:com.test.Api" }));
   assertEquals(resource, undefined);
   const { rule, hint, path } = findings.find(({ rule }) => rule === "pinnace/name")!;
@@ -136,7 +136,7 @@ Deno.test("convert: a name that Kubernetes would not take is refused, with one t
   assert(hint!.includes("providers-com.test.api"), hint);
 });
 
-Deno.test("convert: a namespace that Kubernetes would not take is refused, with one that it would", () => {
+Deno.test("convert: rejects an invalid namespace and suggests a valid one", () => {
   const { resource, findings } = convertService(service({ namespace: "My.Shop" }));
   assertEquals(resource, undefined);
   const [finding] = findings;
@@ -144,7 +144,7 @@ Deno.test("convert: a namespace that Kubernetes would not take is refused, with 
   assert(finding!.hint!.includes("my-shop"), finding!.hint);
 });
 
-Deno.test("convert: what a person wrote is quoted in short, however long it is", () => {
+Deno.test("convert: truncates long values in findings", () => {
   for (const long of ["a".repeat(100_000), `a${"-".repeat(1_000_000)}a`, ".".repeat(100_000)]) {
     const { findings } = convertService(service({
       name: long,
@@ -165,7 +165,7 @@ Deno.test("convert: what a person wrote is quoted in short, however long it is",
   }
 });
 
-Deno.test("convert: what is left out of a service is left out of its version too", () => {
+Deno.test("convert: dropped labels do not affect the version", () => {
   assertEquals(
     resource({ labels: { "a:b": "x" }, endpoints: [endpoint({ labels: { v: "1:2" } })] }),
     resource(),
@@ -173,13 +173,13 @@ Deno.test("convert: what is left out of a service is left out of its version too
   assertNotEquals(resource({ labels: { a: "x" } }), resource());
 });
 
-Deno.test("convert: the service itself is not touched", () => {
+Deno.test("convert: does not mutate the service", () => {
   const frozen = Object.freeze(service({ labels: Object.freeze({ "a:b": "x" }) }));
   convertService(frozen);
   assertEquals(frozen.labels, { "a:b": "x" });
 });
 
-Deno.test("convert: a targetPort is said to Istios that do not know it, in the ports of the endpoints", () => {
+Deno.test("convert: copies targetPort to endpoint ports for older Istio versions", () => {
   const ports = [
     { name: "grpc", number: 443, protocol: "GRPC", targetPort: 8443 },
     { name: "http", number: 80, protocol: "HTTP" },

@@ -15,7 +15,7 @@ function found(...services: Service[]): number[] {
   return checkAcrossServices(services).map(({ service }) => service);
 }
 
-Deno.test("together: two TCP services on a port, neither with an address", () => {
+Deno.test("cross-service checks: warns if two TCP services without addresses share a port", () => {
   const findings = checkAcrossServices([tcp("a"), tcp("b"), tcp("c", {}, 3306)]);
   assertEquals(findings.length, 1);
   const [{ service, finding }] = findings as [typeof findings[0] & object];
@@ -25,16 +25,16 @@ Deno.test("together: two TCP services on a port, neither with an address", () =>
   assert(finding.message.includes("default/a"), finding.message);
 });
 
-Deno.test("together: addresses that overlap, and such as do not", () => {
+Deno.test("cross-service checks: only overlapping addresses clash", () => {
   const [a, b] = [tcp("a", { addresses: ["10.0.0.0/8"] }), tcp("b", { addresses: ["10.1.2.3"] })];
   assertEquals(found(a, b), [1]);
   assertEquals(found(b, a), [0]);
   assertEquals(found(a, tcp("c", { addresses: ["11.0.0.1", "2001:db8::1"] })), []);
-  assertEquals(found(a, tcp("c")), [], "an address and none are two listeners");
+  assertEquals(found(a, tcp("c")), [], "a service without addresses has its own listener");
   assertEquals(found(tcp("x", { addresses: ["::/0"] }), tcp("y", { addresses: ["::1"] })), [1]);
 });
 
-Deno.test("together: TLS and HTTP name their host, so they share a port", () => {
+Deno.test("cross-service checks: TLS and HTTP services can share a port", () => {
   for (const protocol of ["HTTP", "GRPC", "TLS", "HTTPS", "tls"]) {
     const ports = [{ name: "p", number: 443, protocol }];
     assertEquals(found(service({ name: "a", ports }), service({ name: "b", ports })), []);
@@ -45,7 +45,7 @@ Deno.test("together: TLS and HTTP name their host, so they share a port", () => 
   }
 });
 
-Deno.test("together: services that no namespace sees both of do not meet", () => {
+Deno.test("cross-service checks: services clash only if some namespace sees both", () => {
   const own = (name: string, namespace: string) => tcp(name, { namespace, exportTo: ["."] });
   assertEquals(found(own("a", "one"), own("b", "two")), []);
   assertEquals(found(own("a", "one"), own("b", "one")), [1]);
@@ -55,17 +55,17 @@ Deno.test("together: services that no namespace sees both of do not meet", () =>
   assertEquals(found(tcp("a", { exportTo: ["~"] }), tcp("b"), tcp("c", { exportTo: ["~"] })), []);
 });
 
-Deno.test("together: a service does not meet itself", () => {
+Deno.test("cross-service checks: a service does not clash with itself", () => {
   assertEquals(found(tcp("a", { addresses: ["10.0.0.0/8", "10.0.0.1", "10.0.0.1"] })), []);
 });
 
-Deno.test("together: of very many clashes on a port some are shown and the rest is counted", () => {
+Deno.test("cross-service checks: caps the findings per port and counts the rest", () => {
   const findings = checkAcrossServices(Array.from({ length: 1_000 }, (_, i) => tcp(`s${i}`)));
   assertEquals(findings.length, FINDINGS_PER_PORT);
   assert(findings.at(-1)!.finding.message.includes(`and ${999 - FINDINGS_PER_PORT} more`));
 });
 
-Deno.test("together: whoever clashes is found, and nobody else", () => {
+Deno.test("cross-service checks: agrees with a pairwise reference check", () => {
   const address = fc.constantFrom(
     "10.0.0.1",
     "10.0.0.2",
@@ -97,7 +97,10 @@ Deno.test("together: whoever clashes is found, and nobody else", () => {
       const mute = services.map((_, i) => i).filter((i) => !actual.some((f) => f.service === i));
       for (const i of mute) {
         for (const j of mute) {
-          assert(i === j || !clash(services[i]!, services[j]!), `${i} and ${j} go unsaid`);
+          assert(
+            i === j || !clash(services[i]!, services[j]!),
+            `${i} and ${j} clash but are not reported`,
+          );
         }
       }
     }),
@@ -105,7 +108,7 @@ Deno.test("together: whoever clashes is found, and nobody else", () => {
   );
 });
 
-/** Whether two services clash, asked of each pair of addresses. */
+/** Whether two services clash, by comparing every pair of addresses. */
 function clash(a: Service, b: Service): boolean {
   if (!seenTogether(a, b)) return false;
   if (a.addresses.length === 0 || b.addresses.length === 0) {
@@ -128,7 +131,7 @@ function overlap(x: string, y: string): boolean {
   return a.kind() === b.kind() && a.match(b, Math.min(aBits, bBits));
 }
 
-fullTest("together: 100,000 services are looked at in a moment, alike or not", () => {
+fullTest("cross-service checks: handles 100,000 services quickly", () => {
   const one = tcp("one");
   const alike = Array.from({ length: 100_000 }, (_, i) => ({ ...one, name: `s${i}` }));
   const nested = alike.map((service, i) => ({

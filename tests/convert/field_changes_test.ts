@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { fieldChanges } from "../../lib/convert/field_changes.ts";
 import type { JsonObject } from "../../lib/wire/proto_json.ts";
 
-Deno.test("field changes: each is said at the deepest place, with what was and what is", () => {
+Deno.test("field changes: reports the deepest path with old and new values", () => {
   const before = {
     spec: { ports: [{ number: 80, name: "http" }], resolution: "NONE", "a.b/c": 1 },
   };
@@ -18,7 +18,7 @@ Deno.test("field changes: each is said at the deepest place, with what was and w
 
 const endpoint = (address: string, weight = 1) => ({ address, weight });
 
-Deno.test("field changes: an item more or less at the front is that one item", () => {
+Deno.test("field changes: an insertion or removal at the front affects only that item", () => {
   const [a, b, c] = [endpoint("a"), endpoint("b"), endpoint("c")];
   assertEquals(fieldChanges({ e: [b, c] }, { e: [a, b, c] }), [{ path: "e[0]", new: a }]);
   assertEquals(fieldChanges({ e: [a, b, c] }, { e: [c] }), [
@@ -31,7 +31,7 @@ Deno.test("field changes: an item more or less at the front is that one item", (
   ]);
 });
 
-Deno.test("field changes: where items changed places the list is shown whole, whatever else changed", () => {
+Deno.test("field changes: reports a reordered list as a whole", () => {
   const [a, b] = [endpoint("a"), endpoint("b")];
   assertEquals(fieldChanges({ e: [a, b] }, { e: [b, a] }), [
     { path: "e", old: [a, b], new: [b, a] },
@@ -40,7 +40,7 @@ Deno.test("field changes: where items changed places the list is shown whole, wh
   assertEquals(fieldChanges({ e: [a, b] }, { e: more }), [{ path: "e", old: [a, b], new: more }]);
 });
 
-Deno.test("field changes: there are none where and only where nothing differs", () => {
+Deno.test("field changes: are empty if and only if the objects are equal", () => {
   const object = fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 4 })) as fc.Arbitrary<
     JsonObject
   >;

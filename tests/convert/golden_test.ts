@@ -1,7 +1,7 @@
 /**
- * Services as people write them, and the ServiceEntries that they come to. A case is a folder of
- * tests/testdata/convert with `in.yaml`; `out.yaml` holds the resources as `pinnace render` prints
- * them, `findings.txt` what there is to say, by service. UPDATE_GOLDEN=1 writes both anew.
+ * Golden tests for service conversion. Each case is a folder in tests/testdata/convert: `in.yaml`
+ * has the services, `out.yaml` the resources as `pinnace render` prints them, and `findings.txt`
+ * the findings. UPDATE_GOLDEN=1 regenerates the last two.
  */
 import { assert, assertEquals } from "@std/assert";
 import { dump, load } from "js-yaml";
@@ -24,7 +24,7 @@ const DEFAULTS: DefaultSettings = {
 
 const cases = [...Deno.readDirSync(CASES)].filter((entry) => entry.isDirectory).map((e) => e.name);
 
-Deno.test("convert: there are golden cases", () => assert(cases.length >= 15, `${cases.length}`));
+Deno.test("convert: finds the golden cases", () => assert(cases.length >= 15, `${cases.length}`));
 
 for (const name of cases.sort()) {
   Deno.test(`convert: golden case ${name}`, () => {
@@ -53,12 +53,12 @@ function readServices(url: URL): Service[] {
   };
   return services.map((raw) => {
     const checked = check(serviceSchema, raw);
-    assert(checked.ok, `${url.pathname} is no configuration: ${JSON.stringify(checked)}`);
+    assert(checked.ok, `${url.pathname} is not a valid config: ${JSON.stringify(checked)}`);
     return normaliseService(checked.value, { ...DEFAULTS, ...defaults }).service;
   });
 }
 
-/** An empty text is a file that is not there. */
+/** Compares with or updates a golden file. A missing file stands for an empty string. */
 function compare(url: URL, actual: string): void {
   const expected = read(url);
   if (!UPDATE) return assertEquals(actual, expected, url.pathname);

@@ -1,7 +1,7 @@
-/** Random messages without what Istio's JSON has no words for. */
+/** Restricts random messages to values that Istio's JSON can represent. */
 import protobuf from "protobufjs/light.js";
 
-/** Longest duration that Go can name, about. Seconds. */
+/** The approximate maximum of a Go duration, in seconds. */
 const LONGEST = 9_000_000_000n;
 
 type Fields = Record<string, unknown>;
@@ -16,7 +16,7 @@ const WELL_KNOWN: ReadonlyMap<string, Fit> = new Map<string, Fit>([
   }],
   [".google.protobuf.Value", (value) => {
     const { numberValue } = value;
-    // A value of no kind, a number that is none and a negative zero are not to be told from others.
+    // An empty Value, a non-finite number and negative zero do not survive a JSON round trip.
     const isPlain = Object.keys(value).length > 0 && !Object.is(numberValue, -0) &&
       (numberValue === undefined || Number.isFinite(numberValue));
     return isPlain
@@ -25,7 +25,7 @@ const WELL_KNOWN: ReadonlyMap<string, Fit> = new Map<string, Fit>([
   }],
 ]);
 
-/** The message, with durations and values that JSON has. */
+/** Returns the message with its Durations and Values made representable in JSON. */
 export function inJson(type: protobuf.Type, message: object): object {
   const fields = Object.entries(message).map(([name, value]) =>
     [name, fitField(type.fields[name]!.resolve(), value)] as const

@@ -7,8 +7,8 @@ const kept = readCounts(
 );
 const subjects = [...corners(), ...singleChanges()];
 
-Deno.test("istio rules: the verdicts kept of Istio are ours", () => {
-  assertEquals(kept.length, subjects.length, "the interop test writes the verdicts anew");
+Deno.test("Istio rules: match Istio's recorded verdicts", () => {
+  assertEquals(kept.length, subjects.length, "run the interop test to record the verdicts");
   const differences = subjects.flatMap((subject, index) => {
     const ours = judge(subject);
     const istio = kept[index]!;
@@ -17,7 +17,7 @@ Deno.test("istio rules: the verdicts kept of Istio are ours", () => {
   assertEquals(differences.slice(0, 5), []);
 });
 
-Deno.test("istio rules: each one is put to the test", () => {
+Deno.test("Istio rules: the test inputs trigger every rule", () => {
   const found = new Set(subjects.flatMap((subject) => judge(subject).map(({ rule }) => rule)));
   assertEquals([...found].sort(), ISTIO_RULES);
 });

@@ -2,14 +2,14 @@ import { assert, assertEquals } from "@std/assert";
 import { dropLabels } from "../../lib/convert/labels.ts";
 import { endpoint, service } from "./service.ts";
 
-Deno.test("labels: a service with good ones alone comes back as it is", () => {
+Deno.test("labels: returns the same service if all are valid", () => {
   const good = service({ labels: { app: "a" }, annotations: { "X.example.com/y": "any: text" } });
   const { service: same, findings } = dropLabels(good);
   assert(same === good);
   assertEquals(findings, []);
 });
 
-Deno.test("labels: a bad one is left out and said, the others stay", () => {
+Deno.test("labels: drops and reports invalid ones and keeps the rest", () => {
   const { service: left, findings } = dropLabels(service({
     labels: { app: "a", "b c": "x", version: "v1:x" },
     annotations: { "not good": "x", good: "" },
@@ -26,7 +26,7 @@ Deno.test("labels: a bad one is left out and said, the others stay", () => {
   ]);
 });
 
-Deno.test("labels: endpoints are judged as Istio judges them, so long values stay", () => {
+Deno.test("labels: endpoint labels follow Istio's rules, which allow long values", () => {
   const long = "v".repeat(200);
   const { service: left } = dropLabels(service({
     labels: { long },
@@ -36,7 +36,7 @@ Deno.test("labels: endpoints are judged as Istio judges them, so long values sta
   assertEquals(left.endpoints[0]!.labels, { long, "Example.com/Key": "x" });
 });
 
-Deno.test("labels: a thousand bad ones are counted, not listed", () => {
+Deno.test("labels: summarizes a thousand invalid labels", () => {
   const endpoints = Array.from({ length: 1_000 }, () => endpoint({ labels: { a: "b:c" } }));
   const { service: left, findings } = dropLabels(service({ endpoints }));
   assertEquals(findings.length, 21);
@@ -44,7 +44,7 @@ Deno.test("labels: a thousand bad ones are counted, not listed", () => {
   assert(left.endpoints.every(({ labels }) => Object.keys(labels).length === 0));
 });
 
-Deno.test("labels: keys that JavaScript knows are keys like any other", () => {
+Deno.test("labels: treats Object.prototype property names as ordinary keys", () => {
   const labels = Object.fromEntries([["__proto__", "x"], ["constructor", "y"], ["a", "z"]]);
   const { service: left, findings } = dropLabels(service({ labels }));
   assertEquals(Object.entries(left.labels), [["constructor", "y"], ["a", "z"]]);

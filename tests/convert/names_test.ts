@@ -11,7 +11,7 @@ import {
   suggestName,
 } from "../../lib/convert/rules/names.ts";
 
-Deno.test("names: names of objects are subdomains, namespaces labels, both in small letters", () => {
+Deno.test("names: object names are lowercase DNS subdomains, namespaces DNS labels", () => {
   for (const good of ["a", "0", "a-b", "a.b", "a".repeat(100), "a.".repeat(126) + "a"]) {
     assert(isKubernetesSubdomain(good), good);
   }
@@ -24,7 +24,7 @@ Deno.test("names: names of objects are subdomains, namespaces labels, both in sm
   assert(!isKubernetesLabel("a.b"));
 });
 
-Deno.test("names: keys of labels are qualified names, values short and plain", () => {
+Deno.test("names: validates label keys and values", () => {
   for (const good of ["app", "A_b.c-1", "example.com/app", "a".repeat(63)]) {
     assert(isQualifiedName(good), good);
   }
@@ -36,7 +36,7 @@ Deno.test("names: keys of labels are qualified names, values short and plain", (
   }
 });
 
-Deno.test("names: what is suggested would be taken, whatever was written", () => {
+Deno.test("names: suggestions are valid for any input", () => {
   fc.assert(fc.property(
     fc.oneof(fc.string(), fc.string({ unit: "binary" }), fc.string({ minLength: 200 })),
     (text) => {
@@ -56,7 +56,7 @@ Deno.test("names: what is suggested would be taken, whatever was written", () =>
   assertEquals(suggestLabelValue("v1:canary"), "v1-canary");
 });
 
-Deno.test("names: a name that would be taken is suggested as it is", () => {
+Deno.test("names: a valid name is suggested unchanged", () => {
   fc.assert(fc.property(fc.stringMatching(/^[a-z0-9](?:[-a-z0-9]{0,20}[a-z0-9])?$/), (label) => {
     assertEquals(suggestLabel(label), label);
     assertEquals(suggestName(`${label}.${label}`), `${label}.${label}`);
@@ -64,7 +64,7 @@ Deno.test("names: a name that would be taken is suggested as it is", () => {
   }));
 });
 
-Deno.test("names: capitals are folded as Go folds them", () => {
+Deno.test("names: case folding matches Go's", () => {
   assert(isEqualFold("FALSE", "false") && isEqualFold("fal\u017fe", "false"));
   assert(!isEqualFold("fals", "false") && !isEqualFold("f\u0430lse", "false"));
 });

@@ -12,21 +12,21 @@ const sections = new Map(
   ) => [section.slice(0, section.indexOf("\n")), section]),
 );
 
-/** Rules that findings name, in the parts that find something. */
+/** The rule ids that appear in the source. */
 const named = sources("lib").filter(({ path }) => !path.startsWith("lib/protocol/"))
   .flatMap(({ text }) =>
     [...text.matchAll(/"((?:istio|pinnace|receive|view)\/[a-z][a-z-]+)"/g)].map(([, id]) => id!)
   );
 
-/** Every rule: of conversion, and for what other sources give. Put together here, since conversion knows no sources. */
+/** The conversion and ingest rules. Combined here because conversion does not import ingest. */
 const everyRule = [...RULES, ...RECEIVE_RULES, ...CONFLICT_RULES];
 
-Deno.test("rules: docs/rules.md has a section on each rule, and on nothing else", () => {
+Deno.test("rules: docs/rules.md has exactly one section per rule", () => {
   assert(RULES.length > 40, `${RULES.length}`);
   assertEquals([...sections.keys()].sort(), [...new Set(named)].sort());
 });
 
-Deno.test("rules: the registry knows every rule of conversion", () => {
+Deno.test("rules: the registry contains every conversion rule", () => {
   const known = new Set(RULES.map(({ id }) => id));
   const missing = sources("lib/convert").flatMap(({ text }) =>
     [...text.matchAll(/\bid: "((?:istio|pinnace)\/[a-z-]+)"/g)].map(([, id]) => id!)
@@ -34,7 +34,7 @@ Deno.test("rules: the registry knows every rule of conversion", () => {
   assertEquals(missing, []);
 });
 
-Deno.test("rules: those for what other sources give are all listed", () => {
+Deno.test("rules: every receive/ rule is listed", () => {
   const listed = [...RECEIVE_RULES, ...CONFLICT_RULES].map(({ id }) => id);
   assertEquals(
     listed.toSorted(),
@@ -42,7 +42,7 @@ Deno.test("rules: those for what other sources give are all listed", () => {
   );
 });
 
-Deno.test("rules: those for clients of xDS are warnings, each with an example", () => {
+Deno.test("rules: view/ rules are documented as warnings with an example", () => {
   const views = [...sections.keys()].filter((id) => id.startsWith("view/"));
   assert(views.length > 25, `${views.length}`);
   for (const id of views) {
@@ -51,7 +51,7 @@ Deno.test("rules: those for clients of xDS are warnings, each with an example", 
   }
 });
 
-Deno.test("rules: each section says how grave it is, why, and shows an example", () => {
+Deno.test("rules: each section states the severity and has an example", () => {
   for (const { id, severity } of everyRule) {
     const section = sections.get(id);
     assert(section?.includes(`_${severity}_`), `${id}: ${severity}`);

@@ -11,7 +11,7 @@ import { inJson } from "./in_json.ts";
 import { runs } from "../scale.ts";
 
 for (const { kind, message } of KINDS) {
-  Deno.test(`render: what is shown of a ${kind} is read back as the same message`, () => {
+  Deno.test(`render: a rendered ${kind} parses back to the same message`, () => {
     const type = root.lookupType(message);
     const metadata = { name: "x", namespace: "y", labels: {}, annotations: {} };
     let size = 0;
@@ -30,11 +30,11 @@ for (const { kind, message } of KINDS) {
       }),
       runs(50),
     );
-    assert(size > 50, `${size} bytes were shown`);
+    assert(size > 50, `${size} bytes were rendered`);
   });
 }
 
-Deno.test("render: what no JSON can say is left out of these tests, and nothing else", () => {
+Deno.test("render: the test generator changes only values that JSON cannot represent", () => {
   const type = root.lookupType("istio.networking.v1alpha3.HTTPRoute");
   assert(type instanceof protobuf.Type);
   const timeout = { seconds: 10n ** 15n, nanos: -5 };

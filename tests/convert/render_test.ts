@@ -6,7 +6,7 @@ import { WireError } from "../../lib/wire/wire_error.ts";
 import { virtualServiceCodec, workloadEntryCodec } from "../../lib/wire/messages.ts";
 import { endpoint, service } from "./service.ts";
 
-Deno.test("render: keys come in the order in which people write them", () => {
+Deno.test("render: emits keys in conventional order", () => {
   const { resource } = convertService(service({
     labels: { b: "1", a: "2" },
     endpoints: [endpoint({ weight: 1, labels: { z: "", a: "" }, network: "n" })],
@@ -34,7 +34,7 @@ Deno.test("render: keys come in the order in which people write them", () => {
   );
 });
 
-Deno.test("render: a WorkloadEntry too", () => {
+Deno.test("render: supports WorkloadEntry", () => {
   const metadata = { name: "w", namespace: "shop", labels: {}, annotations: {} };
   const body = workloadEntryCodec.pack({ address: "10.0.0.1", ports: { b: 2, a: 1 } });
   assertEquals(renderResource(encodeResource(metadata, body)), {
@@ -45,7 +45,7 @@ Deno.test("render: a WorkloadEntry too", () => {
   });
 });
 
-Deno.test("render: a VirtualService of others, but not one with fields that we know nothing of", () => {
+Deno.test("render: supports VirtualService but rejects unknown fields", () => {
   const metadata = { name: "v", namespace: "shop", labels: {}, annotations: {} };
   const virtual = virtualServiceCodec.pack({
     hosts: ["a.example"],
@@ -72,7 +72,7 @@ Deno.test("render: a VirtualService of others, but not one with fields that we k
   assert(error.message.includes("shop/v"), error.message);
 });
 
-Deno.test("render: what has a JSON of its own is written in it, in every kind", () => {
+Deno.test("render: uses the JSON form of well-known types in every kind", () => {
   const metadata = { name: "x", namespace: "shop", labels: {}, annotations: {} };
   const specs = [
     specCodec("EnvoyFilter").pack({
@@ -118,7 +118,7 @@ Deno.test("render: what has a JSON of its own is written in it, in every kind", 
   ]);
 });
 
-Deno.test("render: what is no resource of ours is refused, and named", () => {
+Deno.test("render: rejects an unsupported or undecodable resource", () => {
   const metadata = { name: "w", namespace: "shop", labels: {}, annotations: {} };
   const body = { typeUrl: "type.googleapis.com/google.protobuf.Empty", value: new Uint8Array() };
   const error = assertThrows(() => renderResource(encodeResource(metadata, body)), TypeError);

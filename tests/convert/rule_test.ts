@@ -14,14 +14,14 @@ function rule(parts: Partial<Rule<number>>): Rule<number> {
   };
 }
 
-Deno.test("rules: findings of one rule are bounded, and what is beyond is counted", () => {
+Deno.test("rules: caps the findings per rule and counts the rest", () => {
   const findings = runRules([rule({})], { metadata: METADATA, spec: 100 });
   assertEquals(findings.length, 21);
   assertEquals(findings.at(-1)!.message, "80 more from this rule");
   assertEquals(runRules([rule({})], { metadata: METADATA, spec: 20 }).length, 20);
 });
 
-Deno.test("rules: paths start where spec and metadata stand in the document", () => {
+Deno.test("rules: prefixes paths with the spec or metadata root", () => {
   const roots = { spec: ["spec"], metadata: ["metadata"] };
   const rules = [rule({}), rule({ of: "metadata" })];
   const findings = runRules(rules, { metadata: METADATA, spec: 1 }, { roots });
@@ -29,7 +29,7 @@ Deno.test("rules: paths start where spec and metadata stand in the document", ()
   assertEquals(findings.map(({ subject }) => subject), ["b/a", "b/a"]);
 });
 
-Deno.test("rules: what another rule replaces is left out only where that one found something", () => {
+Deno.test("rules: drops a replaced rule's finding only if its replacement fired", () => {
   const rules = [rule({ id: "istio/x" }), rule({ id: "pinnace/x", replaces: "istio/x" })];
   const both = runRules(rules, { metadata: METADATA, spec: 1 });
   assertEquals(withoutReplaced(rules, both).map(({ rule }) => rule), ["pinnace/x"]);
@@ -37,6 +37,6 @@ Deno.test("rules: what another rule replaces is left out only where that one fou
   assertEquals(withoutReplaced(rules, one), one);
 });
 
-Deno.test("rules: an anchor is the one that the heading gets", () => {
+Deno.test("rules: the doc anchor matches the Markdown heading", () => {
   assertEquals(docAnchor({ id: "istio/dns-host" }), "istiodns-host");
 });

@@ -1,11 +1,11 @@
 /**
- * Services for tests.
+ * Builders for test services and endpoints.
  *
  * @module
  */
 import type { Endpoint, Service } from "../../lib/model/service.ts";
 
-/** A sound service, but for what is given. */
+/** Returns a valid service with `parts` overridden. */
 export function service(parts: Partial<Service> = {}): Service {
   const name = parts.name ?? "orders";
   return {
@@ -26,7 +26,7 @@ export function service(parts: Partial<Service> = {}): Service {
   };
 }
 
-/** A sound endpoint, but for what is given. */
+/** Returns a valid endpoint with `parts` overridden. */
 export function endpoint(parts: Partial<Endpoint> = {}): Endpoint {
   return {
     address: "10.0.0.1",

@@ -22,7 +22,7 @@ const ENDPOINTS = [
   endpoint({ address: "10.0.0.2", labels: { version: "v2" } }),
 ];
 
-/** A service with a split, but for what is given. */
+/** Returns a service with a traffic split and `parts` overridden. */
 function split(parts: Partial<Service> = {}): Service {
   return service({ ...SPLIT, endpoints: ENDPOINTS, ...parts });
 }
@@ -31,7 +31,7 @@ function rulesOf(parts: Partial<Service>): string[] {
   return convertService(split(parts)).findings.map(({ rule, severity }) => `${severity} ${rule}`);
 }
 
-Deno.test("traffic: equal services give equal bytes, in whichever order their maps were written", () => {
+Deno.test("traffic: map order does not affect the bytes", () => {
   const one = convertService(split({ labels: { a: "1", b: "2" } }));
   const other = convertService(split({
     labels: { b: "2", a: "1" },
@@ -51,7 +51,7 @@ Deno.test("traffic: the ServiceEntry is the same with and without a split", () =
   assertEquals(convertService(split()).resource, convertService(plain).resource);
 });
 
-Deno.test("traffic: weights are scaled to 100 where that is exact, and keep their proportions", () => {
+Deno.test("traffic: scales weights to 100 when exact and keeps their proportions", () => {
   assertEquals(scaledWeights({ b: 20, a: 80 }), [["a", 80], ["b", 20]]);
   assertEquals(scaledWeights({ a: 1, b: 3 }), [["a", 25], ["b", 75]]);
   assertEquals(scaledWeights({ a: 7, b: 0 }), [["a", 100]]);
@@ -71,13 +71,13 @@ Deno.test("traffic: weights are scaled to 100 where that is exact, and keep thei
   }));
 });
 
-Deno.test("traffic: weights that cannot be scaled are told, alone they are not", () => {
+Deno.test("traffic: warns about weights that cannot be scaled to 100", () => {
   assertEquals(rulesOf({ split: { v1: 1, v2: 2 } }), ["warning pinnace/split-sum"]);
   assertEquals(rulesOf({ split: { v1: 3, v2: 0 } }), []);
   assertEquals(rulesOf({ split: { v1: 1, v2: 3 } }), []);
 });
 
-Deno.test("traffic: a host without a dot is refused where traffic is directed, and else is not", () => {
+Deno.test("traffic: rejects a host without a dot only if the service has traffic settings", () => {
   assertEquals(rulesOf({ hosts: ["short"] }), [
     "warning pinnace/short-host",
     "error pinnace/traffic-host",
@@ -87,7 +87,7 @@ Deno.test("traffic: a host without a dot is refused where traffic is directed, a
   assert(convertService(service({ hosts: ["short"] })).resource !== undefined);
 });
 
-Deno.test("traffic: a label of a subset that no endpoint may have is refused", () => {
+Deno.test("traffic: rejects an invalid subset label", () => {
   const { resources, findings } = convertService(
     split({ subsets: { a: { "b c": "d", e: "f/g" } } }),
   );
@@ -98,7 +98,7 @@ Deno.test("traffic: a label of a subset that no endpoint may have is refused", (
   ]);
 });
 
-Deno.test("traffic: an endpoint that drains has to be right all the same, and is found in its place", () => {
+Deno.test("traffic: validates a draining endpoint at its original index", () => {
   const endpoints = [
     endpoint({ drain: true }),
     endpoint({ address: "10.0.0.2" }),
@@ -111,7 +111,7 @@ Deno.test("traffic: an endpoint that drains has to be right all the same, and is
   ]);
 });
 
-Deno.test("traffic: every endpoint of a failover has all the labels of those after it", () => {
+Deno.test("traffic: a failover endpoint carries the labels of all lower priorities", () => {
   const endpoints = ["a/b", "a", "c", ""].map((locality, index) =>
     endpoint({ address: `10.0.0.${index}`, locality })
   );
@@ -135,7 +135,7 @@ Deno.test("traffic: every endpoint of a failover has all the labels of those aft
   ]);
 });
 
-Deno.test("traffic: a name of 253 characters leaves its rules names that can be", () => {
+Deno.test("traffic: derives valid object names from a 253-character name", () => {
   const name = "a".repeat(250) + ".bc";
   const hosts = ["a.example.com", "b.example.com"];
   const { resources } = convertService(split({ name, hosts }));
@@ -144,7 +144,7 @@ Deno.test("traffic: a name of 253 characters leaves its rules names that can be"
   for (const one of names) assert(one.length <= 253 && !/[-.]-|[-.]$/.test(one), one);
 });
 
-Deno.test("conflicts: services whose rules come to one name", () => {
+Deno.test("conflicts: detects services that generate the same object name", () => {
   const a = split({ name: "a", hosts: ["x.example", "y.example"] });
   const b = split({ name: "a-host-2" });
   const found = (one: Service, other: Service) =>
@@ -154,7 +154,7 @@ Deno.test("conflicts: services whose rules come to one name", () => {
   assertEquals(found(a, service({ name: "a-host-2" })), []);
 });
 
-Deno.test("aliases: names that follow from another service's are told, its hosts are not", () => {
+Deno.test("aliases: warns if one shadows another service's short name or address", () => {
   const taken = (alias: string, other: Partial<Service> = {}) =>
     checkAliases([
       service({ name: "a", aliases: ["x", alias] }),
@@ -169,7 +169,7 @@ Deno.test("aliases: names that follow from another service's are told, its hosts
   }
 });
 
-Deno.test("wildcards: services under the wildcard of one with a split are told, unless they have their own", () => {
+Deno.test("wildcards: warns about covered services without their own traffic settings", () => {
   const wild = split({ name: "w", hosts: ["*.example.com"] });
   const found = (...others: Service[]) =>
     checkWildcards([wild, ...others]).map(({ service, finding }) => [service, finding.message]);
@@ -181,7 +181,7 @@ Deno.test("wildcards: services under the wildcard of one with a split are told, 
   ]]);
   assertEquals(found({ ...under, hosts: ["example.com"] }), []);
   assertEquals(found(split({ name: "u", hosts: ["a.example.com"] })), []);
-  // The longest wildcard counts.
+  // The longest wildcard wins.
   const longer = split({ name: "l", hosts: ["*.b.example.com"] });
   assertEquals(found(under, longer).map(([index]) => index), [2]);
   assertEquals(checkWildcards([service({ hosts: ["*.example.com"] }), under]), []);

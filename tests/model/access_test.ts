@@ -9,7 +9,7 @@ function outcome(allow: Access["allow"], certified?: string[], bearer?: Bearer):
   return "code" in decision ? decision.code : decision.rule?.namespaces?.join() ?? "all";
 }
 
-Deno.test("access: a name of one sort never passes for one of another", () => {
+Deno.test("access: token, JWT and certificate names never match each other's rules", () => {
   assertEquals(
     outcome([{ token: "ci" }, "*"], undefined, { by: "jwt", name: "ci" }),
     "PERMISSION_DENIED",
@@ -23,7 +23,7 @@ Deno.test("access: a name of one sort never passes for one of another", () => {
   assertEquals(["*.example", "jwt:*.example", "*"].map(fits), [false, true, true]);
 });
 
-Deno.test("access: the first item counts of which all matches", () => {
+Deno.test("access: the first fully matching rule applies", () => {
   const ci: Bearer = { by: "token", name: "ci" };
   const allow = [{ identity: "a", token: "ci" }, { token: "ci", namespaces: ["x"] }, {
     namespaces: ["y"],
@@ -41,7 +41,7 @@ Deno.test("access: the first item counts of which all matches", () => {
   ]);
 });
 
-Deno.test("access: the handshake wants a certificate unless there is another way in", () => {
+Deno.test("access: the handshake requires a certificate unless a token alone suffices", () => {
   const wants = (access: Access) => handshakePolicy(access).certificate;
   assertEquals(
     [{ allow: [] }, { allow: ["a", { identity: "b", token: "ci" }], tokens }].map(wants),

@@ -3,7 +3,7 @@ import { matchesIdentityPattern, matchesSourcePattern } from "../../lib/model/id
 
 const URI = "spiffe://example.org/ns/a/sa/x.example";
 
-Deno.test("identity pattern: those of URIs fit URIs alone, and those of DNS names these alone", () => {
+Deno.test("identity pattern: URI patterns match only URIs, DNS patterns only DNS names", () => {
   const fits = (pattern: string) =>
     [URI, "x.example"].map((name) => matchesIdentityPattern(pattern, name));
   assertEquals(fits("*"), [true, true]);
@@ -13,7 +13,7 @@ Deno.test("identity pattern: those of URIs fit URIs alone, and those of DNS name
   assertEquals(fits("x.example"), [false, true]);
 });
 
-Deno.test("identity pattern: DNS names have no case, URIs do", () => {
+Deno.test("identity pattern: DNS names are case-insensitive, URIs are not", () => {
   assertEquals(matchesIdentityPattern("Edge.Example", "edge.example"), true);
   assertEquals(matchesIdentityPattern("*.Example", "edge.example"), true);
   assertEquals(matchesIdentityPattern("Other.Example", "edge.example"), false);
@@ -21,7 +21,7 @@ Deno.test("identity pattern: DNS names have no case, URIs do", () => {
   assertEquals(matchesIdentityPattern("spiffe://example.org/*", URI), true);
 });
 
-Deno.test("identity pattern: only what a certificate names is without case", () => {
+Deno.test("identity pattern: source names ignore case only for certificate DNS names", () => {
   for (const namedBy of ["token", "instance", "address", undefined]) {
     assertEquals(matchesSourcePattern("Edge-*", "edge-a", namedBy), false);
     assertEquals(matchesSourcePattern("edge-*", "edge-a", namedBy), true);

@@ -13,7 +13,7 @@ const endpoint = (parts: Partial<Endpoint> = {}): Endpoint => ({
   ...parts,
 });
 
-Deno.test("in service: drains count as long as enough endpoints do not", () => {
+Deno.test("honoursDrain: drains only while enough endpoints remain", () => {
   const of = (staying: number, draining: number, minHealthy?: number) =>
     honoursDrain({
       endpoints: [
@@ -32,7 +32,7 @@ Deno.test("in service: drains count as long as enough endpoints do not", () => {
   assertEquals(of(0, 2, 0), false);
 });
 
-Deno.test("in service: a locality is within another by whole segments", () => {
+Deno.test("isWithin: compares localities by whole segments", () => {
   assertEquals(isWithin("eu/fra/a", "eu/fra"), true);
   assertEquals(isWithin("eu/fra", "eu/fra"), true);
   assertEquals(isWithin("eu", "eu/fra"), false);
@@ -41,7 +41,7 @@ Deno.test("in service: a locality is within another by whole segments", () => {
   assertEquals(isWithin("", "eu"), false);
 });
 
-Deno.test("in service: priorities go by the first locality that holds, without gaps", () => {
+Deno.test("prioritiesOf: ranks by the first matching locality, without gaps", () => {
   const of = (localities: readonly string[], failover?: readonly string[]) =>
     prioritiesOf(localities.map((locality) => ({ locality })), failover);
   assertEquals(of(["eu/fra/a", "eu/ams", "us", ""], ["eu/fra", "eu"]), [0, 1, 2, 2]);
@@ -56,7 +56,7 @@ Deno.test("in service: priorities go by the first locality that holds, without g
   }));
 });
 
-Deno.test("in service: an endpoint has labels if it has all of them", () => {
+Deno.test("hasLabels: requires every label to match", () => {
   const one = endpoint({ labels: { a: "1", b: "2" } });
   assertEquals([{}, { a: "1" }, { b: "2", a: "1" }].map((l) => hasLabels(one, l)), [
     true,

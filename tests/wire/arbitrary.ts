@@ -1,5 +1,5 @@
 /**
- * Random messages of any type of the descriptor, in the very form that decoding gives.
+ * Generates random messages of any type in the descriptor, in the form that decoding returns.
  *
  * @module
  */
@@ -7,13 +7,13 @@ import fc from "fast-check";
 import protobuf from "protobufjs/light.js";
 import { descriptorJson } from "../../proto/descriptor.ts";
 
-/** Messages within messages, at most. */
+/** The maximum nesting depth of messages. */
 const MAX_DEPTH = 3;
 
-/** Everything that the descriptor holds, for reflection. */
+/** The whole descriptor, for reflection. */
 export const root: protobuf.Root = protobuf.Root.fromJSON(JSON.parse(descriptorJson));
 
-/** Every message type, in order of names. */
+/** Returns every message type, sorted by name. */
 export function messageTypes(): protobuf.Type[] {
   return [...walk(root)].sort((a, b) => (a.fullName < b.fullName ? -1 : 1));
 }
@@ -25,12 +25,11 @@ function* walk(scope: protobuf.NamespaceBase): Generator<protobuf.Type> {
   }
 }
 
-/** A message's full name without the leading dot. */
+/** Returns the full name without the leading dot. */
 export function nameOf(type: protobuf.ReflectionObject): string {
   return type.fullName.slice(1);
 }
 
-/** Random messages of a type. */
 export function arbitraryMessage(type: protobuf.Type, depth = 0): fc.Arbitrary<object> {
   const fields: Record<string, fc.Arbitrary<unknown>> = {};
   const oneofs: fc.Arbitrary<object>[] = [];

@@ -10,9 +10,9 @@ const ENTRY = "istio.networking.v1alpha3.ServiceEntry";
 
 type Fields = Record<string, unknown>;
 
-Deno.test("codec: every type of message comes back as it went in", () => {
+Deno.test("codec: round-trips every message type", () => {
   const types = messageTypes();
-  assert(types.length > 40, "the descriptor holds all packages");
+  assert(types.length > 40, "the descriptor contains all packages");
   for (const type of types) {
     const name = nameOf(type);
     const holds = (value: object) => assertEquals(decode<object>(name, encode(name, value)), value);
@@ -20,7 +20,7 @@ Deno.test("codec: every type of message comes back as it went in", () => {
   }
 });
 
-Deno.test("codec: the bytes are protobuf's", () => {
+Deno.test("codec: produces standard protobuf bytes", () => {
   const bytes = encode(REQUEST, {
     incremental: true,
     errorDetail: { code: 13, message: "é" },
@@ -39,7 +39,7 @@ Deno.test("codec: the bytes are protobuf's", () => {
   );
 });
 
-Deno.test("codec: what is not on the wire is zero, empty, or left out", () => {
+Deno.test("codec: decodes absent fields as zero, empty or omitted", () => {
   assertEquals(decode<object>(REQUEST, new Uint8Array(0)), {
     collection: "",
     initialResourceVersions: {},
@@ -51,14 +51,14 @@ Deno.test("codec: what is not on the wire is zero, empty, or left out", () => {
   assertEquals(entry.hosts, []);
 });
 
-Deno.test("codec: an error_detail with code 0 and no text is there", () => {
+Deno.test("codec: preserves the presence of an empty error_detail", () => {
   const bytes = encode(REQUEST, { errorDetail: {} });
   assertEquals(bytes.toHex(), "2a00");
   assertEquals(decode<Fields>(REQUEST, bytes).errorDetail, { code: 0, message: "", details: [] });
   assert(!("errorDetail" in decode<Fields>(REQUEST, encode(REQUEST, { incremental: true }))));
 });
 
-Deno.test("codec: an empty member of a oneof is there, and the last one sent counts", () => {
+Deno.test("codec: preserves an empty oneof member, and the last member wins", () => {
   const node = "envoy.config.core.v3.Node";
   assertEquals(decode<Fields>(node, encode(node, { userAgentVersion: "" })).userAgentVersion, "");
   assert(!("userAgentVersion" in decode<Fields>(node, encode(node, {}))));
@@ -67,14 +67,14 @@ Deno.test("codec: an empty member of a oneof is there, and the last one sent cou
   assertEquals([read.userAgentVersion, read.userAgentBuildVersion], [undefined, {}]);
 });
 
-Deno.test("codec: a scalar sent twice is the later one, a message sent twice is both together", () => {
+Deno.test("codec: a duplicate scalar overwrites and a duplicate message merges", () => {
   const bytes = Uint8Array.fromHex("120161" + "120162" + "2a020805" + "2a03120178");
   const read = decode<Fields>(REQUEST, bytes);
   assertEquals(read.collection, "b");
   assertEquals(read.errorDetail, { code: 5, message: "x", details: [] });
 });
 
-Deno.test("codec: the order in which a map was filled does not show", () => {
+Deno.test("codec: map insertion order does not affect the bytes", () => {
   const names = fc.uniqueArray(fc.string({ unit: "binary" }), { maxLength: 20 });
   const twice = names.chain((list) =>
     fc.tuple(fc.constant(list), fc.shuffledSubarray(list, { minLength: list.length }))
@@ -88,7 +88,7 @@ Deno.test("codec: the order in which a map was filled does not show", () => {
   }));
 });
 
-Deno.test("codec: keys of a map that objects know themselves are keys like others", () => {
+Deno.test("codec: treats Object.prototype property names as ordinary map keys", () => {
   const map = Object.create(null);
   for (const key of ["__proto__", "constructor", "toString", "hasOwnProperty"]) map[key] = "1";
   const read = decode<Fields>(DELTA, encode(DELTA, { initialResourceVersions: map }))
@@ -102,7 +102,7 @@ Deno.test("codec: keys of a map that objects know themselves are keys like other
   assertStrictEquals(none["constructor"], undefined);
 });
 
-Deno.test("codec: no key of a nested map reaches Object.prototype", () => {
+Deno.test("codec: nested map keys cannot pollute Object.prototype", () => {
   const struct = {
     fields: { ["__proto__"]: { structValue: { fields: { polluted: { boolValue: true } } } } },
   };
@@ -112,7 +112,7 @@ Deno.test("codec: no key of a nested map reaches Object.prototype", () => {
   assertStrictEquals(({} as Fields).fields, undefined);
 });
 
-Deno.test("codec: 64-bit integers are numbers where exact, bigints beyond", () => {
+Deno.test("codec: decodes 64-bit integers as numbers if safe and as bigints otherwise", () => {
   const roundTrip = (type: string, value: number | bigint) =>
     decode<{ value: unknown }>(type, encode(type, { value })).value;
   const signed = "google.protobuf.Int64Value";
@@ -128,21 +128,21 @@ Deno.test("codec: 64-bit integers are numbers where exact, bigints beyond", () =
   assertThrows(() => encode(signed, { value: 2 ** 53 }), WireError, "bigint");
 });
 
-Deno.test("codec: an enum value of a later release stays a number and goes out again", () => {
+Deno.test("codec: round-trips an unknown enum value as a number", () => {
   const bytes = Uint8Array.fromHex("2863"); // 5: 99
   const read = decode<Fields>(ENTRY, bytes);
   assertStrictEquals(read.resolution, 99);
   assertEquals(encode(ENTRY, read).toHex(), "2863");
 });
 
-Deno.test("codec: what encode returns owns its bytes and what it was given stays as it was", () => {
+Deno.test("codec: encode returns an unshared buffer and does not mutate its input", () => {
   const value = Object.freeze({ hosts: Object.freeze(["a"]), ports: Object.freeze([]) });
   const bytes = encode(ENTRY, value);
   assertEquals([bytes.byteOffset, bytes.buffer.byteLength], [0, bytes.length]);
   assertStrictEquals(Object.getPrototypeOf(bytes), Uint8Array.prototype);
 });
 
-Deno.test("codec: bytes fields of a Node buffer are plain views of it", () => {
+Deno.test("codec: decodes bytes fields of a Node Buffer as plain Uint8Arrays", () => {
   const any = "google.protobuf.Any";
   const bytes = Buffer.from(encode(any, { typeUrl: "t", value: Uint8Array.of(1, 2) }));
   const { value } = decode<{ value: Uint8Array }>(any, bytes);
@@ -150,7 +150,7 @@ Deno.test("codec: bytes fields of a Node buffer are plain views of it", () => {
   assertEquals(value, Uint8Array.of(1, 2));
 });
 
-Deno.test("codec: a value that does not fit is refused with its place and what would be right", () => {
+Deno.test("codec: rejects an invalid value with its path and the expected type", () => {
   const refused: [object, string][] = [
     [{ ports: [{ number: 80 }, { number: -1 }] }, ".ports[1].number: expected an integer from 0"],
     [
@@ -185,17 +185,17 @@ Deno.test("codec: a value that does not fit is refused with its place and what w
   assertThrows(() => encode("google.protobuf.DoubleValue", { value: "1" }), WireError, "a number");
 });
 
-Deno.test("codec: undefined is the same as left out", () => {
+Deno.test("codec: treats undefined as absent", () => {
   assertEquals(encode(ENTRY, { hosts: undefined, workloadSelector: undefined }).length, 0);
 });
 
-Deno.test("codec: a value within itself is refused, not followed for ever", () => {
+Deno.test("codec: rejects a cyclic value", () => {
   const value: Fields = {};
   value.structValue = { fields: { a: value } };
   assertThrows(() => encode("google.protobuf.Value", value), WireError);
 });
 
-Deno.test("codec: an unknown type is named", () => {
+Deno.test("codec: names an unknown type in the error", () => {
   for (
     const name of ["istio.mcp.v1alpha1.Nothing", "istio.mcp", "RequestResources", "", "__proto__"]
   ) {

@@ -36,7 +36,7 @@ const resource: fc.Arbitrary<Resource> = fc.record({ name: text, version: text }
     body: { typeUrl: "t", value: new Uint8Array(parts.name.length) },
   }),
 }));
-/** Resources cut into runs, as a collection holds them. */
+/** Resources split into runs, as a collection stores them. */
 const runs = fc.array(fc.array(resource, { maxLength: 3 }), { maxLength: 3 });
 const envelope: fc.Arbitrary<Envelope> = fc.record({
   type: text,
@@ -47,7 +47,7 @@ const envelope: fc.Arbitrary<Envelope> = fc.record({
   controlPlane: text,
 }, { requiredKeys: ["type", "version", "nonce"] });
 
-/** Checks a message's length as well. */
+/** Flattens a message and checks its declared length. */
 function bytesOf(message: Message): Uint8Array {
   const bytes = flatten(message);
   assertEquals(message.pieces.reduce((sum, piece) => sum + piece.length, 0), message.length);
@@ -59,7 +59,7 @@ function controlPlane(e: Envelope) {
   return e.controlPlane === undefined ? {} : { controlPlane: { identifier: e.controlPlane } };
 }
 
-Deno.test("compose: a state of the world reads as if it had been encoded whole", () => {
+Deno.test("compose: a state-of-the-world response decodes like one encoded whole", () => {
   fc.assert(fc.property(envelope, runs, (e, list) => {
     const pieces = list.map((run) => encodeResources("sotw", ANY, run));
     const whole = discoveryResponseCodec.encode({
@@ -76,7 +76,7 @@ Deno.test("compose: a state of the world reads as if it had been encoded whole",
   }));
 });
 
-Deno.test("compose: a delta reads as if it had been encoded whole", () => {
+Deno.test("compose: a delta response decodes like one encoded whole", () => {
   fc.assert(fc.property(envelope, runs, (e, list) => {
     const pieces = list.map((run) => encodeResources("delta", ANY, run));
     const whole = deltaDiscoveryResponseCodec.encode({
@@ -98,7 +98,7 @@ Deno.test("compose: a delta reads as if it had been encoded whole", () => {
   }));
 });
 
-Deno.test("compose: MCP resources read as if they had been encoded whole", () => {
+Deno.test("compose: an MCP Resources message equals one encoded whole", () => {
   fc.assert(fc.property(envelope, runs, (e, list) => {
     const pieces = list.map((run) => encodeResources("mcp", ANY, run));
     const whole = resourcesCodec.encode({
@@ -111,11 +111,11 @@ Deno.test("compose: MCP resources read as if they had been encoded whole", () =>
     });
     const composed = bytesOf(composeMcp(e, pieces));
     assertEquals(resourcesCodec.decode(composed), resourcesCodec.decode(whole));
-    assertEquals(composed.toHex(), whole.toHex(), "here even the order of fields is the same");
+    assertEquals(composed.toHex(), whole.toHex(), "the field order matches too");
   }));
 });
 
-Deno.test("compose: a MeshConfigResponse is what it would be, encoded whole", () => {
+Deno.test("compose: a MeshConfigResponse equals one encoded whole", () => {
   fc.assert(fc.property(envelope, runs, (e, list) => {
     const pieces = list.map((run) => encodeResources("mesh-config", ANY, run));
     const whole = meshConfigResponseCodec.encode({
@@ -128,7 +128,7 @@ Deno.test("compose: a MeshConfigResponse is what it would be, encoded whole", ()
   }));
 });
 
-Deno.test("compose: an IncrementalMeshConfigResponse is what it would be, encoded whole", () => {
+Deno.test("compose: an IncrementalMeshConfigResponse equals one encoded whole", () => {
   fc.assert(fc.property(envelope, runs, (e, list) => {
     const pieces = list.map((run) => encodeResources("mesh-config", ANY, run));
     const whole = incrementalMeshConfigResponseCodec.encode({
@@ -141,7 +141,7 @@ Deno.test("compose: an IncrementalMeshConfigResponse is what it would be, encode
   }));
 });
 
-Deno.test("compose: an empty set is a message with its version, type and nonce", () => {
+Deno.test("compose: an empty response carries its version, type and nonce", () => {
   const e = { type: "istio/x", version: "v", nonce: "1" };
   const mcp = resourcesCodec.decode(bytesOf(composeMcp(e, [])));
   assertEquals(mcp, {
@@ -164,7 +164,7 @@ Deno.test("compose: an empty set is a message with its version, type and nonce",
   assertEquals(encodeResources("mcp", ANY, []).length, 0);
 });
 
-Deno.test("compose: what is shared is passed on as it is, never copied", () => {
+Deno.test("compose: does not copy shared pieces", () => {
   const shared = encodeResources("sotw", ANY, [
     { name: "a/b", version: "1", bytes: new Uint8Array(1000) },
   ]);
@@ -174,7 +174,7 @@ Deno.test("compose: what is shared is passed on as it is, never copied", () => {
   assert(composeMcp(e, [shared]).pieces.some((piece) => piece === shared));
 });
 
-fullTest("compose: 100,000 removed names, in bounded time", () => {
+fullTest("compose: encodes 100,000 removed names quickly", () => {
   const removed = Array.from({ length: 100_000 }, (_, i) => `namespace-é-${i % 9}/service-${i}`);
   const e = { type: "t", version: "v", nonce: "1", removed, incremental: true };
   const start = cpuTime();
@@ -186,7 +186,7 @@ fullTest("compose: 100,000 removed names, in bounded time", () => {
   assert(took < 2000, `${took} ms`); // 0.1 s on an idle machine
 });
 
-Deno.test("compose: resources of more than a megabyte each", () => {
+Deno.test("compose: handles resources larger than a megabyte", () => {
   const big = [1_100_000, 3_000_000].map((size) => ({
     name: `a/${size}`,
     version: "1",

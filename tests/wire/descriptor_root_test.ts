@@ -9,7 +9,7 @@ function* messagesIn(scope: protobuf.NamespaceBase): Iterable<protobuf.Type> {
   }
 }
 
-Deno.test("descriptor: a message that is built alone is as in the whole", () => {
+Deno.test("descriptor: a type built on its own matches the full descriptor", () => {
   const outline = (type: protobuf.Type) => [
     JSON.stringify(type.toJSON()),
     type.fieldsArray.map((one) => [one.resolvedType?.fullName, one.packed, !!one.hasPresence]),
@@ -21,7 +21,7 @@ Deno.test("descriptor: a message that is built alone is as in the whole", () => 
   }
 });
 
-Deno.test("descriptor: packages, enums and parts of names are no messages", () => {
+Deno.test("descriptor: packages, enums and partial names are not message types", () => {
   const names = ["", "google", "Any", ".google.protobuf.Any", "google.protobuf.NullValue"];
   for (const name of [...names, "constructor", "google.__proto__"]) {
     assertEquals(messageType(name), undefined, name);

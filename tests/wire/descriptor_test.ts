@@ -4,28 +4,28 @@ import { buildInterfaces, INTERFACES_FILE } from "../../proto/interfaces.ts";
 
 const folder = new URL("../../proto", import.meta.url).pathname;
 
-Deno.test("descriptor: the embedded one is that of the .proto files (else run deno task proto)", () => {
+Deno.test("descriptor: the embedded copy matches the .proto files (deno task proto)", () => {
   assertEquals(Deno.readTextFileSync(`${folder}/${DESCRIPTOR_FILE}`), buildDescriptor(folder));
 });
 
-Deno.test("descriptor: Istio's interfaces are those of the .proto files (else run deno task proto)", () => {
+Deno.test("descriptor: the Istio interfaces match the .proto files (deno task proto)", () => {
   const text = buildInterfaces(parseFolder(folder));
   assertEquals(Deno.readTextFileSync(`${folder}/${INTERFACES_FILE}`), text);
 });
 
-Deno.test("descriptor: a .proto file that is wrong is named", async () => {
+Deno.test("descriptor: names an invalid .proto file", async () => {
   await using dir = await temporaryFolder();
   Deno.writeTextFileSync(`${dir.path}/a.proto`, 'syntax = "proto3"; message A { string a = ; }');
   assertThrows(() => buildDescriptor(dir.path), Error, "a.proto");
 });
 
-Deno.test("descriptor: an import that is not there is named with the file that wants it", async () => {
+Deno.test("descriptor: names a missing import and the importing file", async () => {
   await using dir = await temporaryFolder();
   Deno.writeTextFileSync(`${dir.path}/a.proto`, 'syntax = "proto3"; import "b/c.proto";');
   assertThrows(() => buildDescriptor(dir.path), Error, "a.proto imports b/c.proto");
 });
 
-Deno.test("descriptor: a change of a .proto file changes it", async () => {
+Deno.test("descriptor: reflects a change to a .proto file", async () => {
   await using dir = await temporaryFolder();
   const write = (number: number) =>
     Deno.writeTextFileSync(

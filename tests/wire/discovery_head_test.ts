@@ -5,7 +5,7 @@ import { WireError } from "../../lib/wire/wire_error.ts";
 
 const resource = { typeUrl: "type", value: new Uint8Array([1, 2, 3]) };
 
-Deno.test("discovery head: both variants give what the codec gives", () => {
+Deno.test("discovery head: agrees with the codec for both variants", () => {
   const controlPlane = { identifier: "edge-1" };
   const expected = { type: "t", nonce: "n", version: "v", controlPlane: "edge-1" };
   const sotw = discoveryResponseCodec.encode({
@@ -29,13 +29,13 @@ Deno.test("discovery head: both variants give what the codec gives", () => {
   assertEquals(readDiscoveryHead(delta, "delta"), expected);
 });
 
-Deno.test("discovery head: what is not said is empty", () => {
+Deno.test("discovery head: absent fields are empty", () => {
   const nothing = { type: "", nonce: "", version: "", controlPlane: "" };
   assertEquals(readDiscoveryHead(new Uint8Array(), "sotw"), nothing);
   assertEquals(readDiscoveryHead(new Uint8Array(), "delta"), nothing);
 });
 
-Deno.test("discovery head: a response cut anywhere within a field is refused, never misread beyond its end", () => {
+Deno.test("discovery head: rejects a response truncated inside a field", () => {
   const bytes = discoveryResponseCodec.encode({ versionInfo: "v", typeUrl: "t", nonce: "n" });
   const whole = new Set([0, 3, 6, 9]);
   for (let end = 0; end <= bytes.length; end++) {
@@ -49,7 +49,7 @@ Deno.test("discovery head: a response cut anywhere within a field is refused, ne
   }
 });
 
-Deno.test("discovery head: bytes that are no message are refused", () => {
+Deno.test("discovery head: rejects malformed bytes", () => {
   for (const bytes of [[0x0a, 0xff], [0x0f], [0x32, 0x02, 0x0a, 0x7f], [0xff, 0xff, 0xff]]) {
     assertThrows(() => readDiscoveryHead(Uint8Array.from(bytes), "sotw"), WireError);
   }

@@ -3,23 +3,23 @@ import fc from "fast-check";
 import { contentHash, VERSION_LENGTH } from "../../lib/wire/hash.ts";
 import { runs } from "../scale.ts";
 
-Deno.test("content hash: 16 hex characters that never change from release to release", () => {
-  // SHA-256 of 00000001 61 00000002 c3a9, by another program.
+Deno.test("content hash: is 16 hex characters and stable across releases", () => {
+  // SHA-256 of 00000001 61 00000002 c3a9, computed independently.
   assertEquals(contentHash(["a", "é"]), "1c063bcc31008a2f");
   assertEquals(contentHash([]), "e3b0c44298fc1c14");
   assertEquals(contentHash(["a"]).length, VERSION_LENGTH);
 });
 
-Deno.test("content hash: text and its UTF-8 bytes are the same", () => {
+Deno.test("content hash: a string and its UTF-8 bytes hash the same", () => {
   assertEquals(contentHash([new TextEncoder().encode("日本")]), contentHash(["日本"]));
 });
 
-Deno.test("content hash: two lists of parts that read alike put together differ", () => {
+Deno.test("content hash: depends on part boundaries", () => {
   const lists = [["ab", "c"], ["a", "bc"], ["abc"], ["abc", ""], ["", "abc"], ["c", "ab"], []];
   assertEquals(new Set(lists.map((list) => contentHash(list))).size, lists.length);
 });
 
-Deno.test("content hash: equal lists have equal hashes, others have others", () => {
+Deno.test("content hash: is equal only for equal lists", () => {
   const list = fc.array(fc.string({ maxLength: 3 }), { maxLength: 3 });
   fc.assert(
     fc.property(list, list, (one, other) => {
@@ -32,7 +32,7 @@ Deno.test("content hash: equal lists have equal hashes, others have others", () 
   );
 });
 
-Deno.test("content hash: a part larger than what is hashed at once counts to its last byte", () => {
+Deno.test("content hash: covers the last byte of a large part", () => {
   const bytes = new Uint8Array(3_000_000);
   const before = contentHash([bytes]);
   bytes[bytes.length - 1] = 1;

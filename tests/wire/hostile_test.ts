@@ -9,7 +9,7 @@ const REQUEST = "istio.mcp.v1alpha1.RequestResources";
 const DELTA = "envoy.service.discovery.v3.DeltaDiscoveryRequest";
 const STRUCT = "google.protobuf.Struct";
 
-/** Whether the bytes are such a message; anything but a value or a WireError fails the test. */
+/** Whether the bytes decode as `name`. Any error other than a WireError fails the test. */
 function accepted(name: string, bytes: Uint8Array): boolean {
   try {
     decode(name, bytes);
@@ -22,7 +22,7 @@ function accepted(name: string, bytes: Uint8Array): boolean {
   }
 }
 
-Deno.test("hostile bytes: random ones give a message or a WireError", () => {
+Deno.test("hostile bytes: random input decodes or throws a WireError", () => {
   const type = fc.constantFrom(...messageTypes().map(nameOf));
   let good = 0;
   let bad = 0;
@@ -33,10 +33,13 @@ Deno.test("hostile bytes: random ones give a message or a WireError", () => {
     }),
     runs(3000),
   );
-  assert(good > scaled(10) && bad > scaled(1000), `both happen: ${good} good, ${bad} bad`);
+  assert(
+    good > scaled(10) && bad > scaled(1000),
+    `expected both outcomes: ${good} good, ${bad} bad`,
+  );
 });
 
-Deno.test("hostile bytes: a message with bytes changed gives a message or a WireError", () => {
+Deno.test("hostile bytes: a corrupted message decodes or throws a WireError", () => {
   const changes = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 4 });
   const message = arbitraryMessage(root.lookupType(DELTA));
   let bad = 0;
@@ -49,10 +52,10 @@ Deno.test("hostile bytes: a message with bytes changed gives a message or a Wire
     }),
     runs(1000),
   );
-  assert(bad > scaled(100), `${bad} of them were no message`);
+  assert(bad > scaled(100), `${bad} were rejected`);
 });
 
-Deno.test("hostile bytes: a message cut anywhere within a field is refused", () => {
+Deno.test("hostile bytes: rejects a message truncated inside a field", () => {
   const bytes = encode(REQUEST, {
     sinkNode: { id: "sink", annotations: { a: "b" } },
     initialResourceVersions: { "shop/billing": "0123456789abcdef" },
@@ -64,7 +67,7 @@ Deno.test("hostile bytes: a message cut anywhere within a field is refused", () 
   }
 });
 
-Deno.test("hostile bytes: nesting is followed to 100 and no further", () => {
+Deno.test("hostile bytes: limits nesting to 100 levels", () => {
   assert(accepted(STRUCT, nested(49)));
   assert(!accepted(STRUCT, nested(51)));
   assertThrows(() => decode(STRUCT, nested(5000)), WireError, "max depth exceeded");
@@ -72,7 +75,7 @@ Deno.test("hostile bytes: nesting is followed to 100 and no further", () => {
   assertThrows(() => decode(STRUCT, groups), WireError, "max depth exceeded");
 });
 
-Deno.test("hostile bytes: unknown fields of every form are skipped", () => {
+Deno.test("hostile bytes: skips unknown fields of every wire type", () => {
   const fields = [
     "f80701", // 127: varint
     "f907" + "0102030405060708", // 64 bits
@@ -89,25 +92,25 @@ Deno.test("hostile bytes: unknown fields of every form are skipped", () => {
   });
 });
 
-Deno.test("hostile bytes: a known field in another form is skipped", () => {
+Deno.test("hostile bytes: skips a known field with the wrong wire type", () => {
   const bytes = Uint8Array.fromHex("1005" + "320101" + "2801"); // 2: 5, 6: "\x01", 5: 1
   assertEquals(decode<Record<string, unknown>>(REQUEST, bytes).collection, "");
   assert(!("errorDetail" in decode<object>(REQUEST, bytes)));
 });
 
-Deno.test("hostile bytes: what protobuf forbids is refused", () => {
+Deno.test("hostile bytes: rejects invalid protobuf", () => {
   const refused = {
     "field number 0": "0000",
     "a varint of 11 bytes": "30" + "ff".repeat(10) + "01",
     "a length beyond the end": "12ff01",
     "a length of 4 GB": "12ffffffff0f61",
-    "text that is not UTF-8": "1202ff61",
-    "a surrogate as text": "1203eda080",
-    "an overlong form as text": "1202c080",
+    "a string that is not UTF-8": "1202ff61",
+    "a surrogate in a string": "1203eda080",
+    "an overlong encoding in a string": "1202c080",
     "a key that is not UTF-8": "1a050a01ff1200",
     "a group that never ends": "fb07",
-    "a group that ends as another": "fb07" + "f407",
-    "an end without a group": "fc07",
+    "a group with a mismatched end tag": "fb07" + "f407",
+    "an end tag without a group": "fc07",
     "wire type 6": "06",
     "wire type 7": "07",
     "an entry beyond its map": "1a020a05",
@@ -117,16 +120,16 @@ Deno.test("hostile bytes: what protobuf forbids is refused", () => {
   }
 });
 
-Deno.test("hostile bytes: two bytes cannot become an object each without bound", () => {
+Deno.test("hostile bytes: limits the number of decoded fields", () => {
   const bytes = new Uint8Array(16_000_000);
   for (let i = 0; i < bytes.length; i += 2) bytes[i] = (8 << 3) | 2; // an empty ResourceLocator
   const error = assertThrows(() => decode(DELTA, bytes), WireError);
   assert(error.message.includes(`more than ${MAX_FIELDS} fields`), error.message);
 });
 
-Deno.test("hostile bytes: the bound counts what is nested and what is unknown, and can be set", () => {
+Deno.test("hostile bytes: the field limit is configurable and counts nested and unknown fields", () => {
   const value = { fields: { a: { listValue: { values: [{ stringValue: "x" }, {}] } } } };
-  const bytes = encode(STRUCT, value); // the entry, its key and value, list, two values, a text
+  const bytes = encode(STRUCT, value); // entry, key, value, list, two values, string
   decode(STRUCT, bytes, { fields: 7 });
   assertThrows(() => decode(STRUCT, bytes, { fields: 6 }), WireError, "more than 6 fields");
   const unknown = Uint8Array.fromHex("fa0700fa0700");
@@ -134,7 +137,7 @@ Deno.test("hostile bytes: the bound counts what is nested and what is unknown, a
   assertThrows(() => decode(STRUCT, unknown, { fields: 1 }), WireError, "more than 1 fields");
 });
 
-fullTest("hostile bytes: 100,000 initial_resource_versions are read at once", () => {
+fullTest("hostile bytes: decodes 100,000 initial_resource_versions quickly", () => {
   const versions: Record<string, string> = {};
   for (let i = 0; i < 100_000; i++) {
     versions[`namespace-${i % 50}/service-${i}`] = i.toString(16).padStart(16, "0");
@@ -151,7 +154,7 @@ fullTest("hostile bytes: 100,000 initial_resource_versions are read at once", ()
   assert(took < 2000, `${took} ms`); // 0.1 s on an idle machine
 });
 
-/** A Struct within a Struct, and so on: `depth` of them, two messages a level. */
+/** Returns `depth` nested Structs. Each level is two messages. */
 function nested(depth: number): Uint8Array {
   let bytes = new Uint8Array(0);
   for (let i = 0; i < depth; i++) {
@@ -177,14 +180,14 @@ function concat(...parts: Uint8Array[]): Uint8Array<ArrayBuffer> {
   return out;
 }
 
-/** Where each field of the message itself ends; all of them are shorter than 128 bytes. */
+/** Returns the end offset of each top-level field. Fields must be shorter than 128 bytes. */
 function topLevelEnds(bytes: Uint8Array): number[] {
   const ends: number[] = [];
   for (let at = 0; at < bytes.length;) ends.push(at += 2 + bytes[at + 1]!);
   return ends;
 }
 
-Deno.test("hostile bytes: a tag of more than 32 bits is refused, one that is merely long is read", () => {
+Deno.test("hostile bytes: rejects a tag over 32 bits but accepts a padded one", () => {
   const value = [4, ...new TextEncoder().encode("name")];
   const read = (...tag: number[]) =>
     decode<{ name: string }>("istio.mcp.v1alpha1.Metadata", Uint8Array.from([...tag, ...value]))
@@ -200,7 +203,7 @@ Deno.test("hostile bytes: a tag of more than 32 bits is refused, one that is mer
   ) assertThrows(() => read(...tag), WireError);
 });
 
-Deno.test("hostile bytes: a varint of more than ten bytes is refused in fields that are unknown too", () => {
+Deno.test("hostile bytes: rejects a varint over ten bytes in an unknown field", () => {
   const read = (bytes: number) => {
     const varint = [...Array.from({ length: bytes - 1 }, () => 0x80), 1];
     return decode("istio.mcp.v1alpha1.Metadata", Uint8Array.from([0xc0, 0x3e, ...varint]));

@@ -7,28 +7,28 @@ import { WireError } from "../../lib/wire/wire_error.ts";
 const NETWORKING = "istio.networking.v1alpha3";
 const GOOGLE = "google.protobuf";
 
-/** What a value is once it was read, encoded and decoded. */
+/** Returns a JSON value after parsing, encoding and decoding it. */
 function meaning(typeName: string, value: unknown): unknown {
   const { message, problems } = readIstioJson(typeName, value);
   assertEquals(problems, [], JSON.stringify(value));
   return decode(typeName, encode(typeName, message!));
 }
 
-/** What a value is as a field of a message. */
+/** Round-trips a value as the field `name` of a message. */
 function field(typeName: string, name: string, value: unknown): unknown {
   const read = meaning(typeName, { [name]: value }) as Record<string, unknown>;
   const camel = name.replaceAll(/_(.)/g, (_, letter) => letter.toUpperCase());
   return read[camel];
 }
 
-/** The problems of a value, which has no message then. */
+/** Returns the problems of a value and asserts that it yields no message. */
 function problemsOf(typeName: string, value: unknown): readonly JsonProblem[] {
   const { message, problems } = readIstioJson(typeName, value);
   assertEquals(message, undefined);
   return problems;
 }
 
-/** `name: message (hint)` of the one problem of a value as a field of a message. */
+/** Returns the only problem of a field value, as `message (hint)`. */
 function complaint(typeName: string, name: string, value: unknown): string {
   const problems = problemsOf(typeName, { [name]: value });
   assertEquals(problems.length, 1, JSON.stringify(problems));
@@ -36,7 +36,7 @@ function complaint(typeName: string, name: string, value: unknown): string {
   return hint === undefined ? message : `${message} (${hint})`;
 }
 
-Deno.test("istio json: values that Istio takes, field by field", () => {
+Deno.test("Istio JSON: accepts the field values that Istio accepts", () => {
   const entry = `${NETWORKING}.ServiceEntry`;
   const port = `${NETWORKING}.ServicePort`;
   const route = `${NETWORKING}.HTTPRoute`;
@@ -77,7 +77,7 @@ Deno.test("istio json: values that Istio takes, field by field", () => {
   }
 });
 
-Deno.test("istio json: integers of 64 bits are exact as texts, and refused where YAML rounded them", () => {
+Deno.test("Istio JSON: reads 64-bit integers exactly from strings and rejects rounded numbers", () => {
   const type = `${NETWORKING}.ConnectionPoolSettings.TCPSettings.TcpKeepalive`;
   const int64 = `${GOOGLE}.Int64Value`;
   assertEquals(meaning(int64, "9007199254740993"), { value: 9007199254740993n });
@@ -94,7 +94,7 @@ Deno.test("istio json: integers of 64 bits are exact as texts, and refused where
   );
 });
 
-Deno.test("istio json: Google's own types are what they stand for", () => {
+Deno.test("Istio JSON: parses well-known types", () => {
   const rows: [string, unknown, unknown][] = [
     ["Timestamp", "2020-01-31T12:00:00.5Z", { seconds: 1580472000, nanos: 500_000_000 }],
     ["Timestamp", "1969-12-31T23:59:59.5Z", { seconds: -1, nanos: 500_000_000 }],
@@ -119,7 +119,7 @@ function mapOf(entries: Record<string, unknown>): Record<string, unknown> {
   return Object.assign(Object.create(null), entries);
 }
 
-Deno.test("istio json: an Any holds the message that its type names", () => {
+Deno.test("Istio JSON: parses an Any by its @type", () => {
   const read = (value: unknown) => meaning(`${GOOGLE}.Any`, value);
   const duration = `type.googleapis.com/${GOOGLE}.Duration`;
   assertEquals(read({ "@type": duration, value: "1h" }), {
@@ -143,7 +143,7 @@ Deno.test("istio json: an Any holds the message that its type names", () => {
   assertEquals(messages({ "@type": port, number: "http", nam: "a" }).length, 2);
 });
 
-Deno.test("istio json: what Istio refuses is refused with what would be right", () => {
+Deno.test("Istio JSON: rejects what Istio rejects and suggests a fix", () => {
   const route = `${NETWORKING}.HTTPRoute`;
   const entry = `${NETWORKING}.ServiceEntry`;
   const aDuration = "must be a duration such as 30s or 1h30m, not";
@@ -231,7 +231,7 @@ Deno.test("istio json: what Istio refuses is refused with what would be right", 
   }
 });
 
-Deno.test("istio json: every problem is told at once, with the path as it was written", () => {
+Deno.test("Istio JSON: reports all problems with their paths as written", () => {
   const value = {
     hosts: ["a"],
     http: [
@@ -252,7 +252,7 @@ Deno.test("istio json: every problem is told at once, with the path as it was wr
   ]);
 });
 
-Deno.test("istio json: of two that exclude each other Istio takes one, and that is told", () => {
+Deno.test("Istio JSON: reports conflicting fields and keeps the one Istio would", () => {
   const type = `${NETWORKING}.StringMatch`;
   const both = readIstioJson(type, { regex: "c", exact: "a", prefix: "b" });
   assertEquals(both.message, { regex: "c" });
@@ -280,7 +280,7 @@ Deno.test("istio json: of two that exclude each other Istio takes one, and that 
   }]);
 });
 
-Deno.test("istio json: nothing and an empty mapping are the empty message, of every kind", () => {
+Deno.test("Istio JSON: null and {} are the empty message for every kind", () => {
   for (const { message } of KINDS) {
     for (const value of [null, {}]) assertEquals(readIstioJson(message, value).message, {});
     for (const value of [[], "", 5, true]) assertEquals(problemsOf(message, value).length, 1);
@@ -288,7 +288,7 @@ Deno.test("istio json: nothing and an empty mapping are the empty message, of ev
   assertThrows(() => readIstioJson("no.such.Type", {}), WireError, "no.such.Type");
 });
 
-Deno.test("istio json: keys that objects have of themselves are unknown as others", () => {
+Deno.test("Istio JSON: treats Object.prototype property names as ordinary keys", () => {
   for (const key of ["constructor", "toString", "hasOwnProperty"]) {
     assertEquals(problemsOf(`${NETWORKING}.ServiceEntry`, { [key]: 1 })[0]!.path, [key]);
     const labels = meaning(`${NETWORKING}.WorkloadEntry`, { labels: { [key]: "a" } });
@@ -296,13 +296,13 @@ Deno.test("istio json: keys that objects have of themselves are unknown as other
   }
 });
 
-Deno.test("istio json: what is told is bounded, and what is nested too deep refused", () => {
+Deno.test("Istio JSON: limits the number of problems and the nesting depth", () => {
   const hosts = Array.from({ length: 1000 }, () => 5);
   assertEquals(problemsOf(`${NETWORKING}.ServiceEntry`, { hosts }).length, MAX_PROBLEMS);
   const conflicts = Array.from({ length: MAX_PROBLEMS }, () => ({ exact: "a", prefix: "b" }));
   const beyond = problemsOf(`${NETWORKING}.CorsPolicy`, { allowOrigins: [...conflicts, 5] });
   assertEquals(beyond.length, MAX_PROBLEMS);
-  assertEquals(beyond.at(-1)!.kind, "value", "why there is no message is told in any case");
+  assertEquals(beyond.at(-1)!.kind, "value", "the fatal problem is always reported");
 
   const nested = (levels: number): unknown => levels === 0 ? "x" : [nested(levels - 1)];
   const type = `${GOOGLE}.ListValue`;

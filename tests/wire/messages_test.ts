@@ -3,7 +3,7 @@ import * as messages from "../../lib/wire/messages.ts";
 import { nameOf, root } from "./arbitrary.ts";
 import { XDS_INTERFACES } from "./xds_interfaces.ts";
 
-/** Every property of an interface; the compiler sees to it that none is missing and none too many. */
+/** Every property of an interface. The compiler rejects missing and extra keys. */
 type Keys<T> = Record<keyof Required<T>, true>;
 
 const STATUS: Keys<messages.Status> = { code: true, message: true, details: true };
@@ -212,14 +212,14 @@ function keys<T>(of: Keys<T>): Readonly<Record<string, true>> {
   return of;
 }
 
-/** Packages whose interfaces are made of the .proto files. */
+/** Packages whose interfaces are generated from the .proto files. */
 const GENERATED = /^istio\.(?:networking|security|telemetry|extensions|type)\./;
 
 const CODECS = Object.values(messages).filter((value): value is messages.MessageCodec<object> =>
   typeof value === "object"
 );
 
-Deno.test("messages: the interfaces have the fields of the .proto files, no more and no fewer", () => {
+Deno.test("messages: the interfaces have exactly the fields of the .proto files", () => {
   for (const [name, fields] of Object.entries(INTERFACES)) {
     assertEquals(
       Object.keys(fields).sort(),
@@ -229,7 +229,7 @@ Deno.test("messages: the interfaces have the fields of the .proto files, no more
   }
 });
 
-Deno.test("messages: every codec is of a type that is checked here, and codes it", () => {
+Deno.test("messages: every codec has a checked type and round-trips an empty message", () => {
   assert(CODECS.length >= 16);
   for (const codec of CODECS) {
     assert(codec.typeName in INTERFACES || GENERATED.test(codec.typeName), codec.typeName);
@@ -239,14 +239,14 @@ Deno.test("messages: every codec is of a type that is checked here, and codes it
   }
 });
 
-Deno.test("messages: what is packed can be unpacked by its type URL", () => {
+Deno.test("messages: a packed message has its type URL and decodes again", () => {
   const any = messages.serviceEntryCodec.pack({ hosts: ["a.example"], resolution: "DNS" });
   assertEquals(any.typeUrl, "type.googleapis.com/istio.networking.v1alpha3.ServiceEntry");
   const entry = messages.serviceEntryCodec.decode(any.value);
   assertEquals([entry.hosts, entry.resolution], [["a.example"], "DNS"]);
 });
 
-Deno.test("messages: a bound given to a codec reaches the decoder", () => {
+Deno.test("messages: a codec passes its field limit to the decoder", () => {
   const bytes = messages.discoveryRequestCodec.encode({ resourceNames: ["a", "b"] });
   assertThrows(
     () => messages.discoveryRequestCodec.decode(bytes, { fields: 1 }),

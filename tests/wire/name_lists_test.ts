@@ -6,7 +6,7 @@ import { withNameCache } from "../../lib/wire/name_lists.ts";
 const { encode, decode } = discoveryRequestCodec;
 const resourceNames = Array.from({ length: 200 }, (_, i) => `name-${i}`);
 
-Deno.test("name lists: requests with the same names share them, and keep all else of their own", () => {
+Deno.test("name lists: requests with equal names share only the name array", () => {
   const sharing = withNameCache(decode, "resourceNames");
   const first = sharing(encode({ node: { id: "a" }, resourceNames }));
   const ack = encode({ versionInfo: "1", resourceNames, responseNonce: "n" });
@@ -14,7 +14,7 @@ Deno.test("name lists: requests with the same names share them, and keep all els
   assertStrictEquals(sharing(ack).resourceNames, first.resourceNames);
 });
 
-Deno.test("name lists: more, fewer, scattered and cut off names are read as ever", () => {
+Deno.test("name lists: longer, shorter, scattered and truncated lists decode as usual", () => {
   const sharing = withNameCache(decode, "resourceNames");
   const known = encode({ resourceNames, typeUrl: "t" });
   const scattered = Uint8Array.of(...known, ...encode({ resourceNames: ["late"] }));

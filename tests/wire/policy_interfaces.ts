@@ -1,6 +1,6 @@
 /**
- * The fields of our interfaces of what routes ask and DestinationRules say, in Envoy's messages; the
- * compiler sees to it that none is missing and none too many.
+ * Lists the fields of the Envoy interfaces for route and DestinationRule policies. The compiler
+ * rejects missing and extra keys.
  *
  * @module
  */
@@ -13,7 +13,7 @@ function keys<T>(of: Keys<T>): Fields {
   return of;
 }
 
-/** A message of which we set no field. */
+/** A message whose fields Pinnace never sets. */
 const NONE: Fields = {};
 
 const ROUTE = "envoy.config.route.v3";
@@ -22,7 +22,7 @@ const CORE = "envoy.config.core.v3";
 const FILTERS = "envoy.extensions.filters";
 const SOCKETS = "envoy.extensions.transport_sockets";
 
-/** By the full name of the message. */
+/** Keyed by full message name. */
 export const POLICY_INTERFACES: Readonly<Record<string, Fields>> = {
   [`${ROUTE}.RedirectAction`]: keys<messages.RedirectAction>({
     schemeRedirect: true,

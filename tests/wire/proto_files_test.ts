@@ -7,7 +7,7 @@ import { type DescribedFile, ProtoFiles } from "../../lib/wire/proto_files.ts";
 const PATHS = Object.keys(JSON.parse(filesJson));
 const FILE = (descriptor as unknown as protobuf.Namespace).lookupType("FileDescriptorProto");
 
-/** A FileDescriptorProto, as far as it is looked at here. */
+/** The parts of a FileDescriptorProto that these tests inspect. */
 interface File {
   readonly name: string;
   readonly package: string;
@@ -37,7 +37,7 @@ function read({ bytes }: DescribedFile): File {
   return FILE.toObject(FILE.decode(bytes), { arrays: true }) as unknown as File;
 }
 
-/** Full names of types that the fields of messages name. */
+/** Yields the full names of the types that the messages' fields reference. */
 function* named(messages: readonly Message[]): Iterable<string> {
   for (const { field, nestedType } of messages) {
     for (const { typeName } of field) if (typeName) yield typeName.slice(1);
@@ -45,7 +45,7 @@ function* named(messages: readonly Message[]): Iterable<string> {
   }
 }
 
-Deno.test("proto files: every .proto file is there, and everything it names is in it or imported", () => {
+Deno.test("proto files: each file defines or imports every type it references", () => {
   const files = new ProtoFiles();
   assert(PATHS.length > 30);
   for (const path of PATHS) {
@@ -53,15 +53,18 @@ Deno.test("proto files: every .proto file is there, and everything it names is i
     const { name, package: scope, syntax, dependency, messageType } = read(file);
     assertEquals([name, syntax], [path, "proto3"]);
     assertEquals([...dependency], [...file.dependencies]);
-    assert(path.startsWith(scope.replaceAll(".", "/")), `${path} is of package ${scope}`);
+    assert(path.startsWith(scope.replaceAll(".", "/")), `${path} has package ${scope}`);
     for (const type of named(messageType)) {
       const where = files.defining(type)!.path;
-      assert(where === path || dependency.includes(where), `${path} names ${type} of ${where}`);
+      assert(
+        where === path || dependency.includes(where),
+        `${path} references ${type} from ${where}`,
+      );
     }
   }
 });
 
-Deno.test("proto files: read by another, they are the descriptor that messages are coded with", () => {
+Deno.test("proto files: protobufjs reads them as the descriptor that the codec uses", () => {
   const files = new ProtoFiles();
   const set = { file: PATHS.map((path) => FILE.decode(files.file(path)!.bytes)) };
   const root = (protobuf.Root as unknown as { fromDescriptor(set: unknown): protobuf.Root })
@@ -108,7 +111,7 @@ Deno.test("proto files: read by another, they are the descriptor that messages a
   assert(compared > 300, `${compared} fields compared`);
 });
 
-Deno.test("proto files: names as files have them, in JSON as protobuf has them", () => {
+Deno.test("proto files: keep the original field names and standard JSON names", () => {
   const file = read(new ProtoFiles().file("envoy/config/core/v3/base.proto")!);
   const node = file.messageType.find(({ name }) => name === "Node")!;
   const version = node.field.find(({ name }) => name === "user_agent_version")!;
@@ -119,7 +122,7 @@ Deno.test("proto files: names as files have them, in JSON as protobuf has them",
   assertEquals(node.reservedName, ["build_version"]);
 });
 
-Deno.test("proto files: a symbol is found where it is defined, and nothing else is", () => {
+Deno.test("proto files: resolves only defined symbols to their file", () => {
   const files = new ProtoFiles();
   const table: [string, string | undefined][] = [
     ["google.protobuf.Any", "google/protobuf/any.proto"],

@@ -18,7 +18,7 @@ const any = (type: string, message: object): Any => ({
   value: encode(type, message),
 });
 
-Deno.test("proto json: a cluster is as Envoy is configured with it", () => {
+Deno.test("proto JSON: renders a cluster in Envoy's config format", () => {
   const cluster: Partially<Cluster> = {
     name: "c",
     type: "STATIC",
@@ -56,7 +56,7 @@ Deno.test("proto json: a cluster is as Envoy is configured with it", () => {
   });
 });
 
-Deno.test("proto json: what is within an Any is decoded, at all depths", () => {
+Deno.test("proto JSON: decodes nested Any values", () => {
   const router = { name: "router", typedConfig: routerCodec.pack({}) };
   const manager = httpConnectionManagerCodec.pack({
     rds: { routeConfigName: "80" },
@@ -82,7 +82,7 @@ Deno.test("proto json: what is within an Any is decoded, at all depths", () => {
   });
 });
 
-Deno.test("proto json: a member of a oneof shows even with its default", () => {
+Deno.test("proto JSON: shows a oneof member that has its default value", () => {
   const json = anyJson(routeConfigurationCodec.pack({
     name: "r",
     virtualHosts: [{
@@ -98,17 +98,17 @@ Deno.test("proto json: a member of a oneof shows even with its default", () => {
   }]);
 });
 
-Deno.test("proto json: Google's own types are what they stand for", async (t) => {
+Deno.test("proto JSON: renders well-known types", async (t) => {
   const cases: readonly [string, string, object, unknown][] = [
     ["a duration", "Duration", { seconds: 5, nanos: 0 }, "5s"],
     ["a negative duration", "Duration", { seconds: 0, nanos: -1_000_000 }, "-0.001s"],
-    ["a time", "Timestamp", { seconds: 1_577_836_800, nanos: 0 }, "2020-01-01T00:00:00Z"],
-    ["a part of a second", "Timestamp", { seconds: 0, nanos: 10 }, "1970-01-01T00:00:00.00000001Z"],
-    ["a time in no calendar", "Timestamp", { seconds: 2 ** 52, nanos: 0 }, "4503599627370496s"],
-    ["a truth", "BoolValue", { value: false }, false],
+    ["a timestamp", "Timestamp", { seconds: 1_577_836_800, nanos: 0 }, "2020-01-01T00:00:00Z"],
+    ["fractional seconds", "Timestamp", { seconds: 0, nanos: 10 }, "1970-01-01T00:00:00.00000001Z"],
+    ["an out-of-range timestamp", "Timestamp", { seconds: 2 ** 52, nanos: 0 }, "4503599627370496s"],
+    ["a boolean", "BoolValue", { value: false }, false],
     ["bytes", "BytesValue", { value: Uint8Array.of(1, 2) }, "AQI="],
-    ["no number", "DoubleValue", { value: NaN }, "NaN"],
-    ["a number that is not exact", "UInt64Value", { value: 2n ** 60n }, "1152921504606846976"],
+    ["NaN", "DoubleValue", { value: NaN }, "NaN"],
+    ["an unsafe integer", "UInt64Value", { value: 2n ** 60n }, "1152921504606846976"],
     ["a struct", "Struct", {
       fields: {
         a: { listValue: { values: [{ numberValue: 1 }, { nullValue: "NULL_VALUE" }] } },
@@ -124,14 +124,14 @@ Deno.test("proto json: Google's own types are what they stand for", async (t) =>
   }
 });
 
-Deno.test("proto json: what is not known or no such message is said with its size", () => {
+Deno.test("proto JSON: shows the size of an unknown or undecodable message", () => {
   assertEquals(anyJson({ typeUrl: "x", value: new Uint8Array(3) }), { "@type": "x", bytes: 3 });
   const broken = anyJson({ typeUrl: clusterCodec.typeUrl, value: Uint8Array.of(255) });
   assertEquals([broken["@type"], broken["bytes"]], [clusterCodec.typeUrl, 1]);
   assertMatch(broken["error"] as string, /cannot decode envoy\.config\.cluster\.v3\.Cluster/);
 });
 
-Deno.test("proto json: fields that are not known are counted", () => {
+Deno.test("proto JSON: counts the bytes of unknown fields", () => {
   const known = clusterCodec.encode({ name: "c" });
   const value = Uint8Array.of(...known, 0xfa, 0x7f, 2, 1, 1); // field 2047, two bytes
   assertEquals(anyJson({ typeUrl: clusterCodec.typeUrl, value }), {
@@ -141,7 +141,7 @@ Deno.test("proto json: fields that are not known are counted", () => {
   });
 });
 
-Deno.test("proto json: Anys within Anys end somewhere", () => {
+Deno.test("proto JSON: limits the depth of nested Any values", () => {
   let inner: Any = routerCodec.pack({});
   for (let i = 0; i < 1000; i++) inner = any("google.protobuf.Any", inner);
   let depth = 0;

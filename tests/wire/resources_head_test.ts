@@ -20,7 +20,7 @@ function byCodec(bytes: Uint8Array) {
   return { type, nonce, version, incremental };
 }
 
-Deno.test("resources head: gives what the codec gives, resources or none", () => {
+Deno.test("resources head: reads a full and an empty message", () => {
   assertEquals(readResourcesHead(resourcesCodec.encode(whole)), {
     type: "c",
     nonce: "n",
@@ -35,7 +35,7 @@ Deno.test("resources head: gives what the codec gives, resources or none", () =>
   });
 });
 
-Deno.test("resources head: whatever bytes the codec takes for a push have the same head here", () => {
+Deno.test("resources head: agrees with the codec on any input that the codec accepts", () => {
   const encoded = resourcesCodec.encode(whole);
   const bytes = fc.oneof(
     fc.uint8Array({ maxLength: 40 }),
@@ -65,7 +65,7 @@ Deno.test("resources head: whatever bytes the codec takes for a push have the sa
   assert(taken > scaled(300), `${taken}`);
 });
 
-Deno.test("resources head: what is no message is refused, and so is what has too many fields for its size", () => {
+Deno.test("resources head: rejects malformed bytes and too many fields for the size", () => {
   for (const bytes of [[0x0a, 0xff], [0x0f], [0xff, 0xff, 0xff], [0x12, 0x05, 0x41]]) {
     assertThrows(
       () => readResourcesHead(Uint8Array.from(bytes)),

@@ -1,6 +1,6 @@
 /**
- * The fields of our interfaces of what clients' status is asked and told with; the compiler sees to it
- * that none is missing and none too many.
+ * Lists the fields of the client status (CSDS) interfaces. The compiler rejects missing and extra
+ * keys.
  *
  * @module
  */
@@ -13,7 +13,7 @@ function keys<T>(of: Keys<T>): Fields {
   return of;
 }
 
-/** By the full name of the message. */
+/** Keyed by full message name. */
 export const STATUS_INTERFACES: Readonly<Record<string, Fields>> = {
   "envoy.type.matcher.v3.StringMatcher": keys<messages.StringMatcher>({
     exact: true,

@@ -1,6 +1,5 @@
 /**
- * The fields of our interfaces of xDS messages; the compiler sees to it that none is missing and none
- * too many.
+ * Lists the fields of the xDS message interfaces. The compiler rejects missing and extra keys.
  *
  * @module
  */
@@ -15,7 +14,7 @@ function keys<T>(of: Keys<T>): Fields {
   return of;
 }
 
-/** A message of which we set no field. */
+/** A message whose fields Pinnace never sets. */
 const NONE: Fields = {};
 
 const NETWORK = "envoy.extensions.filters.network";
@@ -365,7 +364,7 @@ const LISTENERS: Readonly<Record<string, Fields>> = {
   >({ updateFrequency: true }),
 };
 
-/** By the full name of the message. */
+/** Keyed by full message name. */
 export const XDS_INTERFACES: Readonly<Record<string, Fields>> = {
   ...CORE,
   ...CLUSTERS,

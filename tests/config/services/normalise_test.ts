@@ -15,7 +15,7 @@ function normalise(yaml: string) {
 }
 const of = (more: string) => normalise(`{ name: a, ports: [80], ${more} }`);
 
-Deno.test("normalise: every default of the short form", () => {
+Deno.test("normalise: fills in every default of the short form", () => {
   assertEquals(normalise("{ name: orders, ports: ['443:8443/grpc'], endpoints: [10.0.0.1] }"), {
     problems: [],
     service: {
@@ -45,7 +45,7 @@ Deno.test("normalise: every default of the short form", () => {
   });
 });
 
-Deno.test("normalise: every field of the long form is kept", () => {
+Deno.test("normalise: keeps every field of the long form", () => {
   const { service, problems } = normalise(`
 name: billing
 namespace: shop
@@ -86,7 +86,7 @@ annotations: { n: "2" }
   });
 });
 
-Deno.test("normalise: ports in all their forms", () => {
+Deno.test("normalise: accepts every port syntax", () => {
   const { service } = normalise(
     "{ name: a, ports: [5432, '80/HTTP', '443:443/HTTPS', '1:2', { number: 90, protocol: grpc-web }] }",
   );
@@ -119,7 +119,7 @@ for (const [yaml, resolution] of RESOLUTIONS) {
   });
 }
 
-Deno.test("normalise: an endpoint of weight 0 is left out, and said; never sent as 0", () => {
+Deno.test("normalise: drops an endpoint with weight 0 and warns", () => {
   const { service, problems } = of("endpoints: [{ address: 10.0.0.1, weight: 0 }, 10.0.0.2]");
   assertEquals(service.endpoints.map(({ address }) => address), ["10.0.0.2"]);
   assertEquals(problems.map(({ severity, rule, path }) => [severity, rule, path]), [
@@ -127,7 +127,7 @@ Deno.test("normalise: an endpoint of weight 0 is left out, and said; never sent 
   ]);
 });
 
-Deno.test("normalise: with every weight 0 there is no endpoint, not the host in their place", () => {
+Deno.test("normalise: does not fall back to the host if every weight is 0", () => {
   for (const resolution of ["", ", resolution: DNS"]) {
     const { service, problems } = of(`endpoints: [{ address: a.example, weight: 0 }]${resolution}`);
     assertEquals([service.endpoints, service.resolution], [[], "STATIC"]);
@@ -135,12 +135,12 @@ Deno.test("normalise: with every weight 0 there is no endpoint, not the host in 
   }
 });
 
-Deno.test("normalise: aliases are as written", () => {
+Deno.test("normalise: keeps aliases as written", () => {
   const { service, problems } = of("aliases: [b, a]");
   assertEquals([service.aliases, problems], [["b", "a"], []]);
 });
 
-Deno.test("normalise: the order in which maps are written makes no difference, that of lists does", () => {
+Deno.test("normalise: ignores map order and keeps list order", () => {
   const text = (yaml: string) => JSON.stringify(of(yaml).service);
   assertEquals(
     text("labels: { a: x, b: y }, endpoints: [{ labels: { c: x, d: y }, address: 10.0.0.1 }]"),

@@ -22,14 +22,14 @@ function of(yaml: string) {
   return normaliseService(result.value, DEFAULTS);
 }
 
-/** What is found, a line each: `severity rule path: message; hint`. */
+/** Returns one line per problem: `severity rule path: message; hint`. */
 function found(yaml: string): string[] {
   return of(yaml).problems.map(({ severity, rule, path, message, hint }) =>
     `${severity} ${rule} ${path.join(".")}: ${message}${hint === undefined ? "" : `; ${hint}`}`
   );
 }
 
-/** What is wrong with the form, a line each: `path: message`. */
+/** Returns one line per schema violation: `path: message`. */
 function malformed(yaml: string): string[] {
   const result = checked(yaml);
   return result.ok
@@ -37,13 +37,13 @@ function malformed(yaml: string): string[] {
     : result.problems.map(({ path, message }) => `${path.join(".")}: ${message}`);
 }
 
-Deno.test("traffic: a service that says nothing of it has none of the fields", () => {
+Deno.test("traffic: omits the fields if the service sets none", () => {
   const { service } = of(ENDPOINTS);
   for (const key of ["subsets", "split", "failover", "minHealthy"]) assert(!(key in service), key);
   assert(!service.endpoints.some((endpoint) => "drain" in endpoint));
 });
 
-Deno.test("traffic: a name of split without a subset means the label version", () => {
+Deno.test("traffic: a split name without a subset selects the version label", () => {
   const { service, problems } = of(
     `${ENDPOINTS}, subsets: { blue: { color: blue } }, split: { v2: 20, blue: 80 }`,
   );
@@ -53,12 +53,12 @@ Deno.test("traffic: a name of split without a subset means the label version", (
   assertEquals(problems, []);
 });
 
-Deno.test("traffic: a subset of that name is meant before the label", () => {
+Deno.test("traffic: an explicit subset takes precedence over the version label", () => {
   const { service } = of(`${ENDPOINTS}, subsets: { v1: { color: blue } }, split: { v1: 1 }`);
   assertEquals(service.subsets, { v1: { color: "blue" } });
 });
 
-Deno.test("traffic: a subset that no endpoint is in is an error, with the nearest known", () => {
+Deno.test("traffic: rejects an empty subset and suggests the nearest match", () => {
   assertEquals(found(`${ENDPOINTS}, split: { v1: 1, v22: 1 }`), [
     "error pinnace/empty-subset split.v22: no endpoint has the label version: v22; did you mean v2?",
   ]);
@@ -74,14 +74,14 @@ Deno.test("traffic: a subset that no endpoint is in is an error, with the neares
     "error pinnace/empty-subset split.canery: no endpoint has the label version: canery; " +
     "did you mean canary?",
   ]);
-  // Each label is there, but not together.
+  // Each label exists, but on different endpoints.
   assertEquals(found(`${ENDPOINTS}, subsets: { b: { color: blue, version: v2 } }`), [
     "error pinnace/empty-subset subsets.b: no endpoint has the labels color: blue, version: " +
     "v2; add the labels to an endpoint",
   ]);
 });
 
-Deno.test("traffic: without endpoints there is no subset, but those of a selector are not known", () => {
+Deno.test("traffic: a subset needs endpoints unless the service has a selector", () => {
   for (const without of ["endpoints: []", "hosts: [a.example]"]) {
     assertEquals(found(`${without}, split: { v1: 1 }`), [
       "error pinnace/empty-subset split.v1: subset v1 is empty because the service has no " +
@@ -89,12 +89,12 @@ Deno.test("traffic: without endpoints there is no subset, but those of a selecto
     ]);
   }
   assertEquals(found("workloadSelector: { labels: { app: a } }, split: { v1: 1 }"), []);
-  // One of weight 0 is none.
+  // An endpoint with weight 0 does not count.
   const left = "endpoints: [{ address: 10.0.0.1, labels: { version: v1 }, weight: 0 }, 10.0.0.2]";
   assertEquals(found(`${left}, split: { v1: 1 }`).length, 2);
 });
 
-Deno.test("traffic: names of subsets and weights have a form", () => {
+Deno.test("traffic: validates subset names and weights", () => {
   const name = "is an invalid subset name: use at most 63 lower-case letters, digits and -";
   assertEquals(malformed("split: { V1: 1 }"), [`split.V1: key \`V1\` ${name}`]);
   assertEquals(malformed("subsets: { v1.2: { a: b } }"), [
@@ -117,7 +117,7 @@ Deno.test("traffic: names of subsets and weights have a form", () => {
   assertEquals(malformed("split: { a: 0.5, b: 1 }").length, 1);
 });
 
-Deno.test("traffic: minHealthy is a share or a percentage", () => {
+Deno.test("traffic: minHealthy is a fraction or a percentage", () => {
   const share = (text: string) => of(`${ENDPOINTS}, minHealthy: ${text}`).service.minHealthy;
   assertEquals(["0.5", "50%", "0", "100%", "12.5%"].map(share), [0.5, 0.5, 0, 1, 0.125]);
   for (const text of ["1.5", "-0.1", "101%", "50", "half", "'50 %'"]) {
@@ -132,7 +132,7 @@ Deno.test("traffic: minHealthy is a share or a percentage", () => {
   ]);
 });
 
-Deno.test("traffic: failover is a list of localities, each of which can count", () => {
+Deno.test("traffic: validates failover localities and warns about ineffective ones", () => {
   assertEquals(of(`${ENDPOINTS}, failover: [eu/fra, eu]`).service.failover, ["eu/fra", "eu"]);
   assertEquals(found(`${ENDPOINTS}, failover: [eu/fra, eu]`), []);
   assertEquals(found(`${ENDPOINTS}, failover: [eu, eu/fra, eu]`), [
@@ -160,7 +160,7 @@ Deno.test("traffic: failover is a list of localities, each of which can count", 
   ]);
 });
 
-Deno.test("traffic: an endpoint drains where it says so", () => {
+Deno.test("traffic: marks an endpoint as draining only for drain: true", () => {
   const { service } = of(
     "endpoints: [{ address: 10.0.0.1, drain: true }, { address: a, drain: false }]",
   );
@@ -168,7 +168,7 @@ Deno.test("traffic: an endpoint drains where it says so", () => {
   assertEquals(malformed("endpoints: [{ address: a, drain: yes }]").length, 1);
 });
 
-Deno.test("traffic: an alias is a name without a port", () => {
+Deno.test("traffic: an alias must be a name without a port", () => {
   assertEquals(malformed("aliases: [a, b.c, d_e, F-1, 10.0.0.1]"), []);
   for (const alias of ["a:80", "'*'", "'*.a'", "a b", "-a", "a.", "a/b", "''"]) {
     assertEquals(malformed(`aliases: [${alias}]`), [

@@ -5,7 +5,7 @@ import { parseProxy } from "../../../lib/config/settings/proxy.ts";
 const environment = (name: string) =>
   ({ HOST: "a.example", V6: "[2001:db8::1]:80", SECRET: "hunter2" })[name];
 
-Deno.test("expand address: variables first, then host and port", () => {
+Deno.test("expandAddress: expands variables before parsing host and port", () => {
   assertEquals(expandAddress("${HOST}:80", environment), {
     ok: true,
     host: "a.example",
@@ -26,7 +26,7 @@ Deno.test("expand address: variables first, then host and port", () => {
   });
 });
 
-Deno.test("expand address: what is wrong is told apart, and no variable's value is repeated", () => {
+Deno.test("expandAddress: distinguishes errors without revealing variable values", () => {
   assertEquals(expandAddress("${GONE}:80", environment), {
     ok: false,
     reason: "variable",
@@ -41,7 +41,7 @@ Deno.test("expand address: what is wrong is told apart, and no variable's value 
   });
 });
 
-Deno.test("proxy: host, port and credentials, percent-decoded", () => {
+Deno.test("proxy: parses host, port and percent-encoded credentials", () => {
   assertEquals(parseProxy("http://proxy.example:3128"), {
     ok: true,
     proxy: { host: "proxy.example", port: 3128 },

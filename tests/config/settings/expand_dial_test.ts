@@ -19,7 +19,7 @@ const wrong = (text: string) => {
   return expanded.ok ? "" : `${expanded.message}; ${expanded.hint}`;
 };
 
-Deno.test("expand dial: nothing is left to expand, and paths are absolute", () => {
+Deno.test("expandDial: expands every variable and makes paths absolute", () => {
   const settings = dial(`{
     address: "\${HOST}:9901",
     tls: { ca: "\${TLS}/ca.crt", cert: tls/tls.crt, key: ../tls.key, serverName: mesh },
@@ -52,7 +52,7 @@ Deno.test("expand dial: nothing is left to expand, and paths are absolute", () =
   });
 });
 
-Deno.test("expand dial: what cannot be expanded is said, without what variables hold", () => {
+Deno.test("expandDial: reports errors without revealing variable values", () => {
   const gone = "environment variable GONE is not set; set GONE, or use a literal value";
   for (
     const text of [
@@ -74,7 +74,7 @@ Deno.test("expand dial: what cannot be expanded is said, without what variables 
   );
 });
 
-Deno.test("expand files: a folder, files, and nothing where there is nothing", () => {
+Deno.test("file expansion: resolves folders and files, and rejects an empty path", () => {
   assertEquals(expandTlsFiles({ kind: "folder", folder: "tls" }, options), {
     ok: true,
     files: { kind: "folder", folder: "/etc/pinnace/tls" },

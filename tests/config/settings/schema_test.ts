@@ -10,7 +10,7 @@ import { parse } from "../../../lib/config/yaml/parse.ts";
 
 type AnySchema = Parameters<typeof check>[0];
 
-/** What is wrong with a YAML text, a line each: `path: message; hint`. */
+/** Returns one line per schema violation in `yaml`: `path: message; hint`. */
 function wrong(schema: AnySchema, yaml: string): string[] {
   const parsed = parse(yaml);
   assert(parsed.ok);
@@ -24,7 +24,7 @@ function wrong(schema: AnySchema, yaml: string): string[] {
 const service = (more: string) => wrong(serviceSchema, `{ name: a, ports: [80], ${more} }`);
 const settings = (yaml: string) => wrong(configFileSchema, yaml);
 
-Deno.test("schema: an unknown key is an error with the nearest known one", () => {
+Deno.test("schema: rejects an unknown key and suggests the nearest one", () => {
   assertEquals(settings("lisen: []"), ["lisen: unknown key `lisen`; did you mean `listen`?"]);
   assertEquals(settings("push: { Quiet: 1s }"), [
     "push.Quiet: unknown key `Quiet`; did you mean `quiet`?",
@@ -41,11 +41,11 @@ Deno.test("schema: an unknown key is an error with the nearest known one", () =>
   assertEquals(settings("pears: []"), ["pears: unknown key `pears`; did you mean `peers`?"]);
 });
 
-Deno.test("schema: every mistake is said at once, unknown keys beside wrong values", () => {
+Deno.test("schema: reports unknown keys and invalid values together", () => {
   assertEquals(wrong(serviceSchema, "{ nmae: a, ports: [0], weight: 1 }").length, 4);
 });
 
-Deno.test("schema: settings do not belong into an included file", () => {
+Deno.test("schema: rejects settings in an included file", () => {
   assertEquals(wrong(includedFileSchema, "{ services: [], sinks: [] }"), [
     "sinks: `sinks` is not allowed here; an included file may contain only `services`; move " +
     "settings to the --config file",
@@ -53,7 +53,7 @@ Deno.test("schema: settings do not belong into an included file", () => {
   assertEquals(wrong(includedFileSchema, "{}"), [": `services` is required"]);
 });
 
-Deno.test("schema: a label that YAML would read as a number is refused, with what to do", () => {
+Deno.test("schema: rejects a non-string label value with a hint", () => {
   const hint = "quote the value; otherwise YAML converts it (1.10 becomes 1.1)";
   assertEquals(service("labels: { version: 1.10 }"), [
     `labels.version: \`version\` must be a string, not the number 1.1; ${hint}`,
@@ -70,7 +70,7 @@ Deno.test("schema: a label that YAML would read as a number is refused, with wha
   assertEquals(service('labels: { v: "1.10", yes: no }'), []);
 });
 
-Deno.test("schema: ports in all their forms", () => {
+Deno.test("schema: validates every port syntax", () => {
   const ports = (list: string) => wrong(serviceSchema, `{ name: a, ports: ${list} }`);
   assertEquals(
     ports(
@@ -96,7 +96,7 @@ Deno.test("schema: ports in all their forms", () => {
   assertEquals(ports("[{ name: http }]"), ["ports.0: `number` is required"]);
 });
 
-Deno.test("schema: a name that cannot be one comes with one that could", () => {
+Deno.test("schema: suggests a valid name for an invalid one", () => {
   const name = (text: string) => wrong(serviceSchema, `{ name: "${text}", ports: [80] }`);
   assertEquals(name("providers:com.test.X"), [
     "name: `name` must contain only lower-case letters, digits, - and ., and start and end " +
@@ -110,7 +110,7 @@ Deno.test("schema: a name that cannot be one comes with one that could", () => {
   assertEquals(service("namespace: a/b").length, 1);
 });
 
-Deno.test("schema: a choice names all there are, and the nearest", () => {
+Deno.test("schema: lists the values of an enum and suggests the nearest", () => {
   assertEquals(service("resolution: dns"), [
     "resolution: `resolution` must be one of NONE, STATIC, DNS, DNS_ROUND_ROBIN, DYNAMIC_DNS, not " +
     '"dns"; did you mean DNS?',
@@ -120,7 +120,7 @@ Deno.test("schema: a choice names all there are, and the nearest", () => {
   ]);
 });
 
-Deno.test("schema: durations and sizes have a unit and bounds", () => {
+Deno.test("schema: durations and sizes need a unit and must be in range", () => {
   assertEquals(
     settings(
       "push: { quiet: 1m30s, max: 2m }, watch: { poll: 1.5s }, limits: { file: 1.5MiB }".replace(
@@ -145,7 +145,7 @@ Deno.test("schema: durations and sizes have a unit and bounds", () => {
   assertEquals(settings("push: { guard: 2 }"), ["push.guard: `guard` must be from 0 to 1"]);
 });
 
-Deno.test("schema: the whole file, for editors, holds what is checked piece by piece", () => {
+Deno.test("schema: the whole-file schema for editors also validates services", () => {
   assertEquals(wrong(wholeFileSchema, "{ instance: a, services: [{ name: a, ports: [80] }] }"), []);
   assertEquals(wrong(wholeFileSchema, "{ services: [{ name: a }] }"), [
     "services.0: `ports` is required",

@@ -4,7 +4,7 @@ import { wrong } from "../testdata/settings_input.ts";
 const listen = (rest: string) => `listen: [{ address: "127.0.0.1:1", ${rest} }]`;
 const admin = (rest: string) => `admin: { address: "0.0.0.0:1", tls: t, ${rest} }`;
 
-Deno.test("access: rules that cannot mean what they say are told", () => {
+Deno.test("access: reports contradictory and ineffective rules", () => {
   const cases: [string, RegExp][] = [
     [listen("allow: [{ namespaces: [a] }]"), /does not specify a client/],
     [

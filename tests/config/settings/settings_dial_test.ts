@@ -5,7 +5,7 @@ import { hints, malformed, normalise, wrong } from "../testdata/settings_input.t
 const sink = (more: string, address = "mesh.example:9901") =>
   `sinks: [{ name: mesh, address: "${address}", ${more} }]`;
 
-Deno.test("sinks: each has a name of its own; one address twice is a warning", () => {
+Deno.test("sinks: rejects a duplicate name and warns about a duplicate address", () => {
   assertEquals(wrong("sinks: ['a:1', { name: x, address: 'b:1' }, { name: x, address: 'c:1' }]"), [
     "error sinks.2: duplicate sink name x in items 2 and 3",
   ]);
@@ -17,7 +17,7 @@ Deno.test("sinks: each has a name of its own; one address twice is a warning", (
   ]);
 });
 
-Deno.test("sinks: headers that are gRPC's own are refused", () => {
+Deno.test("sinks: rejects headers reserved by gRPC", () => {
   assertEquals(
     wrong("sinks: [{ address: 'a:1', headers: { grpc-timeout: x, x-bin: y, te: z } }]"),
     [
@@ -28,7 +28,7 @@ Deno.test("sinks: headers that are gRPC's own are refused", () => {
   );
 });
 
-Deno.test("sinks: every key", () => {
+Deno.test("sinks: normalises every key", () => {
   const { sinks } = normalise(`
 sinks:
   - name: mesh
@@ -60,7 +60,7 @@ sinks:
   }]);
 });
 
-Deno.test("sinks: TLS as a folder, by the system's CAs, or by its files", () => {
+Deno.test("sinks: tls accepts a folder, the system CAs or individual files", () => {
   const tls = (text: string) => normalise(sink(`tls: ${text}`)).sinks[0]!.tls;
   assertEquals(tls("tls/mesh"), { files: { kind: "folder", folder: "tls/mesh" } });
   assertEquals(tls("true"), { files: { kind: "files" } });
@@ -72,7 +72,7 @@ Deno.test("sinks: TLS as a folder, by the system's CAs, or by its files", () => 
   });
 });
 
-Deno.test("sinks: files of TLS that do not go together are an error", () => {
+Deno.test("sinks: rejects inconsistent TLS files", () => {
   assertEquals(wrong(sink("tls: { cert: c }")), [
     "error sinks.0.tls.cert: `cert` requires `key`",
   ]);
@@ -91,7 +91,7 @@ Deno.test("sinks: files of TLS that do not go together are an error", () => {
   assertEquals(wrong(sink("tls: { ca: a, cert: c, key: k }")), []);
 });
 
-Deno.test("sinks: forms of TLS that are none are said with what would be right", () => {
+Deno.test("sinks: explains a malformed tls value", () => {
   assertEquals(malformed(sink("tls: false")), [
     "sinks.0.tls: `tls` must be a string or true or a mapping, not false",
   ]);
@@ -104,7 +104,7 @@ Deno.test("sinks: forms of TLS that are none are said with what would be right",
   ]);
 });
 
-Deno.test("sinks: a proxy is http://, and no message repeats it", () => {
+Deno.test("sinks: requires an http:// proxy and never echoes its URL", () => {
   const proxy = (text: string) => wrong(sink("proxy: '${PROXY}'"), { PROXY: text });
   for (
     const good of [
@@ -143,7 +143,7 @@ Deno.test("sinks: a proxy is http://, and no message repeats it", () => {
   ]);
 });
 
-Deno.test("sinks: a token in plaintext off loopback is a warning, wherever it comes from", () => {
+Deno.test("sinks: warns about a token sent in plaintext beyond loopback", () => {
   const said = (key: string, way = "") =>
     `warning sinks.0.${key}: token for mesh is sent in plaintext${way} and can be intercepted`;
   const [file, header] = ["tokenFile: t", "headers: { authorization: '${T}' }"];
@@ -160,7 +160,7 @@ Deno.test("sinks: a token in plaintext off loopback is a warning, wherever it co
   assertEquals(wrong(sink(`${file}, proxy: "http://[::1]:3128"`, "localhost:1")), []);
 });
 
-Deno.test("sinks: headers that look secret, in plaintext off loopback, are a warning each", () => {
+Deno.test("sinks: warns about secret-looking headers sent in plaintext beyond loopback", () => {
   const env = { S: "hunter2" };
   const headers = (name: string, more = "") => sink(`headers: { ${name}: "\${S}" }${more}`);
   const said = (name: string, way = "") =>
@@ -179,7 +179,7 @@ Deno.test("sinks: headers that look secret, in plaintext off loopback, are a war
   ]);
 });
 
-Deno.test("sinks: a token is given once", () => {
+Deno.test("sinks: rejects tokenFile together with an authorization header", () => {
   assertEquals(
     wrong(sink("tls: true, tokenFile: t, headers: { authorization: '${T}' }"), { T: "t" }),
     [
@@ -192,7 +192,7 @@ Deno.test("sinks: a token is given once", () => {
   ]);
 });
 
-Deno.test("sinks: a secret that is written out is an error, which does not repeat it", () => {
+Deno.test("sinks: rejects a literal secret without echoing it", () => {
   const env = { NAME: "x", PASSWORD: "hunter2" };
   const password =
     "error sinks.0.proxy: `proxy` contains a literal password, which would be saved in stored " +
@@ -235,7 +235,7 @@ Deno.test("sinks: a secret that is written out is an error, which does not repea
   ]);
 });
 
-Deno.test("sinks: the value of a header is not repeated", () => {
+Deno.test("sinks: never echoes a header value", () => {
   const [said] = malformed(sink("headers: { x-token: 4711 }"));
   assertEquals(
     said,
@@ -244,7 +244,7 @@ Deno.test("sinks: the value of a header is not repeated", () => {
   );
 });
 
-Deno.test("sinks: names of headers are what gRPC takes, and not our own", () => {
+Deno.test("sinks: rejects invalid header names and the x-pinnace- prefix", () => {
   assertEquals(malformed(sink("headers: { X-Token: x }")), [
     "sinks.0.headers.X-Token: key `X-Token` must contain only lower-case letters, digits, _, " +
     ". and -",
@@ -261,7 +261,7 @@ Deno.test("sinks: names of headers are what gRPC takes, and not our own", () => 
   assertEquals(hints(resumes), ["the prefix x-pinnace- is reserved for Pinnace"]);
 });
 
-Deno.test("sinks: collections are MCP's names of what Pinnace knows, each once", () => {
+Deno.test("sinks: collections must be known, unique MCP collection names", () => {
   const of = (list: string) => malformed(sink(`collections: ${list}`));
   assertEquals(of("[]"), []);
   assertEquals(of(JSON.stringify(KINDS.map(({ collection }) => collection))), []);

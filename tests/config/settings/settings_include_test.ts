@@ -6,7 +6,7 @@ import { PLAIN_CONVERTER } from "../testdata/plain_converter.ts";
 import { hints, input, malformed, normalise, wrong } from "../testdata/settings_input.ts";
 import { TempFolder } from "../testdata/temp_folder.ts";
 
-Deno.test("include: servers are pulled from, and files stay files", () => {
+Deno.test("include: separates pull sources from file patterns", () => {
   const { include, pull } = normalise(`
 include:
   - xds://tier.example:15010
@@ -39,7 +39,7 @@ include:
   ]);
 });
 
-Deno.test("include: an item is either a file or a server", () => {
+Deno.test("include: classifies each item as a file or a server", () => {
   const items = input("include: [a, 'xds://b:1', { xds: 'c:1' }, './xds:/d']").include!;
   assertEquals(includedFiles(items), [{ pattern: "a", index: 0 }, {
     pattern: "./xds:/d",
@@ -48,7 +48,7 @@ Deno.test("include: an item is either a file or a server", () => {
   assertEquals(includedServers(items).map(({ url }) => url), ["xds://b:1", "xds://c:1"]);
 });
 
-Deno.test("include: the address of a server is host:port and can be dialled", () => {
+Deno.test("include: a server needs a dialable host:port", () => {
   assertEquals(wrong("include: ['xds://']"), ['error include.0: invalid address ""']);
   assertEquals(wrong("include: ['xds://a']"), ["error include.0: invalid address a"]);
   assertEquals(wrong("include: ['xds://a:0']"), [
@@ -63,14 +63,14 @@ Deno.test("include: the address of a server is host:port and can be dialled", ()
   ]);
 });
 
-Deno.test("include: one server twice is an error, however it is written", () => {
+Deno.test("include: rejects a duplicate server in any notation", () => {
   assertEquals(wrong("include: ['xds://a:1', b, { xds: '${A}' }]", { A: "a:1" }), [
     "error include.2.xds: items 1 and 3 of `include` refer to the same server",
   ]);
   assertEquals(wrong("include: ['xds://a:1', 'xds://a:2']"), []);
 });
 
-Deno.test("include: a server is dialled by the rules of sinks", () => {
+Deno.test("include: validates a server's connection settings like a sink's", () => {
   assertEquals(
     wrong(
       "include: [{ xds: 'a.example:1', tokenFile: t, proxy: 'proxy:1', headers: { grpc-x: y } }]",
@@ -92,7 +92,7 @@ Deno.test("include: a server is dialled by the rules of sinks", () => {
   ]);
 });
 
-Deno.test("include: no other scheme can be included", () => {
+Deno.test("include: rejects schemes other than xds://", () => {
   assertEquals(wrong("include: ['https://a/b.yaml', 'XDS://a:1']"), [
     "error include.0: unsupported scheme https:// in `include`",
     "error include.1: unsupported scheme XDS:// in `include`",
@@ -102,7 +102,7 @@ Deno.test("include: no other scheme can be included", () => {
   ]);
 });
 
-Deno.test("include: so many items that looking them up takes seconds are refused", () => {
+Deno.test("include: rejects more than 5000 items", () => {
   const items = (count: number) => `include: [${new Array(count).fill("a").join(", ")}]`;
   assertEquals(malformed(items(5001)), [
     "include: `include` must have at most 5000 items; use a folder or a glob pattern instead",
@@ -110,7 +110,7 @@ Deno.test("include: so many items that looking them up takes seconds are refused
   assertEquals(input(items(5000)).include!.length, 5000);
 });
 
-Deno.test("include: of a name that is longer than any file's no more is repeated than a line", () => {
+Deno.test("include: shortens an overlong file name in the finding", () => {
   using folder = new TempFolder();
   const long = "x".repeat(9000);
   for (const entry of [long, `${long}/*`, `a/${long}/b.yaml`]) {
@@ -125,7 +125,7 @@ Deno.test("include: of a name that is longer than any file's no more is repeated
   }
 });
 
-Deno.test("include: a file that is not there is pointed at, servers before it or not", () => {
+Deno.test("include: locates a missing file that follows server entries", () => {
   using folder = new TempFolder();
   const config = folder.write(
     "c.yaml",
@@ -142,7 +142,7 @@ Deno.test("include: a file that is not there is pointed at, servers before it or
   assertEquals(settings, undefined);
 });
 
-Deno.test("include: an included file names no server", () => {
+Deno.test("include: an included file cannot include a server", () => {
   using folder = new TempFolder();
   const config = folder.write("c.yaml", "include: [more.yaml]\n");
   folder.write("more.yaml", "include: ['xds://127.0.0.1:1']\nservices: []\n");

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { hints, malformed, normalise, wrong } from "../testdata/settings_input.ts";
 
-Deno.test("listen: a folder of TLS, its files one by one, and whom to let in", () => {
+Deno.test("listen: normalises TLS folders, TLS files and allow lists", () => {
   const { listen } = normalise(`
 listen:
   - { address: "0.0.0.0:1", tls: tls/server }
@@ -32,13 +32,13 @@ listen:
   ]);
 });
 
-Deno.test("listen: plaintext on loopback needs no saying", () => {
+Deno.test("listen: allows plaintext on loopback", () => {
   for (const host of ["localhost", "127.0.0.1", "127.8.7.6", "[::1]", "[::ffff:127.0.0.1]"]) {
     assertEquals(wrong(`listen: ["${host}:1"]`), [], host);
   }
 });
 
-Deno.test("listen: plaintext off loopback is an error, unless it is meant", () => {
+Deno.test("listen: plaintext beyond loopback requires insecure", () => {
   const said = "is not a loopback address, so plaintext traffic can be read or modified in transit";
   for (const host of ["0.0.0.0", "[::]", "10.0.0.1", "pinnace.example", "127.1", "localhost.x"]) {
     assertEquals(wrong(`listen: ["${host}:1"]`), [`error listen.0: ${host}:1 ${said}`]);
@@ -53,7 +53,7 @@ Deno.test("listen: plaintext off loopback is an error, unless it is meant", () =
   ]);
 });
 
-Deno.test("listen: whether it is loopback is asked of the address that a variable holds", () => {
+Deno.test("listen: expands variables before the loopback check", () => {
   const yaml = 'listen: ["${AT}"]';
   assertEquals(wrong(yaml, { AT: "127.0.0.1:1" }), []);
   assertEquals(wrong(yaml, { AT: "10.0.0.1:1" }), [
@@ -62,7 +62,7 @@ Deno.test("listen: whether it is loopback is asked of the address that a variabl
   ]);
 });
 
-Deno.test("listen: `allow` needs certificates, and someone who vouches for them", () => {
+Deno.test("listen: allow requires TLS with a CA", () => {
   const allow = "allow: [a.example]";
   assertEquals(wrong(`listen: [{ address: "127.0.0.1:1", ${allow} }]`), [
     "error listen.0.allow: `allow` matches client certificates, but `tls` is not set",
@@ -74,13 +74,13 @@ Deno.test("listen: `allow` needs certificates, and someone who vouches for them"
   assertEquals(wrong(`listen: [{ address: "0.0.0.0:1", ${allow}, tls: folder }]`), []);
 });
 
-Deno.test("listen: `insecure` beside `tls` has no effect, which is said", () => {
+Deno.test("listen: warns that insecure has no effect with tls", () => {
   assertEquals(wrong('listen: [{ address: "0.0.0.0:1", tls: server, insecure: true }]'), [
     "warning listen.0.insecure: `insecure` has no effect when `tls` is set",
   ]);
 });
 
-Deno.test("listen: variables in paths of files are looked up", () => {
+Deno.test("listen: expands variables in file paths", () => {
   const folder = 'listen: [{ address: "0.0.0.0:1", tls: "${TLS}/server" }]';
   assertEquals(wrong(folder, { TLS: "/run" }), []);
   assertEquals(wrong(folder), ["error listen.0.tls: environment variable TLS is not set"]);
@@ -91,7 +91,7 @@ Deno.test("listen: variables in paths of files are looked up", () => {
   ]);
 });
 
-Deno.test("listen: forms that are none are said with what would be right", () => {
+Deno.test("listen: explains malformed values", () => {
   const item = (more: string) => malformed(`listen: [{ address: "127.0.0.1:1", ${more} }]`);
   assertEquals(item("tls: { cert: a }"), ["listen.0.tls: `key` is required"]);
   assertEquals(item("tls: { cert: a, key: b, caa: c }"), [

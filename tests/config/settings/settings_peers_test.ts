@@ -11,7 +11,7 @@ const places = (yaml: string) =>
     `${severity} ${path.join(".")}: ${message}; ${hint}`
   );
 
-Deno.test("peers: every key, and defaults", () => {
+Deno.test("peers: normalises every key and fills in defaults", () => {
   const { peers } = normalise(`
 peers:
   - match:
@@ -46,7 +46,7 @@ peers:
   ]);
 });
 
-Deno.test("peers: forms that are none are said with what would be right", () => {
+Deno.test("peers: explains malformed values", () => {
   assertEquals(malformed("peers: [{ as: istio }]"), ["peers.0: `match` is required"]);
   assertEquals(malformed("peers: [{ match: { node: x } }]"), [
     "peers.0.match.node: unknown key `node`; valid keys: id, annotations, metadata, identity, " +
@@ -70,7 +70,7 @@ Deno.test("peers: forms that are none are said with what would be right", () => 
   ]);
 });
 
-Deno.test("peers: a rule that can never count is a warning", () => {
+Deno.test("peers: warns about an unreachable rule", () => {
   assertEquals(wrong("peers: [{ match: { id: a } }, { match: {} }]"), []);
   assertEquals(wrong("peers: [{ match: {} }, { match: { id: a } }, { match: {} }]"), [
     "warning peers.1: item 2 of `peers` never applies: item 1 matches every peer first",
@@ -83,7 +83,7 @@ Deno.test("peers: a rule that can never count is a warning", () => {
   ]);
 });
 
-Deno.test("peers: a listener or sink that there is not is a warning", () => {
+Deno.test("peers: warns about an unknown listener or sink", () => {
   const rule = (match: string) => `peers: [{ match: { ${match} } }]\n`;
   assertEquals(places(rule('listener: "127.0.0.1:15010"')), []);
   assertEquals(places(rule('listener: "127.*"')), []);
@@ -118,7 +118,7 @@ Deno.test("peers: a listener or sink that there is not is a warning", () => {
   ]);
 });
 
-Deno.test("peers: a rule is held against listeners and sinks in other files of the folder", () => {
+Deno.test("peers: checks rules against listeners and sinks in other files", () => {
   using folder = new TempFolder();
   folder.write("a.yaml", "sinks: [{ name: mesh, address: 'a:1' }]\n");
   folder.write("b.yaml", 'listen: ["127.0.0.1:7"]\nservices: []\n');
@@ -138,7 +138,7 @@ Deno.test("peers: a rule is held against listeners and sinks in other files of t
   assertEquals(settings?.peers.length, 3);
 });
 
-Deno.test("peers: there are not more rules than each peer can be held against", () => {
+Deno.test("peers: rejects more than 1000 rules", () => {
   const rules = (count: number) =>
     `peers: [${Array.from({ length: count }, (_, i) => `{ match: { id: p${i} } }`)}]`;
   assertEquals([malformed(rules(1000)), wrong(rules(1000))], [[], []]);

@@ -5,7 +5,7 @@ import { hints, malformed, normalise, wrong } from "../testdata/settings_input.t
 const at = (more: string, address = "0.0.0.0:9901") =>
   `receive: { address: "${address}", ${more} }`;
 
-Deno.test("receive: an address alone has every default", () => {
+Deno.test("receive: fills in every default for a bare address", () => {
   assertEquals(normalise('receive: "127.0.0.1:9901"').receive, {
     address: "127.0.0.1:9901",
     insecure: false,
@@ -17,7 +17,7 @@ Deno.test("receive: an address alone has every default", () => {
   assertEquals("receive" in normalise("{}"), false);
 });
 
-Deno.test("receive: every key", () => {
+Deno.test("receive: normalises every key", () => {
   const { receive } = normalise(`
 receive:
   address: "0.0.0.0:9901"
@@ -45,7 +45,7 @@ receive:
   });
 });
 
-Deno.test("receive: plaintext off loopback is an error, unless it is meant", () => {
+Deno.test("receive: plaintext beyond loopback requires insecure", () => {
   const said =
     "0.0.0.0:9901 is not a loopback address, so plaintext traffic can be read or modified in " +
     "transit";
@@ -57,7 +57,7 @@ Deno.test("receive: plaintext off loopback is an error, unless it is meant", () 
   assertEquals(wrong("receive: 'localhost'"), ["error receive: invalid address localhost"]);
 });
 
-Deno.test("receive: TLS by which no source can prove who it is is an error, unless it is meant", () => {
+Deno.test("receive: TLS without source authentication requires insecure", () => {
   const said =
     "error receive.tls: sources cannot authenticate: `tls` has no `ca` and `tokens` is not set";
   const tls = "tls: { cert: c, key: k }";
@@ -77,7 +77,7 @@ Deno.test("receive: TLS by which no source can prove who it is is an error, unle
   ) assertEquals(wrong(at(good)), [], good);
 });
 
-Deno.test("receive: tokens that come in plaintext are a warning, but not on loopback", () => {
+Deno.test("receive: warns about tokens received in plaintext beyond loopback", () => {
   const tokens = "insecure: true, tokens: { a: a.token }";
   assertEquals(wrong(at(tokens)), [
     "warning receive.tokens: tokens are sent to 0.0.0.0:9901 in plaintext and can be " +
@@ -86,7 +86,7 @@ Deno.test("receive: tokens that come in plaintext are a warning, but not on loop
   assertEquals(wrong(at(tokens, "127.0.0.1:9901")), []);
 });
 
-Deno.test("receive: each token is in a file of its own, under a name that can be one", () => {
+Deno.test("receive: each token needs its own file and a valid name", () => {
   assertEquals(wrong(at("tls: t, tokens: { a: x, b: y, c: x }")), [
     "error receive.tokens.c: tokens a and c use the same file, so they cannot be distinguished",
   ]);
@@ -98,7 +98,7 @@ Deno.test("receive: each token is in a file of its own, under a name that can be
   ]);
 });
 
-Deno.test("receive: a source that can never be matched is a warning", () => {
+Deno.test("receive: warns about an unreachable from entry", () => {
   assertEquals(wrong(at('tls: t, from: [a, "b*", { source: a, namespaces: [x] }]')), [
     "warning receive.from.2: item 3 of `from` never applies: item 1 matches the same sources " +
     "first",
@@ -108,7 +108,7 @@ Deno.test("receive: a source that can never be matched is a warning", () => {
   ]);
 });
 
-Deno.test("receive: lists that could mean all or nothing must name something", () => {
+Deno.test("receive: rejects ambiguous empty lists", () => {
   assertEquals(malformed(at("from: []")), [
     "receive.from: `from` must not be empty, which could mean allow all or deny all; omit it " +
     "to accept every source, or remove `receive` to accept none",
@@ -119,7 +119,7 @@ Deno.test("receive: lists that could mean all or nothing must name something", (
   ]);
 });
 
-Deno.test("receive: forms that are none are said with what would be right", () => {
+Deno.test("receive: explains malformed values", () => {
   assertEquals(malformed(at("keep: 999ms")), ["receive.keep: `keep` must be from 1s to 87600h"]);
   assertEquals(malformed(at("merge: endpoint")), [
     'receive.merge: `merge` must be one of endpoints, refuse, not "endpoint"; did you mean endpoints?',
@@ -142,7 +142,7 @@ Deno.test("receive: forms that are none are said with what would be right", () =
   ]);
 });
 
-Deno.test("receive: it has an address of its own", () => {
+Deno.test("receive: cannot share an address with listen or admin", () => {
   const places = (yaml: string) =>
     checkReceiveAddress(normalise(yaml)).map(({ message }) => message);
   assertEquals(places('receive: "127.0.0.1:15010"'), [
@@ -164,7 +164,7 @@ Deno.test("receive: warmup is a duration or unlimited", () => {
   }
 });
 
-Deno.test("receive: reports an expected source that cannot connect, and unequal members of a site", () => {
+Deno.test("receive: reports an unadmitted expected source and inconsistent site members", () => {
   const local = (more: string) => at(more, "127.0.0.1:9901");
   const from = 'from: [{ source: "e-*", site: fra }]';
   assertEquals(wrong(local(`${from}, expect: [e-1, fra, "e*"]`)), []);

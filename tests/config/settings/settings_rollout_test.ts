@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { normalise, wrong } from "../testdata/settings_input.ts";
 
-Deno.test("rollout settings: defaults are filled in, and `verify` is one or several", () => {
+Deno.test("rollout settings: fills in defaults and accepts verify as an item or a list", () => {
   const { push, verify } = normalise(
     "{ push: { waves: { advance: manual }, rollback: off }, verify: { istiod: 'http://a:1' } }",
   );
@@ -10,7 +10,7 @@ Deno.test("rollout settings: defaults are filled in, and `verify` is one or seve
   assertEquals(normalise("verify: [{ istiod: 'http://a:1' }]").verify, verify);
 });
 
-Deno.test("rollout settings: what is no URL, or holds a secret, is refused and not repeated", () => {
+Deno.test("rollout settings: rejects invalid URLs and URL secrets without echoing them", () => {
   assertMatch(
     wrong("verify: [{ istiod: 'a:1' }]").join(),
     /verify.0.istiod: `istiod` is not a valid HTTP URL/,

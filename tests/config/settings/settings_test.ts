@@ -3,7 +3,7 @@ import { SETTING_KEYS } from "../../../lib/config/settings/schema.ts";
 import { checkSettings, normaliseSettings } from "../../../lib/config/settings/settings.ts";
 import { input, malformed, normalise, wrong } from "../testdata/settings_input.ts";
 
-Deno.test("settings: every default", () => {
+Deno.test("settings: fills in every default", () => {
   assertEquals(normalise("{}"), {
     defaults: { namespace: "default", domain: "svc.cluster.local", exportTo: ["*"] },
     include: [],
@@ -26,7 +26,7 @@ Deno.test("settings: every default", () => {
   });
 });
 
-Deno.test("settings: every key, in its short and its long form", () => {
+Deno.test("settings: accepts the short and long form of every key", () => {
   const settings = normalise(`
 instance: edge
 defaults: { namespace: shop }
@@ -80,11 +80,11 @@ mcp: { unknownCollection: error }
   assertEquals(normalise("listen: []").listen, []);
 });
 
-Deno.test("settings: no admin listener is had by saying so", () => {
+Deno.test("settings: admin: false disables the admin listener", () => {
   assertEquals("admin" in normalise("admin: false"), false);
 });
 
-/** Something other than the default for each key, as a last good configuration may have it. */
+/** A non-default value for every key. */
 const EVERY_KEY: Readonly<Record<string, string>> = {
   defaults: "{ namespace: shop }",
   include: '[services/, "xds://127.0.0.1:15020"]',
@@ -106,7 +106,7 @@ const EVERY_KEY: Readonly<Record<string, string>> = {
 const yamlOf = (entries: readonly (readonly [string, string])[]) =>
   entries.map(([key, value]) => `${key}: ${value}\n`).join("") || "{}";
 
-Deno.test("settings: what is not written comes from the fallback, where there is one", () => {
+Deno.test("settings: takes missing keys from the fallback", () => {
   const all = Object.entries(EVERY_KEY);
   assertEquals(Object.keys(EVERY_KEY).sort(), [...SETTING_KEYS].sort());
   const fallback = normalise(yamlOf(all));
@@ -116,11 +116,11 @@ Deno.test("settings: what is not written comes from the fallback, where there is
     assertEquals(normaliseSettings(one, { hostName: "host", fallback }), fallback, key);
     const others = normalise(yamlOf(all.filter(([other]) => other !== key)));
     const mended = normaliseSettings(one, { hostName: "host", fallback: others });
-    assertEquals(mended, fallback, `${key} as written counts`);
+    assertEquals(mended, fallback, `${key} overrides the fallback`);
   }
 });
 
-Deno.test("settings: an empty list that is written counts, not the fallback", () => {
+Deno.test("settings: an explicit empty list overrides the fallback", () => {
   const fallback = normalise(yamlOf(Object.entries(EVERY_KEY)));
   const empty = input("{ include: [], listen: [], peers: [], sinks: [] }");
   const settings = normaliseSettings(empty, { hostName: "host", fallback });
@@ -128,7 +128,7 @@ Deno.test("settings: an empty list that is written counts, not the fallback", ()
   assertEquals([include, pull, listen, peers, sinks], [[], [], [], [], []]);
 });
 
-Deno.test("settings: envoy.bind is an address, and one off loopback is told", () => {
+Deno.test("settings: validates envoy keys and warns about a non-loopback bind", () => {
   for (const bind of ["127.0.0.1", "127.1.2.3", "::1"]) {
     assertEquals(wrong(`envoy: { bind: "${bind}" }`), [], bind);
   }
@@ -150,7 +150,7 @@ Deno.test("settings: envoy.bind is an address, and one off loopback is told", ()
   }
 });
 
-Deno.test("settings: an address is host:port", () => {
+Deno.test("settings: an address must be host:port", () => {
   const bad = ["localhost", "127.0.0.1:", ":80", "a:99999", "http://a:80", "::1:80", "a b:1"];
   for (const address of bad) {
     assertEquals(wrong(`listen: ["${address}"]`), [`error listen.0: invalid address ${address}`]);
@@ -165,7 +165,7 @@ Deno.test("settings: an address is host:port", () => {
   assertEquals(wrong("admin: { address: x }"), ["error admin.address: invalid address x"]);
 });
 
-Deno.test("settings: variables are looked up, but no value is repeated in a message", () => {
+Deno.test("settings: expands variables without echoing their values", () => {
   const yaml = 'sinks: [{ address: "${HOST}", headers: { x: "${TOKEN}" } }]';
   assertEquals(wrong(yaml, { HOST: "a:1", TOKEN: "t" }), []);
   assertEquals(wrong(yaml, {}), [
@@ -178,7 +178,7 @@ Deno.test("settings: variables are looked up, but no value is repeated in a mess
   ]);
 });
 
-Deno.test("settings: an admin listener off loopback is a warning, since its token travels in plaintext", () => {
+Deno.test("settings: warns about a plaintext admin listener beyond loopback", () => {
   const said = (path: string) =>
     `warning ${path}: \`admin\` is reachable from other machines in plaintext, so the status ` +
     "and the token that confirms held changes can be intercepted";
@@ -190,7 +190,7 @@ Deno.test("settings: an admin listener off loopback is a warning, since its toke
   }
 });
 
-Deno.test("settings: listening twice, and waiting longer than the longest, are errors", () => {
+Deno.test("settings: rejects a duplicate listener and push.quiet above push.max", () => {
   assertEquals(wrong("listen: ['localhost:1', { address: 'localhost:1' }]"), [
     "error listen.1.address: duplicate listener address localhost:1",
   ]);
@@ -201,7 +201,7 @@ Deno.test("settings: listening twice, and waiting longer than the longest, are e
   ]);
 });
 
-Deno.test("settings: whatever a variable holds, and wherever, no message repeats it", () => {
+Deno.test("settings: no message contains a variable's value", () => {
   const secret = "hunter2";
   const places = [
     "listen: ['${S}']",
@@ -224,10 +224,10 @@ Deno.test("settings: whatever a variable holds, and wherever, no message repeats
       assertEquals(JSON.stringify(problems).includes(secret), false, `${yaml} ${value}`);
     }
   }
-  assert(said >= places.length * 3, "there is much to be said");
+  assert(said >= places.length * 3, "the inputs must produce findings");
 });
 
-Deno.test("settings: of a proxy or header with a $ that begins no variable nothing is repeated", () => {
+Deno.test("settings: does not echo a proxy or header that contains a stray $", () => {
   const yaml =
     "sinks: [{ address: 'a:1', proxy: 'http://u:${hunter 2}@h:1', headers: { x: 'a${b c}' } }]";
   assertEquals(wrong(yaml), [

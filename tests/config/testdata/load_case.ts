@@ -1,4 +1,4 @@
-/** A configuration in a temporary folder, with its reader. */
+/** Test fixture: a config in a temporary folder, with its reader. */
 import { ConfigReader, type LoadOptions, type ReaderOptions } from "../../../lib/config/load.ts";
 import type { LoadResult, Seed } from "../../../lib/config/worker/messages.ts";
 import { makeSeed } from "../../../lib/config/worker/seed.ts";
@@ -14,7 +14,6 @@ export const services = (...names: string[]) =>
     ? "services: []\n"
     : `services:\n${names.map((name) => service(name)).join("")}`;
 
-/** A configuration in a folder of its own. */
 export class Case implements Disposable {
   readonly folder = new TempFolder();
   readonly reader: ConfigReader;
@@ -40,13 +39,13 @@ export class Case implements Disposable {
     return this.last = this.reader.load(options);
   }
 
-  /** Loads and gives the services in effect. */
+  /** Loads the config and returns the sorted names of the services in effect. */
   names(options?: LoadOptions): string[] {
     this.load(options);
     return this.reader.services.map(({ service }) => service.name).sort();
   }
 
-  /** What the last load had to say, with paths shortened. */
+  /** Returns the formatted findings of the last load, with relative paths. */
   said(): string[] {
     return this.reader.locate().map((finding) =>
       formatFinding(finding).replaceAll(`${this.folder.path}/`, "")
@@ -58,7 +57,7 @@ export class Case implements Disposable {
   }
 }
 
-/** The seed that a snapshot of this case's last load would give. */
+/** Returns the seed that a snapshot of the last load would produce. */
 export function seedOf({ reader, last }: Case, change = (service: Service) => service): Seed {
   const records = reader.services.map(({ file, service }) => ({ file, service: change(service) }));
   const resources = records.map((record, index) => ({

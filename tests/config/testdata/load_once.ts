@@ -1,5 +1,5 @@
 /**
- * Loads a configuration once, without a worker: for commands that look at it and end.
+ * Loads a config once, without a worker.
  *
  * @module
  */
@@ -10,20 +10,19 @@ import type { GeneratedResource } from "../../../lib/config/converter.ts";
 import { ConfigReader, type ReaderOptions } from "../../../lib/config/load.ts";
 import type { LoadResult } from "../../../lib/config/worker/messages.ts";
 
-/** What a configuration comes to. */
 export interface Loaded {
-  /** The load itself, for its `ok`, `usable`, `watch` and `stats`. */
+  /** The raw result, for `ok`, `usable`, `watch` and `stats`. */
   readonly result: LoadResult;
   /** Every finding, with its line and column. */
   readonly findings: readonly Finding[];
-  /** Absent where nothing could be made of the configuration. */
+  /** Absent if the config is unusable. */
   readonly settings?: Settings;
-  /** What the services become, of each in turn. */
+  /** The generated resources, in service order. */
   readonly resources: readonly GeneratedResource[];
   readonly services: readonly ServiceRecord[];
 }
 
-/** Loads the configuration at `config`, an absolute path. Holds the thread while it does. */
+/** Loads the config at the absolute path `config`. Blocks the thread. */
 export function loadOnce(config: string, options: ReaderOptions): Loaded {
   const reader = new ConfigReader(config, options);
   const result = reader.load();

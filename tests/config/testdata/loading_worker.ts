@@ -1,4 +1,4 @@
-/** A worker that loads configurations, with the real conversion. */
+/** A config loader worker that uses the real converter. */
 import { startWorker } from "../../../lib/config/worker/worker.ts";
 import { istioConverter } from "../../../lib/daemon/config/converter.ts";
 

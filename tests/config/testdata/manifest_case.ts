@@ -1,4 +1,4 @@
-/** A configuration with Istio manifests, for tests that load it again and again. */
+/** Test fixture: a config with Istio manifests that can be edited and reloaded. */
 import { istioConverter } from "../../../lib/daemon/config/converter.ts";
 import { ConfigReader } from "../../../lib/config/load.ts";
 import type { LoadResult } from "../../../lib/config/worker/messages.ts";
@@ -9,7 +9,7 @@ import { applyChanges } from "../../../lib/snapshot/apply.ts";
 import { emptySnapshot, type Snapshot } from "../../../lib/snapshot/snapshot.ts";
 import { TempFolder } from "./temp_folder.ts";
 
-/** A ServiceEntry of this host. */
+/** Returns a ServiceEntry manifest for `host`. */
 export const entry = (name: string, host: string, more = "") =>
   `apiVersion: networking.istio.io/v1
 kind: ServiceEntry
@@ -20,7 +20,6 @@ spec:
   resolution: NONE
 ${more}`;
 
-/** A configuration that is written and loaded again and again. */
 export class Case implements Disposable {
   readonly #folder = new TempFolder();
   #reader: ConfigReader;
@@ -56,7 +55,7 @@ export class Case implements Disposable {
     return result;
   }
 
-  /** A new process, that knows what was published. */
+  /** Simulates a restart with a new reader, seeded from the published snapshot. */
   restart(): void {
     this.#reader = this.#newReader();
     this.#reader.seed(makeSeed(this.#snapshot!, this.#snapshot!.settings));
@@ -66,7 +65,7 @@ export class Case implements Disposable {
     return this.#snapshot!;
   }
 
-  /** Every object that is published: `Kind namespace/name`. */
+  /** The published objects, as `Kind namespace/name`. */
   get objects(): string[] {
     return KINDS.flatMap(({ kind }) =>
       Array.from(this.#snapshot!.collections.get(kind)!, ({ name }) => `${kind} ${name}`)

@@ -1,6 +1,6 @@
 /**
- * A conversion without rules, for tests of everything around it: the "resource" is the service's JSON,
- * two services of one name are in conflict, and labels say what else is to be found.
+ * A converter without validation rules, for testing the code around conversion. The resource is the
+ * service's JSON, conflict detection is real, and labels inject findings.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { convertManifest } from "../../../lib/convert/manifest/manifest.ts";
 import type { Finding } from "../../../lib/model/finding.ts";
 import { contentHash } from "../../../lib/wire/hash.ts";
 
-/** `error` and `warning` as labels make such a finding of the service. */
+/** An `error` or `warning` label on a service produces a finding of that severity. */
 export const PLAIN_CONVERTER: Converter = {
   convertService: (service) => {
     const name = `${service.namespace}/${service.name}`;

@@ -1,5 +1,5 @@
 /**
- * Settings written as YAML, as tests want them.
+ * Helpers that parse and validate settings written as YAML.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { configFileSchema, type SettingsInput } from "../../../lib/config/settin
 import { checkSettings, normaliseSettings } from "../../../lib/config/settings/settings.ts";
 import type { Settings } from "../../../lib/model/settings.ts";
 
-/** Settings of the right form. */
+/** Parses settings and asserts that they match the schema. */
 export function input(yaml: string): SettingsInput {
   const parsed = parse(yaml);
   assert(parsed.ok, JSON.stringify(parsed));
@@ -19,23 +19,23 @@ export function input(yaml: string): SettingsInput {
   return checked.value;
 }
 
-/** Settings with their defaults filled in. */
+/** Parses settings and fills in the defaults. */
 export function normalise(yaml: string): Settings {
   return normaliseSettings(input(yaml), { hostName: "host" });
 }
 
-/** What is wrong with settings beyond their form, a line each: `severity path: message`. */
+/** Returns one line per semantic problem: `severity path: message`. */
 export function wrong(yaml: string, env: Readonly<Record<string, string>> = {}): string[] {
   return checkSettings(input(yaml), (name) => env[name])
     .map(({ severity, path, message }) => `${severity} ${path.join(".")}: ${message}`);
 }
 
-/** What is hinted at, a line each; nothing for problems without a hint. */
+/** Returns the hints of the semantic problems that have one. */
 export function hints(yaml: string, env: Readonly<Record<string, string>> = {}): string[] {
   return checkSettings(input(yaml), (name) => env[name]).flatMap(({ hint }) => hint ?? []);
 }
 
-/** What is wrong with the form, a line each: `path: message; hint`. */
+/** Returns one line per schema violation: `path: message; hint`. */
 export function malformed(yaml: string): string[] {
   const parsed = parse(yaml);
   assert(parsed.ok, JSON.stringify(parsed));

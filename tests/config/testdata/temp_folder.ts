@@ -1,15 +1,14 @@
 /**
- * A folder that a test fills with files and that goes when the test ends.
+ * A temporary folder that is deleted on disposal.
  *
  * @module
  */
 import { dirname, join } from "node:path";
 
-/** A temporary folder. */
 export class TempFolder implements Disposable {
   readonly path = Deno.realPathSync(Deno.makeTempDirSync());
 
-  /** Writes a file, with the folders above it. Gives its path. */
+  /** Writes a file, creating its parent folders, and returns its path. */
   write(name: string, content: string | Uint8Array): string {
     const path = this.at(name);
     Deno.mkdirSync(dirname(path), { recursive: true });
@@ -30,17 +29,17 @@ export class TempFolder implements Disposable {
     Deno.renameSync(this.at(from), this.at(to));
   }
 
-  /** The path of a name in the folder. */
+  /** Returns the absolute path of `name`. */
   at(name: string): string {
     return join(this.path, name);
   }
 
-  /** Takes away a file, or a folder with what it holds. */
+  /** Deletes a file or folder recursively. */
   remove(name: string): void {
     Deno.removeSync(this.at(name), { recursive: true });
   }
 
-  /** Takes away a file that may not be there. */
+  /** Deletes a file if it exists. */
   removeIfThere(name: string): void {
     try {
       Deno.removeSync(this.at(name));

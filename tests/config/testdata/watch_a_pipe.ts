@@ -1,7 +1,9 @@
 /**
- * Watches a folder in which a FIFO appears, as a process of its own, since this may hang. Arguments: the
- * folder; `thread` or `worker`: where it watches; milliseconds between polls. Says `loaded NAMES` at each load, `ticks` while its
- * main thread is alive, and `closed` when it is done.
+ * Watches a folder in which a FIFO appears. Runs as a separate process because it may hang.
+ *
+ * Arguments: the folder, `thread` or `worker` for where to watch, and the poll interval in
+ * milliseconds. Prints `loaded NAMES` after each load, `ticks` while the main thread is responsive,
+ * `closed` after disposal and `ended` before it exits.
  *
  * @module
  */
@@ -44,7 +46,7 @@ for await (const line of Deno.stdin.readable.pipeThrough(new TextDecoderStream()
 }
 await watcher[Symbol.asyncDispose]();
 say("closed");
-await new Promise((resolve) => setTimeout(resolve, 300)); // a tick is to be seen after it
+await new Promise((resolve) => setTimeout(resolve, 300)); // Leave time for a tick after `closed`.
 clearInterval(ticks);
 say("ended");
 Deno.exit(0);

@@ -1,5 +1,5 @@
 /**
- * A worker that watches, as the program's does.
+ * A file watcher worker like the daemon's.
  *
  * @module
  */

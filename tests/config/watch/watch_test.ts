@@ -9,10 +9,10 @@ import { monotonicNow } from "../../../lib/base/monotonic_time.ts";
 import { PLAIN_CONVERTER } from "../testdata/plain_converter.ts";
 import { TempFolder } from "../testdata/temp_folder.ts";
 
-/** Events alone: without polling that could stand in for them. */
+/** Polls so rarely that only events can trigger a load. */
 const EVENTS_ALONE = { quiet: 20, max: 200, poll: 3_600_000 };
 
-/** A file system that never says a word. */
+/** Returns an event stream that never emits. */
 function silence(): FsEvents {
   const { promise, resolve } = Promise.withResolvers<void>();
   const next = () => promise.then(() => ({ done: true as const, value: undefined }));
@@ -23,7 +23,7 @@ const text = (...names: string[]) =>
   `services:${names.length === 0 ? " []" : ""}\n` +
   names.map((name) => `  - { name: ${name}, ports: [80], endpoints: [10.0.0.1] }\n`).join("");
 
-/** A watched configuration, loaded at every change, as the program does it. */
+/** A config that reloads on every change, as in the daemon. */
 class Watched implements AsyncDisposable {
   readonly reader: ConfigReader;
   readonly watcher: ConfigWatcher;
@@ -56,7 +56,7 @@ class Watched implements AsyncDisposable {
     await this.#until(() => this.names.join() === names.join(), () => this.names.join());
   }
 
-  /** Waits until it was loaded more often than this. */
+  /** Waits until the load count exceeds `moreThan`. */
   async untilLoaded(moreThan: number): Promise<void> {
     await this.#until(() => this.loads > moreThan, () => `${this.loads} loads`);
   }
@@ -64,7 +64,7 @@ class Watched implements AsyncDisposable {
   async #until(holds: () => boolean, found: () => string): Promise<void> {
     const deadline = monotonicNow() + 10_000;
     while (!holds()) {
-      assert(monotonicNow() < deadline, `waited in vain: ${found()}`);
+      assert(monotonicNow() < deadline, `timed out: ${found()}`);
       await delay(10);
     }
   }
@@ -78,7 +78,7 @@ class Watched implements AsyncDisposable {
   }
 }
 
-/** Loads, and waits until events are really flowing. */
+/** Loads the config and gives the watcher time to start. */
 async function started(config: string, options?: Partial<WatcherOptions>): Promise<Watched> {
   const watched = new Watched(config, options);
   watched.load();
@@ -88,7 +88,7 @@ async function started(config: string, options?: Partial<WatcherOptions>): Promi
 
 const delay = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
-Deno.test("watch: a file saved in place", async () => {
+Deno.test("watch: detects an in-place write", async () => {
   using folder = new TempFolder();
   await using watched = await started(folder.write("c.yaml", text("a")));
   const before = monotonicNow();
@@ -98,7 +98,7 @@ Deno.test("watch: a file saved in place", async () => {
   assert(since >= before && since <= monotonicNow(), "the time is that of the first event");
 });
 
-Deno.test("watch: a file saved under another name and renamed over", async () => {
+Deno.test("watch: detects an atomic rename", async () => {
   using folder = new TempFolder();
   await using watched = await started(folder.write("c.yaml", text("a")));
   for (const name of ["b", "c", "d"]) {
@@ -107,20 +107,20 @@ Deno.test("watch: a file saved under another name and renamed over", async () =>
   }
 });
 
-Deno.test("watch: a file deleted and made again", async () => {
+Deno.test("watch: detects a deleted and recreated file", async () => {
   using folder = new TempFolder();
   await using watched = await started(folder.write("c.yaml", text("a")));
   for (const name of ["b", "c"]) {
     const { loads } = watched;
     folder.remove("c.yaml");
     await watched.untilLoaded(loads);
-    assertEquals(watched.names.length, 1, "what was good stays while the file is away");
+    assertEquals(watched.names.length, 1, "keeps the last good content meanwhile");
     folder.write("c.yaml", text(name));
     await watched.until(name);
   }
 });
 
-Deno.test("watch: a file that is cut short keeps its services, and is seen when it is whole again", async () => {
+Deno.test("watch: a truncated file keeps its services and reloads once complete", async () => {
   using folder = new TempFolder();
   await using watched = await started(folder.write("c.yaml", text("a", "b")));
   Deno.truncateSync(folder.at("c.yaml"));
@@ -130,7 +130,7 @@ Deno.test("watch: a file that is cut short keeps its services, and is seen when 
   await watched.until("a", "b", "c");
 });
 
-Deno.test("watch: Kubernetes swaps the link of a mounted ConfigMap", async () => {
+Deno.test("watch: detects a Kubernetes ConfigMap symlink swap", async () => {
   using folder = new TempFolder();
   folder.write("mount/..1/c.yaml", text("a"));
   Deno.symlinkSync("..1", folder.at("mount/..data"));
@@ -146,7 +146,7 @@ Deno.test("watch: Kubernetes swaps the link of a mounted ConfigMap", async () =>
   }
 });
 
-Deno.test("watch: a folder on the way is a link that is turned to another release", async () => {
+Deno.test("watch: follows a parent symlink that switches to another release", async () => {
   using folder = new TempFolder();
   folder.write("releases/1/c.yaml", text("a"));
   folder.write("releases/2/c.yaml", text("b"));
@@ -160,7 +160,7 @@ Deno.test("watch: a folder on the way is a link that is turned to another releas
   await watched.until("c");
 });
 
-Deno.test("watch: files come and go in an included folder, which goes and comes itself", async () => {
+Deno.test("watch: follows an included folder as it is edited, deleted and recreated", async () => {
   using folder = new TempFolder();
   folder.write("services/a.yaml", text("a"));
   const config = folder.write("c.yaml", "include: [services/]\n");
@@ -172,7 +172,7 @@ Deno.test("watch: files come and go in an included folder, which goes and comes 
   const { loads } = watched;
   folder.remove("services");
   await watched.untilLoaded(loads);
-  assertEquals(watched.names, ["b"], "a folder that is out of reach takes nothing along");
+  assertEquals(watched.names, ["b"], "a missing folder keeps its services");
   folder.write("services/c.yaml", text("c"));
   await watched.until("c");
   await delay(100);
@@ -180,7 +180,7 @@ Deno.test("watch: files come and go in an included folder, which goes and comes 
   await watched.until("c", "d");
 });
 
-Deno.test("watch: many saves a second are merged, but none waits longer than max", async () => {
+Deno.test("watch: debounces rapid saves for at most max", async () => {
   using folder = new TempFolder();
   await using watched = await started(folder.write("c.yaml", text("a")), { quiet: 100, max: 300 });
   const start = monotonicNow();
@@ -194,7 +194,7 @@ Deno.test("watch: many saves a second are merged, but none waits longer than max
   assert(watched.sinceTimes.length <= 8, `${watched.sinceTimes.length} reports of ${count} saves`);
 });
 
-Deno.test("watch: without events polling finds changes, by content and not by time", async () => {
+Deno.test("watch: polling detects changes by content, not by timestamp", async () => {
   using folder = new TempFolder();
   const config = folder.write("c.yaml", text("a"));
   const { mtime } = Deno.statSync(config);
@@ -205,10 +205,10 @@ Deno.test("watch: without events polling finds changes, by content and not by ti
   const { loads } = watched;
   Deno.utimeSync(config, new Date(), new Date());
   await delay(150);
-  assertEquals(watched.loads, loads, "another time alone is no change");
+  assertEquals(watched.loads, loads, "a new timestamp alone is not a change");
 });
 
-Deno.test("watch: where events cannot be had it says so once, and polls", async () => {
+Deno.test("watch: reports once that events are unavailable and falls back to polling", async () => {
   using folder = new TempFolder();
   const config = folder.write("c.yaml", text("a"));
   const watchFs = () => {
@@ -221,7 +221,7 @@ Deno.test("watch: where events cannot be had it says so once, and polls", async 
   assertEquals(watched.errors.map(String), ["Error: no watches are left"]);
 });
 
-Deno.test("watch: what else happens in the folder is no reason to load", async () => {
+Deno.test("watch: ignores unrelated files in the folder", async () => {
   using folder = new TempFolder();
   await using watched = await started(folder.write("c.yaml", text("a")));
   for (const name of ["notes.txt", ".c.yaml.swx", "4913", "other.yaml"]) folder.write(name, "x");
@@ -229,7 +229,7 @@ Deno.test("watch: what else happens in the folder is no reason to load", async (
   assertEquals(watched.loads, 1);
 });
 
-Deno.test("watch: reports do not overlap, and a change during one is reported after it", async () => {
+Deno.test("watch: serializes callbacks and reports a change made during one", async () => {
   using folder = new TempFolder();
   const config = folder.write("c.yaml", text("a"));
   let running = 0;
@@ -254,7 +254,7 @@ Deno.test("watch: reports do not overlap, and a change during one is reported af
   assert(calls <= 2, `${calls} calls`);
 });
 
-Deno.test("watch: nothing is reported once it is disposed", async () => {
+Deno.test("watch: reports nothing after disposal", async () => {
   using folder = new TempFolder();
   const watched = await started(folder.write("c.yaml", text("a")));
   folder.write("c.yaml", text("b"));

@@ -15,12 +15,12 @@ const delay = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 async function until(holds: () => boolean | Promise<boolean>, what: () => string): Promise<void> {
   const deadline = Date.now() + 20_000;
   while (!(await holds())) {
-    assert(Date.now() < deadline, `waited in vain: ${what()}`);
+    assert(Date.now() < deadline, `timed out: ${what()}`);
     await delay(10);
   }
 }
 
-/** `testdata/watch_a_pipe.ts` and what it said. */
+/** Runs `testdata/watch_a_pipe.ts` and collects its output. */
 class Watching implements AsyncDisposable {
   said = "";
   readonly #process: Deno.ChildProcess;
@@ -57,7 +57,7 @@ class Watching implements AsyncDisposable {
     try {
       this.#process.kill("SIGKILL");
     } catch {
-      // it has ended
+      // The process has already exited.
     }
     await this.#process.status;
     await this.#reading;
@@ -65,13 +65,13 @@ class Watching implements AsyncDisposable {
   }
 }
 
-/** A poll that does not come within a test. Milliseconds. */
+/** A poll interval that never elapses during a test, in milliseconds. */
 const NEVER = 3_600_000;
 
 const isLinux = Deno.build.os === "linux";
 
 Deno.test({
-  name: "watch worker: a FIFO in a watched folder holds up nothing, neither changes nor the end",
+  name: "watch worker: a FIFO in a watched folder blocks neither reloads nor shutdown",
   ignore: !isLinux,
   fn: async () => {
     using folder = new TempFolder();
@@ -82,24 +82,24 @@ Deno.test({
     await watching.until("loaded b\n");
     await makePipe(folder.at("pipe"));
     folder.write("c.yaml", text("c"));
-    await watching.until("loaded c\n"); // by the poll; the worker is replaced then
+    await watching.until("loaded c\n"); // Polling finds this change, and the worker is replaced.
     folder.write("c.yaml", text("d"));
     await watching.until("loaded d\n");
     await watching.tell("close");
     await watching.until("ended\n");
-    assertMatch(watching.said, /closed\n(ticks\n)+ended\n$/, "its main thread went on");
+    assertMatch(watching.said, /closed\n(ticks\n)+ended\n$/, "the main thread kept running");
   },
 });
 
 Deno.test({
-  name: "watch worker: without it, a FIFO in a watched folder holds up the main thread for ever",
+  name: "watch worker: without a worker, a FIFO blocks the main thread forever",
   ignore: !isLinux,
   fn: async () => {
     using folder = new TempFolder();
     folder.write("c.yaml", text("a"));
     await using watching = new Watching(folder.path, "thread", NEVER);
     await watching.until("loaded a\n");
-    // There is no poll: once this is seen, events flow.
+    // Polling is off, so seeing this change proves that events arrive.
     await until(() => {
       folder.write("c.yaml", text("b"));
       return watching.said.includes("loaded b\n");
@@ -113,7 +113,7 @@ Deno.test({
       await delay(1000);
       return watching.said === before;
     }, () => watching.said);
-    assert(!before.includes("ended"), "should it end, Deno has been mended and the worker can go");
+    assert(!before.includes("ended"), "Deno is fixed; the worker can be removed");
   },
 });
 
@@ -125,12 +125,12 @@ async function makePipe(path: string): Promise<void> {
 const realWorker = () =>
   new Worker(new URL("../testdata/watching_worker.ts", import.meta.url), { type: "module" });
 
-/** A worker of these few lines. */
+/** Starts a worker from inline code. */
 function workerOf(code: string): Worker {
   return new Worker(`data:application/javascript,${encodeURIComponent(code)}`, { type: "module" });
 }
 
-/** Reads events until one is at a path. */
+/** Reads events until one includes `path`. */
 async function nextAt(events: AsyncIterator<{ readonly paths: readonly string[] }>, path: string) {
   while (true) {
     const { value, done } = await events.next();
@@ -139,7 +139,7 @@ async function nextAt(events: AsyncIterator<{ readonly paths: readonly string[] 
   }
 }
 
-Deno.test("watch worker: what happens in any of the folders is told, from the moment it says so", async () => {
+Deno.test("watch worker: reports events from every folder once ready", async () => {
   using folder = new TempFolder();
   folder.write("one/a", "");
   folder.write("two/a", "");
@@ -153,20 +153,20 @@ Deno.test("watch worker: what happens in any of the folders is told, from the mo
   while (!(await told.next()).done);
 });
 
-Deno.test("watch worker: a folder that cannot be watched is an error", async () => {
+Deno.test("watch worker: fails if a folder cannot be watched", async () => {
   const events = watchInWorker({ createWorker: realWorker })(["/no/such/folder"]);
   assertEquals(await events.ready, false);
   await assertRejects(() => events[Symbol.asyncIterator]().next(), Error, "/no/such/folder");
 });
 
-Deno.test("watch worker: one that cannot start is an error, and does not end the process", async () => {
+Deno.test("watch worker: reports a startup failure without ending the process", async () => {
   const createWorker = () => workerOf("throw new Error('broken worker')");
   const events = watchInWorker({ createWorker })(["/"]);
   assertEquals(await events.ready, false);
   await assertRejects(() => events[Symbol.asyncIterator]().next(), Error, "broken worker");
 });
 
-Deno.test("watch worker: one that gives no sign of life is an error, whether or not it watched", async () => {
+Deno.test("watch worker: fails if unresponsive, before or after it is ready", async () => {
   const mute = "onmessage = () => {}";
   const hung = `onmessage = () => { postMessage({ kind: 'watching' }); ${HANG} }`;
   for (const [code, isReady] of [[mute, false], [hung, true]] as const) {
@@ -177,7 +177,7 @@ Deno.test("watch worker: one that gives no sign of life is an error, whether or 
   }
 });
 
-Deno.test("watch worker: one that answers lives on", async () => {
+Deno.test("watch worker: keeps running while it answers pings", async () => {
   const code = "onmessage = ({ data }) => postMessage({ kind: data.kind === 'ping' ? 'pong' : " +
     "'watching' }); setTimeout(() => postMessage({ kind: 'event', paths: ['/late'] }), 1500)";
   const events = watchInWorker({ createWorker: () => workerOf(code), interval: 100 })(["/"]);
@@ -185,14 +185,14 @@ Deno.test("watch worker: one that answers lives on", async () => {
   events.close();
 });
 
-Deno.test("watch worker: closed, it is over at once, even before it began", async () => {
+Deno.test("watch worker: closes immediately, even before it is ready", async () => {
   const events = watchInWorker({ createWorker: () => workerOf(HANG) })(["/"]);
   events.close();
   assertEquals(await events.ready, false);
   assertEquals((await events[Symbol.asyncIterator]().next()).done, true);
 });
 
-Deno.test("watch worker: events that nobody reads become one that says: somewhere", async () => {
+Deno.test("watch worker: collapses unread events into one without paths", async () => {
   const code =
     "onmessage = () => { postMessage({ kind: 'watching' }); for (let i = 0; i < 5000; i++) " +
     "postMessage({ kind: 'event', paths: ['/p' + i] }); postMessage({ kind: 'failed', message: 'over' }) }";
@@ -214,7 +214,7 @@ Deno.test("watch worker: events that nobody reads become one that says: somewher
   assert(isSomewhere && count <= 100, `${count} events`);
 });
 
-/** A watcher of one file, with events from a function, and how it fares. */
+/** Returns a watcher of one file that uses `watchFs` and records service names and errors. */
 function watcherOf(config: string, watchFs: (folders: string[]) => FsEvents, poll: number) {
   const reader = new ConfigReader(config, { converter: PLAIN_CONVERTER, hostName: "test" });
   const state = { names: "", errors: [] as string[] };
@@ -235,11 +235,11 @@ function watcherOf(config: string, watchFs: (folders: string[]) => FsEvents, pol
   return Object.assign(watcher, { state });
 }
 
-Deno.test("watch worker: a configuration is followed by a worker's events alone", async () => {
+Deno.test("watch worker: its events alone keep the config up to date", async () => {
   using folder = new TempFolder();
   const config = folder.write("c.yaml", text("a"));
   await using watcher = watcherOf(config, watchInWorker({ createWorker: realWorker }), NEVER);
-  // Written before the worker is there: it is looked for once it is.
+  // The first write precedes the worker's start, so the watcher must probe once it is ready.
   for (const name of ["b", "c", "d"]) {
     folder.write("c.yaml", text(name));
     await until(() => watcher.state.names === name, () => watcher.state.names);
@@ -247,7 +247,7 @@ Deno.test("watch worker: a configuration is followed by a worker's events alone"
   assertEquals(watcher.state.errors, []);
 });
 
-Deno.test("watch worker: events are opened anew when a poll finds what none of them told", async () => {
+Deno.test("watch worker: reopens the event stream when a poll finds a missed change", async () => {
   using folder = new TempFolder();
   const config = folder.write("c.yaml", text("a"));
   let opened = 0;
@@ -265,14 +265,14 @@ Deno.test("watch worker: events are opened anew when a poll finds what none of t
     await using watcher = watcherOf(config, silent, 50);
     await until(() => opened === 1, () => `${opened} opened`);
     await delay(300);
-    assertEquals([opened, closed], [1, 0], "as long as nothing changes, silence is right");
+    assertEquals([opened, closed], [1, 0], "stays open while nothing changes");
     folder.write("c.yaml", text("b"));
     await until(() => watcher.state.names === "b" && opened === 2, () => `${opened} opened`);
   }
   assertEquals(closed, opened);
 });
 
-Deno.test("watch worker: where workers fail again and again, they are tried more and more rarely", async () => {
+Deno.test("watch worker: backs off after repeated failures", async () => {
   using folder = new TempFolder();
   const config = folder.write("c.yaml", text("a"));
   let opened = 0;

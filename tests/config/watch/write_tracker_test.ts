@@ -3,11 +3,11 @@ import type { WriteState } from "../../../lib/config/watch/watch_messages.ts";
 import { WriteTracker } from "../../../lib/config/watch/write_tracker.ts";
 import { Case, seedOf, services } from "../testdata/load_case.ts";
 
-/** A loaded configuration with a clock that the test sets. */
+/** Returns a loaded config with a manual clock. */
 function tracked(files: Record<string, string> = { "c.yaml": services("a", "b", "c") }) {
   const clock = { now: 0 };
   const site = new Case(files, "c.yaml", undefined, { writes: new WriteTracker(() => clock.now) });
-  if (!site.load().usable) { // a start with sinks waits briefly
+  if (!site.load().usable) { // With sinks, startup waits briefly.
     clock.now += 1000;
     site.load();
   }
@@ -49,7 +49,7 @@ Deno.test("in-place writes: a removal takes effect after 5 s without a change", 
   assertEquals([site.names(), site.last!.unfinished], [["a", "b"], undefined]);
 });
 
-Deno.test("in-place writes: a removal takes effect when the writer closes a file with its end intact", () => {
+Deno.test("in-place writes: a removal applies on close if the file's end is intact", () => {
   using site = tracked();
   site.folder.write("c.yaml", services("a", "c"));
   assertEquals([site.after("open"), site.after("closed")], [["a", "b", "c"], ["a", "c"]]);
@@ -78,7 +78,7 @@ Deno.test("in-place writes: constant rewriting delays a removal by at most a min
   }
 });
 
-Deno.test("in-place writes: a service may be moving to the unfinished file", () => {
+Deno.test("in-place writes: keeps a service that may be moving to an unfinished file", () => {
   using site = tracked({
     "c.yaml": `include: [b.yaml]\n${services("a", "m")}`,
     "b.yaml": services("b"),
@@ -88,7 +88,7 @@ Deno.test("in-place writes: a service may be moving to the unfinished file", () 
   assertEquals(site.names(), ["a", "b", "m"]);
 });
 
-Deno.test("in-place writes: a start waits for a file that is being written", () => {
+Deno.test("in-place writes: startup waits for a file that is being written", () => {
   using before = tracked();
   const writes = new WriteTracker(() => 0);
   using site = new Case({ "c.yaml": services("a") }, "c.yaml", seedOf(before), { writes });
@@ -103,7 +103,7 @@ const FOLDER = {
   "s/b.yaml": services("b"),
 };
 
-Deno.test("deleted files: their services stay for 2 s, in which the files can come back", () => {
+Deno.test("deleted files: services stay for 2 s so that the files can come back", () => {
   using site = tracked(FOLDER);
   site.folder.remove("s/a.yaml");
   site.folder.remove("s/b.yaml");
@@ -127,7 +127,7 @@ Deno.test("deleted files: a rename or a change of include does not wait", () => 
   assertEquals(site.names(), ["b"]);
 });
 
-Deno.test("new files: one that is still open waits for its writer", () => {
+Deno.test("new files: are not loaded until the writer closes them", () => {
   using site = tracked(FOLDER);
   const path = site.folder.write("s/c.yaml", services("c"));
   assertEquals(site.names({ writes: new Map([[path, "open"]]) }), ["a", "b"]);
@@ -135,12 +135,12 @@ Deno.test("new files: one that is still open waits for its writer", () => {
   assertEquals(site.names({ writes: new Map([[path, "closed"]]) }), ["a", "b", "c"]);
 });
 
-Deno.test("in-place writes: a start with sinks and no store notices a running generator", () => {
+Deno.test("in-place writes: startup with sinks and no store waits for a running generator", () => {
   const clock = { now: 0 };
   const writes = new WriteTracker(() => clock.now);
   using site = new Case({ "c.yaml": "sinks: [127.0.0.1:1]\n" }, "c.yaml", undefined, { writes });
   const path = site.folder.write("c.yaml", `sinks: [127.0.0.1:1]\n${services("a")}`);
-  // A time just ahead keeps the file fresh however slowly the test runs.
+  // A future timestamp keeps the file fresh however slowly the test runs.
   Deno.utimeSync(path, new Date(), new Date(Date.now() + 4000));
   assertEquals([site.load().usable, site.last!.unfinished?.wait], [false, 1000]);
   clock.now = 1000;

@@ -17,7 +17,7 @@ function entries(result: LoadResult): readonly string[] {
   return result.changes.find(({ kind }) => kind === "ServiceEntry")?.names ?? [];
 }
 
-Deno.test("loader: the first load holds everything, the next only what changed", async () => {
+Deno.test("loader: the first load is full and later loads are incremental", async () => {
   using folder = new TempFolder();
   const config = folder.write("c.yaml", ONE);
   await using loader = new ConfigLoader({ config, createWorker: start(REAL) });
@@ -40,7 +40,7 @@ Deno.test("loader: the first load holds everything, the next only what changed",
   assertEquals(entries(everything).length, 2);
 });
 
-Deno.test("loader: lines and columns follow the result", async () => {
+Deno.test("loader: delivers finding positions after the result", async () => {
   using folder = new TempFolder();
   const config = folder.write("c.yaml", `${ONE}    prots: []\n`);
   const { promise, resolve } = Promise.withResolvers<PositionsResult>();
@@ -56,7 +56,7 @@ Deno.test("loader: lines and columns follow the result", async () => {
   assertEquals(positions.findings[0]?.position, { file: config, line: 5, column: 5 });
 });
 
-Deno.test("loader: a worker that dies is a finding and is replaced", async () => {
+Deno.test("loader: reports and replaces a crashed worker", async () => {
   using folder = new TempFolder();
   const config = folder.write("c.yaml", ONE);
   let url = FAILING;
@@ -71,7 +71,7 @@ Deno.test("loader: a worker that dies is a finding and is replaced", async () =>
   assertEquals([next.usable, next.full, loader.failures], [true, true, 0]);
 });
 
-Deno.test("loader: a new worker starts from what is published, so a broken file loses nothing", async () => {
+Deno.test("loader: seeds a new worker, so a broken file loses nothing", async () => {
   using folder = new TempFolder();
   const config = folder.write("c.yaml", ONE);
   await using first = new ConfigLoader({ config, createWorker: start(REAL) });
@@ -89,7 +89,7 @@ Deno.test("loader: a new worker starts from what is published, so a broken file 
   assertEquals(entries(result), ["default/orders"]);
 });
 
-Deno.test("loader: a worker that hangs is replaced when its time is over", async () => {
+Deno.test("loader: replaces a hung worker after the deadline", async () => {
   using folder = new TempFolder();
   const config = folder.write("c.yaml", ONE);
   let url = HANGING;
@@ -100,14 +100,14 @@ Deno.test("loader: a worker that hangs is replaced when its time is over", async
   });
   const failed = await loader.load();
   assertStringIncludes(failed.findings[0]!.message, "no reply from the worker within 2 s");
-  assertEquals(await loader.probe(), false, "polling does not try again at once");
+  assertEquals(await loader.probe(), false, "polling does not retry immediately");
   url = FAILING;
   const next = await loader.load();
   assertStringIncludes(next.findings[0]!.message, "made to fail", "another worker answered");
   assertEquals(loader.failures, 2);
 });
 
-Deno.test("loader: an aborted load rejects with the reason, and the next load holds everything", async () => {
+Deno.test("loader: an aborted load rejects with the reason, and the next load is full", async () => {
   using folder = new TempFolder();
   const config = folder.write("c.yaml", ONE);
   await using loader = new ConfigLoader({ config, createWorker: start(REAL) });
@@ -119,14 +119,14 @@ Deno.test("loader: an aborted load rejects with the reason, and the next load ho
   folder.replace("c.yaml", ONE.replace("orders", "bills"));
   const aborting = new AbortController();
   const running = loader.load({ signal: aborting.signal });
-  await new Promise((resolve) => setTimeout(resolve, 0)); // it is on its way to the worker
+  await new Promise((resolve) => setTimeout(resolve, 0)); // Let the request reach the worker.
   aborting.abort(new Error("again"));
   await assertRejects(() => running, Error, "again");
   const next = await loader.load();
   assertEquals([next.full, entries(next)], [true, ["default/bills"]]);
 });
 
-Deno.test("loader: once disposed it answers nothing more", async () => {
+Deno.test("loader: rejects pending and new loads after disposal", async () => {
   using folder = new TempFolder();
   const loader = new ConfigLoader({
     config: folder.write("c.yaml", ONE),

@@ -1,13 +1,13 @@
 import { assertEquals } from "@std/assert";
 import { isUnambiguousKey, meaningInYaml11 } from "../../../lib/config/yaml/plain_scalars.ts";
 
-Deno.test("plain scalars: what YAML 1.1 reads otherwise is told, and nothing else", () => {
+Deno.test("plain scalars: flags only scalars that YAML 1.1 reads differently", () => {
   const told = (texts: string) => texts.split(" ").map(meaningInYaml11);
   assertEquals(told("yes Yes YES y on"), Array(5).fill("true"));
   assertEquals(told("no n N off OFF"), Array(5).fill("false"));
   assertEquals(told("010 -07 00"), Array(3).fill("an octal number"));
   assertEquals(told("1_000 0b11 0x1_0 089"), Array(4).fill("a YAML 1.1 number"));
-  // As sigs.k8s.io/yaml gives them in JSON: 1.5, 10000, 31, 1, 15, 1200, -31, 16, 0.5, …
+  // sigs.k8s.io/yaml converts these to 1.5, 10000, 31, 1, 15, 1200, -31, 16, 0.5, …
   const more =
     "1.5_0 1_0e3 0X1F 0B1 0O17 1.2_e3 -0x1F +0x10 .5_0 1__0 1e_3 0o_7 -0o7 0_x1 -_1 +.5_";
   assertEquals(told(more), Array(16).fill("a YAML 1.1 number"));
@@ -22,7 +22,7 @@ Deno.test("plain scalars: what YAML 1.1 reads otherwise is told, and nothing els
   );
 });
 
-Deno.test("plain scalars: a key is sure as a number in its plainest form, or as what is no number", () => {
+Deno.test("plain scalars: only non-numeric and canonical integer keys are unambiguous", () => {
   for (const key of ["0", "8080", "a", "1.2.3.4", "1.2.3.04", "91.2:3", "0.0.0.0/0", "-", "v1"]) {
     assertEquals(isUnambiguousKey(key), true, key);
   }

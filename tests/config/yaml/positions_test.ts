@@ -26,7 +26,7 @@ note: |
 last: {"k": [1, [2, {"deep": 3}]]}
 `;
 
-Deno.test("positions: keys in mappings, items in lists, block and flow, with tags and anchors", () => {
+Deno.test("positions: locates keys and items in block and flow style, with tags and anchors", () => {
   assertEquals(at(TEXT, "services"), "2:1");
   assertEquals(at(TEXT, "services", 0), "3:5");
   assertEquals(at(TEXT, "services", 0, "name"), "3:5");
@@ -43,7 +43,7 @@ Deno.test("positions: keys in mappings, items in lists, block and flow, with tag
   assertEquals(at(TEXT, "last", "k", 1, 1, "deep"), "14:22");
 });
 
-Deno.test("positions: what is not there has the place of what is around it", () => {
+Deno.test("positions: a missing path resolves to its nearest ancestor", () => {
   assertEquals(at(TEXT, "services", 0, "ports", 0, "number"), "6:7");
   assertEquals(at(TEXT, "services", 0, "labels", "x"), "3:5");
   assertEquals(at(TEXT, "services", 3, "name"), "11:5");
@@ -51,28 +51,28 @@ Deno.test("positions: what is not there has the place of what is around it", () 
   assertEquals(at(TEXT, "nothing"), "1:1");
 });
 
-Deno.test("positions: CRLF and characters outside the basic plane", () => {
+Deno.test("positions: handles CRLF and astral characters", () => {
   const text = 'a: 1\r\nb: "😀"\r\nc: { d: "😀", e: 2 }\r\n';
   assertEquals(at(text, "b"), "2:1");
   assertEquals(at(text, "c", "e"), "3:15", "columns count UTF-16 code units, as editors do");
 });
 
-Deno.test("positions: an empty item of a list has the place of the list; a CR alone ends a line, too", () => {
+Deno.test("positions: an empty item resolves to its list, and a lone CR ends a line", () => {
   assertEquals(at("a:\n  b:\n    -\n", "a", "b", 0), "2:3");
   assertEquals(at("a:\n  b:\n    - {}\n    -\n", "a", "b", 0), "3:7");
   assertEquals(at("\ra: 1\rb: 2", "b"), "3:1");
 });
 
-Deno.test("positions: several paths in one pass come back in their order", () => {
+Deno.test("positions: returns several paths in the requested order", () => {
   const places = locate(TEXT, [["last"], ["services", 2], ["services"], ["services", 2], []]);
   assertEquals(places.map((place) => place?.line), [14, 10, 2, 10, 1]);
 });
 
-Deno.test("positions: of what is no YAML there are none", () => {
+Deno.test("positions: returns none for invalid YAML", () => {
   assertEquals(at("a: [", "a"), "nowhere");
 });
 
-Deno.test("positions: in any document every value is found where it is written", () => {
+Deno.test("positions: locates every value of a random document", () => {
   const key = fc.stringMatching(/^[a-z]{1,6}$/);
   const tree = fc.letrec((tie) => ({
     value: fc.oneof(
@@ -110,7 +110,7 @@ function pathsOf(value: unknown, prefix: Path = []): Path[] {
   });
 }
 
-/** Whether what is written begins as this value would. */
+/** Whether the source text starts the way `value` would. */
 function begins(written: string, value: unknown): boolean {
   if (typeof value === "number") return written.startsWith(String(value));
   if (Array.isArray(value)) return /^[-[]/.test(written);

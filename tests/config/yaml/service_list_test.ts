@@ -7,7 +7,7 @@ import { runs, scaled } from "../../scale.ts";
 const itemsOf = (text: string, known: readonly string[] = []) =>
   parseByItems(text, (item) => known.includes(item))?.services as ListItem[] | undefined;
 
-Deno.test("service list: only items that are new are parsed", () => {
+Deno.test("service list: parses only new items", () => {
   const text = (b: number) => `# ours\nservices:\n  # all\n  - a: 1\n  - b: ${b}\n\nlog: {}\n`;
   const items = itemsOf(text(3), itemsOf(text(2))!.map((item) => item.text))!;
   assertEquals(items.map(({ parsed }) => parsed), [undefined, [{ b: 3 }]]);
@@ -34,7 +34,7 @@ const ODD = [
   ...["  - 1.10: o", "p: {", "}", "<<: { services: [] }", "\ufeff", "  - q\r  - r", "# \u0001"],
 ];
 
-Deno.test("service list: whatever the lines, it reads what the parser reads of the whole, or nothing", () => {
+Deno.test("service list: matches the whole-file parser or declines the input", () => {
   const line = fc.oneof(
     { arbitrary: fc.constantFrom(...SOUND), weight: 3 },
     fc.constantFrom(...ODD),
@@ -56,5 +56,5 @@ Deno.test("service list: whatever the lines, it reads what the parser reads of t
     }),
     { ...runs(10_000), seed: 1 },
   );
-  assert(read > scaled(500), `only ${read} were read by items`);
+  assert(read > scaled(500), `only ${read} inputs were parsed item by item`);
 });

@@ -4,7 +4,7 @@ import { expand } from "../../../lib/config/settings/expand.ts";
 import { nearest } from "../../../lib/base/nearest.ts";
 import { formatSize, parseDuration, parseSize } from "../../../lib/config/settings/units.ts";
 
-Deno.test("duration: Go's form", () => {
+Deno.test("duration: parses Go syntax", () => {
   const good = {
     "0": 0,
     "100ms": 100,
@@ -21,7 +21,7 @@ Deno.test("duration: Go's form", () => {
   }
 });
 
-Deno.test("size: a number and a binary unit", () => {
+Deno.test("size: parses and formats binary units", () => {
   const good = {
     "0B": 0,
     "512KiB": 524_288,
@@ -40,7 +40,7 @@ Deno.test("size: a number and a binary unit", () => {
   ]);
 });
 
-Deno.test("address: host:port, IPv6 in brackets", () => {
+Deno.test("address: parses host:port, with IPv6 in brackets", () => {
   assertEquals(parseHostPort("a.example:80"), { host: "a.example", port: 80 });
   assertEquals(parseHostPort("[2001:db8::1]:0"), { host: "2001:db8::1", port: 0 });
   for (const text of ["a", "a:", ":1", "a:65536", "2001:db8::1:80", "[x]:80", "a/b@c:1", "a:1:2"]) {
@@ -48,7 +48,7 @@ Deno.test("address: host:port, IPv6 in brackets", () => {
   }
 });
 
-Deno.test("expand: variables, once; $$ is a dollar; anything else with a dollar is an error", () => {
+Deno.test("expand: substitutes variables once, unescapes $$ and rejects any other $", () => {
   const environment = (name: string) => ({ A: "1", B: "${A}$$", EMPTY: "" })[name];
   const of = (text: string) => {
     const expansion = expand(text, environment);
@@ -65,7 +65,7 @@ Deno.test("expand: variables, once; $$ is a dollar; anything else with a dollar 
   assertEquals(of("${A"), "invalid variable reference $");
 });
 
-Deno.test("nearest: one slip, another case, other separators; not just anything", () => {
+Deno.test("nearest: matches typos, case and separators, but not unrelated words", () => {
   const keys = ["listen", "sinks", "services", "subjectAltNames", "hosts", "ports"];
   const expected = {
     lisen: "listen",

@@ -11,21 +11,25 @@ const ENTRY = `
 const route = (destination: string, more = "") =>
   `{ kind: VirtualService, name: v, spec: { hosts: [orders.example.com], http: [{ route: [{ destination: ${destination} }] ${more} }] } }`;
 
-Deno.test("analysis: a destination whose host nothing has is told", () => {
+Deno.test("analysis: reports an unknown destination host", () => {
   assertEquals(said(ENTRY + route("{ host: ordres.example.com }")), [
     'VirtualService v http.0.route.0.destination.host: unknown host "ordres.example.com" ' +
     "[pinnace/unknown-host]",
   ]);
 });
 
-Deno.test("analysis: a host under a wildcard is known, one of the cluster may be there", () => {
+Deno.test("analysis: accepts hosts under a wildcard and cluster-local hosts", () => {
   assertEquals(said(ENTRY + route("{ host: a.b.wide.example.com }")), []);
-  assertEquals(said(ENTRY + route("{ host: reviews }")), [], "a service of the own namespace");
+  assertEquals(said(ENTRY + route("{ host: reviews }")), [], "a service in the same namespace");
   assertEquals(said(ENTRY + route("{ host: reviews.shop.svc.cluster.local }")), []);
-  assertEquals(said(ENTRY + route("{ host: Orders.Example.com }")), [], "hosts have no capitals");
+  assertEquals(
+    said(ENTRY + route("{ host: Orders.Example.com }")),
+    [],
+    "hosts are case-insensitive",
+  );
 });
 
-Deno.test("analysis: mirrors, TCP and TLS routes and DestinationRules have hosts too", () => {
+Deno.test("analysis: checks hosts of mirrors, TCP and TLS routes and DestinationRules", () => {
   const objects = `${ENTRY}
 { kind: VirtualService, name: v, spec: { hosts: [orders.example.com],
     http: [{ route: [{ destination: { host: orders.example.com } }], mirror: { host: x.example.com }, mirrors: [{ destination: { host: y.example.com } }] }],
@@ -43,7 +47,7 @@ Deno.test("analysis: mirrors, TCP and TLS routes and DestinationRules have hosts
   ]);
 });
 
-Deno.test("analysis: a host that the namespace does not see is told with whose it is", () => {
+Deno.test("analysis: reports a host not exported to the namespace, with its owner", () => {
   const objects = `
 { kind: ServiceEntry, name: e, namespace: pay, spec: { hosts: [pay.example.com], exportTo: ["."], ports: [{ number: 80, name: http, protocol: HTTP }] } }
 ---
@@ -54,14 +58,14 @@ ${route("{ host: pay.example.com }")}`;
   ]);
 });
 
-Deno.test("analysis: a port that the host does not have is told", () => {
+Deno.test("analysis: reports an unknown destination port", () => {
   assertEquals(said(ENTRY + route("{ host: orders.example.com, port: { number: 8080 } }")), [
     'VirtualService v http.0.route.0.destination.port.number: "orders.example.com" has no port 8080 [pinnace/unknown-port]',
   ]);
   assertEquals(said(ENTRY + route("{ host: orders.example.com, port: { number: 80 } }")), []);
 });
 
-Deno.test("analysis: a subset that no DestinationRule has is told", () => {
+Deno.test("analysis: reports a subset that no DestinationRule defines", () => {
   const rule = (subset: string) =>
     `{ kind: DestinationRule, name: d, spec: { host: orders.example.com, subsets: [{ name: ${subset} }] } }\n---\n`;
   const destination = route("{ host: orders.example.com, subset: v1 }");
@@ -69,13 +73,13 @@ Deno.test("analysis: a subset that no DestinationRule has is told", () => {
     'VirtualService v http.0.route.0.destination.subset: "orders.example.com" has no subset ' +
     '"v1", so requests to it fail [pinnace/unknown-subset]';
   assertEquals(said(ENTRY + rule("v2") + destination), [message]);
-  assertEquals(said(ENTRY + destination), [message], "and so is one without any");
+  assertEquals(said(ENTRY + destination), [message], "also without a DestinationRule");
   assertEquals(said(ENTRY + rule("v1") + destination), []);
   const ofCluster = route("{ host: reviews, subset: v1 }");
   assertEquals(said(ENTRY + ofCluster), [], "its DestinationRule may be in the cluster");
 });
 
-Deno.test("analysis: a delegate that is not there is told", () => {
+Deno.test("analysis: reports a missing delegate", () => {
   const root = (delegate: string) =>
     `{ kind: VirtualService, name: root, spec: { hosts: [orders.example.com], gateways: [mesh], http: [{ delegate: ${delegate} }] } }`;
   const leaf = `---
@@ -87,7 +91,7 @@ Deno.test("analysis: a delegate that is not there is told", () => {
   assertEquals(said(ENTRY + root("{ name: leaf, namespace: pay }") + "\n" + leaf), []);
 });
 
-Deno.test("analysis: of two VirtualServices of sidecars for one host one is heeded", () => {
+Deno.test("analysis: reports two mesh VirtualServices for the same host", () => {
   const virtual = (name: string, more: string) =>
     `{ kind: VirtualService, name: ${name}, spec: { hosts: [orders.example.com], http: [{ route: [{ destination: { host: orders.example.com } }] }]${more} } }\n---\n`;
   assertEquals(said(ENTRY + virtual("a", "") + virtual("b", "")), [
@@ -102,7 +106,7 @@ Deno.test("analysis: of two VirtualServices of sidecars for one host one is heed
   assertEquals(said(ENTRY + virtual("a", "") + virtual("b", ", gateways: [g]") + gateway), []);
 });
 
-Deno.test("analysis: a Gateway that is not there, or has no such host, is told", () => {
+Deno.test("analysis: reports a Gateway that is missing or does not serve the host", () => {
   const gateway = (host: string) =>
     `{ kind: Gateway, name: g, spec: { servers: [{ hosts: ["${host}"], port: { number: 80, name: http, protocol: HTTP } }] } }\n---\n`;
   const virtual = (name: string) =>
@@ -118,7 +122,7 @@ Deno.test("analysis: a Gateway that is not there, or has no such host, is told",
   ]);
 });
 
-Deno.test("analysis: two Gateways that open one port of the same workloads for one host are told", () => {
+Deno.test("analysis: reports two Gateways with the same workloads, port and host", () => {
   const gateway = (name: string, selector: string) =>
     `{ kind: Gateway, name: ${name}, spec: { selector: { istio: ${selector} }, servers: [{ hosts: [a.example.com], port: { number: 80, name: http, protocol: HTTP } }] } }\n---\n`;
   assertEquals(said(gateway("a", "x") + gateway("b", "x")), [
@@ -130,7 +134,7 @@ Deno.test("analysis: two Gateways that open one port of the same workloads for o
   assertEquals(said(gateway("a", "x") + gateway("b", "y")), []);
 });
 
-Deno.test("analysis: a selector that none of the namespace's WorkloadEntries fits is told", () => {
+Deno.test("analysis: reports a selector that matches no WorkloadEntry in the namespace", () => {
   const entry =
     `{ kind: ServiceEntry, name: s, spec: { hosts: [s.example.com], resolution: STATIC, ports: [{ number: 80, name: http, protocol: HTTP }], workloadSelector: { labels: { app: s } } } }\n---\n`;
   const workload = (app: string) =>
@@ -140,10 +144,10 @@ Deno.test("analysis: a selector that none of the namespace's WorkloadEntries fit
     '"app=s" [pinnace/selector-matches-nothing]',
   ]);
   assertEquals(said(entry + workload("s")), []);
-  assertEquals(said(entry + `{ kind: Gateway, name: g, spec: {} }`), [], "pods may be meant");
+  assertEquals(said(entry + `{ kind: Gateway, name: g, spec: {} }`), [], "it may select pods");
 });
 
-Deno.test("analysis: two Sidecars for the same workloads are told", () => {
+Deno.test("analysis: reports two Sidecars for the same workloads", () => {
   const sidecar = (name: string, selector: string) =>
     `{ kind: Sidecar, name: ${name}, spec: { ${selector} egress: [{ hosts: ["./*"] }] } }\n---\n`;
   assertEquals(said(sidecar("a", "") + sidecar("b", "")), [
@@ -156,7 +160,7 @@ Deno.test("analysis: two Sidecars for the same workloads are told", () => {
   assertEquals(said(sidecar("a", labels) + sidecar("b", "")), []);
 });
 
-Deno.test("analysis: very many findings of one rule are counted", () => {
+Deno.test("analysis: caps the findings per rule and counts the rest", () => {
   const lines = Array.from(
     { length: 150 },
     (_, i) => `{ kind: DestinationRule, name: d${i}, spec: { host: gone${i}.example.com } }`,
@@ -169,13 +173,13 @@ Deno.test("analysis: very many findings of one rule are counted", () => {
   );
 });
 
-Deno.test("analysis: what was read of an object is read again for another domain", () => {
+Deno.test("analysis: re-reads cached objects when the domain changes", () => {
   const objects = [
     objectOf({ kind: "ServiceEntry", name: "e", spec: { hosts: ["a.shop.mesh.local"] } }),
     objectOf({ kind: "DestinationRule", name: "d", spec: { host: "a" } }),
   ];
   const analysis = new Analysis();
   assertEquals(analysis.run(objects, { domain: "mesh.local" }), []);
-  assertEquals(analysis.run(objects, { domain: "other.local" }), [], "of that cluster, perhaps");
+  assertEquals(analysis.run(objects, { domain: "other.local" }), [], "may be a cluster-local host");
   assertEquals(ANALYSIS_RULES.length, 13);
 });

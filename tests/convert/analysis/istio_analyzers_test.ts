@@ -1,4 +1,4 @@
-/** What Istio's own analyzers find in objects together, each by its code. */
+/** Tests cross-object checks that mirror Istio's analyzers. Test names give the analyzer code. */
 import { assertEquals } from "@std/assert";
 import { said } from "./said.ts";
 
@@ -7,7 +7,7 @@ const entry = (name: string, more: string, namespace = "shop") =>
 const port = (protocol: string) =>
   `ports: [{ number: 80, name: p, protocol: ${protocol} }], resolution: DNS`;
 
-Deno.test("analysis: two Telemetries or ProxyConfigs for every workload of a namespace are told, both [IST0160]", () => {
+Deno.test("analysis: reports duplicate namespace-wide Telemetry or ProxyConfig [IST0160]", () => {
   for (const kind of ["Telemetry", "ProxyConfig"]) {
     const object = (name: string, spec = "{}", namespace = "shop") =>
       `{ kind: ${kind}, name: ${name}, namespace: ${namespace}, spec: ${spec} }\n---\n`;
@@ -23,10 +23,14 @@ Deno.test("analysis: two Telemetries or ProxyConfigs for every workload of a nam
   }
   const telemetry = (name: string, service: string) =>
     `{ kind: Telemetry, name: ${name}, spec: { targetRefs: [{ kind: Service, name: ${service} }] } }\n---\n`;
-  assertEquals(said(telemetry("a", "x") + telemetry("b", "y")), [], "each for a service");
+  assertEquals(
+    said(telemetry("a", "x") + telemetry("b", "y")),
+    [],
+    "each targets a different service",
+  );
 });
 
-Deno.test("analysis: one host and port of two protocols is told at both places [IST0177]", () => {
+Deno.test("analysis: reports conflicting protocols on one host and port [IST0177]", () => {
   const rule = "sidecars use only one of the two [pinnace/service-entry-protocols]";
   assertEquals(said(entry("a", port("HTTP")) + entry("b", port("tls"), "pay")), [
     `ServiceEntry a ports.0.protocol: pay/b declares "a.example.com" on port 80 as TLS, not HTTP; ${rule}`,
@@ -46,7 +50,7 @@ const gateway = (name: string, hosts: string, more = "", namespace = "edge") =>
 const virtual = (name: string) =>
   `{ kind: VirtualService, name: v, spec: { hosts: [b.example.com], gateways: [${name}], http: [{ redirect: { uri: / } }] } }`;
 
-Deno.test("analysis: a Gateway's host is for the namespaces that it names [IST0132]", () => {
+Deno.test("analysis: a Gateway host applies only to the namespaces it names [IST0132]", () => {
   const message = 'VirtualService v hosts.0: Gateway edge/g serves "b.example.com", but not for ' +
     "VirtualServices in namespace shop [pinnace/host-not-in-gateway]";
   assertEquals(said(gateway("g", "other/b.example.com") + virtual("edge/g")), [message]);
@@ -59,7 +63,7 @@ Deno.test("analysis: a Gateway's host is for the namespaces that it names [IST01
   assertEquals(said(gateway("g", "./b.example.com", "", "shop") + virtual("g")), []);
 });
 
-Deno.test("analysis: a Gateway's name may be of the old form, or of the own namespace by a dot", () => {
+Deno.test("analysis: resolves legacy and ./ Gateway references", () => {
   for (const name of ["g.edge.svc.cluster.local", "g.edge"]) {
     assertEquals(said(gateway("g", "b.example.com") + virtual(name)), [], name);
     assertEquals(said(gateway("g", "c.example.com") + virtual(name)), [
@@ -70,7 +74,7 @@ Deno.test("analysis: a Gateway's name may be of the old form, or of the own name
   assertEquals(said(gateway("g", "b.example.com", "", "shop") + virtual("./g")), []);
 });
 
-Deno.test("analysis: a certificate in two Gateways of the same workloads is told at both [IST0138]", () => {
+Deno.test("analysis: reports a certificate shared by Gateways of one workload [IST0138]", () => {
   const tls = (name: string) => `, tls: { mode: SIMPLE, credentialName: ${name} }`;
   const found = said(
     gateway("a", "a.example.com", tls("c")) + gateway("b", "b.example.com", tls("c")),
@@ -94,7 +98,7 @@ Deno.test("analysis: a certificate in two Gateways of the same workloads is told
   );
 });
 
-Deno.test("analysis: what has hosts of its own, or is not exported to the root, is no delegate", () => {
+Deno.test("analysis: a delegate must have no hosts and be exported to the root", () => {
   const root =
     `{ kind: VirtualService, name: root, spec: { hosts: [a.example.com], http: [{ delegate: { name: leaf, namespace: pay } }] } }\n---\n`;
   const leaf = (more: string) =>
@@ -110,7 +114,7 @@ Deno.test("analysis: what has hosts of its own, or is not exported to the root, 
   assertEquals(said(root + leaf("exportTo: [shop],")), []);
 });
 
-Deno.test("analysis: a subset that no listed endpoint is in is told", () => {
+Deno.test("analysis: reports a subset that matches no listed endpoint", () => {
   const of = (endpoints: string, resolution = "STATIC") =>
     entry("a", `${port("HTTP").replace("DNS", resolution)}${endpoints}`) +
     "{ kind: DestinationRule, name: d, spec: { host: a.example.com, subsets: [{ name: v1, labels: { v: one } }, { name: all }] } }";
@@ -120,13 +124,17 @@ Deno.test("analysis: a subset that no listed endpoint is in is told", () => {
     "requests to the subset fail [pinnace/subset-matches-nothing]",
   ]);
   assertEquals(said(of(listed("one"))), []);
-  assertEquals(said(of(", workloadSelector: { labels: { app: a } }")), [], "they are not listed");
-  assertEquals(said(of("", "DNS")), [], "nothing is known of them");
+  assertEquals(
+    said(of(", workloadSelector: { labels: { app: a } }")),
+    [],
+    "endpoints are not listed",
+  );
+  assertEquals(said(of("", "DNS")), [], "endpoints are unknown");
   const another = entry("b", `${port("HTTP").replace("DNS", "STATIC")}${listed("one")}`, "pay");
-  assertEquals(said(another + of(listed("two"))), [], "another has one");
+  assertEquals(said(another + of(listed("two"))), [], "another entry has a match");
 });
 
-Deno.test("analysis: workloads that a WorkloadGroup will have fit a selector too", () => {
+Deno.test("analysis: a WorkloadGroup's labels also satisfy a selector", () => {
   const selecting = entry("a", `${port("HTTP")}, workloadSelector: { labels: { app: a } }`);
   const workload = (app: string) =>
     `{ kind: WorkloadEntry, name: w, spec: { address: 10.0.0.1, labels: { app: ${app} } } }\n---\n`;

@@ -1,4 +1,4 @@
-/** Objects of tests for analysis, and what is said of them. */
+/** Helpers that build analysis inputs and format the findings. */
 import { assertEquals } from "@std/assert";
 import { load } from "js-yaml";
 import { Analysis, type AnalysisInput } from "../../../lib/convert/analysis/analyse.ts";
@@ -6,7 +6,7 @@ import { encodeResource } from "../../../lib/convert/encode_resource.ts";
 import { type KindName, specCodec } from "../../../lib/wire/istio.ts";
 import { readIstioJson } from "../../../lib/wire/istio_json.ts";
 
-/** An object as a test writes it. */
+/** An object with its spec in Istio's JSON form. */
 export interface Written {
   readonly kind: KindName;
   readonly name: string;
@@ -14,7 +14,7 @@ export interface Written {
   readonly spec: unknown;
 }
 
-/** The object as analysis takes it. */
+/** Encodes an object for analysis. */
 export function objectOf({ kind, name, namespace = "shop", spec }: Written): AnalysisInput {
   const codec = specCodec(kind);
   const { message, problems } = readIstioJson(codec.typeName, spec);
@@ -23,10 +23,10 @@ export function objectOf({ kind, name, namespace = "shop", spec }: Written): Ana
   return { kind, resource: encodeResource(metadata, codec.pack(message!)) };
 }
 
-/** What hosts are made whole with. */
+/** Supplies the domain that qualifies short host names. */
 export const CONTEXT = { domain: "svc.cluster.local" };
 
-/** What is said of these objects: `kind name path: message [rule]`. */
+/** Analyses the YAML documents. Returns one line per finding: `kind name path: message [rule]`. */
 export function said(yaml: string): string[] {
   const texts = yaml.split("---").filter((text) => text.trim() !== "");
   const written = texts.map((text) => load(text) as Written);

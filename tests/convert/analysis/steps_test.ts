@@ -1,4 +1,4 @@
-/** What looking at objects together costs, counted in what is read of them and not in time. */
+/** Tests that analysis scales linearly, by counting property reads instead of time. */
 import { assert } from "@std/assert";
 import { DESTINATION_RULES } from "../../../lib/convert/analysis/destinations.ts";
 import type { Facts } from "../../../lib/convert/analysis/facts.ts";
@@ -10,7 +10,7 @@ import { CONTEXT, objectOf, type Written } from "./said.ts";
 
 const RULES = [...DESTINATION_RULES, ...OBJECT_CONFLICT_RULES, ...REFERENCE_RULES];
 
-/** How often something is read of the objects by all rules. */
+/** Counts the property reads that all rules make on the objects. */
 function steps(objects: readonly Written[]): number {
   let count = 0;
   const counted = <T extends object>(value: T): T =>
@@ -31,7 +31,7 @@ function steps(objects: readonly Written[]): number {
 
 const PORTS = [{ number: 80, name: "p", protocol: "HTTP" }];
 
-/** One object for each number, all of which have something in common. */
+/** Generators of the i-th objects in a set whose members all share something. */
 const SHAPES: Readonly<Record<string, (i: number) => Written[]>> = {
   "VirtualServices of one host, each for its own namespace": (i) => [{
     kind: "VirtualService",
@@ -39,7 +39,7 @@ const SHAPES: Readonly<Record<string, (i: number) => Written[]>> = {
     namespace: `n${i}`,
     spec: { hosts: ["a.example.com"], exportTo: ["."], http: [{ redirect: { uri: "/" } }] },
   }],
-  "VirtualServices of one host, for everyone": (i) => [{
+  "VirtualServices of one host, exported to all": (i) => [{
     kind: "VirtualService",
     name: `v${i}`,
     spec: { hosts: ["a.example.com"], http: [{ redirect: { uri: "/" } }] },
@@ -116,7 +116,7 @@ const SHAPES: Readonly<Record<string, (i: number) => Written[]>> = {
 };
 
 for (const [what, shape] of Object.entries(SHAPES)) {
-  Deno.test(`analysis: of twice as many objects twice as much is read: ${what}`, () => {
+  Deno.test(`analysis: scales linearly with ${what}`, () => {
     const stepsOf = (count: number) => {
       const objects = Array.from({ length: count }, (_, i) => shape(i)).flat();
       const hosts = Array.from({ length: count }, (_, i) => `v${i}.example.com`);

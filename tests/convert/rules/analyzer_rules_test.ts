@@ -1,4 +1,4 @@
-/** What Istio's analyzers, and not its validation, say of one object, each by its code. */
+/** Tests single-object checks that mirror Istio's analyzers. Test names give the analyzer code. */
 import { assertEquals } from "@std/assert";
 import type { KindName } from "../../../lib/wire/istio.ts";
 import { said } from "./said.ts";
@@ -8,7 +8,7 @@ function saidBy(rule: string, kind: KindName, spec: unknown): string[] {
     .map((line) => line.replace(`warning ${rule} `, ""));
 }
 
-Deno.test("envoy filter: an operation beside another filter is told without a priority [IST0151]", () => {
+Deno.test("EnvoyFilter: warns about a relative operation without a priority [IST0151]", () => {
   const filter = (operation: string, applyTo: string, more = {}) => ({
     configPatches: [{
       applyTo,
@@ -30,10 +30,10 @@ Deno.test("envoy filter: an operation beside another filter is told without a pr
   for (const operation of ["INSERT_FIRST", "ADD", "MERGE"]) {
     assertEquals(told(operation, "HTTP_FILTER"), []);
   }
-  assertEquals(told("REMOVE", "ROUTE_CONFIGURATION"), [], "it does nothing there, which is told");
+  assertEquals(told("REMOVE", "ROUTE_CONFIGURATION"), [], "another rule reports the no-op");
 });
 
-Deno.test("virtual service: a delay's share in `percent` is told, with what to write [IST0002]", () => {
+Deno.test("VirtualService: warns about the deprecated delay percent [IST0002]", () => {
   const delay = (share: object) => ({
     hosts: ["a.example.com"],
     http: [{

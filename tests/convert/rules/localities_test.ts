@@ -8,13 +8,13 @@ function ofSetting(localityLbSetting: unknown, outlierDetection: unknown = {}): 
   return said("DestinationRule", { host: "api.example.com", trafficPolicy });
 }
 
-/** Which localities are refused when load is distributed from these. */
+/** Returns the paths that are rejected when distributing load from these localities. */
 function refused(from: readonly string[]): string[] {
   const distribute = from.map((one) => ({ from: one, to: { eu: 100 } }));
   return ofSetting({ distribute }).map((line) => line.split(" ")[2]!.slice(AT.length + 1, -1));
 }
 
-Deno.test("localities: an overlap is noticed as Istio notices it, in the order of the list", () => {
+Deno.test("localities: detects overlaps in list order, as Istio does", () => {
   const cases: [string[], string[]][] = [
     [["eu/fra", "eu/ams", "us"], []],
     [["eu", "eu/fra"], ["distribute.1.from"]],
@@ -31,7 +31,7 @@ Deno.test("localities: an overlap is noticed as Istio notices it, in the order o
   for (const [from, expected] of cases) assertEquals(refused(from), expected, from.join());
 });
 
-Deno.test("localities: in a map, where Istio knows no order, an overlap that it may notice is refused", () => {
+Deno.test("localities: rejects any possible overlap in an unordered map", () => {
   const to = { "eu/fra": 50, "eu/*": 50 };
   assertEquals(ofSetting({ distribute: [{ from: "us", to }] }), [
     `error istio/locality-names ${AT}.distribute.0.to.eu/fra: "eu/fra" overlaps another ` +
@@ -39,7 +39,7 @@ Deno.test("localities: in a map, where Istio knows no order, an overlap that it 
   ]);
 });
 
-Deno.test("localities: wildcards stand at the end, and no part is empty", () => {
+Deno.test("localities: rejects an inner wildcard and an empty segment", () => {
   assertEquals(ofSetting({ distribute: [{ from: "*/fra", to: { "eu/": 100 } }] }), [
     `error istio/locality-names ${AT}.distribute.0.from: the wildcard in "*/fra" must be at ` +
     "the end → use a pattern such as us-east/* or us-east/zone-a/*",
@@ -48,7 +48,7 @@ Deno.test("localities: wildcards stand at the end, and no part is empty", () => 
   ]);
 });
 
-Deno.test("localities: shares add up to 100", () => {
+Deno.test("localities: weights must add up to 100", () => {
   assertEquals(ofSetting({ distribute: [{ from: "us", to: { eu: 80, us: 10 } }] }), [
     `error istio/locality-weights ${AT}.distribute.0.to: locality weights add up to 90 → they ` +
     "must add up to 100",
@@ -59,7 +59,7 @@ Deno.test("localities: shares add up to 100", () => {
   ]);
 });
 
-Deno.test("localities: failover is from region to region, and needs outlier detection", () => {
+Deno.test("localities: failover is between regions and needs outlier detection", () => {
   assertEquals(ofSetting({ failover: [{ from: "eu/fra", to: "us" }] }), [
     `error istio/failover-region ${AT}.failover.0.from: "eu/fra" is not a region → use a ` +
     "region without a zone or wildcard; zones fail over automatically",

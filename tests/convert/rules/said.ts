@@ -5,8 +5,8 @@ import { decode, encode } from "../../../lib/wire/codec.ts";
 import { readIstioJson } from "../../../lib/wire/istio_json.ts";
 
 /**
- * What our rules say of an object as a person writes it, a line each: severity, rule, path, message and
- * hint, for example `error istio/host hosts.0: "a_b" cannot be a host → write …`.
+ * Runs the rules of `kind` on a spec in Istio's JSON form. Returns one line per finding: `severity
+ * rule path: message → hint`.
  */
 export function said(
   kind: KindName,

@@ -1,12 +1,11 @@
 import { assertEquals } from "@std/assert";
 import { said } from "./said.ts";
 
-/** What is said of a probe. */
 function ofProbe(probe: unknown): readonly string[] {
   return said("WorkloadGroup", { template: {}, probe });
 }
 
-Deno.test("workload group: it has a template, be it empty, and labels that workloads can have", () => {
+Deno.test("WorkloadGroup: requires a template and valid labels", () => {
   assertEquals(said("WorkloadGroup", { template: {} }), []);
   assertEquals(said("WorkloadGroup", { metadata: { labels: { version: "v 1" } } }), [
     "error istio/group-template template: `template` is required → add template: { " +
@@ -15,7 +14,7 @@ Deno.test("workload group: it has a template, be it empty, and labels that workl
   ]);
 });
 
-Deno.test("workload group: a probe asks by one of three ways", () => {
+Deno.test("WorkloadGroup: validates the probe and its method", () => {
   assertEquals(ofProbe({}), [
     "error istio/probe-method probe: probe has no health check method → use httpGet, " +
     "tcpSocket or exec",
@@ -40,7 +39,7 @@ Deno.test("workload group: a probe asks by one of three ways", () => {
   ]);
 });
 
-Deno.test("workload group: its template makes entries that Istio takes, each with its own address", () => {
+Deno.test("WorkloadGroup: the template must yield valid entries and have no address", () => {
   const template = { address: "10.0.0.1", ports: { http_1: 80 }, labels: { "a b": "c" } };
   assertEquals(said("WorkloadGroup", { template }), [
     "warning pinnace/group-address template.address: the template's address is ignored " +

@@ -4,18 +4,16 @@ import { cpuTime } from "../../../cpu_time.ts";
 
 const HOST = "api.example.com";
 
-/** What is said of a policy for the host. */
 function ofPolicy(trafficPolicy: unknown): readonly string[] {
   return said("DestinationRule", { host: HOST, trafficPolicy });
 }
 
-/** What is said of a load balancer. */
 function ofBalancer(loadBalancer: unknown): readonly string[] {
   const outlierDetection = { consecutive5xxErrors: 5 };
   return ofPolicy({ loadBalancer, outlierDetection });
 }
 
-Deno.test("destination rule: the host is a domain name, with a wildcard or without", () => {
+Deno.test("DestinationRule: the host must be a domain name or wildcard", () => {
   assertEquals(said("DestinationRule", { host: "*.example.com" }), []);
   assertEquals(said("DestinationRule", { host: "*" }), []);
   assertEquals(said("DestinationRule", {}), [
@@ -28,7 +26,7 @@ Deno.test("destination rule: the host is a domain name, with a wildcard or witho
   ]);
 });
 
-Deno.test("destination rule: subsets have names of their own and labels that workloads can have", () => {
+Deno.test("DestinationRule: subsets need unique, valid names and valid labels", () => {
   const subsets = [{ name: "v1.2" }, { name: "v2", labels: { "a b": "c" } }, { name: "v2" }];
   assertEquals(said("DestinationRule", { host: HOST, subsets }), [
     'error istio/subset-name subsets.0.name: invalid subset name "v1.2" → use at most 63 ' +
@@ -39,7 +37,7 @@ Deno.test("destination rule: subsets have names of their own and labels that wor
   ]);
 });
 
-Deno.test("destination rule: one with a selector is for its own namespace only, and nobody's is none", () => {
+Deno.test("DestinationRule: restricts exportTo with a selector and rejects ~", () => {
   const workloadSelector = { matchLabels: { app: "orders" } };
   const ofExport = (exportTo: string[], more = {}) =>
     said("DestinationRule", { host: HOST, exportTo, ...more });
@@ -55,7 +53,7 @@ Deno.test("destination rule: one with a selector is for its own namespace only, 
   ]);
 });
 
-Deno.test("destination rule: a policy says something, wherever it stands", () => {
+Deno.test("DestinationRule: rejects an empty traffic policy at any level", () => {
   const hint = "set one of loadBalancer, connectionPool, outlierDetection, tls, or remove it";
   assertEquals(ofPolicy({}), [
     `error istio/traffic-policy-empty trafficPolicy: traffic policy is empty → ${hint}`,
@@ -75,7 +73,7 @@ Deno.test("destination rule: a policy says something, wherever it stands", () =>
   assertEquals(ofPolicy({ retryBudget: {} }), []);
 });
 
-Deno.test("destination rule: durations are whole milliseconds; only TCP may idle for ever", () => {
+Deno.test("DestinationRule: durations are whole milliseconds; the TCP idle timeout may be 0", () => {
   const tcp = { connectTimeout: "0s", idleTimeout: "0s", tcpKeepalive: { time: "1.0005s" } };
   assertEquals(ofPolicy({ connectionPool: { tcp } }), [
     "error istio/duration trafficPolicy.connectionPool.tcp.connectTimeout: duration must be " +
@@ -85,7 +83,7 @@ Deno.test("destination rule: durations are whole milliseconds; only TCP may idle
   ]);
 });
 
-Deno.test("destination rule: a connection pool has limits that are none below 0", () => {
+Deno.test("DestinationRule: validates connection pool settings", () => {
   assertEquals(ofPolicy({ connectionPool: {} }), [
     "error istio/connection-pool-empty trafficPolicy.connectionPool: connection pool is empty " +
     "→ set `tcp` or `http`, or remove it",
@@ -104,7 +102,7 @@ Deno.test("destination rule: a connection pool has limits that are none below 0"
   ]);
 });
 
-Deno.test("destination rule: outlier detection counts failures to connect only when told apart", () => {
+Deno.test("DestinationRule: validates outlier detection settings", () => {
   assertEquals(ofPolicy({ outlierDetection: { consecutiveLocalOriginFailures: 5 } }), [
     "error istio/outlier-local-failures " +
     "trafficPolicy.outlierDetection.consecutiveLocalOriginFailures: local origin failures are " +
@@ -119,7 +117,7 @@ Deno.test("destination rule: outlier detection counts failures to connect only w
   ]);
 });
 
-Deno.test("destination rule: a consistent hash has a named cookie and a table of prime size", () => {
+Deno.test("DestinationRule: consistent hashing needs a named cookie and a prime table size", () => {
   const at = "trafficPolicy.loadBalancer.consistentHash";
   const attributes = [{ name: "a" }, { name: "a" }, {}];
   assertEquals(ofBalancer({ consistentHash: { httpCookie: { attributes } } }), [
@@ -145,14 +143,14 @@ Deno.test("destination rule: a consistent hash has a named cookie and a table of
   }
 });
 
-Deno.test("destination rule: a prime of 64 bits is answered at once", () => {
+Deno.test("DestinationRule: rejects a 64-bit prime table size quickly", () => {
   const started = cpuTime();
   const maglev = { tableSize: "18446744073709551557" };
   assertEquals(ofBalancer({ consistentHash: { maglev } }).length, 1);
   assertEquals(cpuTime() - started < 1000, true);
 });
 
-Deno.test("destination rule: warming up has a duration, and is of two load balancers", () => {
+Deno.test("DestinationRule: warmup needs a duration and a load balancer that supports it", () => {
   assertEquals(ofBalancer({ warmup: { aggression: 0, minimumPercent: 101 } }), [
     "error istio/warmup trafficPolicy.loadBalancer.warmup: `warmup` requires a duration → for " +
     "example duration: 30s",
@@ -169,7 +167,7 @@ Deno.test("destination rule: warming up has a duration, and is of two load balan
   assertEquals(ofBalancer({ simple: "ROUND_ROBIN", warmup: { duration: "30s" } }), []);
 });
 
-Deno.test("destination rule: TLS has certificates of one origin, and uses them", () => {
+Deno.test("DestinationRule: rejects missing, conflicting and unused TLS settings", () => {
   const ofTls = (tls: unknown, more = {}) =>
     said("DestinationRule", { host: HOST, trafficPolicy: { tls }, ...more });
   assertEquals(ofTls({ mode: "MUTUAL", privateKey: "/key.pem" }), [
@@ -204,7 +202,7 @@ Deno.test("destination rule: TLS has certificates of one origin, and uses them",
   ]);
 });
 
-Deno.test("destination rule: a tunnel goes to one host, and has no PROXY protocol besides", () => {
+Deno.test("DestinationRule: a tunnel needs one host and excludes the PROXY protocol", () => {
   const tunnel = { protocol: "GET", targetHost: "*.example.com", targetPort: 443 };
   assertEquals(ofPolicy({ tunnel, proxyProtocol: { version: 2 } }), [
     "error istio/tunnel-or-proxy-protocol trafficPolicy.proxyProtocol: tunneling and the " +

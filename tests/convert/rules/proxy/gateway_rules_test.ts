@@ -5,17 +5,16 @@ const HTTP = { number: 80, name: "http", protocol: "HTTP" };
 const HTTPS = { number: 443, name: "https", protocol: "HTTPS" };
 const SELECTOR = { istio: "ingressgateway" };
 
-/** What is said of servers. */
 function ofServers(...servers: unknown[]): readonly string[] {
   return said("Gateway", { selector: SELECTOR, servers });
 }
 
-/** What is said of TLS on port 443. */
+/** Returns the findings for these TLS settings on an HTTPS server. */
 function ofTls(tls: unknown): readonly string[] {
   return ofServers({ port: HTTPS, hosts: ["*"], tls });
 }
 
-Deno.test("gateway: its name has no dots", () => {
+Deno.test("Gateway: rejects a name with dots", () => {
   const spec = { selector: SELECTOR, servers: [{ port: HTTP, hosts: ["*"] }] };
   assertEquals(said("Gateway", spec, { name: "gate" }), []);
   assertEquals(said("Gateway", spec, { name: "gate.example.com" }), [
@@ -24,7 +23,7 @@ Deno.test("gateway: its name has no dots", () => {
   ]);
 });
 
-Deno.test("gateway: it has servers with ports and hosts, and a selector", () => {
+Deno.test("Gateway: needs a selector and servers with ports and hosts", () => {
   assertEquals(said("Gateway", {}), [
     "error istio/gateway-servers servers: at least one server is required → add servers: [{ " +
     "port: { number: 80, name: http, protocol: HTTP }, hosts: [api.example.com] }]",
@@ -39,7 +38,7 @@ Deno.test("gateway: it has servers with ports and hosts, and a selector", () => 
   ]);
 });
 
-Deno.test("gateway: hosts are names in full, wildcards or addresses, and may have a namespace", () => {
+Deno.test("Gateway: hosts are FQDNs, wildcards or addresses with an optional namespace", () => {
   const hosts = ["*", "*.example.com", "shop/api.example.com", "./*", "10.0.0.1"];
   assertEquals(ofServers({ port: HTTP, hosts }), []);
   assertEquals(ofServers({ port: HTTP, hosts: ["orders", "*a.com", "a b/c.com", "~/c.com"] }), [
@@ -54,7 +53,7 @@ Deno.test("gateway: hosts are names in full, wildcards or addresses, and may hav
   ]);
 });
 
-Deno.test("gateway: a port has a number, a known protocol, a name of its own and no target", () => {
+Deno.test("Gateway: a port needs a number, a known protocol, a unique name and no targetPort", () => {
   const wrong = { number: 0, protocol: "HTTP3", targetPort: 8080 };
   assertEquals(ofServers({ port: wrong, hosts: ["*"] }), [
     'error istio/gateway-port-protocol servers.0.port.protocol: unknown protocol "HTTP3" → ' +
@@ -74,7 +73,7 @@ Deno.test("gateway: a port has a number, a known protocol, a name of its own and
   ]);
 });
 
-Deno.test("gateway: a server binds to an address, or with port 0 to a socket", () => {
+Deno.test("Gateway: a server binds to an IP address, or to a Unix socket with port 0", () => {
   const socket = { number: 0, name: "http", protocol: "HTTP" };
   assertEquals(ofServers({ port: socket, hosts: ["*"], bind: "unix:///run/gate.sock" }), []);
   assertEquals(ofServers({ port: HTTP, hosts: ["*"], bind: "unix:///run/gate.sock" }), [
@@ -87,7 +86,7 @@ Deno.test("gateway: a server binds to an address, or with port 0 to a socket", (
   ]);
 });
 
-Deno.test("gateway: TLS is where the protocol has it, and plain HTTP can be sent there", () => {
+Deno.test("Gateway: TLS settings must match the protocol, and only HTTP can redirect", () => {
   assertEquals(ofServers({ port: HTTP, hosts: ["*"], tls: { httpsRedirect: true } }), []);
   assertEquals(ofServers({ port: HTTPS, hosts: ["*"] }), [
     "error istio/gateway-tls servers.0.tls: port 443 with protocol HTTPS requires `tls` → add " +
@@ -107,7 +106,7 @@ Deno.test("gateway: TLS is where the protocol has it, and plain HTTP can be sent
   ]);
 });
 
-Deno.test("gateway: the certificates of a server are given, and once", () => {
+Deno.test("Gateway: server certificates need exactly one source that suits the mode", () => {
   assertEquals(ofTls({ mode: "MUTUAL" }), [
     "error istio/tls-server-certificate servers.0.tls.serverCertificate: TLS mode MUTUAL " +
     "requires `serverCertificate` → set it, or set `credentialName` to the name of a Secret",
@@ -141,7 +140,7 @@ Deno.test("gateway: the certificates of a server are given, and once", () => {
   ]);
 });
 
-Deno.test("gateway: cipher suites are such as Istio knows, each once; operators are left alone", () => {
+Deno.test("Gateway: validates cipher suites and TLS versions, ignoring OpenSSL operators", () => {
   const ofSuites = (cipherSuites: string[], more = {}) =>
     ofTls({ mode: "SIMPLE", credentialName: "a", cipherSuites, ...more });
   assertEquals(ofSuites(["ALL", "-AES256-SHA", "@STRENGTH", ""]), []);

@@ -4,17 +4,15 @@ import { said } from "../said.ts";
 const HTTP = { number: 80, name: "http", protocol: "HTTP" };
 const REST = { hosts: ["./*"] };
 
-/** What is said of listeners for what comes in. */
 function ofIngress(...ingress: unknown[]): readonly string[] {
   return said("Sidecar", { ingress });
 }
 
-/** What is said of listeners for what goes out. */
 function ofEgress(...egress: unknown[]): readonly string[] {
   return said("Sidecar", { egress });
 }
 
-Deno.test("sidecar: it says something, of workloads by their labels", () => {
+Deno.test("Sidecar: reports an empty spec and an empty selector", () => {
   assertEquals(said("Sidecar", { workloadSelector: { labels: { app: "orders" } } }), [
     "error istio/sidecar-empty : Sidecar is empty → add `egress`, for example [{ hosts: " +
     '["./*", "istio-system/*"] }]',
@@ -25,7 +23,7 @@ Deno.test("sidecar: it says something, of workloads by their labels", () => {
   ]);
 });
 
-Deno.test("sidecar: what comes in comes to a port of its own", () => {
+Deno.test("Sidecar: an ingress listener needs a unique port", () => {
   assertEquals(ofIngress({ defaultEndpoint: ":8080" }), [
     "error istio/sidecar-ingress-port ingress.0.port: an ingress listener requires a port → " +
     "for example port: { number: 9080, name: http, protocol: HTTP }",
@@ -42,7 +40,7 @@ Deno.test("sidecar: what comes in comes to a port of its own", () => {
   ]);
 });
 
-Deno.test("sidecar: what comes in goes on within the machine", () => {
+Deno.test("Sidecar: defaultEndpoint must be local", () => {
   const right = ["127.0.0.1:80", "0.0.0.0:80", "[::1]:80", "[::]:80", ":80", "unix:///a", ":+080"];
   for (const defaultEndpoint of right) {
     assertEquals(ofIngress({ port: HTTP, defaultEndpoint }), [], defaultEndpoint);
@@ -57,7 +55,7 @@ Deno.test("sidecar: what comes in goes on within the machine", () => {
   }
 });
 
-Deno.test("sidecar: TLS of what comes in has certificates from files", () => {
+Deno.test("Sidecar: ingress TLS takes certificates from files", () => {
   const port = { number: 443, protocol: "HTTPS" };
   assertEquals(ofIngress({ port, tls: { mode: "SIMPLE", credentialName: "a" } }), [
     "error istio/sidecar-ingress-tls ingress.0.tls.credentialName: Sidecar listeners do not " +
@@ -74,7 +72,7 @@ Deno.test("sidecar: TLS of what comes in has certificates from files", () => {
   ]);
 });
 
-Deno.test("sidecar: settings of HTTP are for ports of HTTP", () => {
+Deno.test("Sidecar: HTTP pool settings need an HTTP port", () => {
   const connectionPool = { http: { maxRetries: 1 } };
   assertEquals(ofIngress({ port: { number: 5432, protocol: "TCP" }, connectionPool }), [
     "warning istio/sidecar-pool-protocol ingress.0.connectionPool.http: port 5432 with " +
@@ -87,7 +85,7 @@ Deno.test("sidecar: settings of HTTP are for ports of HTTP", () => {
   ]);
 });
 
-Deno.test("sidecar: what goes out without a port comes last", () => {
+Deno.test("Sidecar: an egress listener without a port must come last", () => {
   assertEquals(ofEgress({ port: HTTP, ...REST }, REST), []);
   assertEquals(ofEgress(REST, { port: HTTP, ...REST }), [
     "error istio/sidecar-egress-catch-all egress.0: a listener without a port is a catch-all " +
@@ -95,7 +93,7 @@ Deno.test("sidecar: what goes out without a port comes last", () => {
   ]);
 });
 
-Deno.test("sidecar: what goes out goes to a port or a socket, each once", () => {
+Deno.test("Sidecar: an egress listener needs a unique port or socket", () => {
   const socket = { port: { protocol: "HTTP" }, bind: "unix:///a", ...REST };
   assertEquals(ofEgress(socket, { ...socket, bind: "unix:///b" }), []);
   assertEquals(ofEgress(socket, socket, { port: HTTP, ...REST }, { port: HTTP, ...REST }), [
@@ -114,7 +112,7 @@ Deno.test("sidecar: what goes out goes to a port or a socket, each once", () => 
   ]);
 });
 
-Deno.test("sidecar: hosts have a namespace, and are there once", () => {
+Deno.test("Sidecar: egress hosts need a namespace and must not repeat", () => {
   const right = ["./*", "shop2/api.example.com", "*/*.example.org", "~/a.example.com", "~x/*"];
   assertEquals(ofEgress({ hosts: right }), []);
   assertEquals(ofEgress({ hosts: ["api.example.com", "a/orders"] }), [
@@ -133,7 +131,7 @@ Deno.test("sidecar: hosts have a namespace, and are there once", () => {
   ]);
 });
 
-Deno.test("sidecar: unknown hosts are let out through a proxy only where they are let out", () => {
+Deno.test("Sidecar: validates the outbound traffic policy and its egress proxy", () => {
   const egressProxy = { host: "*.example.com" };
   assertEquals(said("Sidecar", { outboundTrafficPolicy: { mode: 3 } }), [
     "error istio/sidecar-outbound-mode outboundTrafficPolicy.mode: ALLOW_ANY_DYNAMIC_DNS can " +

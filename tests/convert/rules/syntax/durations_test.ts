@@ -7,7 +7,7 @@ import {
 
 const LONGEST = 2n ** 63n - 1n;
 
-Deno.test("durations: what Go's 64 bits cannot hold is the longest that they can, and no whole millisecond", () => {
+Deno.test("durations: saturate at Go's 64-bit limit, which is not a whole millisecond", () => {
   assertEquals(toNanos({ seconds: 9_223_372_036, nanos: 854_775_807 }), LONGEST);
   assertEquals(toNanos({ seconds: 9_223_372_036, nanos: 854_775_808 }), LONGEST);
   assertEquals(toNanos({ seconds: 315_576_000_000, nanos: 0 }), LONGEST);
@@ -17,7 +17,7 @@ Deno.test("durations: what Go's 64 bits cannot hold is the longest that they can
   assertEquals(isMilliseconds({ seconds: 315_576_000_000, nanos: 0 }), false);
 });
 
-Deno.test("durations: a millisecond is the least, and parts of one are none", () => {
+Deno.test("durations: isMilliseconds requires a positive whole number of milliseconds", () => {
   assertEquals(isMilliseconds({ seconds: 0, nanos: 1_000_000 }), true);
   assertEquals(isMilliseconds({ seconds: 1, nanos: -1_000_000 }), true);
   assertEquals(isMilliseconds({ seconds: 0, nanos: 999_999 }), false);
@@ -25,7 +25,7 @@ Deno.test("durations: a millisecond is the least, and parts of one are none", ()
   assertEquals(isMilliseconds({ seconds: -1, nanos: 0 }), false);
 });
 
-Deno.test("durations: less than a millisecond either way is next to nothing", () => {
+Deno.test("durations: isNearZero accepts a magnitude below one millisecond", () => {
   assertEquals(isNearZero({ seconds: 0, nanos: -999_999 }), true);
   assertEquals(isNearZero({ seconds: 0, nanos: -1_000_000 }), false);
 });

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { isSplit } from "../../../../lib/convert/rules/virtual_service/split_routes.ts";
 
-Deno.test("split routes: the parts of a route in items of their own, in either order", () => {
+Deno.test("split routes: detects a match and a route in separate items, in either order", () => {
   const item = (parts: string) => ({
     match: parts.includes("m") ? [{}] : [],
     route: parts.includes("r") ? [{}] : [],
@@ -12,8 +12,8 @@ Deno.test("split routes: the parts of a route in items of their own, in either o
   };
   assertEquals(split("m r"), [true, false]);
   assertEquals(split("r m"), [false, true]);
-  assertEquals(split("m - r"), [true, true, false], "a rewrite alone between them");
-  assertEquals(split("m mr"), [false, false], "the next one is whole");
-  assertEquals(split("mr m"), [false, false], "the one before is whole");
+  assertEquals(split("m - r"), [true, true, false], "an item with neither lies between them");
+  assertEquals(split("m mr"), [false, false], "the next item is complete");
+  assertEquals(split("mr m"), [false, false], "the previous item is complete");
   assertEquals(split("m"), [false]);
 });
