@@ -148,7 +148,7 @@ Deno.test("Istio JSON: rejects what Istio rejects and suggests a fix", () => {
   const entry = `${NETWORKING}.ServiceEntry`;
   const aDuration = "must be a duration such as 30s or 1h30m, not";
   const rows: [string, string, unknown, string][] = [
-    [route, "timeout", 5, `\`timeout\` ${aDuration} the number 5 (write 5s, if seconds are meant)`],
+    [route, "timeout", 5, `\`timeout\` ${aDuration} the number 5 (use 5s if you mean seconds)`],
     [route, "timeout", "5", `\`timeout\` ${aDuration} "5" (use 5s if you mean seconds)`],
     [route, "timeout", "1d", `\`timeout\` ${aDuration} "1d" (use 24h)`],
     [route, "timeout", "2 days", `\`timeout\` ${aDuration} "2 days" (use 48h)`],
