@@ -3,7 +3,7 @@ import { configJsonSchema } from "../../scripts/json_schema.ts";
 import { loadOnce } from "./testdata/load_once.ts";
 import { formatFinding } from "../../lib/model/finding.ts";
 import { istioConverter } from "../../lib/daemon/config/converter.ts";
-import { DEFAULT_WAVES } from "../../lib/model/settings.ts";
+import { DEFAULT_WAVES, type McpSinkSettings } from "../../lib/model/settings.ts";
 import { normalise } from "./testdata/settings_input.ts";
 import { TempFolder } from "./testdata/temp_folder.ts";
 
@@ -62,7 +62,7 @@ Deno.test("example config: commented-out settings are valid and show the default
   assertEquals(pull.map(({ url }) => url), ["xds://tier-b.example:15012"]);
   assertEquals([listen.slice(0, 1), listen.length], [plain.settings!.listen, 2]);
   assertEquals(listen[1]!.insecure, listen[0]!.insecure);
-  const [short, long] = sinks;
+  const [short, long] = sinks as readonly McpSinkSettings[];
   assertEquals(sinks.map(({ name }) => name), ["mesh-a.example:9901", "mesh-b"]);
   assertEquals(long!.headers, { "x-site": "${SITE}" });
   for (const key of ["heartbeat", "collections", "wave"] as const) {

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { ConfigReader } from "../../lib/config/load.ts";
+import type { McpSinkSettings } from "../../lib/model/settings.ts";
 import { PLAIN_CONVERTER } from "./testdata/plain_converter.ts";
 import { TempFolder } from "./testdata/temp_folder.ts";
 import { Case, seedOf, service, services } from "./testdata/load_case.ts";
@@ -594,8 +595,9 @@ Deno.test("load: rejects an unset variable and keeps variables unexpanded in set
     "c.yaml": 'sinks: [{ address: "${SET}.example:1", headers: { x: "${SET}" } }]\n',
   });
   conf.load();
-  assertEquals(conf.last?.settings?.sinks[0]?.address, "${SET}.example:1");
-  assertEquals(conf.last?.settings?.sinks[0]?.headers, { x: "${SET}" });
+  const sink = conf.last?.settings?.sinks[0] as McpSinkSettings;
+  assertEquals(sink.address, "${SET}.example:1");
+  assertEquals(sink.headers, { x: "${SET}" });
   conf.folder.write("c.yaml", 'sinks: [{ address: "a:1", headers: { x: "${NOT_SET}" } }]\n');
   conf.load();
   assertEquals(conf.said(), [

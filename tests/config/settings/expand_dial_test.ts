@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { expandDial } from "../../../lib/config/settings/expand_dial.ts";
 import { expandFile, expandTlsFiles } from "../../../lib/config/settings/expand_files.ts";
-import type { DialSettings } from "../../../lib/model/settings.ts";
+import type { McpSinkSettings } from "../../../lib/model/settings.ts";
 import { normalise } from "../testdata/settings_input.ts";
 
 const VALUES: Readonly<Record<string, string>> = {
@@ -13,7 +13,7 @@ const VALUES: Readonly<Record<string, string>> = {
   EMPTY: "",
 };
 const options = { folder: "/etc/pinnace", environment: (name: string) => VALUES[name] };
-const dial = (text: string): DialSettings => normalise(`sinks: [${text}]`).sinks[0]!;
+const dial = (text: string) => normalise(`sinks: [${text}]`).sinks[0] as McpSinkSettings;
 const wrong = (text: string) => {
   const expanded = expandDial(dial(text), options);
   return expanded.ok ? "" : `${expanded.message}; ${expanded.hint}`;

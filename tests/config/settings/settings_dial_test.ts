@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { KINDS } from "../../../lib/model/kind.ts";
+import type { McpSinkSettings } from "../../../lib/model/settings.ts";
 import { hints, malformed, normalise, wrong } from "../testdata/settings_input.ts";
 
 const sink = (more: string, address = "mesh.example:9901") =>
@@ -41,7 +42,7 @@ sinks:
     collections: [istio/networking/v1alpha3/serviceentries, istio/networking/v1alpha3/gateways]
     wave: 1000
 `);
-  assertEquals(sinks, [{
+  assertEquals(sinks as readonly McpSinkSettings[], [{
     name: "mesh",
     address: "mesh.example:9901",
     tls: {

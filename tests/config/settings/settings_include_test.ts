@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import type { XdsSourceSettings } from "../../../lib/model/settings.ts";
 import { loadOnce } from "../testdata/load_once.ts";
 import { includedFiles, includedServers } from "../../../lib/config/settings/include.ts";
 import { formatFinding } from "../../../lib/model/finding.ts";
@@ -20,7 +21,7 @@ include:
   - more/*.yaml
 `);
   assertEquals(include, ["services/", "more/*.yaml"]);
-  assertEquals(pull, [
+  assertEquals(pull as readonly XdsSourceSettings[], [
     {
       url: "xds://tier.example:15010",
       address: "tier.example:15010",
