@@ -658,6 +658,6 @@ Deno.test("load: stops reading a file after 1000 invalid services", () => {
   assertEquals(findings.length, 52);
   assertStringIncludes(
     conf.said().join("\n"),
-    "stopped after 1000 invalid services; skipped 4001 services",
+    "stopped after 1000 invalid services; skipped 4001 more services",
   );
 });
