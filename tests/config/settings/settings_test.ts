@@ -1,6 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { SETTING_KEYS } from "../../../lib/config/settings/schema.ts";
 import { checkSettings, normaliseSettings } from "../../../lib/config/settings/settings.ts";
+import type { McpSinkSettings } from "../../../lib/model/settings.ts";
 import { input, malformed, normalise, wrong } from "../testdata/settings_input.ts";
 
 Deno.test("settings: fills in every default", () => {
@@ -68,7 +69,7 @@ mcp: { unknownCollection: error }
         collections: [],
         wave: 1,
       },
-    ],
+    ] as McpSinkSettings[],
     push: { quiet: 0, max: 250, guard: 0.1 },
     envoy: { bind: "::1", portOffset: 10_000, trustedCa: "/etc/ca.pem" },
     watch: { poll: 60_000 },
