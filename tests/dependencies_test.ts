@@ -5,7 +5,7 @@ const map: Record<string, string> = JSON.parse(Deno.readTextFileSync(`${ROOT}/de
 const docs = Deno.readTextFileSync(`${ROOT}/docs/dependencies.md`);
 
 /** Returns the packages in the first column of a section's tables. */
-function explained(heading: string): string[] {
+function documented(heading: string): string[] {
   const section = docs.split(/^## /m).find((part) => part.startsWith(heading));
   assert(section !== undefined, `docs/dependencies.md has no section "${heading}"`);
   return section.split("\n").filter((line) => line.startsWith("|"))
@@ -23,9 +23,9 @@ function used(...folders: string[]): string[] {
 Deno.test("dependencies: docs/dependencies.md lists exactly the packages of the import map", () => {
   assertEquals(
     [
-      ...explained("In the program"),
-      ...explained("In tests"),
-      ...explained("In scripts and their tests"),
+      ...documented("In the program"),
+      ...documented("In tests"),
+      ...documented("In scripts and their tests"),
     ].toSorted(),
     Object.keys(map).toSorted(),
   );
@@ -33,10 +33,10 @@ Deno.test("dependencies: docs/dependencies.md lists exactly the packages of the 
 
 Deno.test("dependencies: each package is listed in the section where it is used", () => {
   const program = used("lib", "main.ts");
-  assertEquals(explained("In the program").toSorted(), program.toSorted());
-  const scripts = explained("In scripts and their tests");
+  assertEquals(documented("In the program").toSorted(), program.toSorted());
+  const scripts = documented("In scripts and their tests");
   const tests = used("tests").filter((name) => ![...program, ...scripts].includes(name));
-  assertEquals(explained("In tests").toSorted(), tests.toSorted());
+  assertEquals(documented("In tests").toSorted(), tests.toSorted());
   const others = used("scripts", "tests/scripts").filter((name) => !program.includes(name));
   assertEquals(scripts.toSorted(), others.filter((name) => !tests.includes(name)).toSorted());
 });

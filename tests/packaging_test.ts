@@ -56,8 +56,8 @@ fullTest("packaging: systemd-analyze accepts the unit and rates its exposure low
   const complaints = new TextDecoder().decode(verified.stderr).split("\n")
     .filter((line) => line.includes("pinnace.service") && !line.includes("is not executable"));
   assertEquals(complaints, []);
-  const judged = await analyze("security", "--offline=yes", "--threshold=15", path);
-  assertEquals(judged.code, 0, new TextDecoder().decode(judged.stdout));
+  const rated = await analyze("security", "--offline=yes", "--threshold=15", path);
+  assertEquals(rated.code, 0, new TextDecoder().decode(rated.stdout));
 });
 
 Deno.test("packaging: the container has a numeric user, one volume and needs no shell", () => {
@@ -90,6 +90,6 @@ Deno.test("packaging: tasks, binary and docs/install.md have the same permission
   for (const task of [tasks.pinnace, tasks.start]) assertEquals(task.split(" ")[2], V8_FLAGS);
   const kinds = (all: readonly string[]) => all.map((flag) => flag.split("=")[0]).sort();
   assertEquals(kinds(flags(tasks.start)), kinds(PERMISSIONS));
-  const told = /```sh\n(deno run [^`]*)```/.exec(install)![1]!;
-  assertEquals(kinds(flags(told)), kinds(PERMISSIONS));
+  const documented = /```sh\n(deno run [^`]*)```/.exec(install)![1]!;
+  assertEquals(kinds(flags(documented)), kinds(PERMISSIONS));
 });

@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { Heartbeat } from "../../lib/admin/health.ts";
 
 /** Returns a timer that the test fires manually. */
-function byHand() {
+function manualTimer() {
   const timer = { beat: () => {}, stopped: 0 };
   const every = (_: number, beat: () => void): Disposable => {
     timer.beat = beat;
@@ -14,7 +14,7 @@ function byHand() {
 Deno.test("health: fails if queued pushes make no progress", () => {
   let now = 0;
   let loop = { waiting: false, progressedAt: 0 };
-  const { timer, every } = byHand();
+  const { timer, every } = manualTimer();
   using heartbeat = new Heartbeat(() => now, () => loop, every);
   const until = (end: number) => {
     for (; now < end; now += 500) timer.beat();
@@ -32,7 +32,7 @@ Deno.test("health: fails if queued pushes make no progress", () => {
 
 Deno.test("health: reports an event loop delay for one minute", () => {
   let now = 0;
-  const { timer, every } = byHand();
+  const { timer, every } = manualTimer();
   {
     using heartbeat = new Heartbeat(() => now, () => ({ waiting: false, progressedAt: 0 }), every);
     now = 20_500; // The event loop was blocked until now.

@@ -12,7 +12,7 @@ import type { EventQuery } from "../../lib/admin/events.ts";
 import { eventsSchema } from "../../lib/admin/event_schema.ts";
 import type { Status } from "../../lib/admin/status.ts";
 import { largeSnapshot } from "../snapshot/snapshots.ts";
-import { NO_STEERING, status } from "./statuses.ts";
+import { NO_ROLLOUT, status } from "./statuses.ts";
 
 const TOKEN = "t".repeat(64);
 
@@ -45,7 +45,7 @@ function bench(options: Partial<AdminOptions> = {}, shown: Status = status()) {
           },
         ]),
       published: () => undefined,
-      rollout: NO_STEERING,
+      rollout: NO_ROLLOUT,
       confirm: (id) => {
         confirmed.push(id);
         return id === "held" ? { ok: true } : { ok: false, message: "no snapshot waits" };
@@ -247,17 +247,17 @@ Deno.test("admin: at the connection limit, evicts a silent connection but not an
   const [asked, answer] = [Promise.withResolvers<void>(), Promise.withResolvers<string>()];
   const metrics = () => (asked.resolve(), answer.promise);
   await using admin = await openAdmin({ ...options, sources: { ...options.sources, metrics } }, 4);
-  const told = (connection: Deno.Conn) => new Response(connection.readable).text();
+  const readAll = (connection: Deno.Conn) => new Response(connection.readable).text();
   const full = /^HTTP.1.1 503 .*limits.adminConnections/s;
   const silent = await connect(admin.address, "", false);
-  const honest = await connect(admin.address, "GET /metrics HTTP/1.0\r\n\r\n", false);
-  assertMatch(await told(silent), full);
+  const active = await connect(admin.address, "GET /metrics HTTP/1.0\r\n\r\n", false);
+  assertMatch(await readAll(silent), full);
   await asked.promise;
   const late = await fetch(`http://${admin.address}/healthz`);
   assertEquals(late.status, 503);
   assertMatch((await late.json()).error, /limits.adminConnections/);
   answer.resolve("all of it");
-  assertMatch(await told(honest), /^HTTP.1.1 200 .*all of it$/s);
+  assertMatch(await readAll(active), /^HTTP.1.1 200 .*all of it$/s);
 });
 
 Deno.test("admin: lists published resources as JSON lines to authorized clients", async () => {

@@ -139,12 +139,12 @@ export function status(): Status {
   return buildStatus(statusSources());
 }
 
-const unasked = () => Promise.reject(new Error("this test has no rollout"));
+const rejectCall = () => Promise.reject(new Error("this test has no rollout"));
 
 /** A rollout control that rejects every call, for tests that do not use the rollout routes. */
-export const NO_STEERING: RolloutControl = {
-  find: unasked,
-  pin: unasked,
-  unpin: unasked,
-  promote: unasked,
+export const NO_ROLLOUT: RolloutControl = {
+  find: rejectCall,
+  pin: rejectCall,
+  unpin: rejectCall,
+  promote: rejectCall,
 };

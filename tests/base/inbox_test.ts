@@ -45,8 +45,8 @@ Deno.test("inbox: limits message count and bytes, including the message in progr
 
 Deno.test("inbox: releases a message's bytes even if its buffer was transferred", async () => {
   const inbox = new Inbox({ messages: 3, bytes: 100 });
-  const giveAway = (message: Uint8Array) => (message.buffer as ArrayBuffer).transfer();
-  const done = inbox.consume((message) => Promise.resolve(void giveAway(message)));
+  const detach = (message: Uint8Array) => (message.buffer as ArrayBuffer).transfer();
+  const done = inbox.consume((message) => Promise.resolve(void detach(message)));
   for (let i = 0; i < 5; i++) {
     assert(inbox.put(bytes(60)), `message ${i}`);
     await turn();
@@ -61,48 +61,48 @@ Deno.test("inbox: accepts a single message over the byte limit", () => {
 
 Deno.test("inbox: closing drops queued messages and ends an idle consumer", async () => {
   const inbox = new Inbox({ messages: 3, bytes: 100 });
-  const worked: number[] = [];
-  const done = inbox.consume((message) => Promise.resolve(void worked.push(message.length)));
+  const processed: number[] = [];
+  const done = inbox.consume((message) => Promise.resolve(void processed.push(message.length)));
   await turn();
   inbox.put(bytes(1));
   inbox.close();
   await done;
-  assertEquals(worked, []);
+  assertEquals(processed, []);
   assert(inbox.put(bytes(1)), "a put after closing is not an overflow");
 });
 
 Deno.test("inbox pool: evicts the fullest inbox when the shared limit is exceeded", async () => {
-  const room = new InboxPool(100);
-  const givenUp: string[] = [];
-  const open = (name: string) => room.open({ messages: 10, bytes: 90 }, () => givenUp.push(name));
+  const pool = new InboxPool(100);
+  const evicted: string[] = [];
+  const open = (name: string) => pool.open({ messages: 10, bytes: 90 }, () => evicted.push(name));
   const [much, little, last] = [open("much"), open("little"), open("last")];
   for (let i = 0; i < 3; i++) assert(much.put(bytes(20)));
   assert(little.put(bytes(30)));
-  assertEquals([room.bytes, givenUp], [90, []]);
+  assertEquals([pool.bytes, evicted], [90, []]);
   assert(last.put(bytes(15)));
-  assertEquals([room.bytes, givenUp], [45, ["much"]]);
+  assertEquals([pool.bytes, evicted], [45, ["much"]]);
   assert(much.put(bytes(80)), "a closed inbox discards the message");
-  assertEquals([room.bytes, much.closed], [45, true]);
-  const worked: number[] = [];
-  const done = little.consume((message) => Promise.resolve(void worked.push(message.length)));
+  assertEquals([pool.bytes, much.closed], [45, true]);
+  const processed: number[] = [];
+  const done = little.consume((message) => Promise.resolve(void processed.push(message.length)));
   await turn();
-  assertEquals([room.bytes, worked], [15, [30]]);
+  assertEquals([pool.bytes, processed], [15, [30]]);
   little.close();
   last.close();
   await done;
-  assertEquals([room.bytes, givenUp], [0, ["much"]]);
+  assertEquals([pool.bytes, evicted], [0, ["much"]]);
 });
 
 Deno.test("inbox pool: counts a message until its processing finishes", async () => {
-  const room = new InboxPool(100);
+  const pool = new InboxPool(100);
   let finish = () => {};
-  const inbox = room.open({ messages: 10, bytes: 100 }, () => {});
+  const inbox = pool.open({ messages: 10, bytes: 100 }, () => {});
   const done = inbox.consume(() => new Promise<void>((resolve) => finish = resolve));
   for (let i = 0; i < 2; i++) inbox.put(bytes(10));
   await turn();
   inbox.close();
-  assertEquals(room.bytes, 10);
+  assertEquals(pool.bytes, 10);
   finish();
   await done;
-  assertEquals(room.bytes, 0);
+  assertEquals(pool.bytes, 0);
 });

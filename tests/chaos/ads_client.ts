@@ -30,7 +30,7 @@ const METHOD = "/envoy.service.discovery.v3.AggregatedDiscoveryService/StreamAgg
 const TYPE_URL = "networking.istio.io/v1/ServiceEntry";
 
 /** Milliseconds of silence after which a stream is reopened. The runtime occasionally loses one. */
-const PATIENCE = 3_000;
+const IDLE_TIMEOUT = 3_000;
 
 type Stream = grpc.ClientDuplexStream<Uint8Array, Uint8Array>;
 
@@ -41,7 +41,7 @@ export async function runAdsClient(
   { signal, retry = 20 }: { readonly signal: AbortSignal; readonly retry?: number },
 ): Promise<void> {
   while (!signal.aborted) {
-    if (await canConnect(address)) await oneStream(address, hooks, signal);
+    if (await canConnect(address)) await runStream(address, hooks, signal);
     await pause(retry);
   }
 }
@@ -57,7 +57,7 @@ async function canConnect(address: string): Promise<boolean> {
   }
 }
 
-async function oneStream(
+async function runStream(
   address: string,
   hooks: AdsClientHooks,
   signal: AbortSignal,
@@ -68,11 +68,11 @@ async function oneStream(
   });
   const stream = client.makeBidiStreamRequest<Uint8Array, Uint8Array>(METHOD, toBuffer, toBuffer);
   const { promise: ended, resolve: end } = Promise.withResolvers<void>();
-  let patience = setTimeout(end, PATIENCE);
+  let idleTimer = setTimeout(end, IDLE_TIMEOUT);
   stream.on("data", (message) => {
-    clearTimeout(patience);
-    patience = setTimeout(end, PATIENCE);
-    take(stream, message, hooks);
+    clearTimeout(idleTimer);
+    idleTimer = setTimeout(end, IDLE_TIMEOUT);
+    handlePush(stream, message, hooks);
   });
   stream.on("error", (error) => {
     hooks.failed(error.message);
@@ -82,7 +82,7 @@ async function oneStream(
   signal.addEventListener("abort", () => end(), { once: true });
   request(stream, {});
   await ended;
-  clearTimeout(patience);
+  clearTimeout(idleTimer);
   stream.cancel();
   client.close();
 }
@@ -92,7 +92,7 @@ function toBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
-function take(stream: Stream, message: Uint8Array, hooks: AdsClientHooks): void {
+function handlePush(stream: Stream, message: Uint8Array, hooks: AdsClientHooks): void {
   const { versionInfo, nonce, resources } = discoveryResponseCodec.decode(message);
   hooks.pushed(
     new Map(resources.map(({ value }) => {

@@ -12,7 +12,7 @@ import { pause, until } from "../interop/lib/wait.ts";
 import { HonestPeers, revision } from "./honest_peers.ts";
 
 /** The result of one check. */
-export interface Finding {
+export interface CheckResult {
   readonly ok: boolean;
   readonly what: string;
 }
@@ -61,7 +61,7 @@ const SINKS = 6;
 /** Sink heartbeat in seconds, short enough for a test to wait for. */
 const HEARTBEAT = 3;
 /** Milliseconds within which a dial-out must reconnect, excluding its backoff. */
-const BACK = { visible: 10_000, silent: HEARTBEAT * 1000 + 10_000 };
+const RECONNECT_WITHIN = { visible: 10_000, silent: HEARTBEAT * 1000 + 10_000 };
 const METHOD = "/envoy.service.discovery.v3.AggregatedDiscoveryService/StreamAggregatedResources";
 
 /** A Pinnace instance under attack. */
@@ -103,7 +103,7 @@ export class Bench implements AsyncDisposable {
   }
 
   /** Runs a script that attacks the listener and waits for it to exit. */
-  async abuse(script: string, { seconds, seed, round }: ScenarioOptions): Promise<Finding> {
+  async abuse(script: string, { seconds, seed, round }: ScenarioOptions): Promise<CheckResult> {
     const port = portOf(this.pinnace);
     await using process = node(script, { port, path: METHOD, seconds, seed });
     const { code } = await process.end((seconds + 60) * 1000);
@@ -112,13 +112,13 @@ export class Bench implements AsyncDisposable {
     return {
       ok: code === 0 && alive && figures !== undefined,
       what: `round ${round}: ${script}: ${JSON.stringify(figures)}${
-        alive ? "" : "; " + this.#end()
+        alive ? "" : "; " + this.#describeProcess()
       }`,
     };
   }
 
   /** Has Pinnace connect to failing sinks, and checks how soon it reconnects to each. */
-  async hostileSinks({ seconds, seed, round }: ScenarioOptions): Promise<Finding> {
+  async hostileSinks({ seconds, seed, round }: ScenarioOptions): Promise<CheckResult> {
     this.#sinkPorts = freePorts(SINKS);
     await using stack = new AsyncDisposableStack();
     const sinks = this.#sinkPorts.map((port, i) =>
@@ -140,7 +140,7 @@ export class Bench implements AsyncDisposable {
     const end = Date.now();
     const openings = opened();
     const late = sessions.flatMap((of, i) =>
-      of.flatMap((one) => lateReturn(one, openings[i]!, end))
+      of.flatMap((one) => lateReconnect(one, openings[i]!, end))
     );
     const failures = sessions.flat().filter(({ failedAt }) => failedAt !== undefined);
     const ways = new Set(failures.map(({ how }) => how));
@@ -151,26 +151,26 @@ export class Bench implements AsyncDisposable {
       what: `round ${round}: hostile sinks, seed ${seed}: ${sessions.flat().length} sessions, ` +
         `${failures.length} failures of ${ways.size} kinds, late: ${JSON.stringify(late)}, ` +
         `connections: ${openings.map((of) => of.length).join(" ")}` +
-        `${alive ? "" : "; " + this.#end()}`,
+        `${alive ? "" : "; " + this.#describeProcess()}`,
     };
   }
 
   /** Stops the changes and checks that the well-behaved peers received all of them. */
-  async verdicts(): Promise<Finding[]> {
+  async verdicts(): Promise<CheckResult[]> {
     this.#stop.abort();
     await this.#ticking;
     await this.#honest.reach(this.#revision).catch(() => {}); // lagging peers are reported below
     const stalled = {
       ok: this.#stalled === undefined && this.#alive(),
       what: `one change per second: ${
-        this.#stalled ?? (this.#alive() ? "all published" : this.#end())
+        this.#stalled ?? (this.#alive() ? "all published" : this.#describeProcess())
       }`,
     };
     return [stalled, await this.#honest.sawAll(this.#revision)];
   }
 
   /** Checks the latency from writing a revision to its arrival at each well-behaved peer. */
-  latency({ short }: Pick<PartOptions, "short">): Finding {
+  latency({ short }: Pick<PartOptions, "short">): CheckResult {
     const most = short ? P99.short : P99.long;
     const took = this.#honest.delays(this.#written);
     const [p50, p99, worst] = [0.5, 0.99, 1].map((share) => quantile(took, share));
@@ -216,7 +216,7 @@ export class Bench implements AsyncDisposable {
     return this.pinnace.process.ended === undefined && this.pinnace.process.pid === this.#pid;
   }
 
-  #end(): string {
+  #describeProcess(): string {
     return this.pinnace.process.describe();
   }
 }
@@ -225,14 +225,15 @@ export class Bench implements AsyncDisposable {
  * Reports a late reconnect. `end` is the time observation stopped; a link that was still down then
  * is late if its deadline had passed.
  */
-function lateReturn(session: SinkSession, openings: readonly number[], end: number): string[] {
+function lateReconnect(session: SinkSession, openings: readonly number[], end: number): string[] {
   if (session.failedAt === undefined) return [];
   const next = openings.find((at) => at > session.openedAt);
   // No session lasts long enough to reset the backoff. Two dials may precede the sink's start.
   const failures = openings.filter((at) => at <= session.openedAt).length + 2;
   const backoff = backoffDelay(failures, 0, DIAL_BACKOFF);
   const took = (next ?? end) - session.failedAt;
-  const inTime = took <= backoff + (session.visible ? BACK.visible : BACK.silent);
+  const inTime =
+    took <= backoff + (session.visible ? RECONNECT_WITHIN.visible : RECONNECT_WITHIN.silent);
   return inTime
     ? []
     : [`${session.how}: ${next === undefined ? "no reconnect within" : ""} ${took} ms`];
@@ -281,7 +282,7 @@ export async function settledMemoryOf(pid: number, first = 0): Promise<number> {
 }
 
 /** Checks the settled memory of a process after each round, given in bytes. */
-export function growthOf(name: string, rounds: readonly number[]): Finding {
+export function checkGrowth(name: string, rounds: readonly number[]): CheckResult {
   return {
     ok: rounds.every((bytes) => bytes <= GROWTH * rounds[0]!),
     what: `${name}: memory after each round: ${megabytes(rounds)}; limit ${GROWTH} times the first`,

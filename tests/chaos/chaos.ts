@@ -7,7 +7,7 @@
  * @module
  */
 import { parseArgs } from "node:util";
-import type { Finding, PartOptions } from "./bench.ts";
+import type { CheckResult, PartOptions } from "./bench.ts";
 import { clockJumps } from "./clock_jumps.ts";
 import { crashScenario } from "./crash.ts";
 import { diskFaults } from "./disk_faults.ts";
@@ -17,7 +17,7 @@ import { receiverCrashScenario } from "./receiver_crash.ts";
 import { abuseRounds, sourceRounds } from "./rounds.ts";
 import { siege } from "./siege.ts";
 
-const PARTS: Readonly<Record<string, (options: PartOptions) => AsyncIterable<Finding>>> = {
+const PARTS: Readonly<Record<string, (options: PartOptions) => AsyncIterable<CheckResult>>> = {
   siege,
   async *disk({ short, seed }) {
     yield await diskFaults({ seed, states: short ? 3 : 10, changes: short ? 3 : 8 });
@@ -48,33 +48,33 @@ const { values, positionals } = parseArgs({
   },
 });
 
-function misused(message: string): never {
+function usageError(message: string): never {
   console.error(message);
   Deno.exit(2);
 }
 
-function whole(name: "seed" | "rounds" | "seconds", least: number): number | undefined {
+function integerFlag(name: "seed" | "rounds" | "seconds", least: number): number | undefined {
   const text = values[name];
   if (text === undefined) return undefined;
   if (/^\d+$/.test(text) && Number(text) >= least) return Number(text);
-  misused(`invalid --${name} ${text}: expected an integer of at least ${least}`);
+  usageError(`invalid --${name} ${text}: expected an integer of at least ${least}`);
 }
 
 const known = Object.keys(PARTS);
 const unknown = positionals.find((name) => !known.includes(name));
-if (unknown !== undefined) misused(`unknown part ${unknown}; available: ${known.join(", ")}`);
+if (unknown !== undefined) usageError(`unknown part ${unknown}; available: ${known.join(", ")}`);
 const options: PartOptions = {
   short: values.short,
-  seed: whole("seed", 0) ?? Date.now() % 1_000_000,
-  rounds: whole("rounds", 1) ?? 2,
-  seconds: whole("seconds", 1),
+  seed: integerFlag("seed", 0) ?? Date.now() % 1_000_000,
+  rounds: integerFlag("rounds", 1) ?? 2,
+  seconds: integerFlag("seconds", 1),
 };
 
 const counts = { passed: 0, failed: 0 };
 console.log(`seed ${options.seed}, ${options.short ? "short" : "long"} form`);
 for (const name of positionals.length > 0 ? positionals : known) {
   const began = performance.now();
-  const report = ({ ok, what }: Finding) => {
+  const report = ({ ok, what }: CheckResult) => {
     counts[ok ? "passed" : "failed"]++;
     console.log(`${ok ? "ok  " : "FAIL"} ${name}: ${what}`);
   };

@@ -6,7 +6,7 @@
  */
 import type { Status } from "../../lib/admin/status_schema.ts";
 import { pause, until } from "../interop/lib/wait.ts";
-import { type Finding, honestPeers, type PartOptions, portOf } from "./bench.ts";
+import { type CheckResult, honestPeers, type PartOptions, portOf } from "./bench.ts";
 import { type ProxiedBench, startProxiedBench } from "./proxied_bench.ts";
 
 const HOUR = 3600;
@@ -19,7 +19,7 @@ const OFFSETS = {
 };
 
 /** Tolerance in seconds: longer than any operation here, and shorter than any jump. */
-const SLACK = 30;
+const TOLERANCE = 30;
 
 /** Seconds for which the receiver keeps a disconnected source. */
 const KEEP = 2;
@@ -34,7 +34,7 @@ interface SettableClock extends Disposable {
 /** Steps the clock repeatedly and yields the results of the checks. */
 export async function* clockJumps(
   { short, seed, seconds = short ? 1 : 15 }: PartOptions,
-): AsyncIterable<Finding> {
+): AsyncIterable<CheckResult> {
   using clock = await settableClock();
   const receive = { keep: `${KEEP}s` };
   await using site = await startProxiedBench({ seed, env: clock.env, receive });
@@ -52,7 +52,11 @@ export async function* clockJumps(
 }
 
 /** Steps the clock while pushes await their ACKs, so that a measurement spans the jump. */
-async function jump(site: ProxiedBench, clock: SettableClock, offset: number): Promise<Finding> {
+async function jump(
+  site: ProxiedBench,
+  clock: SettableClock,
+  offset: number,
+): Promise<CheckResult> {
   const { pinnace } = site.bench;
   const { proxy } = site.links.find(({ name }) => name === "clients")!;
   const unacked = async () => (await pinnace.metrics()).sum("pinnace_unacked_age_seconds");
@@ -76,7 +80,7 @@ async function jump(site: ProxiedBench, clock: SettableClock, offset: number): P
     metrics.sum("pinnace_snapshot_published_time_seconds"),
   ].map((at) => Date.now() / 1000 + offset - at);
   return {
-    ok: age > 0 && [age, mean, ...ago].every((one) => Math.abs(one) < SLACK),
+    ok: age > 0 && [age, mean, ...ago].every((one) => Math.abs(one) < TOLERANCE),
     what: `clock offset ${offset} s: changes arrive; unacknowledged push age ${age} s, ` +
       `mean ACK latency ${mean.toFixed(2)} s; status and metrics date the last change ` +
       `${ago.map((one) => one.toFixed(1)).join(" and ")} s ago`,
@@ -84,7 +88,7 @@ async function jump(site: ProxiedBench, clock: SettableClock, offset: number): P
 }
 
 /** Checks that a timer started before a backward jump still fires on time. */
-async function expiry(site: ProxiedBench, clock: SettableClock): Promise<Finding> {
+async function expiry(site: ProxiedBench, clock: SettableClock): Promise<CheckResult> {
   const source = async () => (await site.receiver.status() as Status).sources[0];
   const began = performance.now();
   site.fail("cut");
@@ -93,7 +97,7 @@ async function expiry(site: ProxiedBench, clock: SettableClock): Promise<Finding
   await until("the source expires despite the backward jump", async () => !await source());
   const took = (performance.now() - began) / 1000;
   return {
-    ok: took >= KEEP && took < SLACK,
+    ok: took >= KEEP && took < TOLERANCE,
     what: `backward jump: a source with keep ${KEEP} s expired ${
       took.toFixed(1)
     } s after disconnecting`,
@@ -101,7 +105,7 @@ async function expiry(site: ProxiedBench, clock: SettableClock): Promise<Finding
 }
 
 /** Checks a restart when the newest snapshots have the earliest timestamps, all in the future. */
-async function restart({ bench }: ProxiedBench, clock: SettableClock): Promise<Finding> {
+async function restart({ bench }: ProxiedBench, clock: SettableClock): Promise<CheckResult> {
   const { pinnace, revision } = bench;
   await until(
     "the snapshot is saved",

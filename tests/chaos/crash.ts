@@ -16,7 +16,7 @@ import { freePort } from "../interop/lib/ports.ts";
 import { Process } from "../interop/lib/process.ts";
 import { pause } from "../interop/lib/wait.ts";
 import { runAdsClient } from "./ads_client.ts";
-import type { Finding } from "./bench.ts";
+import type { CheckResult } from "./bench.ts";
 import { History, servicesOf } from "./crash_history.ts";
 
 export interface CrashOptions {
@@ -28,7 +28,7 @@ export interface CrashOptions {
 const START_WITHIN = 30_000;
 
 /** Kills Pinnace `kills` times and returns the result. */
-export async function crashScenario({ kills, seed }: CrashOptions): Promise<Finding> {
+export async function crashScenario({ kills, seed }: CrashOptions): Promise<CheckResult> {
   const run = await CrashRun.prepare(seed);
   try {
     // Stop after a few violations: more add no information, and timeouts are slow.
@@ -56,7 +56,7 @@ class CrashRun {
   readonly #history = new History();
   readonly #random: () => number;
   readonly #starts: number[] = [];
-  #lives = 0;
+  #runs = 0;
   #fromStoreAlone = 0;
   #early = 0;
   #unsaved = 0;
@@ -81,11 +81,11 @@ class CrashRun {
 
   /** Starts the process, lets it serve while the configuration changes, and kills it. */
   async live(number: number): Promise<void> {
-    this.#lives = number;
+    this.#runs = number;
     const plan = this.#plan(number);
     const history = this.#history;
     history.begin();
-    await (plan.broken ? this.#break() : this.#write());
+    await (plan.broken ? this.#writeBroken() : this.#write());
     const startedAt = performance.now();
     const program = await this.#start();
     const end = new AbortController();
@@ -107,7 +107,7 @@ class CrashRun {
     await program.end();
     end.abort();
     await Promise.all([client, writer]);
-    await this.#look(plan, program);
+    await this.#inspect(plan, program);
   }
 
   #plan(number: number): Plan {
@@ -164,7 +164,7 @@ class CrashRun {
     await this.#replace({ services: servicesOf(this.#history.written) });
   }
 
-  #break(): Promise<void> {
+  #writeBroken(): Promise<void> {
     return this.#replace({ services: [{ name: "No Name Is Like This" }] });
   }
 
@@ -185,7 +185,7 @@ class CrashRun {
   }
 
   /** Inspects the log and the store of the killed process. */
-  async #look({ broken, name }: Plan, program: Process): Promise<void> {
+  async #inspect({ broken, name }: Plan, program: Process): Promise<void> {
     if (broken && this.#history.seen !== undefined) this.#fromStoreAlone++;
     for (const line of program.text) {
       const save = /\bpublished\b.*\bsave\W{1,3}(saved|slow|failed)\b/.exec(line)?.[1];
@@ -200,14 +200,14 @@ class CrashRun {
     if (newest !== undefined && decodeHead(await Deno.readFile(newest)).bases) this.#patches++;
   }
 
-  verdict(): Finding {
+  verdict(): CheckResult {
     const { written, acks, ahead, violations } = this.#history;
     const starts = this.#starts.toSorted((a, b) => a - b).map(Math.round);
     const median = starts[starts.length >> 1];
     return {
-      ok: violations.length === 0 && acks > this.#lives && this.#fromStoreAlone > 0 &&
+      ok: violations.length === 0 && acks > this.#runs && this.#fromStoreAlone > 0 &&
         this.#patches > 0,
-      what: `${this.#lives} kills (${this.#early} during startup): ${written} revisions ` +
+      what: `${this.#runs} kills (${this.#early} during startup): ${written} revisions ` +
         `written, ${acks} ACKed, ${starts.length} starts served (${this.#fromStoreAlone} from the ` +
         `store only, ${ahead} newer than the last ACK), first push after ${median} ms ` +
         `(${starts[0]} to ${starts.at(-1)}); ${this.#leftovers} temporary files left; ` +

@@ -43,10 +43,10 @@ function revisionOf(held: Held): number | undefined {
   if (label === undefined || !Number.isSafeInteger(revision)) return undefined;
   const names = Array.from({ length: serviceCount(revision) }, (_, i) => `default/service-${i}`);
   const ballast = ballastOf(revision);
-  const isWhole = held.size === names.length + ballast.length &&
+  const isComplete = held.size === names.length + ballast.length &&
     names.every((name) => held.get(name) === label) &&
     ballast.every(({ name }) => held.has(`default/${name}`));
-  return isWhole ? revision : undefined;
+  return isComplete ? revision : undefined;
 }
 
 /** Checks each push against the earlier ones. */

@@ -19,7 +19,7 @@ const COLLECTION = "istio/networking/v1alpha3/serviceentries";
 const TRIGGER = "$triggerCollection";
 
 /** Milliseconds of silence after which a stream is reopened. */
-const PATIENCE = 3_000;
+const IDLE_TIMEOUT = 3_000;
 
 /**
  * Returns the resource names of a revision. Their number varies, so that a mix of two revisions is
@@ -52,12 +52,12 @@ export async function runCrashSource(
   },
 ): Promise<void> {
   while (!signal.aborted) {
-    if (await canConnect(address)) await new Pushing(name, hooks).run(address, signal);
+    if (await canConnect(address)) await new SourceStream(name, hooks).run(address, signal);
     await pause(20);
   }
 }
 
-class Pushing {
+class SourceStream {
   readonly #name: string;
   readonly #hooks: CrashSourceHooks;
   /** The sink's resource versions, from its initial request and its ACKs. */
@@ -80,11 +80,11 @@ class Pushing {
     headers.set("x-pinnace-resumes", "1");
     const stream: Stream = client.makeBidiStreamRequest(METHOD, toBuffer, toBuffer, headers);
     const { promise: ended, resolve: end } = Promise.withResolvers<void>();
-    let patience = setTimeout(end, PATIENCE);
+    let idleTimer = setTimeout(end, IDLE_TIMEOUT);
     stream.on("data", (bytes) => {
-      clearTimeout(patience);
-      patience = setTimeout(end, PATIENCE);
-      this.#take(stream, requestResourcesCodec.decode(bytes));
+      clearTimeout(idleTimer);
+      idleTimer = setTimeout(end, IDLE_TIMEOUT);
+      this.#handleRequest(stream, requestResourcesCodec.decode(bytes));
     });
     stream.on("error", (error) => {
       this.#hooks.failed(error.message);
@@ -94,13 +94,13 @@ class Pushing {
     signal.addEventListener("abort", () => end(), { once: true });
     stream.write(resourcesCodec.encode({ collection: TRIGGER }));
     await ended;
-    clearTimeout(patience);
+    clearTimeout(idleTimer);
     stream.removeAllListeners("data");
     stream.cancel();
     client.close();
   }
 
-  #take(stream: Stream, request: RequestResources): void {
+  #handleRequest(stream: Stream, request: RequestResources): void {
     const { collection, responseNonce, errorDetail, initialResourceVersions } = request;
     if (collection !== COLLECTION) return; // the trigger's ACK, or another collection
     if (responseNonce === "") {

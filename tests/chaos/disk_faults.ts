@@ -10,8 +10,14 @@ import { FileSourceStore } from "../../lib/ingest/store/source_store.ts";
 import { FileStore } from "../../lib/store/file_store.ts";
 import { contentOf } from "../ingest/sets.ts";
 import { type Fault, SimulatedDisk } from "../store/simulated_disk.ts";
-import type { Finding } from "./bench.ts";
-import { DiskLife, PLACE, snapshotAt, sourceAt, type StoreProgress } from "./disk_life.ts";
+import type { CheckResult } from "./bench.ts";
+import {
+  SimulatedProcess,
+  snapshotAt,
+  sourceAt,
+  STORE_DIR,
+  type StoreProgress,
+} from "./disk_life.ts";
 import { seeded } from "./random.mjs";
 
 export interface DiskFaultOptions {
@@ -38,17 +44,25 @@ export interface DiskFaultReport {
 const BEFORE = 2;
 
 const CODES = {
-  ENOSPC: () => coded(new Error("No space left on device (os error 28)"), "ENOSPC"),
-  EIO: () => coded(new Error("Input/output error (os error 5)"), "EIO"),
-  EACCES: () => coded(new Deno.errors.PermissionDenied("os error 13"), "EACCES"),
-  EROFS: () => coded(new Error("Read-only file system (os error 30)"), "EROFS"),
+  ENOSPC: () => withCode(new Error("No space left on device (os error 28)"), "ENOSPC"),
+  EIO: () => withCode(new Error("Input/output error (os error 5)"), "EIO"),
+  EACCES: () => withCode(new Deno.errors.PermissionDenied("os error 13"), "EACCES"),
+  EROFS: () => withCode(new Error("Read-only file system (os error 30)"), "EROFS"),
 };
 
 /** Operations that modify the disk. Only these fail with ENOSPC or EROFS. */
-const CHANGES = new Set(["makeFolder", "create", "append", "write", "sync", "rename", "remove"]);
+const WRITE_OPERATIONS = new Set([
+  "makeFolder",
+  "create",
+  "append",
+  "write",
+  "sync",
+  "rename",
+  "remove",
+]);
 
 /** A fault that is injected at call number `at`, counting from 1. */
-interface Planted {
+interface FaultSpec {
   readonly name: string;
   /** Whether the process dies at that call. */
   readonly crashes?: boolean;
@@ -57,11 +71,11 @@ interface Planted {
   readonly plant: (at: number) => Fault;
 }
 
-function faults(): Planted[] {
-  const planted: Planted[] = [];
+function faults(): FaultSpec[] {
+  const planted: FaultSpec[] = [];
   for (const [code, error] of Object.entries(CODES)) {
-    const spares = code === "ENOSPC" || code === "EROFS";
-    const fails = (operation: string) => !spares || CHANGES.has(operation);
+    const writesOnly = code === "ENOSPC" || code === "EROFS";
+    const fails = (operation: string) => !writesOnly || WRITE_OPERATIONS.has(operation);
     planted.push({
       name: `${code} once`,
       once: true,
@@ -105,7 +119,7 @@ export async function exploreDiskFaults(options: DiskFaultOptions): Promise<Disk
     for (let at = 1 + (options.seed + index) % every; at <= calls; at += every) {
       const where = `${fault.name} at call ${at} of ${calls}, seed ${options.seed}`;
       try {
-        starts += await live(prepared, { fault, at }, options);
+        starts += await runWithFault(prepared, { fault, at }, options);
       } catch (cause) {
         throw new Error(`${where}: ${cause instanceof Error ? cause.message : cause}`, { cause });
       }
@@ -116,7 +130,7 @@ export async function exploreDiskFaults(options: DiskFaultOptions): Promise<Disk
 }
 
 /** Runs {@link exploreDiskFaults} as one check of the chaos run. */
-export async function diskFaults(options: DiskFaultOptions): Promise<Finding> {
+export async function diskFaults(options: DiskFaultOptions): Promise<CheckResult> {
   try {
     const { calls, lives, starts } = await exploreDiskFaults(options);
     const what = `disk faults: ${lives} runs with faults at ${calls} calls, ${starts} restarts: ` +
@@ -131,7 +145,7 @@ export async function diskFaults(options: DiskFaultOptions): Promise<Finding> {
 async function prepare(): Promise<SimulatedDisk> {
   const disk = new SimulatedDisk();
   const nothing = { saved: -1, begun: -1 };
-  const first = new DiskLife(disk, { snapshots: { ...nothing }, sets: { ...nothing } });
+  const first = new SimulatedProcess(disk, { snapshots: { ...nothing }, sets: { ...nothing } });
   await first.start();
   for (let revision = 0; revision <= BEFORE; revision++) await first.change(revision);
   await first.drop();
@@ -142,30 +156,34 @@ async function prepare(): Promise<SimulatedDisk> {
 function begin(
   prepared: SimulatedDisk,
   { fault, lie }: { readonly fault: Fault; readonly lie: SimulatedDisk["lie"] },
-): [SimulatedDisk, DiskLife] {
+): [SimulatedDisk, SimulatedProcess] {
   const disk = prepared.afterPowerLoss(() => 0); // everything is flushed, so nothing is lost
   disk.fault = fault;
   disk.lie = lie;
   const before = { saved: BEFORE, begun: BEFORE };
-  return [disk, new DiskLife(disk, { snapshots: { ...before }, sets: { ...before } })];
+  return [disk, new SimulatedProcess(disk, { snapshots: { ...before }, sets: { ...before } })];
 }
 
 async function countCalls(prepared: SimulatedDisk, changes: number): Promise<number> {
   const [disk, life] = begin(prepared, { fault: () => {}, lie: undefined });
-  await liveThrough(life, changes, () => false);
+  await runChanges(life, changes, () => false);
   await life.drop();
   return disk.log.length;
 }
 
-async function liveThrough(life: DiskLife, changes: number, isOver: () => boolean): Promise<void> {
+async function runChanges(
+  life: SimulatedProcess,
+  changes: number,
+  isOver: () => boolean,
+): Promise<void> {
   await life.start();
   for (let i = 1; i <= changes && !isOver(); i++) await life.change(BEFORE + i);
 }
 
 /** Performs one run with one fault, then checks the restarts. Returns their number. */
-async function live(
+async function runWithFault(
   prepared: SimulatedDisk,
-  { fault: { crashes, once, plant }, at }: { readonly fault: Planted; readonly at: number },
+  { fault: { crashes, once, plant }, at }: { readonly fault: FaultSpec; readonly at: number },
   { seed, states, changes, lie }: DiskFaultOptions,
 ): Promise<number> {
   const planted = plant(at);
@@ -176,7 +194,7 @@ async function live(
   };
   const [disk, life] = begin(prepared, { fault, lie });
   const { progress } = life;
-  await liveThrough(life, changes, () => crashes === true && calls > at);
+  await runChanges(life, changes, () => crashes === true && calls > at);
   if (once) await expectRecovery(life);
   await life.drop();
   const random = seeded(seed + at);
@@ -184,9 +202,9 @@ async function live(
     // The first two states keep all or none of the unflushed data; the rest are random.
     const choose = (count: number) =>
       state === 0 ? 0 : state === 1 ? count - 1 : random.below(count);
-    await check(disk.afterPowerLoss(choose), progress);
+    await checkRestart(disk.afterPowerLoss(choose), progress);
   }
-  await check(disk.afterKill(), progress); // last, because it modifies the original disk
+  await checkRestart(disk.afterKill(), progress); // last, because it modifies the original disk
   return states + 1;
 }
 
@@ -194,7 +212,7 @@ async function live(
  * Checks that the store recovers from a single failure, after which the served revision must be on
  * disk.
  */
-async function expectRecovery(life: DiskLife): Promise<void> {
+async function expectRecovery(life: SimulatedProcess): Promise<void> {
   if (life.restored === undefined || life.restored < BEFORE - 1) {
     throw new Error(`served revision ${life.restored} at startup, but ${BEFORE} was stored`);
   }
@@ -211,15 +229,18 @@ async function expectRecovery(life: DiskLife): Promise<void> {
  * Restarts on the remaining files. They must be undamaged, contain everything reported as saved,
  * and accept further saves.
  */
-async function check(files: SimulatedDisk, { snapshots, sets }: StoreProgress): Promise<void> {
+async function checkRestart(
+  files: SimulatedDisk,
+  { snapshots, sets }: StoreProgress,
+): Promise<void> {
   const { signal } = new AbortController();
-  await using store = await FileStore.open(PLACE, { files, now: () => 0 });
+  await using store = await FileStore.open(STORE_DIR, { files, now: () => 0 });
   const found = (await store.load())?.snapshot;
   const allowed = range(snapshots.saved, snapshots.begun);
   if (found === undefined || !allowed.some((r) => snapshotAt(r).id === found.id)) {
     throw new Error(`the restart serves ${found?.id ?? "nothing"}, expected one of ${allowed}`);
   }
-  await using sources = await FileSourceStore.open(PLACE, { files });
+  await using sources = await FileSourceStore.open(STORE_DIR, { files });
   const [source, ...more] = (await sources.load()).map((one) => JSON.stringify(contentOf(one)));
   const expected = range(sets.saved, sets.begun);
   const holds = expected.some((r) => JSON.stringify(contentOf(sourceAt(r))) === source);
@@ -248,6 +269,6 @@ function counted(fault: (count: number, operation: string) => void | Promise<voi
   return (operation) => fault(++count, operation);
 }
 
-function coded(error: Error, code: string): Error {
+function withCode(error: Error, code: string): Error {
   return Object.assign(error, { code });
 }

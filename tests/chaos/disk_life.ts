@@ -25,7 +25,7 @@ import type { SimulatedDisk } from "../store/simulated_disk.ts";
 import { snapshotOf } from "../snapshot/snapshots.ts";
 
 /** The store directory. */
-export const PLACE = "/var/store";
+export const STORE_DIR = "/var/store";
 
 /** The number of snapshots kept, so low that every save prunes one. */
 const KEEP = 2;
@@ -48,17 +48,17 @@ export interface StoreProgress {
 }
 
 /** Returns the snapshot of a revision. */
-export const snapshotAt: (revision: number) => Snapshot = remembered((revision) =>
+export const snapshotAt: (revision: number) => Snapshot = memoize((revision) =>
   snapshotOf({ "a/b": String(revision), "a/same": "same" })
 );
 
 /** Returns the source's resources at a revision. Every fifth is too large to be appended. */
-export const sourceAt: (revision: number) => StoredSource = remembered((revision) => {
+export const sourceAt: (revision: number) => StoredSource = memoize((revision) => {
   const text = String(revision).padEnd(revision % 5 === 4 ? 100_000 : 1, "x");
   return stored("edge", { "a/b": text, [`a/${revision % 3}`]: "y" });
 });
 
-function remembered<T>(make: (revision: number) => T): (revision: number) => T {
+function memoize<T>(make: (revision: number) => T): (revision: number) => T {
   const made = new Map<number, T>();
   return (revision) => {
     const known = made.get(revision) ?? make(revision);
@@ -67,7 +67,7 @@ function remembered<T>(make: (revision: number) => T): (revision: number) => T {
   };
 }
 
-const freeLock: typeof lockStore = () =>
+const fakeLock: typeof lockStore = () =>
   Promise.resolve({
     abandonedBy: undefined,
     unenforced: undefined,
@@ -79,7 +79,7 @@ const freeLock: typeof lockStore = () =>
  * A simulated process that serves, saves and watches its store. It is dropped as if killed, not
  * disposed.
  */
-export class DiskLife {
+export class SimulatedProcess {
   readonly clock = new FakeClock();
   readonly cache = new SnapshotCache();
   readonly progress: StoreProgress;
@@ -119,10 +119,10 @@ export class DiskLife {
     const files = new TimeoutFileSystem(this.#disk, this.#sleeper());
     const owner = { pid: 1, host: "edge-1", started: "" };
     const now = () => this.clock.now();
-    this.#opened = await openStore(PLACE, { files, lock: freeLock, owner, now, keep: KEEP });
+    this.#opened = await openStore(STORE_DIR, { files, lock: fakeLock, owner, now, keep: KEEP });
     const { store, ownership: hold } = this.#opened;
     const mayWrite = () => hold.verify();
-    this.#sources = await openSourceStore(PLACE, { files, durable: store.durable, mayWrite });
+    this.#sources = await openSourceStore(STORE_DIR, { files, durable: store.durable, mayWrite });
     const publisher = new Publisher({
       cache: this.cache,
       store,
@@ -137,7 +137,7 @@ export class DiskLife {
     this.restored = restored && this.#revisionOf(restored.snapshot.id);
     await this.#sources.load();
     this.#watch = new StoreWatch({
-      place: PLACE,
+      place: STORE_DIR,
       ownership: hold,
       parts: [store, this.#sources],
       now,

@@ -43,30 +43,33 @@ export class FaultyProxy implements AsyncDisposable {
   }
 
   async #accept(to: number): Promise<void> {
-    for await (const near of this.#listener) {
+    for await (const downstream of this.#listener) {
       this.accepted++;
-      void this.#join(near, to);
+      void this.#join(downstream, to);
     }
   }
 
-  async #join(near: Deno.TcpConn, port: number): Promise<void> {
+  async #join(downstream: Deno.TcpConn, port: number): Promise<void> {
     using sockets = new DisposableStack();
     this.#open.add(sockets);
-    sockets.use(near);
+    sockets.use(downstream);
     try {
-      const far = sockets.use(await Deno.connect({ hostname: "127.0.0.1", port }));
-      await Promise.race([this.#carry(near, far), this.#carry(far, near)]);
+      const upstream = sockets.use(await Deno.connect({ hostname: "127.0.0.1", port }));
+      await Promise.race([
+        this.#forward(downstream, upstream),
+        this.#forward(upstream, downstream),
+      ]);
     } catch { /* one side disconnected; closing tells the other */ }
-    await this.#thawed();
+    await this.#waitUntilUnfrozen();
     this.#open.delete(sockets);
   }
 
-  async #carry(from: Deno.TcpConn, into: Deno.TcpConn): Promise<void> {
+  async #forward(from: Deno.TcpConn, into: Deno.TcpConn): Promise<void> {
     into.setNoDelay(true);
     const buffer = new Uint8Array(65_536);
     for (let length; (length = await from.read(buffer)) !== null;) {
       for (let at = 0; at < length;) {
-        await this.#thawed();
+        await this.#waitUntilUnfrozen();
         const { fault } = this;
         const most = fault === undefined
           ? length
@@ -78,7 +81,7 @@ export class FaultyProxy implements AsyncDisposable {
     }
   }
 
-  async #thawed(): Promise<void> {
+  async #waitUntilUnfrozen(): Promise<void> {
     while (this.fault === "frozen") await pause(50);
   }
 }

@@ -6,7 +6,7 @@
  */
 import { Pinnace } from "../interop/lib/pinnace.ts";
 import { pause, until } from "../interop/lib/wait.ts";
-import type { Finding } from "./bench.ts";
+import type { CheckResult } from "./bench.ts";
 
 /** Observes which revisions reach the peers. */
 export interface Witness {
@@ -21,7 +21,7 @@ export interface Witness {
 const SERVICES = 20;
 
 /** Milliseconds after which a change that has not reached every peer counts as lost. */
-const PATIENCE = 30_000;
+const DELIVERY_TIMEOUT = 30_000;
 
 /**
  * A running edge. It waits for each change to arrive before writing the next, because two changes
@@ -86,7 +86,7 @@ export class Edge implements AsyncDisposable {
   }
 
   /** Stops the changes and checks that none was lost. */
-  async verdict(): Promise<Finding> {
+  async verdict(): Promise<CheckResult> {
     this.#stop.abort();
     await this.#ticking;
     const sorted = this.#took.toSorted((a, b) => a - b);
@@ -117,13 +117,13 @@ export class Edge implements AsyncDisposable {
     await this.#pinnace.write(configuration(this.number, this.#revision, this.#sinks));
     try {
       await until(`${revision} reaches every peer`, () => this.#witness.haveSeen(revision), {
-        deadline: PATIENCE,
+        deadline: DELIVERY_TIMEOUT,
         every: 10,
       });
     } catch {
       const sinks = (await this.#pinnace.status()).sinks;
       this.#lost ??= `${revision} did not reach ${this.#witness.missing(revision)} peers within ` +
-        `${PATIENCE / 1000} s; sinks: ${JSON.stringify(sinks)}`;
+        `${DELIVERY_TIMEOUT / 1000} s; sinks: ${JSON.stringify(sinks)}`;
       return undefined;
     }
     const took = Math.round(performance.now() - startedAt);

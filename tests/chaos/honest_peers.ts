@@ -4,7 +4,7 @@
  * @module
  */
 import type { Process } from "../interop/lib/process.ts";
-import type { Finding } from "./bench.ts";
+import type { CheckResult } from "./bench.ts";
 
 interface HonestReport {
   readonly name: string;
@@ -21,7 +21,7 @@ export function revision(n: number): string {
 /** A process of well-behaved peers. Disposing it ends the process. */
 export class HonestPeers implements AsyncDisposable {
   readonly #process: Process;
-  #asked = 0;
+  #reportCount = 0;
 
   constructor(process: Process) {
     this.#process = process;
@@ -39,19 +39,19 @@ export class HonestPeers implements AsyncDisposable {
   }
 
   /** Checks that every peer received every revision up to `last` on a single stream. */
-  async sawAll(last: number): Promise<Finding> {
+  async sawAll(last: number): Promise<CheckResult> {
     const expected = Array.from({ length: last }, (_, i) => revision(i + 1));
     const reports = await this.#reports();
-    const wronged = reports.flatMap(({ name, ends, revisions }) => {
+    const problems = reports.flatMap(({ name, ends, revisions }) => {
       const missed = expected.filter((one) => !revisions.includes(one));
       if (missed.length + ends.length === 0) return [];
       return `${name} missed ${missed.length} (${missed.slice(0, 5)}), ` +
         `disconnected ${ends.length} times (${ends.slice(0, 5)})`;
     });
     return {
-      ok: wronged.length === 0,
+      ok: problems.length === 0,
       what: `${reports.length} well-behaved peers, ${last} revisions: ` +
-        (wronged.join("; ") || "all received, no disconnects"),
+        (problems.join("; ") || "all received, no disconnects"),
     };
   }
 
@@ -68,7 +68,7 @@ export class HonestPeers implements AsyncDisposable {
   }
 
   async #reports(): Promise<readonly HonestReport[]> {
-    const number = ++this.#asked;
+    const number = ++this.#reportCount;
     const from = this.#process.objects.length;
     await this.#process.say("report");
     const { peers } = await this.#process.expectObject(

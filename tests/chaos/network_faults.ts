@@ -4,7 +4,7 @@
  * @module
  */
 import { pause, until } from "../interop/lib/wait.ts";
-import type { Finding, PartOptions } from "./bench.ts";
+import type { CheckResult, PartOptions } from "./bench.ts";
 import type { NetworkFault } from "./faulty_proxy.ts";
 import { type ProxiedBench, startProxiedBench } from "./proxied_bench.ts";
 
@@ -15,31 +15,32 @@ const SERVICES = 400;
 const DIRECT = 5;
 
 /** Seconds until a frozen peer is dropped: a 30 s ping interval, a 20 s timeout and a margin. */
-const GIVEN_UP = 65;
+const DROPPED_AFTER = 65;
 
 /** The longest reconnect backoff plus time for a push, in milliseconds. */
-const BACK_WITHIN = 40_000;
+const RECOVERY_TIMEOUT = 40_000;
 
 /** Applies each fault to every kind of link and yields the results of the checks. */
 export async function* networkFaults(
   { short, seed, seconds = short ? 2 : 70 }: PartOptions,
-): AsyncIterable<Finding> {
+): AsyncIterable<CheckResult> {
   await using site = await startProxiedBench({ seed, services: SERVICES, peers: DIRECT });
-  const before = await openAt(site);
+  const before = await openCounts(site);
   for (const fault of ["slowed", "frozen", "cut"] as const) {
-    yield* suffer(site, fault, seconds);
+    yield* applyFault(site, fault, seconds);
     const took = await site.caughtUp();
     await until(
       `${fault} links recover to ${JSON.stringify(before)}`,
       async () => {
-        const open = JSON.stringify(await openAt(site));
+        const open = JSON.stringify(await openCounts(site));
         if (open !== JSON.stringify(before)) throw new Error(open);
         return true;
       },
     );
     yield {
-      ok: took <= BACK_WITHIN,
-      what: `${fault} links restored: all caught up after ${took} ms (limit ${BACK_WITHIN}); ` +
+      ok: took <= RECOVERY_TIMEOUT,
+      what:
+        `${fault} links restored: all caught up after ${took} ms (limit ${RECOVERY_TIMEOUT}); ` +
         `${before.streams} streams and ${before.connections} connections, as before`,
     };
   }
@@ -51,11 +52,11 @@ export async function* networkFaults(
  * Applies a fault. A slowed link must continue without reconnecting; frozen and cut links must fall
  * behind.
  */
-async function* suffer(
+async function* applyFault(
   site: ProxiedBench,
   fault: NetworkFault,
   seconds: number,
-): AsyncIterable<Finding> {
+): AsyncIterable<CheckResult> {
   const { bench, links } = site;
   const accepted = links.map(({ proxy }) => proxy.accepted);
   site.fail(fault);
@@ -73,7 +74,7 @@ async function* suffer(
         `behind, ${dialled} reconnects`,
     };
   }
-  if (fault !== "slowed" && seconds >= GIVEN_UP) {
+  if (fault !== "slowed" && seconds >= DROPPED_AFTER) {
     const { peers } = await bench.pinnace.status() as { peers: { node?: string }[] };
     const left = peers.filter(({ node }) => node !== undefined).length - DIRECT;
     yield { ok: left === 0, what: `${fault} peers are dropped: ${left} remain` };
@@ -81,7 +82,7 @@ async function* suffer(
   site.fail(undefined);
 }
 
-async function openAt({ bench }: ProxiedBench) {
+async function openCounts({ bench }: ProxiedBench) {
   const metrics = await bench.pinnace.metrics();
   return {
     streams: metrics.sum("pinnace_streams"),

@@ -6,7 +6,7 @@
 import { Authority, TempFolder } from "../net/tls/certificates.ts";
 
 /** The holders of certificates from the trusted CA, with their SANs in OpenSSL syntax. */
-const KNOWN = {
+const SUBJECTS = {
   receiver: "IP:127.0.0.1",
   "edge-1": "URI:spiffe://example.org/edge-1",
   "edge-2": "URI:spiffe://example.org/edge-2",
@@ -18,7 +18,7 @@ const KNOWN = {
 } as const;
 
 /** A set of certificates and tokens. Disposing it deletes the files. */
-export class Papers implements AsyncDisposable {
+export class TestCredentials implements AsyncDisposable {
   readonly #folder: TempFolder;
 
   private constructor(folder: TempFolder) {
@@ -26,16 +26,16 @@ export class Papers implements AsyncDisposable {
   }
 
   /** Issues all certificates and tokens. */
-  static async create(): Promise<Papers> {
-    const papers = new Papers(await TempFolder.create());
-    await using ours = await Authority.create("ours");
-    await using other = await Authority.create("other");
-    for (const [name, names] of Object.entries(KNOWN)) {
-      await papers.#write(name, { ...await ours.issue({ names }), ca: ours.cert });
+  static async create(): Promise<TestCredentials> {
+    const papers = new TestCredentials(await TempFolder.create());
+    await using trustedCa = await Authority.create("ours");
+    await using untrustedCa = await Authority.create("other");
+    for (const [name, names] of Object.entries(SUBJECTS)) {
+      await papers.#write(name, { ...await trustedCa.issue({ names }), ca: trustedCa.cert });
     }
     // This client trusts the receiver and has an edge's name, but its CA is untrusted.
-    const strange = await other.issue({ names: KNOWN["edge-1"] });
-    await papers.#write("strange", { ...strange, ca: ours.cert });
+    const strange = await untrustedCa.issue({ names: SUBJECTS["edge-1"] });
+    await papers.#write("strange", { ...strange, ca: trustedCa.cert });
     for (const edge of [1, 2] as const) {
       await Deno.writeTextFile(papers.tokenOf(edge), crypto.randomUUID());
     }
@@ -43,7 +43,7 @@ export class Papers implements AsyncDisposable {
   }
 
   /** Returns a directory that contains `tls.crt`, `tls.key` and `ca.crt`. */
-  folderOf(name: keyof typeof KNOWN | "strange"): string {
+  folderOf(name: keyof typeof SUBJECTS | "strange"): string {
     return this.#folder.at(name);
   }
 

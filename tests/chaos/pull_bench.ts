@@ -7,7 +7,7 @@
 import { Pinnace } from "../interop/lib/pinnace.ts";
 import { freePorts } from "../interop/lib/ports.ts";
 import { pause } from "../interop/lib/wait.ts";
-import { type Finding, memoryOf, node } from "./bench.ts";
+import { type CheckResult, memoryOf, node } from "./bench.ts";
 import { Edge } from "./honest_edge.ts";
 import { witnessOf } from "./witness.ts";
 
@@ -20,16 +20,16 @@ export interface PullChaosOptions {
 const SERVERS = 16;
 
 /** Milliseconds within which a server's misbehaviour must end its stream. */
-const NOTICED = 5000;
+const DETECT_WITHIN = 5000;
 
 /** The maximum event loop delay in seconds. */
-const LATEST = 2;
+const MAX_LOOP_DELAY = 2;
 
 /** The maximum latency of a change after the attack, in milliseconds. */
-const SOON = 2000;
+const MAX_LATENCY = 2000;
 
 /** Pulls from hostile servers for `seconds` and returns the results of the checks. */
-export async function pullChaos({ seconds, seed }: PullChaosOptions): Promise<Finding[]> {
+export async function pullChaos({ seconds, seed }: PullChaosOptions): Promise<CheckResult[]> {
   await using stack = new AsyncDisposableStack();
   const [, ...ports] = freePorts(SERVERS + 1);
   const servers = ports.map((port, i) =>
@@ -64,7 +64,7 @@ export async function pullChaos({ seconds, seed }: PullChaosOptions): Promise<Fi
     if (typeof fails === "string") ways.set(fails, (ways.get(fails) ?? 0) + 1);
   }
   const ignored = lines.map((of) => of.at(-1)!)
-    .filter(({ visible, at }) => visible === true && Date.now() - Number(at) > NOTICED);
+    .filter(({ visible, at }) => visible === true && Date.now() - Number(at) > DETECT_WITHIN);
   // The timeout for a mute server is longer than this scenario.
   const once = lines.filter((of) =>
     of.filter(({ opened }) => opened).length < 2 && of.at(-1)?.fails !== "mute"
@@ -82,14 +82,16 @@ export async function pullChaos({ seconds, seed }: PullChaosOptions): Promise<Fi
         `${tier.process.ended === undefined ? "" : `; ${tier.process.describe()}`}`,
     },
     {
-      ok: took !== undefined && took <= SOON,
+      ok: took !== undefined && took <= MAX_LATENCY,
       what: "a change at the well-behaved server " +
-        `${took === undefined ? "was lost" : `reached every peer in ${took} ms`} (limit ${SOON})`,
+        `${
+          took === undefined ? "was lost" : `reached every peer in ${took} ms`
+        } (limit ${MAX_LATENCY})`,
     },
     await edge.verdict(),
     {
-      ok: late <= LATEST,
-      what: `max event loop delay ${late.toFixed(3)} s (limit ${LATEST}); memory ` +
+      ok: late <= MAX_LOOP_DELAY,
+      what: `max event loop delay ${late.toFixed(3)} s (limit ${MAX_LOOP_DELAY}); memory ` +
         `${Math.round(before / 1e6)} MB before, ` +
         `${Math.round(await memoryOf(tier.process.pid) / 1e6)} MB after`,
     },

@@ -7,25 +7,25 @@
 import { Pinnace, type PinnaceConfig } from "../interop/lib/pinnace.ts";
 import { freePorts } from "../interop/lib/ports.ts";
 import { until } from "../interop/lib/wait.ts";
-import { type Finding, node, type ScenarioOptions, settledMemoryOf } from "./bench.ts";
+import { type CheckResult, node, type ScenarioOptions, settledMemoryOf } from "./bench.ts";
 import { Edge } from "./honest_edge.ts";
-import { Papers } from "./papers.ts";
+import { TestCredentials } from "./papers.ts";
 import { HONEST_PEERS, isAlive, type Served, witnessOf } from "./witness.ts";
 
 /** The receivers' message size limit in bytes, which the hostile sources know. */
 const LIMIT = 16 * 1024 * 1024;
 
 /** The maximum latency of a change after the attack, in milliseconds. */
-const SOON = 2000;
+const MAX_LATENCY = 2000;
 
 /** The maximum event loop delay under attack, in seconds. */
-const LATEST = 2;
+const MAX_LOOP_DELAY = 2;
 
 /** Hostile sources that have valid certificates. */
 const HOSTILE = ["hostile-1", "hostile-2", "hostile-3", "hostile-4"] as const;
 
 /** The maximum number of sources that a receiver tracks. */
-const MOST_SOURCES = 1000;
+const MAX_SOURCES = 1000;
 
 const RESOURCE_SINK = "/istio.mcp.v1alpha1.ResourceSink/EstablishResourceStream";
 
@@ -43,53 +43,60 @@ interface SourceStatus {
 }
 
 export class ReceiverBench implements AsyncDisposable {
-  readonly #papers: Papers;
+  readonly #credentials: TestCredentials;
   readonly #targets: readonly Target[];
   readonly #edges: readonly Edge[];
-  readonly #held: AsyncDisposableStack;
+  readonly #resources: AsyncDisposableStack;
 
   private constructor(
-    papers: Papers,
+    credentials: TestCredentials,
     { targets, edges, held }: {
       readonly targets: readonly Target[];
       readonly edges: readonly Edge[];
       readonly held: AsyncDisposableStack;
     },
   ) {
-    this.#papers = papers;
+    this.#credentials = credentials;
     this.#targets = targets;
     this.#edges = edges;
-    this.#held = held;
+    this.#resources = held;
   }
 
   /** Starts the receivers, edges and peers, and waits until every peer has every resource. */
   static async start(): Promise<ReceiverBench> {
     await using opened = new AsyncDisposableStack();
-    const papers = opened.use(await Papers.create());
+    const credentials = opened.use(await TestCredentials.create());
     const [plain, secure] = freePorts(2);
     const targets = [
-      await startTarget("plaintext", plain!, receivePlain(plain!, papers), opened),
-      await startTarget("TLS", secure!, receiveTls(secure!, papers), opened),
+      await startTarget("plaintext", plain!, receivePlain(plain!, credentials), opened),
+      await startTarget("TLS", secure!, receiveTls(secure!, credentials), opened),
     ];
     const witness = witnessOf(targets);
     const edges: Edge[] = [];
     for (const number of [1, 2] as const) {
       const sinks = [
-        { name: "plain", address: `127.0.0.1:${plain}`, tokenFile: papers.tokenOf(number) },
-        { name: "secure", address: `127.0.0.1:${secure}`, tls: papers.folderOf(`edge-${number}`) },
+        { name: "plain", address: `127.0.0.1:${plain}`, tokenFile: credentials.tokenOf(number) },
+        {
+          name: "secure",
+          address: `127.0.0.1:${secure}`,
+          tls: credentials.folderOf(`edge-${number}`),
+        },
       ];
       edges.push(opened.use(await Edge.start(number, sinks, witness)));
     }
     await Promise.all(edges.map((edge) => edge.settled()));
     const held = opened.move();
-    return new ReceiverBench(papers, { targets, edges, held });
+    return new ReceiverBench(credentials, { targets, edges, held });
   }
 
   /** Runs every kind of hostile source concurrently. */
-  async attack({ seconds, seed, round }: ScenarioOptions): Promise<Finding[]> {
+  async attack({ seconds, seed, round }: ScenarioOptions): Promise<CheckResult[]> {
     const [plain, secure] = this.#targets.map(({ port }) => port);
-    const folders = HOSTILE.map((name) => this.#papers.folderOf(name));
-    const [visitor, strange] = [this.#papers.folderOf("visitor"), this.#papers.folderOf("strange")];
+    const folders = HOSTILE.map((name) => this.#credentials.folderOf(name));
+    const [visitor, strange] = [
+      this.#credentials.folderOf("visitor"),
+      this.#credentials.folderOf("strange"),
+    ];
     const common = { seconds, seed };
     const more = { ...common, limit: LIMIT, victims: "edge-1,edge-2" };
     const scripts = [
@@ -113,17 +120,19 @@ export class ReceiverBench implements AsyncDisposable {
   }
 
   /** Checks the state after an attack. */
-  async aftermath(round: number): Promise<Finding[]> {
-    const findings: Finding[] = [];
+  async aftermath(round: number): Promise<CheckResult[]> {
+    const findings: CheckResult[] = [];
     for (const edge of this.#edges) {
       const took = await edge.change();
       findings.push({
-        ok: took !== undefined && took <= SOON,
+        ok: took !== undefined && took <= MAX_LATENCY,
         what: `round ${round}: edge ${edge.number}: a change after the attack ` +
-          `${took === undefined ? "was lost" : `reached every peer in ${took} ms`} (limit ${SOON})`,
+          `${
+            took === undefined ? "was lost" : `reached every peer in ${took} ms`
+          } (limit ${MAX_LATENCY})`,
       });
     }
-    for (const target of this.#targets) findings.push(...await this.#look(target, round));
+    for (const target of this.#targets) findings.push(...await this.#checkTarget(target, round));
     return findings;
   }
 
@@ -136,15 +145,15 @@ export class ReceiverBench implements AsyncDisposable {
   }
 
   /** Stops the changes and checks that none was lost. */
-  async verdicts(): Promise<Finding[]> {
+  async verdicts(): Promise<CheckResult[]> {
     return await Promise.all(this.#edges.map((edge) => edge.verdict()));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#held.disposeAsync();
+    await this.#resources.disposeAsync();
   }
 
-  async #look({ name, pinnace, port }: Target, round: number): Promise<Finding[]> {
+  async #checkTarget({ name, pinnace, port }: Target, round: number): Promise<CheckResult[]> {
     const of = `round ${round}: ${name} port`;
     const expected = name === "TLS"
       ? ["spiffe://example.org/edge-1", "spiffe://example.org/edge-2"]
@@ -169,12 +178,12 @@ export class ReceiverBench implements AsyncDisposable {
         what: `${of}: still connected: ${names}, ${sockets} sockets; ${streams} peers`,
       },
       {
-        ok: known <= MOST_SOURCES,
-        what: `${of}: ${known} sources tracked (limit ${MOST_SOURCES})`,
+        ok: known <= MAX_SOURCES,
+        what: `${of}: ${known} sources tracked (limit ${MAX_SOURCES})`,
       },
       {
-        ok: late <= LATEST,
-        what: `${of}: max event loop delay ${late.toFixed(3)} s (limit ${LATEST})`,
+        ok: late <= MAX_LOOP_DELAY,
+        what: `${of}: max event loop delay ${late.toFixed(3)} s (limit ${MAX_LOOP_DELAY})`,
       },
     ];
   }
@@ -195,19 +204,19 @@ async function startTarget(
   return { name, pinnace, pid: pinnace.process.pid, port, honest };
 }
 
-function receivePlain(port: number, papers: Papers) {
+function receivePlain(port: number, credentials: TestCredentials) {
   return {
     address: `127.0.0.1:${port}`,
-    tokens: { "edge-1": papers.tokenOf(1), "edge-2": papers.tokenOf(2) },
+    tokens: { "edge-1": credentials.tokenOf(1), "edge-2": credentials.tokenOf(2) },
     expect: ["edge-1"],
     from: ["edge-1", "edge-2", { source: "*", namespaces: ["hostile"] }],
   };
 }
 
-function receiveTls(port: number, papers: Papers) {
+function receiveTls(port: number, credentials: TestCredentials) {
   return {
     address: `127.0.0.1:${port}`,
-    tls: papers.folderOf("receiver"),
+    tls: credentials.folderOf("receiver"),
     expect: ["spiffe://example.org/edge-1"],
     from: [
       "spiffe://example.org/edge-1",

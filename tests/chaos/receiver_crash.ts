@@ -13,7 +13,7 @@ import { Pinnace } from "../interop/lib/pinnace.ts";
 import { freePort } from "../interop/lib/ports.ts";
 import { pause } from "../interop/lib/wait.ts";
 import { type Held, runAdsClient } from "./ads_client.ts";
-import type { Finding } from "./bench.ts";
+import type { CheckResult } from "./bench.ts";
 import { randomOf } from "./crash.ts";
 import { namesOf, runCrashSource } from "./crash_source.ts";
 
@@ -52,16 +52,16 @@ class SourceHistory {
     const revision = Number(own[0]![1].slice(1));
     if (!Number.isSafeInteger(revision) || revision > this.pushed) return undefined;
     const names = namesOf(this.name, revision);
-    const isWhole = own.length === names.length &&
+    const isComplete = own.length === names.length &&
       names.every((name) => held.get(name) === `r${revision}`);
-    return isWhole ? revision : undefined;
+    return isComplete ? revision : undefined;
   }
 }
 
 /** Kills a receiver `kills` times and returns the result. */
 export async function receiverCrashScenario(
   { kills, seed }: ReceiverCrashOptions,
-): Promise<Finding> {
+): Promise<CheckResult> {
   const address = `127.0.0.1:${freePort()}`;
   await using pinnace = await Pinnace.prepare({
     instance: "receiver",
@@ -83,7 +83,7 @@ class ReceiverCrashRun {
   readonly #random: () => number;
   readonly #sources = [new SourceHistory("site-a"), new SourceHistory("site-b")];
   readonly #starts: number[] = [];
-  #lives = 0;
+  #runs = 0;
   #fromStoreAlone = 0;
   #ahead = 0;
   #resumed = 0;
@@ -97,9 +97,9 @@ class ReceiverCrashRun {
 
   /** Starts the receiver, lets it accept pushes and serve, and kills it. */
   async live(number: number): Promise<void> {
-    this.#lives = number;
+    this.#runs = number;
     const life = `run ${number}`;
-    const away = number > 1 && this.#random() < 0.5;
+    const sourcesWait = number > 1 && this.#random() < 0.5;
     const late = this.#random() * 500;
     for (const source of this.#sources) {
       source.atStart = source.acked;
@@ -112,16 +112,20 @@ class ReceiverCrashRun {
     const client = runAdsClient(this.#pinnace.address, {
       pushed: (held) => {
         const isFirst = this.#sources[0]!.seen === undefined;
-        this.#judge(held, `${life}${away ? " (sources disconnected)" : ""}`, isFirst);
+        this.#checkServed(held, `${life}${sourcesWait ? " (sources disconnected)" : ""}`, isFirst);
         if (!isFirst) return;
         this.#starts.push(performance.now() - startedAt);
-        if (away) this.#fromStoreAlone++;
+        if (sourcesWait) this.#fromStoreAlone++;
       },
       acked: () => served.resolve(),
       failed: (message) => this.#lastError = message,
     }, { signal: end.signal });
     const acks = this.#sources.reduce((sum, source) => sum + source.acks, 0);
-    const sources = this.#dialIn(life, away ? served.promise : Promise.resolve(), end.signal);
+    const sources = this.#dialIn(
+      life,
+      sourcesWait ? served.promise : Promise.resolve(),
+      end.signal,
+    );
     const what = await Promise.race([
       served.promise.then(() => this.#moreAcks(acks + 4)),
       pause(START_WITHIN).then(() => "late" as const),
@@ -135,15 +139,14 @@ class ReceiverCrashRun {
     await Promise.all([client, ...sources]);
   }
 
-  verdict(): Finding {
+  verdict(): CheckResult {
     const starts = this.#starts.toSorted((a, b) => a - b).map(Math.round);
     const of = this.#sources.map(({ name, pushed, acks }) =>
       `${name}: ${pushed} revisions pushed, ${acks} ACKed`
     );
     return {
       ok: this.violations.length === 0 && this.#fromStoreAlone > 0 && this.#resumed > 0,
-      what:
-        `${this.#lives} kills of a receiver: ${of.join("; ")}; ${starts.length} starts served ` +
+      what: `${this.#runs} kills of a receiver: ${of.join("; ")}; ${starts.length} starts served ` +
         `(${this.#fromStoreAlone} from the store only, ${this.#ahead} newer than the last ACK), ` +
         `first push after ${starts[starts.length >> 1]} ms (${starts[0]} to ${starts.at(-1)}); ` +
         `${this.#resumed} streams resumed from stored versions` +
@@ -173,7 +176,7 @@ class ReceiverCrashRun {
             source.acked = Math.max(source.acked, revision);
           },
           asked: (held) => {
-            if (isFirst) this.#judgeTold(source, held, life);
+            if (isFirst) this.#checkInitialVersions(source, held, life);
             isFirst = false;
           },
           failed: (message) => this.#lastError = message,
@@ -182,7 +185,7 @@ class ReceiverCrashRun {
     });
   }
 
-  #judge(held: Held, life: string, isFirst: boolean): void {
+  #checkServed(held: Held, life: string, isFirst: boolean): void {
     for (const source of this.#sources) {
       const revision = source.revisionOf(held);
       const about = `${life}: ${source.name}`;
@@ -202,7 +205,7 @@ class ReceiverCrashRun {
   }
 
   /** Checks the initial resource versions that a reconnecting source receives. */
-  #judgeTold(
+  #checkInitialVersions(
     source: SourceHistory,
     held: ReadonlyMap<string, string> | undefined,
     life: string,

@@ -3,13 +3,19 @@
  *
  * @module
  */
-import { Bench, type Finding, growthOf, type PartOptions, settledMemoryOf } from "./bench.ts";
+import {
+  Bench,
+  checkGrowth,
+  type CheckResult,
+  type PartOptions,
+  settledMemoryOf,
+} from "./bench.ts";
 import { ReceiverBench } from "./receiver_bench.ts";
 
 /** Runs hostile clients and sinks alongside well-behaved peers. */
 export async function* abuseRounds(
   { short, seed, rounds, seconds = short ? 15 : 60 }: PartOptions,
-): AsyncIterable<Finding> {
+): AsyncIterable<CheckResult> {
   await using bench = await Bench.start();
   const memory: number[] = [];
   for (let round = 1; round <= rounds; round++) {
@@ -22,13 +28,13 @@ export async function* abuseRounds(
     memory.push(await settledMemoryOf(bench.pinnace.process.pid, memory[0]));
   }
   yield* await bench.verdicts();
-  yield growthOf("server", memory);
+  yield checkGrowth("server", memory);
 }
 
 /** Runs hostile sources alongside well-behaved edges. */
 export async function* sourceRounds(
   { short, seed, rounds, seconds = short ? 8 : 60 }: PartOptions,
-): AsyncIterable<Finding> {
+): AsyncIterable<CheckResult> {
   await using bench = await ReceiverBench.start();
   const memory: number[][] = [];
   for (let round = 1; round <= rounds; round++) {
@@ -39,5 +45,5 @@ export async function* sourceRounds(
   }
   yield* await bench.verdicts();
   yield* ["plaintext receiver", "TLS receiver"]
-    .map((name, i) => growthOf(name, memory.map((round) => round[i]!)));
+    .map((name, i) => checkGrowth(name, memory.map((round) => round[i]!)));
 }

@@ -5,7 +5,14 @@
  * @module
  */
 import { pause } from "../interop/lib/wait.ts";
-import { Bench, type Finding, megabytes, memoryOf, type PartOptions, quantile } from "./bench.ts";
+import {
+  Bench,
+  type CheckResult,
+  megabytes,
+  memoryOf,
+  type PartOptions,
+  quantile,
+} from "./bench.ts";
 
 const PEERS = 20;
 
@@ -15,7 +22,7 @@ const DRIFT = 0.1;
 /** Runs the attacks and yields the results of the checks. */
 export async function* siege(
   { short, seed, seconds = short ? 10 : 600 }: PartOptions,
-): AsyncIterable<Finding> {
+): AsyncIterable<CheckResult> {
   await using bench = await Bench.start({ peers: PEERS });
   const options = { seconds, seed, round: 1 };
   const [tenths, ...attacks] = await Promise.all([

@@ -9,7 +9,7 @@ import { fullTest } from "../scale.ts";
 const ROOT = new URL("../../", import.meta.url);
 
 /** Deno flags that rule out any module other than the bundle. */
-const ALONE = ["--no-config", "--no-lock", "--no-remote", "--no-npm", "--cached-only"];
+const ISOLATION_FLAGS = ["--no-config", "--no-lock", "--no-remote", "--no-npm", "--cached-only"];
 
 fullTest("binary: the bundle is self-contained and is all that gets compiled", async (t) => {
   await using dir = await folder({});
@@ -42,7 +42,7 @@ fullTest("binary: the bundle is self-contained and is all that gets compiled", a
   await t.step("the bundle passes the smoke test offline, from an empty folder", async () => {
     await smoke({
       command: Deno.execPath(),
-      args: ["run", "--no-prompt", ...ALONE, V8_FLAGS, ...PERMISSIONS, bundled],
+      args: ["run", "--no-prompt", ...ISOLATION_FLAGS, V8_FLAGS, ...PERMISSIONS, bundled],
       cwd: dir.path,
       env: { DENO_DIR: `${dir.path}/cache` },
     });
@@ -51,10 +51,10 @@ fullTest("binary: the bundle is self-contained and is all that gets compiled", a
   await t.step("the binary embeds only the bundle, with minimal permissions", async () => {
     const binary = `${dir.path}/pinnace`;
     // Deno stands in for the denort download. The embedded data is the same.
-    const made = await compile(bundled, binary, {
+    const compiled = await compile(bundled, binary, {
       env: { ...Deno.env.toObject(), DENORT_BIN: Deno.execPath() },
     });
-    assert(made.ok, made.output);
+    assert(compiled.ok, compiled.output);
     const runtime = (await Deno.stat(Deno.execPath())).size;
     const { files, permissions } = await readEmbedded(binary, runtime);
     assert(files.has(ENTRY));
@@ -96,11 +96,11 @@ fullTest(
     const proxy = `http://127.0.0.1:${freePort()}`; // nothing listens on this port
     const { DENORT_BIN: _, ...env } = Deno.env.toObject();
     const offline = { DENO_DIR: `${dir.path}/cache`, HTTPS_PROXY: proxy, https_proxy: proxy };
-    const unfetched = await compile(tiny, to, { env: { ...env, ...offline } });
+    const withoutRuntime = await compile(tiny, to, { env: { ...env, ...offline } });
     const version = Deno.version.deno.replaceAll(".", "\\.");
-    assertEquals(unfetched.ok, false);
+    assertEquals(withoutRuntime.ok, false);
     assertMatch(
-      unfetched.output,
+      withoutRuntime.output,
       new RegExp(`^cannot download denort ${version} \\(.+\\); set DENORT_BIN to a local .*\\n$`),
     );
     const junk = await compile(tiny, to, { env: { ...env, DENORT_BIN: `${dir.path}/denort` } });

@@ -38,9 +38,9 @@ async function command(
   stderr: "piped" | "null",
 ): Promise<Deno.Command> {
   const task = JSON.parse(await Deno.readTextFile(new URL("deno.json", ROOT))).tasks.pinnace;
-  const words = String(task).split(" ").slice(1);
+  const taskArgs = String(task).split(" ").slice(1);
   return new Deno.Command(Deno.execPath(), {
-    args: [...words, ...args],
+    args: [...taskArgs, ...args],
     cwd: ROOT,
     stdin: "null",
     stdout: "piped",

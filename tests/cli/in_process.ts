@@ -6,7 +6,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import process from "node:process";
 import { runCommandLine } from "../../lib/cli/command_line.ts";
-import { DEADLINE, HopelessError, until, type WaitOptions } from "../interop/lib/wait.ts";
+import { AbortWaitError, DEADLINE, until, type WaitOptions } from "../interop/lib/wait.ts";
 
 const MAIN = new URL("../../main.ts", import.meta.url).href;
 
@@ -29,28 +29,32 @@ class Output {
 }
 
 /** The streams and signal listeners that a command sees instead of the real ones. */
-class Surroundings {
+class CommandContext {
   readonly stdout = new Output();
   readonly stderr = new Output();
   readonly listeners = new Map<Deno.Signal, () => void>();
 }
 
-const current = new AsyncLocalStorage<Surroundings>();
+const current = new AsyncLocalStorage<CommandContext>();
 
 /** Replaces a property for code that runs within a command. All other code sees the original. */
-function redirect<T>(target: T, key: keyof T, replacement: (own: Surroundings) => unknown): void {
+function redirect<T>(
+  target: T,
+  key: keyof T,
+  replacement: (context: CommandContext) => unknown,
+): void {
   const original = target[key];
   Object.defineProperty(target, key, {
     get() {
-      const own = current.getStore();
-      return own === undefined ? original : replacement(own);
+      const context = current.getStore();
+      return context === undefined ? original : replacement(context);
     },
   });
 }
 
 for (const stream of ["stdout", "stderr"] as const) {
-  redirect(Deno, stream, (own) => own[stream].deno);
-  redirect(process, stream, (own) => own[stream].node);
+  redirect(Deno, stream, (context) => context[stream].deno);
+  redirect(process, stream, (context) => context[stream].node);
 }
 redirect(Deno, "addSignalListener", ({ listeners }) => listeners.set.bind(listeners));
 redirect(Deno, "removeSignalListener", ({ listeners }) => listeners.delete.bind(listeners));
@@ -60,13 +64,13 @@ export class InProcess implements AsyncDisposable {
   readonly pid = Deno.pid;
   /** Resolves with the exit code. Rejects if the command throws. */
   readonly exited: Promise<number>;
-  readonly #own = new Surroundings();
+  readonly #context = new CommandContext();
   #ended: Deno.CommandStatus | undefined;
 
   constructor(args: readonly string[]) {
-    this.exited = current.run(this.#own, () => runCommandLine(args, { workerUrl: MAIN }));
+    this.exited = current.run(this.#context, () => runCommandLine(args, { workerUrl: MAIN }));
     this.exited.catch((error) => {
-      this.#own.stderr.text += `${Deno.inspect(error)}\n`;
+      this.#context.stderr.text += `${Deno.inspect(error)}\n`;
       return 1;
     }).then((code) => this.#ended = { code, success: code === 0, signal: null });
   }
@@ -76,11 +80,11 @@ export class InProcess implements AsyncDisposable {
   }
 
   get stdout(): string {
-    return this.#own.stdout.text;
+    return this.#context.stdout.text;
   }
 
   get stderr(): string {
-    return this.#own.stderr.text;
+    return this.#context.stderr.text;
   }
 
   /** The complete lines of both streams. */
@@ -96,9 +100,9 @@ export class InProcess implements AsyncDisposable {
   /** Calls the command's listener. Throws if it has none, as with SIGKILL. */
   signal(signal: Deno.Signal): void {
     if (this.#ended !== undefined) return;
-    const listener = this.#own.listeners.get(signal);
+    const listener = this.#context.listeners.get(signal);
     if (listener === undefined) throw new Error(`${signal} needs a real process`);
-    current.run(this.#own, listener);
+    current.run(this.#context, listener);
   }
 
   /** Waits for a condition. Fails with the last lines of output at the deadline or on exit. */
@@ -113,7 +117,7 @@ export class InProcess implements AsyncDisposable {
         if (ended === undefined) return await attempt();
         const value = await Promise.try(attempt).catch(() => undefined);
         if (value !== undefined && value !== false) return value;
-        throw new HopelessError(`pinnace exited with ${ended.code} while waiting for: ${what}`);
+        throw new AbortWaitError(`pinnace exited with ${ended.code} while waiting for: ${what}`);
       }, options);
     } catch (cause) {
       throw new Error(`${cause}\n${this.text.slice(-40).join("\n")}`, { cause });
@@ -128,7 +132,7 @@ export class InProcess implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await until(
       "the command handles signals",
-      () => this.#ended ?? this.#own.listeners.has("SIGTERM"),
+      () => this.#ended ?? this.#context.listeners.has("SIGTERM"),
     );
     this.signal("SIGTERM");
     await this.end();

@@ -6,8 +6,8 @@ import { readProbeOptions } from "../../lib/cli/probe/options.ts";
 import { Process } from "../interop/lib/process.ts";
 import { until } from "../interop/lib/wait.ts";
 import { pinnace } from "./command.ts";
-import { Peer, SPEECHES } from "../daemon/peer.ts";
-import { KeptScreen } from "./probe/probed_server.ts";
+import { Peer, PEER_PROTOCOLS } from "../daemon/peer.ts";
+import { RecordingScreen } from "./probe/probed_server.ts";
 import { quickLaunch, Running, sourceLaunch } from "../daemon/running.ts";
 
 const service = (address: string) =>
@@ -16,8 +16,8 @@ const service = (address: string) =>
 Deno.test("inspection: probe, status, log and events agree about a change", async (t) => {
   await using running = await Running.start(await quickLaunch(), service("192.0.2.1"));
   const { address, admin } = running;
-  using sotw = await Peer.open(address, SPEECHES.sotw);
-  using mcp = await Peer.open(address, SPEECHES.mcp);
+  using sotw = await Peer.open(address, PEER_PROTOCOLS.sotw);
+  using mcp = await Peer.open(address, PEER_PROTOCOLS.mcp);
   for (const peer of [sotw, mcp]) await peer.holds({ "default/orders": ["192.0.2.1"] });
 
   await t.step("probe shows the served resources", async () => {
@@ -85,9 +85,9 @@ Deno.test("inspection: probe, status, log and events agree about a change", asyn
       maxMessage: "1MiB",
     });
     if (typeof options === "string") throw new Error(options);
-    const told = new AbortController();
-    const screens = { out: new KeptScreen(), err: new KeptScreen() };
-    const picky = probeUntil(options, screens, told.signal);
+    const controller = new AbortController();
+    const screens = { out: new RecordingScreen(), err: new RecordingScreen() };
+    const nackingProbe = probeUntil(options, screens, controller.signal);
     await until("the status shows the NACK", async () => {
       const { peers } = await running.status();
       return peers.some(({ node, subscriptions: [one] }: {
@@ -98,8 +98,8 @@ Deno.test("inspection: probe, status, log and events agree about a change", asyn
     const { code, stdout } = await pinnace("status", "--config", running.config);
     assertEquals(code, 0);
     assertStringIncludes(stdout, "not today");
-    told.abort();
-    assertEquals(await picky, 0);
+    controller.abort();
+    assertEquals(await nackingProbe, 0);
     await running.logged(/rejected by the peer \(NACK\).*"reason":"not today"/);
   });
 
@@ -109,11 +109,16 @@ Deno.test("inspection: probe, status, log and events agree about a change", asyn
       ["status", "--admin", admin, "--watch"],
       ["probe", address, "--collection", "ServiceEntry", "--follow"],
     ];
-    for (const own of watches) {
-      await using process = Process.start({ name: own[0]!, command, args: [...args, ...own], cwd });
+    for (const commandArgs of watches) {
+      await using process = Process.start({
+        name: commandArgs[0]!,
+        command,
+        args: [...args, ...commandArgs],
+        cwd,
+      });
       await process.expect("the command prints output", () => process.text.length > 0);
       process.signal("SIGINT");
-      assertEquals([own[0], (await process.end()).code], [own[0], 0]);
+      assertEquals([commandArgs[0], (await process.end()).code], [commandArgs[0], 0]);
     }
   });
 });

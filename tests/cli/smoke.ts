@@ -4,7 +4,7 @@
  * @module
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { Peer, SPEECHES } from "../daemon/peer.ts";
+import { Peer, PEER_PROTOCOLS } from "../daemon/peer.ts";
 import { type Launch, Running } from "../daemon/running.ts";
 
 const service = (name: string, address: string) =>
@@ -17,7 +17,7 @@ const service = (name: string, address: string) =>
 export async function smoke(launch: Launch): Promise<void> {
   await using pinnace = await Running.start(launch, service("orders", "192.0.2.1"));
   const peers = await Promise.all(
-    Object.values(SPEECHES).map((speech) => Peer.open(pinnace.address, speech)),
+    Object.values(PEER_PROTOCOLS).map((speech) => Peer.open(pinnace.address, speech)),
   );
   const all = (address: string) =>
     Promise.all(peers.map((peer) => peer.holds({ "default/orders": [address] })));
@@ -44,10 +44,12 @@ export async function smoke(launch: Launch): Promise<void> {
   const { code, ms } = await pinnace.end("SIGTERM");
   assertEquals(code, 0);
   assert(ms < 5000, `shutdown took ${ms} ms`);
-  for (const peer of peers) assertMatch(peer.over ?? "still open", /^UNAVAILABLE: .*shutting down/);
+  for (const peer of peers) {
+    assertMatch(peer.endReason ?? "still open", /^UNAVAILABLE: .*shutting down/);
+  }
 
   await pinnace.run(); // the configuration is still broken, so the stored snapshot is served
-  using late = await Peer.open(pinnace.address, SPEECHES.sotw);
+  using late = await Peer.open(pinnace.address, PEER_PROTOCOLS.sotw);
   await late.holds({ "default/orders": ["192.0.2.2"] });
   assertEquals((await pinnace.end("SIGINT")).code, 0);
 }

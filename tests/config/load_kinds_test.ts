@@ -22,7 +22,7 @@ class Case implements Disposable {
   }
 
   /** Returns the formatted findings of the last load. */
-  said(): string[] {
+  findings(): string[] {
     return this.reader.locate().map((finding) =>
       formatFinding(finding).replaceAll(`${this.#folder.path}/`, "")
     );
@@ -67,14 +67,14 @@ Deno.test("load: adds, updates and removes traffic objects with their service", 
     "DestinationRule -default/a -default/a-host-2",
     "Service -default/a",
   ]);
-  assertEquals(one.said(), []);
+  assertEquals(one.findings(), []);
 });
 
 Deno.test("load: keeps the last good content after an error in traffic settings", () => {
   using one = new Case();
   one.changes(`services:\n${service("a", ", split: { v1: 1, v2: 1 }")}`);
   assertEquals(one.changes(`services:\n${service("a", ", split: { v1: 1, v3: 1 }")}`), []);
-  assertEquals(one.said(), [
+  assertEquals(one.findings(), [
     "c.yaml:2:159: error: default/a: no endpoint has the label version: v3; did you mean v1? " +
     "[pinnace/empty-subset]",
   ]);
@@ -88,22 +88,22 @@ Deno.test("load: rejects two services that generate the same DestinationRule nam
     service("a-host-2", subsets);
   assertEquals(one.changes(yaml), []);
   const message = "2 services produce a DestinationRule named default/a-host-2";
-  const said = one.said();
-  assertEquals(said.length, 2);
-  for (const line of said) assert(line.includes(message), line);
+  const findings = one.findings();
+  assertEquals(findings.length, 2);
+  for (const line of findings) assert(line.includes(message), line);
 });
 
 Deno.test("load: locates a port that envoy.portOffset pushes out of range", () => {
   using one = new Case();
   const ports = "  - { name: a, ports: [80/HTTP, 60000/HTTP], endpoints: [10.0.0.1] }\n";
   one.changes(`envoy: { portOffset: 10000 }\nservices:\n${ports}`);
-  assertEquals(one.said(), [
+  assertEquals(one.findings(), [
     "c.yaml:3:33: warning: default/a: port 60000 plus `envoy.portOffset` (10000) is 70000, " +
     "which is out of range; Envoys get no listener for it; use an offset of at most 5535, or " +
     "another port [config/port-offset]",
   ]);
   one.changes(`envoy: { portOffset: 5535 }\nservices:\n${ports}`);
-  assertEquals(one.said(), []);
+  assertEquals(one.findings(), []);
 });
 
 Deno.test("load: locates a shadowing alias and a wildcard that covers other services", () => {
@@ -112,7 +112,7 @@ Deno.test("load: locates a shadowing alias and a wildcard that covers other serv
     `services:\n${service("a", ", aliases: [pay, b.default]")}${service("b")}` +
       service("w", ', hosts: ["*.svc.cluster.local"], split: { v1: 1 }'),
   );
-  assertEquals(one.said().map((line) => line.slice(0, line.indexOf(";"))), [
+  assertEquals(one.findings().map((line) => line.slice(0, line.indexOf(";"))), [
     "c.yaml:2:158: warning: default/a: the alias b.default is also a name of default/b, which " +
     "clients can no longer reach by that name",
     'c.yaml:4:151: warning: default/w: the traffic rules for "*.svc.cluster.local" also apply ' +

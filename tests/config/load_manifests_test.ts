@@ -65,7 +65,7 @@ items:
 `,
   });
   conf.load();
-  assertEquals(conf.said().map((line) => line.replace(/: error: .*\[/, " [")), [
+  assertEquals(conf.findings().map((line) => line.replace(/: error: .*\[/, " [")), [
     "istio/a.yaml:13:7 [pinnace/unknown-field]",
     "istio/a.yaml:14:5 [pinnace/manifest-kind]",
   ]);
@@ -92,11 +92,13 @@ Deno.test("manifests: removing all from a file requires an explicit empty list",
   conf.load();
   conf.load({ "istio/a.yaml": "services: []\n" });
   assertEquals(conf.objects, ["Gateway edge/g"]);
-  assertEquals(conf.said().length, 1);
-  assert(conf.said()[0]!.includes("manifests are missing, but the file previously had 1 object"));
+  assertEquals(conf.findings().length, 1);
+  assert(
+    conf.findings()[0]!.includes("manifests are missing, but the file previously had 1 object"),
+  );
   conf.load({ "istio/a.yaml": "{ apiVersion: v1, kind: List, items: [] }\n" });
   assertEquals(conf.objects, []);
-  assertEquals(conf.said(), []);
+  assertEquals(conf.findings(), []);
 });
 
 Deno.test("manifests: deleting a file removes its objects", () => {
@@ -126,8 +128,8 @@ Deno.test("manifests: duplicate names and hosts conflict, including with service
   };
   for (const [text, message] of Object.entries(cases)) {
     conf.load({ "istio/b.yaml": text });
-    const [place] = conf.said().filter((line) => line.startsWith("istio/b.yaml:"));
-    assert(place?.includes(message), `${conf.said().join("\n")}`);
+    const [place] = conf.findings().filter((line) => line.startsWith("istio/b.yaml:"));
+    assert(place?.includes(message), `${conf.findings().join("\n")}`);
     assertEquals(conf.objects, ["ServiceEntry default/a", "ServiceEntry default/ours"]);
   }
 });
@@ -145,7 +147,7 @@ spec: { hosts: [x.example.com], http: [{ route: [{ destination: { host: s } }] }
 `,
   });
   conf.load();
-  assert(conf.said().some((line) => line.includes("produce a VirtualService named default/s")));
+  assert(conf.findings().some((line) => line.includes("produce a VirtualService named default/s")));
 });
 
 Deno.test("manifests: does not resend unchanged objects or reparse unchanged files", () => {
@@ -179,7 +181,7 @@ spec:
 `,
   });
   conf.load();
-  assertEquals(conf.said().map((line) => line.replace(/: warning: .*\[/, " [")), [
+  assertEquals(conf.findings().map((line) => line.replace(/: warning: .*\[/, " [")), [
     "istio/a.yaml:9:28 [pinnace/unknown-host]",
     "istio/a.yaml:8:48 [pinnace/unknown-port]",
   ]);
@@ -213,7 +215,7 @@ spec:
 `,
     });
     conf.load();
-    assert(conf.said()[0]?.includes(message), `${line}: ${conf.said()[0]}`);
+    assert(conf.findings()[0]?.includes(message), `${line}: ${conf.findings()[0]}`);
   }
 });
 
@@ -235,7 +237,7 @@ spec: { selector: { matchLabels: { app: x } }, portLevelMtls: { ${key}: { mode: 
   using conf = new Case({ "istio/a.yaml": policy("8080") });
   assertEquals(conf.load().findings, []);
   conf.load({ "istio/a.yaml": policy("8080.0") });
-  assert(conf.said()[0]?.includes("key 8080.0 must be a string"), conf.said()[0]);
+  assert(conf.findings()[0]?.includes("key 8080.0 must be a string"), conf.findings()[0]);
 });
 
 Deno.test("manifests: warns about a TCP port that a service already uses", () => {
@@ -248,7 +250,7 @@ Deno.test("manifests: warns about a TCP port that a service already uses", () =>
     ),
   });
   conf.load();
-  assertEquals(conf.said().map((line) => line.replace(/; .*/, "")).slice(1), [
+  assertEquals(conf.findings().map((line) => line.replace(/; .*/, "")).slice(1), [
     "istio/a.yaml:6:11: warning: default/a: TCP port 5432 without an address is already used " +
     "by default/ours",
   ]);
@@ -276,7 +278,7 @@ Deno.test("manifests: locates an unrendered template", () => {
   });
   conf.load();
   assert(
-    conf.said()[0]?.startsWith("istio/a.yaml:4:19: error: `{{` starts an unrendered template"),
-    conf.said()[0],
+    conf.findings()[0]?.startsWith("istio/a.yaml:4:19: error: `{{` starts an unrendered template"),
+    conf.findings()[0],
   );
 });

@@ -7,13 +7,13 @@ import { TempFolder } from "./testdata/temp_folder.ts";
 import { runs } from "../scale.ts";
 
 /** The state of a file: valid services with one weight, broken content, or deleted. */
-type Holding =
+type FileState =
   | { readonly kind: "services"; readonly names: readonly string[]; readonly weight: number }
   | { readonly kind: "broken"; readonly text: string }
   | { readonly kind: "gone" };
 
 const FILES = ["s/a.yaml", "s/b.yaml", "s/c.yaml"];
-const holding: fc.Arbitrary<Holding> = fc.oneof(
+const holding: fc.Arbitrary<FileState> = fc.oneof(
   {
     weight: 6,
     arbitrary: fc.record({
@@ -34,7 +34,7 @@ const step = fc.array(
   { minLength: 1, maxLength: 3 },
 );
 
-function textOf({ names, weight }: Holding & { kind: "services" }): string {
+function textOf({ names, weight }: FileState & { kind: "services" }): string {
   const items = names.map((name) =>
     `  - { name: ${name}, ports: [80], endpoints: [{ address: 10.0.0.1, weight: ${weight} }] }\n`
   );
@@ -44,7 +44,7 @@ function textOf({ names, weight }: Holding & { kind: "services" }): string {
 /** Maps service names to the weight that identifies the file version they came from. */
 type Content = ReadonlyMap<string, number>;
 
-const contentOf = ({ names, weight }: Holding & { kind: "services" }): Content =>
+const contentOf = ({ names, weight }: FileState & { kind: "services" }): Content =>
   new Map(names.map((name) => [name, weight]));
 
 function effectiveOf(reader: ConfigReader): Map<string, Content> {
@@ -68,7 +68,7 @@ Deno.test("load: under random edits, serves current or last good content and con
         converter: PLAIN_CONVERTER,
         hostName: "test",
       });
-      const now = new Map<string, Holding>();
+      const now = new Map<string, FileState>();
       const sent = new Map<string, string>();
       let deferring = false;
       for (const edits of steps) {
@@ -111,7 +111,7 @@ function apply(sent: Map<string, string>, { changes, full }: LoadResult): void {
 
 /** Asserts that a service stays in effect while any file still defines it. */
 function checkNoLoss(
-  now: ReadonlyMap<string, Holding>,
+  now: ReadonlyMap<string, FileState>,
   before: ReadonlyMap<string, Content>,
   after: ReadonlyMap<string, Content>,
 ): void {
@@ -121,13 +121,13 @@ function checkNoLoss(
 }
 
 function checkFiles(
-  now: ReadonlyMap<string, Holding>,
+  now: ReadonlyMap<string, FileState>,
   before: ReadonlyMap<string, Content>,
   after: ReadonlyMap<string, Content>,
 ): void {
   const good = [...now].filter(([, holding]) => holding.kind === "services") as [
     string,
-    Holding & { kind: "services" },
+    FileState & { kind: "services" },
   ][];
   for (const [file, holding] of now) {
     const is = show(after.get(file));

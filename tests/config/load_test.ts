@@ -10,7 +10,7 @@ Deno.test("load: reports a missing config path as unusable", () => {
   using none = new Case({});
   const result = none.load();
   assertEquals([result.ok, result.usable, result.changes.length], [false, false, 0]);
-  assertEquals(none.said(), [
+  assertEquals(none.findings(), [
     "c.yaml: error: c.yaml does not exist; check the --config path [config/read]",
   ]);
   assertEquals(result.watch, [none.folder.at("c.yaml")]);
@@ -19,7 +19,7 @@ Deno.test("load: reports a missing config path as unusable", () => {
 Deno.test("load: reports an empty folder as unusable", () => {
   using none = new Case({ "conf/.hidden.yaml": services("a"), "conf/notes.txt": "x" }, "conf");
   assertEquals(none.load().usable, false);
-  assertStringIncludes(none.said()[0]!, "folder conf contains no configuration files");
+  assertStringIncludes(none.findings()[0]!, "folder conf contains no configuration files");
 });
 
 Deno.test("load: reads a folder's yaml, yml and json files, but no subfolders or dotfiles", () => {
@@ -32,7 +32,7 @@ Deno.test("load: reads a folder's yaml, yml and json files, but no subfolders or
     "conf/f.txt": services("f"),
   }, "conf");
   assertEquals(conf.names(), ["a", "b", "c"]);
-  assertEquals(conf.said(), []);
+  assertEquals(conf.findings(), []);
   assertEquals(conf.reader.services.map(({ file }) => file), ["a.yaml", "b.yml", "c.json"]);
 });
 
@@ -50,7 +50,7 @@ Deno.test("load: settings can be split across files, but each appears only once"
   assertEquals(conf.names(), ["c"]);
   assertEquals(conf.last?.settings?.instance, "edge", "keeps the last good value");
   assertEquals(
-    conf.said(),
+    conf.findings(),
     [
       "conf/a.yaml:1:1: error: `instance` is also set in d.yaml; set it in one file only " +
       "[config/duplicate-setting]",
@@ -152,10 +152,14 @@ for (const [how, { content, says }] of Object.entries(BROKEN)) {
     conf.folder.write("a.yaml", services("a", "c"));
     assertEquals(conf.names(), ["a", "b", "c"]);
     assertEquals([conf.last?.ok, conf.last?.usable, conf.last?.kept], [false, true, ["b.yaml"]]);
-    assertMatch(conf.said()[0]!, says);
+    assertMatch(conf.findings()[0]!, says);
     conf.folder.write("b.yaml", services("d"));
     assertEquals(conf.names(), ["a", "c", "d"]);
-    assertEquals([conf.last?.ok, conf.said()], [true, []], "findings clear once the file is fixed");
+    assertEquals(
+      [conf.last?.ok, conf.findings()],
+      [true, []],
+      "findings clear once the file is fixed",
+    );
   });
 }
 
@@ -170,7 +174,7 @@ Deno.test("load: says where a misplaced key belongs", () => {
 `,
   });
   conf.load();
-  assertEquals(conf.said(), [
+  assertEquals(conf.findings(), [
     "c.yaml:3:31: error: unknown key `endpoints`; `endpoints` belongs to the service [config/unknown-key]",
     "c.yaml:5:38: error: unknown key `addresses`; did you mean `address`? [config/unknown-key]",
     "c.yaml:5:61: error: unknown key `failover`; `failover` belongs to the service [config/unknown-key]",
@@ -185,7 +189,7 @@ Deno.test("load: accepts a byte order mark, CRLF and document markers", () => {
       "\ufeff---\r\nservices:\r\n  - name: a\r\n    ports: [80]\r\n    prots: []\r\n...\r\n",
   });
   conf.load();
-  assertEquals(conf.said(), [
+  assertEquals(conf.findings(), [
     "c.yaml:5:5: error: unknown key `prots`; did you mean `ports`? [config/unknown-key]",
   ]);
   conf.folder.write(
@@ -209,7 +213,7 @@ Deno.test("load: a file truncated mid-line keeps its last good content even if i
   assertEquals(conf.names(), ["a", "bravo"]);
   conf.folder.write("c.yaml", whole.slice(0, whole.indexOf("  - name: bravo") - 2));
   assertEquals(conf.names(), ["a", "bravo"]);
-  assertStringIncludes(conf.said()[0]!, "file looks truncated");
+  assertStringIncludes(conf.findings()[0]!, "file looks truncated");
   conf.folder.write("c.yaml", whole.slice(0, whole.indexOf("  - name: bravo")));
   assertEquals(conf.names(), ["a"], "a trailing newline confirms the content");
 });
@@ -224,14 +228,18 @@ Deno.test("load: rejects a changed file that lost its trailing newline", () => {
     "complete, add a trailing newline [config/cut-off]",
   ];
   conf.folder.write("c.yaml", text(81).slice(0, text(81).indexOf("  - name: b") - 1));
-  assertEquals([conf.names(), conf.said()], [["a", "b"], unended]);
+  assertEquals([conf.names(), conf.findings()], [["a", "b"], unended]);
   conf.folder.write("c.yaml", text(81, "\n    addresses: [192.0.2.1]"));
-  assertEquals([conf.names(), conf.said()], [["a", "b"], unended], "applies to a longer file too");
+  assertEquals(
+    [conf.names(), conf.findings()],
+    [["a", "b"], unended],
+    "applies to a longer file too",
+  );
   conf.folder.write("c.yaml", text(80, ""));
-  assertEquals([conf.names(), conf.said()], [["a", "b"], []], "nothing is missing");
+  assertEquals([conf.names(), conf.findings()], [["a", "b"], []], "nothing is missing");
   conf.folder.write("c.yaml", text(81, ""));
   assertEquals(
-    [conf.names(), conf.said()],
+    [conf.names(), conf.findings()],
     [["a", "b"], []],
     "the previous content had no trailing newline either",
   );
@@ -305,7 +313,7 @@ peers: [{ match: { id: "a*" }, as: grpc, namespaces: [shop] }]
 `;
   using before = new Case({ "c.yaml": settings, "services/a.yaml": services("a") });
   before.load();
-  assertEquals(before.said(), []);
+  assertEquals(before.findings(), []);
   const { pull, receive, peers } = before.last!.settings!;
   assertEquals([pull.length, receive?.keep, peers.length], [1, 3_600_000, 1]);
   const broken = settings.replace("keep: 1h", "keep: 1ms");
@@ -316,7 +324,7 @@ peers: [{ match: { id: "a*" }, as: grpc, namespaces: [shop] }]
   );
   assertEquals(after.names(), ["a", "b"]);
   assertEquals(after.last?.settings, before.last?.settings);
-  assertEquals(after.said(), [
+  assertEquals(after.findings(), [
     "c.yaml:5:39: error: `keep` must be from 1s to 87600h [config/value]",
   ]);
   after.folder.write("c.yaml", settings.replace("7003", "7004"));
@@ -333,7 +341,7 @@ Deno.test("load: reports and drops a seeded service that fails validation", () =
   );
   using after = new Case({ "c.yaml": "[" }, "c.yaml", seed);
   assertEquals(after.names(), ["a"]);
-  assertStringIncludes(after.said().join("\n"), "default/b: so; it was published earlier");
+  assertStringIncludes(after.findings().join("\n"), "default/b: so; it was published earlier");
 });
 
 Deno.test("load: is unusable with only broken files and no seed", () => {
@@ -362,7 +370,7 @@ Deno.test("load: removes a deleted file's services but keeps those of a missing 
   conf.folder.remove("single.yaml");
   assertEquals(conf.names(), ["b", "single", "y"]);
   assertEquals(conf.last?.kept, ["services/b.yaml", "single.yaml", "teams/y/s.yaml"]);
-  assertEquals(conf.said(), [
+  assertEquals(conf.findings(), [
     "c.yaml:1:11: error: services/ does not exist [config/include]",
     "c.yaml:1:22: error: single.yaml does not exist [config/include]",
     "c.yaml:1:35: error: teams/*/s.yaml does not exist [config/include]",
@@ -385,7 +393,9 @@ Deno.test("load: reads a file once even if several entries match it", () => {
 Deno.test("load: warns about an include entry that matches no files", () => {
   using conf = new Case({ "c.yaml": `include: ["none*.yaml"]\n${services("a")}` });
   assertEquals(conf.load().ok, true);
-  assertEquals(conf.said(), ["c.yaml:1:11: warning: none*.yaml matches no files [config/include]"]);
+  assertEquals(conf.findings(), [
+    "c.yaml:1:11: warning: none*.yaml matches no files [config/include]",
+  ]);
 });
 
 Deno.test("load: reports a duplicate service in both files and keeps their last good content", () => {
@@ -398,10 +408,10 @@ Deno.test("load: reports a duplicate service in both files and keeps their last 
   conf.folder.write("b.yaml", services("b2", "a"));
   assertEquals(conf.names(), ["a", "b"]);
   assertEquals(conf.last?.kept, ["b.yaml"]);
-  const said = conf.said();
-  assertEquals(said.length, 2);
-  assertMatch(said[0]!, /^a\.yaml:2:5: error: default\/a: .*item 2 in b\.yaml/);
-  assertMatch(said[1]!, /^b\.yaml:3:5: error: default\/a: .*item 1 in a\.yaml/);
+  const findings = conf.findings();
+  assertEquals(findings.length, 2);
+  assertMatch(findings[0]!, /^a\.yaml:2:5: error: default\/a: .*item 2 in b\.yaml/);
+  assertMatch(findings[1]!, /^b\.yaml:3:5: error: default\/a: .*item 1 in a\.yaml/);
   conf.folder.write("a.yaml", services("a2"));
   assertEquals(conf.names(), ["a", "a2", "b2"], "moved in two steps");
   assertEquals(conf.last?.ok, true);
@@ -419,13 +429,16 @@ Deno.test("load: hosts conflict within a namespace, aliases across namespaces", 
   conf.folder.write("b.yaml", `services:\n${host("b", "one").replace("api", "API")}`);
   assertEquals(conf.names(), ["a", "b"]);
   assertMatch(
-    conf.said()[1]!,
+    conf.findings()[1]!,
     /^b\.yaml:2:\d+: error: one\/b: 2 services in namespace one have the host/,
   );
   conf.folder.write("a.yaml", `services:\n${host("a", "one", ", aliases: [x]")}`);
   conf.folder.write("b.yaml", `services:\n${host("b", "two", ", aliases: [x]")}`);
   conf.load();
-  assert(conf.said().some((line) => line.includes("use the name x")), conf.said().join("\n"));
+  assert(
+    conf.findings().some((line) => line.includes("use the name x")),
+    conf.findings().join("\n"),
+  );
 });
 
 Deno.test("load: a conflict within a file affects only that file", () => {
@@ -437,8 +450,8 @@ Deno.test("load: a conflict within a file affects only that file", () => {
   conf.load();
   conf.folder.write("b.yaml", services("x", "y", "x"));
   assertEquals(conf.names(), ["a", "b"]);
-  assertMatch(conf.said()[0]!, /^b\.yaml:2:5: error: default\/x: .*item 3 in this file/);
-  assertMatch(conf.said()[1]!, /^b\.yaml:4:5: error: default\/x: .*item 1 in this file/);
+  assertMatch(conf.findings()[0]!, /^b\.yaml:2:5: error: default\/x: .*item 3 in this file/);
+  assertMatch(conf.findings()[1]!, /^b\.yaml:4:5: error: default\/x: .*item 1 in this file/);
 });
 
 Deno.test("load: reverting a file also reverts files that took over its services", () => {
@@ -453,7 +466,7 @@ Deno.test("load: reverting a file also reverts files that took over its services
   conf.folder.write("b.yaml", services("b", "moved")); // Takes over `moved`.
   assertEquals(conf.names(), ["b", "c", "moved"]);
   assertEquals(conf.last?.kept, ["a.yaml", "b.yaml"]);
-  assertStringIncludes(conf.said().join("\n"), "the last good content of a.yaml");
+  assertStringIncludes(conf.findings().join("\n"), "the last good content of a.yaml");
 });
 
 Deno.test("load: skips both files of a conflict at startup and loads the rest", () => {
@@ -547,35 +560,35 @@ Deno.test("load: does not read a file over the size limit", () => {
   const start = cpuTime();
   assertEquals(conf.names(), ["a"]);
   assert(cpuTime() - start < 1000);
-  assertEquals(conf.said(), [
+  assertEquals(conf.findings(), [
     "big.yaml: error: file is 50 MiB; the limit is 32 MiB; split the services across several " +
     "files, or raise limits.file (included files only) [config/size]",
   ]);
   conf.folder.write("c.yaml", "include: [a.yaml]\nlimits: { file: 1KiB }\n");
   conf.folder.write("a.yaml", services("b") + "#".repeat(1024));
   assertEquals(conf.names(), ["a"]);
-  assertStringIncludes(conf.said()[0]!, "the limit is 1 KiB");
+  assertStringIncludes(conf.findings()[0]!, "the limit is 1 KiB");
 });
 
 Deno.test("load: rejects a 50 MB main file", () => {
   using conf = new Case({ "c.yaml": "" });
   Deno.truncateSync(conf.folder.at("c.yaml"), 50_000_000);
   assertEquals(conf.load().usable, false);
-  assertStringIncludes(conf.said()[0]!, "file is 47.7 MiB; the limit is 32 MiB");
+  assertStringIncludes(conf.findings()[0]!, "file is 47.7 MiB; the limit is 32 MiB");
 });
 
 Deno.test("load: does not block on a FIFO", () => {
   using conf = new Case({ "c.yaml": "include: [pipe]\n" + services("a") });
   new Deno.Command("mkfifo", { args: [conf.folder.at("pipe")] }).outputSync();
   conf.load();
-  assertMatch(conf.said()[0]!, /pipe.*is not a regular file/);
+  assertMatch(conf.findings()[0]!, /pipe.*is not a regular file/);
 });
 
 Deno.test("load: reports a dangling symlink", () => {
   using conf = new Case({ "services/a.yaml": services("a"), "c.yaml": "include: [services/]\n" });
   Deno.symlinkSync("nowhere.yaml", conf.folder.at("services/b.yaml"));
   assertEquals(conf.names(), ["a"]);
-  assertEquals(conf.said(), ["services/b.yaml: error: file does not exist [config/read]"]);
+  assertEquals(conf.findings(), ["services/b.yaml: error: file does not exist [config/read]"]);
 });
 
 Deno.test("load: summarizes thousands of identical findings", () => {
@@ -600,7 +613,7 @@ Deno.test("load: rejects an unset variable and keeps variables unexpanded in set
   assertEquals(sink.headers, { x: "${SET}" });
   conf.folder.write("c.yaml", 'sinks: [{ address: "a:1", headers: { x: "${NOT_SET}" } }]\n');
   conf.load();
-  assertEquals(conf.said(), [
+  assertEquals(conf.findings(), [
     "c.yaml:1:38: error: environment variable NOT_SET is not set; set NOT_SET, or use a " +
     "literal value [config/environment]",
   ]);
@@ -629,7 +642,7 @@ Deno.test("load: hasChanged detects added, deleted and edited files", () => {
 Deno.test("load: rejects a file with too many values before parsing it", () => {
   using conf = new Case({ "c.yaml": `services: [${"a,".repeat(6_100_000)}a]\n` });
   const { stats, usable } = conf.load();
-  assertEquals([usable, conf.said()], [false, [
+  assertEquals([usable, conf.findings()], [false, [
     "c.yaml: error: file has more than 6000000 values; split the services across several " +
     "files [config/size]",
   ]]);
@@ -642,11 +655,11 @@ Deno.test("load: rejects files once the total size limit is exceeded", () => {
     Deno.truncateSync(conf.folder.write(`s/${name}.yaml`, ""), 30 * 1024 * 1024); // The file contains only NUL bytes.
   }
   assertEquals(conf.names(), ["a"]);
-  const said = conf.said();
-  assertEquals(said.length, 5);
-  for (const line of said.slice(0, 4)) assertStringIncludes(line, "NUL byte");
+  const findings = conf.findings();
+  assertEquals(findings.length, 5);
+  for (const line of findings.slice(0, 4)) assertStringIncludes(line, "NUL byte");
   assertStringIncludes(
-    said[4]!,
+    findings[4]!,
     "s/f.yaml: error: total size of the configuration files exceeds the limit",
   );
   assertEquals(conf.reader.hasChanged(), false);
@@ -657,7 +670,7 @@ Deno.test("load: stops reading a file after 1000 invalid services", () => {
   const { findings } = conf.load();
   assertEquals(findings.length, 52);
   assertStringIncludes(
-    conf.said().join("\n"),
+    conf.findings().join("\n"),
     "stopped after 1000 invalid services; skipped 4001 more services",
   );
 });

@@ -2,7 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { Case } from "./testdata/manifest_case.ts";
 
-function said(text: string, name = "x.yaml"): string[] {
+function messagesFor(text: string, name = "x.yaml"): string[] {
   using test = new Case({ [`istio/${name}`]: text });
   return test.load().findings.map(({ message, hint }) => `${message}; ${hint}`);
 }
@@ -37,27 +37,29 @@ Deno.test("manifests: suggests a fix for a missing, misspelled or unsupported ki
       `unsupported kind "ConfigMap"; ${KINDS}`,
     ],
   ];
-  for (const [text, expected] of cases) assertEquals(said(text), [expected]);
+  for (const [text, expected] of cases) assertEquals(messagesFor(text), [expected]);
   const marked = `${api}kind: Gateway\n${BODY}---\n\u{feff}${api}kind: Gateway\n${BODY}`;
-  assertEquals(said(marked).at(-1)!.split("; ").slice(1), [
+  assertEquals(messagesFor(marked).at(-1)!.split("; ").slice(1), [
     "remove the byte order mark before the key",
   ]);
 });
 
 Deno.test("manifests: treats a file with a services key as a service file", () => {
-  assertEquals(said("kind: x\nservices: []\n"), ["unknown key `kind`; valid keys: services"]);
+  assertEquals(messagesFor("kind: x\nservices: []\n"), [
+    "unknown key `kind`; valid keys: services",
+  ]);
 });
 
 Deno.test("manifests: a list requires items and rejects unknown keys", () => {
   for (const kind of ["List", "VirtualServiceList"]) {
-    assertEquals(said(`apiVersion: v1\nkind: ${kind}\n`), [
+    assertEquals(messagesFor(`apiVersion: v1\nkind: ${kind}\n`), [
       "`items` must be a list, not nothing; for an empty list, write `items: []`",
     ]);
-    assertEquals(said(`apiVersion: v1\nkind: ${kind}\nitem: []\n`), [
+    assertEquals(messagesFor(`apiVersion: v1\nkind: ${kind}\nitem: []\n`), [
       "unknown key `item` in a list; did you mean items?",
     ]);
   }
-  assertEquals(said('[{ "apiVersion": "v1", "kind": "Gateway" }]\n', "x.json"), [
+  assertEquals(messagesFor('[{ "apiVersion": "v1", "kind": "Gateway" }]\n', "x.json"), [
     "the file must be a mapping, not a list; use { apiVersion: v1, kind: List, items: […] }, " +
     "or one document per manifest",
   ]);

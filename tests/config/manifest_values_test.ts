@@ -62,8 +62,8 @@ spec: { address: 192.0.2.3, labels: { app: b }${weight} }
 ${entry("b", "b.example.com").replace("NONE", "STATIC")}  workloadSelector: { labels: { app: b } }
 ${workload(weight)}`;
   using test = new Case({ "istio/a.yaml": texts(", weight: 0") });
-  const told = test.load().findings.map(({ rule, path }) => `${rule} ${path!.join(".")}`);
-  assertEquals(told, [
+  const reported = test.load().findings.map(({ rule, path }) => `${rule} ${path!.join(".")}`);
+  assertEquals(reported, [
     "pinnace/weight-zero 0.spec.endpoints.0.weight",
     "pinnace/weight-zero 0.spec.endpoints",
     "pinnace/weight-zero 2.spec.weight",

@@ -94,9 +94,11 @@ Deno.test("cross-service checks: agrees with a pairwise reference check", () => 
         )!;
         assert(clash(services[index]!, other), finding.message);
       }
-      const mute = services.map((_, i) => i).filter((i) => !actual.some((f) => f.service === i));
-      for (const i of mute) {
-        for (const j of mute) {
+      const unreported = services.map((_, i) => i).filter((i) =>
+        !actual.some((f) => f.service === i)
+      );
+      for (const i of unreported) {
+        for (const j of unreported) {
           assert(
             i === j || !clash(services[i]!, services[j]!),
             `${i} and ${j} clash but are not reported`,

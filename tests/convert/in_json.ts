@@ -6,9 +6,9 @@ const LONGEST = 9_000_000_000n;
 
 type Fields = Record<string, unknown>;
 
-type Fit = (message: Fields) => Fields;
+type Sanitiser = (message: Fields) => Fields;
 
-const WELL_KNOWN: ReadonlyMap<string, Fit> = new Map<string, Fit>([
+const WELL_KNOWN: ReadonlyMap<string, Sanitiser> = new Map<string, Sanitiser>([
   [".google.protobuf.Duration", ({ seconds, nanos }) => {
     const whole = Number(BigInt(seconds as number | bigint) % LONGEST);
     const part = Math.abs(nanos as number) % 1_000_000_000;
@@ -26,18 +26,18 @@ const WELL_KNOWN: ReadonlyMap<string, Fit> = new Map<string, Fit>([
 ]);
 
 /** Returns the message with its Durations and Values made representable in JSON. */
-export function inJson(type: protobuf.Type, message: object): object {
+export function toJsonSafe(type: protobuf.Type, message: object): object {
   const fields = Object.entries(message).map(([name, value]) =>
-    [name, fitField(type.fields[name]!.resolve(), value)] as const
+    [name, sanitiseField(type.fields[name]!.resolve(), value)] as const
   );
-  const fitting = Object.fromEntries(fields);
-  return WELL_KNOWN.get(type.fullName)?.(fitting) ?? fitting;
+  const sanitised = Object.fromEntries(fields);
+  return WELL_KNOWN.get(type.fullName)?.(sanitised) ?? sanitised;
 }
 
-function fitField(field: protobuf.Field, value: unknown): unknown {
+function sanitiseField(field: protobuf.Field, value: unknown): unknown {
   const type = field.resolvedType;
   if (!(type instanceof protobuf.Type)) return value;
-  const one = (item: unknown) => inJson(type, item as object);
+  const one = (item: unknown) => toJsonSafe(type, item as object);
   if (field.map) {
     const entries = Object.entries(value as Fields).map(([key, item]) => [key, one(item)]);
     return Object.assign(Object.create(null), Object.fromEntries(entries));

@@ -1,29 +1,35 @@
 import { assertEquals } from "@std/assert";
 import {
-  byHand,
   describeKind,
   findIn,
   KEPT,
   keptFile,
   KIND_NAMES,
+  levelOfFindings,
   mutations,
-  saidByUs,
+  sampleObjects,
   writeVerdicts,
 } from "../interop/validation/kind_verdicts.ts";
 import { scaled } from "../scale.ts";
 
 for (const kind of KIND_NAMES) {
   Deno.test(`Istio rules: match Istio's recorded verdicts for ${kind}`, () => {
-    const manual = byHand(kind);
+    const manual = sampleObjects(kind);
     const objects = [...manual, ...mutations(kind, KEPT.seed, scaled(KEPT.count))];
     const findings = objects.map(findIn);
-    const kept = Deno.readTextFileSync(keptFile(kind)).replaceAll("\n", "");
+    const recorded = Deno.readTextFileSync(keptFile(kind)).replaceAll("\n", "");
     const total = manual.length === 0 ? 0 : manual.length + KEPT.count;
-    assertEquals(kept.length, total, "run the interop test to record the verdicts");
-    const ours = writeVerdicts(findings.map(saidByUs)).replaceAll("\n", "");
+    assertEquals(recorded.length, total, "run the interop test to record the verdicts");
+    const actual = writeVerdicts(findings.map(levelOfFindings)).replaceAll("\n", "");
     const wrong = objects.flatMap((object, index) => {
-      const said = kept[index] === "e" ? "error" : kept[index] === "w" ? "warning" : "fine";
-      return kept[index] === ours[index] ? [] : [describeKind(object, said, findings[index]!)];
+      const istioVerdict = recorded[index] === "e"
+        ? "error"
+        : recorded[index] === "w"
+        ? "warning"
+        : "fine";
+      return recorded[index] === actual[index]
+        ? []
+        : [describeKind(object, istioVerdict, findings[index]!)];
     });
     assertEquals(wrong.slice(0, 5), []);
   });

@@ -7,7 +7,7 @@ import { KINDS } from "../../lib/model/kind.ts";
 import { encode } from "../../lib/wire/codec.ts";
 import { readIstioJson } from "../../lib/wire/istio_json.ts";
 import { arbitraryMessage, root } from "../wire/arbitrary.ts";
-import { inJson } from "./in_json.ts";
+import { toJsonSafe } from "./in_json.ts";
 import { runs } from "../scale.ts";
 
 for (const { kind, message } of KINDS) {
@@ -17,7 +17,7 @@ for (const { kind, message } of KINDS) {
     let size = 0;
     fc.assert(
       fc.property(arbitraryMessage(type), (random) => {
-        const value = encode(message, inJson(type, random));
+        const value = encode(message, toJsonSafe(type, random));
         const body = { typeUrl: `type.googleapis.com/${message}`, value };
         const { spec } = renderResource(encodeResource(metadata, body));
         const { message: read, problems } = readIstioJson(
@@ -38,7 +38,7 @@ Deno.test("render: the test generator changes only values that JSON cannot repre
   const type = root.lookupType("istio.networking.v1alpha3.HTTPRoute");
   assert(type instanceof protobuf.Type);
   const timeout = { seconds: 10n ** 15n, nanos: -5 };
-  const message = inJson(type, { name: "a", timeout }) as Record<string, unknown>;
+  const message = toJsonSafe(type, { name: "a", timeout }) as Record<string, unknown>;
   assertEquals(message.name, "a");
   assertEquals(message.timeout, { seconds: 1_000_000_000, nanos: 5 });
 });

@@ -17,10 +17,10 @@ import { bench as logBench } from "../log/log_bench.ts";
 const OPEN = { ...SETTINGS, admin: "127.0.0.1:0" };
 
 /** An `AdminService` with a real cache, publisher and rollout. */
-class Bench implements AsyncDisposable {
+class Fixture implements AsyncDisposable {
   readonly cache = new SnapshotCache();
   readonly warnings: string[] = [];
-  readonly office: AdminService;
+  readonly service: AdminService;
   readonly #publisher: Publisher;
   readonly #rollout = rolloutOn(this.cache);
   listen: readonly ListenerStatus[] = [];
@@ -50,7 +50,7 @@ class Bench implements AsyncDisposable {
       pushLoop: () => ({ waiting: false, progressedAt: 0 }),
       warn: (message) => this.warnings.push(message),
     };
-    this.office = new AdminService(sources);
+    this.service = new AdminService(sources);
   }
 
   /** Publishes a snapshot with one ServiceEntry. */
@@ -58,17 +58,17 @@ class Bench implements AsyncDisposable {
     this.cache.publish({ snapshot: snapshotOf({ "shop/a": "x" }), changedAt: Date.now() });
   }
 
-  ask(path: string, init: RequestInit = {}): Promise<Response> {
-    return fetch(`http://${this.office.address}${path}`, init);
+  request(path: string, init: RequestInit = {}): Promise<Response> {
+    return fetch(`http://${this.service.address}${path}`, init);
   }
 
   async ready(): Promise<[number, string]> {
-    const answer = await this.ask("/readyz");
+    const answer = await this.request("/readyz");
     return [answer.status, await answer.text()];
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.office[Symbol.asyncDispose]();
+    await this.service[Symbol.asyncDispose]();
     await this.#rollout[Symbol.asyncDispose]();
     await this.#publisher[Symbol.asyncDispose]();
   }
@@ -88,20 +88,24 @@ function storeIn(folder: string): SnapshotStore {
 }
 
 Deno.test("admin service: is ready once a snapshot is published and a port is open", async () => {
-  await using bench = new Bench();
-  await bench.office.open(OPEN);
-  assertEquals(await bench.ready(), [503, "no snapshot to serve yet\n"]);
-  bench.publish();
-  assertEquals(await bench.ready(), [503, "no port is open\n"]);
+  await using fixture = new Fixture();
+  await fixture.service.open(OPEN);
+  assertEquals(await fixture.ready(), [503, "no snapshot to serve yet\n"]);
+  fixture.publish();
+  assertEquals(await fixture.ready(), [503, "no port is open\n"]);
   const port = { configured: "127.0.0.1:15010", address: "127.0.0.1:15010", alive: true };
-  bench.listen = [port];
-  assertEquals(await bench.ready(), [200, "ok\n"]);
-  bench.listen = [{ ...port, alive: false }];
+  fixture.listen = [port];
+  assertEquals(await fixture.ready(), [200, "ok\n"]);
+  fixture.listen = [{ ...port, alive: false }];
   const dead = "127.0.0.1:15010 is not accepting connections; reopening it\n";
-  assertEquals(await bench.ready(), [503, dead]);
-  bench.listen = [port, { ...port, alive: false, waitingReason: "cannot listen on x: no tls.crt" }];
-  assertEquals(await bench.ready(), [503, "cannot listen on x: no tls.crt\n"]);
-  const status = statusSchema.parse(await (await bench.ask("/api/v1/status")).json());
+  assertEquals(await fixture.ready(), [503, dead]);
+  fixture.listen = [port, {
+    ...port,
+    alive: false,
+    waitingReason: "cannot listen on x: no tls.crt",
+  }];
+  assertEquals(await fixture.ready(), [503, "cannot listen on x: no tls.crt\n"]);
+  const status = statusSchema.parse(await (await fixture.request("/api/v1/status")).json());
   const { address } = port;
   assertEquals(status.listen, [
     { address, use: "peers", tls: false, alive: true },
@@ -113,21 +117,21 @@ Deno.test("admin service: is ready once a snapshot is published and a port is op
 });
 
 Deno.test("admin service: is ready without a port if `listen` is empty", async () => {
-  await using bench = new Bench();
-  await bench.office.open({ ...OPEN, listen: [] });
-  bench.publish();
-  assertEquals(await bench.ready(), [200, "ok\n"]);
+  await using fixture = new Fixture();
+  await fixture.service.open({ ...OPEN, listen: [] });
+  fixture.publish();
+  assertEquals(await fixture.ready(), [200, "ok\n"]);
 });
 
 Deno.test("admin service: serves status and metrics before the first snapshot", async () => {
-  await using bench = new Bench();
-  await bench.office.open(OPEN);
-  const status = statusSchema.parse(await (await bench.ask("/api/v1/status")).json());
+  await using fixture = new Fixture();
+  await fixture.service.open(OPEN);
+  const status = statusSchema.parse(await (await fixture.request("/api/v1/status")).json());
   assertEquals([status.instance, status.snapshot], [OPEN.instance, undefined]);
-  assertMatch(await (await bench.ask("/metrics")).text(), /^pinnace_snapshot_held 0$/m);
-  bench.publish();
+  assertMatch(await (await fixture.request("/metrics")).text(), /^pinnace_snapshot_held 0$/m);
+  fixture.publish();
   assertMatch(
-    await (await bench.ask("/metrics")).text(),
+    await (await fixture.request("/metrics")).text(),
     /^pinnace_resources\{kind="ServiceEntry"\} 1$/m,
   );
 });
@@ -135,18 +139,18 @@ Deno.test("admin service: serves status and metrics before the first snapshot", 
 Deno.test("admin service: confirming requires the token from the store", async () => {
   const folder = await Deno.makeTempDir();
   try {
-    await using bench = new Bench(storeIn(folder));
-    await bench.office.open(OPEN);
+    await using fixture = new Fixture(storeIn(folder));
+    await fixture.service.open(OPEN);
     const path = "/api/v1/snapshots/x/confirm";
-    const without = await bench.ask(path, { method: "POST" });
+    const without = await fixture.request(path, { method: "POST" });
     assertEquals(without.status, 401);
     await without.body?.cancel();
     const token = (await Deno.readTextFile(`${folder}/admin.token`)).trim();
     const headers = { authorization: `Bearer ${token}` };
-    const answer = await bench.ask(path, { method: "POST", headers });
+    const answer = await fixture.request(path, { method: "POST", headers });
     assertEquals(answer.status, 409);
     assertMatch((await answer.json()).error, /no snapshot is waiting/);
-    assertEquals(bench.warnings, []);
+    assertEquals(fixture.warnings, []);
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
@@ -156,14 +160,14 @@ Deno.test("admin service: warns about an unavailable token and still serves read
   const folder = await Deno.makeTempDir();
   try {
     await Deno.mkdir(`${folder}/admin.token`);
-    await using bench = new Bench(storeIn(folder));
-    await bench.office.open(OPEN);
-    assertEquals(bench.warnings.length, 1);
-    assertMatch(bench.warnings[0]!, /admin token is unavailable: .*admin\.token/);
-    const status = await bench.ask("/api/v1/status");
+    await using fixture = new Fixture(storeIn(folder));
+    await fixture.service.open(OPEN);
+    assertEquals(fixture.warnings.length, 1);
+    assertMatch(fixture.warnings[0]!, /admin token is unavailable: .*admin\.token/);
+    const status = await fixture.request("/api/v1/status");
     assertEquals(status.status, 200);
     await status.body?.cancel();
-    const action = await bench.ask("/api/v1/snapshots/x/confirm", { method: "POST" });
+    const action = await fixture.request("/api/v1/snapshots/x/confirm", { method: "POST" });
     assertEquals(action.status, 403);
     assertMatch((await action.json()).error, /admin\.token/);
   } finally {
@@ -172,23 +176,26 @@ Deno.test("admin service: warns about an unavailable token and still serves read
 });
 
 Deno.test("admin service: rejects actions with a reason if the store is not on disk", async () => {
-  await using bench = new Bench();
-  await bench.office.open(OPEN);
-  const action = await bench.ask("/api/v1/snapshots/x/confirm", { method: "POST" });
+  await using fixture = new Fixture();
+  await fixture.service.open(OPEN);
+  const action = await fixture.request("/api/v1/snapshots/x/confirm", { method: "POST" });
   assertEquals(action.status, 403);
   assertMatch((await action.json()).error, /the store is not on disk/);
 });
 
 Deno.test("admin service: moves to a new address, and names the setting if it is in use", async () => {
-  await using bench = new Bench();
-  await bench.office.open(OPEN);
-  const first = bench.office.address!;
-  await bench.office.open({ ...OPEN, admin: "localhost:0" });
-  assert(bench.office.address !== first);
+  await using fixture = new Fixture();
+  await fixture.service.open(OPEN);
+  const first = fixture.service.address!;
+  await fixture.service.open({ ...OPEN, admin: "localhost:0" });
+  assert(fixture.service.address !== first);
   await assertRejects(() => fetch(`http://${first}/healthz`));
   using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const admin = `127.0.0.1:${taken.addr.port}`;
-  const error = await assertRejects(() => bench.office.open({ ...OPEN, admin }), AdminListenError);
+  const error = await assertRejects(
+    () => fixture.service.open({ ...OPEN, admin }),
+    AdminListenError,
+  );
   assertMatch(
     error.message,
     new RegExp(`${admin}: the port is already in use; change .admin. in the`),

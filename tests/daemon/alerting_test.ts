@@ -5,10 +5,10 @@ import { SETTINGS } from "../snapshot/snapshots.ts";
 
 Deno.test("alerting: does not log alerts that were already logged at their origin", async () => {
   const kinds: string[] = [];
-  const said = Promise.withResolvers<void>();
+  const logged = Promise.withResolvers<void>();
   const sink = (line: string) => {
     kinds.push(JSON.parse(line).kind);
-    said.resolve();
+    logged.resolve();
   };
   await using alerting = new Alerting({
     log: new Log({ level: "debug", format: "json", sink }),
@@ -17,6 +17,6 @@ Deno.test("alerting: does not log alerts that were already logged at their origi
       (["refused", "held", "pinned"] as const).map((kind) => ({ kind, since: 0, message: "" })),
   });
   alerting.configure(SETTINGS);
-  await said.promise;
+  await logged.promise;
   assertEquals(kinds, ["pinned"]);
 });

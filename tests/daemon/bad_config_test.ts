@@ -57,11 +57,11 @@ const BROKEN: Readonly<Record<string, readonly [text: string, ...said: string[]]
 Deno.test("bad configuration: reports each broken file with line, column and cause", async () => {
   const texts = Object.entries(BROKEN).map(([name, [text]]) => [name, text]);
   await using dir = await folder(Object.fromEntries(texts));
-  await Deno.truncate(await made(`${dir.path}/huge.yaml`), 50 * 1024 * 1024);
+  await Deno.truncate(await createEmptyFile(`${dir.path}/huge.yaml`), 50 * 1024 * 1024);
   const { code, stdout, stderr } = await pinnace("--config", dir.path, "--store", `${dir.path}/s`);
   assertEquals([code, stdout], [1, ""]);
-  for (const [name, [, ...said]] of Object.entries(BROKEN)) {
-    for (const text of said) {
+  for (const [name, [, ...expected]] of Object.entries(BROKEN)) {
+    for (const text of expected) {
       const lines = stderr.split("\n").filter((line) => line.includes(`${dir.path}/${name}:`));
       assert(lines.some((line) => line.includes(text)), `${name}: ${text} not found in\n${stderr}`);
     }
@@ -79,7 +79,7 @@ Deno.test("bad configuration: explains which files an empty folder needs", async
   assertMatch(stderr, /folder \S+ contains no configuration files; add a \*\.yaml, .* file/);
 });
 
-async function made(path: string): Promise<string> {
+async function createEmptyFile(path: string): Promise<string> {
   await Deno.writeTextFile(path, "");
   return path;
 }

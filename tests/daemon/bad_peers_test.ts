@@ -8,7 +8,7 @@ import {
 } from "../../lib/wire/messages.ts";
 import type { PushStream } from "../../lib/net/grpc/push_stream.ts";
 import { until } from "../interop/lib/wait.ts";
-import { openStream, Peer, send, SPEECHES } from "./peer.ts";
+import { openStream, Peer, PEER_PROTOCOLS, send } from "./peer.ts";
 import { quickLaunch, Running } from "./running.ts";
 
 const SERVICES = "services:\n  - name: orders\n    ports: [443/GRPC]\n    endpoints: [192.0.2.1]\n";
@@ -18,7 +18,7 @@ async function endOf(address: string, path: string, bytes: Uint8Array): Promise<
   const stream = await openStream(address, path);
   stream.onRequest(() => {});
   send(stream, bytes);
-  return await over(stream);
+  return await endReason(stream);
 }
 
 /** Rejects if the promise does not settle within `ms` milliseconds. */
@@ -34,7 +34,7 @@ async function deadline<T>(promise: Promise<T>, ms: number): Promise<T> {
   }
 }
 
-function over(stream: PushStream): Promise<string> {
+function endReason(stream: PushStream): Promise<string> {
   return until("the stream ends", () => stream.signal.aborted && (stream.failure ?? "no reason"), {
     deadline: 20_000,
   });
@@ -43,9 +43,9 @@ function over(stream: PushStream): Promise<string> {
 Deno.test("bad peers: each gets an error, and a well-behaved peer is unaffected", async (t) => {
   await using pinnace = await Running.start(await quickLaunch(), SERVICES);
   const { address } = pinnace;
-  const { sotw, delta, mcp } = SPEECHES;
-  using honest = await Peer.open(address, sotw);
-  await honest.holds({ "default/orders": ["192.0.2.1"] });
+  const { sotw, delta, mcp } = PEER_PROTOCOLS;
+  using goodPeer = await Peer.open(address, sotw);
+  await goodPeer.holds({ "default/orders": ["192.0.2.1"] });
 
   await t.step("a 100 MB request", async () => {
     const why = await endOf(address, sotw.path, new Uint8Array(100_000_000));
@@ -104,15 +104,15 @@ Deno.test("bad peers: each gets an error, and a well-behaved peer is unaffected"
   });
 
   await pinnace.write(SERVICES.replace("192.0.2.1", "192.0.2.2"));
-  await honest.holds({ "default/orders": ["192.0.2.2"] });
-  assertEquals(honest.over, undefined);
+  await goodPeer.holds({ "default/orders": ["192.0.2.2"] });
+  assertEquals(goodPeer.endReason, undefined);
   assertEquals(pinnace.process.ended, undefined);
 
   await t.step(
     "with mcp.unknownCollection: error, an unknown collection ends the stream",
     async () => {
       await pinnace.write(`mcp: { unknownCollection: error }\n${SERVICES}`);
-      await honest.holds({ "default/orders": ["192.0.2.1"] });
+      await goodPeer.holds({ "default/orders": ["192.0.2.1"] });
       const bytes = requestResourcesCodec.encode({ collection: "nope" });
       assertMatch(
         await endOf(address, mcp.path, bytes),

@@ -1,11 +1,11 @@
 /** Tests problems in the daemon's environment: its store, ports, sinks and configuration edits. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { pinnace as command, spawnPinnace } from "../cli/command.ts";
-import { Peer, SPEECHES } from "./peer.ts";
+import { Peer, PEER_PROTOCOLS } from "./peer.ts";
 import { quickLaunch, Running } from "./running.ts";
 
 /** The fields of status entries that these tests read. The schema is tested separately. */
-interface Shown {
+interface StatusEntry {
   readonly rule?: string;
   readonly kind?: string;
   readonly name?: string;
@@ -23,12 +23,12 @@ function services(count: number): string {
 Deno.test("bad state: a mass deletion needs confirmation, and the store has one owner", async (t) => {
   const launch = await quickLaunch();
   await using pinnace = await Running.start(launch, services(30));
-  using peer = await Peer.open(pinnace.address, SPEECHES.delta);
+  using peer = await Peer.open(pinnace.address, PEER_PROTOCOLS.delta);
   await pinnace.process.expect("the peer has 30 resources", () => peer.held.size === 30);
-  const where = ["--config", pinnace.config, "--store", pinnace.store];
+  const flags = ["--config", pinnace.config, "--store", pinnace.store];
 
   await t.step("a second process reports which process has the store", async () => {
-    const { code, stderr } = await spawnPinnace(...where);
+    const { code, stderr } = await spawnPinnace(...flags);
     assertEquals(code, 1);
     assertStringIncludes(stderr, `in use by process ${pinnace.process.pid} `);
   });
@@ -53,7 +53,7 @@ Deno.test("bad state: a mass deletion needs confirmation, and the store has one 
   await pinnace.logged(/update needs confirmation: it deletes too many resources/);
   const { held, alerts } = await pinnace.status();
   assertEquals([held.removes, held.of, peer.held.size], [20, 30, 30]);
-  assert(alerts.some(({ kind }: Shown) => kind === "held"), JSON.stringify(alerts));
+  assert(alerts.some(({ kind }: StatusEntry) => kind === "held"), JSON.stringify(alerts));
 
   await t.step("a held snapshot stays unpublished after a restart", async () => {
     assertEquals((await pinnace.end("SIGTERM")).code, 0);
@@ -64,15 +64,15 @@ Deno.test("bad state: a mass deletion needs confirmation, and the store has one 
   });
 
   await t.step("only the correct ID confirms the held snapshot", async () => {
-    using late = await Peer.open(pinnace.address, SPEECHES.delta);
+    using late = await Peer.open(pinnace.address, PEER_PROTOCOLS.delta);
     await pinnace.process.expect("the peer has 30 resources", () => late.held.size === 30);
-    const list = await command("snapshots", "list", ...where);
+    const list = await command("snapshots", "list", ...flags);
     assertStringIncludes(list.stdout, `${held.id}  needs confirmation`);
-    const wrong = await command("snapshots", "confirm", "0123456789abcdef", ...where);
+    const wrong = await command("snapshots", "confirm", "0123456789abcdef", ...flags);
     assertEquals(wrong.code, 1);
     assertStringIncludes(wrong.stderr, held.id);
     assertEquals(late.held.size, 30);
-    const right = await command("snapshots", "confirm", held.id, ...where);
+    const right = await command("snapshots", "confirm", held.id, ...flags);
     assertEquals([right.code, right.stderr], [0, ""]);
     await pinnace.process.expect("the peer has 10 resources", () => late.held.size === 10);
   });
@@ -84,15 +84,15 @@ Deno.test("bad state: keeps serving despite store, sink and restart warnings", a
   const sinks = 'sinks: [{ name: lost, address: "no-such-host.invalid:9901" }]\n';
   await pinnace.write(sinks + services(1));
   await pinnace.run();
-  using peer = await Peer.open(pinnace.address, SPEECHES.sotw);
+  using peer = await Peer.open(pinnace.address, PEER_PROTOCOLS.sotw);
   await peer.holds({ "default/service-0": ["192.0.2.1"] });
 
   await t.step("an unwritable store is reported, and snapshots are kept in memory", async () => {
     await pinnace.logged(/cannot write to the store: .*kept in memory only/);
     const { store, findings, alerts } = await pinnace.status();
     assertEquals(store.durable, false);
-    assert(findings.some(({ rule }: Shown) => rule === "store/unwritable"));
-    assert(alerts.some(({ kind }: Shown) => kind === "notDurable"), JSON.stringify(alerts));
+    assert(findings.some(({ rule }: StatusEntry) => rule === "store/unwritable"));
+    assert(alerts.some(({ kind }: StatusEntry) => kind === "notDurable"), JSON.stringify(alerts));
     const { code, stderr } = await command(
       ...["snapshots", "confirm", "0", "--config", pinnace.config, "--store", pinnace.store],
     );
@@ -106,7 +106,7 @@ Deno.test("bad state: keeps serving despite store, sink and restart warnings", a
   await t.step("an unresolvable sink is reported in the log and the status", async () => {
     await pinnace.logged(/cannot resolve the sink's host.*"sink":"lost"/);
     const { sinks } = await pinnace.status();
-    assertEquals(sinks.map(({ name }: Shown) => name), ["lost"]);
+    assertEquals(sinks.map(({ name }: StatusEntry) => name), ["lost"]);
     assertMatch(sinks[0].unresolved, /no-such-host\.invalid/);
   });
 

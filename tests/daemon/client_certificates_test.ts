@@ -16,10 +16,10 @@ const authority = await Authority.create("test");
 globalThis.addEventListener("unload", () => void authority[Symbol.asyncDispose]());
 
 const NAME = "spiffe://example.org/edge";
-const OURS = { names: `URI:${NAME}` };
+const CLIENT_CERT = { names: `URI:${NAME}` };
 
 /** A fake clock for sleeps whose `now` is the real time plus `ahead` milliseconds. */
-class Calendar extends FakeClock {
+class OffsetClock extends FakeClock {
   ahead = 0;
 
   override now(): number {
@@ -64,15 +64,15 @@ Deno.test("client certificates: lists the sinks and pulls that may present one",
 
 Deno.test("client certificates: reads the files once a minute", async () => {
   await using files = await TempFolder.create();
-  await files.writeTls({ ...await authority.issue(OURS), ca: authority.cert });
-  const clock = new Calendar();
+  await files.writeTls({ ...await authority.issue(CLIENT_CERT), ca: authority.cert });
+  const clock = new OffsetClock();
   using certificates = new ClientCertificates(clock);
   certificates.configure([{ use: "sink mesh-a", files: folder(files.path).files }]);
   await until("the first read", () => clock.sleeping === 1);
   const first = certificates.list()[0]!;
   assertEquals([first.use, first.subject, first.problem], ["sink mesh-a", NAME, undefined]);
 
-  await files.writeTls(await authority.issue({ ...OURS, to: stamp(90 * DAY) }));
+  await files.writeTls(await authority.issue({ ...CLIENT_CERT, to: stamp(90 * DAY) }));
   await clock.advance(59_000);
   assertEquals(certificates.list(), [first]);
   await clock.advance(1000);
@@ -82,7 +82,7 @@ Deno.test("client certificates: reads the files once a minute", async () => {
 
 Deno.test("client certificates: reports unreadable files and keeps the last subject", async () => {
   await using files = await TempFolder.create();
-  const clock = new Calendar();
+  const clock = new OffsetClock();
   using certificates = new ClientCertificates(clock);
   const uses = [
     { use: "sink gone", files: folder(files.at("nowhere")).files },
@@ -93,13 +93,13 @@ Deno.test("client certificates: reports unreadable files and keeps the last subj
   const gone = { use: "sink gone", problem: `${files.at("nowhere")} does not exist` };
   assertEquals(certificates.list(), [gone]); // the other folder exists but has no certificate
 
-  const { cert, key } = await authority.issue(OURS);
+  const { cert, key } = await authority.issue(CLIENT_CERT);
   await files.writeTls({ cert, key });
   await clock.advance(60_000);
   await until("the second read", () => clock.sleeping === 1);
   assertEquals(certificates.list().map(({ subject }) => subject), [undefined, NAME]);
 
-  await files.writeTls({ key: (await authority.issue(OURS)).key });
+  await files.writeTls({ key: (await authority.issue(CLIENT_CERT)).key });
   await clock.advance(60_000);
   await until("the third read", () => clock.sleeping === 1);
   const broken = certificates.list()[1]!;
@@ -112,8 +112,8 @@ Deno.test("client certificates: reports unreadable files and keeps the last subj
 
 Deno.test("client certificates: reports an expired certificate with its expiry time", async () => {
   await using files = await TempFolder.create();
-  await files.writeTls(await authority.issue(OURS));
-  const clock = new Calendar();
+  await files.writeTls(await authority.issue(CLIENT_CERT));
+  const clock = new OffsetClock();
   using certificates = new ClientCertificates(clock);
   certificates.configure([{ use: "sink mesh-a", files: folder(files.path).files }]);
   await until("the first read", () => clock.sleeping === 1);
@@ -125,7 +125,7 @@ Deno.test("client certificates: reports an expired certificate with its expiry t
 
 Deno.test("client certificates: the status shows them and the use of each port", async () => {
   await using files = await TempFolder.create();
-  await files.writeTls({ ...await authority.issue(OURS), ca: authority.cert });
+  await files.writeTls({ ...await authority.issue(CLIENT_CERT), ca: authority.cert });
   await using running = await Running.start(
     await sourceLaunch(),
     [

@@ -7,7 +7,7 @@ import { Running, sourceLaunch } from "./running.ts";
 import { DEADLINE } from "../interop/lib/wait.ts";
 
 /** A loopback address that Pinnace treats as non-loopback, like any name other than localhost. */
-const ELSEWHERE = "127.1";
+const NON_LOOPBACK = "127.1";
 
 const SERVICE = "services:\n  - name: orders\n    ports: [443/GRPC]\n    endpoints: [192.0.2.1]\n";
 
@@ -31,9 +31,9 @@ Deno.test("exposed ports: warns about plaintext and unauthenticated sources at e
     ...await authority.issue({ names: "DNS:hub.example" }),
     ca: authority.cert,
   });
-  const [open, quiet, ...sources] = freePorts(4).map((port) => `${ELSEWHERE}:${port}`);
+  const [open, quiet, ...sources] = freePorts(4).map((port) => `${NON_LOOPBACK}:${port}`);
   const plain = `listen: [{ address: "${open}", insecure: true }, "${
-    quiet!.replace(ELSEWHERE, "localhost")
+    quiet!.replace(NON_LOOPBACK, "localhost")
   }"]`;
   await using running = await Running.prepare(await sourceLaunch());
 
@@ -81,7 +81,7 @@ Deno.test("exposed ports: a changed variable cannot expose a stored plaintext po
     command,
     args: [...args, "--config", running.config, "--store", running.store],
     cwd,
-    env: { HOST: ELSEWHERE },
+    env: { HOST: NON_LOOPBACK },
   });
   assertEquals((await moved.end(DEADLINE)).code, 1);
   assertMatch(

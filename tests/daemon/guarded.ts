@@ -20,10 +20,10 @@ export const tokenOf = (name: string): string => `${CANARY}-${name}`;
 /** The trusted JWT issuer. */
 export const issuer = new Issuer();
 
-const HOLDERS = ["all", "shop", "rules", "unlisted"];
+const TOKEN_NAMES = ["all", "shop", "rules", "unlisted"];
 
 const BEARERS = {
-  tokens: Object.fromEntries(HOLDERS.map((name) => [name, `${name}.token`])),
+  tokens: Object.fromEntries(TOKEN_NAMES.map((name) => [name, `${name}.token`])),
   jwt: { ...TRUST, jwks: "jwks" },
 };
 
@@ -41,7 +41,7 @@ const service = (namespace: string, name: string) => ({
 });
 
 /** The responses and final status of one gRPC call. */
-export class Asked {
+export class CallResult {
   text = "";
   answers = 0;
   status: grpc.StatusObject | undefined;
@@ -55,13 +55,13 @@ export interface Rules {
 }
 
 /** The process and its clients. Disposing it ends all calls and the process. */
-export class Guarded implements AsyncDisposable {
+export class SecuredDaemon implements AsyncDisposable {
   readonly pinnace: Pinnace;
   readonly receive: number;
   /** The admin URL, as `https://host:port`. */
   readonly admin: string;
   /** Every call made so far. */
-  readonly asked: Asked[] = [];
+  readonly asked: CallResult[] = [];
   readonly #client: grpc.Client;
 
   private constructor(pinnace: Pinnace) {
@@ -76,8 +76,8 @@ export class Guarded implements AsyncDisposable {
   }
 
   /** Writes the files without starting the process. */
-  static async prepare(): Promise<Guarded> {
-    const guarded = new Guarded(
+  static async prepare(): Promise<SecuredDaemon> {
+    const daemon = new SecuredDaemon(
       await Pinnace.prepare({ services: [] }, { env: { SECRET: CANARY } }),
     );
     const files = {
@@ -86,10 +86,10 @@ export class Guarded implements AsyncDisposable {
       "ca.crt": mutual.ca,
       jwks: jwks(issuer),
     };
-    for (const [name, text] of Object.entries(files)) await guarded.file(name, text);
-    for (const name of HOLDERS) await guarded.file(`${name}.token`, tokenOf(name));
-    await guarded.write();
-    return guarded;
+    for (const [name, text] of Object.entries(files)) await daemon.file(name, text);
+    for (const name of TOKEN_NAMES) await daemon.file(`${name}.token`, tokenOf(name));
+    await daemon.write();
+    return daemon;
   }
 
   /** Starts the process and waits until it has read its files. */
@@ -123,7 +123,7 @@ export class Guarded implements AsyncDisposable {
   }
 
   /** Sends one request to a gRPC method. Streaming calls stay open. */
-  ask(path: string, request: Uint8Array, token?: string): Asked {
+  call(path: string, request: Uint8Array, token?: string): CallResult {
     const { requestSerialize, responseDeserialize } = rawMethod(path, true);
     const metadata = writeMetadata(token === undefined ? {} : { authorization: `Bearer ${token}` });
     const call = this.#client.makeBidiStreamRequest(
@@ -132,7 +132,7 @@ export class Guarded implements AsyncDisposable {
       responseDeserialize,
       metadata,
     );
-    const asked = new Asked();
+    const asked = new CallResult();
     call.on("data", (bytes: Uint8Array) => {
       asked.answers++;
       asked.text += new TextDecoder().decode(bytes);

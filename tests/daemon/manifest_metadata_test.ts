@@ -56,7 +56,7 @@ Deno.test("revisions: each is analysed separately, without duplicate findings", 
     ].join(""),
   });
   conf.load();
-  assertEquals(conf.said().map((line) => line.replace(/:\d+: .* \[/, " [")).sort(), [
+  assertEquals(conf.findings().map((line) => line.replace(/:\d+: .* \[/, " [")).sort(), [
     "istio/a.yaml:3 [pinnace/unknown-subset]",
     "istio/a.yaml:5 [pinnace/unknown-host]",
   ]);

@@ -6,7 +6,7 @@ import { buildChain, materialOf } from "../net/tls/chain_builder.ts";
 import { CHAINS } from "../net/tls/chain_cases.ts";
 import { HttpPeer, relay } from "../net/http_peer.ts";
 import { TestProxy } from "../net/dial/proxies.ts";
-import { authority, server, stranger } from "../net/tls/tls_bench.ts";
+import { authority, otherAuthority, server } from "../net/tls/tls_bench.ts";
 import { Running, sourceLaunch } from "./running.ts";
 import { fullTest } from "../scale.ts";
 
@@ -67,7 +67,7 @@ for (
     for (const output of outputs) assertMatch(output, isValid ? REACHED : /server's certificate/);
     if (!isValid) return assertEquals(peer.received, "");
     assertMatch(await run(status), /this system does not trust/);
-    const other = await folder.write("other.crt", stranger.cert);
+    const other = await folder.write("other.crt", otherAuthority.cert);
     assertMatch(await run([...status, "--ca", other]), /not in ca/);
     assertMatch(await run([...status, "--ca", other], { DENO_CERT: ca }), REACHED);
     const missing = { SSL_CERT_FILE: folder.at("missing.crt") };

@@ -25,7 +25,7 @@ const TYPE_URL = "networking.istio.io/v1/ServiceEntry";
 /** A peer's endpoint addresses by `namespace/name`. */
 export type Held = Map<string, string[]>;
 
-interface Speech {
+interface PeerProtocol {
   readonly path: string;
   request(nonce: string, version: string): Uint8Array;
   take(bytes: Uint8Array, held: Held): { nonce: string; version: string };
@@ -38,7 +38,7 @@ function put(held: Held, bytes: Uint8Array): void {
 }
 
 /** The protocols that a test peer can use. */
-export const SPEECHES: Readonly<Record<"sotw" | "delta" | "mcp", Speech>> = {
+export const PEER_PROTOCOLS: Readonly<Record<"sotw" | "delta" | "mcp", PeerProtocol>> = {
   sotw: {
     path: `${ADS}/StreamAggregatedResources`,
     request: (responseNonce, versionInfo) =>
@@ -92,22 +92,22 @@ export class Peer implements Disposable {
   readonly held: Held = new Map();
   readonly #stream: PushStream;
 
-  private constructor(stream: PushStream, speech: Speech) {
+  private constructor(stream: PushStream, protocol: PeerProtocol) {
     this.#stream = stream;
     stream.onRequest((bytes) => {
-      const { nonce, version } = speech.take(bytes, this.held);
-      send(stream, speech.request(nonce, version));
+      const { nonce, version } = protocol.take(bytes, this.held);
+      send(stream, protocol.request(nonce, version));
     });
-    send(stream, speech.request("", ""));
+    send(stream, protocol.request("", ""));
   }
 
   /** Opens a stream to `host:port` and subscribes to all ServiceEntries. */
-  static async open(address: string, speech: Speech): Promise<Peer> {
-    return new Peer(await openStream(address, speech.path), speech);
+  static async open(address: string, protocol: PeerProtocol): Promise<Peer> {
+    return new Peer(await openStream(address, protocol.path), protocol);
   }
 
   /** The reason that the stream ended, or `undefined` while it is open. */
-  get over(): string | undefined {
+  get endReason(): string | undefined {
     return this.#stream.signal.aborted ? this.#stream.failure ?? "closed by the peer" : undefined;
   }
 

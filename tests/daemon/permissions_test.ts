@@ -53,10 +53,10 @@ fullTest("permissions: each one is required", async (t) => {
   };
   const allowed = PERMISSIONS.filter((flag) => flag.startsWith("--allow-"));
   assertEquals(Object.keys(without).sort(), [...allowed].sort());
-  for (const [flag, says] of Object.entries(without)) {
+  for (const [flag, expected] of Object.entries(without)) {
     await t.step(`without ${flag}`, async () => {
       await using started = await start(() => PERMISSIONS.filter((one) => one !== flag));
-      assertMatch(await settled(started.process), says);
+      assertMatch(await settled(started.process), expected);
     });
   }
 });

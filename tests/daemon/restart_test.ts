@@ -6,7 +6,7 @@ import { storedFiles } from "../../lib/store/stored_file.ts";
 import { services } from "../config/testdata/load_case.ts";
 import { freePort } from "../interop/lib/ports.ts";
 import { until } from "../interop/lib/wait.ts";
-import { Peer, SPEECHES } from "./peer.ts";
+import { Peer, PEER_PROTOCOLS } from "./peer.ts";
 import { quickLaunch, Running, sourceLaunch } from "./running.ts";
 
 const launch = await quickLaunch();
@@ -14,7 +14,7 @@ const launch = await quickLaunch();
 const many = (count: number) => services(...Array.from({ length: count }, (_, i) => `s${i}`));
 
 /** Waits for this number of published resources and these kinds of alerts. */
-function reaches(edge: Running, resources: number, alerts: string[]) {
+function waitForState(edge: Running, resources: number, alerts: string[]) {
   return until("the expected state", async () => {
     const listed = (await edge.get("/api/v1/resources")).text.trim().split("\n").length - 2;
     const kinds = (await edge.status()).alerts.map(({ kind }: { kind: string }) => kind);
@@ -59,14 +59,14 @@ Deno.test("restart: a removed sink is not dialled and a removed port is not open
 Deno.test("restart: keeps a hold from accumulated removals and the default instance name", async () => {
   await using edge = await Running.start(launch, many(40));
   await edge.write(many(28));
-  await reaches(edge, 28, []);
+  await waitForState(edge, 28, []);
   await edge.write(many(19));
-  await reaches(edge, 28, ["held"]);
+  await waitForState(edge, 28, ["held"]);
   await edge.end("SIGTERM");
   const id = JSON.stringify({ ...await readConfigRecord(edge.store, disk), instance: "old-host" });
   await new ConfigRecordStore(edge.store, disk, async () => {}).save({ id }, new AbortController());
   await edge.run();
-  await reaches(edge, 28, ["held"]);
+  await waitForState(edge, 28, ["held"]);
   await until(
     "the stored instance name",
     async () => (await edge.status()).instance === "old-host",
@@ -78,23 +78,23 @@ Deno.test("restart: holds an emptied folder of any size until its files are back
   await edge.end("SIGTERM");
   await Deno.remove(`${edge.folder}/s/a.yaml`);
   await edge.run();
-  await reaches(edge, 3, ["held"]);
+  await waitForState(edge, 3, ["held"]);
   put(edge, "a.yaml", many(3));
-  await reaches(edge, 4, []);
+  await waitForState(edge, 4, []);
 });
 
 Deno.test("restart: keeps withholding if a broken file has no stored copy", async () => {
   const files = { "a.yaml": services("a"), "b.yaml": "services: [" };
   await using edge = await withFolder(files, "", await sourceLaunch());
-  await reaches(edge, 1, ["configIncomplete"]);
+  await waitForState(edge, 1, ["configIncomplete"]);
   await edge.end("SIGKILL");
   await edge.run();
-  await reaches(edge, 1, ["configIncomplete"]);
+  await waitForState(edge, 1, ["configIncomplete"]);
   assertStringIncludes(JSON.stringify((await edge.status()).withheld), "s/b.yaml");
-  using peer = await Peer.open(edge.address, SPEECHES.sotw);
+  using peer = await Peer.open(edge.address, PEER_PROTOCOLS.sotw);
   put(edge, "b.yaml", services("b"));
   await peer.holds({ "default/a": ["10.0.0.1"], "default/b": ["10.0.0.1"] });
-  await reaches(edge, 2, []);
+  await waitForState(edge, 2, []);
 });
 
 const OUTDATING: Record<string, (store: string) => void> = {
@@ -118,10 +118,10 @@ for (const [name, outdate] of Object.entries(OUTDATING)) {
     outdate(edge.store);
     put(edge, "a.yaml", "services: [");
     await edge.run();
-    await reaches(edge, 1, ["configIncomplete"]);
+    await waitForState(edge, 1, ["configIncomplete"]);
     assertEquals((await edge.status()).sinks, []);
     put(edge, "a.yaml", services("a", "b"));
-    await reaches(edge, 2, []);
+    await waitForState(edge, 2, []);
     await until("the sink is dialled", async () => (await edge.status()).sinks.length === 1);
   });
 }

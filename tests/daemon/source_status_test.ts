@@ -65,16 +65,16 @@ Deno.test("source status: matches streams, pulls and held updates to their sourc
 
 Deno.test("source status: reads each stream a constant number of times", () => {
   const names = Array.from({ length: 300 }, (_, i) => `edge-${i}`);
-  let looked = 0;
+  let reads = 0;
   const streams = names.map((name) => ({
     ...stream(name),
     get source() {
-      looked++;
+      reads++;
       return name;
     },
   }));
   sourceStatuses({ known: names.map((name) => known(name)), streams, pulls: [], held: [] });
-  assert(looked <= 3 * names.length, `read ${looked} times`);
+  assert(reads <= 3 * names.length, `read ${reads} times`);
 });
 
 Deno.test("source status: lists the collections not requested from a connected source", () => {

@@ -7,7 +7,7 @@ import { freePorts } from "../interop/lib/ports.ts";
 import { until } from "../interop/lib/wait.ts";
 import { Caller } from "../server/serving.ts";
 import { pinnace } from "../cli/command.ts";
-import { type Held, Peer, SPEECHES } from "./peer.ts";
+import { type Held, Peer, PEER_PROTOCOLS } from "./peer.ts";
 import { quickLaunch, Running, sourceLaunch } from "./running.ts";
 
 const launch = await quickLaunch();
@@ -46,7 +46,7 @@ ${services("own")}`,
   await receiver.run();
 
   await using caller = new Caller(Number(receiver.address.split(":")[1]));
-  const streams = Object.values(SPEECHES).map((speech) => ({
+  const streams = Object.values(PEER_PROTOCOLS).map((speech) => ({
     speech,
     call: caller.call(speech.path).send(speech.request("", "")),
   }));
@@ -73,7 +73,7 @@ ${services("own")}`,
   assertEquals((await fetch.ended()).code, 0);
   assertStringIncludes(new TextDecoder().decode(fetch.received[0]), "b.default.svc");
   const all = { "default/a": ["10.0.0.1"], "default/b": ["10.0.0.1"], "default/own": ["10.0.0.1"] };
-  using above = await Peer.open(upper.address, SPEECHES.sotw);
+  using above = await Peer.open(upper.address, PEER_PROTOCOLS.sotw);
   await above.holds(all);
 
   // The snapshot alone is enough state once warm-up has finished.
@@ -81,7 +81,7 @@ ${services("own")}`,
   await receiver.end("SIGTERM");
   await Deno.remove(`${receiver.store}/received`, { recursive: true });
   await receiver.run();
-  using peer = await Peer.open(receiver.address, SPEECHES.sotw);
+  using peer = await Peer.open(receiver.address, PEER_PROTOCOLS.sotw);
   await peer.holds(all);
 });
 

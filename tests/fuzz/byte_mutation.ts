@@ -93,7 +93,7 @@ export function damaged(
 }
 
 /** Yields the bytes with a part removed: halves, then quarters, down to single bytes. */
-export function* shorter(bytes: Uint8Array): Iterable<Uint8Array> {
+export function* shrinkBytes(bytes: Uint8Array): Iterable<Uint8Array> {
   for (let size = bytes.length; size >= 1; size = Math.floor(size / 2)) {
     for (let at = 0; at < bytes.length; at += size) {
       yield concat(bytes.subarray(0, at), bytes.subarray(at + size));

@@ -6,16 +6,16 @@
  * @module
  */
 import { assert } from "@std/assert";
-import { shorter } from "./byte_mutation.ts";
+import { shrinkBytes } from "./byte_mutation.ts";
 import { fileOf } from "./config_sources.ts";
 import type { Changed, Trial } from "./config_trial.ts";
 import type { CaseFuzzer } from "./fuzzer.ts";
 
 /** The CPU time limit for a load, in milliseconds. */
-const MOST = 1000;
+const MAX_CPU_TIME = 1000;
 
 /** Milliseconds without a reply after which the worker counts as hung. */
-const PATIENCE = 120_000;
+const WORKER_TIMEOUT = 120_000;
 
 /**
  * Attempts for a slow load, because CPU time includes background compilation and garbage
@@ -33,7 +33,10 @@ async function ask(message: Changed | "end"): Promise<Reply> {
     type: "module",
   });
   const { promise, resolve } = Promise.withResolvers<Reply>();
-  const timer = setTimeout(() => resolve({ error: `no reply within ${PATIENCE} ms` }), PATIENCE);
+  const timer = setTimeout(
+    () => resolve({ error: `no reply within ${WORKER_TIMEOUT} ms` }),
+    WORKER_TIMEOUT,
+  );
   const ended = new AbortController();
   asked.addEventListener("message", ({ data }) => resolve(data), { signal: ended.signal });
   asked.addEventListener("error", (event) => {
@@ -64,14 +67,14 @@ export const configFuzzer: CaseFuzzer<Changed> = {
       const reply = await ask(one);
       if (reply.sort === undefined) throw new Error(reply.error);
       least = Math.min(least, reply.took);
-      if (least <= MOST) return reply.sort;
+      if (least <= MAX_CPU_TIME) return reply.sort;
     }
-    assert(least <= MOST, `the load took ${Math.round(least)} ms`);
+    assert(least <= MAX_CPU_TIME, `the load took ${Math.round(least)} ms`);
     return "slow";
   },
 
   *shrink({ hadService, bytes }) {
-    for (const less of shorter(bytes)) yield { hadService, bytes: less };
+    for (const less of shrinkBytes(bytes)) yield { hadService, bytes: less };
   },
 
   show({ hadService, bytes }) {

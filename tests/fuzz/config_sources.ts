@@ -64,7 +64,7 @@ export function fileOf(chance: Chance): Uint8Array {
     { length: chance.once(4) ? 1 + chance.below(4) : 1 },
     () => chance.once(2) ? trees.mutate(chance, chance.of(DOCUMENTS)) : object(chance),
   );
-  const text = documents.map((document) => written(chance, document)).join("---\n");
+  const text = documents.map((document) => serialize(chance, document)).join("---\n");
   return chance.once(5) ? mutatedText(chance, text) : new TextEncoder().encode(text);
 }
 
@@ -79,7 +79,7 @@ function object(chance: Chance): unknown {
   return chance.once(3) ? trees.mutate(chance, manifest) : manifest;
 }
 
-function written(chance: Chance, document: unknown): string {
+function serialize(chance: Chance, document: unknown): string {
   const plain = JSON.parse(
     JSON.stringify(
       document ?? null,

@@ -40,7 +40,7 @@ const NEIGHBOUR = `services:
 `;
 
 /** The maximum length of a finding's message, in characters. */
-const LONGEST = 5000;
+const MAX_MESSAGE_LENGTH = 5000;
 
 /** Runs trials one after another in the same directory. */
 export class ConfigTrial implements Disposable {
@@ -67,15 +67,15 @@ export class ConfigTrial implements Disposable {
     const result = reader.load();
     const located = reader.locate();
     const took = cpuTime() - start;
-    this.#judge(reader, result, located, changed);
+    this.#checkLoad(reader, result, located, changed);
     this.#folder.write(FILE, first);
     const after = reader.load({ full: true });
     assertEquals([after.ok, after.findings], [true, []], "the repaired file takes effect");
     assertEquals(after.changes, before.changes, "the original resources are restored");
-    return { sort: sortOf(result), took };
+    return { sort: categoryOf(result), took };
   }
 
-  #judge(
+  #checkLoad(
     reader: ConfigReader,
     result: LoadResult,
     located: readonly Finding[],
@@ -112,7 +112,7 @@ function namesOf(reader: ConfigReader): string[] {
   return reader.services.map(({ service }) => `${service.namespace}/${service.name}`).sort();
 }
 
-function sortOf({ findings, kept }: LoadResult): string {
+function categoryOf({ findings, kept }: LoadResult): string {
   if (kept.includes(FILE)) {
     const [first] = findings.filter(({ severity }) => severity === "error");
     return `rejected by ${first!.rule}`;
@@ -128,9 +128,9 @@ function checkFinding(finding: Finding, file: string, lines: readonly string[]):
   const { rule, message, hint, position } = finding;
   const shown = JSON.stringify(finding).slice(0, 1000);
   assert(/^(?:config|istio|pinnace|xds)\/[a-z0-9-]+$/.test(rule), `invalid rule in ${shown}`);
-  assert(message.length > 0 && message.length <= LONGEST, `invalid message in ${shown}`);
+  assert(message.length > 0 && message.length <= MAX_MESSAGE_LENGTH, `invalid message in ${shown}`);
   assert(
-    hint === undefined || (hint.length > 0 && hint.length <= LONGEST),
+    hint === undefined || (hint.length > 0 && hint.length <= MAX_MESSAGE_LENGTH),
     `invalid hint in ${shown}`,
   );
   if (position?.file !== file || position.line === undefined) return;

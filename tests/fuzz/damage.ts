@@ -5,11 +5,11 @@
  */
 import { assert } from "@std/assert";
 import type { Chance } from "../interop/validation/chance.ts";
-import { withSeal } from "../store/snapshot_files.ts";
+import { withChecksum } from "../store/snapshot_files.ts";
 import { DAMAGE_NAMES, damaged } from "./byte_mutation.ts";
 
 /** A store file before it is damaged. */
-export interface SoundFile<Content> {
+export interface IntactFile<Content> {
   readonly title: string;
   readonly bytes: Uint8Array;
   /** The contents that may legitimately be read from the file. */
@@ -18,7 +18,7 @@ export interface SoundFile<Content> {
 
 /** A store file and its damaged bytes. */
 export interface Damage<Content> {
-  readonly was: SoundFile<Content>;
+  readonly was: IntactFile<Content>;
   readonly how: string;
   readonly bytes: Uint8Array;
 }
@@ -29,7 +29,7 @@ const RESEALED = "checksum recomputed";
 /** Damages one of the files at random. */
 export function damageOf<Content>(
   chance: Chance,
-  files: readonly SoundFile<Content>[],
+  files: readonly IntactFile<Content>[],
 ): Damage<Content> {
   const was = chance.of(files);
   const other = chance.of(files).bytes;
@@ -38,7 +38,7 @@ export function damageOf<Content>(
   if (chance.once(8)) bytes = damaged(chance, chance.of(DAMAGE_NAMES), bytes, other);
   if (chance.once(12)) return { was, how: "format", bytes: otherFormat(chance, was.bytes) };
   if (!chance.once(10)) return { was, how, bytes };
-  return { was, how: RESEALED, bytes: withSeal(bytes.subarray(0, -32)) };
+  return { was, how: RESEALED, bytes: withChecksum(bytes.subarray(0, -32)) };
 }
 
 /** Changes the file's format version to a random digit. */
@@ -46,7 +46,7 @@ function otherFormat(chance: Chance, bytes: Uint8Array): Uint8Array {
   const changed = bytes.slice();
   const digit = changed.indexOf(" ".charCodeAt(0)) + 1;
   changed[digit] = "0".charCodeAt(0) + chance.below(10);
-  return chance.once(2) ? changed : withSeal(changed.subarray(0, -32));
+  return chance.once(2) ? changed : withChecksum(changed.subarray(0, -32));
 }
 
 /** Whether the file may have a valid checksum despite being modified. */
@@ -62,13 +62,13 @@ export function isUnchanged({ was, bytes }: Damage<unknown>): boolean {
 /** Returns the files that are byte-identical to the damaged one. */
 export function sameFiles<Content>(
   damage: Damage<Content>,
-  files: readonly SoundFile<Content>[],
-): SoundFile<Content>[] {
+  files: readonly IntactFile<Content>[],
+): IntactFile<Content>[] {
   return files.filter((was) => isUnchanged({ ...damage, was }));
 }
 
 /** Yields the case with part of the damage undone. */
-export function* lessDamage<Content>(damage: Damage<Content>): Iterable<Damage<Content>> {
+export function* shrinkDamage<Content>(damage: Damage<Content>): Iterable<Damage<Content>> {
   const { was, bytes } = damage;
   if (bytes.length !== was.bytes.length) return;
   const wrong = [...bytes.keys()].filter((at) => bytes[at] !== was.bytes[at]);

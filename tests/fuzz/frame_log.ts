@@ -47,7 +47,7 @@ export interface Log {
 
 /** Parses a connection. */
 export function logOf({ side, steps }: Connection): Log {
-  const { bytes, marks } = laidOut(steps);
+  const { bytes, marks } = flatten(steps);
   const preface = side === "server" ? PREFACE.length : 0;
   const hasPreface = bytes.length >= preface &&
     (preface === 0 || PREFACE.every((byte, at) => bytes[at] === byte));
@@ -58,7 +58,7 @@ export function logOf({ side, steps }: Connection): Log {
   return { side, bytes, marks, frames, hasPreface };
 }
 
-function laidOut(steps: readonly Step[]): Pick<Log, "bytes" | "marks"> {
+function flatten(steps: readonly Step[]): Pick<Log, "bytes" | "marks"> {
   const marks: Mark[] = [];
   let [at, now] = [0, 0];
   for (const step of steps) {
@@ -78,7 +78,7 @@ function* framesOf(bytes: Uint8Array, from: number, marks: readonly Mark[]): Ite
     const judged = start + 9;
     const header = headerAt(bytes, start);
     const { type, flags, length } = header;
-    const asked = askedBy(marks, judged);
+    const asked = sentBefore(marks, judged);
     let isAsked = false;
     for (
       const [kind, of] of [["pings", FrameType.ping], ["settings", FrameType.settings]] as const
@@ -106,7 +106,7 @@ function headerAt(bytes: Uint8Array, at: number) {
 /**
  * Returns the PINGs and SETTINGS sent, and the frame size allowed, before inbound offset `judged`.
  */
-function askedBy(marks: readonly Mark[], judged: number) {
+function sentBefore(marks: readonly Mark[], judged: number) {
   let [pings, settings, allowed] = [0, 0, 16_384];
   for (const { at, sent } of marks) {
     if (sent === undefined || at >= judged) continue;
@@ -128,7 +128,7 @@ function askedBy(marks: readonly Mark[], judged: number) {
  * Whether the frame must be dropped, because it is unsafe for the runtime (ADR 1) or of no use to
  * it.
  */
-export function isLeftOut({ type, flags, asked }: Frame): boolean {
+export function isDropped({ type, flags, asked }: Frame): boolean {
   if (type === FrameType.goaway || type === FrameType.pushPromise) return true;
   if (type === FrameType.ping || type === FrameType.settings) {
     return (flags & FrameFlag.ack) !== 0 && !asked;
@@ -142,7 +142,7 @@ export function mustEnd({ type, length, allowed }: Frame): boolean {
 }
 
 /** The expected output of a connection that no frame ends. */
-export interface Passing {
+export interface ExpectedOutput {
   readonly bytes: Uint8Array;
   /** For each frame, the number of bytes that pass before it. */
   readonly before: readonly number[];
@@ -152,14 +152,14 @@ export interface Passing {
  * Returns the expected output for the first `at` inbound bytes, assuming no frame ends the
  * connection.
  */
-export function passingOf(log: Log, at = log.bytes.length): Passing {
+export function expectedOutput(log: Log, at = log.bytes.length): ExpectedOutput {
   const pieces = log.hasPreface && log.side === "server" && at >= PREFACE.length ? [PREFACE] : [];
   const before: number[] = [];
   let length = pieces.length * PREFACE.length;
   for (const frame of log.frames) {
     if (frame.judged > at) break;
     before.push(length);
-    if (isLeftOut(frame)) continue;
+    if (isDropped(frame)) continue;
     const piece = log.bytes.subarray(frame.start, Math.min(frame.end, at));
     pieces.push(piece);
     length += piece.length;
@@ -182,7 +182,7 @@ export function isOrdinary({ frames, hasPreface, side }: Log): boolean {
   }
   return frames.every((frame) => {
     const { type, flags, stream, length, allowed } = frame;
-    if (isLeftOut(frame) || type > windowUpdate || length > allowed) return false;
+    if (isDropped(frame) || type > windowUpdate || length > allowed) return false;
     if (type === headers && (flags & FrameFlag.endHeaders) === 0) return false;
     if (type !== windowUpdate && ON_STREAMS.has(type) !== (stream !== 0)) return false;
     if (type === settings && (length % 6 !== 0 || ((flags & 1) !== 0 && length > 0))) return false;

@@ -44,7 +44,7 @@ const stream = (chance: Chance) => 1 + 2 * chance.below(4);
 const flag = (chance: Chance, value: number) => chance.once(3) ? value : 0;
 
 /** Valid frames. */
-const SOUND: readonly Make[] = [
+const VALID: readonly Make[] = [
   (chance) => headers(stream(chance), block(chance), FrameFlag.endHeaders | flag(chance, 1)),
   (chance) =>
     headers(stream(chance), block(chance), FrameFlag.endHeaders | flag(chance, 0x20 | 0x08)),
@@ -64,7 +64,7 @@ const SOUND: readonly Make[] = [
  * Frames that crash or hang the runtime's HTTP/2 stack, or must be dropped or rejected for another
  * reason.
  */
-const UNSOUND: readonly Make[] = [
+const INVALID: readonly Make[] = [
   (chance) => goaway(chance.below(9), chance.below(14), "x".repeat(chance.below(300))),
   (chance) => frame(FrameType.goaway, chance.below(2), chance.below(2), block(chance)),
   (chance) => pingAck(chance.below(9)),
@@ -77,7 +77,7 @@ const UNSOUND: readonly Make[] = [
 ];
 
 /** Frames with random headers, and bytes that are not frames. */
-const SENSELESS: readonly Make[] = [
+const GARBAGE: readonly Make[] = [
   (chance) => frame(chance.below(12), chance.below(256), chance.below(5), block(chance)),
   (chance) => frame(chance.below(256), chance.below(256), chance.below(2 ** 31), block(chance)),
   (chance) => frame(chance.below(10), 0, chance.below(3), new Uint8Array(16_380 + chance.below(9))),
@@ -119,7 +119,7 @@ function headerBlock(chance: Chance, parts: number): Uint8Array {
 }
 
 /** Generates a random connection. */
-export function connectionOf(chance: Chance): Connection {
+export function randomConnection(chance: Chance): Connection {
   const side = chance.of(["server", "client"] as const);
   const steps: Step[] = side === "client" ? [{ sent: concat(PREFACE, settings()) }] : [];
   steps.push({ comes: beginning(chance, side), after: 0 });
@@ -131,7 +131,7 @@ export function connectionOf(chance: Chance): Connection {
 }
 
 function beginning(chance: Chance, side: Side): Uint8Array {
-  if (chance.once(16)) return chance.of([...UNSOUND, ...SENSELESS])(chance);
+  if (chance.once(16)) return chance.of([...INVALID, ...GARBAGE])(chance);
   return side === "server" ? concat(PREFACE, settings()) : settings();
 }
 
@@ -143,9 +143,9 @@ function stepsOf(chance: Chance, rareness: number): Step[] {
       const one = chance.of(FLOODS)(chance);
       return [{ comes: concat(...new Array(50 + chance.below(1300)).fill(one)), after }];
     }
-    return [{ comes: chance.of(chance.once(4) ? SENSELESS : UNSOUND)(chance), after }];
+    return [{ comes: chance.of(chance.once(4) ? GARBAGE : INVALID)(chance), after }];
   }
-  return [{ comes: chance.of(SOUND)(chance), after }];
+  return [{ comes: chance.of(VALID)(chance), after }];
 }
 
 function damageOne(chance: Chance, steps: Step[]): void {

@@ -7,7 +7,7 @@
 import { parseArgs } from "node:util";
 import { configFuzzer } from "./config_fuzzer.ts";
 import { byCases, type Fuzzer, type Outcome } from "./fuzzer.ts";
-import { gateFuzzer } from "./gate_fuzzer.ts";
+import { http2FilterFuzzer } from "./gate_fuzzer.ts";
 import { patchFuzzer } from "./patch_fuzzer.ts";
 import { pushFuzzer } from "./push_fuzzer.ts";
 import { snapshotFuzzer } from "./snapshot_fuzzer.ts";
@@ -16,7 +16,7 @@ import { transcriptFuzzer } from "./transcript_fuzzer.ts";
 
 const FUZZERS: readonly Fuzzer[] = [
   byCases(configFuzzer),
-  byCases(gateFuzzer),
+  byCases(http2FilterFuzzer),
   transcriptFuzzer,
   byCases(snapshotFuzzer),
   byCases(patchFuzzer),
@@ -25,7 +25,7 @@ const FUZZERS: readonly Fuzzer[] = [
 ];
 
 /** The number of outcome categories printed per fuzzer, most frequent first. */
-const MOST_SORTS = 20;
+const MAX_CATEGORIES = 20;
 
 /** The progress reporting interval in milliseconds. */
 const PROGRESS = 60_000;
@@ -74,7 +74,7 @@ function numberOf(text: string | undefined): number | undefined {
   return Number(text);
 }
 
-function say(text: string): void {
+function print(text: string): void {
   // deno-lint-ignore no-console -- this script reports on standard output
   console.log(text);
 }
@@ -83,21 +83,21 @@ async function run(fuzzer: Fuzzer, options: Options): Promise<boolean> {
   const { seed, short, only } = options;
   const count = options.count ?? Math.ceil(fuzzer.count * (short ? SHORT : 1));
   const start = performance.now();
-  let told = start;
+  let printed = start;
   const outcome = await fuzzer.run({
     seed,
     count,
     ...(only === undefined ? {} : { only }),
     progress(cases) {
-      if (performance.now() < told + PROGRESS) return;
-      told = performance.now();
-      say(`${fuzzer.name}: ${cases} of ${count}`);
+      if (performance.now() < printed + PROGRESS) return;
+      printed = performance.now();
+      print(`${fuzzer.name}: ${cases} of ${count}`);
     },
   });
   const seconds = (performance.now() - start) / 1000;
-  for (const failure of outcome.failures) say(`\n${failure}\n`);
+  for (const failure of outcome.failures) print(`\n${failure}\n`);
   const verdict = outcome.failures.length > 0 ? "FAILED" : "ok";
-  say(
+  print(
     `${fuzzer.name}: ${verdict}, ${outcome.cases} cases in ${seconds.toFixed(1)} s: ${
       tallyOf(outcome)
     }`,
@@ -107,20 +107,20 @@ async function run(fuzzer: Fuzzer, options: Options): Promise<boolean> {
 
 function tallyOf({ tally }: Outcome): string {
   const sorted = Object.entries(tally).sort(([, a], [, b]) => b - a);
-  const told = sorted.slice(0, MOST_SORTS).map(([sort, count]) => `${count} ${sort}`);
-  const left = sorted.length - told.length;
-  return [...told, ...(left > 0 ? [`and ${left} more categories`] : [])].join(", ");
+  const printed = sorted.slice(0, MAX_CATEGORIES).map(([sort, count]) => `${count} ${sort}`);
+  const left = sorted.length - printed.length;
+  return [...printed, ...(left > 0 ? [`and ${left} more categories`] : [])].join(", ");
 }
 
 if (import.meta.main) {
   const options = readOptions(Deno.args);
-  say(`fuzz: seed ${options.seed}`);
+  print(`fuzz: seed ${options.seed}`);
   let [passed, failed] = [0, 0];
   for (const name of options.names) {
     const fuzzer = FUZZERS.find((one) => one.name === name)!;
     if (await run(fuzzer, options)) passed++;
     else failed++;
   }
-  say(`${passed} passed, ${failed} failed`);
+  print(`${passed} passed, ${failed} failed`);
   if (failed > 0) Deno.exitCode = 1;
 }

@@ -21,7 +21,7 @@ export interface Outcome {
   readonly cases: number;
   /** The number of cases per outcome category, which shows what the run covered. */
   readonly tally: Readonly<Record<string, number>>;
-  /** Reports of the failing cases, at most {@link MOST_FAILURES}. */
+  /** Reports of the failing cases, at most {@link MAX_FAILURES}. */
   readonly failures: readonly string[];
 }
 
@@ -49,11 +49,11 @@ export interface CaseFuzzer<Case> {
 }
 
 /** The number of failures that ends a run. */
-export const MOST_FAILURES = 3;
+export const MAX_FAILURES = 3;
 
 /** Limits on shrinking one case, in checks and in milliseconds. */
-const MOST_SHRINKS = 2000;
-const MOST_SHRINKING = 60_000;
+const MAX_SHRINK_STEPS = 2000;
+const MAX_SHRINK_TIME = 60_000;
 
 /** Returns the random generator for one case of a run. */
 export function chanceOf(seed: number, number: number): Chance {
@@ -70,12 +70,14 @@ export function byCases<Case>(fuzzer: CaseFuzzer<Case>): Fuzzer {
       const failures: string[] = [];
       const [from, to] = only === undefined ? [0, count] : [only, only + 1];
       let number = from;
-      for (; number < to && failures.length < MOST_FAILURES; number++) {
+      for (; number < to && failures.length < MAX_FAILURES; number++) {
         const one = fuzzer.make(chanceOf(seed, number));
         const checked = await checkOf(fuzzer, one);
         progress?.(number - from + 1);
         if (checked.ok) tally[checked.sort] = (tally[checked.sort] ?? 0) + 1;
-        else failures.push(await tell(fuzzer, { seed, number, one, error: checked.error }));
+        else {failures.push(
+            await formatFailure(fuzzer, { seed, number, one, error: checked.error }),
+          );}
       }
       await fuzzer.end?.();
       return { cases: number - from, tally, failures };
@@ -103,11 +105,11 @@ interface Failed<Case> {
   readonly error: unknown;
 }
 
-async function tell<Case>(
+async function formatFailure<Case>(
   fuzzer: CaseFuzzer<Case>,
   { seed, number, one, error }: Failed<Case>,
 ): Promise<string> {
-  const smallest = await shrunk(fuzzer, one, error);
+  const smallest = await shrinkCase(fuzzer, one, error);
   return [
     `${fuzzer.name}: case ${number} of seed ${seed} failed`,
     `reproduce: deno task fuzz ${fuzzer.name} --seed ${seed} --case ${number}`,
@@ -117,14 +119,14 @@ async function tell<Case>(
 }
 
 /** Shrinks greedily, taking the first smaller case that still fails at each step. */
-async function shrunk<Case>(
+async function shrinkCase<Case>(
   fuzzer: CaseFuzzer<Case>,
   one: Case,
   error: unknown,
 ): Promise<{ readonly one: Case; readonly error: unknown }> {
   let smallest = { one, error };
-  const until = performance.now() + MOST_SHRINKING;
-  for (let left = MOST_SHRINKS, found = true; found && left > 0;) {
+  const until = performance.now() + MAX_SHRINK_TIME;
+  for (let left = MAX_SHRINK_STEPS, found = true; found && left > 0;) {
     found = false;
     for (const smaller of fuzzer.shrink(smallest.one)) {
       if (--left <= 0 || performance.now() > until) break;

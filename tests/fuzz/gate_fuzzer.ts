@@ -13,19 +13,19 @@ import { FrameScanner, type ScanResult } from "../../lib/net/http2/frame_scanner
 import { Http2Filter } from "../../lib/net/http2/filter.ts";
 import { Chance } from "../interop/validation/chance.ts";
 import { concat, FrameType } from "../net/http2/frames.ts";
-import { shorter } from "./byte_mutation.ts";
+import { shrinkBytes } from "./byte_mutation.ts";
 import {
   checkFloods,
-  isLeftOut,
+  type ExpectedOutput,
+  expectedOutput,
+  isDropped,
   isOrdinary,
   type Log,
   logOf,
   mustEnd,
-  type Passing,
-  passingOf,
 } from "./frame_log.ts";
-import { type Connection, connectionOf } from "./frame_strings.ts";
-import { SendingScanner, withoutGrants } from "./gate_sending.ts";
+import { type Connection, randomConnection } from "./frame_strings.ts";
+import { SendingScanner, withoutWindowUpdates } from "./gate_sending.ts";
 import type { CaseFuzzer } from "./fuzzer.ts";
 
 /** The result of filtering a connection. */
@@ -36,33 +36,33 @@ interface Result {
 }
 
 /** One in `SINGLES` connections of at most this many bytes is also fed byte by byte. */
-const MOST_SINGLE = 1500;
+const MAX_BYTEWISE = 1500;
 const SINGLES = 5;
 
 /** One in this many connections also goes through the complete filter with a socket. */
-const WHOLE_GATES = 21;
+const FULL_FILTER_EVERY = 21;
 
-export const gateFuzzer: CaseFuzzer<Connection> = {
+export const http2FilterFuzzer: CaseFuzzer<Connection> = {
   name: "gate",
   count: 1_000_000,
-  make: connectionOf,
+  make: randomConnection,
 
   async check(one) {
     const log = logOf(one);
-    const passing = passingOf(log);
+    const passing = expectedOutput(log);
     const uncut = scan(log, [], passing);
-    judge(log, passing, uncut);
+    checkOutput(log, passing, uncut);
     const chance = new Chance(one.cuts);
     const cuts = Array.from(
       { length: 1 + chance.below(8) },
       () => chance.below(log.bytes.length + 1),
     );
     assertEquals(scan(log, cuts, passing), uncut, `split at ${cuts}`);
-    if (one.cuts % SINGLES === 0 && log.bytes.length <= MOST_SINGLE) {
+    if (one.cuts % SINGLES === 0 && log.bytes.length <= MAX_BYTEWISE) {
       assertEquals(scan(log, [...log.bytes.keys()], passing), uncut, "split into bytes");
     }
     if (log.side === "server" && log.hasPreface) checkSending(log, cuts, uncut);
-    if (one.cuts % WHOLE_GATES === 0) await checkGate(log, cuts, uncut);
+    if (one.cuts % FULL_FILTER_EVERY === 0) await checkFilter(log, cuts, uncut);
     const { violation, drain } = uncut.end;
     return violation?.reason ?? (drain !== undefined ? "drained" : "open");
   },
@@ -71,7 +71,7 @@ export const gateFuzzer: CaseFuzzer<Connection> = {
     for (const [index, step] of one.steps.entries()) {
       yield { ...one, steps: one.steps.toSpliced(index, 1) };
       if (!("comes" in step)) continue;
-      for (const comes of shorter(step.comes)) {
+      for (const comes of shrinkBytes(step.comes)) {
         yield { ...one, steps: one.steps.with(index, { ...step, comes }) };
       }
     }
@@ -111,7 +111,7 @@ function* chunksOf(log: Log, cuts: readonly number[]): Iterable<Chunk> {
   }
 }
 
-function scan(log: Log, cuts: readonly number[], passing: Passing): Result {
+function scan(log: Log, cuts: readonly number[], passing: ExpectedOutput): Result {
   const scanner = new FrameScanner(log.side);
   const passed: Uint8Array[] = [];
   let [dropped, length] = [0, 0];
@@ -135,7 +135,7 @@ function scan(log: Log, cuts: readonly number[], passing: Passing): Result {
     if (drain === undefined && violation === undefined && cuts.length < 10) {
       assertEquals(
         length,
-        passingOf(log, to).bytes.length,
+        expectedOutput(log, to).bytes.length,
         "valid frames pass without delay",
       );
     }
@@ -161,19 +161,19 @@ function checkSending(log: Log, cuts: readonly number[], uncut: Result): void {
   assertEquals(cut, whole, `while sending, split at ${cuts}`);
   assertEquals(whole!.violation, uncut.end.violation, "sending does not change the violation");
   assertEquals(
-    withoutGrants(whole!.passed),
-    withoutGrants(uncut.passed),
+    withoutWindowUpdates(whole!.passed),
+    withoutWindowUpdates(uncut.passed),
     "only WINDOW_UPDATE differs",
   );
 }
 
 /** Checks the output and the end of the connection against the input. */
-function judge(log: Log, passing: Passing, { passed, dropped, end }: Result): void {
+function checkOutput(log: Log, passing: ExpectedOutput, { passed, dropped, end }: Result): void {
   const { bytes, before } = passing;
   assertEquals(passed, bytes.subarray(0, passed.length), "the output matches the input");
   const { drain, violation } = end;
   const ended = before.filter((length) => length < passed.length).length;
-  const passedFrames = log.frames.slice(0, ended).filter((frame) => !isLeftOut(frame));
+  const passedFrames = log.frames.slice(0, ended).filter((frame) => !isDropped(frame));
   checkFloods(log, passedFrames);
   for (const [index, frame] of log.frames.entries()) {
     if (!mustEnd(frame)) continue;
@@ -184,7 +184,7 @@ function judge(log: Log, passing: Passing, { passed, dropped, end }: Result): vo
   }
   if (violation === undefined && log.hasPreface) {
     assertEquals(passed.length, bytes.length, "every valid frame passes");
-    assertEquals(dropped, log.frames.filter(isLeftOut).length, "dropped frames are counted");
+    assertEquals(dropped, log.frames.filter(isDropped).length, "dropped frames are counted");
   }
   if (violation !== undefined && log.hasPreface) {
     assert(before.includes(passed.length), "the output ends at a frame boundary");
@@ -195,13 +195,13 @@ function judge(log: Log, passing: Passing, { passed, dropped, end }: Result): vo
   assert(violation === undefined || drain === undefined);
 }
 
-function isFarewell({ side }: Log, { type }: { readonly type: number }): boolean {
+function isServerGoaway({ side }: Log, { type }: { readonly type: number }): boolean {
   return side === "client" && type === FrameType.goaway;
 }
 
 function checkDrain(log: Log, { drain, violation }: Result["end"]): void {
   const last = log.frames.at(-1);
-  const isWhole = last !== undefined && isFarewell(log, last) &&
+  const isWhole = last !== undefined && isServerGoaway(log, last) &&
     last.end === last.judged + last.length;
   if (violation !== undefined) return;
   assertEquals(drain !== undefined, isWhole, "a server's GOAWAY is reported");
@@ -225,24 +225,24 @@ const turn = () => new Promise<void>((resolve) => setImmediate(resolve));
 /**
  * Checks that the complete filter forwards the scanner's output, reports the end once, and closes.
  */
-async function checkGate(log: Log, cuts: readonly number[], uncut: Result): Promise<void> {
+async function checkFilter(log: Log, cuts: readonly number[], uncut: Result): Promise<void> {
   const socket = new FakeSocket();
-  const said: unknown[] = [];
+  const events: unknown[] = [];
   let now = 0;
-  const gate = new Http2Filter(socket as unknown as Socket, {
+  const http2Filter = new Http2Filter(socket as unknown as Socket, {
     side: log.side,
     now: () => now,
     hooks: {
-      drain: (drain) => void said.push({ drain }),
-      violation: (violation) => void said.push({ violation }),
+      drain: (drain) => void events.push({ drain }),
+      violation: (violation) => void events.push({ violation }),
     },
   });
   const passed: Uint8Array[] = [];
-  gate.on("data", (bytes: Uint8Array) => void passed.push(bytes));
+  http2Filter.on("data", (bytes: Uint8Array) => void passed.push(bytes));
   for (const step of chunksOf(log, cuts)) {
     now = step.now;
     if (step.comes) socket.push(step.bytes);
-    else gate.write(step.bytes);
+    else http2Filter.write(step.bytes);
     await turn();
   }
   const { drain, violation } = uncut.end;
@@ -250,13 +250,14 @@ async function checkGate(log: Log, cuts: readonly number[], uncut: Result): Prom
   // Data that is still unread at the time of a violation is discarded.
   const expected = violation === undefined ? uncut.passed : uncut.passed.subarray(0, all.length);
   assertEquals(all, expected, "the filter forwards the scanner's output");
-  assertEquals(said, [drain && { drain }, violation && { violation }].filter((one) => one));
+  assertEquals(events, [drain && { drain }, violation && { violation }].filter((one) => one));
   if (violation !== undefined) {
     // A client that hits a limit is told which one, so its socket lingers, ended and paused.
-    const told = log.side === "server" && violation.limit !== undefined && socket.writableEnded &&
+    const lingers = log.side === "server" && violation.limit !== undefined &&
+      socket.writableEnded &&
       socket.isPaused();
-    assert(gate.destroyed && (socket.destroyed || told), "the filter is closed");
+    assert(http2Filter.destroyed && (socket.destroyed || lingers), "the filter is closed");
   }
-  gate.destroy();
+  http2Filter.destroy();
   socket.destroy();
 }

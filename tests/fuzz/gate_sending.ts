@@ -14,7 +14,7 @@ import { concat, FrameFlag, FrameType, PREFACE } from "../net/http2/frames.ts";
 import type { Frame, Log } from "./frame_log.ts";
 
 /** A response larger than the initial flow-control window. */
-const ANSWER = { pieces: [new Uint8Array(70_000)], length: 70_000, taken: () => {} };
+const RESPONSE = { pieces: [new Uint8Array(70_000)], length: 70_000, taken: () => {} };
 const batch = Buffer.alloc(40_000);
 
 /** Throws if DATA is sent on a stream that is not open, or exceeds the connection window. */
@@ -76,7 +76,7 @@ export class SendingScanner {
     this.#open.add(stream);
     this.#traffic.of(stream);
     this.#data.sent({ type, flags: FrameFlag.endHeaders, stream, length: 0 });
-    this.#data.send(stream, ANSWER);
+    this.#data.send(stream, RESPONSE);
   }
 
   #send(): void {
@@ -93,7 +93,7 @@ export class SendingScanner {
 }
 
 /** Returns the frames after the preface, without WINDOW_UPDATE. */
-export function withoutGrants(passed: Uint8Array): Uint8Array {
+export function withoutWindowUpdates(passed: Uint8Array): Uint8Array {
   const frames = framesIn(Buffer.from(passed.subarray(PREFACE.length)));
   return concat(...frames.filter((frame) => frame[3] !== FrameType.windowUpdate));
 }

@@ -5,13 +5,13 @@
  */
 import { specCodec } from "../../lib/wire/istio.ts";
 import type { Chance } from "../interop/validation/chance.ts";
-import { byHand, KIND_NAMES } from "../interop/validation/kind_verdicts.ts";
+import { KIND_NAMES, sampleObjects } from "../interop/validation/kind_verdicts.ts";
 import { Mutator } from "../interop/validation/mutation.ts";
 import type { KindObject } from "../interop/validation/samples.ts";
 
 /** The seed objects and the mutator of each kind. */
 const BY_KIND = KIND_NAMES.map((kind) => {
-  const objects = byHand(kind);
+  const objects = sampleObjects(kind);
   const mutator = new Mutator();
   for (const { spec } of objects) mutator.learn(specCodec(kind).typeName, spec);
   return { mutator, objects };

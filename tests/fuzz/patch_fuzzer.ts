@@ -9,7 +9,7 @@ import { FileStore } from "../../lib/store/file_store.ts";
 import { decodeHead } from "../../lib/store/snapshot_file.ts";
 import { SimulatedDisk } from "../store/simulated_disk.ts";
 import { contentOf, patchable } from "../snapshot/snapshots.ts";
-import { type Damage, damageOf, isForged, lessDamage, sameFiles, showDamage } from "./damage.ts";
+import { type Damage, damageOf, isForged, sameFiles, showDamage, shrinkDamage } from "./damage.ts";
 import type { CaseFuzzer } from "./fuzzer.ts";
 
 const saving = new AbortController();
@@ -29,10 +29,10 @@ async function filledDisk(): Promise<SimulatedDisk> {
   return files;
 }
 
-const sound = await filledDisk();
-const FILES = await Array.fromAsync(sound.names(SNAPSHOTS), async (name, at) => {
+const intact = await filledDisk();
+const FILES = await Array.fromAsync(intact.names(SNAPSHOTS), async (name, at) => {
   const title = `${SNAPSHOTS}/${name}`;
-  return { title, bytes: await sound.read(title), contents: [SAVED[at]!.id] };
+  return { title, bytes: await intact.read(title), contents: [SAVED[at]!.id] };
 });
 assertEquals(FILES.map(({ bytes }) => decodeHead(bytes).bases?.length ?? 0), [0, 0, 2, 2]);
 
@@ -40,14 +40,14 @@ export const patchFuzzer: CaseFuzzer<Damage<string>> = {
   name: "patches",
   count: 5_000,
   make: (chance) => damageOf(chance, FILES),
-  shrink: lessDamage,
+  shrink: shrinkDamage,
   show: showDamage,
 
   async check(damage) {
     const files = await filledDisk();
     files.corrupt(damage.was.title, () => damage.bytes);
     await using store = await open(files);
-    const sort = await judge(damage, store);
+    const sort = await checkServed(damage, store);
     await store.save(AFTER, saving);
     await using next = await open(files);
     assertEquals((await next.load())?.snapshot.id, AFTER.id, "the next snapshot saved is served");
@@ -55,15 +55,15 @@ export const patchFuzzer: CaseFuzzer<Damage<string>> = {
   },
 };
 
-async function judge(damage: Damage<string>, store: FileStore): Promise<string> {
+async function checkServed(damage: Damage<string>, store: FileStore): Promise<string> {
   const served = (await store.load())?.snapshot;
   assert(served !== undefined, "a snapshot is served");
   const blamed = store.findings().map(({ position }) => position?.file);
   assert(blamed.every((file) => file === damage.was.title), "no intact file is reported");
   const isNewest = damage.was === FILES.at(-1);
   if (isNewest && blamed.length === 0) {
-    const isWhole = sameFiles(damage, FILES).length > 0;
-    assert(isWhole || isForged(damage), "a damaged file is served or skipped silently");
+    const isIntact = sameFiles(damage, FILES).length > 0;
+    assert(isIntact || isForged(damage), "a damaged file is served or skipped silently");
     return "served with a valid checksum";
   }
   const expected = SAVED.at(isNewest ? -2 : -1)!;

@@ -25,7 +25,7 @@ import {
 import type { Chance } from "../interop/validation/chance.ts";
 import type { KindObject } from "../interop/validation/samples.ts";
 import { cpuTime } from "./cpu_time.ts";
-import { DAMAGE_NAMES, damaged, shorter } from "./byte_mutation.ts";
+import { DAMAGE_NAMES, damaged, shrinkBytes } from "./byte_mutation.ts";
 import type { CaseFuzzer } from "./fuzzer.ts";
 import { objectOf } from "./mutated_objects.ts";
 
@@ -36,7 +36,7 @@ interface Pushed {
 }
 
 /** The CPU time limit for validating a push, in milliseconds. */
-const MOST = 1000;
+const MAX_CPU_TIME = 1000;
 
 /**
  * Attempts for a slow push, because CPU time includes background compilation and garbage
@@ -67,21 +67,21 @@ export const pushFuzzer: CaseFuzzer<Pushed> = {
     const options = { protocol, namespaces: [] };
     const before = bytes.slice();
     let least = Infinity;
-    let judgement: ValidationResult | undefined;
-    for (let tries = 0; tries < TRIES && least > MOST; tries++) {
+    let result: ValidationResult | undefined;
+    for (let tries = 0; tries < TRIES && least > MAX_CPU_TIME; tries++) {
       const start = cpuTime();
-      judgement = validatePush(bytes, options);
+      result = validatePush(bytes, options);
       least = Math.min(least, cpuTime() - start);
     }
-    assert(least <= MOST, `validation took ${Math.round(least)} ms`);
+    assert(least <= MAX_CPU_TIME, `validation took ${Math.round(least)} ms`);
     assertEquals(bytes, before, "the input is not modified");
-    checkJudgement(judgement!);
-    if (judgement!.kind === "accepted") checkAccepted(judgement!);
-    return judgement!.kind;
+    checkResult(result!);
+    if (result!.kind === "accepted") checkAccepted(result!);
+    return result!.kind;
   },
 
   *shrink({ protocol, bytes }) {
-    for (const less of shorter(bytes)) yield { protocol, bytes: less };
+    for (const less of shrinkBytes(bytes)) yield { protocol, bytes: less };
   },
 
   show: ({ protocol, bytes }) =>
@@ -139,14 +139,14 @@ function encoded(
   return deltaDiscoveryResponseCodec.encode({ systemVersionInfo: "7", ...message });
 }
 
-function checkJudgement(judgement: ValidationResult): void {
-  if (judgement.kind !== "accepted") {
-    const { message } = judgement;
+function checkResult(result: ValidationResult): void {
+  if (result.kind !== "accepted") {
+    const { message } = result;
     assert(message.length > 0 && message.length <= MAX_MESSAGE, "the reason is present and short");
     assert(message.isWellFormed(), "the reason is well-formed Unicode");
   }
-  if (judgement.kind === "unreadable") return;
-  const { findings, kind } = judgement;
+  if (result.kind === "unreadable") return;
+  const { findings, kind } = result;
   assert(findings.length <= MAX_FINDINGS + 1, `${findings.length} findings`);
   assert(kind !== "refused" || findings.length > 0, "a rejection has a finding");
   const severity: Finding["severity"] = kind === "refused" ? "error" : "warning";
@@ -160,7 +160,7 @@ function checkJudgement(judgement: ValidationResult): void {
  * Checks that a resource renders. The only exception is unknown fields from a newer source, which
  * are forwarded but cannot be rendered.
  */
-function checkShown(resource: Resource, kind: string | undefined): void {
+function checkRendered(resource: Resource, kind: string | undefined): void {
   try {
     assertEquals(renderResource(resource).kind, kind);
   } catch (error) {
@@ -170,11 +170,11 @@ function checkShown(resource: Resource, kind: string | undefined): void {
   }
 }
 
-function checkAccepted(judgement: Extract<ValidationResult, { kind: "accepted" }>): void {
-  const { resources, removed, kindName } = judgement;
+function checkAccepted(result: Extract<ValidationResult, { kind: "accepted" }>): void {
+  const { resources, removed, kindName } = result;
   const names = resources.map(({ resource }) => resource.name);
   assertEquals(new Set([...names, ...removed]).size, names.length + new Set(removed).size);
-  for (const { resource } of resources) checkShown(resource, kindName);
+  for (const { resource } of resources) checkRendered(resource, kindName);
   if (kindName === undefined) return;
   const { collection } = KINDS.find(({ kind }) => kind === kindName)!;
   const bytes = resourcesCodec.encode({

@@ -21,12 +21,12 @@ import {
   assertOneOf,
   type Damage,
   damageOf,
+  type IntactFile,
   isForged,
   isUnchanged,
-  lessDamage,
   sameFiles,
   showDamage,
-  type SoundFile,
+  shrinkDamage,
 } from "./damage.ts";
 import type { CaseFuzzer } from "./fuzzer.ts";
 
@@ -49,24 +49,24 @@ function full(): Snapshot {
   });
 }
 
-function soundFile(title: string, bytes: Uint8Array): SoundFile<string[]> {
+function intactFile(title: string, bytes: Uint8Array): IntactFile<string[]> {
   return { title, bytes, contents: [contentOf(decodeSnapshot(bytes).snapshot)] };
 }
 
-const FILES: readonly SoundFile<string[]>[] = [
-  soundFile("a small snapshot", fileOf(snapshotOf({ "a/b": "one", "a/c": "two" }))),
-  soundFile("an empty snapshot", fileOf(snapshotOf({}))),
-  soundFile("a snapshot with several sections", fileOf(largeSnapshot(300, 60))),
-  soundFile("a snapshot with manifests and origins", fileOf(full())),
-  soundFile("a snapshot in format 2", fileOfFormat(2, snapshotOf({ "a/b": "one" }, SETTINGS_2))),
-  soundFile("a snapshot in format 1", fileOfFormat(1, snapshotOf({ "a/b": "one" }, SETTINGS_1))),
+const FILES: readonly IntactFile<string[]>[] = [
+  intactFile("a small snapshot", fileOf(snapshotOf({ "a/b": "one", "a/c": "two" }))),
+  intactFile("an empty snapshot", fileOf(snapshotOf({}))),
+  intactFile("a snapshot with several sections", fileOf(largeSnapshot(300, 60))),
+  intactFile("a snapshot with manifests and origins", fileOf(full())),
+  intactFile("a snapshot in format 2", fileOfFormat(2, snapshotOf({ "a/b": "one" }, SETTINGS_2))),
+  intactFile("a snapshot in format 1", fileOfFormat(1, snapshotOf({ "a/b": "one" }, SETTINGS_1))),
 ];
 
 export const snapshotFuzzer: CaseFuzzer<Damage<string[]>> = {
   name: "snapshots",
   count: 5_000,
   make: (chance) => damageOf(chance, FILES),
-  shrink: lessDamage,
+  shrink: shrinkDamage,
   show: showDamage,
 
   async check(damage) {
@@ -78,7 +78,7 @@ export const snapshotFuzzer: CaseFuzzer<Damage<string[]>> = {
     await using store = await FileStore.open(FOLDER, { files, now: () => 2 });
     const served = (await store.load())?.snapshot;
     assert(served !== undefined, "a snapshot is served");
-    const sort = judge(damage, served, store, files);
+    const sort = checkServed(damage, served, store, files);
     assertEquals((await store.save(AFTER, { signal })).written, true, "saving continues");
     await using next = await FileStore.open(FOLDER, { files, now: () => 3 });
     assertEquals((await next.load())?.snapshot.id, AFTER.id, "the next snapshot saved is served");
@@ -86,7 +86,7 @@ export const snapshotFuzzer: CaseFuzzer<Damage<string[]>> = {
   },
 };
 
-function judge(
+function checkServed(
   damage: Damage<string[]>,
   served: Snapshot,
   store: FileStore,

@@ -15,11 +15,11 @@ import {
   assertOneOf,
   type Damage,
   damageOf,
+  type IntactFile,
   isForged,
   isUnchanged,
-  lessDamage,
   showDamage,
-  type SoundFile,
+  shrinkDamage,
 } from "./damage.ts";
 import type { CaseFuzzer } from "./fuzzer.ts";
 
@@ -36,7 +36,7 @@ const CHANGED = changed(SMALL, { "a/b": "three", "a/d": "four" });
 const SHRUNK = changed(CHANGED, {}, ["a/b"]);
 const LARGE = large("edge", 300, 60);
 
-const FILES: readonly SoundFile<unknown>[] = [
+const FILES: readonly IntactFile<unknown>[] = [
   { title: "a set", bytes: fileOf(SMALL), contents: [contentOf(SMALL)] },
   {
     title: "a set and two changes",
@@ -62,7 +62,7 @@ export const sourceFuzzer: CaseFuzzer<Damage<unknown>> = {
   name: "sources",
   count: 5_000,
   make: (chance) => damageOf(chance, FILES),
-  shrink: lessDamage,
+  shrink: shrinkDamage,
   show: showDamage,
 
   async check(damage) {
@@ -76,7 +76,7 @@ export const sourceFuzzer: CaseFuzzer<Damage<unknown>> = {
     const others = sources.filter(({ name }) => name === OTHER.name).map(contentOf);
     assertEquals(others, [contentOf(OTHER)], "the other source is unaffected");
     const found = sources.filter(({ name }) => name !== OTHER.name).map(contentOf);
-    const sort = judge(damage, found, store, files);
+    const sort = checkLoaded(damage, found, store, files);
     await store.save(AFTER);
     await using next = await FileSourceStore.open(FOLDER, { files });
     const last = (await next.load()).map(contentOf);
@@ -86,7 +86,7 @@ export const sourceFuzzer: CaseFuzzer<Damage<unknown>> = {
   },
 };
 
-function judge(
+function checkLoaded(
   damage: Damage<unknown>,
   found: readonly unknown[],
   store: FileSourceStore,

@@ -6,7 +6,7 @@
  */
 import fc from "fast-check";
 import { ALL_SCHEDULES } from "../protocol/models/all_schedules.ts";
-import { type Fuzzer, MOST_FAILURES } from "./fuzzer.ts";
+import { type Fuzzer, MAX_FAILURES } from "./fuzzer.ts";
 
 /**
  * Cases are divided evenly among the schedules, and `only` selects a schedule by number. fast-check
@@ -21,7 +21,7 @@ export const transcriptFuzzer: Fuzzer = {
     const failures: string[] = [];
     let cases = 0;
     for (const [number, { title, property }] of ALL_SCHEDULES.entries()) {
-      if (failures.length === MOST_FAILURES) break;
+      if (failures.length === MAX_FAILURES) break;
       if (only !== undefined && only !== number) continue;
       const details = await fc.check(property, { seed: seed + number, numRuns: each });
       cases += details.numRuns;

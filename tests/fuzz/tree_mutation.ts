@@ -10,7 +10,7 @@ import { NUMBER_POOL, TEXT_POOL } from "../interop/validation/mutation_pools.ts"
 type Mapping = Record<string, unknown>;
 
 /** Values specific to Pinnace's configuration, which the shared pools lack. */
-const OWN: readonly unknown[] = [
+const CONFIG_VALUES: readonly unknown[] = [
   "10ms",
   "1h30m",
   "-1s",
@@ -145,7 +145,7 @@ export class TreeMutator {
       case 1:
         return chance.of(NUMBER_POOL);
       case 2:
-        return chance.of(OWN);
+        return chance.of(CONFIG_VALUES);
       case 3:
         return chance.of(TEXT_POOL);
       default:

@@ -9,10 +9,10 @@ import { contentHash } from "../../lib/wire/hash.ts";
  */
 export function stored(
   name: string,
-  texts: Readonly<Record<string, string>>,
+  contents: Readonly<Record<string, string>>,
   rest: Partial<StoredSource> = {},
 ): StoredSource {
-  const resources = Object.entries(texts).map(([name, text]) => {
+  const resources = Object.entries(contents).map(([name, text]) => {
     const bytes = new TextEncoder().encode(text);
     return {
       resource: { name, version: contentHash([bytes]), bytes },
@@ -60,11 +60,11 @@ export function contentOf(source: StoredSource): unknown {
 /** Returns the source after an incremental push of these changes and removals. */
 export function changed(
   source: StoredSource,
-  texts: Record<string, string>,
+  contents: Record<string, string>,
   removed: string[] = [],
 ): StoredSource {
   const head = { type: "", nonce: "", version: "", incremental: true };
-  const { set } = stored(source.name, texts, source);
+  const { set } = stored(source.name, contents, source);
   const push = { kind: "accepted", head, resources: [], removed, findings: [] } as const;
   return { ...source, set: applyPush(set, { ...push, kindName: "ServiceEntry" }) };
 }

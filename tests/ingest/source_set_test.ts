@@ -21,9 +21,9 @@ function push(
   return { kind: "accepted", head, kindName, resources, removed, findings: [] };
 }
 
-function one(name: string, text: string, told = text): ReceivedResource {
+function one(name: string, text: string, upstream = text): ReceivedResource {
   const bytes = new TextEncoder().encode(text);
-  return { resource: { name, version: contentHash([bytes]), bytes }, upstreamVersion: told };
+  return { resource: { name, version: contentHash([bytes]), bytes }, upstreamVersion: upstream };
 }
 
 function content(set: SourceSet): Record<string, string> {
@@ -96,17 +96,19 @@ Deno.test("source set: matches a plain map after any sequence of pushes", () => 
     fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
       let set = emptySet();
       let plain = new Map<string, string>();
-      let told = new Map<string, string>();
+      let upstream = new Map<string, string>();
       for (const { incremental, entries, removed } of steps) {
         const gone = removed.filter((name) => !entries.some(([n]) => n === name));
         const resources = entries.map(([name, text, version]) => one(name, text, version));
         set = applyPush(set, push(resources, { incremental, removed: incremental ? gone : [] }));
-        if (!incremental) [plain, told] = [new Map(), new Map()];
-        for (const name of incremental ? gone : []) plain.delete(name), told.delete(name);
-        for (const [name, text, version] of entries) plain.set(name, text), told.set(name, version);
+        if (!incremental) [plain, upstream] = [new Map(), new Map()];
+        for (const name of incremental ? gone : []) plain.delete(name), upstream.delete(name);
+        for (const [name, text, version] of entries) {
+          plain.set(name, text), upstream.set(name, version);
+        }
         assertEquals(content(set), Object.fromEntries(plain));
-        assertEquals(initialVersions(set, COLLECTION), Object.fromEntries(told));
-        assertEquals(set.upstreamVersions.get("ServiceEntry")?.size ?? 0, told.size);
+        assertEquals(initialVersions(set, COLLECTION), Object.fromEntries(upstream));
+        assertEquals(set.upstreamVersions.get("ServiceEntry")?.size ?? 0, upstream.size);
         assertEquals(countOf(set), plain.size);
       }
     }),

@@ -60,9 +60,9 @@ function connect(sources: Sources, name: string): SourceConnection {
 Deno.test("sources: a flood of names locks out no source and evicts no set", async () => {
   const { sources, offered } = registry({ guard: 0.5 });
   await using _ = sources;
-  const giver = connect(sources, "giver");
-  await giver.take(push(["a/x"]), SIGNAL);
-  giver[Symbol.dispose]();
+  const sender = connect(sources, "giver");
+  await sender.take(push(["a/x"]), SIGNAL);
+  sender[Symbol.dispose]();
   // A held source keeps its slot even though its latest set is empty.
   const many = Array.from({ length: 30 }, (_, i) => `b/${i}`);
   const emptied = connect(sources, "emptied");

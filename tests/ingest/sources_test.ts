@@ -339,20 +339,20 @@ Deno.test("sources: requests everything at once only from a source that can resu
 
 Deno.test("sources: an authenticated name always requires authentication, across restarts", async () => {
   await using b = bench();
-  const come = (bench: Bench, namedBy: string) =>
+  const connectAs = (bench: Bench, namedBy: string) =>
     bench.sources.connect({ name: "edge.example", address: "::1", namedBy, end: () => {} });
-  await take(come(b, "instance") as SourceConnection, "a/x");
-  await take(come(b, "dns") as SourceConnection, "a/y");
+  await take(connectAs(b, "instance") as SourceConnection, "a/x");
+  await take(connectAs(b, "dns") as SourceConnection, "a/y");
   await using next = new Bench(b.disk);
   await next.sources.load({ served: new Map(), origins: new Map() });
   next.sources.configure({ receive: RECEIVE, pull: [] });
   for (const each of [b, next]) {
     assertEquals(
-      come(each, "instance").refused,
+      connectAs(each, "instance").refused,
       "edge.example has authenticated before and must present a certificate or token",
     );
   }
-  await take(come(next, "uri") as SourceConnection, "a/z");
+  await take(connectAs(next, "uri") as SourceConnection, "a/z");
   assertEquals(next.names("edge.example"), ["a/z"]);
 });
 

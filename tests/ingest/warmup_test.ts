@@ -108,10 +108,10 @@ Deno.test("warm-up: a configuration change ends an unlimited warm-up permanently
 
 Deno.test("warm-up: is skipped with stored state, unless the marker shows it is partial", async () => {
   await using b = bench();
-  using own = await start(b, {}, { resources: 1 });
+  using local = await start(b, {}, { resources: 1 });
   await sync(b, "a");
   using received = await start(b, { expect: ["a", "b"] });
-  assertEquals([own.reason, received.reason], [undefined, undefined]);
+  assertEquals([local.reason, received.reason], [undefined, undefined]);
   using partial = await start(b, { expect: ["a", "lost"] }, {
     resources: 1,
     marker: ["a", "lost"],

@@ -23,10 +23,12 @@ interopTest("clients guide: the Envoy configuration works", [ENVOY], async () =>
       .replaceAll("8080:80", `${port}:${fleet.port}`),
   ) as PinnaceConfig & { listen: string[] };
   await using pinnace = await Pinnace.start(rest);
-  const [, listens] = address!.split(":");
-  const [, served] = pinnace.address.split(":");
-  const { admin: _, ...asked } = load(bootstrap!.replaceAll(listens!, served!)) as JsonObject;
-  await using envoy = await Envoy.run(asked);
+  const [, guidePort] = address!.split(":");
+  const [, actualPort] = pinnace.address.split(":");
+  const { admin: _, ...envoyConfig } = load(
+    bootstrap!.replaceAll(guidePort!, actualPort!),
+  ) as JsonObject;
+  await using envoy = await Envoy.run(envoyConfig);
   await envoy.ready();
   const [curl] = blocks(guide, "sh");
   const host = /-H 'Host: (\S+)'/.exec(curl!)![1]!;

@@ -6,7 +6,7 @@ import { assert, assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
 import { METADATA_PORT, startConsumer, startProvider } from "./lib/dubbo.ts";
 import { ENVOY } from "./lib/envoy.ts";
-import { OwnAddresses } from "./lib/own_addresses.ts";
+import { LocalAddresses } from "./lib/own_addresses.ts";
 import { MODES, ServedEnvoy } from "./lib/served_envoy.ts";
 
 const PROVIDER = "hello-provider";
@@ -25,7 +25,7 @@ for (const mode of MODES) {
     `dubbo sidecar ${mode}: splits calls 80/20 and follows a new split`,
     ["dubbo", ENVOY],
     async () => {
-      await using addresses = await OwnAddresses.take(3);
+      await using addresses = await LocalAddresses.take(3);
       const [v1, v2, sidecar] = addresses.all as [string, string, string];
       await using _first = await startProvider(provider("v1", v1));
       await using _second = await startProvider(provider("v2", v2));

@@ -8,11 +8,11 @@ import {
   METADATA_PORT,
   registryOf,
   startConsumer,
-  startConsumerPatiently,
+  startConsumerWithRetry,
   startProvider,
 } from "./lib/dubbo.ts";
 import { DubboSite, PROVIDER, TRI_PORT } from "./lib/dubbo_site.ts";
-import { OwnAddresses } from "./lib/own_addresses.ts";
+import { LocalAddresses } from "./lib/own_addresses.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import { freePort } from "./lib/ports.ts";
 import { simple } from "./lib/services.ts";
@@ -23,25 +23,25 @@ const PEERS = ["dubbo"];
 const PACE = 5;
 
 /** Minimum number of calls for the absence of failures to be meaningful. */
-const ENOUGH = 100;
+const MIN_CALLS = 100;
 
 /** Number of consecutive starts that must succeed. */
 const STARTS = 10;
 
 function consumerOf(site: DubboSite): Promise<DubboConsumer> {
-  return startConsumerPatiently({
+  return startConsumerWithRetry({
     providedBy: PROVIDER,
     registry: registryOf(site.pinnace.address),
   });
 }
 
 /** Stops the background calls and asserts that none failed. */
-async function noneFailed(consumer: DubboConsumer): Promise<void> {
-  await consumer.call(4 * ENOUGH); // gives the background calls time to accumulate
+async function stopWithoutFailures(consumer: DubboConsumer): Promise<void> {
+  await consumer.call(4 * MIN_CALLS); // gives the background calls time to accumulate
   const { answered, failed } = await consumer.stop();
   assertEquals(failed, {});
   const count = Object.values(answered).reduce((sum, one) => sum + one, 0);
-  assert(count >= ENOUGH, `too few calls: ${count}`);
+  assert(count >= MIN_CALLS, `too few calls: ${count}`);
 }
 
 interopTest(
@@ -60,7 +60,7 @@ interopTest(
     await consumer.reaches(a, b);
     await site.endpoints(a, { address: b, drain: true });
     await consumer.reaches(a);
-    await noneFailed(consumer);
+    await stopWithoutFailures(consumer);
     await consumer.reaches(a);
     await site.endpoints(a, b);
     await consumer.reaches(a, b);
@@ -97,7 +97,7 @@ interopTest(
     await site.endpoints(a);
     await site.pinnace.run();
     await consumer.reaches(a);
-    await noneFailed(consumer);
+    await stopWithoutFailures(consumer);
   },
 );
 
@@ -155,9 +155,9 @@ interopTest(
     await site.endpoints(at(TRI_PORT), at(TRI_PORT + 1), b);
     await using consumer = await consumerOf(site);
     await consumer.reaches(a, b);
-    const said = await site.findings("view/dubbo-metadata");
-    assertEquals(said.length, 1);
-    assertMatch(said[0]!, new RegExp(`${a}:${TRI_PORT} and ${a}:${TRI_PORT + 1}`));
+    const messages = await site.findings("view/dubbo-metadata");
+    assertEquals(messages.length, 1);
+    assertMatch(messages[0]!, new RegExp(`${a}:${TRI_PORT} and ${a}:${TRI_PORT + 1}`));
   },
 );
 
@@ -165,7 +165,7 @@ interopTest(
   "dubbo: finds dubbo-protocol providers and their metadata on a TCP port",
   PEERS,
   async () => {
-    await using addresses = await OwnAddresses.take(1);
+    await using addresses = await LocalAddresses.take(1);
     const [host] = addresses.all as [string];
     const service = { name: PROVIDER, ports: ["20880/TCP"], endpoints: [host] };
     await using pinnace = await Pinnace.start({ services: [service] });
@@ -174,7 +174,7 @@ interopTest(
       ...{ name: "older", application: PROVIDER, host, port: 20880 },
       ...{ protocol: "dubbo", registry },
     });
-    await using consumer = await startConsumerPatiently({
+    await using consumer = await startConsumerWithRetry({
       ...{ providedBy: PROVIDER, registry, metadata: "endpoint" },
     });
     await consumer.reaches("older");

@@ -4,33 +4,33 @@ import { Authority } from "../net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";
 import { sendOne } from "./lib/load.ts";
-import { freePort, freePorts, freePortsWithRoom } from "./lib/ports.ts";
+import { freePort, freePorts, freePortsWithOffset } from "./lib/ports.ts";
 import { ServedEnvoy, through } from "./lib/served_envoy.ts";
 import { callStream, HttpUpstream, StreamUpstream } from "./lib/upstreams.ts";
 
-const HERE = ["127.0.0.1"];
+const LOOPBACK = ["127.0.0.1"];
 
 interopTest(
   "envoy: separates HTTP, TLS and server-first TCP on one port",
   [ENVOY],
   async () => {
     await using authority = await Authority.create("ours");
-    const papers = await authority.issue({ names: "DNS:*.example.com" });
+    const keyPair = await authority.issue({ names: "DNS:*.example.com" });
     await using web = new HttpUpstream({ name: "web" });
-    await using secure = new StreamUpstream({ name: "secure" }, papers);
+    await using secure = new StreamUpstream({ name: "secure" }, keyPair);
     await using rest = new StreamUpstream({ name: "rest" });
     const port = freePort();
     await using _served = await ServedEnvoy.start("sotw", {
       services: [
-        { name: "web", ports: [`${port}:${web.port}/HTTP`], endpoints: HERE },
+        { name: "web", ports: [`${port}:${web.port}/HTTP`], endpoints: LOOPBACK },
         {
           name: "secure",
           hosts: ["a.example.com", "*.b.example.com"],
           resolution: "STATIC",
           ports: [`${port}:${secure.port}/TLS`],
-          endpoints: HERE,
+          endpoints: LOOPBACK,
         },
-        { name: "rest", ports: [`${port}:${rest.port}/TCP`], endpoints: HERE },
+        { name: "rest", ports: [`${port}:${rest.port}/TCP`], endpoints: LOOPBACK },
       ],
     });
     const at = `127.0.0.1:${port}`;
@@ -49,9 +49,9 @@ interopTest(
   [ENVOY],
   async () => {
     await using authority = await Authority.create("ours");
-    const papers = await authority.issue({ names: "DNS:a.example.com" });
+    const keyPair = await authority.issue({ names: "DNS:a.example.com" });
     await using web = new HttpUpstream({ name: "web" });
-    await using secure = new StreamUpstream({ name: "secure" }, papers);
+    await using secure = new StreamUpstream({ name: "secure" }, keyPair);
     await using net = new StreamUpstream({ name: "net" });
     await using rest = new StreamUpstream({ name: "rest" });
     const [inner, equal, elsewhere] = freePorts(3) as [number, number, number];
@@ -59,7 +59,7 @@ interopTest(
       name,
       ports,
       addresses,
-      endpoints: HERE,
+      endpoints: LOOPBACK,
       ...extra,
     });
     const on = (ports: number[], to: { port: number }, protocol: string) =>
@@ -89,11 +89,11 @@ interopTest(
   [ENVOY],
   async () => {
     await using authority = await Authority.create("ours");
-    const papers = await authority.issue({ names: "DNS:other.localhost" });
+    const keyPair = await authority.issue({ names: "DNS:other.localhost" });
     const portOffset = 2;
-    const ports = freePortsWithRoom(3, portOffset) as [number, number, number];
+    const ports = freePortsWithOffset(3, portOffset) as [number, number, number];
     await using web = new HttpUpstream({ name: "web", port: ports[0] });
-    await using secure = new StreamUpstream({ name: "secure", port: ports[1] }, papers);
+    await using secure = new StreamUpstream({ name: "secure", port: ports[1] }, keyPair);
     await using second = new HttpUpstream({ name: "second" });
     const other = ports[2];
     await using _served = await ServedEnvoy.start("sotw", {

@@ -3,7 +3,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";
 import { Fleet } from "./lib/fleet.ts";
-import { Load, sendOne, sum, type Target, whoAnswers } from "./lib/load.ts";
+import { Load, respondingUpstreams, sendOne, sum, type Target } from "./lib/load.ts";
 import { freePort, freePorts } from "./lib/ports.ts";
 import { cluster, MODES, ServedEnvoy, through } from "./lib/served_envoy.ts";
 import { pause } from "./lib/wait.ts";
@@ -33,11 +33,11 @@ for (const mode of MODES) {
         await served.endpoints(cluster(port, ECHO), seen, show);
       };
       const target = through(port, "echo");
-      assertEquals(await whoAnswers(target), "a b");
-      const held = await holdOn(through(port, "echo", "/hold"), "b");
+      assertEquals(await respondingUpstreams(target), "a b");
+      const held = await holdRequests(through(port, "echo", "/hold"), "b");
 
       await change("b", ["DRAINING", "HEALTHY"]);
-      assertEquals(await whoAnswers(target), "a");
+      assertEquals(await respondingUpstreams(target), "a");
       assertEquals(fleet.get("b").held, held.count);
       fleet.get("a").release();
       fleet.get("b").release();
@@ -45,15 +45,15 @@ for (const mode of MODES) {
 
       // Drains are ignored if no endpoint, or less than minHealthy, would remain.
       await change("ab", ["HEALTHY", "HEALTHY"]);
-      assertEquals(await whoAnswers(target), "a b");
+      assertEquals(await respondingUpstreams(target), "a b");
       await change("a", ["DRAINING", "HEALTHY"], { minHealthy: 0.5 });
-      assertEquals(await whoAnswers(target), "b");
+      assertEquals(await respondingUpstreams(target), "b");
       await change("a", ["HEALTHY", "HEALTHY"], { minHealthy: 0.6 });
-      assertEquals(await whoAnswers(target), "a b");
+      assertEquals(await respondingUpstreams(target), "a b");
       await change("b", ["DRAINING", "HEALTHY"]);
-      assertEquals(await whoAnswers(target), "a");
+      assertEquals(await respondingUpstreams(target), "a");
       await change("", ["HEALTHY", "HEALTHY"]);
-      assertEquals(await whoAnswers(target), "a b");
+      assertEquals(await respondingUpstreams(target), "a b");
     },
   );
 
@@ -77,7 +77,7 @@ for (const mode of MODES) {
       const all = { near: {}, far: {}, farthest: {} };
       await using served = await ServedEnvoy.start(mode, { services: services(all) });
       const target = through(port, "echo");
-      assertEquals(await whoAnswers(target), "far farthest near");
+      assertEquals(await respondingUpstreams(target), "far farthest near");
       const steps = [
         [all, ["0 HEALTHY", "1 HEALTHY", "2 HEALTHY"], "near"],
         [{ ...all, near: { drain: true } }, ["0 DRAINING", "1 HEALTHY", "2 HEALTHY"], "far"],
@@ -91,7 +91,7 @@ for (const mode of MODES) {
         const show = (host: { priority: number; health: string }) =>
           `${host.priority} ${host.health}`;
         await served.endpoints(cluster(port, ECHO), seen, show);
-        assertEquals(await whoAnswers(target), who);
+        assertEquals(await respondingUpstreams(target), who);
       }
       assertEquals(Object.fromEntries((await load.stop()).failures), {});
     },
@@ -116,19 +116,19 @@ for (const mode of MODES) {
         }],
       });
       const target = through(port, "echo");
-      assertEquals(await whoAnswers(target), "near");
+      assertEquals(await respondingUpstreams(target), "near");
       // A request on a keep-alive connection that is just closing would fail without a retry.
       await fleet.end("near");
       await pause(200);
       // The rate is low so that one request uses all its retries before others eject the endpoint.
       await using load = new Load(target, { rate: 10 });
       await served.answers(target, "far");
-      assertEquals(await whoAnswers(target), "far");
+      assertEquals(await respondingUpstreams(target), "far");
       // Envoy retries the ejected endpoint after 5 s.
       await pause(8000);
       fleet.start("near");
       await served.answers(target, "near");
-      assertEquals(await whoAnswers(target), "near");
+      assertEquals(await respondingUpstreams(target), "near");
       const { answers, failures } = await load.stop();
       assertEquals(Object.fromEntries(failures), {});
       assert(sum(answers) > 50);
@@ -152,7 +152,7 @@ for (const mode of MODES) {
       await using served = await ServedEnvoy.start(mode, { services: services("a") });
       const { envoy, pinnace } = served;
       const first = await pinnace.metrics();
-      const before = await made(served);
+      const before = await updateCounters(served);
       await using load = new Load(through(port, "echo"));
 
       await pinnace.kill();
@@ -164,7 +164,7 @@ for (const mode of MODES) {
       await pinnace.run();
       await served.resubscribed();
       await served.settled();
-      assertEquals(await made(served), before, "nothing was rebuilt");
+      assertEquals(await updateCounters(served), before, "nothing was rebuilt");
       if (mode === "delta") {
         const again = await pinnace.metrics();
         // Envoy already has every wildcard resource, so the responses are empty.
@@ -304,7 +304,7 @@ interopTest(
  * Opens held requests until one reaches `who`. Returns the number held there and the outcome of all
  * of them.
  */
-async function holdOn(
+async function holdRequests(
   target: Target,
   who: string,
 ): Promise<{ count: number; ends: Promise<string[]> }> {
@@ -327,7 +327,7 @@ async function holdOn(
 }
 
 /** Returns Envoy's counters of cluster, endpoint, listener and route updates. */
-async function made({ envoy }: ServedEnvoy): Promise<Record<string, number>> {
+async function updateCounters({ envoy }: ServedEnvoy): Promise<Record<string, number>> {
   const stats = await envoy.stats(
     "(cluster_added|cluster_modified|cluster_removed|membership_change" +
       "|listener_added|listener_modified|listener_removed|config_reload)$",

@@ -20,7 +20,7 @@ type Routes = NonNullable<NonNullable<World["virtualServices"]>[string]["http"]>
 type Policy = NonNullable<World["destinationRules"]>[string]["trafficPolicy"];
 
 /** Returns a service on `port` with these upstreams as endpoints. */
-function service(port: number, upstreams: readonly Place[], more: object = {}): object {
+function service(port: number, upstreams: readonly UpstreamPort[], more: object = {}): object {
   const endpoints = upstreams.map(({ port }, i) => ({
     address: "127.0.0.1",
     ports: { http: port },
@@ -35,7 +35,7 @@ function service(port: number, upstreams: readonly Place[], more: object = {}): 
   };
 }
 
-type Place = Pick<HttpUpstream, "port">;
+type UpstreamPort = Pick<HttpUpstream, "port">;
 
 /** Returns a world with these services, and routes and a traffic policy for `HOST`. */
 function world(services: readonly object[], http: Routes, trafficPolicy?: Policy): World {
@@ -384,8 +384,8 @@ interopTest(
     await using folder = await TempFolder.create();
     const ca = await folder.write("ca.pem", authority.cert);
     const otherCa = await folder.write("other.pem", others.cert);
-    const papers = await authority.issue({ names: `DNS:${HOST}` });
-    await using upstream = new HttpUpstream({ name: "secure" }, papers);
+    const keyPair = await authority.issue({ names: `DNS:${HOST}` });
+    await using upstream = new HttpUpstream({ name: "secure" }, keyPair);
     for (
       const [tls, status] of [
         [{ mode: "SIMPLE", caCertificates: ca }, 200],

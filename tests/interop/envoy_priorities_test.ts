@@ -3,7 +3,7 @@ import { assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";
 import { Fleet } from "./lib/fleet.ts";
-import { whoAnswers } from "./lib/load.ts";
+import { respondingUpstreams } from "./lib/load.ts";
 import { freePort } from "./lib/ports.ts";
 import { cluster, MODES, ServedEnvoy, through } from "./lib/served_envoy.ts";
 
@@ -36,7 +36,7 @@ for (const mode of MODES) {
           ({ health }) => health,
         );
         const left = NEAR.slice(count).join(" ");
-        assertEquals(await whoAnswers(through(port, "echo")), left === "" ? "far" : left);
+        assertEquals(await respondingUpstreams(through(port, "echo")), left === "" ? "far" : left);
       }
     },
   );

@@ -19,10 +19,10 @@ const STEPS = 25;
  */
 async function heldBy(served: ServedEnvoy) {
   const hosts = await served.envoy.hosts();
-  const own = [...hosts].filter(([name]) => name.startsWith("outbound|"));
+  const outbound = [...hosts].filter(([name]) => name.startsWith("outbound|"));
   return {
-    clusters: own.map(([name]) => name).sort(),
-    endpoints: own.flatMap(([name, list]) =>
+    clusters: outbound.map(([name]) => name).sort(),
+    endpoints: outbound.flatMap(([name, list]) =>
       list.filter(({ address }) => address.startsWith("127.0.")).map((host) =>
         `${name} ${host.address} ${host.priority} ${host.weight} ${host.health}`
       )
@@ -32,7 +32,7 @@ async function heldBy(served: ServedEnvoy) {
 }
 
 /** Returns the same shape as `heldBy`, computed from the view. */
-function wanted(text: string) {
+function expectedState(text: string) {
   const { CDS, EDS, LDS } = resourcesOf(viewOfText(text));
   return {
     clusters: Object.keys(CDS!).sort(),
@@ -82,7 +82,7 @@ for (const mode of MODES) {
         last = text;
         await served.write({ services });
         await served.envoy.process.expect(`step ${step}:\n${text}`, async () => {
-          assertEquals(await heldBy(served), wanted(text));
+          assertEquals(await heldBy(served), expectedState(text));
           return true;
         });
         await served.settled();

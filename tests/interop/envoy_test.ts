@@ -57,8 +57,8 @@ for (const mode of MODES) {
       }
       assertEquals(await sendOne(through(grpc, "stock")), "stock", "HTTP/2 upstream");
       // Use curl as a user would, with HTTP/2 end to end.
-      const said = await curl("--http2-prior-knowledge", `http://stock:${grpc}/?q=1`, grpc);
-      assertEquals([said.who, said.path, said.host], ["stock", "/?q=1", `stock:${grpc}`]);
+      const echo = await curl("--http2-prior-knowledge", `http://stock:${grpc}/?q=1`, grpc);
+      assertEquals([echo.who, echo.path, echo.host], ["stock", "/?q=1", `stock:${grpc}`]);
       for (const host of ["stock", "ledger", "shop.example.com", "240.0.0.11"]) {
         await assertRejects(() => sendOne(through(http, host)), Error, "404", host);
       }
@@ -70,10 +70,10 @@ for (const mode of MODES) {
     [ENVOY],
     async () => {
       await using authority = await Authority.create("ours");
-      const papers = (name: string) => authority.issue({ names: `DNS:${name}` });
+      const issueFor = (name: string) => authority.issue({ names: `DNS:${name}` });
       await using database = new StreamUpstream({ name: "database" });
-      await using a = new StreamUpstream({ name: "a" }, await papers("a.example.com"));
-      await using b = new StreamUpstream({ name: "b" }, await papers("*.b.example.com"));
+      await using a = new StreamUpstream({ name: "a" }, await issueFor("a.example.com"));
+      await using b = new StreamUpstream({ name: "b" }, await issueFor("*.b.example.com"));
       await using looked = new Fleet(["looked-up"], { net: 0 });
       const [tcp, tls, http] = freePorts(3) as [number, number, number];
       await using served = await ServedEnvoy.start(mode, {

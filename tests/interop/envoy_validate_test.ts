@@ -19,13 +19,13 @@ const SEED = Number(Deno.env.get("ENVOY_SEED") ?? Date.now() % 2 ** 31);
 const RUNS = 60;
 
 /** A real CA, certificate and key to substitute for the files that the config refers to. */
-class TrustedFile implements AsyncDisposable {
+class TlsFixtures implements AsyncDisposable {
   private constructor(
     readonly files: Readonly<Record<string, string | undefined>>,
     readonly folder: TempFolder,
   ) {}
 
-  static async create(): Promise<TrustedFile> {
+  static async create(): Promise<TlsFixtures> {
     await using authority = await Authority.create("those to trust");
     const folder = await TempFolder.create();
     const { cert, key } = await authority.issue({ names: "DNS:a.example.com" });
@@ -36,7 +36,7 @@ class TrustedFile implements AsyncDisposable {
       // Dropped, because each test would have to sign an empty CRL.
       crl: undefined,
     };
-    return new TrustedFile(files, folder);
+    return new TlsFixtures(files, folder);
   }
 
   /** Returns the bootstrap with its TLS file paths replaced by these files. */
@@ -58,7 +58,7 @@ class TrustedFile implements AsyncDisposable {
 }
 
 interopTest("envoy: every golden case passes --mode validate", [ENVOY], async () => {
-  await using trusted = await TrustedFile.create();
+  await using trusted = await TlsFixtures.create();
   for (const { name, view } of readCases()) {
     const resources = resourcesOf(view);
     assertEquals(await validate(trusted.in(asServed(resources))), ACCEPTED, name);
@@ -69,27 +69,27 @@ interopTest("envoy: every golden case passes --mode validate", [ENVOY], async ()
 interopTest("envoy: random services pass --mode validate", [ENVOY], async () => {
   // deno-lint-ignore no-console
   console.log(`  seed ${SEED}`);
-  await using trusted = await TrustedFile.create();
+  await using trusted = await TlsFixtures.create();
   for (const catalogue of fc.sample(catalogues, { numRuns: RUNS, seed: SEED })) {
     const resources = resourcesOf(viewOf(catalogue));
-    const said = () => JSON.stringify([...catalogue.services.values()], null, 1);
+    const servicesJson = () => JSON.stringify([...catalogue.services.values()], null, 1);
     const served = await validate(trusted.in(asServed(resources)));
-    assertEquals(served, ACCEPTED, served.kind === "refused" ? said() : "");
+    assertEquals(served, ACCEPTED, served.kind === "refused" ? servicesJson() : "");
     // Routes may refer to missing services. Envoy answers those requests with an error.
     const whole = await validate(trusted.in(inline(withClusters(resources))));
-    assertEquals(whole, ACCEPTED, whole.kind === "refused" ? said() : "");
+    assertEquals(whole, ACCEPTED, whole.kind === "refused" ? servicesJson() : "");
   }
 });
 
 /** An edit that makes a config invalid, and Envoy's error for it. */
-interface Wrong {
+interface InvalidCase {
   readonly what: string;
   readonly from: RegExp;
   readonly to: string;
   readonly reason: string;
 }
 
-const WRONGS: readonly Wrong[] = [
+const INVALID_CASES: readonly InvalidCase[] = [
   {
     what: "a route to a missing cluster",
     from: /"cluster":"outbound[^"]*"/,
@@ -125,7 +125,7 @@ const WRONGS: readonly Wrong[] = [
 interopTest("envoy: invalid config fails --mode validate", [ENVOY], async () => {
   const [http] = readCases().filter(({ name }) => name === "http");
   const text = JSON.stringify(inline(resourcesOf(http!.view)));
-  for (const { what, from, to, reason } of WRONGS) {
+  for (const { what, from, to, reason } of INVALID_CASES) {
     const wrong = text.replace(from, to);
     assert(wrong !== text, what);
     const verdict = await validate(JSON.parse(wrong));
@@ -200,7 +200,7 @@ const SERVED_PATTERNS = [
 ];
 
 /** Regexes that Pinnace does not serve, with Envoy's error for each. */
-const REFUSED_PATTERNS: readonly (readonly [string, string])[] = [
+const REJECTED_PATTERNS: readonly (readonly [string, string])[] = [
   ["/orders/[0-9a-f-]{36}", "program size"],
   ["/\\w{1,30}/items", "program size"],
   ["(a{50}){50}", "invalid repetition size"],
@@ -224,7 +224,7 @@ interopTest(
       assert(served !== undefined, pattern);
       assertEquals(await withPattern(served), ACCEPTED, pattern);
     }
-    for (const [pattern, reason] of REFUSED_PATTERNS) {
+    for (const [pattern, reason] of REJECTED_PATTERNS) {
       assertEquals(envoyPattern(pattern), undefined, pattern);
       const verdict = await withPattern(pattern);
       assert(verdict.kind === "refused", pattern);

@@ -34,7 +34,7 @@ function config(
 }
 
 /** Returns a config source that uses a separate stream instead of ADS. */
-function own(mode: Mode): JsonObject {
+function separateStream(mode: Mode): JsonObject {
   return {
     resource_api_version: "V3",
     api_config_source: {
@@ -86,7 +86,7 @@ for (const mode of MODES) {
             name: cluster(port, "orders.default.svc.cluster.local"),
             type: "EDS",
             connect_timeout: "1s",
-            eds_cluster_config: { eds_config: own(mode) },
+            eds_cluster_config: { eds_config: separateStream(mode) },
           }],
           listeners: [{
             name: "by-hand",
@@ -97,7 +97,7 @@ for (const mode of MODES) {
                 typed_config: {
                   "@type": HCM,
                   stat_prefix: "http",
-                  rds: { route_config_name: String(port), config_source: own(mode) },
+                  rds: { route_config_name: String(port), config_source: separateStream(mode) },
                   http_filters: [{ name: "router", typed_config: { "@type": ROUTER } }],
                 },
               }],
@@ -124,8 +124,8 @@ for (const mode of MODES) {
         ...bootstrap,
         dynamic_resources: {
           ...bootstrap.dynamic_resources as JsonObject,
-          cds_config: own(mode),
-          lds_config: own(mode),
+          cds_config: separateStream(mode),
+          lds_config: separateStream(mode),
         },
       });
       await envoy.ready();

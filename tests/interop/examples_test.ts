@@ -10,15 +10,15 @@ import { Authority, TempFolder } from "../net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY, Envoy } from "./lib/envoy.ts";
 import { Pinnace, type ServiceConfig } from "./lib/pinnace.ts";
-import { freePort, freePortsWithRoom } from "./lib/ports.ts";
+import { freePort, freePortsWithOffset } from "./lib/ports.ts";
 import {
   callStream,
   type Echo,
   HttpUpstream,
-  type Papers,
+  type KeyPair,
   StreamUpstream,
 } from "./lib/upstreams.ts";
-import { ask, type Asked } from "./lib/viewed_envoy.ts";
+import { ask, type ProxyRequest } from "./lib/viewed_envoy.ts";
 import { askIstio, buildValidation, hasGo } from "./validation/program.ts";
 
 const FOLDER = new URL("../../docs/examples/", import.meta.url).pathname;
@@ -40,15 +40,15 @@ Deno.test({
       const { body } = mcpResourceCodec.decode(resource.bytes);
       return { kind, namespace, name: short, spec: body!.value.toBase64() };
     }));
-    const said = verdicts.flatMap(({ errors, warnings }, index) =>
+    const problems = verdicts.flatMap(({ errors, warnings }, index) =>
       [...errors, ...warnings].map((text) => `${objects[index]!.name}: ${text}`)
     );
-    assertEquals(said, []);
+    assertEquals(problems, []);
   },
 });
 
 /** A Pinnace that serves an example, and an Envoy connected to it. */
-class Served implements AsyncDisposable {
+class ServedExample implements AsyncDisposable {
   #parts = new AsyncDisposableStack();
   #port = 0;
 
@@ -57,11 +57,11 @@ class Served implements AsyncDisposable {
     example: string,
     upstreams: Readonly<Record<string, string>>,
     { papers, change = (text) => text }: {
-      readonly papers?: Papers;
+      readonly papers?: KeyPair;
       readonly change?: (text: string) => string;
     } = {},
-  ): Promise<Served> {
-    const served = new Served();
+  ): Promise<ServedExample> {
+    const served = new ServedExample();
     try {
       await served.#start(example, upstreams, papers, change);
       return served;
@@ -74,7 +74,7 @@ class Served implements AsyncDisposable {
   async #start(
     example: string,
     upstreams: Readonly<Record<string, string>>,
-    papers: Papers | undefined,
+    papers: KeyPair | undefined,
     change: (text: string) => string,
   ): Promise<void> {
     const [to, listener] = [freePort(), freePort()];
@@ -101,12 +101,12 @@ class Served implements AsyncDisposable {
   }
 
   /** Sends a request to Envoy. */
-  ask(asked: Omit<Asked, "port">) {
+  ask(asked: Omit<ProxyRequest, "port">) {
     return ask({ port: this.#port, ...asked });
   }
 
   /** Sends `count` requests and returns how many each upstream answered. */
-  async shares(asked: Omit<Asked, "port">, count: number): Promise<Record<string, number>> {
+  async shares(asked: Omit<ProxyRequest, "port">, count: number): Promise<Record<string, number>> {
     const shares: Record<string, number> = {};
     for (let i = 0; i < count; i++) {
       const { who } = JSON.parse((await this.ask(asked)).body) as Echo;
@@ -121,7 +121,7 @@ class Served implements AsyncDisposable {
 }
 
 interopTest("examples: weighted-routing routes by weight and by header", [ENVOY], async () => {
-  await using served = await Served.start("weighted-routing", {
+  await using served = await ServedExample.start("weighted-routing", {
     "192.0.2.11": "v1",
     "192.0.2.12": "v2",
   });
@@ -140,10 +140,13 @@ interopTest("examples: egress-tls verifies the server's name", [ENVOY], async ()
   const change = (text: string) => text.replace("/etc/ssl/certs/ca-certificates.crt", ca);
   const upstreams = { "192.0.2.21": "payments" };
   const host = "payments.example.com";
-  await using right = await Served.start("egress-tls", upstreams, { papers, change });
+  await using right = await ServedExample.start("egress-tls", upstreams, { papers, change });
   const answer = await right.ask({ host });
   assertEquals([answer.status, (JSON.parse(answer.body) as Echo).who], [200, "payments"]);
-  await using wrong = await Served.start("egress-tls", upstreams, { papers: others, change });
+  await using wrong = await ServedExample.start("egress-tls", upstreams, {
+    papers: others,
+    change,
+  });
   assertEquals((await wrong.ask({ host })).status, 503);
 });
 
@@ -151,7 +154,7 @@ interopTest("examples: wildcard-egress reaches each host by SNI", [ENVOY], async
   await using authority = await Authority.create("example authority");
   const papers = await authority.issue({ names: "DNS:first.localhost,DNS:second.localhost" });
   const portOffset = 2;
-  const [port] = freePortsWithRoom(1, portOffset) as [number];
+  const [port] = freePortsWithOffset(1, portOffset) as [number];
   await using _partner = new StreamUpstream({ name: "partner", port }, papers);
   await using pinnace = await Pinnace.prepare({
     ...load(Deno.readTextFileSync(`${FOLDER}wildcard-egress/pinnace.yaml`)) as object,
@@ -176,7 +179,7 @@ interopTest("examples: wildcard-egress reaches each host by SNI", [ENVOY], async
 
 interopTest("examples: mirroring copies every request", [ENVOY], async () => {
   await using shadow = new HttpUpstream({ name: "shadow", hostname: "127.0.0.62" });
-  await using served = await Served.start("mirroring", { "192.0.2.61": "search" }, {
+  await using served = await ServedExample.start("mirroring", { "192.0.2.61": "search" }, {
     change: (text) =>
       text.replace(
         "192.0.2.62, ports: { http: 8080 }",
@@ -193,7 +196,7 @@ interopTest("examples: mirroring copies every request", [ENVOY], async () => {
 });
 
 interopTest("examples: fault-injection applies only with the header", [ENVOY], async () => {
-  await using served = await Served.start("fault-injection", { "192.0.2.71": "billing" });
+  await using served = await ServedExample.start("fault-injection", { "192.0.2.71": "billing" });
   const host = "billing.shop.example.com";
   const plain = await served.ask({ host });
   assert(plain.status === 200 && plain.took < 450, `${plain.status} after ${plain.took} ms`);
@@ -204,12 +207,12 @@ interopTest("examples: fault-injection applies only with the header", [ENVOY], a
 
 interopTest("examples: locality-failover prefers the first locality", [ENVOY], async () => {
   const host = "ledger.shop.example.com";
-  await using both = await Served.start("locality-failover", {
+  await using both = await ServedExample.start("locality-failover", {
     "192.0.2.51": "fra",
     "192.0.2.52": "ams",
   });
   assertEquals(await both.shares({ host }, 20), { fra: 20 });
   // Requests that fail in Frankfurt are retried in Amsterdam.
-  await using second = await Served.start("locality-failover", { "192.0.2.52": "ams" });
+  await using second = await ServedExample.start("locality-failover", { "192.0.2.52": "ams" });
   assertEquals(await second.shares({ host }, 20), { ams: 20 });
 });

@@ -28,7 +28,7 @@ eachClient(
 );
 
 /** Waits until every background call fails. */
-async function fails(client: GrpcClient): Promise<void> {
+async function waitForFailures(client: GrpcClient): Promise<void> {
   await client.process.expect("calls fail", async () => {
     const { answers, failures } = await client.report();
     return failures.length > 0 && Object.keys(answers).length === 0;
@@ -43,7 +43,7 @@ eachClient(
     await client.start(TARGET);
     await client.settlesOn(["a"]);
     await pinnace.write({ services: [other] });
-    await fails(client);
+    await waitForFailures(client);
     await pinnace.write({ services: [orders([servers.at("a")]), other] });
     // grpc-js-xds 1.14 never requests routes again on a channel whose Listener was deleted.
     if (client.process.name !== "grpc-node") await client.settlesOn(["a"]);
@@ -61,7 +61,7 @@ eachClient(
     await pinnace.write({ services: [orders([])] });
     // grpc-java keeps using its last endpoints.
     if (client.process.name === "grpc-java") await client.goesOn(200);
-    else await fails(client);
+    else await waitForFailures(client);
     await pinnace.write({ services: [orders([servers.at("b")])] });
     await client.settlesOn(["b"]);
     assertEquals((await client.stop()).failures, []);
@@ -95,18 +95,18 @@ for (const name of ["grpc-python", "grpc-go"] as const) {
     [name, "grpc-backend"],
     async () => {
       await using authority = await Authority.create("mesh");
-      await using ours = await TempFolder.create();
-      await using theirs = await TempFolder.create();
+      await using serverFolder = await TempFolder.create();
+      await using clientFolder = await TempFolder.create();
       const issued = await authority.issue({ names: "URI:spiffe://example.org/ns/shop/sa/till" });
       const tls = {
-        ca: await theirs.write("ca.crt", authority.cert),
-        cert: await theirs.write("tls.crt", issued.cert),
-        key: await theirs.write("tls.key", issued.key),
+        ca: await clientFolder.write("ca.crt", authority.cert),
+        cert: await clientFolder.write("tls.crt", issued.cert),
+        key: await clientFolder.write("tls.key", issued.key),
       };
       await using servers = await Servers.start();
       const allow = ["spiffe://example.org/ns/shop/*"];
       const service = orders([servers.at("a")]);
-      const served = await withTls(authority, ours, service, { allow }, authority.cert);
+      const served = await withTls(authority, serverFolder, service, { allow }, authority.cert);
       await using _pinnace = served.pinnace;
       await using client = await GrpcClient.start(name, { server: served.address, tls });
       const { answers, failures } = await client.call(TARGET, 3);
@@ -120,10 +120,10 @@ interopTest(
   ["grpc-java", "grpc-backend"],
   async () => {
     await using authority = await Authority.create("mesh");
-    await using ours = await TempFolder.create();
-    await using theirs = await TempFolder.create();
-    const ca = await theirs.write("ca.crt", authority.cert);
-    const store = theirs.at("trust.p12");
+    await using serverFolder = await TempFolder.create();
+    await using clientFolder = await TempFolder.create();
+    const ca = await clientFolder.write("ca.crt", authority.cert);
+    const store = clientFolder.at("trust.p12");
     const { success, stdout } = await new Deno.Command("keytool", {
       args: [
         ...["-importcert", "-noprompt", "-alias", "mesh", "-file", ca],
@@ -132,7 +132,7 @@ interopTest(
     }).output();
     assert(success, new TextDecoder().decode(stdout));
     await using servers = await Servers.start();
-    const served = await withTls(authority, ours, orders([servers.at("a")]), {});
+    const served = await withTls(authority, serverFolder, orders([servers.at("a")]), {});
     await using _pinnace = served.pinnace;
     const options =
       `-Djavax.net.ssl.trustStore=${store} -Djavax.net.ssl.trustStorePassword=changeit`;
@@ -152,12 +152,12 @@ for (const name of GRPC_CLIENTS) {
     interopTest(
       `${name}: NACKs invalid ${type.toUpperCase()} with a reason, keeps its config and recovers`,
       peers,
-      () => refuses(name, type),
+      () => checkNack(name, type),
     );
   }
 }
 
-async function refuses(name: GrpcClientName, type: "cds" | "eds"): Promise<void> {
+async function checkNack(name: GrpcClientName, type: "cds" | "eds"): Promise<void> {
   await using servers = await Servers.start();
   const before = orders([servers.at("a")]);
   await using pinnace = await Pinnace.start({ services: [before] });

@@ -57,7 +57,7 @@ const CASES: readonly (readonly [string, Match, "a" | "b"])[] = [
 const GO_RACE = /^Unavailable: unknown cluster selected for RPC/;
 
 /** A route to a missing cluster. Clients would wait 15 s for it, even if no call matches. */
-const NOWHERE: Partially<VirtualService>["http"] = [{
+const MISSING_CLUSTER: Partially<VirtualService>["http"] = [{
   match: [{ uri: { prefix: "/never" } }],
   route: [{ destination: { host: "nowhere.example.com" } }],
 }];
@@ -87,7 +87,7 @@ for (const name of GRPC_CLIENTS) {
         // Switch to the other backend first, so that the next result comes from the new routes.
         write([{ route: to(expected === "a" ? "v2" : "v1") }]);
         failures.push(...await client.settlesOn([expected === "a" ? "b" : "a"]));
-        write([...NOWHERE, { match, route: to("v2") }, { route: to("v1") }]);
+        write([...MISSING_CLUSTER, { match, route: to("v2") }, { route: to("v1") }]);
         failures.push(
           ...await client.settlesOn([expected]).catch((cause) => {
             throw new Error(what, { cause });
@@ -95,8 +95,8 @@ for (const name of GRPC_CLIENTS) {
         );
       }
       failures.push(...(await client.stop()).failures);
-      const needless = failures.filter((failure) => name !== "grpc-go" || !GO_RACE.test(failure));
-      assertEquals(needless, []);
+      const unexpected = failures.filter((failure) => name !== "grpc-go" || !GO_RACE.test(failure));
+      assertEquals(unexpected, []);
 
       write([{ route: to("v1"), timeout: { seconds: 0, nanos: 200_000_000 } }]);
       await client.process.expect("calls time out after 200 ms", async () => {

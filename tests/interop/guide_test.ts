@@ -46,7 +46,7 @@ interopTest(
   "receiver guide: the edge, receiver and istiod configurations work over TLS",
   ["istiod"],
   async () => {
-    const { receiver: receives, edge: dials, mesh } = await setUp();
+    const { receiver: receiverConfig, edge: edgeConfig, mesh } = await setUp();
     await using authority = await Authority.create("edges");
     const issue = async (pinnace: Pinnace, place: string, names: string) => {
       const { cert, key } = await authority.issue({ names });
@@ -56,17 +56,17 @@ interopTest(
         await Deno.writeTextFile(`${pinnace.folder}/${place}/${name}`, pem);
       }
     };
-    await using receiver = await Pinnace.prepare(receives);
+    await using receiver = await Pinnace.prepare(receiverConfig);
     await issue(receiver, "tls/receiver", "DNS:localhost");
     await receiver.run();
-    await using edge = await Pinnace.prepare(dials);
+    await using edge = await Pinnace.prepare(edgeConfig);
     await issue(edge, "tls/edge", "URI:spiffe://example.org/edge/fra");
     await Deno.mkdir(`${edge.folder}/services`);
-    const has = async (...namespaces: string[]) => {
+    const writeServices = async (...namespaces: string[]) => {
       const services = namespaces.map((namespace) => ({ ...simple(namespace), namespace }));
       await Deno.writeTextFile(`${edge.folder}/services/all.yaml`, dump({ services }));
     };
-    await has("fra", "shop-1");
+    await writeServices("fra", "shop-1");
     await edge.run();
 
     const [source, cluster] = mesh.meshConfig.configSources;
@@ -85,13 +85,13 @@ interopTest(
     await holds("fra/fra", "shop-1/shop-1");
 
     // A push outside the source's namespaces is rejected, and the edge logs the reason.
-    await has("fra", "shop-1", "muc");
+    await writeServices("fra", "shop-1", "muc");
     const nack = await edge.process.expectObject<{ reason: string }>(
       "the edge logs the NACK",
       ({ msg, message }) => /rejected by the peer/.test(String(msg ?? message)),
     );
     assert(/may not write to namespace muc/.test(nack.reason), nack.reason);
-    await has("fra", "shop-2");
+    await writeServices("fra", "shop-2");
     await holds("fra/fra", "shop-2/shop-2");
   },
 );

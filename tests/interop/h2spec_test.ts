@@ -26,28 +26,29 @@ interopTest(
     const known = load(
       await Deno.readTextFile(new URL("h2spec/deviations.yaml", import.meta.url)),
     ) as Record<"failed" | "skipped", Deviations[]>;
-    const argued = (kind: "failed" | "skipped") => known[kind].flatMap(({ cases }) => cases).sort();
+    const documented = (kind: "failed" | "skipped") =>
+      known[kind].flatMap(({ cases }) => cases).sort();
     assert([...known.failed, ...known.skipped].every(({ why }) => why.length > 0));
 
     const report = await runH2spec(pinnace.address, []);
     const having = (...outcomes: Outcome[]) =>
       [...report.keys()].filter((name) => outcomes.includes(report.get(name)!.outcome));
     assert(having("passed").length > 120, `${having("passed").length} cases passed`);
-    assertEquals(having("skipped").sort(), argued("skipped"), "skipped");
+    assertEquals(having("skipped").sort(), documented("skipped"), "skipped");
     const failed: string[] = [];
     for (const name of having("failed", "overtaken")) {
-      const passes = !argued("failed").includes(name) &&
+      const passes = !documented("failed").includes(name) &&
         report.get(name)!.outcome === "overtaken" &&
-        await passesWhenTriedAgain(pinnace.address, name);
+        await passesOnRetry(pinnace.address, name);
       if (!passes) failed.push(name);
     }
     const said = failed.map((name) => `${name}: ${report.get(name)!.said}`).join("\n");
-    assertEquals(failed.sort(), argued("failed"), said);
+    assertEquals(failed.sort(), documented("failed"), said);
     await pinnace.stop();
   },
 );
 
-async function passesWhenTriedAgain(address: string, name: string): Promise<boolean> {
+async function passesOnRetry(address: string, name: string): Promise<boolean> {
   const section = name.slice(0, name.indexOf(" "));
   for (let attempt = 0; attempt < TRIES; attempt++) {
     const report = await runH2spec(address, [section]);
@@ -92,10 +93,10 @@ function outcomeOf(body: string): Outcome {
   if (body.includes("<skipped>")) return "skipped";
   const error = /<error>(.*)<\/error>/s.exec(body)?.[1];
   if (error === undefined) return "passed";
-  const happened = error.trim().split("\n").at(-1)!;
+  const actual = error.trim().split("\n").at(-1)!;
   const closed = error.includes("Connection closed\n");
-  if (closed && happened.includes("connection reset by peer")) return "passed";
-  return happened.startsWith("HEADERS Frame") && happened.includes("flags:0x05")
+  if (closed && actual.includes("connection reset by peer")) return "passed";
+  return actual.startsWith("HEADERS Frame") && actual.includes("flags:0x05")
     ? "overtaken"
     : "failed";
 }

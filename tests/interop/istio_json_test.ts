@@ -86,7 +86,7 @@ function sizeOf(base64: string | null): number {
   return Uint8Array.fromBase64(base64 ?? "").length;
 }
 
-function tell(text: string): void {
+function print(text: string): void {
   // deno-lint-ignore no-console
   console.log(`  ${text}`);
 }
@@ -95,7 +95,7 @@ Deno.test({
   name: "istio json: accepts, rejects and parses every message type as Istio does",
   ignore,
   async fn() {
-    tell(`JSON_SEED=${seed}`);
+    print(`JSON_SEED=${seed}`);
     await using go = await GoProgram.build("current");
     const types = reachableTypes([...SPECS, ...OTHERS]);
     const values = new IstioValues(seed);
@@ -111,7 +111,7 @@ Deno.test({
       totals.conflicts += list.filter(({ read }) => hasConflict(read)).length;
       totals.identical += list.filter(({ ours }, i) => ours === (answers[i]!.bytes ?? "")).length;
     }
-    tell(`${types.length} types, ${types.length * COUNT} values: ${JSON.stringify(totals)}`);
+    print(`${types.length} types, ${types.length * COUNT} values: ${JSON.stringify(totals)}`);
     assert(types.length > 140);
     assert(totals.taken > types.length * COUNT / 3 && totals.refused > types.length * COUNT / 10);
     assert(totals.conflicts > types.length);
@@ -126,7 +126,7 @@ Deno.test({
   name: "istio json: reports unknown fields at any depth, which Istio ignores",
   ignore,
   async fn() {
-    tell(`JSON_SEED=${seed}`);
+    print(`JSON_SEED=${seed}`);
     await using go = await GoProgram.build("current");
     const values = new IstioValues(seed);
     let count = 0;
@@ -151,7 +151,7 @@ Deno.test({
         assertEquals(disagreement({ ...clean, json }, answers[i]!), undefined)
       );
     }
-    tell(`${count} unknown fields`);
+    print(`${count} unknown fields`);
     assert(count > 10 * COUNT);
   },
 });

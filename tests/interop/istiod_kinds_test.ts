@@ -57,7 +57,7 @@ function manifestsOf(kind: KindName, from: number): Manifest[] {
       labels: { app: "orders" },
       annotations: { "example.com/note": `number ${index}` },
     };
-    if (isRefused({ ...object, metadata })) continue;
+    if (isRejected({ ...object, metadata })) continue;
     // istiod shows short host names with their namespace appended, so they would not match.
     if (hasShortHost(object.spec)) continue;
     const { spec } = renderResource(encodeResource(metadata, specCodec(kind).pack(object.spec)));
@@ -77,7 +77,7 @@ function manifestsOf(kind: KindName, from: number): Manifest[] {
   return manifests;
 }
 
-function isRefused({ kind, metadata, spec }: KindObject): boolean {
+function isRejected({ kind, metadata, spec }: KindObject): boolean {
   const subject = { metadata, spec: spec as SpecByKind[typeof kind] };
   return runRules(rulesOf(kind), subject).some(({ severity }) => severity === "error");
 }
@@ -108,7 +108,7 @@ async function write(folder: string, manifests: ReadonlyMap<KindName, readonly M
   }
 }
 
-async function hasNoErrors(pinnace: Pinnace): Promise<void> {
+async function assertNoErrors(pinnace: Pinnace): Promise<void> {
   const { findings } = await pinnace.status();
   const errors = (findings as Finding[]).filter(({ severity }) => severity === "error");
   assertEquals(errors.slice(0, 5), [], "the manifests have no errors");
@@ -159,7 +159,7 @@ interopTest(
     const first = new Map(kinds.map((kind) => [kind, manifestsOf(kind, seed)]));
     await write(pinnace.folder, first);
     await pinnace.run();
-    await hasNoErrors(pinnace);
+    await assertNoErrors(pinnace);
     await using istiod = await Istiod.start(pinnace.address);
     await holds(istiod, [...first.values()].flat());
 
@@ -171,7 +171,7 @@ interopTest(
     try {
       await holds(istiod, [...second.values()].flat());
     } catch (cause) {
-      await hasNoErrors(pinnace);
+      await assertNoErrors(pinnace);
       throw cause;
     }
   },

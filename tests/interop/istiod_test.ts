@@ -1,7 +1,7 @@
 /** Tests Pinnace as the only config source of a current, unmodified istiod. */
 import { assert, assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
-import { type Disturbance, Istiod, type IstioObject } from "./lib/istiod.ts";
+import { type ActivityCounts, Istiod, type IstioObject } from "./lib/istiod.ts";
 import { Pinnace, type Rendered, type ServiceConfig } from "./lib/pinnace.ts";
 import { namesOf, ORDERS, ORDERS_SPEC, simple } from "./lib/services.ts";
 
@@ -47,7 +47,7 @@ function versions(objects: Objects): Record<string, string> {
   return Object.fromEntries([...objects].map(([name, o]) => [name, o.metadata.resourceVersion]));
 }
 
-function difference(after: Disturbance, before: Disturbance): Disturbance {
+function difference(after: ActivityCounts, before: ActivityCounts): ActivityCounts {
   return { updates: after.updates - before.updates, pushes: after.pushes - before.pushes };
 }
 
@@ -141,7 +141,7 @@ interopTest(
 async function disturbed(
   istiod: Istiod,
   action: () => Promise<void>,
-): Promise<[settled: Disturbance, cost: Disturbance]> {
+): Promise<[settled: ActivityCounts, cost: ActivityCounts]> {
   const before = await settled(istiod);
   await action();
   await istiod.process.expect(
@@ -153,7 +153,7 @@ async function disturbed(
 }
 
 /** Returns the counters once they have been stable for longer than istiod's debounce (100 ms). */
-async function settled(istiod: Istiod): Promise<Disturbance> {
+async function settled(istiod: Istiod): Promise<ActivityCounts> {
   let last = await istiod.disturbance();
   let since = performance.now();
   return await istiod.process.expect("the counters are stable", async () => {

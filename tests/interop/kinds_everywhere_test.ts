@@ -25,15 +25,15 @@ const MANIFESTS: readonly Manifest[] = KINDS.map(({ kind }): Manifest => {
   const metadata = { name: "one", namespace: kind.toLowerCase(), labels: {}, annotations: {} };
   const encoded = objectsOf(kind, "samples")
     .map(({ spec }) => encodeResource(metadata, specCodec(kind).pack(spec)));
-  const [most] = encoded.toSorted((a, b) => b.bytes.length - a.bytes.length);
-  const { apiVersion, spec } = renderResource(most!);
-  return { apiVersion, kind, name: most!.name, spec };
+  const [largest] = encoded.toSorted((a, b) => b.bytes.length - a.bytes.length);
+  const { apiVersion, spec } = renderResource(largest!);
+  return { apiVersion, kind, name: largest!.name, spec };
 });
 
 const NAMES = new Map(MANIFESTS.map(({ kind, name }) => [kind, name]));
 
 /** Kinds that Istio 1.5 requests. */
-const OF_OLD = KINDS.filter(({ kind }) =>
+const ISTIO_15_KINDS = KINDS.filter(({ kind }) =>
   [
     "AuthorizationPolicy",
     "DestinationRule",
@@ -48,14 +48,14 @@ const OF_OLD = KINDS.filter(({ kind }) =>
 );
 
 /** An object as the peer received it. */
-interface Arrived {
+interface Received {
   readonly kind: string;
   /** The spec as the peer serializes it. */
   readonly held: unknown;
 }
 
 /** Fields added after Istio 1.5, which ignores them, as `parent.field`. */
-const SINCE: readonly string[] = [
+const NEWER_FIELDS: readonly string[] = [
   ...["http.connectionPool", "ingress.connectionPool", "localityLbSetting.failoverPriority"],
   ...[
     "tls.caCrl",
@@ -84,8 +84,8 @@ function without(fields: readonly string[], value: unknown, name = "spec"): unkn
  * Compares the received objects with the manifests using Istio's code, ignoring the fields in
  * `since`.
  */
-async function hasContent(
-  arrived: readonly Arrived[],
+async function assertContent(
+  arrived: readonly Received[],
   since: readonly string[] = [],
 ): Promise<void> {
   await buildValidation();
@@ -101,8 +101,8 @@ async function hasContent(
 
 /** Waits until the sink has exactly one object of each kind, and checks its content. */
 async function holdsAll(sink: Sink): Promise<void> {
-  const arrived: Arrived[] = [];
-  for (const { collection, kind, message } of OF_OLD) {
+  const arrived: Received[] = [];
+  for (const { collection, kind, message } of ISTIO_15_KINDS) {
     const change = await sink.process.expect(
       `the ${kind} has arrived`,
       () => sink.changes(collection).find(({ resources }) => resources.length > 0),
@@ -115,7 +115,7 @@ async function holdsAll(sink: Sink): Promise<void> {
     ]);
     arrived.push({ kind, held: one!.body });
   }
-  await hasContent(arrived, SINCE);
+  await assertContent(arrived, NEWER_FIELDS);
 }
 
 interopTest("kinds: an Istio 1.5 sink client receives every kind it requests", [
@@ -147,24 +147,24 @@ for (const mode of ["sotw", "delta"] as const) {
       mode,
       types: types.map(({ type }) => type),
     });
-    const arrived: Arrived[] = [];
+    const arrived: Received[] = [];
     for (const { kind, type } of types) {
       const { resources, nack } = await client.response(type, 0);
       assertEquals([resources.map(({ name }) => name), nack], [[NAMES.get(kind)], ""], type);
       arrived.push({ kind, held: resources[0]!.body });
     }
-    await hasContent(arrived);
+    await assertContent(arrived);
   });
 }
 
 interopTest("kinds: every kind passes from an edge through a receiver to istiod", [
   "istiod",
 ], async () => {
-  const ours = receiving();
-  await using receiver = await Pinnace.start(ours.config);
+  const setup = receiving();
+  await using receiver = await Pinnace.start(setup.config);
   await using _edge = await withManifests([], MANIFESTS, {
     instance: "edge",
-    sinks: [{ name: "hub", address: ours.dialled, heartbeat: "1s" }],
+    sinks: [{ name: "hub", address: setup.dialled, heartbeat: "1s" }],
   });
   await using istiod = await Istiod.start(receiver.address);
   const held = await istiod.process.expect("istiod has all objects", async () => {
@@ -173,5 +173,5 @@ interopTest("kinds: every kind passes from an edge through a receiver to istiod"
   });
   const names = held.map(({ kind, metadata }) => `${kind} ${metadata.namespace}/${metadata.name}`);
   assertEquals(names.sort(), [...NAMES].map(([kind, name]) => `${kind} ${name}`).sort());
-  await hasContent(held.map(({ kind, spec }) => ({ kind, held: spec })));
+  await assertContent(held.map(({ kind, spec }) => ({ kind, held: spec })));
 });

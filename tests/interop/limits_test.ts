@@ -19,7 +19,7 @@ const METRIC = "pinnace_limits_reached_total";
 /**
  * Maximum latency of a change during abuse, in milliseconds. Generous, to allow for busy machines.
  */
-const SLOWEST = 5000;
+const MAX_LATENCY = 5000;
 
 const GOAWAY = "GOAWAY ENHANCE_YOUR_CALM";
 const EXHAUSTED = "ResourceExhausted";
@@ -91,7 +91,7 @@ const GROUPS: Record<string, { limits: object; cases: readonly Case[]; atOnce?: 
   },
 };
 
-const AT_ADMIN: Case = {
+const ADMIN_CASE: Case = {
   limit: "adminConnections",
   abuse: "no-http-request",
   n: 3,
@@ -100,11 +100,11 @@ const AT_ADMIN: Case = {
 
 Deno.test("limits: every limit has a test case", () => {
   const tried = Object.values(GROUPS).flatMap(({ cases }) => cases.map(({ limit }) => limit));
-  assertEquals(new Set([...tried, AT_ADMIN.limit]), new Set([...BOUND_NAMES, "message"]));
+  assertEquals(new Set([...tried, ADMIN_CASE.limit]), new Set([...BOUND_NAMES, "message"]));
 });
 
 /** Exceeds a limit, and checks that the abuser gets the error and that the metric counts it. */
-async function reach(pinnace: Pinnace, one: Case, address: string, from: string): Promise<void> {
+async function exceed(pinnace: Pinnace, one: Case, address: string, from: string): Promise<void> {
   const { limit, abuse, n = 1, told, takes = 0 } = one;
   const count = async () => (await pinnace.metrics()).sum(METRIC, { limit });
   const before = await count();
@@ -143,21 +143,21 @@ for (const [name, { limits, cases, atOnce }] of Object.entries(GROUPS)) {
     const ports = Object.entries({ listener: pinnace.address, receiver: dialled });
     const abuses = cases.flatMap((one, i) =>
       ports.filter(([port]) => (one.only ?? port) === port)
-        .map(([, address]) => () => reach(pinnace, one, address, `127.0.1.${i + 1}`))
+        .map(([, address]) => () => exceed(pinnace, one, address, `127.0.1.${i + 1}`))
     );
     for (const abuse of atOnce ? [() => Promise.all(abuses.map((one) => one()))] : abuses) {
       let over = false;
       const changing = async () => {
-        do assert(await change() < SLOWEST, "a change was delayed"); while (!over);
+        do assert(await change() < MAX_LATENCY, "a change was delayed"); while (!over);
       };
       await Promise.all([abuse().finally(() => over = true), changing()]);
     }
 
     await change();
     assertEquals([client.streams, client.ends, source.answers().nacks], [1, [], 0]);
-    const ofHonest = pinnace.process.text.filter((line) => /"peer":"127\.0\.0\.1[:"]/.test(line));
-    assertEquals(ofHonest.filter((line) => line.includes("stream opened")).length, 2);
-    assertEquals(ofHonest.filter((line) => /limit|stream (closed|ended)/.test(line)), []);
+    const peerLines = pinnace.process.text.filter((line) => /"peer":"127\.0\.0\.1[:"]/.test(line));
+    assertEquals(peerLines.filter((line) => line.includes("stream opened")).length, 2);
+    assertEquals(peerLines.filter((line) => /limit|stream (closed|ended)/.test(line)), []);
   });
 }
 
@@ -175,7 +175,7 @@ interopTest("limits: the configured limits apply after a restart while pinned", 
     (line) => Object.values(line).includes("serving MCP and ADS"),
   );
   const streams: Case = { limit: "streams", abuse: "streams", n: 6, told: EXHAUSTED };
-  for (const port of [pinnace.address, dialled]) await reach(pinnace, streams, port, "127.0.1.1");
+  for (const port of [pinnace.address, dialled]) await exceed(pinnace, streams, port, "127.0.1.1");
   // Use the same address as the metrics scrapes, which are the well-behaved peer here.
-  await reach(pinnace, AT_ADMIN, pinnace.admin, "127.0.0.1");
+  await exceed(pinnace, ADMIN_CASE, pinnace.admin, "127.0.0.1");
 });

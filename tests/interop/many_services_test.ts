@@ -1,16 +1,16 @@
 /** Tests 100,000 services in one file. It needs too much time and memory for the unit tests. */
 import { assert, assertEquals } from "@std/assert";
-import { Peer, SPEECHES } from "../daemon/peer.ts";
+import { Peer, PEER_PROTOCOLS } from "../daemon/peer.ts";
 import { Running, sourceLaunch } from "../daemon/running.ts";
 
 const COUNT = 100_000;
 const EDITED = "default/service-7";
 
 /** Limit on peak memory, in bytes. An idle machine needs about half of it, or 14 KB per service. */
-const MEMORY = 3e9;
+const MAX_MEMORY = 3e9;
 
 /** Timeout of each step in milliseconds, allowing for a busy machine. */
-const PATIENCE = 120_000;
+const STEP_TIMEOUT = 120_000;
 
 function services(address: string): string {
   const list = Array.from({ length: COUNT }, (_, i) => {
@@ -29,12 +29,12 @@ async function peakOf(pid: number): Promise<number> {
 Deno.test("many services: serves 100,000 across an edit, a broken edit and a restart", async () => {
   await using pinnace = await Running.prepare(await sourceLaunch());
   await pinnace.write(services("192.0.2.7"));
-  await pinnace.run(PATIENCE);
+  await pinnace.run(STEP_TIMEOUT);
   const wait = (what: string, when: () => boolean) =>
-    pinnace.process.expect(what, when, { deadline: PATIENCE });
+    pinnace.process.expect(what, when, { deadline: STEP_TIMEOUT });
 
-  using sotw = await Peer.open(pinnace.address, SPEECHES.sotw);
-  using delta = await Peer.open(pinnace.address, SPEECHES.delta);
+  using sotw = await Peer.open(pinnace.address, PEER_PROTOCOLS.sotw);
+  using delta = await Peer.open(pinnace.address, PEER_PROTOCOLS.delta);
   const peers = [sotw, delta];
   await wait("both peers have every service", () => peers.every(({ held }) => held.size === COUNT));
 
@@ -48,17 +48,17 @@ Deno.test("many services: serves 100,000 across an edit, a broken edit and a res
     "the syntax error is logged",
     () => pinnace.process.text.some((line) => line.includes("config/syntax")),
   );
-  assert(peers.every(({ held, over }) => held.size === COUNT && over === undefined));
+  assert(peers.every(({ held, endReason: over }) => held.size === COUNT && over === undefined));
   if (Deno.build.os === "linux") {
     const peak = await peakOf(pinnace.process.pid);
-    assert(peak < MEMORY, `peak memory was ${(peak / 1e9).toFixed(1)} GB`);
+    assert(peak < MAX_MEMORY, `peak memory was ${(peak / 1e9).toFixed(1)} GB`);
   }
 
   const { code, ms } = await pinnace.end("SIGTERM");
   assertEquals(code, 0);
   assert(ms < 5_000, `shutdown took ${ms} ms`);
-  await pinnace.run(PATIENCE); // from the store, since the configuration is broken
-  using late = await Peer.open(pinnace.address, SPEECHES.delta);
+  await pinnace.run(STEP_TIMEOUT); // from the store, since the configuration is broken
+  using late = await Peer.open(pinnace.address, PEER_PROTOCOLS.delta);
   await wait("a new peer has every service", () => late.held.size === COUNT);
   assertEquals(late.held.get(EDITED)?.[0], "203.0.113.1");
 });

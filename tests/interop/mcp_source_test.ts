@@ -16,7 +16,7 @@ import { until } from "./lib/wait.ts";
 const PEERS = ["mcp-sink-client"];
 
 /** Summarizes a response. */
-function brought(change: SinkChange) {
+function summarize(change: SinkChange) {
   const { incremental, resources, removed } = change;
   return { incremental, resources: resources.map((r) => r.name), removed };
 }
@@ -72,7 +72,7 @@ interopTest(
 
     await pinnace.write({ services: [ORDERS, simple("a"), simple("b")] });
     const added = await sink.change(1);
-    assertEquals(brought(added), {
+    assertEquals(summarize(added), {
       incremental: false,
       resources: ["edge/a", "edge/b", "shop/orders"],
       removed: [],
@@ -84,7 +84,7 @@ interopTest(
     assert(changed.held["edge/a"] !== before["edge/a"], "a changed service has a new version");
 
     await pinnace.write({ services: [simple("a", "10.1.0.2")] });
-    assertEquals(brought(await sink.change(3)).resources, ["edge/a"]);
+    assertEquals(summarize(await sink.change(3)).resources, ["edge/a"]);
     assertEquals(sink.changes().length, 19 + 3, "unchanged collections are not pushed");
   },
 );
@@ -100,18 +100,18 @@ interopTest(
 
     await pinnace.write({ services: [...many, ORDERS] });
     const one = { incremental: true, removed: [] };
-    assertEquals(brought(await sink.change(1)), { ...one, resources: ["shop/orders"] });
+    assertEquals(summarize(await sink.change(1)), { ...one, resources: ["shop/orders"] });
 
     const changed = [simple("s0", "10.1.0.9"), ...many.slice(1)];
     await pinnace.write({ services: [...changed, ORDERS] });
-    assertEquals(brought(await sink.change(2)), { ...one, resources: ["edge/s0"] });
+    assertEquals(summarize(await sink.change(2)), { ...one, resources: ["edge/s0"] });
 
     await pinnace.write({ services: [...changed.slice(0, -1), ORDERS] });
-    assertEquals(brought(await sink.change(3)), { ...one, resources: [], removed: ["edge/s49"] });
+    assertEquals(summarize(await sink.change(3)), { ...one, resources: [], removed: ["edge/s49"] });
 
     await pinnace.write({ services: changed.slice(0, -1) });
     const last = await sink.change(4);
-    assertEquals(brought(last), { ...one, resources: [], removed: ["shop/orders"] });
+    assertEquals(summarize(last), { ...one, resources: [], removed: ["shop/orders"] });
     assertEquals(Object.keys(last.held).sort(), namesOf(changed.slice(0, -1)));
   },
 );

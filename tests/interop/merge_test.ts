@@ -48,7 +48,7 @@ function holds(
 }
 
 /** Returns the messages of the host conflict findings. */
-async function contested(receiver: Pinnace): Promise<readonly string[]> {
+async function hostConflicts(receiver: Pinnace): Promise<readonly string[]> {
   const { findings } = await receiver.status() as {
     findings: readonly { rule: string; message: string }[];
   };
@@ -57,7 +57,7 @@ async function contested(receiver: Pinnace): Promise<readonly string[]> {
 }
 
 /** Waits until the named source is in this state. */
-function stands(receiver: Pinnace, name: string, state: string): Promise<unknown> {
+function waitForState(receiver: Pinnace, name: string, state: string): Promise<unknown> {
   return receiver.process.expect(`${name} is ${state}`, async () => {
     const { sources } = await receiver.status() as {
       sources: readonly { name: string; state: string }[];
@@ -74,7 +74,7 @@ interopTest(
     const { config, dialled } = receiving("127.0.0.1", { merge: "endpoints", keep: "2s" });
     await using receiver = await Pinnace.start(config);
     await using a = await Pinnace.start(edge("edge-a", dialled, [orders("a", "10.1.0.1")]));
-    await stands(receiver, "edge-a", "connected");
+    await waitForState(receiver, "edge-a", "connected");
     await using istiod = await Istiod.start(receiver.address);
     await holds(istiod, { "a/orders": ["10.1.0.1"] });
 
@@ -83,13 +83,13 @@ interopTest(
     const both = [orders("b", "10.2.0.1", "10.2.0.2")];
     await using b = await Pinnace.start(edge("edge-b", dialled, both));
     await holds(istiod, { "a/orders": ["10.1.0.1@edge-a", "10.2.0.1@edge-b", "10.2.0.2@edge-b"] });
-    assertEquals(await contested(receiver), []);
+    assertEquals(await hostConflicts(receiver), []);
     await b.write(edge("edge-b", dialled, [orders("b", "10.2.0.2")]));
     await holds(istiod, { "a/orders": ["10.1.0.1@edge-a", "10.2.0.2@edge-b"] });
     const other = { ...orders("b", "10.2.0.2"), ports: ["99/TCP"] };
     await b.write(edge("edge-b", dialled, [other]));
     await holds(istiod, { "a/orders": ["10.1.0.1"] });
-    const [message, ...more] = await contested(receiver);
+    const [message, ...more] = await hostConflicts(receiver);
     assert(message !== undefined && more.length === 0);
     assert(message.includes("b/orders") && message.includes("their ports differ"), message);
     await b.write(edge("edge-b", dialled, [orders("b", "10.2.0.2")]));
@@ -110,7 +110,7 @@ interopTest(
     const { config, dialled } = receiving("127.0.0.1", { merge: "endpoints" });
     await using receiver = await Pinnace.start(config);
     await using b = await Pinnace.start(edge("edge-b", dialled, [orders("b", "10.2.0.1")]));
-    await stands(receiver, "edge-b", "connected");
+    await waitForState(receiver, "edge-b", "connected");
     await using a = await Pinnace.start(edge("edge-a", dialled, [orders("a", "10.1.0.1")]));
     await using istiod = await Istiod.start(receiver.address);
     const merged = { "b/orders": ["10.2.0.1@edge-b", "10.1.0.1@edge-a"] };
@@ -152,7 +152,7 @@ interopTest(
     await holds(istiod, { "b/orders": ["10.6.6.6"] });
     await using a = await Pinnace.start(edge("edge-a", dialled, [orders("a", "10.1.0.1")]));
     await holds(istiod, { "a/orders": ["10.1.0.1"] });
-    const [message] = await contested(receiver);
+    const [message] = await hostConflicts(receiver);
     assert(message?.includes("may not write to namespace a"), message);
     await b.write(edge("edge-b", dialled, [orders("b", "10.6.6.7")]));
     await a.write(edge("edge-a", dialled, [orders("a", "10.1.0.2")]));

@@ -14,19 +14,19 @@ import {
 } from "../../lib/wire/messages.ts";
 import type { Any } from "../../lib/wire/messages.ts";
 import { contentHash } from "../../lib/wire/hash.ts";
-import { KeptScreen } from "../cli/probe/probed_server.ts";
-import { ViewedServer } from "../cli/probe/viewed_server.ts";
+import { RecordingScreen } from "../cli/probe/probed_server.ts";
+import { ViewServer } from "../cli/probe/viewed_server.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { Istiod } from "./lib/istiod.ts";
 import { until } from "./lib/wait.ts";
-import { GO_CONTROL_PLANE, RivalServer, type World } from "./replay/control_planes.ts";
+import { GO_CONTROL_PLANE, ReferenceServer, type World } from "./replay/control_planes.ts";
 
 const FLAGS: ProbeFlags = { timeout: "30s", format: "names", maxMessage: "64MiB" };
 
 function start(address: string, flags: Partial<ProbeFlags>) {
   const options = readProbeOptions(address, { ...FLAGS, ...flags });
   if (typeof options === "string") throw new Error(options);
-  const [out, err] = [new KeptScreen(), new KeptScreen()];
+  const [out, err] = [new RecordingScreen(), new RecordingScreen()];
   const told = new AbortController();
   const code = probeUntil(options, { out, err }, told.signal);
   return { out, err, code, told };
@@ -125,7 +125,7 @@ for (const protocol of ["ads", "ads-delta"] as const) {
     `probe, ${protocol}: --as envoy --follow prints go-control-plane's updates`,
     [GO_CONTROL_PLANE],
     async () => {
-      await using server = await RivalServer.start(serving("a"), { asksForAll: true });
+      await using server = await ReferenceServer.start(serving("a"), { asksForAll: true });
       const probe = start(server.address, { as: "envoy", protocol, follow: true });
       const has = (lines: readonly string[], from = 0) =>
         lines.every((line) => probe.out.text.slice(from).split("\n").includes(line));
@@ -142,7 +142,7 @@ for (const protocol of ["ads", "ads-delta"] as const) {
     `probe, ${protocol}: --as envoy exits once it has every go-control-plane resource`,
     [GO_CONTROL_PLANE],
     async () => {
-      await using server = await RivalServer.start(serving("a", "b"), { asksForAll: true });
+      await using server = await ReferenceServer.start(serving("a", "b"), { asksForAll: true });
       const probe = start(server.address, { as: "envoy", protocol });
       assertEquals([await probe.code, probe.err.text], [0, ""]);
       const expected = new Set([...ENVOY.one, ...ENVOY.two]);
@@ -154,7 +154,7 @@ for (const protocol of ["ads", "ads-delta"] as const) {
     `probe, ${protocol}: --as grpc follows references by name in go-control-plane`,
     [GO_CONTROL_PLANE],
     async () => {
-      await using server = await RivalServer.start(serving("a", "b"), { asksForAll: false });
+      await using server = await ReferenceServer.start(serving("a", "b"), { asksForAll: false });
       const as = "grpc";
       const probe = start(server.address, { as, protocol, resource: ["target"], format: "text" });
       assertEquals(await probe.code, 0, probe.err.text);
@@ -170,7 +170,7 @@ for (const protocol of ["ads", "ads-delta"] as const) {
     `probe, ${protocol}: reports a resource that go-control-plane lacks`,
     [GO_CONTROL_PLANE],
     async () => {
-      await using server = await RivalServer.start(serving("a"), { asksForAll: false });
+      await using server = await ReferenceServer.start(serving("a"), { asksForAll: false });
       const probe = start(server.address, {
         as: "grpc",
         protocol,
@@ -195,7 +195,7 @@ interopTest(
   "probe: istiod serves it as an Envoy and as a proxyless gRPC client",
   ["istiod"],
   async () => {
-    await using source = await ViewedServer.start(SERVICE);
+    await using source = await ViewServer.start(SERVICE);
     await using istiod = await Istiod.start(source.address);
     const as = { node: SIDECAR, format: "text" } as const;
     for (const protocol of ["ads", "ads-delta"] as const) {

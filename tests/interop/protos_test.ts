@@ -46,7 +46,7 @@ const FORMER_NAMES: Readonly<Record<string, string>> = {
 };
 
 /** All differences between the legacy and the current release: additions and the two renames. */
-const SINCE_THEN = [
+const CHANGES_SINCE_LEGACY = [
   `${ENTRY}.Resolution: only we have DNS_ROUND_ROBIN`,
   `${ENTRY}.Resolution: only we have DYNAMIC_DNS`,
   `${ENTRY}.endpoints: typeName is istio.networking.v1alpha3.WorkloadEntry, theirs ${ENTRY}.Endpoint`,
@@ -86,13 +86,13 @@ function lines(text: string): Line[] {
   return text.trimEnd().split("\n").map((line) => JSON.parse(line, withoutNull));
 }
 
-function tell(text: string): void {
+function print(text: string): void {
   // deno-lint-ignore no-console
   console.log(`  ${text}`);
 }
 
 /** Decodes the bytes into the form that Go prints. */
-function oursOf(type: string, bytes: Uint8Array): object {
+function decodePlain(type: string, bytes: Uint8Array): object {
   return plainMessage(root.lookupType(type), decode(type, bytes));
 }
 
@@ -118,7 +118,7 @@ Deno.test({
       [],
     );
     const fields = ours.reduce((sum, d) => sum + d.fields.length, 0);
-    tell(`${fields} fields of ${ours.length} types compared`);
+    print(`${fields} fields of ${ours.length} types compared`);
     assert(fields > 900 && theirs.size === ours.length);
   },
 });
@@ -134,9 +134,9 @@ Deno.test({
     const formerly = (name: string) => FORMER_NAMES[name] ?? name;
     const theirs = parseTheirs(await go.run(["describe", ...ours.map((d) => formerly(d.name))]));
     const found = ours.flatMap((d) => differences(d, theirs.get(formerly(d.name))));
-    assertEquals(found.sort(), SINCE_THEN);
+    assertEquals(found.sort(), CHANGES_SINCE_LEGACY);
     const fields = ours.reduce((sum, d) => sum + d.fields.length, 0);
-    tell(`${fields} fields of ${ours.length} types compared`);
+    print(`${fields} fields of ${ours.length} types compared`);
     assert(fields >= 60);
   },
 });
@@ -145,12 +145,12 @@ Deno.test({
   name: "protos: messages encoded by Go round-trip through Pinnace",
   ignore,
   async fn() {
-    tell(`seed ${seed}`);
+    print(`seed ${seed}`);
     await using go = await GoProgram.build("current");
     const made = lines(await go.run(["generate", `${seed}`, "100", ...CODED]));
     assertEquals(made.length, 100 * CODED.length);
     for (const { type, bytes, value } of made) {
-      assertEquals(oursOf(type, Uint8Array.fromBase64(bytes)), value);
+      assertEquals(decodePlain(type, Uint8Array.fromBase64(bytes)), value);
     }
     const again = made.map(({ type, bytes }) => ({
       type,
@@ -159,7 +159,7 @@ Deno.test({
     const read = lines(await go.run(["read"], jsonLines(again)));
     assertEquals(read.map((l) => l.value), made.map((l) => l.value));
     const later = made.filter((l) => l.unknown).length;
-    tell(`${made.length} messages, ${later} of them with fields of a later release`);
+    print(`${made.length} messages, ${later} of them with fields of a later release`);
     assert(later > 50 && read.every((l) => l.unknown !== true));
   },
 });
@@ -168,9 +168,9 @@ Deno.test({
   name: "protos: messages encoded by Pinnace round-trip through Go",
   ignore,
   async fn() {
-    tell(`seed ${seed}`);
+    print(`seed ${seed}`);
     await using go = await GoProgram.build("current");
-    const made = madeByUs(CODED);
+    const made = randomMessages(CODED);
     const read = lines(await go.run(["read"], jsonLines(made)));
     assertEquals(read.length, made.length);
     read.forEach((line, i) => {
@@ -180,7 +180,7 @@ Deno.test({
       assertEquals(line.value, plainMessage(root.lookupType(type), value));
       assertEquals(decode<object>(type, Uint8Array.fromBase64(line.bytes)), value);
     });
-    tell(`${made.length} messages`);
+    print(`${made.length} messages`);
   },
 });
 
@@ -188,9 +188,9 @@ Deno.test({
   name: "protos: partially defined types round-trip through Go",
   ignore,
   async fn() {
-    tell(`seed ${seed}`);
+    print(`seed ${seed}`);
     await using go = await GoProgram.build("current");
-    const made = madeByUs(PARTLY_CODED_XDS);
+    const made = randomMessages(PARTLY_CODED_XDS);
     const read = lines(await go.run(["read"], jsonLines(made)));
     assertEquals(read.length, made.length);
     read.forEach((line, i) => {
@@ -201,7 +201,7 @@ Deno.test({
       assertEquals(partOf(line.value, plain), plain);
       assertEquals(decode<object>(type, Uint8Array.fromBase64(line.bytes)), value);
     });
-    tell(`${made.length} messages`);
+    print(`${made.length} messages`);
   },
 });
 
@@ -223,9 +223,9 @@ Deno.test({
   name: "protos: MCP requests and responses round-trip through the legacy Go module",
   ignore,
   async fn() {
-    tell(`seed ${seed}`);
+    print(`seed ${seed}`);
     await using go = await GoProgram.build("legacy");
-    const made = madeByUs(MCP_MESSAGES);
+    const made = randomMessages(MCP_MESSAGES);
     const read = lines(await go.run(["read"], jsonLines(made)));
     assertEquals(read.length, made.length);
     read.forEach((line, i) => {
@@ -234,7 +234,7 @@ Deno.test({
       assertEquals(line.value, sparseMessage(root.lookupType(type), value));
       assertEquals(decode<object>(type, Uint8Array.fromBase64(line.bytes)), value);
     });
-    tell(`${made.length} messages`);
+    print(`${made.length} messages`);
   },
 });
 
@@ -242,17 +242,17 @@ Deno.test({
   name: "protos: corrupted messages are rejected or decoded as in Go",
   ignore,
   async fn() {
-    tell(`seed ${seed}`);
+    print(`seed ${seed}`);
     await using go = await GoProgram.build("current");
     const broken = lines(await go.run(["generate", `${seed}`, "300", ...REQUESTED]))
-      .map((line, i) => ({ type: line.type, bytes: damaged(line.bytes, seed + i) }));
+      .map((line, i) => ({ type: line.type, bytes: corrupt(line.bytes, seed + i) }));
     const read = lines(await go.run(["read"], jsonLines(broken)));
     let refused = 0;
     broken.forEach(({ type, bytes }, i) => {
       const line = read[i]!;
       let ours: object | undefined;
       try {
-        ours = oursOf(type, Uint8Array.fromBase64(bytes));
+        ours = decodePlain(type, Uint8Array.fromBase64(bytes));
       } catch (error) {
         assert(error instanceof WireError);
         refused++;
@@ -260,7 +260,7 @@ Deno.test({
       if (line.error !== undefined && overflows(Uint8Array.fromBase64(bytes))) return;
       assertEquals(ours, line.value, `${type} ${bytes}: ${line.error}`);
     });
-    tell(`${broken.length} corrupted messages, ${refused} rejected`);
+    print(`${broken.length} corrupted messages, ${refused} rejected`);
     assert(refused > 100 && refused < broken.length - 100);
   },
 });
@@ -280,7 +280,7 @@ interface Made {
 }
 
 /** Returns 100 random messages of each type. */
-function madeByUs(types: readonly string[]): Made[] {
+function randomMessages(types: readonly string[]): Made[] {
   return types.flatMap((type) =>
     fc.sample(arbitraryMessage(root.lookupType(type)), { numRuns: 100, seed })
       .map((value) => ({ type, value, bytes: encode(type, value).toBase64() }))
@@ -292,7 +292,7 @@ function jsonLines(list: readonly { type: string; bytes: string }[]): string {
 }
 
 /** Returns the bytes either truncated or with up to three of them changed. */
-function damaged(base64: string, salt: number): string {
+function corrupt(base64: string, salt: number): string {
   const bytes = Uint8Array.fromBase64(base64);
   let state = salt >>> 0;
   const random = (below: number) => {

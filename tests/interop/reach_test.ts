@@ -99,24 +99,24 @@ interopTest(
   "sink: mutual TLS survives rotation of the certificates and the CA",
   PEERS,
   async () => {
-    await using theirs = await TempFolder.create();
-    await using ours = await TempFolder.create();
+    await using sinkFolder = await TempFolder.create();
+    await using pinnaceFolder = await TempFolder.create();
     const [port] = freePorts(1);
     const issue = async (authority: Authority) => {
       const names = "DNS:localhost";
-      await theirs.writeTls({ ...await authority.issue({ names }), ca: authority.cert });
-      await ours.writeTls({ ...await authority.issue({ names }), ca: authority.cert });
+      await sinkFolder.writeTls({ ...await authority.issue({ names }), ca: authority.cert });
+      await pinnaceFolder.writeTls({ ...await authority.issue({ names }), ca: authority.cert });
     };
     await using first = await Authority.create("first");
     await using second = await Authority.create("second");
     await issue(first);
     const tls = {
-      cert: theirs.at("tls.crt"),
-      key: theirs.at("tls.key"),
-      clientCa: theirs.at("ca.crt"),
+      cert: sinkFolder.at("tls.crt"),
+      key: sinkFolder.at("tls.key"),
+      clientCa: sinkFolder.at("ca.crt"),
     };
-    const sinks = [{ name: "mesh", address: `localhost:${port}`, tls: ours.path }];
-    const shown: unknown[] = [];
+    const sinks = [{ name: "mesh", address: `localhost:${port}`, tls: pinnaceFolder.path }];
+    const presented: unknown[] = [];
     await using pinnace = await Pinnace.prepare({ services: ONE, sinks });
     {
       await using sink = await Sink.listening(`127.0.0.1:${port}`, { tls });
@@ -127,16 +127,16 @@ interopTest(
       await pinnace.write({ services: TWO, sinks });
       await sink.holds(["edge/billing", "edge/ledger"]);
       assertEquals(sink.streams, 1);
-      shown.push(sink.opened[0]!.certificate);
+      presented.push(sink.opened[0]!.certificate);
     }
     await using sink = await Sink.listening(`127.0.0.1:${port}`, { tls });
     await sink.holds(["edge/billing", "edge/ledger"]);
-    shown.push(sink.opened[0]!.certificate);
-    assertEquals(shown.map((one) => (one as { issuer: string }).issuer), ["first", "second"]);
+    presented.push(sink.opened[0]!.certificate);
+    assertEquals(presented.map((one) => (one as { issuer: string }).issuer), ["first", "second"]);
 
     // An untrusted sink receives nothing, and the status shows why.
     await sink.process[Symbol.asyncDispose]();
-    await theirs.writeTls(await first.issue({ names: "DNS:localhost" }));
+    await sinkFolder.writeTls(await first.issue({ names: "DNS:localhost" }));
     await using impostor = await Sink.listening(`127.0.0.1:${port}`, { tls });
     const reason = await pinnace.process.expect("the link has a certificate error", async () => {
       const found = await lastError(pinnace);

@@ -44,9 +44,9 @@ interopTest(
   async () => {
     await using netA = await FirewalledNetwork.open(0);
     await using netB = await FirewalledNetwork.open(1);
-    const ours = receiving("0.0.0.0", { insecure: true });
-    const port = ours.dialled.split(":")[1];
-    await using receiver = await Pinnace.start(ours.config);
+    const setup = receiving("0.0.0.0", { insecure: true });
+    const port = setup.dialled.split(":")[1];
+    await using receiver = await Pinnace.start(setup.config);
     const dialled = { a: `${netA.outside}:${port}`, b: `${netB.outside}:${port}` };
     const both = [of("a", "orders"), of("a", "shared")];
     await using a = await startEdge(edge("edge-a", dialled.a, both), { prefix: netA.prefix });

@@ -7,7 +7,7 @@ import { interopTest } from "./lib/binaries.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import {
   GO_CONTROL_PLANE,
-  RivalServer,
+  ReferenceServer,
   type ServerOptions,
   type World,
 } from "./replay/control_planes.ts";
@@ -73,12 +73,12 @@ async function compare(name: string, transcript: Transcript): Promise<readonly D
     worlds.set(world, await gather(pinnace, transcript));
   }
   await published("first");
-  await using rival = await RivalServer.start(worlds.get("first")!, optionsFor(transcript));
+  await using reference = await ReferenceServer.start(worlds.get("first")!, optionsFor(transcript));
   const [ours, theirs] = await Promise.all([
     play(transcript, { address: pinnace.address, change: published }),
     play(transcript, {
-      address: rival.address,
-      change: (world) => rival.serve(worlds.get(world)!),
+      address: reference.address,
+      change: (world) => reference.serve(worlds.get(world)!),
     }),
   ]);
   return differences({ transcript: name, mode: transcript.mode, ours, theirs });

@@ -9,16 +9,16 @@
  */
 import { buildPeers } from "./lib/build.ts";
 
-const say = (line: string) => Deno.stderr.writeSync(new TextEncoder().encode(`${line}\n`));
+const print = (line: string) => Deno.stderr.writeSync(new TextEncoder().encode(`${line}\n`));
 
-const failed = (await buildPeers(say)).filter((result) => result.kind === "failed");
+const failed = (await buildPeers(print)).filter((result) => result.kind === "failed");
 for (const [reason, results] of Map.groupBy(failed, (result) => result.reason)) {
   const names = results.map(({ peer }) => peer.binary).join(", ");
-  say(`cannot build ${names}: ${reason}`);
-  say("skipping the tests of peers that were never built");
+  print(`cannot build ${names}: ${reason}`);
+  print("skipping the tests of peers that were never built");
 }
 if (failed.length > 0 && (Deno.env.get("CI") ?? "") !== "") {
-  say("CI is set, so tests must not be skipped");
+  print("CI is set, so tests must not be skipped");
   Deno.exit(1);
 }
 if (Deno.args.includes("--build-only")) Deno.exit(failed.length === 0 ? 0 : 1);
@@ -28,7 +28,12 @@ const files = Deno.args.filter((arg) => !arg.startsWith("-"));
 const folder = new URL(".", import.meta.url).pathname;
 
 /** These mostly wait for timers and slow links, so a full run executes them in parallel. */
-const WAITING = ["network_test.ts", "operator_test.ts", "reach_test.ts", "store_disk_test.ts"]
+const PARALLEL_FILES = [
+  "network_test.ts",
+  "operator_test.ts",
+  "reach_test.ts",
+  "store_disk_test.ts",
+]
   .map((file) => folder + file);
 
 async function test(args: readonly string[], env: Record<string, string> = {}): Promise<number> {
@@ -38,6 +43,6 @@ async function test(args: readonly string[], env: Record<string, string> = {}): 
 }
 
 if (files.length > 0) Deno.exit(await test(files.map((file) => folder + file)));
-const serial = await test([`--ignore=${[...WAITING, `${folder}bin`]}`, folder]);
-const parallel = await test(["--parallel", ...WAITING], { DENO_JOBS: "3" });
+const serial = await test([`--ignore=${[...PARALLEL_FILES, `${folder}bin`]}`, folder]);
+const parallel = await test(["--parallel", ...PARALLEL_FILES], { DENO_JOBS: "3" });
 Deno.exit(serial || parallel);

@@ -28,13 +28,13 @@ const ON_RECEIVE = [...EVERYWHERE, "istio.mcp.v1alpha1.ResourceSink"].sort();
 
 const ENTRY = "networking.istio.io/v1/ServiceEntry";
 
-interface Said {
+interface ToolResult {
   readonly code: number;
   readonly out: string;
   readonly error: string;
 }
 
-async function run(tool: string, ...args: readonly string[]): Promise<Said> {
+async function run(tool: string, ...args: readonly string[]): Promise<ToolResult> {
   const command = new Deno.Command(binary(tool), { args: [...args], stdin: "null" });
   const { code, stdout, stderr } = await command.output();
   const decode = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
@@ -159,13 +159,13 @@ interopTest(
     await using pinnace = await Pinnace.start({ services: [simple("a"), simple("poison")] });
     const names = ["edge/a", "edge/later"];
     await using good = new XdsClient(pinnace.address, { mode: "sotw", types: [ENTRY], names });
-    await using picky = new XdsClient(pinnace.address, {
+    await using rejecting = new XdsClient(pinnace.address, {
       mode: "delta",
       types: [ENTRY],
       refuse: "/poison$",
     });
     await good.holds(ENTRY, ["edge/a"]);
-    const told = async () => {
+    const fetchStatus = async () => {
       const answer = await call(
         pinnace.address,
         "envoy.service.status.v3.ClientStatusDiscoveryService/FetchClientStatus",
@@ -174,8 +174,8 @@ interopTest(
       const config = answer.config as { genericXdsConfigs: Record<string, unknown>[] }[];
       return config.flatMap(({ genericXdsConfigs }) => genericXdsConfigs);
     };
-    const entries = await picky.process.expect("CSDS shows the NACK", async () => {
-      const all = await told();
+    const entries = await rejecting.process.expect("CSDS shows the NACK", async () => {
+      const all = await fetchStatus();
       return all.length === 3 && all.some((one) => one.clientStatus === "NACKED") && all;
     });
     const brief = entries.map(({ name, clientStatus, configStatus }) =>

@@ -20,7 +20,7 @@ const CHECK_EVERY = 250;
 /**
  * Pause between changes in milliseconds. It outlasts a push, so most changes are pushed separately.
  */
-const APART = 30;
+const CHANGE_INTERVAL = 30;
 
 /**
  * The change at which baseline memory is measured. The receiver is killed twice well before it, and
@@ -87,7 +87,7 @@ function sorted(map: ReadonlyMap<string, unknown>): [string, unknown][] {
 }
 
 /** Waits until Istio's sink has exactly the edges' services. */
-async function arrived(sink: Sink, edges: readonly Edge[]): Promise<void> {
+async function waitForSink(sink: Sink, edges: readonly Edge[]): Promise<void> {
   const wanted = sorted(union(edges));
   await sink.process.expect("the sink has exactly the edges' services", () => {
     assertEquals(sorted(heldBy(sink)), wanted);
@@ -96,7 +96,7 @@ async function arrived(sink: Sink, edges: readonly Edge[]): Promise<void> {
 }
 
 /** Waits until istiod's objects match the edges' `render` output in every field. */
-async function agrees(istiod: Istiod, edges: readonly Edge[]): Promise<void> {
+async function waitForIstiod(istiod: Istiod, edges: readonly Edge[]): Promise<void> {
   const rendered = new Map<string, Rendered>();
   for (const { pinnace } of edges) {
     for (const [name, object] of await pinnace.render()) rendered.set(name, object);
@@ -133,7 +133,7 @@ async function stateOf(pinnace: Pinnace): Promise<State> {
 }
 
 /** Waits until all peers are connected, then asserts that there are no findings or alerts. */
-async function isWell(receiver: Pinnace, edges: readonly Edge[]): Promise<void> {
+async function assertHealthy(receiver: Pinnace, edges: readonly Edge[]): Promise<void> {
   await receiver.process.expect("all peers are connected", async () => {
     const { sources, peers } = await stateOf(receiver);
     assertEquals(
@@ -154,7 +154,7 @@ async function isWell(receiver: Pinnace, edges: readonly Edge[]): Promise<void> 
   }
 }
 
-function say(line: string): void {
+function print(line: string): void {
   Deno.stderr.writeSync(new TextEncoder().encode(`soak: ${line}\n`));
 }
 
@@ -163,7 +163,7 @@ interopTest(
   ["istiod", "mcp-sink-client"],
   async () => {
     const seed = Number(Deno.env.get("SOAK_SEED") ?? Math.floor(Math.random() * 2 ** 32));
-    say(`SOAK_SEED=${seed}`);
+    print(`SOAK_SEED=${seed}`);
     const random = randomFrom(seed);
     const { config, dialled } = receiving();
     await using receiver = await Pinnace.start({ ...config, log: { level: "info" } });
@@ -181,7 +181,7 @@ interopTest(
     }
     await using istiod = await Istiod.start(receiver.address);
     await using sink = Sink.dialling(receiver.address, { incremental: true });
-    await arrived(sink, edges);
+    await waitForSink(sink, edges);
 
     const reaper = new Reaper(random);
     const restarts = new Set([30, 120].map((at) => at + below(random, 60)));
@@ -190,14 +190,14 @@ interopTest(
       const one = edges[below(random, edges.length)]!;
       one.services.step();
       await one.pinnace.write(configOf(one.name, one.services));
-      await pause(APART);
+      await pause(CHANGE_INTERVAL);
       if (random() < 1 / 200) await reaper.kill(one.pinnace, change);
       if (restarts.has(change)) await reaper.kill(receiver, change);
       await reaper.revive(change);
       if (change % CHECK_EVERY !== 0) continue;
       await reaper.revive(Infinity);
-      await arrived(sink, edges);
-      say(`${change} changes, ${await memory(receiver) >> 20} MiB, ${reaper.kills} killed`);
+      await waitForSink(sink, edges);
+      print(`${change} changes, ${await memory(receiver) >> 20} MiB, ${reaper.kills} killed`);
       if (change === QUARTER) early = await memory(receiver);
     }
     const late = await memory(receiver);
@@ -215,8 +215,8 @@ interopTest(
       services.step();
       await pinnace.write(configOf(name, services));
     }
-    await arrived(sink, edges);
-    await agrees(istiod, edges);
-    await isWell(receiver, edges);
+    await waitForSink(sink, edges);
+    await waitForIstiod(istiod, edges);
+    await assertHealthy(receiver, edges);
   },
 );

@@ -71,14 +71,14 @@ interopTest(
   ["mcp-sink-server", "mcp-sink-client"],
   async () => {
     const [port] = freePorts(1);
-    const theirs = `127.0.0.1:${port}`;
+    const sinkAddress = `127.0.0.1:${port}`;
     const { config, dialled } = receiving();
     await using receiver = await Pinnace.start(config);
-    await using sink = await Sink.listening(theirs, { incremental: true });
+    await using sink = await Sink.listening(sinkAddress, { incremental: true });
     const services = [simple("billing"), simple("ledger")];
     const both = (services: Parameters<typeof edge>[2]) => ({
       ...edge("edge", dialled, services),
-      sinks: [{ name: "ours", address: dialled }, { name: "theirs", address: theirs }],
+      sinks: [{ name: "ours", address: dialled }, { name: "theirs", address: sinkAddress }],
     });
     await using pinnace = await Pinnace.start(both(services));
     // Observe the receiver's resources through the same sink library.

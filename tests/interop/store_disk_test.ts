@@ -4,11 +4,11 @@
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { readSnapshotFile, storedFiles } from "../../lib/store/stored_file.ts";
-import { Peer, SPEECHES } from "../daemon/peer.ts";
+import { Peer, PEER_PROTOCOLS } from "../daemon/peer.ts";
 import { Running, sourceLaunch } from "../daemon/running.ts";
 import { until } from "./lib/wait.ts";
 
-const DISK = "512k";
+const DISK_SIZE = "512k";
 
 /** Returns a config of `count` services. Their shared address identifies the revision. */
 function services(address: string, count = 20): string {
@@ -25,7 +25,7 @@ async function system(command: string, ...args: string[]): Promise<void> {
 /** Mounts a tmpfs at `place`. Disposing the result unmounts it. */
 async function mounted(place: string): Promise<AsyncDisposable> {
   await Deno.mkdir(place);
-  await system("mount", "-t", "tmpfs", "-o", `size=${DISK}`, "tmpfs", place);
+  await system("mount", "-t", "tmpfs", "-o", `size=${DISK_SIZE}`, "tmpfs", place);
   const unmount = () => new Deno.Command("umount", { args: ["--lazy", place] }).output();
   return { [Symbol.asyncDispose]: async () => void await unmount() };
 }
@@ -51,7 +51,7 @@ Deno.test("store disk: keeps serving, alerts and recovers when the disk fails", 
   await using _ = await mounted(pinnace.store);
   await pinnace.write(services("192.0.2.1"));
   await pinnace.run();
-  using peer = await Peer.open(pinnace.address, SPEECHES.delta);
+  using peer = await Peer.open(pinnace.address, PEER_PROTOCOLS.delta);
   const served = (address: string) =>
     pinnace.process.expect(
       `the peer has ${address}`,
@@ -64,7 +64,7 @@ Deno.test("store disk: keeps serving, alerts and recovers when the disk fails", 
   const writable = async () =>
     /^pinnace_store_writable(?:\{.*\})? (\d)$/m.exec((await pinnace.get("/metrics")).text)?.[1];
   /** Waits for the storeUnwritable alert and for its reason in the log. */
-  const told = async (why: RegExp) => {
+  const alerted = async (why: RegExp) => {
     const from = performance.now();
     await until("the alert", async () => (await alerts()).includes("storeUnwritable"));
     assert(performance.now() - from < 10_000, "the alert came too late");
@@ -87,7 +87,7 @@ Deno.test("store disk: keeps serving, alerts and recovers when the disk fails", 
 
   await t.step("recovers from a full disk", async () => {
     await fill(`${pinnace.store}/ballast`);
-    await told(/cannot save to the store.*os error 28.*free up disk space/);
+    await alerted(/cannot save to the store.*os error 28.*free up disk space/);
     await pinnace.write(services("192.0.2.2"));
     await served("192.0.2.2");
     await Deno.remove(`${pinnace.store}/ballast`);
@@ -99,7 +99,7 @@ Deno.test("store disk: keeps serving, alerts and recovers when the disk fails", 
     // writing.
     await system("mount", "--bind", pinnace.store, pinnace.store);
     await system("mount", "-o", "remount,bind,ro", pinnace.store);
-    await told(/cannot save to the store.*os error 30.*remount the disk read-write/);
+    await alerted(/cannot save to the store.*os error 30.*remount the disk read-write/);
     await pinnace.write(services("192.0.2.3"));
     await served("192.0.2.3");
     await system("umount", pinnace.store);
@@ -136,7 +136,7 @@ Deno.test("store disk: keeps serving, alerts and recovers when the disk fails", 
     await pinnace.end("SIGKILL");
     await pinnace.write("services: [{ nmae: x }]\n");
     await pinnace.run();
-    using late = await Peer.open(pinnace.address, SPEECHES.sotw);
+    using late = await Peer.open(pinnace.address, PEER_PROTOCOLS.sotw);
     await pinnace.process.expect("the peer has 20 services", () => late.held.size === 20);
     assert(JSON.stringify([...late.held.values()]).includes("192.0.2.4"));
     await pinnace.end("SIGKILL");
@@ -148,7 +148,7 @@ Deno.test("store disk: keeps serving, alerts and recovers when the disk fails", 
       await system("mount", "--bind", pinnace.store, pinnace.store);
       await system("mount", "-o", "remount,bind,ro", pinnace.store);
       await pinnace.run();
-      using late = await Peer.open(pinnace.address, SPEECHES.sotw);
+      using late = await Peer.open(pinnace.address, PEER_PROTOCOLS.sotw);
       await pinnace.process.expect("the peer has 20 services", () => late.held.size === 20);
       assertEquals((await pinnace.status()).store.durable, false);
       await pinnace.write(services("192.0.2.5"));

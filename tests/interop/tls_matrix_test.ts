@@ -3,7 +3,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import type { Status } from "../../lib/admin/status_schema.ts";
 import { type Authority, DAY, LONG_AGO, stamp, TempFolder } from "../net/tls/certificates.ts";
 import { Issuer, jwks, TRUST } from "../net/tls/issuer.ts";
-import { authority, stranger } from "../net/tls/tls_bench.ts";
+import { authority, otherAuthority } from "../net/tls/tls_bench.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import { freePorts } from "./lib/ports.ts";
@@ -21,7 +21,7 @@ async function faulty(names: string) {
     "expired": await authority.issue({ names, from: LONG_AGO, to: stamp(-DAY) }),
     "not yet valid": await authority.issue({ names, from: stamp(DAY) }),
     "wrong name": await authority.issue({ names: "DNS:other.example" }),
-    "wrong CA": await stranger.issue({ names }),
+    "wrong CA": await otherAuthority.issue({ names }),
   });
 }
 
@@ -63,7 +63,7 @@ async function refusedFor(client: SecureClient, reason: RegExp): Promise<void> {
 
 async function faultyClients(clients: Clients): Promise<void> {
   await using port = await serve(clients);
-  const said: Record<string, RegExp> = {
+  const reasons: Record<string, RegExp> = {
     "expired": /expired on/,
     "not yet valid": /is not valid before/,
     "wrong name": /other.example is not in the allow list/,
@@ -71,17 +71,17 @@ async function faultyClients(clients: Clients): Promise<void> {
     "wrong CA": /not signed by a trusted CA|presented no certificate/,
     "none": /presented no certificate/,
   };
-  await using honest = await clients.dial(port.address, good);
-  await honest.reaches("a");
+  await using validClient = await clients.dial(port.address, good);
+  await validClient.reaches("a");
   for (const [fault, pair] of [...await faulty(`URI:${CLIENT}`), ["none", {}] as const]) {
     await using client = await clients.dial(port.address, { ca, ...pair });
     await client.refused();
-    await port.logged(said[fault]!);
+    await port.logged(reasons[fault]!);
     assertEquals((await port.peers()).length, 1, fault);
   }
   await port.write("b");
-  await honest.reaches("b");
-  assertEquals(await honest.failures(), []);
+  await validClient.reaches("b");
+  assertEquals(await validClient.failures(), []);
 }
 
 async function faultyServers(clients: Clients): Promise<void> {
@@ -133,9 +133,9 @@ async function rotated(clients: Clients): Promise<void> {
     await client.reaches(backend);
   };
   await rotate(authority, "second.example", "b");
-  await rotate(stranger, "third.example", "a");
+  await rotate(otherAuthority, "third.example", "a");
   assertEquals([await streams(), await client.failures()], [before, []]);
-  await using late = await clients.dial(port.address, { ...good, ca: stranger.cert });
+  await using late = await clients.dial(port.address, { ...good, ca: otherAuthority.cert });
   await late.reaches("a");
   await until(
     "a client that trusts only the new CA is connected",
@@ -143,7 +143,7 @@ async function rotated(clients: Clients): Promise<void> {
   );
 }
 
-async function bearing(clients: Clients): Promise<void> {
+async function jwtClients(clients: Clients): Promise<void> {
   const issuer = new Issuer("RS256");
   await using keys = await TempFolder.create();
   const jwt = { ...TRUST, jwks: await keys.write("jwks", jwks(issuer)) };
@@ -168,7 +168,7 @@ const MATRIX = {
   "the client rejects an invalid server certificate": faultyServers,
   "removal from allow evicts the client until it is added again": removed,
   "two rotations under load interrupt no stream or call": rotated,
-  "a JWT authenticates the client until its key is removed": bearing,
+  "a JWT authenticates the client until its key is removed": jwtClients,
 };
 
 for (const { name, peers, open } of SECURE_CLIENTS) {

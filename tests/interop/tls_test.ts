@@ -11,19 +11,19 @@ interopTest(
   "listen: mutual TLS enforces allow and reloads certificates and CAs",
   ["mcp-sink-client"],
   async () => {
-    await using ours = await TempFolder.create();
-    await using theirs = await TempFolder.create();
+    await using serverFolder = await TempFolder.create();
+    await using clientFolder = await TempFolder.create();
     await using authority = await Authority.create("mesh");
     await using other = await Authority.create("other");
-    await ours.writeTls({
+    await serverFolder.writeTls({
       ...await authority.issue({ names: "DNS:localhost" }),
       ca: authority.cert,
     });
     /** Writes a client's TLS files under `name`. */
     const client = async (name: string, issued: { cert: string; key: string }, ca = authority) => ({
-      ca: await theirs.write(`${name}.ca`, ca.cert),
-      cert: await theirs.write(`${name}.crt`, issued.cert),
-      key: await theirs.write(`${name}.key`, issued.key),
+      ca: await clientFolder.write(`${name}.ca`, ca.cert),
+      cert: await clientFolder.write(`${name}.crt`, issued.cert),
+      key: await clientFolder.write(`${name}.key`, issued.key),
     });
     const istiod = "URI:spiffe://example.org/ns/istio-system/sa/istiod";
     const [port] = freePorts(1);
@@ -31,7 +31,7 @@ interopTest(
       services: names.map((name) => simple(name)),
       listen: [{
         address: `localhost:${port}`,
-        tls: ours.path,
+        tls: serverFolder.path,
         allow: ["spiffe://example.org/ns/istio-system/*", "*.mesh.example"],
       }],
     });
@@ -59,7 +59,7 @@ interopTest(
         await authority.issue({ names: istiod, from: stamp(DAY) }),
       ),
       "no certificate": { ca: good.ca },
-      "untrusted server": { ...good, ca: await theirs.write("foreign.ca", other.cert) },
+      "untrusted server": { ...good, ca: await clientFolder.write("foreign.ca", other.cert) },
     };
     for (const [what, trust] of Object.entries(wrong)) {
       await using refused = dial(trust);
@@ -79,7 +79,7 @@ interopTest(
     );
 
     // Rotate the server certificate and add a CA. Open streams continue.
-    await ours.writeTls({
+    await serverFolder.writeTls({
       ...await other.issue({ names: "DNS:localhost" }),
       ca: authority.cert + other.cert,
     });
@@ -96,7 +96,7 @@ interopTest(
     );
     await using renewed = dial(await client("new", await other.issue({ names: istiod }), other));
     await renewed.holds(["edge/billing", "edge/ledger"]);
-    await ours.writeTls({ ca: other.cert });
+    await serverFolder.writeTls({ ca: other.cert });
     await pinnace.process.expectObject(
       "clients of the old CA are evicted",
       ({ detail }) => /^recheck failed: .* not signed by/.test(String(detail)),

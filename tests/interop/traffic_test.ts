@@ -10,7 +10,7 @@ import {
 } from "../../lib/wire/messages.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { Istiod, type IstioObject } from "./lib/istiod.ts";
-import { askAsSidecar } from "./lib/sidecar.ts";
+import { fetchAsSidecar } from "./lib/sidecar.ts";
 import { Pilot15 } from "./lib/pilot15.ts";
 import { Pinnace, type Rendered, type ServiceConfig } from "./lib/pinnace.ts";
 
@@ -163,7 +163,7 @@ const ROUTES = "type.googleapis.com/envoy.config.route.v3.RouteConfiguration";
 
 /** Returns a cluster's endpoint addresses by priority, as istiod sends them to a sidecar. */
 async function prioritiesOf(istiod: Istiod, cluster: string): Promise<string[][]> {
-  const [any] = await askAsSidecar(istiod.xds, ASSIGNMENT, [cluster]);
+  const [any] = await fetchAsSidecar(istiod.xds, ASSIGNMENT, [cluster]);
   const priorities: string[][] = [];
   for (const { priority, lbEndpoints } of clusterLoadAssignmentCodec.decode(any!.value).endpoints) {
     const addresses = lbEndpoints.map((one) => one.endpoint!.address!.socketAddress!.address);
@@ -174,7 +174,7 @@ async function prioritiesOf(istiod: Istiod, cluster: string): Promise<string[][]
 
 /** Returns the cluster weights of a host's first route, as istiod sends them to a sidecar. */
 async function weightsOf(istiod: Istiod, host: string): Promise<unknown> {
-  const [any] = await askAsSidecar(istiod.xds, ROUTES, ["80"]);
+  const [any] = await fetchAsSidecar(istiod.xds, ROUTES, ["80"]);
   const { virtualHosts } = routeConfigurationCodec.decode(any!.value);
   const found = virtualHosts.find(({ domains }) => domains.includes(host));
   const clusters = found?.routes[0]?.route?.weightedClusters?.clusters ?? [];
@@ -213,7 +213,7 @@ interopTest(
     ]);
     assertEquals(await prioritiesOf(istiod, subset("v1")), [["10.0.0.1"], ["10.0.0.3"]]);
     assertEquals(await prioritiesOf(istiod, subset("blue")), [["10.0.0.2"], ["10.0.0.5"]]);
-    const clusters = await askAsSidecar(istiod.xds, CLUSTER);
+    const clusters = await fetchAsSidecar(istiod.xds, CLUSTER);
     const whole = clusters.map(({ value }) => clusterCodec.decode(value)).find(({ name }) =>
       name === subset("")
     );

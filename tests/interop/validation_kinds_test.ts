@@ -8,17 +8,17 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import {
-  byHand,
   describeKind,
   findIn,
   istioRulesOf,
   KEPT,
   keptFile,
   KIND_NAMES,
+  levelOfFindings,
+  levelOfIstio,
   mutations,
   questionOf,
-  saidByIstio,
-  saidByUs,
+  sampleObjects,
   writeVerdicts,
 } from "./validation/kind_verdicts.ts";
 import { askIstio, buildValidation, hasGo, type Verdict } from "./validation/program.ts";
@@ -37,11 +37,11 @@ for (const kind of KIND_NAMES) {
       await buildValidation();
       const samples = objectsOf(kind, "samples");
       assert(samples.length >= 3, `samples/${kind}.yaml has too few objects`);
-      const known = [...byHand(kind), ...mutations(kind, KEPT.seed, KEPT.count)];
+      const known = [...sampleObjects(kind), ...mutations(kind, KEPT.seed, KEPT.count)];
       const verdicts = await compare(known);
-      const refused = samples.filter((_, index) => saidByIstio(verdicts[index]!) === "error");
+      const refused = samples.filter((_, index) => levelOfIstio(verdicts[index]!) === "error");
       assertEquals(refused.map(({ title }) => title), [], "Istio accepts every sample");
-      keep(writeVerdicts(verdicts.map(saidByIstio)), keptFile(kind));
+      checkGolden(writeVerdicts(verdicts.map(levelOfIstio)), keptFile(kind));
       const found = new Set(known.flatMap((object) => findIn(object).map(({ rule }) => rule)));
       assertEquals(
         istioRulesOf(kind).filter((id) => !found.has(id)),
@@ -59,10 +59,12 @@ async function compare(objects: readonly KindObject[]): Promise<Verdict[]> {
   const counts = { error: 0, warning: 0, fine: 0 };
   const differences: string[] = [];
   objects.forEach((object, index) => {
-    const said = saidByIstio(verdicts[index]!);
+    const expected = levelOfIstio(verdicts[index]!);
     const ours = findIn(object);
-    counts[said]++;
-    if (said !== saidByUs(ours)) differences.push(describeKind(object, verdicts[index]!, ours));
+    counts[expected]++;
+    if (expected !== levelOfFindings(ours)) {
+      differences.push(describeKind(object, verdicts[index]!, ours));
+    }
   });
   // deno-lint-ignore no-console -- prints the run's statistics
   console.log(
@@ -76,7 +78,7 @@ async function compare(objects: readonly KindObject[]): Promise<Verdict[]> {
   return verdicts;
 }
 
-function keep(text: string, file: URL): void {
+function checkGolden(text: string, file: URL): void {
   if (Deno.env.get("UPDATE_GOLDEN") === "1") {
     Deno.mkdirSync(new URL(".", file), { recursive: true });
     Deno.writeTextFileSync(file, text);

@@ -11,26 +11,26 @@ import { encodeResource } from "../../lib/convert/convert.ts";
 import { renderResource } from "../../lib/convert/render.ts";
 import { serviceEntryCodec, workloadEntryCodec } from "../../lib/wire/messages.ts";
 import { GENERATED_KINDS } from "../../lib/model/generated_names.ts";
-import { byChance } from "./validation/chance.ts";
+import { randomSubjects } from "./validation/chance.ts";
 import { askIstio, buildValidation, hasGo, type Verdict } from "./validation/program.ts";
-import { type Made, objectsByChance } from "./validation/services.ts";
+import { type GeneratedObject, randomServiceObjects } from "./validation/services.ts";
 import { corners, singleChanges, type Subject } from "./validation/subjects.ts";
 import {
   agree,
   type Count,
   describe,
+  findingsOf,
   ISTIO_RULES,
-  judge,
   writeCounts,
 } from "./validation/verdicts.ts";
 
-const KEPT = new URL("../testdata/convert/istio_verdicts.txt", import.meta.url);
+const GOLDEN = new URL("../testdata/convert/istio_verdicts.txt", import.meta.url);
 
 /** Number of random objects per run. */
-const BY_CHANCE = 10_000;
+const RANDOM_OBJECTS = 10_000;
 
 /** Number of random services per run. Pinnace rejects about half of them. */
-const SERVICES_BY_CHANCE = 6_000;
+const RANDOM_SERVICES = 6_000;
 
 const canBuild = await hasGo();
 
@@ -50,13 +50,13 @@ Deno.test({
       return verdicts;
     };
     await t.step("handwritten objects", async () => {
-      keep(await check("handwritten", [...corners(), ...singleChanges()]));
+      checkGolden(await check("handwritten", [...corners(), ...singleChanges()]));
     });
     await t.step(`random objects (SEED=${seed})`, async () => {
-      await check("random", [...byChance(seed, BY_CHANCE)]);
+      await check("random", [...randomSubjects(seed, RANDOM_OBJECTS)]);
     });
     await t.step(`objects generated from services (SEED=${seed})`, async () => {
-      await takesAll([...objectsByChance(seed, SERVICES_BY_CHANCE)]);
+      await assertAccepted([...randomServiceObjects(seed, RANDOM_SERVICES)]);
     });
     await t.step("every rule was triggered", () => {
       assertEquals([...seen].sort(), ISTIO_RULES);
@@ -74,7 +74,7 @@ function compare(
   let [valid, warned] = [0, 0];
   subjects.forEach((subject, index) => {
     const istio = verdicts[index]!;
-    const ours = judge(subject);
+    const ours = findingsOf(subject);
     for (const { rule } of ours) seen.add(rule);
     if (istio.errors.length === 0) valid++;
     if (istio.errors.length === 0 && istio.warnings.length > 0) warned++;
@@ -95,21 +95,25 @@ function count({ errors, warnings }: Verdict): Count {
   return { errors: errors.length, warnings: warnings.length };
 }
 
-function keep(verdicts: readonly Verdict[]): void {
+function checkGolden(verdicts: readonly Verdict[]): void {
   const text = writeCounts(verdicts.map(count)).replace(/(.{1,98})( |$)/g, "$1\n");
-  if (Deno.env.get("UPDATE_GOLDEN") === "1") Deno.writeTextFileSync(KEPT, text);
-  assertEquals(text, Deno.readTextFileSync(KEPT), "Istio's verdicts changed; set UPDATE_GOLDEN=1");
+  if (Deno.env.get("UPDATE_GOLDEN") === "1") Deno.writeTextFileSync(GOLDEN, text);
+  assertEquals(
+    text,
+    Deno.readTextFileSync(GOLDEN),
+    "Istio's verdicts changed; set UPDATE_GOLDEN=1",
+  );
 }
 
 /** Asserts that Istio accepts every object, and warns only about ServiceEntries. */
-async function takesAll(made: readonly Made[]): Promise<void> {
+async function assertAccepted(made: readonly GeneratedObject[]): Promise<void> {
   const verdicts = await askIstio(made.map(({ question }) => question));
   const wrong = made.flatMap(({ kind, title, question }, index) => {
     const { errors, warnings, unlike } = verdicts[index]!;
-    const said = [...errors, ...(kind === "ServiceEntry" ? [] : warnings)];
-    return said.length === 0 && unlike === ""
+    const problems = [...errors, ...(kind === "ServiceEntry" ? [] : warnings)];
+    return problems.length === 0 && unlike === ""
       ? []
-      : [`${kind} of ${title}\n  ${JSON.stringify({ said, unlike, question })}`];
+      : [`${kind} of ${title}\n  ${JSON.stringify({ said: problems, unlike, question })}`];
   });
   assertEquals(wrong.length, 0, `${wrong.length} rejected:\n${wrong.slice(0, 5).join("\n")}`);
   const counts = [...Map.groupBy(made, ({ kind }) => kind)].map(([kind, all]) =>

@@ -35,7 +35,7 @@ const OTHER_TYPES = [
 ];
 
 /** Summarizes a response. */
-function brought({ resources, removed }: XdsResponse) {
+function summarize({ resources, removed }: XdsResponse) {
   return { resources: resources.map((r) => r.name), removed };
 }
 
@@ -51,7 +51,7 @@ for (const mode of ["sotw", "delta"] as const) {
       for (const type of types) {
         const answer = await client.response(type, 0);
         const names = ENTRY_TYPES.includes(type) ? namesOf(services) : [];
-        assertEquals(brought(answer), { resources: names, removed: [] }, type);
+        assertEquals(summarize(answer), { resources: names, removed: [] }, type);
         assertEquals(answer.controlPlane, "interop");
       }
       const [v1, ...others] = ENTRY_TYPES.map((type) => client.responses(type)[0]!);
@@ -96,14 +96,16 @@ for (const mode of ["sotw", "delta"] as const) {
         types: [ENTRY],
         names: ["edge/a", "edge/b"],
       });
-      assertEquals(brought(await client.response(ENTRY, 0)).resources, ["edge/a", "edge/b"]);
+      assertEquals(summarize(await client.response(ENTRY, 0)).resources, ["edge/a", "edge/b"]);
       await client.unsubscribe(ENTRY, ["edge/a"]);
       const seen = client.responses(ENTRY).length;
       await client.subscribe(ENTRY, ["edge/a"]);
       await client.process.expect(
         "the resource is resent",
         () =>
-          client.responses(ENTRY).slice(seen).some((r) => brought(r).resources.includes("edge/a")),
+          client.responses(ENTRY).slice(seen).some((r) =>
+            summarize(r).resources.includes("edge/a")
+          ),
       );
       await client.holds(ENTRY, ["edge/a", "edge/b"]);
     },
@@ -113,7 +115,10 @@ for (const mode of ["sotw", "delta"] as const) {
     await using pinnace = await Pinnace.start({ services: [simple("a")] });
     const names = ["edge/a", "edge/later"];
     await using client = new XdsClient(pinnace.address, { mode, types: [ENTRY], names });
-    assertEquals(brought(await client.response(ENTRY, 0)), { resources: ["edge/a"], removed: [] });
+    assertEquals(summarize(await client.response(ENTRY, 0)), {
+      resources: ["edge/a"],
+      removed: [],
+    });
     await pinnace.write({ services: [simple("a"), simple("later"), simple("other")] });
     await client.holds(ENTRY, names);
   });
@@ -139,7 +144,7 @@ interopTest("xds sotw: each response has the full state", PEERS, async () => {
   await pinnace.write({ services: [ORDERS, simple("a", "10.1.0.2"), simple("b")] });
   for (const type of ENTRY_TYPES) {
     const response = await client.response(type, 1);
-    assertEquals(brought(response).resources, ["edge/a", "edge/b", "shop/orders"]);
+    assertEquals(summarize(response).resources, ["edge/a", "edge/b", "shop/orders"]);
     assertEquals(response.held["shop/orders"], first["shop/orders"]);
   }
   await client.reconnect();
@@ -155,7 +160,7 @@ interopTest("xds delta: each response has only the changes", PEERS, async () => 
   assertEquals((await client.response(ENTRY, 0)).resources.length, 50);
 
   await pinnace.write({ services: [...many, ORDERS] });
-  assertEquals(brought(await client.response(ENTRY, 1)), {
+  assertEquals(summarize(await client.response(ENTRY, 1)), {
     resources: ["shop/orders"],
     removed: [],
   });
@@ -176,7 +181,7 @@ interopTest(
     await client.holds(ENTRY, ["edge/a", "edge/b", "shop/orders"]);
 
     await client.reconnect(); // nothing changed
-    assertEquals(brought(await client.response(ENTRY, 1)), { resources: [], removed: [] });
+    assertEquals(summarize(await client.response(ENTRY, 1)), { resources: [], removed: [] });
 
     await pinnace.kill();
     await pinnace.write({ services: [ORDERS, simple("b", "10.1.0.2"), simple("c")] });

@@ -7,7 +7,7 @@ function bench(options: Partial<ThrottleOptions> = {}) {
   const throttle = new Throttle({ ...STATE_CHANGES, clock, period: 1000, ...options });
   const said: [string, number][] = [];
   const tell = (topic: string, what: string) =>
-    throttle.run(topic, (unsaid) => void said.push([what, unsaid]));
+    throttle.run(topic, (suppressed) => void said.push([what, suppressed]));
   return { clock, throttle, said, tell };
 }
 

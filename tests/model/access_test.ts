@@ -19,8 +19,8 @@ Deno.test("access: token, JWT and certificate names never match each other's rul
     "PERMISSION_DENIED",
   );
   assertEquals(outcome([{ token: "ci" }], ["ci", "token:ci"]), "PERMISSION_DENIED");
-  const fits = (pattern: string) => matchesSourcePattern(pattern, "jwt:a.example", "jwt");
-  assertEquals(["*.example", "jwt:*.example", "*"].map(fits), [false, true, true]);
+  const matches = (pattern: string) => matchesSourcePattern(pattern, "jwt:a.example", "jwt");
+  assertEquals(["*.example", "jwt:*.example", "*"].map(matches), [false, true, true]);
 });
 
 Deno.test("access: the first fully matching rule applies", () => {

@@ -4,13 +4,13 @@ import { matchesIdentityPattern, matchesSourcePattern } from "../../lib/model/id
 const URI = "spiffe://example.org/ns/a/sa/x.example";
 
 Deno.test("identity pattern: URI patterns match only URIs, DNS patterns only DNS names", () => {
-  const fits = (pattern: string) =>
+  const matches = (pattern: string) =>
     [URI, "x.example"].map((name) => matchesIdentityPattern(pattern, name));
-  assertEquals(fits("*"), [true, true]);
-  assertEquals(fits("spiffe://*"), [true, false]);
-  assertEquals(fits("*/sa/x.example"), [true, false]);
-  assertEquals(fits("*.example"), [false, true]);
-  assertEquals(fits("x.example"), [false, true]);
+  assertEquals(matches("*"), [true, true]);
+  assertEquals(matches("spiffe://*"), [true, false]);
+  assertEquals(matches("*/sa/x.example"), [true, false]);
+  assertEquals(matches("*.example"), [false, true]);
+  assertEquals(matches("x.example"), [false, true]);
 });
 
 Deno.test("identity pattern: DNS names are case-insensitive, URIs are not", () => {

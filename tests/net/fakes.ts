@@ -69,7 +69,7 @@ export class FakeStream implements PushStream {
   responseHeaders: PushStream["metadata"] = {};
   ended: EndStatus | undefined;
   failure: string | undefined;
-  readonly #over = new AbortController();
+  readonly #abort = new AbortController();
   #callback: ((bytes: Uint8Array) => void) | undefined;
 
   constructor(peer: Partial<Peer> = {}) {
@@ -77,7 +77,7 @@ export class FakeStream implements PushStream {
   }
 
   get signal(): AbortSignal {
-    return this.#over.signal;
+    return this.#abort.signal;
   }
 
   onRequest(callback: (bytes: Uint8Array) => void): void {
@@ -91,12 +91,12 @@ export class FakeStream implements PushStream {
 
   end(status?: EndStatus): void {
     this.ended = status;
-    this.#over.abort();
+    this.#abort.abort();
   }
 
   cut(reason: string): void {
     this.failure = reason;
-    this.#over.abort();
+    this.#abort.abort();
   }
 
   /** Delivers a message from the peer. */
@@ -106,6 +106,6 @@ export class FakeStream implements PushStream {
 
   /** Simulates the peer disconnecting. */
   leave(): void {
-    this.#over.abort();
+    this.#abort.abort();
   }
 }

@@ -67,9 +67,9 @@ export class RawPeer implements AsyncDisposable {
 }
 
 /** Polls until the condition is true. Throws after `limit` milliseconds. */
-export async function until(holds: () => boolean, what: string, limit = 20_000): Promise<void> {
+export async function until(condition: () => boolean, what: string, limit = 20_000): Promise<void> {
   const end = performance.now() + limit;
-  while (!holds()) {
+  while (!condition()) {
     if (performance.now() > end) {
       throw new Error(`timed out after ${limit} ms waiting for: ${what}`);
     }

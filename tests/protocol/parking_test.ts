@@ -28,7 +28,7 @@ const poison = fc.uniqueArray(
 /**
  * Reference implementation without structural sharing. Names are parked with their NACKed version.
  */
-class Definition {
+class ReferenceParking {
   accepted: Contents | undefined;
   parked = new Map<string, string | undefined>();
   readonly refused = new Map<string, readonly string[]>();
@@ -41,13 +41,15 @@ class Definition {
     const { accepted } = this;
     const touched = [...this.parked].some(([name, version]) => target[name] !== version);
     const held = accepted !== undefined && !touched;
-    const first = held ? back(target, [...this.parked.keys()], accepted) : target;
+    const first = held ? withAccepted(target, [...this.parked.keys()], accepted) : target;
     if (!held) this.parked.clear();
-    const news = this.refused.get(key(first));
-    if (news === undefined) return first;
+    const changed = this.refused.get(key(first));
+    if (changed === undefined) return first;
     if (accepted === undefined) return undefined;
     this.parked = differences(target, accepted);
-    return [back(first, news, accepted), accepted].find((c) => !this.refused.has(key(c)));
+    return [withAccepted(first, changed, accepted), accepted].find((c) =>
+      !this.refused.has(key(c))
+    );
   }
 
   accept(target: Contents, offered: Contents): void {
@@ -71,7 +73,7 @@ function differences(target: Contents, from: Contents): Map<string, string | und
   return new Map(names.map((name) => [name, target[name]]));
 }
 
-function back(target: Contents, names: readonly string[], accepted: Contents): Contents {
+function withAccepted(target: Contents, names: readonly string[], accepted: Contents): Contents {
   const kept = Object.entries(target).filter(([name]) => !names.includes(name));
   return Object.fromEntries([
     ...kept,
@@ -95,7 +97,7 @@ for (const start of [undefined, {}]) {
     fc.assert(
       fc.property(fc.array(contents, { maxLength: 30, size: "max" }), poison, (targets, bad) => {
         const parking = new Parking();
-        const definition = new Definition(start);
+        const reference = new ReferenceParking(start);
         if (start !== undefined) parking.setAccepted(NOTHING);
         const refused = new Set<string>();
         for (const target of targets) {
@@ -103,19 +105,19 @@ for (const start of [undefined, {}]) {
           for (let turn = 0;; turn++) {
             assert(turn < 5, "proposals do not converge");
             const proposal = parking.propose(collectionOf(target), true);
-            const offered = definition.offer(target);
+            const offered = reference.offer(target);
             assertEquals(plain(proposal?.collection), offered);
             if (proposal === undefined || offered === undefined) break;
             assert(!refused.has(key(offered)), "proposed NACKed content");
-            const news = parking.accepted?.version !== proposal.collection.version;
-            if (!news) break;
+            const changed = parking.accepted?.version !== proposal.collection.version;
+            if (!changed) break;
             if (Object.entries(offered).some((pair) => bad.includes(pair.join("@")))) {
               refused.add(key(offered));
               refuse(parking, proposal);
-              definition.refuse(target, offered);
+              reference.refuse(target, offered);
             } else {
               parking.accept(proposal);
-              definition.accept(target, offered);
+              reference.accept(target, offered);
             }
           }
         }

@@ -120,14 +120,14 @@ Deno.test("delta: a reconnect with versions copies only the leaves that differ",
 });
 
 Deno.test("retarget: checks each subscription once if nothing changed", () => {
-  let looks = 0;
+  let checks = 0;
   const served = typeUrlResolver();
   const resolver: Resolver = {
     resolve(type) {
       const resolution = served.resolve(type);
       if (resolution.kind === "unsupported") return resolution;
       const counted = (snapshot: Snapshot) => {
-        looks++;
+        checks++;
         return resolution.type.collection(snapshot);
       };
       return { kind: "served", type: { ...resolution.type, collection: counted } };
@@ -143,11 +143,11 @@ Deno.test("retarget: checks each subscription once if nothing changed", () => {
     assert(machine.receive(peer.take(machine.next()!, true)).ok);
   }
   assertEquals(machine.next(), undefined);
-  looks = 0;
+  checks = 0;
   machine.retarget(snapshotOf({ Sidecar: { "shop/x": "1" } }, first));
-  assertEquals(looks, 2);
+  assertEquals(checks, 2);
   assertEquals(machine.next(), undefined);
-  assertEquals(looks, 2);
+  assertEquals(checks, 2);
 });
 
 Deno.test("retarget: sends nothing for equal content in new objects, as after a restart", () => {
@@ -192,7 +192,7 @@ Deno.test("transitions: streams with the same cluster change share the union and
   assertEquals(diffOf(pushes[0]!).to.size, 1001);
 });
 
-for (const [variant, Made] of [["sotw", SotwMachine], ["delta", DeltaMachine]] as const) {
+for (const [variant, Machine] of [["sotw", SotwMachine], ["delta", DeltaMachine]] as const) {
   Deno.test(`${variant}: streams that name every resource share the collection and its diffs`, () => {
     const before = snapshotOf({ EDS: services(1000, "1") });
     const after = snapshotOf({ EDS: { ...services(1000, "1"), "shop/s7": "2" } }, before);
@@ -200,7 +200,7 @@ for (const [variant, Made] of [["sotw", SotwMachine], ["delta", DeltaMachine]] a
     const type = { type: xdsType("ClusterLoadAssignment").typeUrl, complete: false };
     const wanted = { all: false, names: Object.keys(services(1000, "")) };
     for (let i = 0; i < 3; i++) {
-      const machine = new Made({ prefix: "", resolver }) as StreamMachine<unknown>;
+      const machine = new Machine({ prefix: "", resolver }) as StreamMachine<unknown>;
       const peer = (variant === "sotw"
         ? new SotwPeer(type, wanted)
         : new DeltaPeer(type, wanted)) as ModelPeer<unknown>;

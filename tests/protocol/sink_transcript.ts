@@ -29,8 +29,8 @@ export interface SinkTranscript {
 }
 
 interface Step {
-  readonly sink?: "nothing" | SinkSays;
-  readonly source?: SourceSays;
+  readonly sink?: "nothing" | SinkStep;
+  readonly source?: SourceStep;
   readonly accepted?: { readonly of: string; readonly nonce: string };
   readonly refused?: {
     readonly of: string;
@@ -44,7 +44,7 @@ interface Step {
   readonly status?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
 }
 
-interface SinkSays {
+interface SinkStep {
   readonly asks?: string;
   readonly ack?: string;
   readonly nack?: string;
@@ -55,7 +55,7 @@ interface SinkSays {
   readonly versions?: Readonly<Record<string, string>>;
 }
 
-interface SourceSays {
+interface SourceStep {
   readonly push: string;
   readonly nonce: string;
   readonly version?: string;
@@ -101,7 +101,10 @@ function runStep(machine: McpSinkMachine, step: Step): void {
   const { sink, source, accepted, refused, status } = step;
   if (sink !== undefined) {
     const request = machine.next();
-    assertEquals<unknown>(request && recode(request), sink === "nothing" ? undefined : says(sink));
+    assertEquals<unknown>(
+      request && roundTrip(request),
+      sink === "nothing" ? undefined : expectedRequest(sink),
+    );
   }
   if (source !== undefined) receive(machine, source);
   if (accepted !== undefined) machine.settle(accepted.of, accepted.nonce);
@@ -121,7 +124,7 @@ function runStep(machine: McpSinkMachine, step: Step): void {
   }
 }
 
-function receive(machine: McpSinkMachine, source: SourceSays): void {
+function receive(machine: McpSinkMachine, source: SourceStep): void {
   onlyKeys(source, SOURCE_KEYS);
   const { push: type, nonce, version = "", incremental = false, means, ends } = source;
   const received = machine.receive({ type, nonce, version, incremental }, 1000);
@@ -134,10 +137,10 @@ function receive(machine: McpSinkMachine, source: SourceSays): void {
 }
 
 /** Builds the complete request that a step expects. */
-function says(sink: SinkSays): RequestResources {
+function expectedRequest(sink: SinkStep): RequestResources {
   onlyKeys(sink, SINK_KEYS);
   const { code = 0, message = "" } = sink;
-  return recode({
+  return roundTrip({
     sinkNode: { id: "receiver-1", annotations: { site: "fra" } },
     collection: sink.asks ?? sink.of!,
     initialResourceVersions: sink.versions ?? {},
@@ -148,7 +151,7 @@ function says(sink: SinkSays): RequestResources {
 }
 
 /** Round-trips a request through its wire encoding. */
-function recode(request: RequestResources): RequestResources {
+function roundTrip(request: RequestResources): RequestResources {
   return requestResourcesCodec.decode(requestResourcesCodec.encode(request));
 }
 

@@ -16,24 +16,24 @@ const FIRST = snapshotOf({ EDS: ALL });
 function client(kind: ClientKind) {
   const machine = new SotwMachine({ prefix: "n", resolver: xdsResolverOf(kind) });
   const codec = sotwCodec("test");
-  const say = (responseNonce: string, refuse = false) =>
+  const send = (responseNonce: string, refuse = false) =>
     machine.receive(codec.decode(discoveryRequestCodec.encode({
       ...{ node: { id: "a" }, typeUrl: EDS, resourceNames: NAMES, responseNonce },
       ...(refuse && { errorDetail: { message: "no" } }),
     })));
   machine.retarget(FIRST);
-  say("");
+  send("");
   const first = machine.next()!;
-  say(first.nonce);
+  send(first.nonce);
   let version = 1;
   /** Changes one resource and returns the number of resources sent. */
   const change = (refuse = false) => {
     machine.retarget(snapshotOf({ EDS: { ...ALL, [NAMES[0]!]: `${++version}` } }));
     const push = machine.next()!;
-    say(push.nonce, refuse);
+    send(push.nonce, refuse);
     return discoveryResponseCodec.decode(flatten(codec.compose(push))).resources.length;
   };
-  return { machine, first: first.content, say, change };
+  return { machine, first: first.content, say: send, change };
 }
 
 Deno.test("sparse: sends only changed endpoints to Envoy and gRPC, and all to Dubbo", () => {
@@ -42,11 +42,15 @@ Deno.test("sparse: sends only changed endpoints to Envoy and gRPC, and all to Du
 });
 
 Deno.test("sparse: sends all endpoints once after a stale request, NACK or cluster change", () => {
-  const { machine, say, change } = client("envoy");
+  const { machine, say: send, change } = client("envoy");
   for (
-    const doubt of [() => say("old"), () => change(true), () => machine.renew(EDS, [NAMES[1]!])]
+    const invalidate of [
+      () => send("old"),
+      () => change(true),
+      () => machine.renew(EDS, [NAMES[1]!]),
+    ]
   ) {
-    doubt();
+    invalidate();
     assertEquals([change(), change()], [SPARSE_MIN_SIZE, 1]);
   }
 });

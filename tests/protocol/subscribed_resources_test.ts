@@ -7,7 +7,7 @@ import { collectionOf, type Contents } from "./fixtures.ts";
 const NOTHING = collectionOf({});
 const NAMES = ["a", "b", "c", "d", "e"];
 
-function interest(wildcardAllowed = true): SubscribedResources {
+function createSubscription(wildcardAllowed = true): SubscribedResources {
   return new SubscribedResources({ empty: NOTHING, wildcardAllowed });
 }
 
@@ -26,83 +26,83 @@ Deno.test("subscribed resources: selects the subscribed names after any sequence
     fc.record({ select: contents }),
   );
   fc.assert(fc.property(fc.array(step, { maxLength: 40, size: "max" }), contents, (steps, last) => {
-    const asked = interest();
+    const subscription = createSubscription();
     let [wildcard, explicit] = [false, false];
     let wanted = new Set<string>();
     for (const step of steps) {
       if ("add" in step) {
-        asked.add(step.add);
+        subscription.add(step.add);
         explicit = true;
         if (step.add === "*") wildcard = true;
         else wanted.add(step.add);
       } else if ("remove" in step) {
-        asked.remove(step.remove);
+        subscription.remove(step.remove);
         if (step.remove === "*") wildcard = false;
         else wanted.delete(step.remove);
       } else if ("replace" in step) {
-        asked.replace(step.replace);
+        subscription.replace(step.replace);
         explicit ||= step.replace.length > 0;
         wildcard = step.replace.includes("*") || (step.replace.length === 0 && !explicit);
         wanted = new Set(step.replace.filter((name) => name !== "*"));
       } else {
-        asked.select(collectionOf(step.select));
+        subscription.select(collectionOf(step.select));
       }
     }
     const expected = Object.entries(last).filter(([name]) => wildcard || wanted.has(name));
-    assertEquals(plain(asked.select(collectionOf(last))), Object.fromEntries(expected));
-    assertEquals(asked.characters, wanted.size);
+    assertEquals(plain(subscription.select(collectionOf(last))), Object.fromEntries(expected));
+    assertEquals(subscription.characters, wanted.size);
   }));
 });
 
 Deno.test("subscribed resources: returns the same object for an unchanged selection", () => {
-  const asked = interest();
-  asked.add("a");
+  const subscription = createSubscription();
+  subscription.add("a");
   const all = collectionOf({ a: "1", b: "1" });
-  const selected = asked.select(all);
-  assertStrictEquals(asked.select(all.patch(collectionOf({ b: "2" }), [])), selected);
+  const selected = subscription.select(all);
+  assertStrictEquals(subscription.select(all.patch(collectionOf({ b: "2" }), [])), selected);
 });
 
 Deno.test("subscribed resources: the wildcard selects the collection itself", () => {
-  const asked = interest();
-  asked.addLegacyWildcard();
+  const subscription = createSubscription();
+  subscription.addLegacyWildcard();
   const all = collectionOf({ a: "1" });
-  assertStrictEquals(asked.select(all), all);
+  assertStrictEquals(subscription.select(all), all);
 });
 
 Deno.test("subscribed resources: selects nothing for a wildcard if wildcards are not allowed", () => {
-  const asked = interest(false);
-  asked.addLegacyWildcard();
-  assert(asked.empty);
-  asked.replace([]);
-  assert(asked.empty);
-  asked.replace(["*"]);
-  assertEquals(plain(asked.select(collectionOf({ a: "1" }))), {});
+  const subscription = createSubscription(false);
+  subscription.addLegacyWildcard();
+  assert(subscription.empty);
+  subscription.replace([]);
+  assert(subscription.empty);
+  subscription.replace(["*"]);
+  assertEquals(plain(subscription.select(collectionOf({ a: "1" }))), {});
 });
 
 Deno.test("subscribed resources: reports growing and shrinking separately", () => {
-  const asked = interest();
-  assertEquals(asked.replace(["a", "b"]), { grown: true, shrunk: false });
-  assertEquals(asked.replace(["b", "a"]), { grown: false, shrunk: false });
-  assertEquals(asked.replace(["b", "c"]), { grown: true, shrunk: true });
-  assertEquals(asked.replace(["*"]), { grown: true, shrunk: false });
-  assertEquals(asked.replace(["*", "b"]), { grown: false, shrunk: false });
-  assertEquals(asked.replace(["b"]), { grown: false, shrunk: true });
-  assertEquals(asked.replace([]), { grown: false, shrunk: true });
+  const subscription = createSubscription();
+  assertEquals(subscription.replace(["a", "b"]), { grown: true, shrunk: false });
+  assertEquals(subscription.replace(["b", "a"]), { grown: false, shrunk: false });
+  assertEquals(subscription.replace(["b", "c"]), { grown: true, shrunk: true });
+  assertEquals(subscription.replace(["*"]), { grown: true, shrunk: false });
+  assertEquals(subscription.replace(["*", "b"]), { grown: false, shrunk: false });
+  assertEquals(subscription.replace(["b"]), { grown: false, shrunk: true });
+  assertEquals(subscription.replace([]), { grown: false, shrunk: true });
 });
 
 Deno.test("subscribed resources: naming every resource selects the collection itself", () => {
-  const asked = interest(false);
+  const subscription = createSubscription(false);
   const first = collectionOf({ a: "1", b: "1" });
-  asked.replace(["a", "b", "x"]);
-  assertStrictEquals(asked.select(first), first);
+  subscription.replace(["a", "b", "x"]);
+  assertStrictEquals(subscription.select(first), first);
   const second = first.patch(collectionOf({ b: "2" }), []);
-  assertStrictEquals(asked.select(second), second);
+  assertStrictEquals(subscription.select(second), second);
   const third = second.patch([], ["a"]);
-  assertStrictEquals(asked.select(third), third);
+  assertStrictEquals(subscription.select(third), third);
   const fourth = third.patch(collectionOf({ c: "1" }), []);
-  assertEquals(plain(asked.select(fourth)), { b: "2" });
-  asked.add("c");
-  assertStrictEquals(asked.select(fourth), fourth);
-  asked.remove("b");
-  assertEquals(plain(asked.select(fourth)), { c: "1" });
+  assertEquals(plain(subscription.select(fourth)), { b: "2" });
+  subscription.add("c");
+  assertStrictEquals(subscription.select(fourth), fourth);
+  subscription.remove("b");
+  assertEquals(plain(subscription.select(fourth)), { c: "1" });
 });

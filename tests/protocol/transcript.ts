@@ -69,15 +69,15 @@ export interface Transcript {
 
 interface Step {
   readonly state?: Readonly<Record<string, readonly string[]>>;
-  readonly client?: ClientSays;
-  readonly server?: "nothing" | ServerSays;
+  readonly client?: ClientStep;
+  readonly server?: "nothing" | ServerStep;
   readonly stream?: "new";
   readonly expire?: true;
   readonly transition?: TransitionPhase | "none";
   readonly status?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
 }
 
-interface ClientSays {
+interface ClientStep {
   readonly type?: string;
   readonly node?: string | null;
   readonly nonce?: string;
@@ -96,7 +96,7 @@ interface ClientSays {
   readonly ends?: { readonly code: string; readonly message: string };
 }
 
-interface ServerSays {
+interface ServerStep {
   readonly type?: string;
   readonly nonce: string;
   readonly full?: readonly string[];
@@ -206,85 +206,85 @@ class Run {
     this.#machine.retarget(this.#snapshot);
   }
 
-  #client(says: ClientSays): void {
-    onlyKeys(says, CLIENT_KEYS);
-    const received = this.#machine.receive(this.#request(says));
-    if (says.ends !== undefined) {
+  #client(spec: ClientStep): void {
+    onlyKeys(spec, CLIENT_KEYS);
+    const received = this.#machine.receive(this.#request(spec));
+    if (spec.ends !== undefined) {
       assert(!received.ok, "expected a stream error");
-      assertEquals(received.code, says.ends.code);
-      assertStringIncludes(received.message, says.ends.message);
+      assertEquals(received.code, spec.ends.code);
+      assertStringIncludes(received.message, spec.ends.message);
       return;
     }
     assert(received.ok, received.ok ? "" : `the stream ended: ${received.message}`);
-    if (says.means !== undefined) assertEquals(received.events.map(show), says.means);
+    if (spec.means !== undefined) assertEquals(received.events.map(show), spec.means);
   }
 
-  #request(says: ClientSays): unknown {
-    const type = this.#type(says.type);
-    const nonce = this.#nonce(says.ack ?? says.nack ?? says.nonce ?? "", type);
-    const error = says.nack === undefined
+  #request(spec: ClientStep): unknown {
+    const type = this.#type(spec.type);
+    const nonce = this.#nonce(spec.ack ?? spec.nack ?? spec.nonce ?? "", type);
+    const error = spec.nack === undefined
       ? {}
-      : { errorDetail: { code: says.code ?? 3, message: says.message ?? "no" } };
+      : { errorDetail: { code: spec.code ?? 3, message: spec.message ?? "no" } };
     if (this.#protocol === "mcp" || this.#protocol === "dial-out") {
-      return recode(requestResourcesCodec, {
-        ...(says.node === undefined || says.node === null ? {} : { sinkNode: { id: says.node } }),
+      return roundTrip(requestResourcesCodec, {
+        ...(spec.node === undefined || spec.node === null ? {} : { sinkNode: { id: spec.node } }),
         collection: type,
-        initialResourceVersions: says.versions ?? {},
+        initialResourceVersions: spec.versions ?? {},
         responseNonce: nonce,
-        incremental: says.incremental ?? this.#transcript.incremental ?? false,
+        incremental: spec.incremental ?? this.#transcript.incremental ?? false,
         ...error,
       });
     }
     if (this.#protocol === "mesh-config" || this.#protocol === "mesh-config-incremental") {
       const common = {
-        sinkNode: { id: says.node ?? "sink-1" },
+        sinkNode: { id: spec.node ?? "sink-1" },
         typeUrl: type,
         responseNonce: nonce,
         ...error,
       };
       return this.#protocol === "mesh-config"
-        ? recode(meshConfigRequestCodec, { ...common, versionInfo: says.version ?? "" })
-        : recode(incrementalMeshConfigRequestCodec, {
+        ? roundTrip(meshConfigRequestCodec, { ...common, versionInfo: spec.version ?? "" })
+        : roundTrip(incrementalMeshConfigRequestCodec, {
           ...common,
-          initialResourceVersions: says.versions ?? {},
+          initialResourceVersions: spec.versions ?? {},
         });
     }
-    const node = says.node === null ? {} : { node: { id: says.node ?? "client-1" } };
+    const node = spec.node === null ? {} : { node: { id: spec.node ?? "client-1" } };
     if (this.#protocol === "delta") {
-      return recode(deltaDiscoveryRequestCodec, {
+      return roundTrip(deltaDiscoveryRequestCodec, {
         ...node,
         typeUrl: type,
-        resourceNamesSubscribe: says.subscribe ?? [],
-        resourceNamesUnsubscribe: says.unsubscribe ?? [],
-        initialResourceVersions: says.versions ?? {},
+        resourceNamesSubscribe: spec.subscribe ?? [],
+        resourceNamesUnsubscribe: spec.unsubscribe ?? [],
+        initialResourceVersions: spec.versions ?? {},
         responseNonce: nonce,
-        resourceLocatorsSubscribe: (says.locators ?? []).map((name) => ({ name })),
+        resourceLocatorsSubscribe: (spec.locators ?? []).map((name) => ({ name })),
         ...error,
       });
     }
-    const names = says.names ?? this.#names.get(type) ?? [];
+    const names = spec.names ?? this.#names.get(type) ?? [];
     this.#names.set(type, names);
-    return recode(discoveryRequestCodec, {
+    return roundTrip(discoveryRequestCodec, {
       ...node,
       typeUrl: type,
       resourceNames: names,
-      versionInfo: says.version ?? "",
+      versionInfo: spec.version ?? "",
       responseNonce: nonce,
-      resourceLocators: (says.locators ?? []).map((name) => ({ name })),
+      resourceLocators: (spec.locators ?? []).map((name) => ({ name })),
       ...error,
     });
   }
 
-  #server(says: ServerSays): void {
-    onlyKeys(says, SERVER_KEYS);
-    const { sameVersionAs, newVersion, ...content } = says;
-    const type = this.#type(says.type);
-    const expected = { ...content, type, nonce: this.#nonce(says.nonce, type) };
+  #server(spec: ServerStep): void {
+    onlyKeys(spec, SERVER_KEYS);
+    const { sameVersionAs, newVersion, ...content } = spec;
+    const type = this.#type(spec.type);
+    const expected = { ...content, type, nonce: this.#nonce(spec.nonce, type) };
     const push = this.#pull();
     if (typeof push === "string") return assertEquals<unknown>(push, expected);
     assertEquals<unknown>(
       showPush(push),
-      says.full !== undefined ? expected : { changed: [], removed: [], ...expected },
+      spec.full !== undefined ? expected : { changed: [], removed: [], ...expected },
     );
     if (sameVersionAs !== undefined) {
       assertEquals(push.version, this.#versions.get(sameVersionAs));
@@ -292,7 +292,7 @@ class Run {
     if (newVersion) {
       assert(![...this.#versions.values()].includes(push.version), "the version is not new");
     }
-    this.#versions.set(says.nonce, push.version);
+    this.#versions.set(spec.nonce, push.version);
   }
 
   /** Returns the wire form of a nonce. */
@@ -326,7 +326,7 @@ class Run {
 }
 
 /** Round-trips a request through its wire encoding. */
-function recode<T>(
+function roundTrip<T>(
   codec: { encode(message: never): Uint8Array; decode(bytes: Uint8Array): T },
   message: unknown,
 ): T {

@@ -92,17 +92,17 @@ const EVERYTHING = [
 ];
 
 for (const others of [false, true]) {
-  const beside = others ? "with other sources" : "alone";
-  Deno.test(`local kinds: generated resources stay local after a restart (${beside})`, async () => {
+  const variant = others ? "with other sources" : "alone";
+  Deno.test(`local kinds: generated resources stay local after a restart (${variant})`, async () => {
     const first = publisherOf();
     await first.publisher.restore();
     first.publisher.take(loadOf(SPLIT), { changedAt: 1, full: true });
     if (others) {
-      const theirs = Collection.of(MCP_RESOURCE_TYPE_URL, [
+      const remote = Collection.of(MCP_RESOURCE_TYPE_URL, [
         resource("edge/x", "theirs"),
         resource("shop/a", "theirs"),
       ]);
-      first.publisher.offer("edge", new Map([["VirtualService", theirs]]), { changedAt: 1 });
+      first.publisher.offer("edge", new Map([["VirtualService", remote]]), { changedAt: 1 });
     }
     await first.publisher.idle();
     const published = first.cache.current!.snapshot;
@@ -117,8 +117,8 @@ for (const others of [false, true]) {
     // Resources dropped from the local file are removed. Those of other sources stay.
     second.publisher.take(loadOf(PLAIN), { changedAt: 2, full: true });
     if (others) {
-      const theirs = Collection.of(MCP_RESOURCE_TYPE_URL, [resource("edge/x", "theirs")]);
-      second.publisher.offer("edge", new Map([["VirtualService", theirs]]), { changedAt: 2 });
+      const remote = Collection.of(MCP_RESOURCE_TYPE_URL, [resource("edge/x", "theirs")]);
+      second.publisher.offer("edge", new Map([["VirtualService", remote]]), { changedAt: 2 });
     }
     await second.publisher.idle();
     const left = ["ServiceEntry shop/a entry"];

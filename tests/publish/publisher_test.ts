@@ -384,13 +384,13 @@ Deno.test("publisher: publishes a confirmed snapshot, then checks a newer one ag
 Deno.test("publisher: a held event listener may load and confirm synchronously", async () => {
   const cache = new SnapshotCache();
   const clock = new FakeClock();
-  const told: string[] = [];
+  const publishedIds: string[] = [];
   await using publisher: Publisher = new Publisher({
     cache,
     store: new ScriptedStore(),
     clock,
     onEvent: (event) => {
-      if (event.kind === "published") told.push(event.publication.snapshot.id);
+      if (event.kind === "published") publishedIds.push(event.publication.snapshot.id);
       if (event.kind !== "held") return;
       publisher.take(loadOf({ "a/new": "x" }), { changedAt: 3 });
       assert(publisher.confirm(event.id).ok);
@@ -401,7 +401,10 @@ Deno.test("publisher: a held event listener may load and confirm synchronously",
   publisher.take(loadOf({}, names(40, 100)), { changedAt: 2 });
   await publisher.idle();
   const left = entriesOf(names(0, 40));
-  assertEquals(told.slice(1), [snapshotOf(left).id, snapshotOf({ ...left, "a/new": "x" }).id]);
+  assertEquals(publishedIds.slice(1), [
+    snapshotOf(left).id,
+    snapshotOf({ ...left, "a/new": "x" }).id,
+  ]);
 });
 
 Deno.test("publisher: alerts on an in-memory store", async () => {

@@ -18,28 +18,28 @@ function entries(from: number, to: number, text = "x"): Collections {
 
 /** Creates source states that record their events. */
 function parts() {
-  const told: string[] = [];
+  const events: string[] = [];
   return {
-    told,
+    told: events,
     parts: new SourceStates({
-      held: ({ part, verdict }) => told.push(`held ${part} ${verdict.removed}/${verdict.of}`),
-      released: ({ part }, why) => told.push(`released ${part} ${why}`),
+      held: ({ part, verdict }) => events.push(`held ${part} ${verdict.removed}/${verdict.of}`),
+      released: ({ part }, why) => events.push(`released ${part} ${why}`),
     }),
   };
 }
 
 Deno.test("source states: an unchanged offer emits no event", () => {
-  const { parts: all, told } = parts();
+  const { parts: all, told: events } = parts();
   assertEquals(all.offer("edge", entries(0, 3), LIMIT), "accepted");
   assertEquals(all.offer("edge", entries(0, 3), LIMIT), "same");
   assertEquals(all.offer("gone", undefined, LIMIT), "same");
   assertEquals(all.offer("empty", new Map(), LIMIT), "accepted", "an empty source is registered");
   assertEquals(all.offer("empty", new Map(), LIMIT), "same");
-  assertEquals(told, []);
+  assertEquals(events, []);
 });
 
 Deno.test("source states: holds only the source that would lose half of its resources", () => {
-  const { parts: all, told } = parts();
+  const { parts: all, told: events } = parts();
   all.offer("edge", entries(0, 40), LIMIT);
   assertEquals(all.offer("edge", entries(0, 20), LIMIT), "held");
   assertEquals(
@@ -51,7 +51,7 @@ Deno.test("source states: holds only the source that would lose half of its reso
   assertEquals(all.held.map(({ part }) => part), ["edge"]);
   assertEquals(all.offer("edge", entries(0, 30), LIMIT), "accepted");
   assertEquals(all.held, []);
-  assertEquals(told, ["held edge 20/40", "released edge replaced"]);
+  assertEquals(events, ["held edge 20/40", "released edge replaced"]);
 });
 
 Deno.test("source states: holds the removal of a source like a mass deletion", () => {

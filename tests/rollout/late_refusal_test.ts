@@ -9,9 +9,9 @@ const POLICY = { advance: "auto", hold: HOLD, rollback: false } as const;
 const FIRST = snapshotOf({ a: "1" });
 
 const newWave = () => new Wave({ wave: 1, members: 0, passed: FIRST, acked: FIRST }, POLICY, 0);
-const accepting = (answered: number): Member => ({ key: 1, name: "slow", wave: 1, answered });
-const refusing = (step: number): Member => ({
-  ...accepting(1),
+const ackingMember = (answered: number): Member => ({ key: 1, name: "slow", wave: 1, answered });
+const nackingMember = (step: number): Member => ({
+  ...ackingMember(1),
   refusal: { step, count: 1, total: false, message: "no" },
 });
 
@@ -25,7 +25,7 @@ Deno.test("late NACK: parks a change that is still present, even if the peer the
   const wave = newWave();
   wave.update(snapshotOf({ a: "bad" }), POLICY, 0);
   wave.update(snapshotOf({ a: "bad", b: "1" }), POLICY, 0);
-  wave.handleNack(refusing(wave.step - 1), 0);
+  wave.handleNack(nackingMember(wave.step - 1), 0);
   assertEquals([passedWith(wave, [], 0), wave.phase], [FIRST.id, "stopped"]);
 });
 
@@ -39,7 +39,7 @@ Deno.test("late NACK: blocks the rejected version of a busy resource and passes 
     const good = snapshotOf({ a: "good" });
     wave.update(snapshotOf({ a: "bad" }), POLICY, now);
     wave.update(good, POLICY, now);
-    wave.handleNack(refusing(wave.step - 1), now);
-    assertEquals(passedWith(wave, [accepting(wave.step)], now), good.id, `${edits} edits`);
+    wave.handleNack(nackingMember(wave.step - 1), now);
+    assertEquals(passedWith(wave, [ackingMember(wave.step)], now), good.id, `${edits} edits`);
   }
 });

@@ -33,9 +33,10 @@ Deno.test("read back: reports missing, outdated and leftover resources as one NA
   const held = { a: "1", c: "1" };
   read(1, held, held, 0);
   read(2, { a: "2", b: "1" }, held, 10);
-  const words = "it ACKed, but has a different version of ServiceEntry a, lacks ServiceEntry b, " +
+  const message =
+    "it ACKed, but has a different version of ServiceEntry a, lacks ServiceEntry b, " +
     "still has ServiceEntry c";
-  assertEquals(read(2, { a: "2", b: "1" }, held, 15), [2, 1, words]);
-  assertEquals(read(3, { a: "2", b: "1", d: "1" }, { ...held, d: "1" }, 16), [3, 1, words]);
+  assertEquals(read(2, { a: "2", b: "1" }, held, 15), [2, 1, message]);
+  assertEquals(read(3, { a: "2", b: "1", d: "1" }, { ...held, d: "1" }, 16), [3, 1, message]);
   assertEquals(read(4, held, held, 17), [4]);
 });

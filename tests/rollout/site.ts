@@ -69,7 +69,7 @@ export class ModelSink {
     this.#key = ++keys;
     this.#machine = new McpSourceMachine({ prefix: "n", resolver: collectionsFor("empty") });
     this.#membership = new Membership(() => this.#machine.replySummary());
-    this.#say("", false);
+    this.#sendRequest("", false);
   }
 
   /** Receives and answers all pending pushes. */
@@ -81,21 +81,21 @@ export class ModelSink {
     for (let push; !this.frozen && (push = this.#machine.next());) {
       const { content } = push;
       const text = textOf(content.kind === "full" ? content.collection : content.diff.to);
-      const refuses = this.strict && text.includes("bad");
-      this.#say(push.nonce, refuses);
-      if (refuses) {
+      const isNack = this.strict && text.includes("bad");
+      this.#sendRequest(push.nonce, isNack);
+      if (isNack) {
         this.#membership.recordNack(step);
         rollout.refused(this.member);
       } else if (text !== this.had.at(-1)) this.had.push(text);
     }
   }
 
-  #say(responseNonce: string, refuses: boolean): void {
+  #sendRequest(responseNonce: string, isNack: boolean): void {
     this.#machine.receive(requestResourcesCodec.decode(requestResourcesCodec.encode({
       sinkNode: { id: this.name },
       collection: "istio/networking/v1alpha3/serviceentries",
       responseNonce,
-      ...(refuses && { errorDetail: { code: 3, message: "no" } }),
+      ...(isNack && { errorDetail: { code: 3, message: "no" } }),
     })));
   }
 }

@@ -67,33 +67,34 @@ function snapshotOf(names: readonly string[], peers: readonly PeerRule[] = []): 
 }
 
 /** The protocol-independent fields of a response. */
-interface Said {
+interface DecodedResponse {
   readonly names: readonly string[];
   readonly removed: readonly string[];
   readonly nonce: string;
 }
 
 /** The client side of a protocol. */
-interface Speaker {
+interface ProtocolClient {
   /** Whether responses carry the full state. */
   readonly full: boolean;
   open(sessions: Sessions, stream: FakeStream): Session<unknown>;
-  request(id: string, nonce: string, told: Readonly<Record<string, string>>): Uint8Array;
-  read(bytes: Uint8Array): Said;
+  request(id: string, nonce: string, initialVersions: Readonly<Record<string, string>>): Uint8Array;
+  read(bytes: Uint8Array): DecodedResponse;
 }
 
 /** Returns a function that opens sessions of one protocol and records their pushes. */
 function opener<Request>(
   codec: SessionCodec<Request>,
   machine: (prefix: string) => StreamMachine<Request>,
-): Speaker["open"] {
-  return (sessions, stream) => sessions.open(stream, machine, noting(codec)) as Session<unknown>;
+): ProtocolClient["open"] {
+  return (sessions, stream) =>
+    sessions.open(stream, machine, recordingCodec(codec)) as Session<unknown>;
 }
 
 /** Every push that was encoded, newest last. */
 const pushes: Push[] = [];
 
-function noting<Request>(codec: SessionCodec<Request>): SessionCodec<Request> {
+function recordingCodec<Request>(codec: SessionCodec<Request>): SessionCodec<Request> {
   const compose = (push: Push) => {
     pushes.push(push);
     return codec.compose(push);
@@ -107,7 +108,7 @@ const collections = collectionResolver({ unknownCollection: "empty" });
 const messages = messageTypeResolver(collections);
 const typeUrls = typeUrlResolver();
 
-function mcp(incremental: boolean): Speaker {
+function mcp(incremental: boolean): ProtocolClient {
   return {
     full: !incremental,
     open: opener(
@@ -129,7 +130,7 @@ function mcp(incremental: boolean): Speaker {
   };
 }
 
-const SPEAKERS: Readonly<Record<string, Speaker>> = {
+const PROTOCOL_CLIENTS: Readonly<Record<string, ProtocolClient>> = {
   "mcp": mcp(false),
   "mcp incremental": mcp(true),
   "sotw": {
@@ -224,19 +225,19 @@ class TestPeer {
   readonly session: Session<unknown>;
   readonly held = new Set<string>();
   readonly #id: string;
-  readonly #speaker: Speaker;
+  readonly #client: ProtocolClient;
   /** Number of responses processed. */
   seen = 0;
 
-  constructor(speaker: Speaker, bench: Bench, id: string, peer: Partial<Peer> = {}) {
-    this.#speaker = speaker;
+  constructor(client: ProtocolClient, bench: Bench, id: string, peer: Partial<Peer> = {}) {
+    this.#client = client;
     this.#id = id;
     this.stream = new FakeStream(peer);
-    this.session = speaker.open(bench.sessions, this.stream);
+    this.session = client.open(bench.sessions, this.stream);
   }
 
-  async ask(told: Readonly<Record<string, string>> = {}): Promise<this> {
-    this.stream.request(this.#speaker.request(this.#id, "", told));
+  async ask(initialVersions: Readonly<Record<string, string>> = {}): Promise<this> {
+    this.stream.request(this.#client.request(this.#id, "", initialVersions));
     return await this.take();
   }
 
@@ -244,13 +245,13 @@ class TestPeer {
   async take(): Promise<this> {
     await settle();
     while (this.seen < this.stream.written.length) {
-      const { names, removed, nonce } = this.#speaker.read(this.stream.written[this.seen++]!);
-      if (this.#speaker.full) this.held.clear();
+      const { names, removed, nonce } = this.#client.read(this.stream.written[this.seen++]!);
+      if (this.#client.full) this.held.clear();
       for (const name of removed) {
         assert(this.held.delete(name), `${name} was removed but never sent`);
       }
       for (const name of names) this.held.add(name);
-      this.stream.request(this.#speaker.request(this.#id, nonce, {}));
+      this.stream.request(this.#client.request(this.#id, nonce, {}));
       await settle();
     }
     return this;
@@ -261,7 +262,7 @@ class TestPeer {
   }
 }
 
-for (const [protocol, speaker] of Object.entries(SPEAKERS)) {
+for (const [protocol, speaker] of Object.entries(PROTOCOL_CLIENTS)) {
   Deno.test(`peer rules, ${protocol}: filters each peer's resources across updates`, async () => {
     using bench = new Bench();
     const rules = [rule({ id: "shop-*" }, { namespaces: ["shop"] }), rule({ id: "nobody" })];
@@ -321,7 +322,7 @@ for (const [protocol, speaker] of Object.entries(SPEAKERS)) {
 Deno.test("peer rules: applies no rule and sends nothing before the first request", async () => {
   using bench = new Bench();
   await bench.publish(["shop/a"], [rule({}, { namespaces: ["shop"], as: "dubbo", wave: 4 })]);
-  const peer = new TestPeer(SPEAKERS["sotw"]!, bench, "x");
+  const peer = new TestPeer(PROTOCOL_CLIENTS["sotw"]!, bench, "x");
   await settle();
   const { rule: before, kind, wave } = peer.session;
   assertEquals([before, kind, wave, peer.stream.written.length], [undefined, "istio", 1, 0]);
@@ -333,7 +334,7 @@ Deno.test("peer rules: an anonymous sink matches only rules without an id", asyn
   using bench = new Bench();
   const rules = [rule({ id: "pilot*" }), rule({}, { namespaces: ["shop"] })];
   await bench.publish(["shop/a", "pay/b"], rules);
-  const peer = new TestPeer(SPEAKERS["mcp"]!, bench, "");
+  const peer = new TestPeer(PROTOCOL_CLIENTS["mcp"]!, bench, "");
   peer.stream.request(requestResourcesCodec.encode({ collection: COLLECTION }));
   assertEquals([(await peer.take()).names, peer.session.rule], [["shop/a"], 2]);
 });
@@ -341,7 +342,7 @@ Deno.test("peer rules: an anonymous sink matches only rules without an id", asyn
 Deno.test("peer rules: matches again when a peer sends its id in a later request", async () => {
   using bench = new Bench();
   await bench.publish(["shop/a", "pay/b"], [rule({ id: "pilot*" }, { namespaces: ["shop"] })]);
-  const peer = new TestPeer(SPEAKERS["mcp"]!, bench, "pilot-1");
+  const peer = new TestPeer(PROTOCOL_CLIENTS["mcp"]!, bench, "pilot-1");
   peer.stream.request(requestResourcesCodec.encode({ collection: COLLECTION }));
   await settle();
   assertEquals(peer.session.rule, undefined);
@@ -351,8 +352,8 @@ Deno.test("peer rules: matches again when a peer sends its id in a later request
 Deno.test("peer rules: ignores a change of id on an open stream", async () => {
   using bench = new Bench();
   await bench.publish(["shop/a", "pay/b"], [rule({ id: "pilot*" }, { namespaces: ["shop"] })]);
-  const peer = await new TestPeer(SPEAKERS["mcp"]!, bench, "pilot-1").ask();
-  peer.stream.request(SPEAKERS["mcp"]!.request("other", "", {}));
+  const peer = await new TestPeer(PROTOCOL_CLIENTS["mcp"]!, bench, "pilot-1").ask();
+  peer.stream.request(PROTOCOL_CLIENTS["mcp"]!.request("other", "", {}));
   assertEquals([(await peer.take()).names, peer.session.peer?.id], [["shop/a"], "pilot-1"]);
 });
 
@@ -370,11 +371,11 @@ Deno.test("peer rules: matches on annotations, metadata, identity, listener and 
     await settle();
     return session.rule;
   };
-  const open = (speaker: Speaker, peer: Partial<Peer>) => {
+  const open = (client: ProtocolClient, peer: Partial<Peer>) => {
     const stream = new FakeStream(peer);
-    return [speaker.open(bench.sessions, stream), stream] as const;
+    return [client.open(bench.sessions, stream), stream] as const;
   };
-  const { mcp: sink, sotw } = SPEAKERS as { mcp: Speaker; sotw: Speaker };
+  const { mcp: sink, sotw } = PROTOCOL_CLIENTS as { mcp: ProtocolClient; sotw: ProtocolClient };
   const annotated = { sinkNode: { annotations: { site: "fra" } }, collection: COLLECTION };
   assertEquals(await ruleOf(...open(sink, {}), requestResourcesCodec.encode(annotated)), 1);
   const fields = { GENERATOR: { stringValue: "api" }, N: { numberValue: 1 } };
@@ -424,8 +425,8 @@ Deno.test("peer rules: truncates a peer's id, annotations and metadata", () => {
   const request = discoveryRequestCodec.encode({ node: { id: "x", metadata: { fields } } });
   const client = sotwCodec("me").identify(discoveryRequestCodec.decode(request))!;
   assertEquals(sink.id.length, 256);
-  for (const texts of [sink.annotations!, client.metadata!]) {
-    assert(Object.keys(texts).length <= 64);
-    for (const part of Object.entries(texts).flat()) assert(part.length <= 256);
+  for (const attributes of [sink.annotations!, client.metadata!]) {
+    assert(Object.keys(attributes).length <= 64);
+    for (const part of Object.entries(attributes).flat()) assert(part.length <= 256);
   }
 });

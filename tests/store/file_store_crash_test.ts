@@ -110,17 +110,17 @@ Deno.test("file store: a snapshot served after a kill survives a later power los
 });
 
 Deno.test("file store: loses nothing in a sequence of kills and power losses", async () => {
-  const life = fc.record({
+  const processRun = fc.record({
     crashAt: fc.integer({ min: 1, max: 40 }),
     saves: fc.integer({ min: 0, max: 2 }),
     power: fc.boolean(),
     choices: fc.array(fc.nat(1000), { maxLength: 20 }),
   });
   await fc.assert(
-    fc.asyncProperty(fc.array(life, { minLength: 1, maxLength: 5 }), async (lives) => {
+    fc.asyncProperty(fc.array(processRun, { minLength: 1, maxLength: 5 }), async (processRuns) => {
       let files = new SimulatedDisk();
       const progress = { saved: -1, begun: -1 };
-      for (const { crashAt: at, saves, power, choices } of lives) {
+      for (const { crashAt: at, saves, power, choices } of processRuns) {
         files.fault = crashAt(at);
         const first = progress.begun + 1;
         const last = Math.min(first + saves, SNAPSHOTS.length) - 1;

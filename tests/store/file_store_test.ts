@@ -116,11 +116,11 @@ Deno.test("file store: sets aside and reports a damaged file, and loads the prev
     bytes[bytes.length >> 1]! ^= 1;
     return bytes;
   });
-  const told: string[] = [];
-  await using store = await open(files, { onFinding: (finding) => told.push(finding.rule) });
+  const reported: string[] = [];
+  await using store = await open(files, { onFinding: (finding) => reported.push(finding.rule) });
   assertEquals((await store.load())?.snapshot.id, numbered(1).id);
   const [finding, ...more] = store.findings();
-  assertEquals([finding?.rule, more.length, told], ["store/damaged", 0, ["store/damaged"]]);
+  assertEquals([finding?.rule, more.length, reported], ["store/damaged", 0, ["store/damaged"]]);
   assertEquals(finding?.position?.file, `${SNAPSHOTS}/${name}`);
   assertStringIncludes(finding?.hint ?? "", `${name}.damaged`);
   assert(files.names(SNAPSHOTS).includes(`${name}.damaged`));

@@ -33,7 +33,7 @@ Deno.test("memory store: starts from its seed and continues the sequence", async
 
 Deno.test("memory store: saves nothing if the signal is already aborted", async () => {
   await using store = new MemoryStore({ keep: 3, now: () => 2 });
-  const given = AbortSignal.abort(new Error("given up"));
-  await assertRejects(() => store.save(numbered(0), { signal: given }), Error, "given up");
+  const aborted = AbortSignal.abort(new Error("given up"));
+  await assertRejects(() => store.save(numbered(0), { signal: aborted }), Error, "given up");
   assertEquals(await store.load(), undefined);
 });

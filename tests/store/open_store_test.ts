@@ -63,11 +63,11 @@ Deno.test("open store: serves a read-only folder from memory and reports it", as
     }
   };
   const lock = () => Promise.reject(new Error("Read-only file system (os error 30)"));
-  const told: string[] = [];
+  const reported: string[] = [];
   await using opened = await openStore(FOLDER, {
     ...options(files),
     lock,
-    onFinding: (finding) => told.push(finding.message),
+    onFinding: (finding) => reported.push(finding.message),
   });
   const { store } = opened;
   assertEquals(store.durable, false);
@@ -76,7 +76,7 @@ Deno.test("open store: serves a read-only folder from memory and reports it", as
   assertEquals([finding?.rule, finding?.position?.file], ["store/unwritable", FOLDER]);
   assertStringIncludes(finding!.message, "Read-only file system");
   assertStringIncludes(finding!.message, "memory");
-  assertEquals(told, [finding!.message]);
+  assertEquals(reported, [finding!.message]);
   await store.save(snapshotOf({ "a/b": "new" }), { signal });
   assertEquals((await store.load())?.snapshot.id, snapshotOf({ "a/b": "new" }).id);
 });

@@ -19,9 +19,11 @@ const open = (files: SimulatedDisk, keep = 3) =>
 
 /** Saves each snapshot. Returns `W` for each whole file and `p` for each patch. */
 async function save(store: FileStore, snapshots: readonly Snapshot[]): Promise<string> {
-  let how = "";
-  for (const one of snapshots) how += (await store.save(one, saving)).bytes > 50_000 ? "W" : "p";
-  return how;
+  let fileKinds = "";
+  for (const one of snapshots) {
+    fileKinds += (await store.save(one, saving)).bytes > 50_000 ? "W" : "p";
+  }
+  return fileKinds;
 }
 
 async function newest(files: SimulatedDisk): Promise<string | undefined> {
@@ -32,7 +34,7 @@ const numbers = (files: SimulatedDisk) => files.names(SNAPSHOTS).map((name) => p
 const pathOf = (files: SimulatedDisk, at: number) => `${SNAPSHOTS}/${files.names(SNAPSHOTS)[at]}`;
 
 /** Returns a fault that simulates a full disk once `room` files exist. */
-const roomFor = (files: SimulatedDisk, room: number) => (operation: string) => {
+const fullAfter = (files: SimulatedDisk, room: number) => (operation: string) => {
   if (operation !== "create" || numbers(files).length < room) return;
   throw Object.assign(new Error("no space"), { code: "ENOSPC" });
 };
@@ -63,14 +65,14 @@ Deno.test("patches: bases are renewed even if the same few resources keep changi
 });
 
 Deno.test("patches: the next check or save detects truncated bases", async () => {
-  for (const looks of [true, false]) {
+  for (const checksFirst of [true, false]) {
     const files = new SimulatedDisk();
     const store = await open(files);
     await save(store, SERIES.slice(0, 3));
     for (const at of [0, 1]) files.corrupt(pathOf(files, at), (bytes) => bytes.subarray(0, 1000));
-    if (looks) assertEquals([await store.check(), await store.list()], [false, []]);
+    if (checksFirst) assertEquals([await store.check(), await store.list()], [false, []]);
     // After a check, the snapshot that counted as saved is rewritten too.
-    const next = [SERIES[looks ? 2 : 3]!, ...SERIES.slice(4)];
+    const next = [SERIES[checksFirst ? 2 : 3]!, ...SERIES.slice(4)];
     assertEquals(await save(store, next), "WWppp");
     assertEquals(store.findings().map(({ rule }) => rule), ["store/damaged", "store/damaged"]);
     assertEquals(await newest(files), SERIES[7]!.id);
@@ -82,7 +84,7 @@ Deno.test("patches: a full disk does not prune the only intact base", async () =
   const store = await open(files);
   await save(store, SERIES);
   files.corrupt(pathOf(files, 1), (bytes) => bytes.with(9000, 0));
-  files.fault = roomFor(files, 0);
+  files.fault = fullAfter(files, 0);
   await assertRejects(() => save(store, SERIES), Error, "no space");
   assertEquals(await newest(files), SERIES[7]!.id);
 });
@@ -150,10 +152,10 @@ Deno.test("patches: a full disk keeps the newest snapshot, and saves resume with
   const files = new SimulatedDisk();
   const store = await open(files);
   await save(store, SERIES);
-  files.fault = roomFor(files, 0);
+  files.fault = fullAfter(files, 0);
   await assertRejects(() => save(store, SERIES), Error, "no space");
   assertEquals([numbers(files), await newest(files)], [[2, 8], SERIES[7]!.id]);
-  files.fault = roomFor(files, 3);
+  files.fault = fullAfter(files, 3);
   await save(store, SERIES.slice(0, 6));
   assertEquals(await newest(files), SERIES[5]!.id);
 });

@@ -50,9 +50,9 @@ export class SimulatedDisk implements FileSystem {
   async makeFolder(path: string): Promise<boolean> {
     await this.#begin("makeFolder", path);
     const parent = this.#folder(dirname(path));
-    const there = parent.entries.get(basename(path));
-    if (there?.kind === "folder") return false;
-    if (there !== undefined) throw new Deno.errors.NotADirectory(path);
+    const existing = parent.entries.get(basename(path));
+    if (existing?.kind === "folder") return false;
+    if (existing !== undefined) throw new Deno.errors.NotADirectory(path);
     const made = newFolder();
     change(parent, (entries) => entries.set(basename(path), made));
     return true;

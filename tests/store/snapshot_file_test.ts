@@ -9,7 +9,7 @@ import {
 } from "../../lib/store/snapshot_file.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
 import { emptySnapshot, makeSnapshot, ORIGINS_ANY_TYPE } from "../../lib/snapshot/snapshot.ts";
-import { fileOf, fileOfFormat, SETTINGS_1, SETTINGS_2, withSeal } from "./snapshot_files.ts";
+import { fileOf, fileOfFormat, SETTINGS_1, SETTINGS_2, withChecksum } from "./snapshot_files.ts";
 import { contentOf, largeSnapshot, resource, SETTINGS, snapshotOf } from "../snapshot/snapshots.ts";
 import { runs } from "../scale.ts";
 
@@ -89,8 +89,8 @@ Deno.test("snapshot file: distinguishes a newer format from damage", () => {
 
 Deno.test("snapshot file: rejects an id mismatch despite a valid checksum", () => {
   const snapshot = snapshotOf({ "a/b": "one" });
-  const lying = { ...snapshot, id: "0123456789abcdef" };
-  assertThrows(() => decodeSnapshot(fileOf(lying)), SnapshotFileError, "id does not match");
+  const mismatched = { ...snapshot, id: "0123456789abcdef" };
+  assertThrows(() => decodeSnapshot(fileOf(mismatched)), SnapshotFileError, "id does not match");
 });
 
 Deno.test("snapshot file: rejects malformed sections despite a valid checksum", () => {
@@ -99,7 +99,7 @@ Deno.test("snapshot file: rejects malformed sections despite a valid checksum", 
     const other = text.replaceAll(`"${key}":`, `"${key.slice(1)}x":`);
     assert(other !== text);
     const bytes = Uint8Array.from(other, (char) => char.charCodeAt(0));
-    const file = withSeal(bytes.subarray(0, -32));
+    const file = withChecksum(bytes.subarray(0, -32));
     const error = assertThrows(() => decodeSnapshot(file), SnapshotFileError);
     assertEquals(error.reason, "damaged");
   }
@@ -157,7 +157,7 @@ Deno.test("snapshot file: verifies format 1 as stored, then upgrades its setting
 
 Deno.test("snapshot file: the id in an older format must match the stored settings", () => {
   const old = snapshotOf({ "a/b": "one" }, SETTINGS_1);
-  const today = decodeSnapshot(fileOfFormat(1, old)).snapshot;
-  const lying = fileOfFormat(1, { ...old, id: today.id });
-  assertThrows(() => decodeSnapshot(lying), SnapshotFileError, "id does not match");
+  const upgraded = decodeSnapshot(fileOfFormat(1, old)).snapshot;
+  const mismatched = fileOfFormat(1, { ...old, id: upgraded.id });
+  assertThrows(() => decodeSnapshot(mismatched), SnapshotFileError, "id does not match");
 });

@@ -35,10 +35,10 @@ export function fileOfFormat(format: number, snapshot: Snapshot): Uint8Array {
   const first = `pinnace-snapshot ${FORMAT} `;
   assertEquals(new TextDecoder().decode(content.subarray(0, first.length)), first);
   content.set(new TextEncoder().encode(`pinnace-snapshot ${format} `));
-  return withSeal(content);
+  return withChecksum(content);
 }
 
 /** Appends the SHA-256 checksum to a file's content. */
-export function withSeal(content: Uint8Array): Uint8Array {
+export function withChecksum(content: Uint8Array): Uint8Array {
   return new Uint8Array([...content, ...createHash("sha256").update(content).digest()]);
 }

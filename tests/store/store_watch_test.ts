@@ -12,8 +12,8 @@ import { FakeClock } from "../base/fake_clock.ts";
 import { snapshotOf } from "../snapshot/snapshots.ts";
 
 const { signal } = new AbortController();
-const US = { pid: 1, host: "edge-1", started: "2026-01-02T03:04:05.000Z" };
-const THEM = { ...US, pid: 2 };
+const OWNER = { pid: 1, host: "edge-1", started: "2026-01-02T03:04:05.000Z" };
+const OTHER_OWNER = { ...OWNER, pid: 2 };
 
 /**
  * Creates a watched store on the real disk with one snapshot and one source set. `state.fault` runs
@@ -32,7 +32,7 @@ async function bench() {
       return disk.create(path);
     },
   };
-  const options = { files, lock: lockStore, owner: US, now: () => 0 };
+  const options = { files, lock: lockStore, owner: OWNER, now: () => 0 };
   const { ownership: hold, store } = stack.use(await openStore(folder, options));
   const mayWrite = () => hold.verify();
   const sources = stack.use(await FileSourceStore.open(folder, { files, mayWrite }));
@@ -91,7 +91,7 @@ Deno.test("store watch: recreates, locks and refills a removed folder", async ()
     await Deno.remove(b.folder + gone, { recursive: true });
     await b.look();
     assertEquals(await onDisk(b.folder), { id: b.one.id, sets: [contentOf(b.set)] }, gone);
-    await assertRejects(() => lockStore(b.folder, THEM), StoreLockedError);
+    await assertRejects(() => lockStore(b.folder, OTHER_OWNER), StoreLockedError);
   }
   assertEquals([b.troubles, b.remade.length], [[], 4]);
   assertStringIncludes(b.remade[0]!, b.folder);
@@ -128,14 +128,14 @@ Deno.test("store watch: does not write while another process holds the lock", as
   const place = `${b.folder}/snapshots`;
   await Deno.rename(b.folder, `${b.folder}.away`);
   await Deno.mkdir(place, { recursive: true });
-  const theirs = await lockStore(b.folder, THEM);
+  const otherLock = await lockStore(b.folder, OTHER_OWNER);
   const two = snapshotOf({ "a/b": "2" });
   await assertRejects(() => b.store.save(two, { signal }), StoreError, "removed or replaced");
   await b.look();
   assertEquals(b.troubles.length, 1);
   assertStringIncludes(b.troubles[0]!.message, "in use by process 2 on edge-1");
   assertEquals([...Deno.readDirSync(place)], []);
-  await theirs[Symbol.asyncDispose]();
+  await otherLock[Symbol.asyncDispose]();
   await b.look();
   assertEquals([b.troubles.length, b.troubles[1]], [2, undefined]);
   assertEquals(await onDisk(b.folder), { id: two.id, sets: [contentOf(b.set)] });

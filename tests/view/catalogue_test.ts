@@ -125,8 +125,8 @@ Deno.test("catalogue: compares hosts case-insensitively and keeps their spelling
   assertEquals([service.hosts, service.aliases], [["a.s", "b.s"], ["Mine", "A.S"]]);
   assertEquals(traffic.http[0]!.to, [{ host: "a.s", subset: "v1", weight: 1 }]);
   assertEquals([...traffic.subsets.keys()], ["v1"]);
-  const looked = services.get("s/c")!.service;
-  assertEquals([looked.hosts, looked.aliases], [["c.s", "d.s"], []]);
+  const dnsService = services.get("s/c")!.service;
+  assertEquals([dnsService.hosts, dnsService.aliases], [["c.s", "d.s"], []]);
 });
 
 Deno.test("catalogue: uses the remote service if another source owns a local name", () => {
@@ -307,7 +307,7 @@ Deno.test("catalogue: tracks changes to the destination service of a route", () 
     "s/v": { hosts: ["a.s"], http: [{ route: [{ destination: { host: "two.s" } }] }] },
   };
   let snapshot = emptySnapshot(SETTINGS);
-  const aim = (world: World) => {
+  const destinationIn = (world: World) => {
     snapshot = snapshotOf({ virtual, ...world }, snapshot);
     const { http, elsewhere } = catalogues.build(snapshot).services.get("s/a")!.traffic;
     assertEquals(http[0]!.to[0]!.host, "two.s");
@@ -316,23 +316,31 @@ Deno.test("catalogue: tracks changes to the destination service of a route", () 
     const { service: { hosts, ports }, subsets } = found;
     return { hosts, ports: ports.map(({ number }) => number), subsets: [...subsets.keys()] };
   };
-  assertEquals(aim({ own: [own] }), undefined, "no service has the host");
+  assertEquals(destinationIn({ own: [own] }), undefined, "no service has the host");
   const both = ["one.s", "two.s"];
-  assertEquals(aim({ own: [own, there(both)] }), { hosts: both, ports: [80], subsets: [] });
+  assertEquals(destinationIn({ own: [own, there(both)] }), {
+    hosts: both,
+    ports: [80],
+    subsets: [],
+  });
   const ports = [80, 81];
-  assertEquals(aim({ own: [own, there(both, ports)] }), { hosts: both, ports, subsets: [] });
+  assertEquals(destinationIn({ own: [own, there(both, ports)] }), {
+    hosts: both,
+    ports,
+    subsets: [],
+  });
   const rules = { "s/r": { host: "one.s", subsets: [{ name: "v9", labels: {} }] } };
-  assertEquals(aim({ own: [own, there(both)], rules }), {
+  assertEquals(destinationIn({ own: [own, there(both)], rules }), {
     hosts: both,
     ports: [80],
     subsets: ["v9"],
   });
   const wild = { "s/r": { host: "*.s", subsets: [{ name: "v8", labels: {} }] } };
-  assertEquals(aim({ own: [own, there(both)], rules: wild })!.subsets, ["v8"]);
+  assertEquals(destinationIn({ own: [own, there(both)], rules: wild })!.subsets, ["v8"]);
   const taken = aService("s/early", { hosts: ["one.s"] });
   const world = { own: [own, taken, there(both)] };
-  assertEquals(aim(world), { hosts: ["two.s"], ports: [80], subsets: [] });
-  assertEquals(aim({ own: [own, taken] }), undefined);
+  assertEquals(destinationIn(world), { hosts: ["two.s"], ports: [80], subsets: [] });
+  assertEquals(destinationIn({ own: [own, taken] }), undefined);
 });
 
 Deno.test("catalogue: keeps the ports of TCP and TLS routes and separates the two kinds", () => {
@@ -407,9 +415,9 @@ Deno.test("catalogue: matches a fresh build after an interrupted build", () => {
       { own, ...(random(2) === 0 ? {} : { virtual: { "s/v": SPLIT } }) },
       snapshot,
     );
-    const making = catalogues.buildSteps(snapshot);
+    const building = catalogues.buildSteps(snapshot);
     const steps = random(8);
-    for (let step = 0; step < steps; step++) making.next();
+    for (let step = 0; step < steps; step++) building.next();
     if (random(3) > 0) continue;
     const [made, fresh] = [catalogues.build(snapshot), new CatalogueBuilder().build(snapshot)];
     assertEquals([...made.services], [...fresh.services], `round ${round}`);

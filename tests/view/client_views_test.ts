@@ -44,7 +44,7 @@ class OneCluster implements ViewBuilder {
 }
 
 /** Resolved addresses. `names` holds the hosts whose first lookup is pending. */
-class Book extends Map<string, readonly string[]> implements Addresses {
+class FakeAddresses extends Map<string, readonly string[]> implements Addresses {
   readonly names = new Set<string>();
   pending(host: string): boolean {
     return this.names.has(host);
@@ -52,7 +52,7 @@ class Book extends Map<string, readonly string[]> implements Addresses {
 }
 
 function setUp() {
-  const addresses = new Book();
+  const addresses = new FakeAddresses();
   const made: string[] = [];
   const ready: string[] = [];
   const deferred: (() => void)[] = [];
@@ -62,9 +62,9 @@ function setUp() {
     now: () => now++,
     defer: (next) => void deferred.push(next),
   });
-  const maker = (kind: string) => () => new OneCluster(kind);
+  const builderFor = (kind: string) => () => new OneCluster(kind);
   const views = new ClientViews({
-    builders: { envoy: maker("envoy"), grpc: maker("grpc"), dubbo: maker("dubbo") },
+    builders: { envoy: builderFor("envoy"), grpc: builderFor("grpc"), dubbo: builderFor("dubbo") },
     addresses,
     onMade: (kind, { findings }) => made.push(`${kind}: ${findings[0]!.message}`),
     onReady: () => ready.push("ready"),

@@ -35,7 +35,7 @@ function service(name: string, { labels = {}, text = "" }: World[string]): Resou
 function snapshotOf(world: World, before: Snapshot = emptySnapshot(SETTINGS)): Snapshot {
   const next = (collection: Collection, make: typeof entry) => {
     const gone = [...collection].map(({ name }) => name).filter((name) => !(name in world));
-    return collection.patch(Object.entries(world).map(([name, said]) => make(name, said)), gone);
+    return collection.patch(Object.entries(world).map(([name, spec]) => make(name, spec)), gone);
   };
   const collections = new Map(before.collections);
   collections.set("ServiceEntry", next(before.collections.get("ServiceEntry")!, entry));

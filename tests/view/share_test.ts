@@ -11,10 +11,14 @@ const SERVICES: World["services"] = [
   { name: "hidden", ports: ["80/HTTP"], endpoints: ["192.0.2.3"], exportTo: ["~"] },
 ];
 
-function share(name: string, makers: () => ViewBuilder, world: World = { services: SERVICES }) {
+function share(
+  name: string,
+  createBuilder: () => ViewBuilder,
+  world: World = { services: SERVICES },
+) {
   const addresses = addressesOf(world);
   return shareOf({ key: `default/${name}` }, catalogueOf(world), {
-    createBuilder: makers,
+    createBuilder: createBuilder,
     addresses,
   });
 }

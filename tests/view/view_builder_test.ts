@@ -18,7 +18,7 @@ function resource(name: string, text: string): Resource {
  * Produces one cluster per host and a route configuration `all` that lists every service name.
  * Records its calls.
  */
-class Counting implements Translator<string> {
+class CountingTranslator implements Translator<string> {
   contributed: string[] = [];
   assembled = 0;
 
@@ -65,98 +65,98 @@ function names(view: XdsView, type: "Cluster" | "RouteConfiguration"): string[] 
 }
 
 Deno.test("view builder: rebuilds only the changed service and its shared resources", () => {
-  const recipe = new Counting();
-  const maker = createViewBuilder(recipe);
+  const translator = new CountingTranslator();
+  const builder = createViewBuilder(translator);
   const [a, b, c] = ["x/a", "x/b", "x/c"].map((key) => served(key)) as [
     ServedService,
     ServedService,
     ServedService,
   ];
   const other = served("x/o", { labels: { route: "other" } });
-  const first = maker.build(catalogue(a, b, c, other), NO_ADDRESSES);
+  const first = builder.build(catalogue(a, b, c, other), NO_ADDRESSES);
   assertEquals(text(first, "RouteConfiguration", "all"), "a b c");
-  recipe.contributed = [];
-  recipe.assembled = 0;
-  const second = maker.build(
+  translator.contributed = [];
+  translator.assembled = 0;
+  const second = builder.build(
     catalogue(a, served("x/b", { hosts: ["new"] }), c, other),
     NO_ADDRESSES,
   );
-  assertEquals(recipe.contributed, ["x/b"]);
-  assertEquals(recipe.assembled, 0, "its part of the shared resource is unchanged");
+  assertEquals(translator.contributed, ["x/b"]);
+  assertEquals(translator.assembled, 0, "its part of the shared resource is unchanged");
   assertEquals(names(second, "Cluster"), ["a.x", "c.x", "new", "o.x"]);
   const { changed, removed } = second.collections.get("Cluster")!
     .diff(first.collections.get("Cluster")!);
   assertEquals([changed.map(({ name }) => name), removed], [["new"], ["b.x"]]);
   const last = served("x/b", { hosts: ["new"], labels: { data: "B" } });
-  const third = maker.build(catalogue(a, last, c, other), NO_ADDRESSES);
-  assertEquals([recipe.assembled, text(third, "RouteConfiguration", "all")], [1, "a B c"]);
+  const third = builder.build(catalogue(a, last, c, other), NO_ADDRESSES);
+  assertEquals([translator.assembled, text(third, "RouteConfiguration", "all")], [1, "a B c"]);
 });
 
 Deno.test("view builder: returns the same view if nothing changed", () => {
-  const maker = createViewBuilder(new Counting());
+  const builder = createViewBuilder(new CountingTranslator());
   const a = served("x/a");
-  const view = maker.build(catalogue(a), NO_ADDRESSES);
-  assert(maker.build(catalogue(a), NO_ADDRESSES) === view);
+  const view = builder.build(catalogue(a), NO_ADDRESSES);
+  assert(builder.build(catalogue(a), NO_ADDRESSES) === view);
 });
 
 Deno.test("view builder: gives a duplicate name to the first key and reassigns it on removal", () => {
-  const maker = createViewBuilder(new Counting());
+  const builder = createViewBuilder(new CountingTranslator());
   const late = served("y/late", { hosts: ["shared"] });
   const early = served("x/early", { hosts: ["shared"] });
-  const view = maker.build(catalogue(late, early), NO_ADDRESSES);
+  const view = builder.build(catalogue(late, early), NO_ADDRESSES);
   assertEquals(text(view, "Cluster", "shared"), "x/early");
   assertEquals(view.findings.map(({ key, rule }) => [key, rule]), [["y/late", "view/name-taken"]]);
-  const after = maker.build(catalogue(late), NO_ADDRESSES);
+  const after = builder.build(catalogue(late), NO_ADDRESSES);
   assertEquals(text(after, "Cluster", "shared"), "y/late");
   assertEquals(after.findings, []);
-  const back = maker.build(catalogue(late, early), NO_ADDRESSES);
+  const back = builder.build(catalogue(late, early), NO_ADDRESSES);
   assertEquals(text(back, "Cluster", "shared"), "x/early");
 });
 
 Deno.test("view builder: removes a shared resource with its last part", () => {
-  const maker = createViewBuilder(new Counting());
+  const builder = createViewBuilder(new CountingTranslator());
   const a = served("x/a");
   const only = served("x/only", { labels: { route: "mine" } });
-  assertEquals(names(maker.build(catalogue(a, only), NO_ADDRESSES), "RouteConfiguration"), [
+  assertEquals(names(builder.build(catalogue(a, only), NO_ADDRESSES), "RouteConfiguration"), [
     "all",
     "mine",
   ]);
-  assertEquals(names(maker.build(catalogue(a), NO_ADDRESSES), "RouteConfiguration"), ["all"]);
+  assertEquals(names(builder.build(catalogue(a), NO_ADDRESSES), "RouteConfiguration"), ["all"]);
 });
 
 Deno.test("view builder: rebuilds only the services whose resolved addresses changed", () => {
-  const recipe = new Counting();
-  const maker = createViewBuilder(recipe);
+  const translator = new CountingTranslator();
+  const builder = createViewBuilder(translator);
   const known = new Map<string, readonly string[]>();
   const all = catalogue(served("x/a"), served("x/d", { hosts: ["dns.example"] }));
-  const view = maker.build(all, known);
+  const view = builder.build(all, known);
   assertEquals([text(view, "Cluster", "dns.example"), [...view.lookUps]], [
     "x/d?",
     ["dns.example"],
   ]);
-  recipe.contributed = [];
+  translator.contributed = [];
   known.set("dns.example", ["192.0.2.1", "192.0.2.2"]);
-  const next = maker.build(all, known);
+  const next = builder.build(all, known);
   assertEquals(text(next, "Cluster", "dns.example"), "x/d192.0.2.1,192.0.2.2");
-  assertEquals(recipe.contributed, ["x/d"]);
+  assertEquals(translator.contributed, ["x/d"]);
   known.set("dns.example", ["192.0.2.1", "192.0.2.2"]);
-  assert(maker.build(all, known) === next, "equal addresses in a new array");
+  assert(builder.build(all, known) === next, "equal addresses in a new array");
 });
 
 Deno.test("view builder: orders findings by service and removes them with it", () => {
-  const maker = createViewBuilder(new Counting());
+  const builder = createViewBuilder(new CountingTranslator());
   const [a, b] = [
     served("x/a", { labels: { odd: "one" } }),
     served("x/b", { labels: { odd: "two" } }),
   ];
-  const view = maker.build(catalogue(b, a), NO_ADDRESSES);
+  const view = builder.build(catalogue(b, a), NO_ADDRESSES);
   assertEquals(view.findings.map(({ message }) => message), ["one", "two"]);
-  assertEquals(maker.build(catalogue(b), NO_ADDRESSES).findings.map(({ key }) => key), ["x/b"]);
+  assertEquals(builder.build(catalogue(b), NO_ADDRESSES).findings.map(({ key }) => key), ["x/b"]);
 });
 
 Deno.test("view builder: builds equal views from equal catalogues regardless of history", () => {
   const random = seeded(20261130);
-  const maker = createViewBuilder(new Counting());
+  const builder = createViewBuilder(new CountingTranslator());
   for (let round = 0; round < 200; round++) {
     const services = Array.from({ length: 12 }, (_, i) => i).filter(() => random() < 0.6).map((i) =>
       served(`x/${i}`, {
@@ -164,27 +164,33 @@ Deno.test("view builder: builds equal views from equal catalogues regardless of 
         labels: { route: `r${Math.floor(random() * 3)}` },
       })
     );
-    const here = maker.build(catalogue(...services), NO_ADDRESSES);
-    const fresh = createViewBuilder(new Counting()).build(catalogue(...services), NO_ADDRESSES);
+    const here = builder.build(catalogue(...services), NO_ADDRESSES);
+    const fresh = createViewBuilder(new CountingTranslator()).build(
+      catalogue(...services),
+      NO_ADDRESSES,
+    );
     for (const [type, collection] of fresh.collections) {
       assertEquals(here.collections.get(type)!.version, collection.version, `${type} ${round}`);
     }
-    assertEquals(new Set(here.findings.map(said)), new Set(fresh.findings.map(said)));
+    assertEquals(new Set(here.findings.map(findingText)), new Set(fresh.findings.map(findingText)));
   }
 });
 
 Deno.test("view builder: matches a fresh build after an interrupted build", () => {
   const random = seeded(7);
-  const maker = createViewBuilder(new Counting());
+  const builder = createViewBuilder(new CountingTranslator());
   for (let round = 0; round < 60; round++) {
     const services = Array.from({ length: 100 }, (_, i) => i).filter(() => random() < 0.8).map((
       i,
     ) => served(`x/${i}`, { hosts: [`h${Math.floor(random() * 50)}`] }));
-    const making = maker.buildSteps(catalogue(...services), NO_ADDRESSES);
-    for (let step = Math.floor(random() * 6); step > 0; step--) making.next();
+    const building = builder.buildSteps(catalogue(...services), NO_ADDRESSES);
+    for (let step = Math.floor(random() * 6); step > 0; step--) building.next();
     if (random() < 0.6) continue;
-    const here = maker.build(catalogue(...services), NO_ADDRESSES);
-    const fresh = createViewBuilder(new Counting()).build(catalogue(...services), NO_ADDRESSES);
+    const here = builder.build(catalogue(...services), NO_ADDRESSES);
+    const fresh = createViewBuilder(new CountingTranslator()).build(
+      catalogue(...services),
+      NO_ADDRESSES,
+    );
     for (const [type, collection] of fresh.collections) {
       assertEquals(here.collections.get(type)!.version, collection.version, `${type} ${round}`);
     }
@@ -192,13 +198,13 @@ Deno.test("view builder: matches a fresh build after an interrupted build", () =
 });
 
 Deno.test("view builder: reports a service that fails to translate and serves the rest", () => {
-  const recipe = new Counting();
-  const contribute = recipe.contribute.bind(recipe);
-  recipe.contribute = (one, ...rest) => {
+  const translator = new CountingTranslator();
+  const contribute = translator.contribute.bind(translator);
+  translator.contribute = (one, ...rest) => {
     if (one.key === "x/b") throw new RangeError("its port is no port");
     return contribute(one, ...rest);
   };
-  const view = createViewBuilder(recipe).build(
+  const view = createViewBuilder(translator).build(
     catalogue(served("x/a"), served("x/b")),
     NO_ADDRESSES,
   );
@@ -207,9 +213,9 @@ Deno.test("view builder: reports a service that fails to translate and serves th
 });
 
 Deno.test("view builder: reports a part that fails to assemble and serves the rest", () => {
-  const recipe = new Counting();
-  const assemble = recipe.assemble.bind(recipe);
-  recipe.assemble = (type, name, parts) => {
+  const translator = new CountingTranslator();
+  const assemble = translator.assemble.bind(translator);
+  translator.assemble = (type, name, parts) => {
     const bad = parts.find(({ data }) => data.startsWith("bad"));
     if (bad !== undefined) throw new RangeError(`${bad.data} cannot be written`);
     return assemble(type, name, parts);
@@ -217,19 +223,19 @@ Deno.test("view builder: reports a part that fails to assemble and serves the re
   const services = ["a", "b", "c", "d", "e"].map((name) =>
     served(`x/${name}`, name === "b" || name === "e" ? { labels: { data: `bad ${name}` } } : {})
   );
-  const maker = createViewBuilder(recipe);
-  const view = maker.build(catalogue(...services), NO_ADDRESSES);
+  const builder = createViewBuilder(translator);
+  const view = builder.build(catalogue(...services), NO_ADDRESSES);
   assertEquals(text(view, "RouteConfiguration", "all"), "a c d");
   assertEquals(view.findings.map(({ key, rule }) => [key, rule]), [
     ["x/b", "view/failed"],
     ["x/e", "view/failed"],
   ]);
-  const only = maker.build(catalogue(services[1]!), NO_ADDRESSES);
+  const only = builder.build(catalogue(services[1]!), NO_ADDRESSES);
   assertEquals(names(only, "RouteConfiguration"), []);
   assertEquals(only.findings.map(({ key }) => key), ["x/b"]);
 });
 
-function said({ key, message }: { key: string; message: string }): string {
+function findingText({ key, message }: { key: string; message: string }): string {
   return `${key} ${message}`;
 }
 
@@ -243,7 +249,7 @@ function seeded(seed: number): () => number {
 }
 
 Deno.test("view builder: always includes the translator's static resources", () => {
-  class Standing extends Counting {
+  class StaticTranslator extends CountingTranslator {
     standing(): Pick<Contribution<string>, "resources" | "parts"> {
       return {
         resources: { Cluster: [resource("own", "standing")] },
@@ -251,16 +257,16 @@ Deno.test("view builder: always includes the translator's static resources", () 
       };
     }
   }
-  const maker = createViewBuilder(new Standing());
-  const empty = maker.build(catalogue(), NO_ADDRESSES);
+  const builder = createViewBuilder(new StaticTranslator());
+  const empty = builder.build(catalogue(), NO_ADDRESSES);
   assertEquals(names(empty, "Cluster"), ["own"]);
   assertEquals(text(empty, "RouteConfiguration", "all"), "first");
-  assert(maker.build(catalogue(), NO_ADDRESSES) === empty);
-  const full = maker.build(catalogue(served("x/a")), NO_ADDRESSES);
+  assert(builder.build(catalogue(), NO_ADDRESSES) === empty);
+  const full = builder.build(catalogue(served("x/a")), NO_ADDRESSES);
   assertEquals(text(full, "RouteConfiguration", "all"), "first a");
   assertEquals(names(full, "Cluster"), ["a.x", "own"]);
   const context = { ...CONTEXT, namespace: "other" };
-  const again = maker.build({ ...catalogue(), context }, NO_ADDRESSES);
+  const again = builder.build({ ...catalogue(), context }, NO_ADDRESSES);
   assertEquals(names(again, "Cluster"), ["own"]);
   assertEquals(text(again, "RouteConfiguration", "all"), "first");
 });

@@ -8,7 +8,7 @@ const NETWORKING = "istio.networking.v1alpha3";
 const GOOGLE = "google.protobuf";
 
 /** Returns a JSON value after parsing, encoding and decoding it. */
-function meaning(typeName: string, value: unknown): unknown {
+function roundTrip(typeName: string, value: unknown): unknown {
   const { message, problems } = readIstioJson(typeName, value);
   assertEquals(problems, [], JSON.stringify(value));
   return decode(typeName, encode(typeName, message!));
@@ -16,7 +16,7 @@ function meaning(typeName: string, value: unknown): unknown {
 
 /** Round-trips a value as the field `name` of a message. */
 function field(typeName: string, name: string, value: unknown): unknown {
-  const read = meaning(typeName, { [name]: value }) as Record<string, unknown>;
+  const read = roundTrip(typeName, { [name]: value }) as Record<string, unknown>;
   const camel = name.replaceAll(/_(.)/g, (_, letter) => letter.toUpperCase());
   return read[camel];
 }
@@ -29,7 +29,7 @@ function problemsOf(typeName: string, value: unknown): readonly JsonProblem[] {
 }
 
 /** Returns the only problem of a field value, as `message (hint)`. */
-function complaint(typeName: string, name: string, value: unknown): string {
+function onlyProblem(typeName: string, name: string, value: unknown): string {
   const problems = problemsOf(typeName, { [name]: value });
   assertEquals(problems.length, 1, JSON.stringify(problems));
   const { message, hint } = problems[0]!;
@@ -80,8 +80,8 @@ Deno.test("Istio JSON: accepts the field values that Istio accepts", () => {
 Deno.test("Istio JSON: reads 64-bit integers exactly from strings and rejects rounded numbers", () => {
   const type = `${NETWORKING}.ConnectionPoolSettings.TCPSettings.TcpKeepalive`;
   const int64 = `${GOOGLE}.Int64Value`;
-  assertEquals(meaning(int64, "9007199254740993"), { value: 9007199254740993n });
-  assertEquals(meaning(int64, 9007199254740991), { value: 9007199254740991 });
+  assertEquals(roundTrip(int64, "9007199254740993"), { value: 9007199254740993n });
+  assertEquals(roundTrip(int64, 9007199254740991), { value: 9007199254740991 });
   assertEquals(problemsOf(int64, 9007199254740992), [{
     kind: "value",
     path: [],
@@ -89,7 +89,7 @@ Deno.test("Istio JSON: reads 64-bit integers exactly from strings and rejects ro
     hint: "quote the value",
   }]);
   assertEquals(
-    complaint(type, "probes", 9007199254740992),
+    onlyProblem(type, "probes", 9007199254740992),
     "`probes` must be a whole number from 0 to 4294967295, not the number 9007199254740992",
   );
 });
@@ -111,7 +111,11 @@ Deno.test("Istio JSON: parses well-known types", () => {
     ["StringValue", null, { value: "" }],
   ];
   for (const [name, value, expected] of rows) {
-    assertEquals(meaning(`${GOOGLE}.${name}`, value), expected, `${name} ${JSON.stringify(value)}`);
+    assertEquals(
+      roundTrip(`${GOOGLE}.${name}`, value),
+      expected,
+      `${name} ${JSON.stringify(value)}`,
+    );
   }
 });
 
@@ -120,7 +124,7 @@ function mapOf(entries: Record<string, unknown>): Record<string, unknown> {
 }
 
 Deno.test("Istio JSON: parses an Any by its @type", () => {
-  const read = (value: unknown) => meaning(`${GOOGLE}.Any`, value);
+  const read = (value: unknown) => roundTrip(`${GOOGLE}.Any`, value);
   const duration = `type.googleapis.com/${GOOGLE}.Duration`;
   assertEquals(read({ "@type": duration, value: "1h" }), {
     typeUrl: duration,
@@ -227,7 +231,7 @@ Deno.test("Istio JSON: rejects what Istio rejects and suggests a fix", () => {
     ],
   ];
   for (const [type, name, value, expected] of rows) {
-    assertEquals(complaint(type, name, value), expected);
+    assertEquals(onlyProblem(type, name, value), expected);
   }
 });
 
@@ -291,7 +295,7 @@ Deno.test("Istio JSON: null and {} are the empty message for every kind", () => 
 Deno.test("Istio JSON: treats Object.prototype property names as ordinary keys", () => {
   for (const key of ["constructor", "toString", "hasOwnProperty"]) {
     assertEquals(problemsOf(`${NETWORKING}.ServiceEntry`, { [key]: 1 })[0]!.path, [key]);
-    const labels = meaning(`${NETWORKING}.WorkloadEntry`, { labels: { [key]: "a" } });
+    const labels = roundTrip(`${NETWORKING}.WorkloadEntry`, { labels: { [key]: "a" } });
     assertEquals((labels as { labels: object }).labels, mapOf({ [key]: "a" }));
   }
 });
@@ -306,7 +310,7 @@ Deno.test("Istio JSON: limits the number of problems and the nesting depth", () 
 
   const nested = (levels: number): unknown => levels === 0 ? "x" : [nested(levels - 1)];
   const type = `${GOOGLE}.ListValue`;
-  const deepest = meaning(type, nested(50));
+  const deepest = roundTrip(type, nested(50));
   assert(JSON.stringify(deepest).includes("x"));
   const [problem] = problemsOf(type, nested(51));
   assertEquals(problem!.path.length, 51);

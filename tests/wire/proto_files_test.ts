@@ -69,7 +69,7 @@ Deno.test("proto files: protobufjs reads them as the descriptor that the codec u
   const set = { file: PATHS.map((path) => FILE.decode(files.file(path)!.bytes)) };
   const root = (protobuf.Root as unknown as { fromDescriptor(set: unknown): protobuf.Root })
     .fromDescriptor(set);
-  const ours = protobuf.Root.fromJSON(JSON.parse(descriptorJson)).resolveAll();
+  const embedded = protobuf.Root.fromJSON(JSON.parse(descriptorJson)).resolveAll();
   let compared = 0;
   const compare = (one: protobuf.NamespaceBase) => {
     for (const inner of one.nestedArray) {
@@ -107,7 +107,7 @@ Deno.test("proto files: protobufjs reads them as the descriptor that the codec u
       if (inner instanceof protobuf.Namespace) compare(inner);
     }
   };
-  compare(ours);
+  compare(embedded);
   assert(compared > 300, `${compared} fields compared`);
 });
 

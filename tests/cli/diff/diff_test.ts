@@ -15,10 +15,10 @@ import {
   type Snapshot,
 } from "../../../lib/snapshot/snapshot.ts";
 import { diffJsonSchema } from "../../../scripts/status_schema.ts";
-import { NO_STEERING, status } from "../../admin/statuses.ts";
+import { NO_ROLLOUT, status } from "../../admin/statuses.ts";
 import { resource } from "../../snapshot/snapshots.ts";
 import { folder, pinnace } from "../command.ts";
-import { KeptScreen } from "../probe/probed_server.ts";
+import { RecordingScreen } from "../probe/probed_server.ts";
 
 const OLD = `services:
   - name: orders
@@ -35,7 +35,7 @@ const OLD = `services:
 const NEW = OLD.replace("v1: 80, v2: 20", "v1: 50, v2: 50").replace("name: old", "name: new");
 
 async function run(old: string, now: string, options: Partial<DiffOptions> = {}) {
-  const [out, err] = [new KeptScreen(), new KeptScreen()];
+  const [out, err] = [new RecordingScreen(), new RecordingScreen()];
   const code = await diff({ format: "text", ...options, old, new: now }, { out, err });
   return { code, out: out.text, err: err.text };
 }
@@ -57,7 +57,7 @@ function running(snapshot: Snapshot | undefined): Promise<AdminServer> {
     port: 0,
     token: { kind: "none", reason: "nobody needs it" },
     sources: {
-      rollout: NO_STEERING,
+      rollout: NO_ROLLOUT,
       health: () => ({ ok: true }),
       ready: () => ({ ok: true }),
       metrics: () => Promise.resolve(""),
@@ -127,20 +127,20 @@ Deno.test("diff: the same content is equal as file, folder, snapshot, store and 
 
 Deno.test("diff: ignores objects from remote sources if one side is a configuration", async () => {
   await using dir = await folder({ "a.yaml": OLD });
-  const own = published(`${dir.path}/a.yaml`);
-  const foreign = resource("far/away", "no message");
-  const collections = new Map(own.collections);
-  collections.set("ServiceEntry", own.collections.get("ServiceEntry")!.patch([foreign], []));
+  const local = published(`${dir.path}/a.yaml`);
+  const remote = resource("far/away", "no message");
+  const collections = new Map(local.collections);
+  collections.set("ServiceEntry", local.collections.get("ServiceEntry")!.patch([remote], []));
   const origins = new Map([[
     "ServiceEntry",
-    Collection.of(ORIGINS_ANY_TYPE, [{ ...foreign, version: "edge-1" }]),
+    Collection.of(ORIGINS_ANY_TYPE, [{ ...remote, version: "edge-1" }]),
   ]]);
-  await using server = await running(makeSnapshot({ ...own, collections, origins }));
+  await using server = await running(makeSnapshot({ ...local, collections, origins }));
   const at = `http://${server.address}/`;
   const { code, out } = await run(at, `${dir.path}/a.yaml`);
   assertEquals(code, 0);
   assertMatch(out, /^ignored 1 from remote sources/m);
-  await using before = await running(own);
+  await using before = await running(local);
   const both = await run(`http://${before.address}`, at);
   assertEquals(both.code, 1);
   assertMatch(both.out, /^\+ ServiceEntry far\/away {2}10 bytes$/m);
@@ -148,15 +148,15 @@ Deno.test("diff: ignores objects from remote sources if one side is a configurat
 
 Deno.test("diff: reports undecodable objects as changed, with the reason", async () => {
   await using dir = await folder({ "a.yaml": OLD });
-  const own = published(`${dir.path}/a.yaml`);
-  const with_ = (text: string) => {
+  const local = published(`${dir.path}/a.yaml`);
+  const withGateway = (text: string) => {
     const gateways = Collection.of(MCP_RESOURCE_TYPE_URL, [resource("a/b", text)]);
     return running(
-      makeSnapshot({ ...own, collections: new Map(own.collections).set("Gateway", gateways) }),
+      makeSnapshot({ ...local, collections: new Map(local.collections).set("Gateway", gateways) }),
     );
   };
-  await using one = await with_("\x1b[31m");
-  await using two = await with_("2");
+  await using one = await withGateway("\x1b[31m");
+  await using two = await withGateway("2");
   const { code, out } = await run(`http://${one.address}`, `http://${two.address}`);
   assertEquals(code, 1);
   assertMatch(out, /^~ Gateway a\/b .*\n {4}cannot compare fields: /m);

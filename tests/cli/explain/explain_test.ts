@@ -3,7 +3,7 @@ import { explain, type ExplainOptions } from "../../../lib/cli/explain/explain.t
 import { type Explanation, explanationSchema } from "../../../lib/cli/explain/schema.ts";
 import { explainJsonSchema } from "../../../scripts/status_schema.ts";
 import { folder, pinnace } from "../command.ts";
-import { KeptScreen } from "../probe/probed_server.ts";
+import { RecordingScreen } from "../probe/probed_server.ts";
 
 const CONFIG = `peers:
   - match: { id: "edge-*" }
@@ -42,7 +42,7 @@ services:
 
 async function run(service: string, options: Partial<ExplainOptions> = {}, config = CONFIG) {
   await using dir = await folder({ "p.yaml": config });
-  const [out, err] = [new KeptScreen(), new KeptScreen()];
+  const [out, err] = [new RecordingScreen(), new RecordingScreen()];
   const code = await explain(
     { format: "text", ...options, config: `${dir.path}/p.yaml`, service },
     { out, err },
@@ -80,8 +80,8 @@ Deno.test("explain: shows whether each endpoint is in service or draining, and w
     const texts = clients[kind]!.without.map(({ what }) => what);
     assert(texts.includes("draining endpoints: 192.0.2.3"), texts.join());
   }
-  const says = clients.envoy!.gets.flatMap(({ says }) => says).join("\n");
-  assertMatch(says, /192\.0\.2\.3:50051, 1 draining/);
+  const summary = clients.envoy!.gets.flatMap(({ says: summary }) => summary).join("\n");
+  assertMatch(summary, /192\.0\.2\.3:50051, 1 draining/);
   const all = CONFIG.replace("version: v1 } }", "version: v1 }, drain: true }")
     .replace("version: v2 } }", "version: v2 }, drain: true }");
   const { out } = await run("orders", {}, all);
@@ -99,8 +99,8 @@ Deno.test("explain: shows visibility by peer rule, sink and exportTo", async () 
   ]);
   assertEquals(audiences[2]!.who, "peers[2] (id shop-*, as envoy)");
   assertEquals((await explained("shop/billing")).visibleTo, "only shop");
-  const { visibleTo: nobody, clients } = await explained("secret");
-  assertEquals([nobody, clients.envoy!.gets], ["no namespaces", []]);
+  const { visibleTo: hidden, clients } = await explained("secret");
+  assertEquals([hidden, clients.envoy!.gets], ["no namespaces", []]);
   assertEquals(clients.grpc!.without[0], {
     what: "`exportTo` hides the service from all namespaces",
   });

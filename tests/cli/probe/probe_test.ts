@@ -6,7 +6,7 @@ import { readProbeOptions } from "../../../lib/cli/probe/options.ts";
 import { discoveryResponseCodec, resourcesCodec } from "../../../lib/wire/messages.ts";
 import type { PushStream } from "../../../lib/net/grpc/push_stream.ts";
 import { until } from "../../interop/lib/wait.ts";
-import { badServer, KeptScreen, ProbedServer } from "./probed_server.ts";
+import { badServer, ProbedServer, RecordingScreen } from "./probed_server.ts";
 
 const FLAGS: ProbeFlags = {
   protocol: "mcp",
@@ -20,10 +20,10 @@ const FLAGS: ProbeFlags = {
 function start(address: string, flags: Partial<ProbeFlags> = {}, terminal = false) {
   const options = readProbeOptions(address, { ...FLAGS, ...flags });
   if (typeof options === "string") throw new Error(options);
-  const [out, err] = [new KeptScreen(), new KeptScreen({ isTerminal: terminal })];
-  const told = new AbortController();
-  const code = probeUntil(options, { out, err }, told.signal);
-  return { out, err, code, told };
+  const [out, err] = [new RecordingScreen(), new RecordingScreen({ isTerminal: terminal })];
+  const controller = new AbortController();
+  const code = probeUntil(options, { out, err }, controller.signal);
+  return { out, err, code, told: controller };
 }
 
 /** Runs a probe until it exits. */
@@ -81,7 +81,7 @@ for (const protocol of ["mcp", "ads", "ads-delta"] as const) {
     await using server = await serving();
     const probe = start(server.address, { protocol, collection: ["ServiceEntry"], follow: true });
     await until("the first push", () => probe.out.text.includes("shop/billing"));
-    probe.out.leave();
+    probe.out.closeReader();
     server.publish({ "default/orders": "other.example" });
     assertEquals([await probe.code, probe.err.text], [0, ""]);
   });
@@ -161,12 +161,12 @@ Deno.test("probe: shows progress only on a terminal and clears it at the end", a
 Deno.test("probe: --follow shows a status line on a terminal", async () => {
   await using server = await serving();
   const only = { collection: ["ServiceEntry"], follow: true };
-  const { err, told, code } = start(server.address, only, true);
+  const { err, told: controller, code } = start(server.address, only, true);
   await until(
     "the status line",
     () => err.text.endsWith("watching for updates; press Ctrl-C to stop"),
   );
-  told.abort();
+  controller.abort();
   assertEquals(await code, 0);
 });
 

@@ -108,14 +108,14 @@ export async function badServer(
 }
 
 /** A screen that records its output. */
-export class KeptScreen implements Screen {
+export class RecordingScreen implements Screen {
   readonly isTerminal: boolean;
   readonly colours = false;
   readonly rows: number;
   readonly columns: number;
   text = "";
-  readonly #gone = new AbortController();
-  #left = false;
+  readonly #closed = new AbortController();
+  #readerClosed = false;
 
   constructor({ isTerminal = false, columns = 80, rows = 24 } = {}) {
     this.isTerminal = isTerminal;
@@ -128,16 +128,16 @@ export class KeptScreen implements Screen {
   }
 
   get closed(): AbortSignal {
-    return this.#gone.signal;
+    return this.#closed.signal;
   }
 
   /** Simulates the reader leaving. As with a pipe, the next write detects it. */
-  leave(): void {
-    this.#left = true;
+  closeReader(): void {
+    this.#readerClosed = true;
   }
 
   write(text: string): Promise<void> {
-    if (this.#left) this.#gone.abort();
+    if (this.#readerClosed) this.#closed.abort();
     else this.text += text;
     return Promise.resolve();
   }

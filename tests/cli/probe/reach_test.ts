@@ -12,9 +12,17 @@ Deno.test("probe: connects over TLS and mutual TLS, and explains failures", asyn
   await using authority = await Authority.create("Test Authority");
   const server = await authority.issue({ names: "IP:127.0.0.1" });
   const client = await authority.issue({ names: "URI:spiffe://example.org/probe" });
-  await using own = await (await TempFolder.create()).writeTls({ ...client, ca: authority.cert });
-  const ca = ["--ca", `${own.path}/ca.crt`];
-  const identity = ["--cert", `${own.path}/tls.crt`, "--key", `${own.path}/tls.key`];
+  await using clientFiles = await (await TempFolder.create()).writeTls({
+    ...client,
+    ca: authority.cert,
+  });
+  const ca = ["--ca", `${clientFiles.path}/ca.crt`];
+  const identity = [
+    "--cert",
+    `${clientFiles.path}/tls.crt`,
+    "--key",
+    `${clientFiles.path}/tls.key`,
+  ];
 
   for (const mutual of [false, true]) {
     const material = { ...server, ...(mutual ? { ca: authority.cert } : {}) };

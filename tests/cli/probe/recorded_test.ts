@@ -7,16 +7,16 @@ import { XDS_TYPES, xdsTypeByUrl } from "../../../lib/model/xds_type.ts";
 import { until } from "../../interop/lib/wait.ts";
 import type { Transcript } from "../../interop/replay/transcript.ts";
 import { GRPC_TARGET, WORLDS } from "../../interop/replay/worlds.ts";
-import { KeptScreen } from "./probed_server.ts";
-import { ViewedServer } from "./viewed_server.ts";
+import { RecordingScreen } from "./probed_server.ts";
+import { ViewServer } from "./viewed_server.ts";
 
 const RECORDED = new URL("../../testdata/recorded/", import.meta.url);
 
 /** The last world to compare. After it the recorded clients send NACKs, and the probe does not. */
-const LAST = "service removed";
+const LAST_WORLD = "service removed";
 
 /** Sorted subscribed names by short type name. `*` is a wildcard subscription. */
-type AskedFor = Readonly<Record<string, readonly string[]>>;
+type SubscribedNames = Readonly<Record<string, readonly string[]>>;
 
 const CLIENTS: readonly [file: string, protocol: ProbeProtocol, flags: Partial<ProbeFlags>][] = [
   ["envoy-sotw", "ads", { as: "envoy" }],
@@ -32,8 +32,8 @@ for (const [file, protocol, flags] of CLIENTS) {
     const transcript: Transcript = JSON.parse(
       await Deno.readTextFile(new URL(`${file}.json`, RECORDED)),
     );
-    const recorded = askedFor(transcript);
-    await using server = await ViewedServer.start(config("first"));
+    const recorded = recordedSubscriptions(transcript);
+    await using server = await ViewServer.start(config("first"));
     const options = readProbeOptions(server.address, {
       protocol,
       follow: true,
@@ -43,18 +43,18 @@ for (const [file, protocol, flags] of CLIENTS) {
       ...flags,
     });
     if (typeof options === "string") throw new Error(options);
-    const [out, err] = [new KeptScreen(), new KeptScreen()];
-    const told = new AbortController();
-    const code = probeUntil(options, { out, err }, told.signal);
+    const [out, err] = [new RecordingScreen(), new RecordingScreen()];
+    const controller = new AbortController();
+    const code = probeUntil(options, { out, err }, controller.signal);
     for (const world of Object.keys(WORLDS)) {
       await server.configure(config(world));
       await until(`subscriptions match the recording in world "${world}"`, () => {
-        assertEquals(probeAsks(server), recorded.get(world));
+        assertEquals(probeSubscriptions(server), recorded.get(world));
         return true;
       }, { deadline: 20_000 });
-      if (world === LAST) break;
+      if (world === LAST_WORLD) break;
     }
-    told.abort();
+    controller.abort();
     assertEquals([await code, err.text], [0, ""]);
   });
 }
@@ -64,7 +64,7 @@ function config(world: string): string {
 }
 
 /** Returns the probe's subscriptions as the server sees them. */
-function probeAsks({ sessions }: ViewedServer): AskedFor {
+function probeSubscriptions({ sessions }: ViewServer): SubscribedNames {
   const [session] = sessions.list();
   const subscribed = new Map(session?.subscriptions().map((one) => [one.type, one]));
   return Object.fromEntries(XDS_TYPES.map(({ shortName, typeUrl }) => {
@@ -76,12 +76,12 @@ function probeAsks({ sessions }: ViewedServer): AskedFor {
 }
 
 /** Returns the recorded subscriptions at the end of each world. */
-function askedFor({ mode, steps }: Transcript): ReadonlyMap<string, AskedFor> {
+function recordedSubscriptions({ mode, steps }: Transcript): ReadonlyMap<string, SubscribedNames> {
   const names = new Map<string, Set<string>>(XDS_TYPES.map(({ shortName }) => [
     shortName,
     new Set(),
   ]));
-  const worlds = new Map<string, AskedFor>();
+  const worlds = new Map<string, SubscribedNames>();
   let world = "first";
   const note = () =>
     worlds.set(

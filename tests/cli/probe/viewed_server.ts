@@ -26,7 +26,7 @@ import { systemSlices } from "../../../lib/base/slices.ts";
 import { folder } from "../command.ts";
 
 /** A server on a loopback port. Disposing it stops it. */
-export class ViewedServer implements AsyncDisposable {
+export class ViewServer implements AsyncDisposable {
   readonly #cache = new SnapshotCache();
   readonly #sender = new Sender({ now: () => performance.now() });
   readonly #server: PushServer;
@@ -58,13 +58,13 @@ export class ViewedServer implements AsyncDisposable {
   }
 
   /** Starts a server with this YAML configuration. */
-  static async start(config: string): Promise<ViewedServer> {
+  static async start(config: string): Promise<ViewServer> {
     const now = () => performance.now();
     const server = new PushServer({ now });
     const listener = await listen({ host: "127.0.0.1", port: 0 }, server, { now });
-    const viewed = new ViewedServer(server, listener);
-    await viewed.configure(config);
-    return viewed;
+    const instance = new ViewServer(server, listener);
+    await instance.configure(config);
+    return instance;
   }
 
   get address(): string {

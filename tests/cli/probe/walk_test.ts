@@ -11,7 +11,7 @@ import {
 } from "../../../lib/wire/messages.ts";
 import type { Any } from "../../../lib/wire/messages.ts";
 
-interface Pushing {
+interface PushOptions {
   readonly incremental?: boolean;
   readonly removed?: readonly string[];
 }
@@ -19,7 +19,7 @@ interface Pushing {
 function push(
   type: XdsTypeName,
   resources: Readonly<Record<string, Any>>,
-  { incremental = false, removed = [] }: Pushing = {},
+  { incremental = false, removed = [] }: PushOptions = {},
 ): ProbedPush {
   return {
     type: xdsType(type).typeUrl,

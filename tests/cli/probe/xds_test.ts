@@ -6,18 +6,18 @@ import { readProbeOptions } from "../../../lib/cli/probe/options.ts";
 import type { SessionInfo } from "../../../lib/server/session/session_info.ts";
 import { until } from "../../interop/lib/wait.ts";
 import { discoveryResponseCodec, routeConfigurationCodec } from "../../../lib/wire/messages.ts";
-import { badServer, KeptScreen } from "./probed_server.ts";
-import { ViewedServer } from "./viewed_server.ts";
+import { badServer, RecordingScreen } from "./probed_server.ts";
+import { ViewServer } from "./viewed_server.ts";
 
 const FLAGS: ProbeFlags = { timeout: "20s", format: "text", maxMessage: "64MiB" };
 
 function start(address: string, flags: Partial<ProbeFlags>) {
   const options = readProbeOptions(address, { ...FLAGS, ...flags });
   if (typeof options === "string") throw new Error(options);
-  const [out, err] = [new KeptScreen(), new KeptScreen()];
-  const told = new AbortController();
-  const code = probeUntil(options, { out, err }, told.signal);
-  return { out, err, code, told };
+  const [out, err] = [new RecordingScreen(), new RecordingScreen()];
+  const controller = new AbortController();
+  const code = probeUntil(options, { out, err }, controller.signal);
+  return { out, err, code, told: controller };
 }
 
 async function run(address: string, flags: Partial<ProbeFlags>) {
@@ -46,7 +46,7 @@ function names(out: string): string[] {
 }
 
 /** Returns the number of names that the only peer subscribes to, by message name. */
-function asked({ sessions }: ViewedServer): Record<string, number | "all"> {
+function subscriptionCounts({ sessions }: ViewServer): Record<string, number | "all"> {
   const [session] = sessions.list() as [SessionInfo];
   return Object.fromEntries(
     session.subscriptions().map(({ type, names }) => [type.split(".").at(-1)!, names ?? "all"]),
@@ -55,7 +55,7 @@ function asked({ sessions }: ViewedServer): Record<string, number | "all"> {
 
 for (const protocol of ["ads", "ads-delta"] as const) {
   Deno.test(`probe as envoy, ${protocol}: requests all CDS and LDS, and EDS and RDS by name`, async () => {
-    await using server = await ViewedServer.start(ROUTED + DATABASE);
+    await using server = await ViewServer.start(ROUTED + DATABASE);
     const { code, out, err } = await run(server.address, {
       as: "envoy",
       protocol,
@@ -82,7 +82,7 @@ for (const protocol of ["ads", "ads-delta"] as const) {
   });
 
   Deno.test(`probe as envoy, ${protocol}: updates subscriptions as services change`, async () => {
-    await using server = await ViewedServer.start(ROUTED);
+    await using server = await ViewServer.start(ROUTED);
     const probe = start(server.address, { as: "envoy", protocol, format: "names", follow: true });
     await until("the routes", () => probe.out.text.includes("RouteConfiguration/50051"));
     await server.configure(ROUTED + DATABASE);
@@ -90,7 +90,7 @@ for (const protocol of ["ads", "ads-delta"] as const) {
     await until("the new service's endpoints", () => probe.out.text.includes(added));
     await server.configure(`services:\n${DATABASE}`);
     await until("the routes are unsubscribed", () => {
-      const { ClusterLoadAssignment, RouteConfiguration } = asked(server);
+      const { ClusterLoadAssignment, RouteConfiguration } = subscriptionCounts(server);
       return ClusterLoadAssignment === 1 && RouteConfiguration === 0;
     });
     probe.told.abort();
@@ -98,7 +98,7 @@ for (const protocol of ["ads", "ads-delta"] as const) {
   });
 
   Deno.test(`probe as grpc, ${protocol}: follows the target to its endpoints by name`, async () => {
-    await using server = await ViewedServer.start(ROUTED + DATABASE);
+    await using server = await ViewServer.start(ROUTED + DATABASE);
     const probe = start(server.address, {
       as: "grpc",
       protocol,
@@ -106,7 +106,7 @@ for (const protocol of ["ads", "ads-delta"] as const) {
       follow: true,
     });
     await until("endpoints", () => probe.out.text.includes("192.0.2.3:50051, 1 draining"));
-    assertEquals(asked(server), {
+    assertEquals(subscriptionCounts(server), {
       Listener: 1,
       RouteConfiguration: 1,
       Cluster: 2,
@@ -120,7 +120,7 @@ for (const protocol of ["ads", "ads-delta"] as const) {
 }
 
 Deno.test("probe as dubbo: follows the listener to routes and endpoints, without CDS", async () => {
-  await using server = await ViewedServer.start(ROUTED);
+  await using server = await ViewServer.start(ROUTED);
   const { code, out, err } = await run(server.address, { as: "dubbo", format: "names" });
   assertEquals([code, err], [0, ""]);
   assertEquals(names(out).map((line) => line.split("/")[0]), [
@@ -131,7 +131,7 @@ Deno.test("probe as dubbo: follows the listener to routes and endpoints, without
 });
 
 Deno.test("probe: --type with --resource requests only those resources", async () => {
-  await using server = await ViewedServer.start(ROUTED + DATABASE);
+  await using server = await ViewServer.start(ROUTED + DATABASE);
   for (const protocol of ["ads", "ads-delta"] as const) {
     const { code, out, err } = await run(server.address, {
       type: ["EDS"],
@@ -144,7 +144,7 @@ Deno.test("probe: --type with --resource requests only those resources", async (
 });
 
 Deno.test("probe: EDS without names prints only the endpoints of all clusters", async () => {
-  await using server = await ViewedServer.start(ROUTED + DATABASE);
+  await using server = await ViewServer.start(ROUTED + DATABASE);
   const { code, out } = await run(server.address, { type: ["EDS"], format: "names" });
   assertEquals(code, 0);
   assertEquals(names(out).length, 4);
@@ -152,7 +152,7 @@ Deno.test("probe: EDS without names prints only the endpoints of all clusters", 
 });
 
 Deno.test("probe: reports a missing resource and exits 1", async () => {
-  await using server = await ViewedServer.start(ROUTED);
+  await using server = await ViewServer.start(ROUTED);
   const missing = await run(server.address, { as: "grpc", resource: ["nobody:1"] });
   assertEquals(missing.code, 1);
   assertMatch(missing.err, /not found on the server: LDS nobody:1\n$/);
@@ -163,7 +163,7 @@ Deno.test("probe: reports a missing resource and exits 1", async () => {
 });
 
 Deno.test("probe: --follow waits for a missing resource to appear", async () => {
-  await using server = await ViewedServer.start(`services:\n${DATABASE}`);
+  await using server = await ViewServer.start(`services:\n${DATABASE}`);
   const probe = start(server.address, {
     as: "grpc",
     resource: ["orders.default.svc.cluster.local:50051"],
@@ -181,7 +181,7 @@ Deno.test("probe: --follow waits for a missing resource to appear", async () => 
 });
 
 Deno.test("probe: text output summarises each resource", async () => {
-  await using server = await ViewedServer.start(ROUTED);
+  await using server = await ViewServer.start(ROUTED);
   const { out } = await run(server.address, { as: "envoy" });
   assertMatch(out, /\+ outbound\|50051\|\|orders\S+ {2}EDS$/m);
   assertMatch(out, /3 endpoints: 192\.0\.2\.1:50051, .*192\.0\.2\.3:50051, 1 draining$/m);
@@ -196,7 +196,7 @@ Deno.test("probe: text output summarises each resource", async () => {
 });
 
 Deno.test("probe: yaml and json output decodes nested Any messages", async () => {
-  await using server = await ViewedServer.start(ROUTED);
+  await using server = await ViewServer.start(ROUTED);
   const yaml = await run(server.address, { type: ["LDS"], format: "yaml" });
   const [listener] = (loadAll(yaml.out) as Listener[]).filter(Boolean);
   const manager = listener!.filterChains[0]!.filters[0]!.typedConfig;
@@ -218,13 +218,13 @@ interface Listener {
 }
 
 Deno.test("probe: does not follow references in NACKed resources", async () => {
-  await using server = await ViewedServer.start(ROUTED);
+  await using server = await ViewServer.start(ROUTED);
   const probe = start(server.address, { as: "envoy", nack: "no", follow: true, format: "names" });
   await until("both types are NACKed", () => {
     const [session] = server.sessions.list();
     return session?.subscriptions().filter(({ nacks }) => nacks === 1).length === 2;
   });
-  assertEquals(asked(server), { Cluster: "all", Listener: "all" });
+  assertEquals(subscriptionCounts(server), { Cluster: "all", Listener: "all" });
   probe.told.abort();
   assertEquals(await probe.code, 0);
 });
@@ -257,7 +257,7 @@ Deno.test("probe: escapes control characters inside xDS resources", async () => 
 });
 
 Deno.test("probe: escapes control characters in the name of a missing resource", async () => {
-  await using server = await ViewedServer.start(ROUTED);
+  await using server = await ViewServer.start(ROUTED);
   const { err } = await run(server.address, { as: "grpc", resource: ["\x1b[2J"] });
   assertStringIncludes(err, "not found on the server: LDS \\u{1b}[2J");
 });

@@ -8,7 +8,7 @@ import {
 import { loadAll } from "js-yaml";
 import { type RenderAsOptions, renderAsWith } from "../../../lib/cli/render/as.ts";
 import { folder, pinnace } from "../command.ts";
-import { KeptScreen } from "../probe/probed_server.ts";
+import { RecordingScreen } from "../probe/probed_server.ts";
 
 const CONFIG = `services:
   - name: orders
@@ -32,18 +32,18 @@ const OPTIONS: Omit<RenderAsOptions, "config"> = {
   resolve: false,
 };
 
-const nobody = () => Promise.reject(new Error("unexpected DNS lookup"));
+const noLookup = () => Promise.reject(new Error("unexpected DNS lookup"));
 
 async function run(
   options: Partial<RenderAsOptions>,
-  look: (host: string) => Promise<readonly string[]> = nobody,
+  lookup: (host: string) => Promise<readonly string[]> = noLookup,
   config = CONFIG,
 ) {
   await using dir = await folder({ "p.yaml": config });
-  const [out, err] = [new KeptScreen(), new KeptScreen()];
+  const [out, err] = [new RecordingScreen(), new RecordingScreen()];
   const { signal } = new AbortController();
   const all = { config: `${dir.path}/p.yaml`, ...OPTIONS, ...options };
-  const code = await renderAsWith(all, { out, err, lookup: look, signal });
+  const code = await renderAsWith(all, { out, err, lookup: lookup, signal });
   return { code, out: out.text, err: err.text };
 }
 
@@ -106,14 +106,14 @@ Deno.test("render --as: resolves DNS names only with --resolve", async () => {
     /^Pinnace resolves billing\.example, other\.example at run time; use --resolve to resolve them now$/m,
   );
   const asked: string[] = [];
-  const look = (host: string) => {
+  const lookup = (host: string) => {
     asked.push(host);
     return host === "other.example"
       ? Promise.reject(new Error("no such name"))
       : Promise.resolve(["192.0.2.8", "192.0.2.7", "192.0.2.8"]);
   };
   const options = { as: "dubbo", format: "text", types: ["EDS"], resolve: true } as const;
-  const { code, out, err } = await run(options, look);
+  const { code, out, err } = await run(options, lookup);
   assertEquals([code, asked.toSorted()], [0, ["billing.example", "other.example"]]);
   assertStringIncludes(out, "2 endpoints: 192.0.2.7:80, 192.0.2.8:80");
   assertMatch(err, /^warning: cannot resolve other\.example: no such name$/m);
@@ -128,7 +128,7 @@ Deno.test("render --as: warns about unsupported features and exits 0", async () 
 
 Deno.test("render --as: omits an invalid service and exits 1", async () => {
   const broken = CONFIG.replace("80/HTTP", "0/HTTP");
-  const { code, out, err } = await run({ types: ["CDS"] }, nobody, broken);
+  const { code, out, err } = await run({ types: ["CDS"] }, noLookup, broken);
   assertEquals(code, 1);
   assertMatch(err, /p\.yaml:\d+:\d+: error: /);
   assert(!out.includes("billing"), out);
@@ -136,17 +136,17 @@ Deno.test("render --as: omits an invalid service and exits 1", async () => {
 
 Deno.test("render --as: can be interrupted during DNS resolution", async () => {
   await using dir = await folder({ "p.yaml": CONFIG });
-  const [out, err] = [new KeptScreen(), new KeptScreen()];
-  const told = new AbortController();
-  const looking = Promise.withResolvers<void>();
-  const look = () => {
-    looking.resolve();
+  const [out, err] = [new RecordingScreen(), new RecordingScreen()];
+  const controller = new AbortController();
+  const lookupStarted = Promise.withResolvers<void>();
+  const lookup = () => {
+    lookupStarted.resolve();
     return new Promise<never>(() => {});
   };
   const options = { config: `${dir.path}/p.yaml`, ...OPTIONS, as: "dubbo", resolve: true } as const;
-  const done = renderAsWith(options, { out, err, lookup: look, signal: told.signal });
-  await looking.promise;
-  told.abort();
+  const done = renderAsWith(options, { out, err, lookup: lookup, signal: controller.signal });
+  await lookupStarted.promise;
+  controller.abort();
   await assertRejects(() => done, DOMException);
 });
 
@@ -174,10 +174,10 @@ Deno.test("render --as: runs from the command line and validates its arguments",
 
 Deno.test("render --as: shows DNS progress on a terminal and clears it", async () => {
   await using dir = await folder({ "p.yaml": CONFIG });
-  const [out, err] = [new KeptScreen(), new KeptScreen({ isTerminal: true })];
+  const [out, err] = [new RecordingScreen(), new RecordingScreen({ isTerminal: true })];
   const options = { config: `${dir.path}/p.yaml`, ...OPTIONS, as: "dubbo", resolve: true } as const;
-  const look = () => Promise.resolve(["192.0.2.7"]);
-  await renderAsWith(options, { out, err, lookup: look, signal: new AbortController().signal });
+  const lookup = () => Promise.resolve(["192.0.2.7"]);
+  await renderAsWith(options, { out, err, lookup: lookup, signal: new AbortController().signal });
   const cleared = "\r\x1b[K";
   assertStringIncludes(err.text, `${cleared}resolving DNS names: 1 of 2${cleared}`);
   assert(!err.text.endsWith("of 2"), err.text);

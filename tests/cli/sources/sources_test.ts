@@ -3,7 +3,7 @@ import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { freePorts } from "../../interop/lib/ports.ts";
 import { until } from "../../interop/lib/wait.ts";
 import { pinnace } from "../command.ts";
-import { Peer, SPEECHES } from "../../daemon/peer.ts";
+import { Peer, PEER_PROTOCOLS } from "../../daemon/peer.ts";
 import { quickLaunch, Running, sourceLaunch } from "../../daemon/running.ts";
 
 Deno.test("sources: a replaced edge alerts until forgotten, and a site fails over", async () => {
@@ -23,7 +23,7 @@ services: [{ name: web, ports: [80/HTTP], endpoints: [10.0.0.${n}] }]
   const sources = (...args: string[]) =>
     pinnace("sources", ...args, "--admin", receiver.admin, "--store", receiver.store);
   const serves = async (n: number) => {
-    using peer = await Peer.open(receiver.address, SPEECHES.sotw);
+    using peer = await Peer.open(receiver.address, PEER_PROTOCOLS.sotw);
     await peer.holds({ "default/web": [`10.0.0.${n}`] });
   };
   await using one = await edge(1);

@@ -4,9 +4,9 @@ import { openAdmin } from "../../admin/listening.ts";
 import { type Status, statusSchema } from "../../../lib/admin/status_schema.ts";
 import { type StatusOptions, statusUntil } from "../../../lib/cli/status/status.ts";
 import { until } from "../../interop/lib/wait.ts";
-import { NO_STEERING, status } from "../../admin/statuses.ts";
+import { NO_ROLLOUT, status } from "../../admin/statuses.ts";
 import { folder, pinnace, startPinnace } from "../command.ts";
-import { KeptScreen } from "../probe/probed_server.ts";
+import { RecordingScreen } from "../probe/probed_server.ts";
 
 const TOKEN = "t".repeat(64);
 
@@ -17,7 +17,7 @@ function admin(shown: () => Status, host = "127.0.0.1", port = 0): Promise<Admin
     port,
     token: { kind: "token", text: TOKEN },
     sources: {
-      rollout: NO_STEERING,
+      rollout: NO_ROLLOUT,
       health: () => ({ ok: true }),
       ready: () => ({ ok: true }),
       metrics: () => Promise.resolve(""),
@@ -32,12 +32,12 @@ function admin(shown: () => Status, host = "127.0.0.1", port = 0): Promise<Admin
 }
 
 /** Starts the status command without waiting for it. */
-function start(options: Partial<StatusOptions>, out = new KeptScreen()) {
-  const err = new KeptScreen();
-  const told = new AbortController();
+function start(options: Partial<StatusOptions>, out = new RecordingScreen()) {
+  const err = new RecordingScreen();
+  const controller = new AbortController();
   const all: StatusOptions = { format: "text", watch: false, verbose: false, ...options };
-  const code = statusUntil(all, { out, err }, told.signal);
-  return { out, err, told, code };
+  const code = statusUntil(all, { out, err }, controller.signal);
+  return { out, err, told: controller, code };
 }
 
 Deno.test("status: prints a table, or JSON that matches the schema", async () => {
@@ -54,9 +54,9 @@ Deno.test("status: exits 1 for an unreachable, incompatible or invalid address",
   using gone = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const address = `127.0.0.1:${gone.addr.port}`;
   gone.close();
-  const nobody = start({ admin: address });
-  assertEquals([await nobody.code, nobody.out.text], [1, ""]);
-  assertStringIncludes(nobody.err.text, `error: cannot reach Pinnace at ${address}: `);
+  const unreachable = start({ admin: address });
+  assertEquals([await unreachable.code, unreachable.out.text], [1, ""]);
+  assertStringIncludes(unreachable.err.text, `error: cannot reach Pinnace at ${address}: `);
   await using other = await admin(() => ({ version: "9" }) as Status);
   const another = start({ admin: other.address });
   assertEquals(await another.code, 1);
@@ -86,13 +86,13 @@ Deno.test("status: reads the token for a non-loopback listener from a file or th
 Deno.test("status --watch: redraws in place, fits the terminal and restores it", async () => {
   let shown = status();
   await using server = await admin(() => shown);
-  const screen = new KeptScreen({ isTerminal: true, columns: 60, rows: 8 });
-  const { out, told, code } = start({ admin: server.address, watch: true }, screen);
+  const screen = new RecordingScreen({ isTerminal: true, columns: 60, rows: 8 });
+  const { out, told: controller, code } = start({ admin: server.address, watch: true }, screen);
   await until("the first frame", () => out.text.includes("more lines"));
   assert(out.text.startsWith("\x1b[?1049h\x1b[?25l\x1b[H"), JSON.stringify(out.text));
   shown = { ...shown, instance: "edge-2" };
   await until("the next frame", () => out.text.includes("\x1b[H\x1b[Kedge-2"));
-  told.abort();
+  controller.abort();
   assertEquals(await code, 0);
   assert(out.text.endsWith("\x1b[?25h\x1b[?1049l"), JSON.stringify(out.text));
   const frames = out.text.split("\x1b[H").slice(1);
@@ -108,39 +108,39 @@ Deno.test("status --watch: shows every section on a small terminal with many pee
   const [peer] = status().peers;
   const peers = Array.from({ length: 200 }, (_, key) => ({ ...peer!, key }));
   await using server = await admin(() => ({ ...status(), peers }));
-  const screen = new KeptScreen({ isTerminal: true, columns: 80, rows: 24 });
-  const { out, told, code } = start({ admin: server.address, watch: true }, screen);
+  const screen = new RecordingScreen({ isTerminal: true, columns: 80, rows: 24 });
+  const { out, told: controller, code } = start({ admin: server.address, watch: true }, screen);
   await until("the first frame", () => out.text.includes("CHANGES"));
   for (const title of ["PEERS  … 198 more", "SINKS", "SOURCES"]) {
     assertStringIncludes(out.text, title);
   }
-  told.abort();
+  controller.abort();
   assertEquals(await code, 0);
 });
 
 Deno.test("status --watch: without a terminal, prints only meaningful changes", async () => {
   let shown = status();
-  let asked = 0;
+  let polls = 0;
   await using server = await admin(() => {
-    asked++;
+    polls++;
     const [peer] = shown.peers;
     const [sink] = shown.sinks;
-    const state = asked % 2 === 0 ? "dialling" : "waiting";
+    const state = polls % 2 === 0 ? "dialling" : "waiting";
     const links = sink!.links.slice(1).map((
       link,
-    ) => ({ ...link, state, attempts: asked } as const));
+    ) => ({ ...link, state, attempts: polls } as const));
     return {
       ...shown,
-      peers: [{ ...peer!, bytesSent: asked, oldestUnackedMs: asked }],
+      peers: [{ ...peer!, bytesSent: polls, oldestUnackedMs: polls }],
       sinks: [{ ...sink!, links }],
     };
   });
-  const { out, told, code } = start({ admin: server.address, watch: true });
-  await until("three polls", () => asked >= 3);
+  const { out, told: controller, code } = start({ admin: server.address, watch: true });
+  await until("three polls", () => polls >= 3);
   assertEquals(out.text.match(/^edge-1/gm)?.length, 1);
   shown = { ...shown, instance: "edge-2" };
   await until("the change", () => /^edge-2/m.test(out.text));
-  told.abort();
+  controller.abort();
   assertEquals(await code, 0);
   assert(!out.text.includes("\x1b"));
 });
@@ -148,7 +148,7 @@ Deno.test("status --watch: without a terminal, prints only meaningful changes", 
 Deno.test("status --watch: reports an outage and recovers", async () => {
   const server = await admin(status);
   const { address } = server;
-  const { out, told, code } = start({ admin: address, watch: true, format: "json" });
+  const { out, told: controller, code } = start({ admin: address, watch: true, format: "json" });
   await until("the first status", () => out.text.includes("\n"));
   await server[Symbol.asyncDispose]();
   await until(
@@ -157,7 +157,7 @@ Deno.test("status --watch: reports an outage and recovers", async () => {
   );
   await using _ = await admin(status, "127.0.0.1", Number(address.split(":")[1]));
   await until("the status after the outage", () => out.text.trim().split("\n").length >= 3);
-  told.abort();
+  controller.abort();
   assertEquals(await code, 0);
   for (const line of out.text.trim().split("\n")) JSON.parse(line);
 });
@@ -168,7 +168,7 @@ Deno.test("status --watch: exits when its output is closed", async () => {
   for (const format of ["text", "json"] as const) {
     const { out, err, code } = start({ admin: server.address, watch: true, format });
     await until("the first status", () => out.text.includes("\n"));
-    out.leave();
+    out.closeReader();
     shown = { ...shown, instance: `${shown.instance}-again` };
     assertEquals([await code, err.text], [0, ""]);
   }
@@ -191,10 +191,10 @@ Deno.test("status --watch: the process exits 0 on a broken pipe", async () => {
 Deno.test("status: stops waiting for a response when interrupted", async () => {
   using silent = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const accepted = silent.accept();
-  const { told, code } = start({ admin: `127.0.0.1:${silent.addr.port}`, watch: true });
+  const { told: controller, code } = start({ admin: `127.0.0.1:${silent.addr.port}`, watch: true });
   using _ = await accepted;
   const began = performance.now();
-  told.abort();
+  controller.abort();
   assertEquals(await code, 1);
   assert(performance.now() - began < 5000);
 });

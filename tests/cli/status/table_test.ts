@@ -144,14 +144,14 @@ Deno.test("status table: shows certificates that expire soon or have expired", (
 /** Returns 50 peers, of which two near the end have problems. */
 function manyPeers(): Status["peers"] {
   const [{ oldestUnackedMs: _, ...peer }] = status().peers as [Status["peers"][number]];
-  const calm = subscription("istio/networking/v1alpha3/serviceentries", { sentVersion: "1" });
+  const healthy = subscription("istio/networking/v1alpha3/serviceentries", { sentVersion: "1" });
   const peers: Status["peers"] = Array.from({ length: 50 }, (_, key) => ({
     ...{ ...peer, key, wave: 1, node: `sink-${key}`, address: `192.0.2.${key}:40000` },
     ...{ protocol: "mesh-config-incremental", identity: `spiffe://example.org/sink/${key}` },
-    subscriptions: [calm],
+    subscriptions: [healthy],
   }));
   peers[40] = { ...peers[40]!, oldestUnackedMs: 75_000 };
-  peers[45] = { ...peers[45]!, subscriptions: [{ ...calm, lastNack: "shop/a: no host" }] };
+  peers[45] = { ...peers[45]!, subscriptions: [{ ...healthy, lastNack: "shop/a: no host" }] };
   return peers;
 }
 

@@ -66,7 +66,7 @@ receive:
     "p.yaml:16:5:",
   ]);
   for (const line of lines) assertMatch(line, / \[config\/files\]$/);
-  const said = [
+  const expected = [
     /the key other\.key does not match the certificate tls\.crt; /,
     /nowhere does not exist; /,
     /the key other\.key does not match the certificate tls\.crt; /,
@@ -77,7 +77,7 @@ receive:
     /sources edge-a and edge-b have the same token/,
     /the token file lost does not exist/,
   ];
-  said.forEach((pattern, at) => assertMatch(lines[at]!, pattern));
+  expected.forEach((pattern, at) => assertMatch(lines[at]!, pattern));
 });
 
 Deno.test("validate: accepts valid certificate, key and token files", async () => {

@@ -26,7 +26,7 @@ Deno.test("access: reports contradictory and ineffective rules", () => {
       /cannot be limited to namespaces/,
     ],
   ];
-  for (const [yaml, said] of cases) assertMatch(wrong(yaml).join("\n"), said, yaml);
+  for (const [yaml, expected] of cases) assertMatch(wrong(yaml).join("\n"), expected, yaml);
   assertEquals(wrong(admin("tokens: { a: f }, allow: [b, { token: a, act: true }]")), []);
   assertEquals(wrong(listen("allow: [{ anyone: true, kinds: [ServiceEntry] }]")), []);
 });

@@ -136,8 +136,8 @@ Deno.test("sinks: requires an http:// proxy and never echoes its URL", () => {
   };
   for (const [text, message] of Object.entries(bad)) {
     assertEquals(proxy(text), [`error sinks.0.proxy: ${message}`], text);
-    const told = hints(sink("proxy: '${PROXY}'"), { PROXY: text });
-    assert(told.length === 1 && !told[0]!.includes("secret"), told.join());
+    const proxyHints = hints(sink("proxy: '${PROXY}'"), { PROXY: text });
+    assert(proxyHints.length === 1 && !proxyHints[0]!.includes("secret"), proxyHints.join());
   }
   assertEquals(wrong(sink("proxy: '${PROXY}'")), [
     "error sinks.0.proxy: environment variable PROXY is not set",
@@ -145,17 +145,17 @@ Deno.test("sinks: requires an http:// proxy and never echoes its URL", () => {
 });
 
 Deno.test("sinks: warns about a token sent in plaintext beyond loopback", () => {
-  const said = (key: string, way = "") =>
-    `warning sinks.0.${key}: token for mesh is sent in plaintext${way} and can be intercepted`;
+  const finding = (key: string, via = "") =>
+    `warning sinks.0.${key}: token for mesh is sent in plaintext${via} and can be intercepted`;
   const [file, header] = ["tokenFile: t", "headers: { authorization: '${T}' }"];
-  assertEquals(wrong(sink(file)), [said("tokenFile")]);
+  assertEquals(wrong(sink(file)), [finding("tokenFile")]);
   assertEquals(hints(sink(file)), ["set `tls`"]);
-  assertEquals(wrong(sink(header), { T: "t" }), [said("headers.authorization")]);
+  assertEquals(wrong(sink(header), { T: "t" }), [finding("headers.authorization")]);
   assertEquals(wrong(sink("headers: { x-site: x }")), []);
   assertEquals(wrong(sink(`${file}, tls: true`)), []);
   assertEquals(wrong(sink(file, "127.0.0.1:1")), []);
   assertEquals(wrong(sink(file, "localhost:1")), []);
-  const proxied = said("tokenFile", ", including through the proxy,");
+  const proxied = finding("tokenFile", ", including through the proxy,");
   assertEquals(wrong(sink(`${file}, proxy: "http://127.0.0.1:3128"`)), [proxied]);
   assertEquals(wrong(sink(`${file}, proxy: "http://proxy:3128"`, "localhost:1")), [proxied]);
   assertEquals(wrong(sink(`${file}, proxy: "http://[::1]:3128"`, "localhost:1")), []);
@@ -164,19 +164,19 @@ Deno.test("sinks: warns about a token sent in plaintext beyond loopback", () => 
 Deno.test("sinks: warns about secret-looking headers sent in plaintext beyond loopback", () => {
   const env = { S: "hunter2" };
   const headers = (name: string, more = "") => sink(`headers: { ${name}: "\${S}" }${more}`);
-  const said = (name: string, way = "") =>
+  const finding = (name: string, via = "") =>
     `warning sinks.0.headers.${name}: header ${name} for mesh, which looks like a secret, is ` +
-    `sent in plaintext${way} and can be intercepted`;
+    `sent in plaintext${via} and can be intercepted`;
   for (const name of ["x-api-key", "x-auth-token", "client-secret", "cookie"]) {
-    assertEquals(wrong(headers(name), env), [said(name)]);
+    assertEquals(wrong(headers(name), env), [finding(name)]);
     assertEquals(wrong(headers(name, ", tls: true"), env), []);
   }
   const proxied = headers("x-token", ', proxy: "http://proxy:3128"');
-  assertEquals(wrong(proxied, env), [said("x-token", ", including through the proxy,")]);
+  assertEquals(wrong(proxied, env), [finding("x-token", ", including through the proxy,")]);
   assertEquals(wrong(headers("x-site"), env), []);
   assertEquals(wrong('sinks: [{ address: "127.0.0.1:1", headers: { x-token: "${S}" } }]', env), []);
   assertEquals(wrong('include: [{ xds: "a:1", headers: { x-token: "${S}" } }]', env), [
-    said("x-token").replaceAll("sinks.0", "include.0").replace("mesh", "xds://a:1"),
+    finding("x-token").replaceAll("sinks.0", "include.0").replace("mesh", "xds://a:1"),
   ]);
 });
 
@@ -237,9 +237,9 @@ Deno.test("sinks: rejects a literal secret without echoing it", () => {
 });
 
 Deno.test("sinks: never echoes a header value", () => {
-  const [said] = malformed(sink("headers: { x-token: 4711 }"));
+  const [finding] = malformed(sink("headers: { x-token: 4711 }"));
   assertEquals(
-    said,
+    finding,
     "sinks.0.headers.x-token: `x-token` must be a string, not a number; quote the value; " +
       "otherwise YAML converts it (1.10 becomes 1.1)",
   );

@@ -39,11 +39,12 @@ Deno.test("listen: allows plaintext on loopback", () => {
 });
 
 Deno.test("listen: plaintext beyond loopback requires insecure", () => {
-  const said = "is not a loopback address, so plaintext traffic can be read or modified in transit";
+  const message =
+    "is not a loopback address, so plaintext traffic can be read or modified in transit";
   for (const host of ["0.0.0.0", "[::]", "10.0.0.1", "pinnace.example", "127.1", "localhost.x"]) {
-    assertEquals(wrong(`listen: ["${host}:1"]`), [`error listen.0: ${host}:1 ${said}`]);
+    assertEquals(wrong(`listen: ["${host}:1"]`), [`error listen.0: ${host}:1 ${message}`]);
     assertEquals(wrong(`listen: [{ address: "${host}:1" }]`), [
-      `error listen.0.address: ${host}:1 ${said}`,
+      `error listen.0.address: ${host}:1 ${message}`,
     ]);
     assertEquals(wrong(`listen: [{ address: "${host}:1", insecure: true }]`), []);
     assertEquals(wrong(`listen: [{ address: "${host}:1", tls: server }]`), []);

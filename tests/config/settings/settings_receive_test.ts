@@ -46,11 +46,11 @@ receive:
 });
 
 Deno.test("receive: plaintext beyond loopback requires insecure", () => {
-  const said =
+  const message =
     "0.0.0.0:9901 is not a loopback address, so plaintext traffic can be read or modified in " +
     "transit";
-  assertEquals(wrong('receive: "0.0.0.0:9901"'), [`error receive: ${said}`]);
-  assertEquals(wrong(at("merge: refuse")), [`error receive.address: ${said}`]);
+  assertEquals(wrong('receive: "0.0.0.0:9901"'), [`error receive: ${message}`]);
+  assertEquals(wrong(at("merge: refuse")), [`error receive.address: ${message}`]);
   assertEquals(wrong(at("insecure: true")), []);
   assertEquals(wrong('receive: "[::1]:9901"'), []);
   assertEquals(wrong('receive: "${AT}"', { AT: "localhost:0" }), []);
@@ -58,12 +58,12 @@ Deno.test("receive: plaintext beyond loopback requires insecure", () => {
 });
 
 Deno.test("receive: TLS without source authentication requires insecure", () => {
-  const said =
+  const message =
     "error receive.tls: sources cannot authenticate: `tls` has no `ca` and `tokens` is not set";
   const tls = "tls: { cert: c, key: k }";
-  assertEquals(wrong(at(tls)), [said]);
-  assertEquals(wrong(at(`${tls}, tokens: {}`)), [said]);
-  assertEquals(wrong(at(tls, "127.0.0.1:9901")), [said]);
+  assertEquals(wrong(at(tls)), [message]);
+  assertEquals(wrong(at(`${tls}, tokens: {}`)), [message]);
+  assertEquals(wrong(at(tls, "127.0.0.1:9901")), [message]);
   assertEquals(hints(at(tls)), [
     "set `ca` or `tokens`, or set `insecure: true` to accept unauthenticated sources",
   ]);

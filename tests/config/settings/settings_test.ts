@@ -116,8 +116,8 @@ Deno.test("settings: takes missing keys from the fallback", () => {
     const one = input(yamlOf([[key, value]]));
     assertEquals(normaliseSettings(one, { hostName: "host", fallback }), fallback, key);
     const others = normalise(yamlOf(all.filter(([other]) => other !== key)));
-    const mended = normaliseSettings(one, { hostName: "host", fallback: others });
-    assertEquals(mended, fallback, `${key} overrides the fallback`);
+    const merged = normaliseSettings(one, { hostName: "host", fallback: others });
+    assertEquals(merged, fallback, `${key} overrides the fallback`);
   }
 });
 
@@ -180,12 +180,12 @@ Deno.test("settings: expands variables without echoing their values", () => {
 });
 
 Deno.test("settings: warns about a plaintext admin listener beyond loopback", () => {
-  const said = (path: string) =>
+  const reported = (path: string) =>
     `warning ${path}: \`admin\` is reachable from other machines in plaintext, so the status ` +
     "and the token that confirms held changes can be intercepted";
-  assertEquals(wrong("admin: '0.0.0.0:15014'"), [said("admin")]);
-  assertEquals(wrong("admin: { address: '[::]:15014' }"), [said("admin.address")]);
-  assertEquals(wrong("admin: '${A}'", { A: "192.0.2.1:1" }), [said("admin")]);
+  assertEquals(wrong("admin: '0.0.0.0:15014'"), [reported("admin")]);
+  assertEquals(wrong("admin: { address: '[::]:15014' }"), [reported("admin.address")]);
+  assertEquals(wrong("admin: '${A}'", { A: "192.0.2.1:1" }), [reported("admin")]);
   for (const local of ["'127.0.0.1:1'", "'[::1]:1'", "'localhost:1'", "false"]) {
     assertEquals(wrong(`admin: ${local}`), [], local);
   }
@@ -217,15 +217,15 @@ Deno.test("settings: no message contains a variable's value", () => {
     "admin: '${S}'",
   ];
   const values = [secret, `${secret}:1`, `http://u:${secret}@a`, `\n${secret}`, `${secret}%`];
-  let said = 0;
+  let reported = 0;
   for (const yaml of places) {
     for (const value of values) {
       const problems = checkSettings(input(yaml), () => value);
-      said += problems.length;
+      reported += problems.length;
       assertEquals(JSON.stringify(problems).includes(secret), false, `${yaml} ${value}`);
     }
   }
-  assert(said >= places.length * 3, "the inputs must produce findings");
+  assert(reported >= places.length * 3, "the inputs must produce findings");
 });
 
 Deno.test("settings: does not echo a proxy or header that contains a stray $", () => {

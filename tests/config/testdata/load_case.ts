@@ -46,7 +46,7 @@ export class Case implements Disposable {
   }
 
   /** Returns the formatted findings of the last load, with relative paths. */
-  said(): string[] {
+  findings(): string[] {
     return this.reader.locate().map((finding) =>
       formatFinding(finding).replaceAll(`${this.folder.path}/`, "")
     );

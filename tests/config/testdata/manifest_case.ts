@@ -72,7 +72,7 @@ export class Case implements Disposable {
     );
   }
 
-  said(): string[] {
+  findings(): string[] {
     return this.#reader.locate().map((finding) =>
       formatFinding(finding).replaceAll(`${this.#folder.path}/`, "")
     );

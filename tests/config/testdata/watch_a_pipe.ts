@@ -21,11 +21,11 @@ const reader = new ConfigReader(`${folder}/c.yaml`, {
 });
 
 // deno-lint-ignore no-console
-const say = (text: string) => console.log(text);
+const printLine = (text: string) => console.log(text);
 
 const load = () => {
   watcher.update(reader.load().watch);
-  say(`loaded ${reader.services.map(({ service }) => service.name)}`);
+  printLine(`loaded ${reader.services.map(({ service }) => service.name)}`);
 };
 const watcher = new ConfigWatcher({
   quiet: 20,
@@ -33,20 +33,20 @@ const watcher = new ConfigWatcher({
   poll: Number(poll),
   probe: () => Promise.resolve(reader.hasChanged()),
   onChange: load,
-  onError: (error) => say(`error ${error}`),
+  onError: (error) => printLine(`error ${error}`),
   watchFs: where === "worker"
     ? watchInWorker({ createWorker })
     : (folders) => Deno.watchFs(folders, { recursive: false }),
 });
 load();
-const ticks = setInterval(() => say("ticks"), 100);
+const ticks = setInterval(() => printLine("ticks"), 100);
 
 for await (const line of Deno.stdin.readable.pipeThrough(new TextDecoderStream())) {
   if (line.includes("close")) break;
 }
 await watcher[Symbol.asyncDispose]();
-say("closed");
+printLine("closed");
 await new Promise((resolve) => setTimeout(resolve, 300)); // Leave time for a tick after `closed`.
 clearInterval(ticks);
-say("ended");
+printLine("ended");
 Deno.exit(0);

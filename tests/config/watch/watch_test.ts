@@ -10,10 +10,10 @@ import { PLAIN_CONVERTER } from "../testdata/plain_converter.ts";
 import { TempFolder } from "../testdata/temp_folder.ts";
 
 /** Polls so rarely that only events can trigger a load. */
-const EVENTS_ALONE = { quiet: 20, max: 200, poll: 3_600_000 };
+const EVENTS_ONLY = { quiet: 20, max: 200, poll: 3_600_000 };
 
 /** Returns an event stream that never emits. */
-function silence(): FsEvents {
+function noEvents(): FsEvents {
   const { promise, resolve } = Promise.withResolvers<void>();
   const next = () => promise.then(() => ({ done: true as const, value: undefined }));
   return { close: resolve, [Symbol.asyncIterator]: () => ({ next }) };
@@ -35,7 +35,7 @@ class Watched implements AsyncDisposable {
     this.reader = new ConfigReader(config, { converter: PLAIN_CONVERTER, hostName: "test" });
     this.watcher = new ConfigWatcher({
       watchFs: (folders) => Deno.watchFs(folders, { recursive: false }),
-      ...EVENTS_ALONE,
+      ...EVENTS_ONLY,
       probe: () => Promise.resolve(this.reader.hasChanged()),
       onError: (error) => void this.errors.push(error),
       onChange: (since) => {
@@ -198,7 +198,7 @@ Deno.test("watch: polling detects changes by content, not by timestamp", async (
   using folder = new TempFolder();
   const config = folder.write("c.yaml", text("a"));
   const { mtime } = Deno.statSync(config);
-  await using watched = await started(config, { poll: 30, watchFs: silence });
+  await using watched = await started(config, { poll: 30, watchFs: noEvents });
   folder.write("c.yaml", text("b"));
   Deno.utimeSync(config, mtime!, mtime!);
   await watched.until("b");

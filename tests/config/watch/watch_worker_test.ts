@@ -21,8 +21,8 @@ async function until(holds: () => boolean | Promise<boolean>, what: () => string
 }
 
 /** Runs `testdata/watch_a_pipe.ts` and collects its output. */
-class Watching implements AsyncDisposable {
-  said = "";
+class WatcherProcess implements AsyncDisposable {
+  output = "";
   readonly #process: Deno.ChildProcess;
   readonly #reading: Promise<void>;
   readonly #stdin: WritableStreamDefaultWriter<Uint8Array>;
@@ -41,15 +41,15 @@ class Watching implements AsyncDisposable {
 
   async #read(): Promise<void> {
     for await (const part of this.#process.stdout.pipeThrough(new TextDecoderStream())) {
-      this.said += part;
+      this.output += part;
     }
   }
 
   async until(words: string): Promise<void> {
-    await until(() => this.said.includes(words), () => `${words} in ${this.said}`);
+    await until(() => this.output.includes(words), () => `${words} in ${this.output}`);
   }
 
-  async tell(words: string): Promise<void> {
+  async send(words: string): Promise<void> {
     await this.#stdin.write(new TextEncoder().encode(`${words}\n`));
   }
 
@@ -76,7 +76,7 @@ Deno.test({
   fn: async () => {
     using folder = new TempFolder();
     folder.write("c.yaml", text("a"));
-    await using watching = new Watching(folder.path, "worker", 300);
+    await using watching = new WatcherProcess(folder.path, "worker", 300);
     await watching.until("loaded a\n");
     folder.write("c.yaml", text("b"));
     await watching.until("loaded b\n");
@@ -85,9 +85,9 @@ Deno.test({
     await watching.until("loaded c\n"); // Polling finds this change, and the worker is replaced.
     folder.write("c.yaml", text("d"));
     await watching.until("loaded d\n");
-    await watching.tell("close");
+    await watching.send("close");
     await watching.until("ended\n");
-    assertMatch(watching.said, /closed\n(ticks\n)+ended\n$/, "the main thread kept running");
+    assertMatch(watching.output, /closed\n(ticks\n)+ended\n$/, "the main thread kept running");
   },
 });
 
@@ -97,22 +97,22 @@ Deno.test({
   fn: async () => {
     using folder = new TempFolder();
     folder.write("c.yaml", text("a"));
-    await using watching = new Watching(folder.path, "thread", NEVER);
+    await using watching = new WatcherProcess(folder.path, "thread", NEVER);
     await watching.until("loaded a\n");
     // Polling is off, so seeing this change proves that events arrive.
     await until(() => {
       folder.write("c.yaml", text("b"));
-      return watching.said.includes("loaded b\n");
-    }, () => watching.said);
+      return watching.output.includes("loaded b\n");
+    }, () => watching.output);
     await makePipe(folder.at("pipe"));
     await delay(300);
-    await watching.tell("close");
+    await watching.send("close");
     let before = "";
     await until(async () => {
-      before = watching.said;
+      before = watching.output;
       await delay(1000);
-      return watching.said === before;
-    }, () => watching.said);
+      return watching.output === before;
+    }, () => watching.output);
     assert(!before.includes("ended"), "Deno is fixed; the worker can be removed");
   },
 });
@@ -145,12 +145,12 @@ Deno.test("watch worker: reports events from every folder once ready", async () 
   folder.write("two/a", "");
   const events = watchInWorker({ createWorker: realWorker })([folder.at("one"), folder.at("two")]);
   assertEquals(await events.ready, true);
-  const told = events[Symbol.asyncIterator]();
+  const iterator = events[Symbol.asyncIterator]();
   for (const name of ["one/b", "two/b", "one/c"]) {
-    await nextAt(told, folder.write(name, "x"));
+    await nextAt(iterator, folder.write(name, "x"));
   }
   events.close();
-  while (!(await told.next()).done);
+  while (!(await iterator.next()).done);
 });
 
 Deno.test("watch worker: fails if a folder cannot be watched", async () => {
@@ -200,18 +200,18 @@ Deno.test("watch worker: collapses unread events into one without paths", async 
   await events.ready;
   await delay(500);
   let count = 0;
-  let isSomewhere = false;
+  let sawOverflow = false;
   await assertRejects(
     async () => {
       for await (const { paths } of events) {
         count++;
-        if (paths.length === 0) isSomewhere = true;
+        if (paths.length === 0) sawOverflow = true;
       }
     },
     Error,
     "over",
   );
-  assert(isSomewhere && count <= 100, `${count} events`);
+  assert(sawOverflow && count <= 100, `${count} events`);
 });
 
 /** Returns a watcher of one file that uses `watchFs` and records service names and errors. */

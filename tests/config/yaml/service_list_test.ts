@@ -14,8 +14,16 @@ Deno.test("service list: parses only new items", () => {
   assertEquals(items[0]!.take(), { a: 1 });
 });
 
-const SOUND = ["  - a: 1", "  - b: [1, 2]", "    c: x", "", "# note", "  - d: |+", "      text"];
-const ODD = [
+const ORDINARY_LINES = [
+  "  - a: 1",
+  "  - b: [1, 2]",
+  "    c: x",
+  "",
+  "# note",
+  "  - d: |+",
+  "      text",
+];
+const UNUSUAL_LINES = [
   ...['  - e: "open', '  - shut"', "  - f: [", "    ]", "  - &x g", "  - *x", "h: &x 1", "i: *x"],
   ...[
     "  -",
@@ -36,10 +44,10 @@ const ODD = [
 
 Deno.test("service list: matches the whole-file parser or declines the input", () => {
   const line = fc.oneof(
-    { arbitrary: fc.constantFrom(...SOUND), weight: 3 },
-    fc.constantFrom(...ODD),
+    { arbitrary: fc.constantFrom(...ORDINARY_LINES), weight: 3 },
+    fc.constantFrom(...UNUSUAL_LINES),
   );
-  const before = fc.array(fc.constantFrom("", "# top", ...ODD), { maxLength: 1 });
+  const before = fc.array(fc.constantFrom("", "# top", ...UNUSUAL_LINES), { maxLength: 1 });
   const known = new Set<string>();
   let read = 0;
   const ends = fc.constantFrom("\n", "\r\n");

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { Analysis, ANALYSIS_RULES } from "../../../lib/convert/analysis/analyse.ts";
-import { objectOf, said } from "./said.ts";
+import { findingsFor, objectOf } from "./said.ts";
 
 const ENTRY = `
 { kind: ServiceEntry, name: orders, spec: { hosts: [orders.example.com], ports: [{ number: 80, name: http, protocol: HTTP }] } }
@@ -12,18 +12,22 @@ const route = (destination: string, more = "") =>
   `{ kind: VirtualService, name: v, spec: { hosts: [orders.example.com], http: [{ route: [{ destination: ${destination} }] ${more} }] } }`;
 
 Deno.test("analysis: reports an unknown destination host", () => {
-  assertEquals(said(ENTRY + route("{ host: ordres.example.com }")), [
+  assertEquals(findingsFor(ENTRY + route("{ host: ordres.example.com }")), [
     'VirtualService v http.0.route.0.destination.host: unknown host "ordres.example.com" ' +
     "[pinnace/unknown-host]",
   ]);
 });
 
 Deno.test("analysis: accepts hosts under a wildcard and cluster-local hosts", () => {
-  assertEquals(said(ENTRY + route("{ host: a.b.wide.example.com }")), []);
-  assertEquals(said(ENTRY + route("{ host: reviews }")), [], "a service in the same namespace");
-  assertEquals(said(ENTRY + route("{ host: reviews.shop.svc.cluster.local }")), []);
+  assertEquals(findingsFor(ENTRY + route("{ host: a.b.wide.example.com }")), []);
   assertEquals(
-    said(ENTRY + route("{ host: Orders.Example.com }")),
+    findingsFor(ENTRY + route("{ host: reviews }")),
+    [],
+    "a service in the same namespace",
+  );
+  assertEquals(findingsFor(ENTRY + route("{ host: reviews.shop.svc.cluster.local }")), []);
+  assertEquals(
+    findingsFor(ENTRY + route("{ host: Orders.Example.com }")),
     [],
     "hosts are case-insensitive",
   );
@@ -38,7 +42,7 @@ Deno.test("analysis: checks hosts of mirrors, TCP and TLS routes and Destination
 ---
 { kind: DestinationRule, name: d, spec: { host: gone.example.com } }
 `;
-  assertEquals(said(objects).map((line) => line.split(":")[0]), [
+  assertEquals(findingsFor(objects).map((line) => line.split(":")[0]), [
     "VirtualService v http.0.mirror.host",
     "VirtualService v http.0.mirrors.0.destination.host",
     "VirtualService v tcp.0.route.0.destination.host",
@@ -52,17 +56,20 @@ Deno.test("analysis: reports a host not exported to the namespace, with its owne
 { kind: ServiceEntry, name: e, namespace: pay, spec: { hosts: [pay.example.com], exportTo: ["."], ports: [{ number: 80, name: http, protocol: HTTP }] } }
 ---
 ${route("{ host: pay.example.com }")}`;
-  assertEquals(said(objects), [
+  assertEquals(findingsFor(objects), [
     'VirtualService v http.0.route.0.destination.host: "pay.example.com" belongs to pay/e, ' +
     "which is not exported to namespace shop [pinnace/unknown-host]",
   ]);
 });
 
 Deno.test("analysis: reports an unknown destination port", () => {
-  assertEquals(said(ENTRY + route("{ host: orders.example.com, port: { number: 8080 } }")), [
+  assertEquals(findingsFor(ENTRY + route("{ host: orders.example.com, port: { number: 8080 } }")), [
     'VirtualService v http.0.route.0.destination.port.number: "orders.example.com" has no port 8080 [pinnace/unknown-port]',
   ]);
-  assertEquals(said(ENTRY + route("{ host: orders.example.com, port: { number: 80 } }")), []);
+  assertEquals(
+    findingsFor(ENTRY + route("{ host: orders.example.com, port: { number: 80 } }")),
+    [],
+  );
 });
 
 Deno.test("analysis: reports a subset that no DestinationRule defines", () => {
@@ -72,11 +79,11 @@ Deno.test("analysis: reports a subset that no DestinationRule defines", () => {
   const message =
     'VirtualService v http.0.route.0.destination.subset: "orders.example.com" has no subset ' +
     '"v1", so requests to it fail [pinnace/unknown-subset]';
-  assertEquals(said(ENTRY + rule("v2") + destination), [message]);
-  assertEquals(said(ENTRY + destination), [message], "also without a DestinationRule");
-  assertEquals(said(ENTRY + rule("v1") + destination), []);
+  assertEquals(findingsFor(ENTRY + rule("v2") + destination), [message]);
+  assertEquals(findingsFor(ENTRY + destination), [message], "also without a DestinationRule");
+  assertEquals(findingsFor(ENTRY + rule("v1") + destination), []);
   const ofCluster = route("{ host: reviews, subset: v1 }");
-  assertEquals(said(ENTRY + ofCluster), [], "its DestinationRule may be in the cluster");
+  assertEquals(findingsFor(ENTRY + ofCluster), [], "its DestinationRule may be in the cluster");
 });
 
 Deno.test("analysis: reports a missing delegate", () => {
@@ -84,26 +91,32 @@ Deno.test("analysis: reports a missing delegate", () => {
     `{ kind: VirtualService, name: root, spec: { hosts: [orders.example.com], gateways: [mesh], http: [{ delegate: ${delegate} }] } }`;
   const leaf = `---
 { kind: VirtualService, name: leaf, namespace: pay, spec: { http: [{ route: [{ destination: { host: orders.example.com } }] }] } }`;
-  assertEquals(said(ENTRY + root("{ name: leaf }") + "\n" + leaf), [
+  assertEquals(findingsFor(ENTRY + root("{ name: leaf }") + "\n" + leaf), [
     "VirtualService root http.0.delegate: delegate VirtualService shop/leaf not found " +
     "[pinnace/unknown-delegate]",
   ]);
-  assertEquals(said(ENTRY + root("{ name: leaf, namespace: pay }") + "\n" + leaf), []);
+  assertEquals(findingsFor(ENTRY + root("{ name: leaf, namespace: pay }") + "\n" + leaf), []);
 });
 
 Deno.test("analysis: reports two mesh VirtualServices for the same host", () => {
   const virtual = (name: string, more: string) =>
     `{ kind: VirtualService, name: ${name}, spec: { hosts: [orders.example.com], http: [{ route: [{ destination: { host: orders.example.com } }] }]${more} } }\n---\n`;
-  assertEquals(said(ENTRY + virtual("a", "") + virtual("b", "")), [
+  assertEquals(findingsFor(ENTRY + virtual("a", "") + virtual("b", "")), [
     'VirtualService a hosts.0: shop/b also routes "orders.example.com"; sidecars use only one ' +
     "of the two [pinnace/virtual-service-rivals]",
     'VirtualService b hosts.0: shop/a also routes "orders.example.com"; sidecars use only one ' +
     "of the two [pinnace/virtual-service-rivals]",
   ]);
-  assertEquals(said(ENTRY + virtual("a", ", exportTo: [x]") + virtual("b", ", exportTo: [y]")), []);
+  assertEquals(
+    findingsFor(ENTRY + virtual("a", ", exportTo: [x]") + virtual("b", ", exportTo: [y]")),
+    [],
+  );
   const gateway =
     `{ kind: Gateway, name: g, spec: { servers: [{ hosts: ["*"], port: { number: 80, name: http, protocol: HTTP } }] } }`;
-  assertEquals(said(ENTRY + virtual("a", "") + virtual("b", ", gateways: [g]") + gateway), []);
+  assertEquals(
+    findingsFor(ENTRY + virtual("a", "") + virtual("b", ", gateways: [g]") + gateway),
+    [],
+  );
 });
 
 Deno.test("analysis: reports a Gateway that is missing or does not serve the host", () => {
@@ -111,12 +124,12 @@ Deno.test("analysis: reports a Gateway that is missing or does not serve the hos
     `{ kind: Gateway, name: g, spec: { servers: [{ hosts: ["${host}"], port: { number: 80, name: http, protocol: HTTP } }] } }\n---\n`;
   const virtual = (name: string) =>
     `{ kind: VirtualService, name: v, spec: { hosts: [orders.example.com], gateways: [${name}], http: [{ route: [{ destination: { host: orders.example.com } }] }] } }`;
-  assertEquals(said(ENTRY + virtual("g")), [
+  assertEquals(findingsFor(ENTRY + virtual("g")), [
     "VirtualService v gateways.0: unknown Gateway shop/g [pinnace/unknown-gateway]",
   ]);
-  assertEquals(said(ENTRY + gateway("*.example.com") + virtual("g")), []);
-  assertEquals(said(ENTRY + gateway("shop/orders.example.com") + virtual("shop/g")), []);
-  assertEquals(said(ENTRY + gateway("*.example.org") + virtual("g")), [
+  assertEquals(findingsFor(ENTRY + gateway("*.example.com") + virtual("g")), []);
+  assertEquals(findingsFor(ENTRY + gateway("shop/orders.example.com") + virtual("shop/g")), []);
+  assertEquals(findingsFor(ENTRY + gateway("*.example.org") + virtual("g")), [
     "VirtualService v hosts.0: Gateway shop/g serves no host that matches " +
     '"orders.example.com" [pinnace/host-not-in-gateway]',
   ]);
@@ -125,13 +138,13 @@ Deno.test("analysis: reports a Gateway that is missing or does not serve the hos
 Deno.test("analysis: reports two Gateways with the same workloads, port and host", () => {
   const gateway = (name: string, selector: string) =>
     `{ kind: Gateway, name: ${name}, spec: { selector: { istio: ${selector} }, servers: [{ hosts: [a.example.com], port: { number: 80, name: http, protocol: HTTP } }] } }\n---\n`;
-  assertEquals(said(gateway("a", "x") + gateway("b", "x")), [
+  assertEquals(findingsFor(gateway("a", "x") + gateway("b", "x")), [
     'Gateway a servers.0: shop/b also serves "a.example.com" on port 80 of the same workloads ' +
     "[pinnace/gateway-rivals]",
     'Gateway b servers.0: shop/a also serves "a.example.com" on port 80 of the same workloads ' +
     "[pinnace/gateway-rivals]",
   ]);
-  assertEquals(said(gateway("a", "x") + gateway("b", "y")), []);
+  assertEquals(findingsFor(gateway("a", "x") + gateway("b", "y")), []);
 });
 
 Deno.test("analysis: reports a selector that matches no WorkloadEntry in the namespace", () => {
@@ -139,25 +152,29 @@ Deno.test("analysis: reports a selector that matches no WorkloadEntry in the nam
     `{ kind: ServiceEntry, name: s, spec: { hosts: [s.example.com], resolution: STATIC, ports: [{ number: 80, name: http, protocol: HTTP }], workloadSelector: { labels: { app: s } } } }\n---\n`;
   const workload = (app: string) =>
     `{ kind: WorkloadEntry, name: w, spec: { address: 10.0.0.1, labels: { app: ${app} } } }`;
-  assertEquals(said(entry + workload("t")), [
+  assertEquals(findingsFor(entry + workload("t")), [
     "ServiceEntry s workloadSelector.labels: none of the 1 WorkloadEntries in shop has " +
     '"app=s" [pinnace/selector-matches-nothing]',
   ]);
-  assertEquals(said(entry + workload("s")), []);
-  assertEquals(said(entry + `{ kind: Gateway, name: g, spec: {} }`), [], "it may select pods");
+  assertEquals(findingsFor(entry + workload("s")), []);
+  assertEquals(
+    findingsFor(entry + `{ kind: Gateway, name: g, spec: {} }`),
+    [],
+    "it may select pods",
+  );
 });
 
 Deno.test("analysis: reports two Sidecars for the same workloads", () => {
   const sidecar = (name: string, selector: string) =>
     `{ kind: Sidecar, name: ${name}, spec: { ${selector} egress: [{ hosts: ["./*"] }] } }\n---\n`;
-  assertEquals(said(sidecar("a", "") + sidecar("b", "")), [
+  assertEquals(findingsFor(sidecar("a", "") + sidecar("b", "")), [
     "Sidecar a : shop/b also selects every workload in shop; Istio applies only one Sidecar, " +
     "and the choice is unspecified [pinnace/selector-rivals]",
     "Sidecar b : shop/a also selects every workload in shop; Istio applies only one Sidecar, " +
     "and the choice is unspecified [pinnace/selector-rivals]",
   ]);
   const labels = "workloadSelector: { labels: { app: x } },";
-  assertEquals(said(sidecar("a", labels) + sidecar("b", "")), []);
+  assertEquals(findingsFor(sidecar("a", labels) + sidecar("b", "")), []);
 });
 
 Deno.test("analysis: caps the findings per rule and counts the rest", () => {
@@ -165,7 +182,7 @@ Deno.test("analysis: caps the findings per rule and counts the rest", () => {
     { length: 150 },
     (_, i) => `{ kind: DestinationRule, name: d${i}, spec: { host: gone${i}.example.com } }`,
   ).join("\n---\n");
-  const found = said(lines);
+  const found = findingsFor(lines);
   assertEquals(found.length, 101);
   assertEquals(
     found.at(-1),

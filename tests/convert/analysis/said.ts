@@ -7,7 +7,7 @@ import { type KindName, specCodec } from "../../../lib/wire/istio.ts";
 import { readIstioJson } from "../../../lib/wire/istio_json.ts";
 
 /** An object with its spec in Istio's JSON form. */
-export interface Written {
+export interface TestObject {
   readonly kind: KindName;
   readonly name: string;
   readonly namespace?: string;
@@ -15,7 +15,7 @@ export interface Written {
 }
 
 /** Encodes an object for analysis. */
-export function objectOf({ kind, name, namespace = "shop", spec }: Written): AnalysisInput {
+export function objectOf({ kind, name, namespace = "shop", spec }: TestObject): AnalysisInput {
   const codec = specCodec(kind);
   const { message, problems } = readIstioJson(codec.typeName, spec);
   assertEquals(problems, []);
@@ -27,9 +27,9 @@ export function objectOf({ kind, name, namespace = "shop", spec }: Written): Ana
 export const CONTEXT = { domain: "svc.cluster.local" };
 
 /** Analyses the YAML documents. Returns one line per finding: `kind name path: message [rule]`. */
-export function said(yaml: string): string[] {
+export function findingsFor(yaml: string): string[] {
   const texts = yaml.split("---").filter((text) => text.trim() !== "");
-  const written = texts.map((text) => load(text) as Written);
+  const written = texts.map((text) => load(text) as TestObject);
   return new Analysis().run(written.map(objectOf), CONTEXT).map(({ object, finding }) => {
     const { kind, name } = written[object]!;
     return `${kind} ${name} ${finding.path!.join(".")}: ${finding.message} [${finding.rule}]`;

@@ -6,12 +6,12 @@ import { factsOf } from "../../../lib/convert/analysis/read_facts.ts";
 import { REFERENCE_RULES } from "../../../lib/convert/analysis/references.ts";
 import { OBJECT_CONFLICT_RULES } from "../../../lib/convert/analysis/object_conflicts.ts";
 import { buildAnalysisIndex } from "../../../lib/convert/analysis/analysis_index.ts";
-import { CONTEXT, objectOf, type Written } from "./said.ts";
+import { CONTEXT, objectOf, type TestObject } from "./said.ts";
 
 const RULES = [...DESTINATION_RULES, ...OBJECT_CONFLICT_RULES, ...REFERENCE_RULES];
 
 /** Counts the property reads that all rules make on the objects. */
-function steps(objects: readonly Written[]): number {
+function steps(objects: readonly TestObject[]): number {
   let count = 0;
   const counted = <T extends object>(value: T): T =>
     new Proxy(value, {
@@ -24,15 +24,15 @@ function steps(objects: readonly Written[]): number {
   const facts = objects.map(objectOf).map(({ kind, resource }): Facts =>
     counted(factsOf(kind, resource, CONTEXT))
   );
-  const world = buildAnalysisIndex(facts, CONTEXT);
-  for (const rule of RULES) rule.check(world, () => {});
+  const index = buildAnalysisIndex(facts, CONTEXT);
+  for (const rule of RULES) rule.check(index, () => {});
   return count;
 }
 
 const PORTS = [{ number: 80, name: "p", protocol: "HTTP" }];
 
 /** Generators of the i-th objects in a set whose members all share something. */
-const SHAPES: Readonly<Record<string, (i: number) => Written[]>> = {
+const SHAPES: Readonly<Record<string, (i: number) => TestObject[]>> = {
   "VirtualServices of one host, each for its own namespace": (i) => [{
     kind: "VirtualService",
     name: "v",
@@ -121,7 +121,11 @@ for (const [what, shape] of Object.entries(SHAPES)) {
       const objects = Array.from({ length: count }, (_, i) => shape(i)).flat();
       const hosts = Array.from({ length: count }, (_, i) => `v${i}.example.com`);
       const port = { number: 80, name: "p", protocol: "HTTP" };
-      const gateway: Written = { kind: "Gateway", name: "g", spec: { servers: [{ hosts, port }] } };
+      const gateway: TestObject = {
+        kind: "Gateway",
+        name: "g",
+        spec: { servers: [{ hosts, port }] },
+      };
       return steps([gateway, ...objects]);
     };
     const [few, many] = [stepsOf(150), stepsOf(300)];

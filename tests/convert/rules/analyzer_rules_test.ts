@@ -1,10 +1,10 @@
 /** Tests single-object checks that mirror Istio's analyzers. Test names give the analyzer code. */
 import { assertEquals } from "@std/assert";
 import type { KindName } from "../../../lib/wire/istio.ts";
-import { said } from "./said.ts";
+import { findingsFor } from "./said.ts";
 
-function saidBy(rule: string, kind: KindName, spec: unknown): string[] {
-  return said(kind, spec).filter((line) => line.includes(rule))
+function findingsOfRule(rule: string, kind: KindName, spec: unknown): string[] {
+  return findingsFor(kind, spec).filter((line) => line.includes(rule))
     .map((line) => line.replace(`warning ${rule} `, ""));
 }
 
@@ -17,20 +17,24 @@ Deno.test("EnvoyFilter: warns about a relative operation without a priority [IST
     }],
     ...more,
   });
-  const told = (operation: string, applyTo: string, more = {}) =>
-    saidBy("pinnace/envoy-patch-order", "EnvoyFilter", filter(operation, applyTo, more));
+  const orderFindings = (operation: string, applyTo: string, more = {}) =>
+    findingsOfRule("pinnace/envoy-patch-order", "EnvoyFilter", filter(operation, applyTo, more));
   for (const operation of ["INSERT_BEFORE", "INSERT_AFTER", "REPLACE", "REMOVE"]) {
-    assertEquals(told(operation, "HTTP_FILTER"), [
+    assertEquals(orderFindings(operation, "HTTP_FILTER"), [
       `configPatches.0.patch.operation: ${operation} depends on what other EnvoyFilters add ` +
       "or remove, and their order is not specified → give the EnvoyFilter a `priority`, or " +
       "use INSERT_FIRST or ADD",
     ]);
-    assertEquals(told(operation, "HTTP_FILTER", { priority: 10 }), []);
+    assertEquals(orderFindings(operation, "HTTP_FILTER", { priority: 10 }), []);
   }
   for (const operation of ["INSERT_FIRST", "ADD", "MERGE"]) {
-    assertEquals(told(operation, "HTTP_FILTER"), []);
+    assertEquals(orderFindings(operation, "HTTP_FILTER"), []);
   }
-  assertEquals(told("REMOVE", "ROUTE_CONFIGURATION"), [], "another rule reports the no-op");
+  assertEquals(
+    orderFindings("REMOVE", "ROUTE_CONFIGURATION"),
+    [],
+    "another rule reports the no-op",
+  );
 });
 
 Deno.test("VirtualService: warns about the deprecated delay percent [IST0002]", () => {
@@ -41,11 +45,11 @@ Deno.test("VirtualService: warns about the deprecated delay percent [IST0002]", 
       fault: { delay: { fixedDelay: "1s", ...share } },
     }],
   });
-  assertEquals(saidBy("pinnace/fault-percent", "VirtualService", delay({ percent: 5 })), [
+  assertEquals(findingsOfRule("pinnace/fault-percent", "VirtualService", delay({ percent: 5 })), [
     "http.0.fault.delay.percent: `percent` is deprecated → use percentage: { value: 5 }",
   ]);
   assertEquals(
-    saidBy("pinnace/fault-percent", "VirtualService", delay({ percentage: { value: 5 } })),
+    findingsOfRule("pinnace/fault-percent", "VirtualService", delay({ percentage: { value: 5 } })),
     [],
   );
 });

@@ -1,11 +1,11 @@
 import { assertEquals } from "@std/assert";
-import { said } from "./said.ts";
+import { findingsFor } from "./said.ts";
 
 const AT = "trafficPolicy.loadBalancer.localityLbSetting";
 
 function ofSetting(localityLbSetting: unknown, outlierDetection: unknown = {}): readonly string[] {
   const trafficPolicy = { loadBalancer: { localityLbSetting }, outlierDetection };
-  return said("DestinationRule", { host: "api.example.com", trafficPolicy });
+  return findingsFor("DestinationRule", { host: "api.example.com", trafficPolicy });
 }
 
 /** Returns the paths that are rejected when distributing load from these localities. */
@@ -75,7 +75,7 @@ Deno.test("localities: failover is between regions and needs outlier detection",
     "non-topology labels here",
   ]);
   const trafficPolicy = { loadBalancer: { localityLbSetting: { failoverPriority: ["tier"] } } };
-  assertEquals(said("DestinationRule", { host: "api.example.com", trafficPolicy }), [
+  assertEquals(findingsFor("DestinationRule", { host: "api.example.com", trafficPolicy }), [
     `warning istio/failover-outlier-detection ${AT}: failover has no effect without outlier ` +
     "detection → add `outlierDetection` to the policy",
   ]);

@@ -8,7 +8,7 @@ import { readIstioJson } from "../../../lib/wire/istio_json.ts";
  * Runs the rules of `kind` on a spec in Istio's JSON form. Returns one line per finding: `severity
  * rule path: message → hint`.
  */
-export function said(
+export function findingsFor(
   kind: KindName,
   spec: unknown,
   metadata: Partial<Metadata> = {},

@@ -1,13 +1,13 @@
 import { assertEquals } from "@std/assert";
-import { said } from "./said.ts";
+import { findingsFor } from "./said.ts";
 
 function ofProbe(probe: unknown): readonly string[] {
-  return said("WorkloadGroup", { template: {}, probe });
+  return findingsFor("WorkloadGroup", { template: {}, probe });
 }
 
 Deno.test("WorkloadGroup: requires a template and valid labels", () => {
-  assertEquals(said("WorkloadGroup", { template: {} }), []);
-  assertEquals(said("WorkloadGroup", { metadata: { labels: { version: "v 1" } } }), [
+  assertEquals(findingsFor("WorkloadGroup", { template: {} }), []);
+  assertEquals(findingsFor("WorkloadGroup", { metadata: { labels: { version: "v 1" } } }), [
     "error istio/group-template template: `template` is required → add template: { " +
     "serviceAccount: orders }; an empty template is also valid",
     'error istio/group-labels metadata.labels.version: invalid label value "v 1"',
@@ -41,7 +41,7 @@ Deno.test("WorkloadGroup: validates the probe and its method", () => {
 
 Deno.test("WorkloadGroup: the template must yield valid entries and have no address", () => {
   const template = { address: "10.0.0.1", ports: { http_1: 80 }, labels: { "a b": "c" } };
-  assertEquals(said("WorkloadGroup", { template }), [
+  assertEquals(findingsFor("WorkloadGroup", { template }), [
     "warning pinnace/group-address template.address: the template's address is ignored " +
     "because each workload supplies its own → remove it; use a WorkloadEntry for a single " +
     "workload",

@@ -27,11 +27,11 @@ function result(id: number, full: boolean): LoadResult {
 }
 
 /** A `Reloader` with a loader whose loads the test completes by hand. */
-class Bench {
+class Fixture {
   readonly loads: ((id: number) => void)[] = [];
-  readonly taken: { full: boolean; changedAt: number }[] = [];
+  readonly applied: { full: boolean; changedAt: number }[] = [];
   readonly states: ReloadState[] = [];
-  refuse: Error | undefined;
+  nextError: Error | undefined;
   readonly reloader = new Reloader({
     loader: {
       load: ({ full = false } = {}) =>
@@ -39,10 +39,10 @@ class Bench {
     },
     publisher: {
       takeInSlices: (_, { full = false, changedAt }) => {
-        const refuse = this.refuse;
-        this.refuse = undefined;
-        if (refuse !== undefined) throw refuse;
-        this.taken.push({ full, changedAt });
+        const nextError = this.nextError;
+        this.nextError = undefined;
+        if (nextError !== undefined) throw nextError;
+        this.applied.push({ full, changedAt });
         return (function* () {})();
       },
     },
@@ -52,7 +52,7 @@ class Bench {
 }
 
 Deno.test("reloader: applies late positions only to the latest load", async () => {
-  const { reloader, loads, states } = new Bench();
+  const { reloader, loads, states } = new Fixture();
   const first = reloader.reload(1);
   loads[0]!(1);
   await first;
@@ -67,7 +67,7 @@ Deno.test("reloader: applies late positions only to the latest load", async () =
 });
 
 Deno.test("reloader: keeps positions that arrive before their load", async () => {
-  const { reloader, loads, states } = new Bench();
+  const { reloader, loads, states } = new Fixture();
   const load = reloader.reload(1);
   loads[0]!(1);
   assertEquals(reloader.setPositions(1, [finding(3)]), false); // the load has not completed yet
@@ -76,27 +76,27 @@ Deno.test("reloader: keeps positions that arrive before their load", async () =>
 });
 
 Deno.test("reloader: coalesces requests during a load and keeps the earliest time", async () => {
-  const { reloader, loads, taken } = new Bench();
+  const { reloader, loads, applied } = new Fixture();
   const all = [reloader.reload(5), reloader.reload(9), reloader.reload(8)];
   loads[0]!(1);
   while (loads.length < 2) await Promise.resolve();
   loads[1]!(2);
   await Promise.all(all);
-  assertEquals(taken.map(({ changedAt }) => changedAt), [5, 8]);
+  assertEquals(applied.map(({ changedAt }) => changedAt), [5, 8]);
   assertEquals(loads.length, 2);
 });
 
 Deno.test("reloader: does a full load if changes do not apply, and rethrows other errors", async () => {
-  const bench = new Bench();
-  const { reloader, loads, taken } = bench;
-  bench.refuse = new RangeError("no such resource");
+  const fixture = new Fixture();
+  const { reloader, loads, applied } = fixture;
+  fixture.nextError = new RangeError("no such resource");
   const load = reloader.reload(5);
   loads[0]!(1);
   while (loads.length < 2) await Promise.resolve();
   loads[1]!(2);
   await load;
-  assertEquals(taken, [{ full: true, changedAt: 5 }]);
-  bench.refuse = new Error("odd");
+  assertEquals(applied, [{ full: true, changedAt: 5 }]);
+  fixture.nextError = new Error("odd");
   const odd = reloader.reload(6);
   loads[2]!(3);
   await assertRejects(() => odd, Error, "odd");

@@ -6,7 +6,7 @@ import { ack, nack, peer, push } from "./session_events.ts";
 
 const TYPE = "networking.istio.io/v1/ServiceEntry";
 
-function bench() {
+function setup() {
   const events = new EventLog({ now: () => 1000 });
   let content = 0;
   const publish = () =>
@@ -16,7 +16,7 @@ function bench() {
 }
 
 Deno.test("event answers: ignores the ACK of an initial response", () => {
-  const { observer, publish, answers } = bench();
+  const { observer, publish, answers } = setup();
   publish();
   observer.sent(peer(1), push(TYPE), { bytes: 1, change: false });
   observer.event(peer(1), ack(TYPE));
@@ -24,7 +24,7 @@ Deno.test("event answers: ignores the ACK of an initial response", () => {
 });
 
 Deno.test("event answers: a push with two changes counts for both", () => {
-  const { observer, publish, answers } = bench();
+  const { observer, publish, answers } = setup();
   publish();
   observer.sent(peer(1), push(TYPE), { bytes: 1, change: false });
   publish();
@@ -37,7 +37,7 @@ Deno.test("event answers: a push with two changes counts for both", () => {
 });
 
 Deno.test("event answers: counts pending pushes as lost when the stream closes", () => {
-  const { observer, publish, answers } = bench();
+  const { observer, publish, answers } = setup();
   publish();
   observer.sent(peer(1), push(TYPE), { bytes: 1, change: false });
   observer.event(peer(1), ack(TYPE));
@@ -49,7 +49,7 @@ Deno.test("event answers: counts pending pushes as lost when the stream closes",
 });
 
 Deno.test("event answers: an ACK also counts for the pushes that it supersedes", () => {
-  const { observer, publish, answers } = bench();
+  const { observer, publish, answers } = setup();
   publish();
   observer.sent(peer(1), push(TYPE), { bytes: 1, change: false });
   publish();
@@ -61,7 +61,7 @@ Deno.test("event answers: an ACK also counts for the pushes that it supersedes",
 });
 
 Deno.test("event answers: ignores pushes of a kind that did not change", () => {
-  const { observer, publish, answers } = bench();
+  const { observer, publish, answers } = setup();
   const gateways = "networking.istio.io/v1/Gateway";
   publish();
   observer.sent(peer(1), push(gateways), { bytes: 1, change: false });

@@ -7,7 +7,7 @@ import { SnapshotCache } from "../../../lib/snapshot/cache.ts";
 import { FakeClock, settle } from "../../base/fake_clock.ts";
 import { entriesOf, loadOf, names, ScriptedStore } from "../../publish/loads.ts";
 
-class Bench implements AsyncDisposable {
+class Fixture implements AsyncDisposable {
   readonly clock = new FakeClock();
   readonly cache = new SnapshotCache();
   readonly events = new EventLog({ now: () => this.clock.now() });
@@ -36,16 +36,16 @@ class Bench implements AsyncDisposable {
 }
 
 Deno.test("events: changes merged during a save are one event with all causes", async () => {
-  await using bench = new Bench();
-  const { store, events, publisher } = bench;
-  bench.change("first", "x");
+  await using fixture = new Fixture();
+  const { store, events, publisher } = fixture;
+  fixture.change("first", "x");
   await publisher.idle();
   store.manual = true;
-  bench.change("one", "x");
+  fixture.change("one", "x");
   await settle();
-  bench.change("two", "x");
-  bench.change("three", "x");
-  bench.change("two", "y");
+  fixture.change("two", "x");
+  fixture.change("three", "x");
+  fixture.change("two", "y");
   store.finish();
   await settle();
   store.finish();
@@ -61,14 +61,14 @@ Deno.test("events: changes merged during a save are one event with all causes", 
 });
 
 Deno.test("events: keeps the first causes and counts the rest", async () => {
-  await using bench = new Bench();
-  const { store, events, publisher } = bench;
-  bench.change("first", "x");
+  await using fixture = new Fixture();
+  const { store, events, publisher } = fixture;
+  fixture.change("first", "x");
   await publisher.idle();
   store.manual = true;
-  bench.change("one", "x");
+  fixture.change("one", "x");
   await settle();
-  for (let i = 0; i < 250; i++) bench.change(`f${i}`, "x");
+  for (let i = 0; i < 250; i++) fixture.change(`f${i}`, "x");
   store.finish();
   await settle();
   store.finish();
@@ -80,8 +80,8 @@ Deno.test("events: keeps the first causes and counts the rest", async () => {
 });
 
 Deno.test("events: a held change becomes an event only when it is confirmed", async () => {
-  await using bench = new Bench();
-  const { events, publisher, clock } = bench;
+  await using fixture = new Fixture();
+  const { events, publisher, clock } = fixture;
   const all = names(0, 40);
   publisher.take(loadOf(entriesOf(all)), { changedAt: clock.now() });
   await publisher.idle();
@@ -98,7 +98,7 @@ Deno.test("events: a held change becomes an event only when it is confirmed", as
 });
 
 Deno.test("events: a restored snapshot has the cause `start`", async () => {
-  await using before = new Bench();
+  await using before = new Fixture();
   before.change("first", "x");
   await before.publisher.idle();
   const stored = await before.store.load();

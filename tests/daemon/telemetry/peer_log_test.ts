@@ -56,10 +56,10 @@ Deno.test("peer log: a NACK includes the peer's authenticated identity", () => {
 
 Deno.test("peer log: warns about a change only if some peers have not responded", () => {
   const { log, lines } = bench();
-  const say = logSummaries(log);
-  say({ acks: 3, nacks: 0, lost: 0, waiting: 1, late: false, slowest: 12.4 });
-  say({ acks: 0, nacks: 0, lost: 1, waiting: 0, late: true, slowest: 0 });
-  say({ acks: 4, nacks: 0, lost: 0, waiting: 0, late: false, slowest: 9 });
+  const report = logSummaries(log);
+  report({ acks: 3, nacks: 0, lost: 0, waiting: 1, late: false, slowest: 12.4 });
+  report({ acks: 0, nacks: 0, lost: 1, waiting: 0, late: true, slowest: 0 });
+  report({ acks: 4, nacks: 0, lost: 0, waiting: 0, late: false, slowest: 9 });
   assertEquals(lines, [
     "WARN  peer  some peers have not responded to the change  acks=3 waiting=1 ms=12",
     "INFO  peer  slow peers have responded or disconnected  acks=0 lost=1 ms=0",

@@ -3,14 +3,14 @@ import { logPorts } from "../../../lib/daemon/telemetry/port_log.ts";
 import { Log } from "../../../lib/log/log.ts";
 
 /** Returns a log that records its lines without timestamps. */
-function bench() {
+function setup() {
   const lines: string[] = [];
   const sink = (line: string) => void lines.push(line.replace(/^\S+ /, "").trimEnd());
   return { log: new Log({ level: "info", format: "text", sink }), lines };
 }
 
 Deno.test("port log: logs a TLS file problem with its hint, and its recovery", () => {
-  const { log, lines } = bench();
+  const { log, lines } = setup();
   const { tlsProblem } = logPorts(log, "listen");
   tlsProblem("[::]:15012", undefined);
   tlsProblem("[::]:15012", { severity: "warning", message: "it ends soon", hint: "renew it" });
@@ -23,7 +23,7 @@ Deno.test("port log: logs a TLS file problem with its hint, and its recovery", (
 });
 
 Deno.test("port log: logs reloaded TLS files with subject and expiry", () => {
-  const { log, lines } = bench();
+  const { log, lines } = setup();
   const notAfter = Date.parse("2030-01-02T03:04:05Z");
   logPorts(log, "receive").rotated("[::]:9901", { subject: "hub.example", notBefore: 0, notAfter });
   assertEquals(lines, [
@@ -33,7 +33,7 @@ Deno.test("port log: logs reloaded TLS files with subject and expiry", () => {
 });
 
 Deno.test("port log: warns about an insecure port with its address and setting", () => {
-  const { log, lines } = bench();
+  const { log, lines } = setup();
   const { exposed } = logPorts(log, "receive");
   exposed("0.0.0.0:9901", "plaintext");
   exposed("0.0.0.0:9901", "unproven");
@@ -46,7 +46,7 @@ Deno.test("port log: warns about an insecure port with its address and setting",
 });
 
 Deno.test("port log: logs a dead port as an error, and its recovery", () => {
-  const { log, lines } = bench();
+  const { log, lines } = setup();
   const { dead, revived } = logPorts(log, "listen");
   dead("[::]:15012");
   revived("[::]:15012");
@@ -57,7 +57,7 @@ Deno.test("port log: logs a dead port as an error, and its recovery", () => {
 });
 
 Deno.test("port log: logs why a port is waiting for TLS files, and when it opens", () => {
-  const { log, lines } = bench();
+  const { log, lines } = setup();
   const { waiting, opened } = logPorts(log, "receive");
   waiting("[::]:9901", "the key is not that of the certificate");
   opened("[::]:9901");

@@ -13,14 +13,16 @@ import { bench } from "../../log/log_bench.ts";
 Deno.test("source log: logs connections, rejections, save failures and removal", () => {
   const { log, lines } = bench();
   using changes = new Throttle(STATE_CHANGES);
-  const say = logSources(log, changes);
+  const report = logSources(log, changes);
   const name = "spiffe://example.org/edge";
-  say({ kind: "connected", name, address: "192.0.2.1:1", instance: "edge" });
-  for (let i = 0; i < 5; i++) say({ kind: "refused", name, type: "t", message: "shop/a: no host" });
-  say({ kind: "pushed", name, type: "t", version: "v", resources: 3, removed: 0, held: false });
-  say({ kind: "disconnected", name });
-  say({ kind: "saveFailed", name, error: new Error("disk full") });
-  say({ kind: "forgotten", name, why: "expired" });
+  report({ kind: "connected", name, address: "192.0.2.1:1", instance: "edge" });
+  for (let i = 0; i < 5; i++) {
+    report({ kind: "refused", name, type: "t", message: "shop/a: no host" });
+  }
+  report({ kind: "pushed", name, type: "t", version: "v", resources: 3, removed: 0, held: false });
+  report({ kind: "disconnected", name });
+  report({ kind: "saveFailed", name, error: new Error("disk full") });
+  report({ kind: "forgotten", name, why: "expired" });
   assertEquals(lines.map((line) => line.split("  ").slice(0, 3).join("|")), [
     "INFO|source|source connected",
     "WARN|source|rejected a push from the source (NACK)",
@@ -50,9 +52,9 @@ Deno.test("source log: logs a pull outage once, and its recovery", () => {
 
 Deno.test("source log: logs an unusable token, and its recovery", () => {
   const { log, lines } = bench();
-  const say = logTokenProblems(log);
-  say("edge-fra", "/tokens/edge-fra is empty");
-  say("edge-fra", undefined);
+  const report = logTokenProblems(log);
+  report("edge-fra", "/tokens/edge-fra is empty");
+  report("edge-fra", undefined);
   assertEquals(lines, [
     'WARN  source  cannot use the source token  source=edge-fra problem="/tokens/edge-fra is empty"',
     "INFO  source  source token is usable again  source=edge-fra",
@@ -63,12 +65,12 @@ Deno.test("source log: throttles a flapping source but always logs its last stat
   const { log, lines } = bench();
   const clock = new FakeClock();
   using changes = new Throttle({ ...STATE_CHANGES, clock });
-  const say = logSources(log, changes);
+  const report = logSources(log, changes);
   for (let i = 0; i < 100; i++) {
-    say({ kind: "connected", name: "edge", address: `192.0.2.1:${i}` });
-    if (i < 99) say({ kind: "disconnected", name: "edge" });
+    report({ kind: "connected", name: "edge", address: `192.0.2.1:${i}` });
+    if (i < 99) report({ kind: "disconnected", name: "edge" });
   }
-  say({ kind: "connected", name: "other", address: "192.0.2.2:1" });
+  report({ kind: "connected", name: "other", address: "192.0.2.2:1" });
   assertEquals(lines.map((line) => line.split(/ {2,}/)[2]), [
     "source connected",
     "source disconnected; keeping its resources",
@@ -85,10 +87,10 @@ Deno.test("source log: throttles repeated stream closures and held updates", () 
   const { log, lines } = bench();
   const observer = logReceiver(log);
   using changes = new Throttle(STATE_CHANGES);
-  const say = logSources(log, changes);
+  const report = logSources(log, changes);
   for (let i = 0; i < 100; i++) {
     observer.closed(stream("edge", i), `reason ${i}`);
-    say({ ...PUSHED, name: "edge", version: `${i}` });
+    report({ ...PUSHED, name: "edge", version: `${i}` });
   }
   observer.closed(stream("other", 100), "reason");
   assertEquals(lines.map((line) => line.split(/ {2,}/)[2]), [

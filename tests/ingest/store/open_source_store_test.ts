@@ -32,12 +32,12 @@ Deno.test("open source store: serves an unwritable folder from memory and report
       isBroken = false;
       throw new Error("read-only file system");
     };
-    const heard: string[] = [];
-    const onFinding = ({ message }: { message: string }) => void heard.push(message);
+    const reported: string[] = [];
+    const onFinding = ({ message }: { message: string }) => void reported.push(message);
     await using opened = await openSourceStore(FOLDER, { files, durable, onFinding });
     assertEquals(opened.durable, false);
     assertEquals(opened.findings().map(({ rule }) => rule), ["store/unwritable"]);
-    assertStringIncludes(heard[0]!, "memory only");
+    assertStringIncludes(reported[0]!, "memory only");
     assertEquals((await opened.load()).map(contentOf), [contentOf(EDGE)]);
     files.fault = () => {
       throw new Error("not to be touched");

@@ -26,10 +26,10 @@ Deno.test("source file: round-trips a set after any sequence of changes", () => 
   fc.assert(
     fc.property(names, fc.array(change, { maxLength: 8 }), (name, changes) => {
       const all: StoredSource[] = [stored(name, { "a/0": "zero" })];
-      for (const { kindName, entries, removed, told, namedBy } of changes) {
+      for (const { kindName, entries, removed, told: upstream, namedBy } of changes) {
         const resources = Object.entries(entries).map(([name, text]) => ({
           resource: { name, version: text.repeat(4), bytes: new TextEncoder().encode(text) },
-          upstreamVersion: told === "" ? text : told,
+          upstreamVersion: upstream === "" ? text : upstream,
         }));
         const gone = removed.filter((name) => !(name in entries));
         const push = { kind: "accepted", head, resources, removed: gone, findings: [] } as const;

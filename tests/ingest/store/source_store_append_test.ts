@@ -10,7 +10,7 @@ const RECEIVED = `${FOLDER}/received`;
 const open = (files: SimulatedDisk) => FileSourceStore.open(FOLDER, { files });
 
 /** Returns the sets that a restart would load, and asserts that there are no findings. */
-async function found(files: SimulatedDisk): Promise<unknown[]> {
+async function loadAfterRestart(files: SimulatedDisk): Promise<unknown[]> {
   await using store = await open(files.afterKill());
   const sources = await store.load();
   assertEquals(store.findings(), []);
@@ -91,7 +91,7 @@ Deno.test("source store: limits open files and appends for every source, across 
       assert(count.opened > 10);
     }
     assertEquals(count.opened, 0);
-    assertEquals((await found(files)).length, edges.length);
+    assertEquals((await loadAfterRestart(files)).length, edges.length);
     files = files.afterKill();
   }
   await using store = await open(files);
@@ -105,17 +105,17 @@ Deno.test("source store: rewrites a file that was removed or changed externally"
   const two = changed(one, { "a/c": "2" });
   await (await open(files)).save(one);
   const path = `${RECEIVED}/${files.names(RECEIVED)[0]}`;
-  for (const meddle of [() => files.remove(path), () => cutShort(files, path)]) {
+  for (const tamper of [() => files.remove(path), () => truncate(files, path)]) {
     await using store = await open(files);
     await store.load();
-    await meddle();
+    await tamper();
     await store.save(two);
-    assertEquals(await found(files), [contentOf(two)]);
+    assertEquals(await loadAfterRestart(files), [contentOf(two)]);
     await store.save(one);
   }
 });
 
-function cutShort(files: SimulatedDisk, path: string): Promise<void> {
+function truncate(files: SimulatedDisk, path: string): Promise<void> {
   files.corrupt(path, (bytes) => bytes.subarray(0, bytes.length - 1));
   return Promise.resolve();
 }

@@ -11,7 +11,7 @@ const RECEIVED = `${FOLDER}/received`;
 const open = (files: SimulatedDisk) => FileSourceStore.open(FOLDER, { files });
 
 /** Returns the sets that a restart would load, and asserts that there are no findings. */
-async function found(files: SimulatedDisk): Promise<unknown[]> {
+async function loadAfterRestart(files: SimulatedDisk): Promise<unknown[]> {
   await using store = await open(files.afterKill());
   const sources = await store.load();
   assertEquals(store.findings(), []);
@@ -63,7 +63,7 @@ Deno.test("source store: writes the first save atomically, then appends and sync
   await store.save(two);
   const appending = files.log.map((line) => line.split(" ")[0]);
   assertEquals(appending, ["size", "append", "write", "sync", "write"]);
-  assertEquals(await found(files), [contentOf(two)]);
+  assertEquals(await loadAfterRestart(files), [contentOf(two)]);
   files.log.length = 0;
   await store.save(changed(two, { "a/d": "3" })); // the file is still open
   assertEquals(files.log.map((line) => line.split(" ")[0]), ["size", "write", "sync", "write"]);
@@ -79,7 +79,7 @@ Deno.test("source store: skips an unchanged source but saves a change of authent
   assertEquals(files.log, []);
   const later = { ...one, namedBy: "dns" };
   await store.save(later);
-  assertEquals(await found(files), [contentOf(later)]);
+  assertEquals(await loadAfterRestart(files), [contentOf(later)]);
   {
     await using next = await open(files);
     await next.load();
@@ -94,10 +94,13 @@ Deno.test("source store: saves a change of upstream version alone", async () => 
   await using store = await open(files);
   const one = stored("edge", { "a/b": "1", "a/c": "2" });
   await store.save(one);
-  const told = new Map(one.set.upstreamVersions.get("ServiceEntry")!).set("a/b", "other");
-  const two = { ...one, set: { ...one.set, upstreamVersions: new Map([["ServiceEntry", told]]) } };
+  const versions = new Map(one.set.upstreamVersions.get("ServiceEntry")!).set("a/b", "other");
+  const two = {
+    ...one,
+    set: { ...one.set, upstreamVersions: new Map([["ServiceEntry", versions]]) },
+  };
   await store.save(two);
-  assertEquals(await found(files), [contentOf(two)]);
+  assertEquals(await loadAfterRestart(files), [contentOf(two)]);
 });
 
 Deno.test("source store: removes only the forgotten source", async () => {
@@ -108,9 +111,9 @@ Deno.test("source store: removes only the forgotten source", async () => {
   await store.save(two);
   await store.remove("edge-1");
   await store.remove("never there");
-  assertEquals(await found(files.afterPowerLoss(() => 0)), [contentOf(two)]);
+  assertEquals(await loadAfterRestart(files.afterPowerLoss(() => 0)), [contentOf(two)]);
   await store.save(one);
-  assertEquals((await found(files)).length, 2);
+  assertEquals((await loadAfterRestart(files)).length, 2);
 });
 
 Deno.test("source store: sets aside and reports a damaged file, and loads the others", async () => {
@@ -125,17 +128,17 @@ Deno.test("source store: sets aside and reports a damaged file, and loads the ot
     bytes[bytes.length - 40]! ^= 1;
     return bytes;
   });
-  const heard: string[] = [];
-  const options = { files, onFinding: ({ rule }: { rule: string }) => void heard.push(rule) };
+  const reported: string[] = [];
+  const options = { files, onFinding: ({ rule }: { rule: string }) => void reported.push(rule) };
   await using store = await FileSourceStore.open(FOLDER, options);
   const sources = await store.load();
   assertEquals(sources.length, 1);
-  assertEquals([store.findings().map(({ rule }) => rule), heard], [["store/damaged"], [
+  assertEquals([store.findings().map(({ rule }) => rule), reported], [["store/damaged"], [
     "store/damaged",
   ]]);
   assert(files.names(RECEIVED).includes(`${first}.damaged`));
   for (const name of ["edge-1", "edge-2"]) await store.save(stored(name, { "a/b": "3" }));
-  assertEquals((await found(files)).length, 2);
+  assertEquals((await loadAfterRestart(files)).length, 2);
 });
 
 Deno.test("source store: rejects a file whose name does not match its source", async () => {
@@ -168,7 +171,7 @@ Deno.test("source store: preserves a newer release's file, even when its source 
   const own = stored("edge", { "a/b": "2" });
   await store.save(own);
   assertEquals(await files.read(`${RECEIVED}/${name}.newer`), newer);
-  assertEquals(await found(files), [contentOf(own)]);
+  assertEquals(await loadAfterRestart(files), [contentOf(own)]);
 });
 
 Deno.test("source store: skips an unreadable file without setting it aside", async () => {
@@ -184,7 +187,7 @@ Deno.test("source store: skips an unreadable file without setting it aside", asy
   await using store = await open(next);
   assertEquals(await store.load(), []);
   assertEquals(store.findings().map(({ rule }) => rule), ["store/unreadable"]);
-  assertEquals((await found(next)).length, 1);
+  assertEquals((await loadAfterRestart(next)).length, 1);
 });
 
 Deno.test("source store: a full disk at any step leaves a complete set and allows a retry", async () => {
@@ -209,13 +212,13 @@ Deno.test("source store: a full disk at any step leaves a complete set and allow
           return true;
         });
         files.fault = () => {};
-        const [left] = await leftOf(files);
+        const [left] = await loadIgnoringFindings(files);
         assert([one, two].map((s) => JSON.stringify(contentOf(s))).includes(JSON.stringify(left)));
         // The file's content is unknown after the failure, so the previous set is rewritten too.
         await store.save(one);
-        assertEquals(await leftOf(files), [contentOf(one)]);
+        assertEquals(await loadIgnoringFindings(files), [contentOf(one)]);
         await store.save(two);
-        assertEquals(await leftOf(files), [contentOf(two)]);
+        assertEquals(await loadIgnoringFindings(files), [contentOf(two)]);
         assertEquals(files.names(RECEIVED).length, 1);
       }
     }
@@ -223,7 +226,7 @@ Deno.test("source store: a full disk at any step leaves a complete set and allow
 });
 
 /** Returns the sets that a restart would load, ignoring findings. */
-async function leftOf(files: SimulatedDisk): Promise<unknown[]> {
+async function loadIgnoringFindings(files: SimulatedDisk): Promise<unknown[]> {
   await using store = await open(files.afterKill());
   return (await store.load()).map(contentOf);
 }
@@ -237,7 +240,7 @@ Deno.test("source store: rejects new sources over the limit and still saves exis
   await store.save(stored("edge-3", { "a/b": "2" }));
   await store.remove("edge-4");
   await store.save(stored("one more", { "a/b": "1" }));
-  assertEquals((await found(files)).length, MAX_SOURCES);
+  assertEquals((await loadAfterRestart(files)).length, MAX_SOURCES);
   await using unaware = await open(files);
   await unaware.save(stored("yet another", { "a/b": "1" }));
   await using next = await open(files);
@@ -268,5 +271,5 @@ Deno.test("source store: reports a folder that cannot be listed and still saves 
   files.fault = () => {};
   const one = stored("edge", { "a/b": "1" });
   await store.save(one);
-  assertEquals(await found(files), [contentOf(one)]);
+  assertEquals(await loadAfterRestart(files), [contentOf(one)]);
 });

@@ -22,9 +22,9 @@ type Post = (message: ValidationRequest, transfer: Transferable[]) => void;
 const push = (count: number, name = "svc") =>
   mcpPush(Array.from({ length: count }, (_, i) => mcpResource(`shop/${name}-${i}`)));
 
-function firstName(judgement: ValidationResult): string | undefined {
-  assert(judgement.kind === "accepted");
-  return judgement.resources[0]?.resource.name;
+function firstName(result: ValidationResult): string | undefined {
+  assert(result.kind === "accepted");
+  return result.resources[0]?.resource.name;
 }
 
 Deno.test("validation worker: returns the same results as the main thread", async () => {
@@ -41,9 +41,9 @@ Deno.test("validation worker: returns the same results as the main thread", asyn
     assertEquals(await worker.validate(bytes, OPTIONS, signal), validatePush(bytes, OPTIONS));
     assertEquals(bytes, before, "the caller's buffer is unchanged");
   }
-  const judgement = await worker.validate(pushes[0]!, OPTIONS, signal);
-  assert(judgement.kind === "accepted");
-  const buffers = new Set(judgement.resources.map(({ resource }) => resource.bytes.buffer));
+  const result = await worker.validate(pushes[0]!, OPTIONS, signal);
+  assert(result.kind === "accepted");
+  const buffers = new Set(result.resources.map(({ resource }) => resource.bytes.buffer));
   assertEquals(buffers.size, 1);
 });
 
@@ -56,11 +56,16 @@ Deno.test("validation worker: small pushes do not wait behind large ones", async
     },
   });
   const order: (string | undefined)[] = [];
-  const ask = (count: number, name: string) =>
+  const submit = (count: number, name: string) =>
     worker.validate(push(count, name), OPTIONS, signal).then((j) => order.push(firstName(j)));
-  await ask(1, "alone");
+  await submit(1, "alone");
   assertEquals(workers, 0, "a small push starts no worker");
-  const all = [ask(2000, "first"), ask(2000, "second"), ask(100, "less"), ask(1, "small")];
+  const all = [
+    submit(2000, "first"),
+    submit(2000, "second"),
+    submit(100, "less"),
+    submit(1, "small"),
+  ];
   assertEquals(worker.waiting, 3, "the count includes the running push");
   await Promise.all(all);
   const names = ["alone", "small", "first", "less", "second"];
@@ -71,11 +76,11 @@ Deno.test("validation worker: small pushes do not wait behind large ones", async
 Deno.test("validation worker: one source's backlog does not block another source", async () => {
   await using worker = new ValidationWorker({ createWorker: start(REAL), small: 0 });
   const order: (string | undefined)[] = [];
-  const ask = (name: string, queue: string) =>
+  const submit = (name: string, queue: string) =>
     worker.validate(push(50, name), { ...OPTIONS, queue }, signal)
-      .then((judgement) => order.push(firstName(judgement)));
+      .then((result) => order.push(firstName(result)));
   const names = ["a0", "a1", "a2", "b0"];
-  await Promise.all(names.map((name) => ask(name, name.slice(0, 1))));
+  await Promise.all(names.map((name) => submit(name, name.slice(0, 1))));
   assertEquals(order, ["a0", "a1", "b0", "a2"].map((name) => `shop/${name}-0`));
 });
 
@@ -95,14 +100,14 @@ Deno.test("validation worker: the deadline excludes time spent in the queue", as
 });
 
 Deno.test("validation worker: aborted requests do not pile up in the worker", async () => {
-  const noted: number[] = [];
+  const postedSizes: number[] = [];
   await using worker = new ValidationWorker({
     small: 0,
     createWorker: () => {
       const started = start(REAL)();
       const post = started.postMessage.bind(started) as Post;
       started.postMessage = ((message: ValidationRequest, transfer: Transferable[]) => {
-        noted.push(message.bytes.length);
+        postedSizes.push(message.bytes.length);
         post(message, transfer);
       }) as Worker["postMessage"];
       return started;
@@ -110,14 +115,14 @@ Deno.test("validation worker: aborted requests do not pile up in the worker", as
   });
   const large = push(2000);
   for (let i = 0; i < 20; i++) {
-    const gone = new AbortController();
-    const asked = worker.validate(large, OPTIONS, gone.signal);
-    gone.abort(new Error("the stream ended"));
-    await assertRejects(() => asked, Error, "the stream ended");
+    const controller = new AbortController();
+    const pending = worker.validate(large, OPTIONS, controller.signal);
+    controller.abort(new Error("the stream ended"));
+    await assertRejects(() => pending, Error, "the stream ended");
   }
   assertEquals(worker.waiting, 1);
   assertEquals(firstName(await worker.validate(push(2, "last"), OPTIONS, signal)), "shop/last-0");
-  assertEquals(noted, [large.length, push(2, "last").length]);
+  assertEquals(postedSizes, [large.length, push(2, "last").length]);
 });
 
 Deno.test("validation worker: a crash is an internal error, and the worker is replaced", async () => {
@@ -164,11 +169,11 @@ Deno.test("validation worker: replaces a worker that hangs", async () => {
 
 Deno.test("validation worker: an abort rejects at once and does not block later pushes", async () => {
   await using worker = new ValidationWorker({ createWorker: start(REAL), small: 0 });
-  const gone = new AbortController();
-  const first = worker.validate(push(2000), OPTIONS, gone.signal);
-  const second = worker.validate(push(2, "second"), OPTIONS, gone.signal);
+  const controller = new AbortController();
+  const first = worker.validate(push(2000), OPTIONS, controller.signal);
+  const second = worker.validate(push(2, "second"), OPTIONS, controller.signal);
   const third = worker.validate(push(2, "third"), OPTIONS, signal);
-  gone.abort(new Error("the stream ended"));
+  controller.abort(new Error("the stream ended"));
   await assertRejects(() => first, Error, "the stream ended");
   await assertRejects(() => second, Error, "the stream ended");
   assertEquals(firstName(await third), "shop/third-0");
@@ -176,11 +181,11 @@ Deno.test("validation worker: an abort rejects at once and does not block later 
 
 Deno.test("validation worker: disposal rejects pending and later requests", async () => {
   const worker = new ValidationWorker({ createWorker: start(HANGING), small: 0 });
-  const asked = [
+  const pending = [
     worker.validate(push(2), OPTIONS, signal),
     worker.validate(push(2), OPTIONS, signal),
   ];
-  const ends = asked.map((one) =>
+  const ends = pending.map((one) =>
     assertRejects(() => one, DOMException, "the validator is closed")
   );
   await Promise.resolve();

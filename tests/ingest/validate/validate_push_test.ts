@@ -30,14 +30,14 @@ const MCP: ValidationOptions = { protocol: "mcp", namespaces: [] };
 const SOTW: ValidationOptions = { protocol: "sotw", namespaces: [] };
 const DELTA: ValidationOptions = { protocol: "delta", namespaces: [] };
 
-function accepted(judgement: ValidationResult): Extract<ValidationResult, { kind: "accepted" }> {
-  assert(judgement.kind === "accepted", JSON.stringify(judgement));
-  return judgement;
+function accepted(result: ValidationResult): Extract<ValidationResult, { kind: "accepted" }> {
+  assert(result.kind === "accepted", JSON.stringify(result));
+  return result;
 }
 
-function refused(judgement: ValidationResult): Extract<ValidationResult, { kind: "refused" }> {
-  assert(judgement.kind === "refused", judgement.kind);
-  return judgement;
+function refused(result: ValidationResult): Extract<ValidationResult, { kind: "refused" }> {
+  assert(result.kind === "refused", result.kind);
+  return result;
 }
 
 /** Returns the rules that an MCP push of these resources violates. */
@@ -59,13 +59,13 @@ Deno.test("push validation: preserves resources from Pinnace in all three protoc
     [composeDelta({ ...envelope, type: TYPE_URL }, layOut("delta")), DELTA, ["shop/gone"]],
   ] as const;
   for (const [message, options, removed] of pushes) {
-    const judgement = accepted(validatePush(flatten(message), options));
-    assertEquals(judgement.kindName, "ServiceEntry");
-    assertEquals(judgement.head.incremental, removed.length > 0);
-    assertEquals(judgement.removed, removed);
-    assertEquals(judgement.resources.map(({ resource }) => resource), resources);
+    const result = accepted(validatePush(flatten(message), options));
+    assertEquals(result.kindName, "ServiceEntry");
+    assertEquals(result.head.incremental, removed.length > 0);
+    assertEquals(result.removed, removed);
+    assertEquals(result.resources.map(({ resource }) => resource), resources);
     assertEquals(
-      judgement.resources.map(({ upstreamVersion: told }) => told),
+      result.resources.map(({ upstreamVersion: upstream }) => upstream),
       resources.map((r) => r.version),
     );
   }
@@ -200,11 +200,11 @@ Deno.test("push validation: restricts a source to its namespaces", () => {
 
 Deno.test("push validation: a Pinnace-only rule gives a warning", () => {
   const hosts = ["a.example.com", "A.example.com"];
-  const judgement = accepted(validatePush(mcpPush([mcpResource("a/b", { ...ENTRY, hosts })]), MCP));
-  assertEquals(judgement.findings.map((f) => [f.rule, f.severity, f.subject]), [
+  const result = accepted(validatePush(mcpPush([mcpResource("a/b", { ...ENTRY, hosts })]), MCP));
+  assertEquals(result.findings.map((f) => [f.rule, f.severity, f.subject]), [
     ["pinnace/repeated-host", "warning", "a/b"],
   ]);
-  assertEquals(judgement.resources.length, 1);
+  assertEquals(result.resources.length, 1);
 });
 
 Deno.test("push validation: the rejection names the first resources and counts the rest", () => {
@@ -260,9 +260,9 @@ Deno.test("push validation: findings stay short for names, keys and values of an
 
 Deno.test("push validation: ignores triggers, and rejects unknown kinds unless empty", () => {
   for (const collection of [TRIGGER_COLLECTION, ""]) {
-    const judgement = accepted(validatePush(mcpPush([mcpResource("///")], { collection }), MCP));
-    assertEquals([judgement.head.type, judgement.kindName], [collection, undefined]);
-    assertEquals(judgement.resources, []);
+    const result = accepted(validatePush(mcpPush([mcpResource("///")], { collection }), MCP));
+    assertEquals([result.head.type, result.kindName], [collection, undefined]);
+    assertEquals(result.resources, []);
   }
   const collection = "k8s/core/v1/nodes";
   assertEquals(accepted(validatePush(mcpPush([], { collection }), MCP)).kindName, undefined);
@@ -288,8 +288,8 @@ Deno.test("push validation: xDS resources must be valid MCP resources with match
     const { findings } = refused(validatePush(push, SOTW));
     assertEquals(findings.map((f) => [f.rule, f.subject]), [["receive/resource", "resources[0]"]]);
   }
-  const judgement = accepted(validatePush(deltaPush([mcpResource("a/b")], ["a/c"]), DELTA));
-  assertEquals(judgement.resources[0]!.upstreamVersion, "d-a/b");
+  const result = accepted(validatePush(deltaPush([mcpResource("a/b")], ["a/c"]), DELTA));
+  assertEquals(result.resources[0]!.upstreamVersion, "d-a/b");
   const renamed = deltaPush([mcpResource("a/b")]).slice();
   const at = renamed.findLastIndex((byte) => byte === "b".charCodeAt(0));
   renamed[at] = "c".charCodeAt(0);
@@ -297,7 +297,7 @@ Deno.test("push validation: xDS resources must be valid MCP resources with match
 });
 
 /** An unknown string field, number 15000, as a newer Istio release might add. */
-const LATER = Uint8Array.of(0xc2, 0xa9, 0x07, 1, 65);
+const UNKNOWN_FIELD = Uint8Array.of(0xc2, 0xa9, 0x07, 1, 65);
 
 Deno.test("push validation: accepts every kind and API version, with unknown fields", () => {
   for (const { collection, kind, versions, message } of KINDS) {
@@ -309,11 +309,11 @@ Deno.test("push validation: accepts every kind and API version, with unknown fie
         body: { typeUrl: `type.googleapis.com/${group}.${version}.${kind}`, value },
       }], { collection });
     const [sample] = objectsOf(kind, "samples");
-    const body = new Uint8Array([...specCodec(kind).encode(sample!.spec), ...LATER]);
+    const body = new Uint8Array([...specCodec(kind).encode(sample!.spec), ...UNKNOWN_FIELD]);
     for (const version of versions) {
-      const judgement = accepted(validatePush(push(body, version), MCP));
-      assertEquals(judgement.kindName, kind);
-      const { bytes } = judgement.resources[0]!.resource;
+      const result = accepted(validatePush(push(body, version), MCP));
+      assertEquals(result.kindName, kind);
+      const { bytes } = result.resources[0]!.resource;
       assertEquals(new Uint8Array(mcpResourceCodec.decode(bytes).body!.value), body);
     }
     const broken = refused(validatePush(push(Uint8Array.of(0x0a, 2, 65), versions[0]!), MCP));
@@ -366,12 +366,12 @@ Deno.test("push validation: returns a result for arbitrary bytes", () => {
   fc.assert(
     fc.property(fc.oneof(mangled, fc.uint8Array()), protocol, (bytes, protocol) => {
       const before = bytes.slice();
-      const judgement = validatePush(bytes, { protocol, namespaces: [] });
+      const result = validatePush(bytes, { protocol, namespaces: [] });
       assertEquals(bytes, before);
-      if (judgement.kind === "unreadable") assert(judgement.message.length > 0);
-      if (judgement.kind === "refused") assert(judgement.findings.length > 0);
-      if (judgement.kind === "accepted") {
-        for (const { resource } of judgement.resources) mcpResourceCodec.decode(resource.bytes);
+      if (result.kind === "unreadable") assert(result.message.length > 0);
+      if (result.kind === "refused") assert(result.findings.length > 0);
+      if (result.kind === "accepted") {
+        for (const { resource } of result.resources) mcpResourceCodec.decode(resource.bytes);
       }
     }),
     runs(2000),

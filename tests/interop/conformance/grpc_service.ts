@@ -206,14 +206,14 @@ function method(
   responseStream: boolean,
 ): grpc.MethodDefinition<Raw, Raw> {
   const toBuffer = (bytes: Raw) => Buffer.from(bytes);
-  const asItIs = (bytes: Raw) => bytes;
+  const identity = (bytes: Raw) => bytes;
   return {
     path: `${SERVICE}/${name}`,
     requestStream,
     responseStream,
     requestSerialize: toBuffer,
-    requestDeserialize: asItIs,
+    requestDeserialize: identity,
     responseSerialize: toBuffer,
-    responseDeserialize: asItIs,
+    responseDeserialize: identity,
   };
 }

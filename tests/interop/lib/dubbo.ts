@@ -21,7 +21,7 @@ export interface DubboTally extends JsonLine {
 export const METADATA_PORT = 20885;
 
 /** The startup timeout in milliseconds. A start takes 2 to 10 s unless Dubbo hangs. */
-const START = 45_000;
+const START_TIMEOUT = 45_000;
 
 /** Returns the registry URL for a Pinnace address. */
 export function registryOf(address: string): string {
@@ -70,14 +70,14 @@ export interface ConsumerSpec {
 
 /** Starts a consumer and waits until it is up, even if it has no provider. */
 export async function startConsumer(
-  { providedBy, registry, metadata = METADATA_PORT, ...surroundings }: ConsumerSpec,
+  { providedBy, registry, metadata = METADATA_PORT, ...launchOptions }: ConsumerSpec,
 ): Promise<DubboConsumer> {
   const asked = metadata === "endpoint" ? {} : { metadata: String(metadata) };
   const words: Record<string, string> = registry === undefined
     ? { providedBy, mesh: "true" }
     : { providedBy, registry, ...asked };
   return new DubboConsumer(
-    await Dubbo.start("Dubbo consumer", "interop.Consumer", words, surroundings),
+    await Dubbo.start("Dubbo consumer", "interop.Consumer", words, launchOptions),
   );
 }
 
@@ -85,7 +85,7 @@ export async function startConsumer(
  * Like {@link startConsumer}, but logs and retries once if startup hangs. Dubbo handles responses
  * and sends requests on two unsynchronized threads.
  */
-export async function startConsumerPatiently(spec: ConsumerSpec): Promise<DubboConsumer> {
+export async function startConsumerWithRetry(spec: ConsumerSpec): Promise<DubboConsumer> {
   try {
     return await startConsumer(spec);
   } catch (error) {
@@ -97,7 +97,7 @@ export async function startConsumerPatiently(spec: ConsumerSpec): Promise<DubboC
 }
 
 /** The environment of a process. */
-interface Surroundings {
+interface LaunchOptions {
   readonly env?: Readonly<Record<string, string>>;
   readonly hosts?: Readonly<Record<string, string>>;
 }
@@ -117,12 +117,12 @@ export class Dubbo implements AsyncDisposable {
     name: string,
     program: string,
     words: Readonly<Record<string, string>>,
-    surroundings: Surroundings = {},
+    launchOptions: LaunchOptions = {},
   ): Promise<Dubbo> {
-    const dubbo = Dubbo.launch(name, program, words, surroundings);
+    const dubbo = Dubbo.launch(name, program, words, launchOptions);
     try {
       await dubbo.process.expectObject("the process is up", ({ event }) => event === "up", {
-        deadline: START,
+        deadline: START_TIMEOUT,
       });
       return dubbo;
     } catch (error) {
@@ -136,7 +136,7 @@ export class Dubbo implements AsyncDisposable {
     name: string,
     program: string,
     words: Readonly<Record<string, string>>,
-    { env = {}, hosts = {} }: Surroundings = {},
+    { env = {}, hosts = {} }: LaunchOptions = {},
   ): Dubbo {
     const folder = Deno.makeTempDirSync({ prefix: "pinnace-dubbo-" });
     const known = Object.entries(hosts).map(([host, address]) => `${address} ${host}\n`).join("");

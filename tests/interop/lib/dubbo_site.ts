@@ -5,7 +5,7 @@
  */
 import type { Status } from "../../../lib/admin/status_schema.ts";
 import { Dubbo, METADATA_PORT, registryOf, startProvider } from "./dubbo.ts";
-import { OwnAddresses } from "./own_addresses.ts";
+import { LocalAddresses } from "./own_addresses.ts";
 import { Pinnace, type ServiceConfig } from "./pinnace.ts";
 
 /** The application name of both providers. */
@@ -20,14 +20,14 @@ export type EndpointConfig = string | Readonly<Record<string, unknown>>;
 /** Two providers, each of which responds with its own address. */
 export class DubboSite implements AsyncDisposable {
   readonly pinnace: Pinnace;
-  readonly #addresses: OwnAddresses;
+  readonly #addresses: LocalAddresses;
   readonly #providers: readonly Dubbo[];
   #service: readonly ServiceConfig[];
   #others: readonly ServiceConfig[] = [];
 
   private constructor(
     pinnace: Pinnace,
-    addresses: OwnAddresses,
+    addresses: LocalAddresses,
     providers: readonly Dubbo[],
     service: readonly ServiceConfig[],
   ) {
@@ -40,7 +40,7 @@ export class DubboSite implements AsyncDisposable {
   /** Starts Pinnace and the providers. */
   static async start(): Promise<DubboSite> {
     await using started = new AsyncDisposableStack();
-    const addresses = started.use(await OwnAddresses.take(2));
+    const addresses = started.use(await LocalAddresses.take(2));
     const service = [providerService(addresses.all)];
     const pinnace = started.use(await Pinnace.start(quick(service)));
     const providers = await Promise.all(addresses.all.map(async (host) => {

@@ -67,6 +67,9 @@ export async function startEdge(
 }
 
 /** Returns the JSON log lines of a process that have the given message. */
-export function said(process: Process, message: string): readonly Record<string, unknown>[] {
+export function logLinesWith(
+  process: Process,
+  message: string,
+): readonly Record<string, unknown>[] {
   return process.objects.filter((line) => line.message === message || line.msg === message);
 }

@@ -111,8 +111,8 @@ export class Envoy implements AsyncDisposable {
   async ready(): Promise<void> {
     await this.process.expect("Envoy is ready", async () => {
       const response = await fetch(`http://${this.admin}/ready`);
-      const said = (await response.text()).trim();
-      if (!response.ok) throw new Error(said);
+      const body = (await response.text()).trim();
+      if (!response.ok) throw new Error(body);
       return true;
     });
   }

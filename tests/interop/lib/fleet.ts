@@ -4,13 +4,13 @@
  * @module
  */
 import { freePort } from "./ports.ts";
-import { HttpUpstream, type Papers } from "./upstreams.ts";
+import { HttpUpstream, type KeyPair } from "./upstreams.ts";
 
 export interface FleetOptions {
   /** The upstreams listen on 127.0.`net`.1, 127.0.`net`.2 and so on. Defaults to 1. */
   readonly net?: number;
   /** If absent, the upstreams use plaintext. */
-  readonly tls?: Papers;
+  readonly tls?: KeyPair;
 }
 
 /** A group of upstreams that can be stopped and restarted individually. */
@@ -18,7 +18,7 @@ export class Fleet implements AsyncDisposable {
   /** The shared port. */
   readonly port = freePort();
   readonly #addresses: ReadonlyMap<string, string>;
-  readonly #tls: Papers | undefined;
+  readonly #tls: KeyPair | undefined;
   readonly #up = new Map<string, HttpUpstream>();
 
   /** Starts one upstream per name. */

@@ -43,7 +43,7 @@ export interface GrpcServer {
 }
 
 /** The minimum sample size for deciding which servers respond. */
-const ENOUGH = 10;
+const MIN_SAMPLE = 10;
 
 export class GrpcClient implements AsyncDisposable {
   readonly process: Process;
@@ -113,7 +113,7 @@ export class GrpcClient implements AsyncDisposable {
       last = await this.report();
       failures.push(...last.failures);
       const seen = Object.keys(last.answers).sort().join(" ");
-      if (seen === wanted && answered(last) >= ENOUGH) return true;
+      if (seen === wanted && answered(last) >= MIN_SAMPLE) return true;
       throw new Error(
         `responding servers: ${seen === "" ? "none" : seen}; ${last.failures[0] ?? ""}`,
       );

@@ -90,7 +90,7 @@ export async function toolVersion(tool: readonly string[]): Promise<string | und
  */
 export async function install(peer: InstalledPeer): Promise<void> {
   const copy = new URL(`${peer.binary}.d/`, BIN);
-  await removeIfThere(copy);
+  await removeIfExists(copy);
   await copyFolder(new URL(`../${peer.folder}/`, import.meta.url), copy);
   for (const [command, ...args] of peer.steps) await step(copy, command!, args);
   const words = peer.run.map((word) => quoted(word.replaceAll("@/", copy.pathname)));
@@ -109,8 +109,8 @@ async function step(cwd: URL, command: string, args: readonly string[]): Promise
   }).output();
   if (success) return;
   // Maven reports errors on standard output.
-  const said = new TextDecoder().decode(stderr) + new TextDecoder().decode(stdout);
-  throw new Error(`${command} ${args.join(" ")}: ${said.trim().slice(-2000)}`);
+  const output = new TextDecoder().decode(stderr) + new TextDecoder().decode(stdout);
+  throw new Error(`${command} ${args.join(" ")}: ${output.trim().slice(-2000)}`);
 }
 
 async function copyFolder(from: URL, to: URL): Promise<void> {
@@ -124,7 +124,7 @@ async function copyFolder(from: URL, to: URL): Promise<void> {
   }
 }
 
-async function removeIfThere(folder: URL): Promise<void> {
+async function removeIfExists(folder: URL): Promise<void> {
   try {
     await Deno.remove(folder, { recursive: true });
   } catch (error) {

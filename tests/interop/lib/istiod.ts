@@ -25,7 +25,7 @@ export interface IstioObject {
 }
 
 /** Counters that increase when a config source causes istiod to do work or push to proxies. */
-export interface Disturbance {
+export interface ActivityCounts {
   /** The number of objects added, changed or removed. */
   readonly updates: number;
   /** The number of pushes, which are counted even if no proxy is connected. */
@@ -135,7 +135,7 @@ export class Istiod implements AsyncDisposable {
   }
 
   /** Returns the update and push counts since startup. */
-  async disturbance(): Promise<Disturbance> {
+  async disturbance(): Promise<ActivityCounts> {
     const metrics = await Metrics.scrape(`${this.monitoring}/metrics`);
     return {
       updates: metrics.sum("pilot_inbound_updates"),

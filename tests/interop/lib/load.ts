@@ -32,7 +32,7 @@ export interface LoadOptions {
 }
 
 /** The maximum number of requests in flight, which is reached only if responses have stopped. */
-const UNDER_WAY = 1000;
+const MAX_IN_FLIGHT = 1000;
 
 /**
  * Sends requests at a fixed rate until stopped, alternating between new and pooled connections.
@@ -74,19 +74,19 @@ export class Load implements AsyncDisposable {
 
   async #send(): Promise<void> {
     const start = performance.now();
-    const underWay = new Set<Promise<void>>();
+    const inFlight = new Set<Promise<void>>();
     for (let sent = 0; !this.#stopped.signal.aborted; sent++) {
       const due = start + sent * 1000 / this.#rate - performance.now();
       if (due > 0) await pause(due);
-      if (underWay.size >= UNDER_WAY) {
-        this.#requester.failed(`not sent: ${UNDER_WAY} requests are in flight`);
+      if (inFlight.size >= MAX_IN_FLIGHT) {
+        this.#requester.failed(`not sent: ${MAX_IN_FLIGHT} requests are in flight`);
         continue;
       }
       const request = this.#requester.request(sent % 2 === 0);
-      underWay.add(request);
-      request.finally(() => underWay.delete(request));
+      inFlight.add(request);
+      request.finally(() => inFlight.delete(request));
     }
-    await Promise.all(underWay);
+    await Promise.all(inFlight);
   }
 }
 
@@ -94,7 +94,7 @@ export class Load implements AsyncDisposable {
  * Sends 200 requests and returns the sorted names of the upstreams that responded. Throws if any
  * fails.
  */
-export async function whoAnswers(target: Target): Promise<string> {
+export async function respondingUpstreams(target: Target): Promise<string> {
   const { answers, failures } = await sendMany(target, 200);
   assertEquals(Object.fromEntries(failures), {});
   return [...answers.keys()].sort().join(" ");
@@ -133,7 +133,7 @@ function reasonOf(error: unknown): string {
 class Requester implements Disposable {
   readonly #target: Target;
   readonly #deadline: number;
-  readonly #kept = Deno.createHttpClient({ allowHost: true });
+  readonly #pooled = Deno.createHttpClient({ allowHost: true });
   readonly #answers = new Map<string, number>();
   readonly #failures = new Map<string, number>();
   #slowest = 0;
@@ -156,7 +156,7 @@ class Requester implements Disposable {
     const start = performance.now();
     const client = ownConnection
       ? Deno.createHttpClient({ allowHost: true, poolMaxIdlePerHost: 0 })
-      : this.#kept;
+      : this.#pooled;
     try {
       const response = await fetch(this.#target.url, {
         client,
@@ -170,12 +170,12 @@ class Requester implements Disposable {
     } catch (error) {
       this.failed(reasonOf(error));
     } finally {
-      if (client !== this.#kept) client.close();
+      if (client !== this.#pooled) client.close();
       this.#slowest = Math.max(this.#slowest, performance.now() - start);
     }
   }
 
   [Symbol.dispose](): void {
-    this.#kept.close();
+    this.#pooled.close();
   }
 }

@@ -9,7 +9,7 @@
 const NETWORK = "198.19";
 
 /** Local addresses that are removed on disposal. */
-export class OwnAddresses implements AsyncDisposable {
+export class LocalAddresses implements AsyncDisposable {
   readonly all: readonly string[];
 
   private constructor(all: readonly string[]) {
@@ -17,9 +17,9 @@ export class OwnAddresses implements AsyncDisposable {
   }
 
   /** Adds `count` addresses, at most 254. */
-  static async take(count: number): Promise<OwnAddresses> {
+  static async take(count: number): Promise<LocalAddresses> {
     const all = Array.from({ length: count }, (_, i) => `${NETWORK}.${Deno.pid % 256}.${i + 1}`);
-    const taken = new OwnAddresses(all);
+    const taken = new LocalAddresses(all);
     try {
       for (const address of all) await ip("replace", address);
       return taken;

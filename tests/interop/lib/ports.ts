@@ -48,7 +48,7 @@ function take(port: number): boolean {
  * the proxy listener in front of it.
  * @throws {Error} if 100 attempts find none
  */
-export function freePortsWithRoom(count: number, offset: number): number[] {
+export function freePortsWithOffset(count: number, offset: number): number[] {
   const held: Deno.Listener[] = [];
   const listen = (port: number) => {
     const listener = Deno.listen({ hostname: "127.0.0.1", port });

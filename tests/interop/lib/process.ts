@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { HopelessError, until, type WaitOptions } from "./wait.ts";
+import { AbortWaitError, until, type WaitOptions } from "./wait.ts";
 
 export interface ProcessSpec {
   /** The name used in error messages. */
@@ -22,10 +22,10 @@ export interface ProcessSpec {
 export type JsonLine = Readonly<Record<string, unknown>>;
 
 /** The maximum number of output lines kept per process. */
-const KEPT_TEXT = 20_000;
+const MAX_LINES = 20_000;
 
 /** The environment variables that child processes inherit. */
-const HANDED_DOWN = ["PATH", "HOME", "DENO_DIR", "XDG_CACHE_HOME", "TMPDIR"];
+const INHERITED_ENV = ["PATH", "HOME", "DENO_DIR", "XDG_CACHE_HOME", "TMPDIR"];
 
 /** A running process. Disposing it sends SIGTERM, then SIGKILL after 10 s. */
 export class Process implements AsyncDisposable {
@@ -56,7 +56,7 @@ export class Process implements AsyncDisposable {
 
   /** Starts a process. Throws if the command does not exist. */
   static start(spec: ProcessSpec): Process {
-    const inherited = HANDED_DOWN.flatMap((key) => {
+    const inherited = INHERITED_ENV.flatMap((key) => {
       const value = Deno.env.get(key);
       return value === undefined ? [] : [[key, value] as const];
     });
@@ -180,7 +180,7 @@ export class Process implements AsyncDisposable {
       cause = error;
     }
     const { code } = this.#status!;
-    throw new HopelessError(`${this.name} exited with ${code} while waiting for: ${what}`, {
+    throw new AbortWaitError(`${this.name} exited with ${code} while waiting for: ${what}`, {
       cause,
     });
   }
@@ -197,7 +197,7 @@ export class Process implements AsyncDisposable {
 
   #line(line: string): void {
     this.#text.push(line);
-    if (this.#text.length > KEPT_TEXT) this.#text.splice(0, KEPT_TEXT / 2);
+    if (this.#text.length > MAX_LINES) this.#text.splice(0, MAX_LINES / 2);
     if (!line.startsWith("{")) return;
     try {
       this.#objects.push(JSON.parse(line));

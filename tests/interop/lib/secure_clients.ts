@@ -17,7 +17,7 @@ import { freePorts } from "./ports.ts";
 import { through } from "./served_envoy.ts";
 
 /** A client's trusted CA and credentials. Certificates and keys are PEM. */
-export interface Papers extends Partial<Pair> {
+export interface ClientCredentials extends Partial<Pair> {
   readonly ca: string;
   readonly jwt?: string;
 }
@@ -36,7 +36,7 @@ export interface Clients extends AsyncDisposable {
   /** Returns the service with this backend as its only endpoint. */
   service(backend: "a" | "b"): ServiceConfig;
   /** Starts a client of the control plane at `address`. */
-  dial(address: string, papers: Papers): Promise<SecureClient>;
+  dial(address: string, credentials: ClientCredentials): Promise<SecureClient>;
 }
 
 /** The client implementations, with the peer binaries that each needs. */
@@ -54,15 +54,15 @@ async function grpcClients(): Promise<Clients> {
   };
 }
 
-async function dialGrpc(server: string, papers: Papers): Promise<SecureClient> {
+async function dialGrpc(server: string, credentials: ClientCredentials): Promise<SecureClient> {
   const held = new AsyncDisposableStack();
-  const folder = await held.use(await TempFolder.create()).writeTls(papers);
-  const own = papers.cert && { cert: folder.at("tls.crt"), key: folder.at("tls.key") };
+  const folder = await held.use(await TempFolder.create()).writeTls(credentials);
+  const own = credentials.cert && { cert: folder.at("tls.crt"), key: folder.at("tls.key") };
   const client = held.use(
     await GrpcClient.start("grpc-go", {
       server,
       tls: { ca: folder.at("ca.crt"), ...own },
-      ...(papers.jwt && { jwtFile: await folder.write("jwt", papers.jwt) }),
+      ...(credentials.jwt && { jwtFile: await folder.write("jwt", credentials.jwt) }),
       env: { GRPC_EXPERIMENTAL_XDS_BOOTSTRAP_CALL_CREDS: "true" },
     }),
   );
@@ -92,18 +92,22 @@ function envoyClients(): Promise<Clients> {
       ports: [`${port}:${fleet.port}/HTTP`],
       endpoints: [fleet.address(backend)],
     }),
-    dial: (address, papers) => dialEnvoy(address, papers, port),
+    dial: (address, credentials) => dialEnvoy(address, credentials, port),
     [Symbol.asyncDispose]: () => fleet[Symbol.asyncDispose](),
   });
 }
 
-async function dialEnvoy(ads: string, papers: Papers, port: number): Promise<SecureClient> {
+async function dialEnvoy(
+  ads: string,
+  credentials: ClientCredentials,
+  port: number,
+): Promise<SecureClient> {
   const envoy = await Envoy.run(
     bootstrapFor({
       ads,
       delta: false,
-      tls: contextOf(papers),
-      ...(papers.jwt && { token: papers.jwt }),
+      tls: contextOf(credentials),
+      ...(credentials.jwt && { token: credentials.jwt }),
     }),
   );
   const target = through(port, "echo");
@@ -135,7 +139,7 @@ async function dialEnvoy(ads: string, papers: Papers, port: number): Promise<Sec
   };
 }
 
-function contextOf({ ca, cert, key }: Papers) {
+function contextOf({ ca, cert, key }: ClientCredentials) {
   const own = { certificate_chain: { inline_string: cert }, private_key: { inline_string: key } };
   return {
     alpn_protocols: ["h2"],

@@ -41,9 +41,9 @@ export class ServedEnvoy implements AsyncDisposable {
         await Envoy.start({ ads, delta: mode === "delta", ...options }),
       );
     } catch (error) {
-      const said = pinnace.process.describe();
+      const output = pinnace.process.describe();
       await pinnace[Symbol.asyncDispose]();
-      throw new Error(`${error instanceof Error ? error.message : error}\n${said}`, {
+      throw new Error(`${error instanceof Error ? error.message : error}\n${output}`, {
         cause: error,
       });
     }

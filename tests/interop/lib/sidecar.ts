@@ -32,13 +32,13 @@ const NODE: Partially<Node> = {
 };
 
 /** The response timeout in milliseconds. */
-const PATIENCE = 10_000;
+const RESPONSE_TIMEOUT = 10_000;
 
 /**
  * Returns the resources of a type that istiod sends to a sidecar, limited to `resourceNames` if
  * given.
  */
-export async function askAsSidecar(
+export async function fetchAsSidecar(
   address: string,
   typeUrl: string,
   resourceNames: readonly string[] = [],
@@ -46,7 +46,7 @@ export async function askAsSidecar(
   const client = new grpc.Client(address, grpc.credentials.createInsecure());
   const toBuffer = (bytes: Uint8Array) => Buffer.from(bytes);
   const toBytes = (buffer: Buffer) => new Uint8Array(buffer);
-  const options = { deadline: Date.now() + PATIENCE };
+  const options = { deadline: Date.now() + RESPONSE_TIMEOUT };
   const stream = client.makeBidiStreamRequest(METHOD, toBuffer, toBytes, options);
   try {
     return await new Promise((resolve, reject) => {

@@ -15,7 +15,7 @@ export interface UpstreamOptions {
 }
 
 /** A certificate and its key, in PEM. */
-export interface Papers {
+export interface KeyPair {
   readonly cert: string;
   readonly key: string;
 }
@@ -45,7 +45,7 @@ export class HttpUpstream implements AsyncDisposable {
   #held = 0;
   #requests = 0;
 
-  constructor(options: UpstreamOptions, tls: Papers | undefined = undefined) {
+  constructor(options: UpstreamOptions, tls: KeyPair | undefined = undefined) {
     this.name = options.name;
     this.#server = Deno.serve({
       hostname: options.hostname ?? "127.0.0.1",
@@ -129,7 +129,7 @@ export class StreamUpstream implements AsyncDisposable {
   readonly #open = new Set<Deno.Conn>();
   readonly #ended: Promise<void>;
 
-  constructor(options: UpstreamOptions, tls: Papers | undefined = undefined) {
+  constructor(options: UpstreamOptions, tls: KeyPair | undefined = undefined) {
     this.name = options.name;
     const where = { hostname: options.hostname ?? "127.0.0.1", port: options.port ?? 0 };
     this.#listener = tls === undefined ? Deno.listen(where) : Deno.listenTls({ ...where, ...tls });

@@ -31,7 +31,7 @@ export async function viewedEnvoy(world: World): Promise<Envoy> {
 }
 
 /** A request to an Envoy listener. */
-export interface Asked {
+export interface ProxyRequest {
   readonly port: number;
   readonly host: string;
   /** Defaults to `/`. */
@@ -42,7 +42,7 @@ export interface Asked {
 }
 
 /** An HTTP response. */
-export interface Answer {
+export interface ProxyResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly body: string;
@@ -52,10 +52,10 @@ export interface Answer {
 
 /** Sends one request on a new connection. Rejects if the connection fails. */
 export function ask(
-  { port, host, path = "/", method = "GET", headers = {} }: Asked,
-): Promise<Answer> {
+  { port, host, path = "/", method = "GET", headers = {} }: ProxyRequest,
+): Promise<ProxyResponse> {
   const began = performance.now();
-  const { promise, resolve, reject } = Promise.withResolvers<Answer>();
+  const { promise, resolve, reject } = Promise.withResolvers<ProxyResponse>();
   const options = {
     host: "127.0.0.1",
     port,

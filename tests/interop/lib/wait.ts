@@ -20,14 +20,14 @@ export class WaitError extends Error {
 }
 
 /** Thrown by an attempt to end the wait immediately, because the condition can never be met. */
-export class HopelessError extends Error {
+export class AbortWaitError extends Error {
   override readonly name = "HopelessError";
 }
 
 /**
  * Calls `attempt` until it returns something other than undefined or false without throwing, and
  * returns that value. Rejects with a {@link WaitError} at the deadline, with the last error as its
- * cause. A {@link HopelessError} is rethrown immediately.
+ * cause. A {@link AbortWaitError} is rethrown immediately.
  */
 export async function until<T>(
   what: string,
@@ -42,7 +42,7 @@ export async function until<T>(
       const value = await attempt();
       if (value !== undefined && value !== false) return value;
     } catch (error) {
-      if (error instanceof HopelessError) throw error;
+      if (error instanceof AbortWaitError) throw error;
       cause = error;
     }
     if (performance.now() >= end) {

@@ -65,6 +65,6 @@ async function python(cwd: string, words: readonly string[]): Promise<void> {
     stderr: "piped",
   }).output();
   if (success) return;
-  const said = new TextDecoder().decode(stderr).trim().slice(-2000);
-  throw new Error(`python3 -m ${words.join(" ")}: ${said}`);
+  const output = new TextDecoder().decode(stderr).trim().slice(-2000);
+  throw new Error(`python3 -m ${words.join(" ")}: ${output}`);
 }

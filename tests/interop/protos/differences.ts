@@ -31,13 +31,13 @@ function compare<T>(
   scope: string,
   ours: ReadonlyMap<string, T>,
   theirs: ReadonlyMap<string, T>,
-  tell: (ours: T, theirs: T) => string[],
+  diff: (ours: T, theirs: T) => string[],
 ): string[] {
   const out: string[] = [];
   for (const [name, mine] of ours) {
     const other = theirs.get(name);
     if (other === undefined) out.push(`${scope}: only we have ${name}`);
-    else out.push(...tell(mine, other).map((what) => `${scope}.${name}: ${what}`));
+    else out.push(...diff(mine, other).map((what) => `${scope}.${name}: ${what}`));
   }
   for (const name of theirs.keys()) {
     if (!ours.has(name)) out.push(`${scope}: only they have ${name}`);

@@ -17,7 +17,7 @@ const MAX_DEPTH = 4;
 export class IstioValues {
   #chance: Chance;
   /** One in this many parts is corrupted; 0 disables corruption. */
-  #spoil = 0;
+  #corruptEvery = 0;
 
   constructor(private readonly seed: number) {
     this.#chance = new Chance(seed);
@@ -29,15 +29,15 @@ export class IstioValues {
    */
   value(type: protobuf.Type, number: number): unknown {
     this.#start(type, number);
-    this.#spoil = [0, 40, 20, 5][number % 4]!;
-    if (this.#spoils()) return this.#chance.of(pools.ANYTHING);
+    this.#corruptEvery = [0, 40, 20, 5][number % 4]!;
+    if (this.#shouldCorrupt()) return this.#chance.of(pools.ANYTHING);
     return this.#message(type, 0);
   }
 
   /** Returns an uncorrupted value of a type. */
   rightValue(type: protobuf.Type, number: number): unknown {
     this.#start(type, number);
-    this.#spoil = 0;
+    this.#corruptEvery = 0;
     return this.#message(type, 0);
   }
 
@@ -45,7 +45,7 @@ export class IstioValues {
   addUnknown(type: protobuf.Type, value: unknown): JsonPath[] {
     const found: JsonPath[] = [];
     const visit = (type: protobuf.Type, value: unknown, path: JsonPath) => {
-      if (!isMapping(value) || isGoogles(type)) return;
+      if (!isMapping(value) || isWellKnown(type)) return;
       for (const [key, part] of Object.entries(value)) {
         const field = type.fieldsArray.find((one) => one.name === key || one.protoName === key)!;
         const inner = field.resolvedType;
@@ -72,8 +72,8 @@ export class IstioValues {
     this.#chance = new Chance(own);
   }
 
-  #spoils(): boolean {
-    return this.#spoil > 0 && this.#chance.once(this.#spoil);
+  #shouldCorrupt(): boolean {
+    return this.#corruptEvery > 0 && this.#chance.once(this.#corruptEvery);
   }
 
   /**
@@ -81,7 +81,7 @@ export class IstioValues {
    * changed.
    */
   #of<T>({ right, wrong }: pools.Pool<T>): T | string {
-    if (!this.#spoils()) return this.#chance.of(right);
+    if (!this.#shouldCorrupt()) return this.#chance.of(right);
     const text = this.#chance.of(right);
     return typeof text === "string" && this.#chance.once(2)
       ? this.#mutated(text)
@@ -97,7 +97,7 @@ export class IstioValues {
 
   #message(type: protobuf.Type, depth: number): unknown {
     const wellKnown = this.#wellKnown(type.fullName.slice(".google.protobuf.".length), depth);
-    if (isGoogles(type) && wellKnown !== undefined) return wellKnown;
+    if (isWellKnown(type) && wellKnown !== undefined) return wellKnown;
     const fields = type.fieldsArray.filter((field) =>
       !this.#chance.once(3) && (depth < MAX_DEPTH || field.resolvedType === null)
     );
@@ -105,7 +105,7 @@ export class IstioValues {
     const entries = this.#shuffled(fields).flatMap((field): [string, unknown][] => {
       field.resolve();
       const oneof = field.partOf;
-      if (oneof !== null && taken.has(oneof) && !this.#spoils()) return [];
+      if (oneof !== null && taken.has(oneof) && !this.#shouldCorrupt()) return [];
       if (oneof !== null) taken.add(oneof);
       return this.#spellings(field).map((name) => [name, this.#fieldOrNull(field, depth)]);
     });
@@ -115,7 +115,7 @@ export class IstioValues {
   /** Returns one of the two spellings of a field name, or both when corrupting. */
   #spellings({ name, protoName }: protobuf.Field): string[] {
     if (name === protoName) return [name];
-    if (this.#spoils()) return this.#shuffled([name, protoName]);
+    if (this.#shouldCorrupt()) return this.#shuffled([name, protoName]);
     return [this.#chance.once(3) ? protoName : name];
   }
 
@@ -126,7 +126,7 @@ export class IstioValues {
 
   #fieldOrNull(field: protobuf.Field, depth: number): unknown {
     if (this.#chance.once(12)) return null;
-    if (this.#spoils()) return this.#chance.of(pools.ANYTHING);
+    if (this.#shouldCorrupt()) return this.#chance.of(pools.ANYTHING);
     const keyType = field instanceof protobuf.MapField ? field.keyType : undefined;
     if (keyType !== undefined) return this.#map(field, keyType, depth);
     return field.repeated
@@ -142,13 +142,13 @@ export class IstioValues {
 
   #numberKey(): string {
     const { right, wrong } = pools.NUMBER_KEYS;
-    return this.#chance.of(this.#spoils() ? wrong : right);
+    return this.#chance.of(this.#shouldCorrupt() ? wrong : right);
   }
 
   /** Returns a list item or a map value. */
   #part(field: protobuf.Field, depth: number): unknown {
     if (this.#chance.once(20)) return null;
-    return this.#spoils() ? this.#chance.of(pools.ANYTHING) : this.#item(field, depth);
+    return this.#shouldCorrupt() ? this.#chance.of(pools.ANYTHING) : this.#item(field, depth);
   }
 
   #item({ resolvedType, type }: protobuf.Field, depth: number): unknown {
@@ -219,7 +219,7 @@ export class IstioValues {
   }
 }
 
-function isGoogles({ fullName }: protobuf.Type): boolean {
+function isWellKnown({ fullName }: protobuf.Type): boolean {
   return fullName.startsWith(".google.protobuf.");
 }
 

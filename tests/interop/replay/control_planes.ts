@@ -53,7 +53,7 @@ export interface ServerOptions {
 }
 
 /** A go-control-plane server with one snapshot cache for all clients. */
-export class RivalServer implements AsyncDisposable {
+export class ReferenceServer implements AsyncDisposable {
   readonly process: Process;
   readonly address: string;
   #worlds = 0;
@@ -70,12 +70,12 @@ export class RivalServer implements AsyncDisposable {
   static async start(
     world: World,
     { asksForAll, wildcard = asksForAll }: ServerOptions,
-  ): Promise<RivalServer> {
+  ): Promise<ReferenceServer> {
     const { process, address } = await listening("serve", [
       `-ads=${asksForAll}`,
       `-wildcard=${wildcard}`,
     ]);
-    const server = new RivalServer(process, address);
+    const server = new ReferenceServer(process, address);
     await server.serve(world);
     return server;
   }

@@ -47,8 +47,8 @@ export interface Comparison {
 export function differences({ transcript, mode, ours, theirs }: Comparison): Difference[] {
   const place = (phase: string) => ({ transcript, mode, phase });
   const found: Difference[] = [];
-  const shownOurs = new Shower();
-  const shownTheirs = new Shower();
+  const shownOurs = new ResponseFormatter();
+  const shownTheirs = new ResponseFormatter();
   for (const [index, our] of ours.entries()) {
     const their = theirs[index]!;
     const types = [...our.responses, ...their.responses].map(({ type }) => type);
@@ -92,7 +92,7 @@ function firstOf({ responses }: Phase): string[] {
  * Formats a server's responses for comparison. Versions and encodings differ between servers, so
  * the contents of each resource are numbered in order of first appearance.
  */
-class Shower {
+class ResponseFormatter {
   readonly #contents = new Map<string, string[]>();
 
   all({ responses }: Phase, type: string): string[] {

@@ -9,7 +9,7 @@ import { RawClient, type WireResponse } from "./control_planes.ts";
 import type { Ask, Transcript } from "./transcript.ts";
 
 /** The control plane under test. */
-export interface Stage {
+export interface ReplayTarget {
   /** `host:port`. */
   readonly address: string;
   /** Switches to serving the named world. */
@@ -26,12 +26,12 @@ export interface Phase {
 }
 
 /** Milliseconds to wait for a recorded response before continuing without it. */
-const PATIENCE = 3000;
+const RESPONSE_TIMEOUT = 3000;
 /** Milliseconds of silence after which no more responses are expected. */
 const QUIET = 700;
 
 /** Replays a transcript. Its first stream sees the world that is currently served. */
-export async function play(transcript: Transcript, stage: Stage): Promise<readonly Phase[]> {
+export async function play(transcript: Transcript, stage: ReplayTarget): Promise<readonly Phase[]> {
   await using client = new RawClient(stage.address);
   return await new Player(transcript, stage, client).play();
 }
@@ -49,7 +49,7 @@ class Subscription {
 
 class Player {
   readonly #transcript: Transcript;
-  readonly #stage: Stage;
+  readonly #stage: ReplayTarget;
   readonly #client: RawClient;
   readonly #phases: Phase[] = [];
   /** Kept across streams, as a client keeps its state when it reconnects. */
@@ -61,7 +61,7 @@ class Player {
   #recorded = 0;
   #phase: { label: string; responses: WireResponse[] } | undefined;
 
-  constructor(transcript: Transcript, stage: Stage, client: RawClient) {
+  constructor(transcript: Transcript, stage: ReplayTarget, client: RawClient) {
     this.#transcript = transcript;
     this.#stage = stage;
     this.#client = client;
@@ -181,7 +181,7 @@ class Player {
   }
 
   async #until(condition: () => boolean): Promise<void> {
-    const end = performance.now() + PATIENCE;
+    const end = performance.now() + RESPONSE_TIMEOUT;
     while (!(this.#take(), condition()) && performance.now() < end) await pause(5);
   }
 

@@ -11,7 +11,7 @@ import type { Process } from "../lib/process.ts";
 import { until } from "../lib/wait.ts";
 import { CLIENTS, type RecordedClient } from "./clients.ts";
 import { Relay } from "./control_planes.ts";
-import { distil, type Transcript } from "./transcript.ts";
+import { toTranscripts, type Transcript } from "./transcript.ts";
 import { TAKEN, WORLDS } from "./worlds.ts";
 
 /** The directory of the transcripts. */
@@ -41,7 +41,7 @@ async function record(client: RecordedClient): Promise<readonly Transcript[]> {
   await quiet(relay.process);
   await cut(relay);
   await change(first);
-  return distil(client.name, relay.process.objects);
+  return toTranscripts(client.name, relay.process.objects);
 }
 
 /** Waits until the relay sees no more traffic. */
@@ -66,14 +66,14 @@ async function cut(relay: Relay): Promise<void> {
 }
 
 if (import.meta.main) {
-  const say = (line: string) => Deno.stderr.writeSync(new TextEncoder().encode(`${line}\n`));
+  const print = (line: string) => Deno.stderr.writeSync(new TextEncoder().encode(`${line}\n`));
   await Deno.mkdir(RECORDED, { recursive: true });
   for (const client of CLIENTS) {
     if (Deno.args.length > 0 && !Deno.args.includes(client.file)) continue;
     for (const transcript of await record(client)) {
       const file = new URL(`${client.file}-${transcript.mode}.json`, RECORDED);
       await Deno.writeTextFile(file, `${JSON.stringify(transcript, undefined, 1)}\n`);
-      say(`${file.pathname}: ${transcript.steps.length} steps`);
+      print(`${file.pathname}: ${transcript.steps.length} steps`);
     }
   }
 }

@@ -69,9 +69,9 @@ interface Request {
 }
 
 /** Converts a relay's report to transcripts, one per mode that the client used. */
-export function distil(client: string, lines: readonly JsonLine[]): readonly Transcript[] {
+export function toTranscripts(client: string, lines: readonly JsonLine[]): readonly Transcript[] {
   const modes = [...new Set(lines.flatMap((l) => l.event === "opened" ? String(l.mode) : []))];
-  return modes.map((mode) => new Distiller(client, mode as Transcript["mode"]).of(lines));
+  return modes.map((mode) => new TranscriptBuilder(client, mode as Transcript["mode"]).of(lines));
 }
 
 /** Sorts the names, because maps in other languages are unordered. */
@@ -79,7 +79,7 @@ function sorted(names: readonly string[] | undefined): { names: readonly string[
   return names === undefined || names.length === 0 ? undefined : { names: [...names].sort() };
 }
 
-class Distiller {
+class TranscriptBuilder {
   readonly #client: string;
   readonly #mode: Transcript["mode"];
   readonly #steps: Step[] = [];

@@ -56,7 +56,7 @@ const ledger: ServiceConfig = {
 
 const taken: ServiceConfig = { ...ledger, name: "taken", ports: [`${TAKEN}:8080/HTTP`] };
 
-const patient = echo("127.0.5.4", { minHealthy: 0.5 });
+const echoWithMinHealthy = echo("127.0.5.4", { minHealthy: 0.5 });
 
 /** The services of each world, in recording order. */
 export const WORLDS: Readonly<Record<string, readonly ServiceConfig[]>> = {
@@ -66,16 +66,16 @@ export const WORLDS: Readonly<Record<string, readonly ServiceConfig[]>> = {
   split: [orders({ split: { v1: 80, v2: 20 } }), echo("127.0.5.4"), database, ledger],
   "cluster changed": [
     orders({ split: { v1: 80, v2: 20 } }),
-    patient,
+    echoWithMinHealthy,
     database,
     ledger,
   ],
-  "split ended": [orders(), patient, database, ledger],
-  "service removed": [orders(), patient, ledger],
-  "refused by an Envoy": [orders(), patient, ledger, taken],
-  "no longer refused": [orders(), patient, ledger],
+  "split ended": [orders(), echoWithMinHealthy, database, ledger],
+  "service removed": [orders(), echoWithMinHealthy, ledger],
+  "refused by an Envoy": [orders(), echoWithMinHealthy, ledger, taken],
+  "no longer refused": [orders(), echoWithMinHealthy, ledger],
   "service of gRPC removed": [orders(), ledger],
-  "service of gRPC back": [orders(), patient, ledger],
+  "service of gRPC back": [orders(), echoWithMinHealthy, ledger],
 };
 
 /** The target that gRPC clients call. */

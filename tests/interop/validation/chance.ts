@@ -47,7 +47,7 @@ export class Chance {
 /**
  * Yields `count` objects. Most fields are valid, so that an object usually has at most one error.
  */
-export function* byChance(seed: number, count: number): Iterable<Subject> {
+export function* randomSubjects(seed: number, count: number): Iterable<Subject> {
   for (let number = 0; number < count; number++) {
     // Each object has its own seed, so that it can be reproduced on its own.
     const own = (seed + Math.imul(number, 0x9e3779b1)) >>> 0;
@@ -91,8 +91,8 @@ function serviceEntry(chance: Chance): Partially<ServiceEntry> {
 }
 
 function host(chance: Chance, resolution: ServiceEntry["resolution"]): string {
-  const sound = resolution === "DYNAMIC_DNS" ? "*.example.com" : "api.example.com";
-  return mutated(chance, usually(chance, sound, pools.HOSTS));
+  const valid = resolution === "DYNAMIC_DNS" ? "*.example.com" : "api.example.com";
+  return mutated(chance, usually(chance, valid, pools.HOSTS));
 }
 
 function more(chance: Chance, resolution: ServiceEntry["resolution"]): string[] {

@@ -20,7 +20,7 @@ export const KIND_NAMES: readonly KindName[] = KINDS.map(({ kind }) => kind).fil
 export const KEPT = { seed: 1, count: 1000 } as const;
 
 /** A validator's verdict: rejected, accepted with a warning, or accepted. */
-export type Said = "error" | "warning" | "fine";
+export type VerdictLevel = "error" | "warning" | "fine";
 
 /** Returns all findings of the `istio/*` rules, without a limit. */
 export function findIn({ kind, metadata, spec }: KindObject): Finding[] {
@@ -30,26 +30,26 @@ export function findIn({ kind, metadata, spec }: KindObject): Finding[] {
 }
 
 /** Returns the verdict that the findings amount to. */
-export function saidByUs(findings: readonly Finding[]): Said {
+export function levelOfFindings(findings: readonly Finding[]): VerdictLevel {
   if (findings.some(({ severity }) => severity === "error")) return "error";
   return findings.length > 0 ? "warning" : "fine";
 }
 
 /** Returns the verdict that Istio's errors and warnings amount to. */
-export function saidByIstio({ errors, warnings }: Verdict): Said {
+export function levelOfIstio({ errors, warnings }: Verdict): VerdictLevel {
   if (errors.length > 0) return "error";
   return warnings.length > 0 ? "warning" : "fine";
 }
 
 /** Rules that apply to a kind only when it is embedded in another kind. */
-const OF_OTHERS: { readonly [K in KindName]?: readonly string[] } = {
+const EMBEDDED_ONLY: { readonly [K in KindName]?: readonly string[] } = {
   WorkloadEntry: ["istio/endpoint-port-undefined", "istio/endpoint-unix-service-port"],
 };
 
 /** Returns the IDs of the rules that mirror Istio's validation of the kind. */
 export function istioRulesOf(kind: KindName): string[] {
   return [...new Set(rulesOf(kind).map(({ id }) => id))]
-    .filter((id) => id.startsWith("istio/") && !OF_OTHERS[kind]?.includes(id)).sort();
+    .filter((id) => id.startsWith("istio/") && !EMBEDDED_ONLY[kind]?.includes(id)).sort();
 }
 
 /** Returns the input for Istio's validation program. */
@@ -58,13 +58,13 @@ export function questionOf({ kind, metadata, spec }: KindObject): unknown {
 }
 
 /** Returns the fixed sample objects, valid ones first. */
-export function byHand(kind: KindName): KindObject[] {
+export function sampleObjects(kind: KindName): KindObject[] {
   return [...objectsOf(kind, "samples"), ...objectsOf(kind, "corners")];
 }
 
 /** Yields mutations of the sample objects. */
 export function* mutations(kind: KindName, seed: number, count: number): Iterable<KindObject> {
-  const all = byHand(kind);
+  const all = sampleObjects(kind);
   if (all.length === 0) return;
   const { typeName } = specCodec(kind);
   const mutator = new Mutator();
@@ -95,12 +95,16 @@ export function keptFile(kind: KindName): URL {
 }
 
 /** Encodes verdicts as one letter each. */
-export function writeVerdicts(verdicts: readonly Said[]): string {
-  return verdicts.map((said) => LETTERS[said]).join("").replace(/.{1,98}/g, "$&\n");
+export function writeVerdicts(verdicts: readonly VerdictLevel[]): string {
+  return verdicts.map((level) => LETTERS[level]).join("").replace(/.{1,98}/g, "$&\n");
 }
 
 /** Formats the object and both verdicts for a failure message. */
-export function describeKind(object: KindObject, istio: Verdict | Said, ours: readonly Finding[]) {
+export function describeKind(
+  object: KindObject,
+  istio: Verdict | VerdictLevel,
+  ours: readonly Finding[],
+) {
   const { kind, metadata, title } = object;
   const shown = (_key: string, value: unknown) => typeof value === "bigint" ? `${value}` : value;
   return [

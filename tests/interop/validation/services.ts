@@ -14,7 +14,7 @@ import { mcpResourceCodec } from "../../../lib/wire/messages.ts";
 import { Chance } from "./chance.ts";
 
 /** An object generated from a service, in both encoded and rendered form. */
-export interface Made {
+export interface GeneratedObject {
   readonly title: string;
   readonly kind: GeneratedKind;
   readonly question: unknown;
@@ -39,10 +39,10 @@ const LOCALITIES = ["eu/fra/a", "eu/fra/b", "eu/ams", "eu", "us/nyc", undefined]
 const FAILOVERS = [["eu/fra", "eu"], ["us/nyc", "eu/fra/a", "eu"], ["ap"], ["eu"]];
 
 /** Yields the objects generated from `count` services, skipping services that are rejected. */
-export function* objectsByChance(seed: number, count: number): Iterable<Made> {
+export function* randomServiceObjects(seed: number, count: number): Iterable<GeneratedObject> {
   for (let number = 0; number < count; number++) {
     const chance = new Chance((seed + Math.imul(number, 0x9e3779b1)) >>> 0);
-    const written = serviceByChance(chance);
+    const written = randomService(chance);
     const checked = check(serviceSchema, written);
     assert(checked.ok, JSON.stringify([written, checked]));
     const { service, problems } = normaliseService(checked.value, DEFAULTS);
@@ -63,7 +63,7 @@ export function* objectsByChance(seed: number, count: number): Iterable<Made> {
 }
 
 /** Returns a service with mostly valid fields, so that most services are accepted. */
-function serviceByChance(chance: Chance): unknown {
+function randomService(chance: Chance): unknown {
   const hosts = chance.of(HOSTS);
   const ports = chance.once(4) && hosts.length === 1
     ? [chance.of(STREAM_PORTS), ...chance.list(2, () => chance.of(PORTS))]

@@ -34,7 +34,7 @@ const PORT = { number: 80, name: "http", protocol: "HTTP" };
 const TCP = { number: 5432, name: "tcp", protocol: "TCP" };
 
 /** One valid ServiceEntry per resolution. */
-const SOUND: readonly Partially<ServiceEntry>[] = [
+const VALID: readonly Partially<ServiceEntry>[] = [
   { hosts: ["*.example.com"], ports: [PORT], resolution: "NONE" },
   {
     hosts: ["api.example.com"],
@@ -54,76 +54,76 @@ const SOUND: readonly Partially<ServiceEntry>[] = [
 
 /** Yields one object per pool value and resolution. */
 export function* singleChanges(): Iterable<Subject> {
-  for (const sound of SOUND) {
-    const title = String(sound.resolution);
-    for (const host of HOSTS) yield entry(`${title}, host`, { ...sound, hosts: [host] });
+  for (const valid of VALID) {
+    const title = String(valid.resolution);
+    for (const host of HOSTS) yield entry(`${title}, host`, { ...valid, hosts: [host] });
     for (const address of ADDRESSES) {
-      yield entry(`${title}, address`, { ...sound, addresses: [address] });
-      yield entry(`${title}, endpoint`, { ...sound, endpoints: [{ address }] });
+      yield entry(`${title}, address`, { ...valid, addresses: [address] });
+      yield entry(`${title}, endpoint`, { ...valid, endpoints: [{ address }] });
       yield entry(`${title}, endpoint of a network`, {
-        ...sound,
+        ...valid,
         endpoints: [{ address, network: "edge", ports: { http: 8080 } }],
       });
     }
     for (const name of PORT_NAMES) {
-      yield entry(`${title}, port name`, { ...sound, ports: [{ ...PORT, name }] });
+      yield entry(`${title}, port name`, { ...valid, ports: [{ ...PORT, name }] });
       yield entry(`${title}, endpoint port name`, {
-        ...sound,
+        ...valid,
         ports: [{ ...PORT, name }],
         endpoints: [{ address: "10.0.0.1", ports: { [name]: 8080 } }],
       });
       yield entry(`${title}, endpoint port unknown`, {
-        ...sound,
+        ...valid,
         endpoints: [{ address: "10.0.0.1", ports: { [name]: 8080 } }],
       });
     }
     for (const protocol of PROTOCOLS) {
-      yield entry(`${title}, protocol`, { ...sound, ports: [{ ...PORT, protocol }] });
+      yield entry(`${title}, protocol`, { ...valid, ports: [{ ...PORT, protocol }] });
       yield entry(`${title}, protocol and address`, {
-        ...sound,
+        ...valid,
         addresses: ["10.0.0.1"],
         ports: [{ ...PORT, protocol }],
       });
       yield entry(`${title}, protocol of two hosts`, {
-        ...sound,
+        ...valid,
         hosts: ["a.example.com", "b.example.com"],
         addresses: ["10.0.0.1"],
         ports: [{ ...PORT, protocol }, { ...PORT, name: "b", number: 81 }],
       });
     }
     for (const number of NUMBERS) {
-      yield entry(`${title}, port`, { ...sound, ports: [{ ...PORT, number }] });
-      yield entry(`${title}, target port`, { ...sound, ports: [{ ...PORT, targetPort: number }] });
+      yield entry(`${title}, port`, { ...valid, ports: [{ ...PORT, number }] });
+      yield entry(`${title}, target port`, { ...valid, ports: [{ ...PORT, targetPort: number }] });
       yield entry(`${title}, endpoint port`, {
-        ...sound,
+        ...valid,
         endpoints: [{ address: "10.0.0.1", ports: { http: number } }],
       });
     }
     for (const [key, value] of LABELS) {
       const labels = { [key]: value };
-      yield entry(`${title}, label`, { ...sound, endpoints: [{ address: "10.0.0.1", labels }] });
+      yield entry(`${title}, label`, { ...valid, endpoints: [{ address: "10.0.0.1", labels }] });
       yield entry(`${title}, selector`, {
-        ...sound,
+        ...valid,
         endpoints: [],
         workloadSelector: { labels },
       });
     }
     for (const exportTo of EXPORTS) {
       for (const namespace of NAMESPACES) {
-        yield entry(`${title}, exportTo`, { ...sound, exportTo }, { namespace });
+        yield entry(`${title}, exportTo`, { ...valid, exportTo }, { namespace });
       }
     }
     for (const labels of OBJECT_LABELS) {
       for (const location of LOCATIONS) {
-        yield entry(`${title}, location`, { ...sound, location }, { labels });
+        yield entry(`${title}, location`, { ...valid, location }, { labels });
       }
-      yield entry(`${title}, TCP`, { ...sound, ports: [TCP, PORT] }, { labels });
+      yield entry(`${title}, TCP`, { ...valid, ports: [TCP, PORT] }, { labels });
     }
     for (const annotations of ANNOTATIONS) {
-      yield entry(`${title}, annotation`, sound, { annotations });
+      yield entry(`${title}, annotation`, valid, { annotations });
     }
     for (const resolution of RESOLUTIONS) {
-      yield entry(`${title} as ${resolution}`, { ...sound, resolution });
+      yield entry(`${title} as ${resolution}`, { ...valid, resolution });
     }
   }
   yield* workloads();
@@ -153,7 +153,7 @@ function* workloads(): Iterable<Subject> {
 
 /** Yields edge cases that no single value produces. */
 export function* corners(): Iterable<Subject> {
-  const [none, stat, dns, rr, dynamic] = SOUND as [
+  const [none, stat, dns, rr, dynamic] = VALID as [
     Partially<ServiceEntry>,
     Partially<ServiceEntry>,
     Partially<ServiceEntry>,
@@ -162,36 +162,36 @@ export function* corners(): Iterable<Subject> {
   ];
   yield entry("nothing at all", {});
   for (const resolution of RESOLUTIONS) yield entry(`only ${resolution}`, { resolution });
-  for (const sound of SOUND) {
-    const title = String(sound.resolution);
-    yield entry(`${title} without hosts`, { ...sound, hosts: [] });
-    yield entry(`${title} without ports`, { ...sound, ports: [] });
-    yield entry(`${title} without endpoints`, { ...sound, endpoints: [] });
-    yield entry(`${title}, empty selector`, { ...sound, endpoints: [], workloadSelector: {} });
+  for (const valid of VALID) {
+    const title = String(valid.resolution);
+    yield entry(`${title} without hosts`, { ...valid, hosts: [] });
+    yield entry(`${title} without ports`, { ...valid, ports: [] });
+    yield entry(`${title} without endpoints`, { ...valid, endpoints: [] });
+    yield entry(`${title}, empty selector`, { ...valid, endpoints: [], workloadSelector: {} });
     yield entry(`${title}, selector`, {
-      ...sound,
+      ...valid,
       endpoints: [],
       workloadSelector: { labels: { app: "orders" } },
     });
     yield entry(`${title}, selector and endpoints`, {
-      ...sound,
+      ...valid,
       endpoints: [{ address: "10.0.0.1" }],
       workloadSelector: { labels: { app: "orders" } },
     });
-    yield entry(`${title}, same port twice`, { ...sound, ports: [PORT, PORT, PORT] });
-    yield entry(`${title}, same port name`, { ...sound, ports: [PORT, { ...PORT, number: 81 }] });
-    yield entry(`${title}, same port number`, { ...sound, ports: [PORT, { ...PORT, name: "b" }] });
+    yield entry(`${title}, same port twice`, { ...valid, ports: [PORT, PORT, PORT] });
+    yield entry(`${title}, same port name`, { ...valid, ports: [PORT, { ...PORT, number: 81 }] });
+    yield entry(`${title}, same port number`, { ...valid, ports: [PORT, { ...PORT, name: "b" }] });
     yield entry(`${title}, two endpoints`, {
-      ...sound,
+      ...valid,
       endpoints: [{ address: "10.0.0.1" }, { address: "b.example.com" }],
     });
-    yield entry(`${title}, empty endpoint`, { ...sound, endpoints: [{}] });
+    yield entry(`${title}, empty endpoint`, { ...valid, endpoints: [{}] });
     yield entry(`${title}, empty endpoint of a network`, {
-      ...sound,
+      ...valid,
       endpoints: [{ network: "edge" }],
     });
     yield entry(`${title}, several wrong endpoints`, {
-      ...sound,
+      ...valid,
       endpoints: [
         {
           address: "x_y",
@@ -202,26 +202,26 @@ export function* corners(): Iterable<Subject> {
         { address: "unix:///a/", ports: { nope: 0 } },
       ],
     });
-    yield entry(`${title}, two hosts`, { ...sound, hosts: ["a.example.com", "b.example.com"] });
+    yield entry(`${title}, two hosts`, { ...valid, hosts: ["a.example.com", "b.example.com"] });
     yield entry(`${title}, two hosts on TCP`, {
-      ...sound,
+      ...valid,
       hosts: ["a.example.com", "b.example.com"],
       ports: [TCP, { ...TCP, name: "tcp2", number: 2 }],
     });
     yield entry(`${title}, two hosts on TCP with an address`, {
-      ...sound,
+      ...valid,
       hosts: ["a.example.com", "b.example.com"],
       addresses: ["10.0.0.1"],
       ports: [PORT, TCP],
     });
-    yield entry(`${title}, a block`, { ...sound, addresses: ["10.0.0.0/8"] });
+    yield entry(`${title}, a block`, { ...valid, addresses: ["10.0.0.0/8"] });
     yield entry(`${title}, a block and more`, {
-      ...sound,
+      ...valid,
       addresses: ["10.0.0.1", "10.0.0.0/8", "x/y", "fe80::1%a/b/c"],
     });
-    yield entry(`${title}, TCP without address`, { ...sound, ports: [TCP] });
+    yield entry(`${title}, TCP without address`, { ...valid, ports: [TCP] });
     yield entry(`${title}, any protocol without address`, {
-      ...sound,
+      ...valid,
       ports: [{ ...TCP, protocol: "" }],
     });
   }

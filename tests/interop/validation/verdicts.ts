@@ -25,7 +25,7 @@ export interface Count {
 }
 
 /** Returns all findings of the `istio/*` rules, without a limit. */
-export function judge({ kind, metadata, spec }: Subject): Finding[] {
+export function findingsOf({ kind, metadata, spec }: Subject): Finding[] {
   const options = { limit: Infinity };
   const findings = kind === "ServiceEntry"
     ? runRules(SERVICE_ENTRY_RULES, { metadata, spec: completeServiceEntry(spec) }, options)

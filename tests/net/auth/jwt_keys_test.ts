@@ -7,7 +7,7 @@ import { Issuer, jwks, part, TRUST } from "../tls/issuer.ts";
 
 const [first, second] = [new Issuer(), new Issuer()];
 
-async function verdict(keys: JwtKeys, token: string): Promise<string> {
+async function subjectOrError(keys: JwtKeys, token: string): Promise<string> {
   const found = await keys.verify(token, Date.now());
   return "code" in found ? found.message : found.name;
 }
@@ -40,7 +40,7 @@ Deno.test("JWT: accepts only current tokens with a trusted key, issuer and audie
     [`${shared}.${mac}`, /must be signed with/],
     ["a.b.c", /is malformed/],
   ];
-  for (const [token, expected] of cases) assertMatch(await verdict(keys, token), expected);
+  for (const [token, expected] of cases) assertMatch(await subjectOrError(keys, token), expected);
 });
 
 Deno.test("JWT: reloads keys, keeps them if the file is invalid, drops them if it is removed", async () => {
@@ -52,8 +52,10 @@ Deno.test("JWT: reloads keys, keeps them if the file is invalid, drops them if i
     onProblem: (message) => problem = message ?? "",
     onChange: () => changes++,
   });
-  const both =
-    async () => [await verdict(keys, first.issue("a")), await verdict(keys, second.issue("b"))];
+  const both = async () => [
+    await subjectOrError(keys, first.issue("a")),
+    await subjectOrError(keys, second.issue("b")),
+  ];
   await folder.write("jwks", jwks(first, second));
   await until("the new key is loaded", () => changes === 2);
   assertEquals(await both(), ["a", "b"]);

@@ -4,7 +4,7 @@ import { StreamAuthorizer } from "../../../lib/net/auth/stream_authorizer.ts";
 import { until } from "../../interop/lib/wait.ts";
 import { DAY } from "../tls/certificates.ts";
 import { FakeClock, FakeStream } from "../fakes.ts";
-import { authority, Bench, client, mutual, stranger } from "../tls/tls_bench.ts";
+import { authority, Bench, client, mutual, otherAuthority } from "../tls/tls_bench.ts";
 
 const EXPIRED: Denial = { code: "UNAUTHENTICATED", message: "expired" };
 
@@ -12,8 +12,8 @@ Deno.test("stream authorizer: rechecks a stream every 5 minutes without a change
   const [clock, stream] = [new FakeClock(), new FakeStream()];
   const expires = clock.now() + 400_000;
   const decide = () => Promise.resolve(clock.now() < expires ? {} : EXPIRED);
-  using warden = new StreamAuthorizer({ clock, decide, denied() {} });
-  assertEquals(await warden.admit(stream), {});
+  using authorizer = new StreamAuthorizer({ clock, decide, denied() {} });
+  assertEquals(await authorizer.admit(stream), {});
   await clock.pass(599_999);
   assertEquals(stream.signal.aborted, false);
   await clock.pass(1);
@@ -23,38 +23,38 @@ Deno.test("stream authorizer: rechecks a stream every 5 minutes without a change
 Deno.test("stream authorizer: retries if the rules change mid-check, and denies on error", async () => {
   const slow = Promise.withResolvers<Grant | Denial>();
   const answers = [slow.promise, Promise.resolve(EXPIRED)];
-  const said: string[] = [];
-  using warden = new StreamAuthorizer({
+  const reasons: string[] = [];
+  using authorizer = new StreamAuthorizer({
     clock: new FakeClock(),
     decide: () => answers.shift() ?? Promise.reject(new Error("hunter2")),
-    denied: (_, message) => said.push(message),
+    denied: (_, message) => reasons.push(message),
   });
-  const admitted = warden.admit(new FakeStream());
-  warden.changed();
+  const admitted = authorizer.admit(new FakeStream());
+  authorizer.changed();
   slow.resolve({});
-  assertEquals([await admitted, await warden.admit(new FakeStream())], [undefined, undefined]);
-  assertEquals(said, ["expired", "the credentials could not be checked"]);
+  assertEquals([await admitted, await authorizer.admit(new FakeStream())], [undefined, undefined]);
+  assertEquals(reasons, ["expired", "the credentials could not be checked"]);
 });
 
 Deno.test("TLS server: evicts only connections whose CA is removed or whose certificate expires", async () => {
-  const said: string[] = [];
+  const reasons: string[] = [];
   let ahead = 0;
-  await using bench = await Bench.open({ ...mutual, ca: authority.cert + stranger.cert }, {
-    onEvicted: (_, why) => said.push(why),
+  await using bench = await Bench.open({ ...mutual, ca: authority.cert + otherAuthority.cert }, {
+    onEvicted: (_, reason) => reasons.push(reason),
     wallClock: () => Date.now() + ahead,
   });
-  await using below = await authority.subordinate("Below");
-  const leaf = await below.issue({ names: "DNS:below.example" });
+  await using intermediate = await authority.subordinate("Below");
+  const leaf = await intermediate.issue({ names: "DNS:below.example" });
   await using direct = bench.dial(client);
-  await using chained = bench.dial({ key: leaf.key, cert: leaf.cert + below.cert });
-  await using other = bench.dial(await stranger.issue({ names: "DNS:other.example" }));
-  await until("all clients are accepted", () => bench.gates.length === 3);
+  await using chained = bench.dial({ key: leaf.key, cert: leaf.cert + intermediate.cert });
+  await using other = bench.dial(await otherAuthority.issue({ names: "DNS:other.example" }));
+  await until("all clients are accepted", () => bench.filters.length === 3);
   await bench.folder.writeTls({ ca: authority.cert });
   await until("the client of the removed CA is evicted", () => other.closed);
   ahead = DAY;
   await bench.security.reload();
-  assertMatch(said.join("\n"), /^.*other.example.*not signed by a trusted CA.*$/);
+  assertMatch(reasons.join("\n"), /^.*other.example.*not signed by a trusted CA.*$/);
   ahead = 31 * DAY;
   await until("the expired clients are evicted", () => direct.closed && chained.closed);
-  assertMatch(said.at(-1)!, /expired on/);
+  assertMatch(reasons.at(-1)!, /expired on/);
 });

@@ -11,10 +11,10 @@ Deno.test("source tokens: an unusable token file locks out only its own source",
     ["edge-c", folder.write("c", "alpha")],
   ]);
   const problems: string[] = [];
-  const tell = (source: string, message?: string) => {
+  const onProblem = (source: string, message?: string) => {
     problems.push(`${source}: ${message?.replaceAll(`${folder.path}/`, "")}`);
   };
-  await using tokens = await SourceTokens.open(paths, tell, { poll: 50 });
+  await using tokens = await SourceTokens.open(paths, onProblem, { poll: 50 });
   assertEquals(owners(tokens, "alpha", "beta"), ["edge-a", undefined]);
   assertEquals(problems.sort(), [
     "edge-b: the token file missing does not exist",
@@ -34,10 +34,10 @@ Deno.test("source tokens: a removed or empty file revokes its token, an invalid 
   ]);
   const problems: string[] = [];
   let changes = 0;
-  const tell = (source: string, message?: string) => {
+  const onProblem = (source: string, message?: string) => {
     problems.push(`${source}: ${message?.replaceAll(`${folder.path}/`, "")}`);
   };
-  await using tokens = await SourceTokens.open(paths, tell, { poll: 50 });
+  await using tokens = await SourceTokens.open(paths, onProblem, { poll: 50 });
   tokens.onChange(() => changes++);
   Deno.removeSync(folder.at("a"));
   folder.write("b", "\n");
@@ -50,14 +50,14 @@ Deno.test("source tokens: a removed or empty file revokes its token, an invalid 
   assert(tokens.current.has("edge-a"), "the source name stays reserved");
   assert(changes === 1 || changes === 2, `${changes}`);
   for (
-    const said of [
+    const expected of [
       "edge-a: the token file a does not exist",
       "edge-a: the token file a does not exist: no caller can authenticate as this source",
       "edge-b: the token file b is empty",
       "edge-b: the token file b is empty: no caller can authenticate as this source",
       "edge-c: the token file c has more than two lines; it must contain one token, or the old and the new one",
     ]
-  ) assert(problems.includes(said), `${said} is not among ${problems.join("; ")}`);
+  ) assert(problems.includes(expected), `${expected} is not among ${problems.join("; ")}`);
   folder.write("a", "alpha-2");
   await until("the restored token is loaded", () => tokens.current.ownerOf("alpha-2") === "edge-a");
   assertEquals(problems.at(-1), "edge-a: undefined");

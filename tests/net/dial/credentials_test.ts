@@ -10,18 +10,18 @@ import { now, until } from "../sockets.ts";
 Deno.test("credentials: the next call after GOAWAY uses a new connection", async () => {
   await using serving = await Serving.start();
   serving.server.addUnary("/test.Service/Unary", (request) => Promise.resolve(request));
-  const gates: Http2Filter[] = [];
+  const filters: Http2Filter[] = [];
   const inject = serving.server.inject.bind(serving.server);
-  serving.server.inject = (gate) => {
-    gates.push(gate);
-    inject(gate);
+  serving.server.inject = (filter) => {
+    filters.push(filter);
+    inject(filter);
   };
-  const said: string[] = [];
+  const events: string[] = [];
   const credentials = filteredCredentials({
     now,
     hooks: {
-      connected: () => void said.push("connected"),
-      drain: ({ code, debug }) => void said.push(`drain ${code} ${debug}`),
+      connected: () => void events.push("connected"),
+      drain: ({ code, debug }) => void events.push(`drain ${code} ${debug}`),
     },
   });
   const client = new grpc.Client(`127.0.0.1:${serving.port}`, credentials);
@@ -35,12 +35,12 @@ Deno.test("credentials: the next call after GOAWAY uses a new connection", async
     });
   await call();
   await call();
-  gates[0]!.write(goaway(0x7fff_ffff, 0, "max_age")); // idle, so this lands on a frame boundary
-  await until(() => gates[0]!.closed, "the first connection is closed");
+  filters[0]!.write(goaway(0x7fff_ffff, 0, "max_age")); // idle, so this lands on a frame boundary
+  await until(() => filters[0]!.closed, "the first connection is closed");
   await call();
   await call();
-  assertEquals(said, ["connected", "drain 0 max_age", "connected"]);
-  assertEquals(gates.length, 2);
+  assertEquals(events, ["connected", "drain 0 max_age", "connected"]);
+  assertEquals(filters.length, 2);
   client.close();
 });
 

@@ -7,15 +7,15 @@ import { HookedServer } from "../../../lib/net/grpc/hooked_server.ts";
 import { listen } from "../../../lib/net/listen/listener.ts";
 import { Authority, TempFolder } from "../tls/certificates.ts";
 import { concat, settings } from "../http2/frames.ts";
-import { type Answer, TestProxy } from "./proxies.ts";
+import { type ProxyResponder, TestProxy } from "./proxies.ts";
 import { PATH, Serving } from "../../server/serving.ts";
 import { now, until } from "../sockets.ts";
 import { dial, echo, files, reasonOf, SecureServing } from "../tls/secure_serving.ts";
 const authority = await Authority.create("Test Authority");
-const stranger = await Authority.create("Other Authority");
+const otherAuthority = await Authority.create("Other Authority");
 globalThis.addEventListener("unload", () => {
   void authority[Symbol.asyncDispose]();
-  void stranger[Symbol.asyncDispose]();
+  void otherAuthority[Symbol.asyncDispose]();
 });
 const server = await authority.issue({
   names: "DNS:sink.example, IP:127.0.0.1, DNS:*.mesh.example",
@@ -26,15 +26,15 @@ Deno.test("dial target: rereads the token on each attempt and keeps it out of er
   await using serving = await Serving.start();
   await using folder = await TempFolder.create();
   const tokenFile = await folder.write("token", "first\n");
-  const said = () => serving.streams.at(-1)!.metadata.authorization;
+  const lastAuthorization = () => serving.streams.at(-1)!.metadata.authorization;
   await dial(serving.port, { tokenFile });
   await until(() => serving.streams.length === 1, "the first stream is open");
-  assertEquals(said(), ["Bearer first"]);
+  assertEquals(lastAuthorization(), ["Bearer first"]);
   await folder.write("token", "  second  \r\n");
   await dial(serving.port, { tokenFile });
   await until(() => serving.streams.length === 2, "the second stream is open");
-  assertEquals(said(), ["Bearer second"]);
-  const wrongs: readonly (readonly [string, string])[] = [
+  assertEquals(lastAuthorization(), ["Bearer second"]);
+  const invalidCases: readonly (readonly [string, string])[] = [
     ["", "is empty"],
     [" \n", "is empty"],
     ["secret\nsecret", "has more than one line; it must contain only the token"],
@@ -42,7 +42,7 @@ Deno.test("dial target: rereads the token on each attempt and keeps it out of er
     ["sécret", "contains spaces or characters that are invalid in a header"],
     ["s".repeat(8193), "is larger than 8192 bytes"],
   ];
-  for (const [content, reason] of wrongs) {
+  for (const [content, reason] of invalidCases) {
     await folder.write("token", content);
     assertEquals(
       await reasonOf(dial(serving.port, { tokenFile })),
@@ -79,16 +79,16 @@ Deno.test("dial target: tunnels TLS through a proxy, using the sink's host name"
 
 Deno.test("dial target: :authority names the sink, with or without a proxy", async () => {
   const hosts: string[] = [];
-  const gates: Http2Filter[] = [];
+  const filters: Http2Filter[] = [];
   const hooked = new HookedServer({});
   hooked.server.addService({ Stream: rawMethod(PATH, true) }, {
     Stream: (call: grpc.ServerDuplexStream<Uint8Array, Uint8Array>) =>
       void hosts.push(call.getHost()),
   });
   await using listener = await listen({ host: "127.0.0.1", port: 0 }, {
-    inject: (gate) => {
-      gates.push(gate);
-      hooked.inject(gate);
+    inject: (filter) => {
+      filters.push(filter);
+      hooked.inject(filter);
     },
   }, { now });
   await using proxy = await TestProxy.start();
@@ -100,12 +100,12 @@ Deno.test("dial target: :authority names the sink, with or without a proxy", asy
     stream.cut("enough");
   }
   assertEquals(hosts, [`sink.example:${port}`, `sink.example:${port}`]);
-  for (const gate of gates) gate.destroy();
-  await until(() => gates.every((gate) => gate.closed), "every filter is closed");
+  for (const filter of filters) filter.destroy();
+  await until(() => filters.every((filter) => filter.closed), "every filter is closed");
   hooked.close();
 });
 
-const REFUSALS: readonly (readonly [string, Answer, RegExp])[] = [
+const REFUSALS: readonly (readonly [string, ProxyResponder, RegExp])[] = [
   [
     "407",
     (_, socket) => {

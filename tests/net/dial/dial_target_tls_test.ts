@@ -10,17 +10,17 @@ import { now, until } from "../sockets.ts";
 import {
   dial,
   echo,
-  fateOf,
+  failureOf,
   files,
+  HandshakeServer,
   reasonOf,
-  Secured,
   SecureServing,
 } from "../tls/secure_serving.ts";
 const authority = await Authority.create("Test Authority");
-const stranger = await Authority.create("Other Authority");
+const otherAuthority = await Authority.create("Other Authority");
 globalThis.addEventListener("unload", () => {
   void authority[Symbol.asyncDispose]();
-  void stranger[Symbol.asyncDispose]();
+  void otherAuthority[Symbol.asyncDispose]();
 });
 const server = await authority.issue({
   names: "DNS:sink.example, IP:127.0.0.1, DNS:*.mesh.example",
@@ -57,9 +57,9 @@ Deno.test("dial target: matches serverName against DNS, wildcard and IP SANs", a
 });
 
 Deno.test("dial target: reports why a server certificate is invalid", async () => {
-  await using intermediate = await stranger.subordinate("Intermediate");
-  const strange = await intermediate.issue({ names: "DNS:sink.example" });
-  const wrongs: readonly (readonly [Pair, RegExp])[] = [
+  await using intermediate = await otherAuthority.subordinate("Intermediate");
+  const untrusted = await intermediate.issue({ names: "DNS:sink.example" });
+  const invalidCases: readonly (readonly [Pair, RegExp])[] = [
     [
       await authority.issue({ names: "DNS:sink.example", from: LONG_AGO, to: "20210101000000Z" }),
       /^the server's certificate expired on 2021-01-01T00:00:00Z$/,
@@ -69,7 +69,7 @@ Deno.test("dial target: reports why a server certificate is invalid", async () =
       /^the server's certificate is not valid before /,
     ],
     [
-      await stranger.issue({ names: "DNS:sink.example" }),
+      await otherAuthority.issue({ names: "DNS:sink.example" }),
       /^the server's certificate is signed by a CA that is not in ca \(Other Authority\); if that is an intermediate CA, the server must also send its/,
     ],
     [
@@ -80,7 +80,7 @@ Deno.test("dial target: reports why a server certificate is invalid", async () =
       /^the server's certificate is not valid for servers: its extended key usage lacks serverAuth$/,
     ],
     [
-      { cert: strange.cert + intermediate.cert, key: strange.key },
+      { cert: untrusted.cert + intermediate.cert, key: untrusted.key },
       /not in ca \(Other Authority\)$/,
     ],
     [
@@ -92,8 +92,8 @@ Deno.test("dial target: reports why a server certificate is invalid", async () =
   ];
   const { folder, tls } = await files({ ca: authority.cert });
   await using _ = folder;
-  for (const [pair, expected] of wrongs) {
-    await using serving = await Secured.start(pair);
+  for (const [pair, expected] of invalidCases) {
+    await using serving = await HandshakeServer.start(pair);
     assertMatch(await reasonOf(dial(serving.port, { tls })), expected);
   }
 });
@@ -134,25 +134,25 @@ Deno.test("dial target: reports a missing or rejected client certificate", async
   const none = await files({ ca: authority.cert });
   await using _none = none.folder;
   assertMatch(
-    await fateOf(dial(serving.port, { tls: none.tls })),
+    await failureOf(dial(serving.port, { tls: none.tls })),
     /a client certificate is required/,
   );
-  const other = await files({ ...await stranger.issue({}), ca: authority.cert });
+  const other = await files({ ...await otherAuthority.issue({}), ca: authority.cert });
   await using _other = other.folder;
   assertMatch(
-    await fateOf(dial(serving.port, { tls: other.tls })),
+    await failureOf(dial(serving.port, { tls: other.tls })),
     /your certificate is not signed by a trusted CA/,
   );
   for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
     // This server sends only a TLS alert, without a GOAWAY that explains it.
     const demand = { ...server, ca: authority.cert, requestCert: true, maxVersion };
-    await using plain = await Secured.start(demand);
+    await using plain = await HandshakeServer.start(demand);
     assertEquals(
       await reasonOf(dial(plain.port, { tls: none.tls })),
       "the server requires a client certificate, but none is configured",
     );
     assertMatch(
-      await fateOf(dial(plain.port, { tls: other.tls })),
+      await failureOf(dial(plain.port, { tls: other.tls })),
       /may have rejected the client certificate/,
     );
   }
@@ -166,7 +166,7 @@ Deno.test("dial target: reports a server that does not support TLS or HTTP/2", a
     await reasonOf(dial(plain.port, { tls })),
     /the server closed the connection during the TLS handshake; the port may be plaintext/,
   );
-  await using http1 = await Secured.start({ ...server, ALPNProtocols: ["http/1.1"] });
+  await using http1 = await HandshakeServer.start({ ...server, ALPNProtocols: ["http/1.1"] });
   assertEquals(
     await reasonOf(dial(http1.port, { tls })),
     "the server supports TLS, but not HTTP/2",
@@ -206,7 +206,7 @@ Deno.test("dial target: aborting during a handshake closes the connection", asyn
 
 Deno.test("dial target: rereads the TLS files on each attempt and reports their errors", async () => {
   await using serving = await SecureServing.start({ ...server, ca: authority.cert });
-  const { folder, tls } = await files({ ...client, ca: stranger.cert });
+  const { folder, tls } = await files({ ...client, ca: otherAuthority.cert });
   await using _ = folder;
   assertMatch(await reasonOf(dial(serving.port, { tls })), /not in ca/);
   await folder.writeTls({ ca: authority.cert });

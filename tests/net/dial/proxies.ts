@@ -8,7 +8,7 @@ import net from "node:net";
 import { until } from "../sockets.ts";
 
 /** Handles a request head. Returns true to open the tunnel. */
-export type Answer = (head: string, socket: net.Socket) => boolean | void;
+export type ProxyResponder = (head: string, socket: net.Socket) => boolean | void;
 
 /** A proxy that connects to the requested port on 127.0.0.1, ignoring the host name. */
 export class TestProxy implements AsyncDisposable {
@@ -18,11 +18,11 @@ export class TestProxy implements AsyncDisposable {
   readonly #server: net.Server;
   port = 0;
 
-  private constructor(answer: Answer) {
+  private constructor(answer: ProxyResponder) {
     this.#server = net.createServer((socket) => this.#serve(socket, answer));
   }
 
-  static async start(answer: Answer = () => true): Promise<TestProxy> {
+  static async start(answer: ProxyResponder = () => true): Promise<TestProxy> {
     const proxy = new TestProxy(answer);
     proxy.#server.listen(0, "127.0.0.1");
     await once(proxy.#server, "listening");
@@ -41,7 +41,7 @@ export class TestProxy implements AsyncDisposable {
     await until(() => this.open === 0, "every connection of the proxy is closed");
   }
 
-  #serve(socket: net.Socket, answer: Answer): void {
+  #serve(socket: net.Socket, answer: ProxyResponder): void {
     this.#sockets.add(socket.on("error", () => {}));
     let head = "";
     const take = (chunk: Uint8Array) => {

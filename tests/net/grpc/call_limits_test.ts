@@ -15,31 +15,31 @@ function flood(caller: Caller, count: number) {
 }
 
 Deno.test("call limits: reconnecting does not renew the burst or use up another connection's", async () => {
-  let heard = 0;
-  await using serving = await Serving.start((stream) => stream.onRequest(() => heard++), FROZEN);
+  let received = 0;
+  await using serving = await Serving.start((stream) => stream.onRequest(() => received++), FROZEN);
   await using neighbour = new Caller(serving.port);
   flood(neighbour, 0);
   await until(() => serving.streams.length === 1, "the neighbour's stream is open");
   for (const burst of [200, 100]) {
     await using caller = new Caller(serving.port);
     assertEquals((await flood(caller, 300).ended()).code, STATUS_CODES.RESOURCE_EXHAUSTED);
-    assertEquals(heard, burst - 1, "opening the stream counts as one request");
-    heard = 0;
+    assertEquals(received, burst - 1, "opening the stream counts as one request");
+    received = 0;
   }
   flood(neighbour, 190);
-  await until(() => heard === 190, "the neighbour's requests arrive", 10_000);
+  await until(() => received === 190, "the neighbour's requests arrive", 10_000);
 });
 
 Deno.test("call limits: solicited replies do not count towards the request rate", async () => {
-  let heard = 0;
+  let received = 0;
   await using serving = await Serving.start((stream) =>
     stream.onRequest(() => {
-      heard++;
+      received++;
       stream.solicited!();
     }), FROZEN);
   await using caller = new Caller(serving.port);
   flood(caller, 300);
-  await until(() => heard === 300, "all requests arrive", 10_000);
+  await until(() => received === 300, "all requests arrive", 10_000);
 });
 
 Deno.test("call limits: a finished stream frees its slot", async () => {
@@ -57,9 +57,9 @@ Deno.test("call limits: outbound streams have no first-request deadline", async 
   await using serving = await Serving.start(() => {}, { bounds: { firstRequest: 1000 } });
   serving.server.addStream("/test.Service/Sink", () => {}, { outbound: true });
   await using caller = new Caller(serving.port);
-  const asked = caller.call("/test.Service/Sink");
+  const outboundCall = caller.call("/test.Service/Sink");
   assertEquals((await caller.call().ended()).code, STATUS_CODES.DEADLINE_EXCEEDED);
-  assertEquals(asked.status, undefined);
+  assertEquals(outboundCall.status, undefined);
 });
 
 Deno.test("unacked watch: each push gets the full timeout, regardless of the wall clock", () => {

@@ -14,7 +14,7 @@ import { until } from "../sockets.ts";
 Deno.test("grpc-js internals: throws if createHttp2Server is missing or not called", () => {
   const prototype = grpc.Server.prototype as unknown as Record<string, unknown>;
   const original = prototype["createHttp2Server"];
-  const otherwise = prototype["experimentalCreateConnectionInjectorWithChannelzRef"];
+  const originalInjector = prototype["experimentalCreateConnectionInjectorWithChannelzRef"];
   try {
     delete prototype["createHttp2Server"];
     assertThrows(() => new HookedServer({}), GrpcInternalsError, "no createHttp2Server");
@@ -27,7 +27,7 @@ Deno.test("grpc-js internals: throws if createHttp2Server is missing or not call
     );
   } finally {
     prototype["createHttp2Server"] = original;
-    prototype["experimentalCreateConnectionInjectorWithChannelzRef"] = otherwise;
+    prototype["experimentalCreateConnectionInjectorWithChannelzRef"] = originalInjector;
   }
 });
 
@@ -40,10 +40,10 @@ Deno.test("grpc-js internals: throws if a call opens outside its stream event", 
 Deno.test("grpc-js internals: destroys a session when its connection closes", async () => {
   await using serving = await Serving.start();
   const hooked = new HookedServer({ "grpc.enable_channelz": 0 });
-  const gates: Http2Filter[] = [];
-  serving.server.inject = (gate) => {
-    gates.push(gate);
-    hooked.inject(gate);
+  const filters: Http2Filter[] = [];
+  serving.server.inject = (filter) => {
+    filters.push(filter);
+    hooked.inject(filter);
   };
   let session: Http2Session | undefined;
   hooked.server.addService({ [PATH]: rawMethod(PATH, true) }, {
@@ -65,7 +65,7 @@ Deno.test("grpc-js internals: destroys a session when its connection closes", as
   request.write(new Uint8Array(6)); // never read
   await until(() => session !== undefined, "the call is open");
   client.destroy(); // without the hook, the runtime would leak this client's session
-  await until(() => gates[0]!.closed, "the connection is closed");
+  await until(() => filters[0]!.closed, "the connection is closed");
   await until(() => session!.destroyed, "the session is destroyed");
   hooked.close();
 });

@@ -13,7 +13,7 @@ import { FakeStream, settle } from "../fakes.ts";
 /** A stream that accepts bytes only when the test calls `take`. */
 class SlowStream extends FakeStream {
   readonly begun: number[] = [];
-  #unfinished: {
+  #pending: {
     left: number;
     taken: ((bytes: number) => void) | undefined;
     resolve: () => void;
@@ -21,62 +21,62 @@ class SlowStream extends FakeStream {
   } | undefined;
 
   get busy(): boolean {
-    return this.#unfinished !== undefined;
+    return this.#pending !== undefined;
   }
 
   override write(message: Message, taken?: (bytes: number) => void): Promise<void> {
     assert(!this.busy, "a stream has at most one pending write");
     this.begun.push(message.length);
     return new Promise((resolve, reject) => {
-      this.#unfinished = { left: message.length, taken, resolve, reject };
+      this.#pending = { left: message.length, taken, resolve, reject };
     });
   }
 
   /** Accepts `bytes` of the pending write, or all of it by default. */
   take(bytes = Infinity): void {
-    const write = this.#unfinished;
+    const write = this.#pending;
     assert(write !== undefined, "a write is pending");
     const count = Math.min(bytes, write.left);
     write.left -= count;
     write.taken?.(count);
     if (write.left > 0) return;
-    this.#unfinished = undefined;
+    this.#pending = undefined;
     write.resolve();
   }
 
   override cut(reason: string): void {
     super.cut(reason);
-    this.#unfinished?.reject(new StreamOverError(reason));
-    this.#unfinished = undefined;
+    this.#pending?.reject(new StreamOverError(reason));
+    this.#pending = undefined;
   }
 }
 
 /** A sender with a manual clock and timer. */
-class Desk {
+class SenderHarness {
   now = 0;
   readonly sender: Sender;
-  #look: (() => void) | undefined;
+  #tick: (() => void) | undefined;
 
   constructor(options: Partial<SenderOptions> = {}) {
     this.sender = new Sender({
       now: () => this.now,
-      every: (_ms, look) => {
-        this.#look = look;
-        return { [Symbol.dispose]: () => void (this.#look = undefined) };
+      every: (_ms, tick) => {
+        this.#tick = tick;
+        return { [Symbol.dispose]: () => void (this.#tick = undefined) };
       },
       ...options,
     });
   }
 
-  get looking(): boolean {
-    return this.#look !== undefined;
+  get timerRunning(): boolean {
+    return this.#tick !== undefined;
   }
 
   /** Advances the clock in steps of one second. */
   pass(seconds: number): void {
     for (let i = 0; i < seconds; i++) {
       this.now += 1000;
-      this.#look?.();
+      this.#tick?.();
     }
   }
 
@@ -94,39 +94,39 @@ class Desk {
 }
 
 Deno.test("sender: builds a message only when it can be written", async () => {
-  const desk = new Desk({ budget: 100 });
-  const first = desk.reader(100, 2);
-  let asked = 0;
+  const harness = new SenderHarness({ budget: 100 });
+  const first = harness.reader(100, 2);
+  let pulls = 0;
   const second = new SlowStream();
-  desk.sender.attach(second, () => (asked++, { pieces: [], length: 10 })).wake();
+  harness.sender.attach(second, () => (pulls++, { pieces: [], length: 10 })).wake();
   await settle();
-  assertEquals([first.stream.begun, asked], [[100], 0]);
+  assertEquals([first.stream.begun, pulls], [[100], 0]);
   first.stream.take();
   await settle();
-  assertEquals([second.begun.length, asked], [1, 1]);
+  assertEquals([second.begun.length, pulls], [1, 1]);
 });
 
 Deno.test("sender: exceeds the in-flight budget by at most one message", async () => {
-  const desk = new Desk({ budget: 250 });
-  const readers = Array.from({ length: 6 }, () => desk.reader(100));
+  const harness = new SenderHarness({ budget: 250 });
+  const readers = Array.from({ length: 6 }, () => harness.reader(100));
   await settle();
   assertEquals(readers.map(({ stream }) => stream.busy), [true, true, true, false, false, false]);
-  assertEquals(desk.sender.inFlight, 300);
+  assertEquals(harness.sender.inFlight, 300);
   readers[0]!.stream.take(51); // 249 bytes remain, which is under the budget
   await settle();
   assertEquals(readers.filter(({ stream }) => stream.busy).length, 4);
   for (let i = 0; i < readers.length; i++) {
     readers[i]!.stream.take();
     await settle();
-    assert(desk.sender.inFlight < 350);
+    assert(harness.sender.inFlight < 350);
   }
-  assertEquals(desk.sender.inFlight, 0);
+  assertEquals(harness.sender.inFlight, 0);
 });
 
 Deno.test("sender: sends a message larger than the budget once nothing else is in flight", async () => {
-  const desk = new Desk({ budget: 100 });
-  const small = desk.reader(100);
-  const huge = desk.reader(5000);
+  const harness = new SenderHarness({ budget: 100 });
+  const small = harness.reader(100);
+  const huge = harness.reader(5000);
   await settle();
   assert(small.stream.busy && !huge.stream.busy);
   small.stream.take();
@@ -134,33 +134,33 @@ Deno.test("sender: sends a message larger than the budget once nothing else is i
   assert(huge.stream.busy);
   huge.stream.take();
   await settle();
-  assertEquals(desk.sender.inFlight, 0);
+  assertEquals(harness.sender.inFlight, 0);
 });
 
 Deno.test("sender: serves streams round-robin", async () => {
-  const desk = new Desk({ budget: 1 });
+  const harness = new SenderHarness({ budget: 1 });
   const order: string[] = [];
-  const places = ["a", "b", "c"].map((name) => {
+  const slots = ["a", "b", "c"].map((name) => {
     let left = 3;
     const stream = new SlowStream();
-    const place = desk.sender.attach(stream, () => {
+    const place = harness.sender.attach(stream, () => {
       if (left-- <= 0) return undefined;
       order.push(name);
       return { pieces: [], length: 10 };
     });
     return { stream, place };
   });
-  for (const { place } of places) place.wake();
+  for (const { place } of slots) place.wake();
   for (let i = 0; i < 9; i++) {
     await settle();
-    places.find(({ stream }) => stream.busy)!.stream.take();
+    slots.find(({ stream }) => stream.busy)!.stream.take();
   }
   assertEquals(order.join(""), "abcabcabc");
 });
 
 Deno.test("sender: keeps and coalesces wakes that arrive during a write", async () => {
-  const desk = new Desk();
-  const reader = desk.reader(10);
+  const harness = new SenderHarness();
+  const reader = harness.reader(10);
   await settle();
   reader.add(1);
   for (let i = 0; i < 5; i++) reader.place.wake();
@@ -172,8 +172,8 @@ Deno.test("sender: keeps and coalesces wakes that arrive during a write", async 
 });
 
 Deno.test("sender: discards a wake that finds nothing to send", async () => {
-  const desk = new Desk();
-  const reader = desk.reader(10, 0);
+  const harness = new SenderHarness();
+  const reader = harness.reader(10, 0);
   await settle();
   reader.add(1);
   await settle();
@@ -184,43 +184,43 @@ Deno.test("sender: discards a wake that finds nothing to send", async () => {
 });
 
 Deno.test("sender: cuts a peer that accepts no data for 60 s and reports it once", async () => {
-  const desk = new Desk();
+  const harness = new SenderHarness();
   const cuts: string[] = [];
-  const reader = desk.reader(1000, 1, { onCut: (reason) => cuts.push(reason) });
+  const reader = harness.reader(1000, 1, { onCut: (reason) => cuts.push(reason) });
   await settle();
-  desk.pass(59);
+  harness.pass(59);
   assertEquals(cuts, []);
-  desk.pass(10);
+  harness.pass(10);
   await settle();
   assertEquals(cuts, ["the peer accepted no data for 60 s"]);
   assertEquals(reader.stream.failure, "the peer accepted no data for 60 s");
-  assertEquals(desk.sender.inFlight, 0);
+  assertEquals(harness.sender.inFlight, 0);
 });
 
 Deno.test("sender: does not cut a slow peer that makes progress", async () => {
-  const desk = new Desk({ cutAfter: 10_000 });
-  const reader = desk.reader(1000);
+  const harness = new SenderHarness({ cutAfter: 10_000 });
+  const reader = harness.reader(1000);
   await settle();
   for (let i = 0; i < 9; i++) {
-    desk.pass(9);
+    harness.pass(9);
     reader.stream.take(100);
   }
   assert(!reader.stream.signal.aborted);
-  desk.pass(9);
+  harness.pass(9);
   reader.stream.take();
   await settle();
-  assertEquals([reader.stream.busy, desk.looking], [false, false]);
+  assertEquals([reader.stream.busy, harness.timerRunning], [false, false]);
 });
 
 Deno.test("sender: a stalled peer delays others by one second, the first time only", async () => {
-  const desk = new Desk({ budget: 1_000_000 });
-  const stalled = Array.from({ length: 5 }, () => desk.reader(1_000_000));
-  const quick = desk.reader(500_000);
+  const harness = new SenderHarness({ budget: 1_000_000 });
+  const stalled = Array.from({ length: 5 }, () => harness.reader(1_000_000));
+  const quick = harness.reader(500_000);
   const waited: number[] = [];
   for (let second = 0; second < 8 && !quick.stream.busy; second++) {
     await settle();
     waited.push(stalled.filter(({ stream }) => stream.busy).length);
-    desk.pass(1);
+    harness.pass(1);
   }
   assertEquals(waited, [1, 2, 3, 4, 5, 5]); // each stalled peer held the budget for one second
   quick.stream.take();
@@ -236,33 +236,33 @@ Deno.test("sender: a stalled peer delays others by one second, the first time on
 });
 
 Deno.test("sender: a slow peer that recovers counts fully against the budget again", async () => {
-  const desk = new Desk({ budget: 100_000 });
-  const reader = desk.reader(80_000, 3);
+  const harness = new SenderHarness({ budget: 100_000 });
+  const reader = harness.reader(80_000, 3);
   await settle();
-  desk.pass(2);
+  harness.pass(2);
   reader.stream.take();
   await settle();
-  assertEquals(desk.sender.inFlight, 65_536);
+  assertEquals(harness.sender.inFlight, 65_536);
   reader.stream.take();
   await settle();
-  assertEquals(desk.sender.inFlight, 80_000);
+  assertEquals(harness.sender.inFlight, 80_000);
 });
 
 Deno.test("sender: stops polling a detached stream but still counts its pending write", async () => {
-  const desk = new Desk();
-  const reader = desk.reader(100, 5);
+  const harness = new SenderHarness();
+  const reader = harness.reader(100, 5);
   await settle();
   reader.place[Symbol.dispose]();
   reader.place.wake();
-  assertEquals(desk.sender.inFlight, 100);
+  assertEquals(harness.sender.inFlight, 100);
   reader.stream.take();
   await settle();
-  assertEquals([reader.stream.begun, desk.sender.inFlight], [[100], 0]);
+  assertEquals([reader.stream.begun, harness.sender.inFlight], [[100], 0]);
 });
 
 Deno.test("sender: skips a stream that ended while queued", async () => {
-  const desk = new Desk({ budget: 1 });
-  const [first, gone, last] = [desk.reader(10), desk.reader(10), desk.reader(10)];
+  const harness = new SenderHarness({ budget: 1 });
+  const [first, gone, last] = [harness.reader(10), harness.reader(10), harness.reader(10)];
   await settle();
   gone.stream.leave();
   first.stream.take();
@@ -271,12 +271,12 @@ Deno.test("sender: skips a stream that ended while queued", async () => {
 });
 
 Deno.test("sender: an error while building a message ends only that stream", async () => {
-  const desk = new Desk();
+  const harness = new SenderHarness();
   const broken = new SlowStream();
-  desk.sender.attach(broken, () => {
+  harness.sender.attach(broken, () => {
     throw new RangeError("too deep");
   }).wake();
-  const fine = desk.reader(10);
+  const fine = harness.reader(10);
   await settle();
   assertEquals(broken.ended, {
     code: "INTERNAL",
@@ -286,9 +286,9 @@ Deno.test("sender: an error while building a message ends only that stream", asy
 });
 
 Deno.test("sender: calls onSent only after the whole message is accepted", async () => {
-  const desk = new Desk();
+  const harness = new SenderHarness();
   const sent: number[] = [];
-  const reader = desk.reader(100, 2, { onSent: (bytes) => sent.push(bytes) });
+  const reader = harness.reader(100, 2, { onSent: (bytes) => sent.push(bytes) });
   await settle();
   reader.stream.take(99);
   assertEquals(sent, []);
@@ -298,13 +298,13 @@ Deno.test("sender: calls onSent only after the whole message is accepted", async
 });
 
 Deno.test("sender: runs its timer only during writes, and stops when disposed", async () => {
-  const desk = new Desk();
-  const reader = desk.reader(10, 2);
-  assert(!desk.looking);
+  const harness = new SenderHarness();
+  const reader = harness.reader(10, 2);
+  assert(!harness.timerRunning);
   await settle();
-  assert(desk.looking);
-  desk.sender[Symbol.dispose]();
-  assert(!desk.looking);
+  assert(harness.timerRunning);
+  harness.sender[Symbol.dispose]();
+  assert(!harness.timerRunning);
   reader.stream.take();
   reader.place.wake();
   await settle();
@@ -314,26 +314,26 @@ Deno.test("sender: runs its timer only during writes, and stops when disposed", 
 Deno.test("sender: spreads 5,000 simultaneous wakes over event loop turns", async () => {
   let now = 0;
   const sender = new Sender({ now: () => now });
-  const asked = new Map<number, number>(); // keyed by event loop turn
+  const pulls = new Map<number, number>(); // keyed by event loop turn
   let turn = 0;
-  const places = Array.from({ length: 5000 }, () => {
+  const slots = Array.from({ length: 5000 }, () => {
     let due = true;
     return sender.attach(new FakeStream(), () => {
       if (!due) return undefined;
       due = false;
       now += TIME_SLICE / 64;
-      asked.set(turn, (asked.get(turn) ?? 0) + 1);
+      pulls.set(turn, (pulls.get(turn) ?? 0) + 1);
       return { pieces: [], length: 0 };
     });
   });
-  for (const place of places) place.wake();
-  const served = () => [...asked.values()].reduce((sum, count) => sum + count, 0);
-  while (served() < places.length && turn < 1000) {
+  for (const place of slots) place.wake();
+  const served = () => [...pulls.values()].reduce((sum, count) => sum + count, 0);
+  while (served() < slots.length && turn < 1000) {
     await new Promise((resolve) => setImmediate(resolve));
     turn++;
   }
-  assertEquals(served(), places.length);
-  assert(Math.max(...asked.values()) <= 128, "at most two time slices per event loop turn");
+  assertEquals(served(), slots.length);
+  assert(Math.max(...pulls.values()) <= 128, "at most two time slices per event loop turn");
   await settle();
   assertEquals(sender.inFlight, 0);
   sender[Symbol.dispose]();

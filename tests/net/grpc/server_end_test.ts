@@ -17,7 +17,7 @@ import { Caller, messageOf, PATH, Serving } from "../../server/serving.ts";
 import { RawPeer, until } from "../sockets.ts";
 
 /** Opens a stream that is never read, so its flow-control window stays exhausted. */
-function shutWindow(port: number) {
+function openUnreadStream(port: number) {
   const session = http2.connect(`http://127.0.0.1:${port}`);
   session.on("error", () => {});
   const request = session.request({
@@ -53,7 +53,7 @@ Deno.test("server: a slow reader receives a large message without delaying other
 
 Deno.test("server: bounds writes to an exhausted window, and a cut resets only the stream", async () => {
   await using serving = await Serving.start();
-  const { session, request } = shutWindow(serving.port);
+  const { session, request } = openUnreadStream(serving.port);
   await until(() => serving.streams.length === 1, "the stream is open");
   const stream = serving.streams[0]!;
   const write = stream.write(messageOf(new Uint8Array(5_000_000)));
@@ -175,7 +175,7 @@ Deno.test("server: draining ends every stream with UNAVAILABLE, then closes conn
 
 Deno.test("server: draining waits for a slow reader only until the deadline", async () => {
   await using serving = await Serving.start();
-  const { session } = shutWindow(serving.port);
+  const { session } = openUnreadStream(serving.port);
   await until(() => serving.streams.length === 1, "the stream is open");
   const write = assertRejects(
     () => serving.streams[0]!.write(messageOf(new Uint8Array(5_000_000))),

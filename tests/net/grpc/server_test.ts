@@ -257,9 +257,9 @@ Deno.test("server: advertises a limit on concurrent streams", async () => {
 });
 
 Deno.test("server: tolerates frequent pings on a connection without streams", async () => {
-  const said: string[] = [];
+  const violations: string[] = [];
   await using serving = await Serving.start(echo, {
-    hooks: { violation: ({ reason }) => void said.push(reason) },
+    hooks: { violation: ({ reason }) => void violations.push(reason) },
   });
   const session = http2.connect(`http://127.0.0.1:${serving.port}`);
   session.on("error", () => {});
@@ -268,7 +268,7 @@ Deno.test("server: tolerates frequent pings on a connection without streams", as
     await new Promise((resolve) => setTimeout(resolve, 10));
   }
   assert(!session.destroyed);
-  assertEquals(said, []);
+  assertEquals(violations, []);
   session.destroy();
 });
 

@@ -25,11 +25,11 @@ class Connection {
   readonly scanner = new FrameScanner("server", FRAME_LIMITS, this.data);
 
   constructor(readonly cut = 1) {
-    this.comes(PREFACE);
+    this.receive(PREFACE);
   }
 
   /** Feeds inbound bytes to the scanner and returns those that it passes to the runtime. */
-  comes(bytes: Uint8Array): Buffer {
+  receive(bytes: Uint8Array): Buffer {
     const seen: Uint8Array[] = [];
     for (let at = 0; at < bytes.length; at += this.cut) {
       seen.push(...this.scanner.inbound(bytes.subarray(at, at + this.cut), 0).pass);
@@ -38,13 +38,13 @@ class Connection {
   }
 
   open(stream: number, pieces: readonly Uint8Array[], answer = true): void {
-    this.comes(frame(headers, FrameFlag.endHeaders, stream));
+    this.receive(frame(headers, FrameFlag.endHeaders, stream));
     if (answer) this.scanner.outbound(frame(headers, FrameFlag.endHeaders, stream));
     this.data.send(stream, { pieces, length: Buffer.concat(pieces).length, taken: () => {} });
   }
 
   /** Yields every DATA frame that flow control allows. */
-  *goes(): Generator<{ stream: number; payload: Buffer }> {
+  *sendable(): Generator<{ stream: number; payload: Buffer }> {
     while (this.data.ready) {
       const buffer = Buffer.alloc(40_000);
       for (let at = 0, { length } = this.data.fill(buffer); at < length;) {
@@ -55,7 +55,7 @@ class Connection {
   }
 
   get sent(): number {
-    return this.goes().reduce((sum, { payload }) => sum + payload.length, 0);
+    return this.sendable().reduce((sum, { payload }) => sum + payload.length, 0);
   }
 }
 
@@ -67,13 +67,13 @@ Deno.test("data frames: sends none before END_HEADERS or after RST_STREAM", () =
   assertEquals(connection.sent, 0);
   connection.scanner.outbound(frame(continuation, FrameFlag.endHeaders, 1));
   assertEquals(connection.sent, 65_535);
-  connection.comes(Buffer.concat([grant(0, 9), grant(1, 9), frame(rstStream, 0, 1, word(8))]));
+  connection.receive(Buffer.concat([grant(0, 9), grant(1, 9), frame(rstStream, 0, 1, word(8))]));
   assertEquals(connection.sent, 0);
 });
 
 Deno.test("data frames: applies a new initial window size once it is acknowledged", () => {
   const connection = new Connection();
-  connection.comes(Buffer.concat([initial(3), initial(10)]));
+  connection.receive(Buffer.concat([initial(3), initial(10)]));
   connection.scanner.outbound(ACK);
   connection.open(1, [new Uint8Array(100)]);
   assertEquals(connection.sent, 3);
@@ -84,9 +84,9 @@ Deno.test("data frames: applies a new initial window size once it is acknowledge
 Deno.test("data frames: forwards only surplus or invalid WINDOW_UPDATEs to the runtime", () => {
   const connection = new Connection();
   connection.open(1, [new Uint8Array(100)]);
-  assertEquals([connection.sent, connection.comes(grant(0, 60)).length], [100, 0]);
-  assertEquals(connection.comes(grant(0, 60)), grant(0, 20));
-  for (const wrong of [grant(1, 0), grant(9, 5)]) assertEquals(connection.comes(wrong), wrong);
+  assertEquals([connection.sent, connection.receive(grant(0, 60)).length], [100, 0]);
+  assertEquals(connection.receive(grant(0, 60)), grant(0, 20));
+  for (const wrong of [grant(1, 0), grant(9, 5)]) assertEquals(connection.receive(wrong), wrong);
 });
 
 Deno.test("data frames: uses each window exactly and keeps the byte order, for any updates", () => {
@@ -103,13 +103,13 @@ Deno.test("data frames: uses each window exactly and keeps the byte order, for a
     }));
     let set = 65_535;
     for (const [id, bytes] of [...steps, ...last]) {
-      connection.comes(id < 0 ? initial(bytes) : grant(id, bytes));
+      connection.receive(id < 0 ? initial(bytes) : grant(id, bytes));
       if (id < 0) {
         connection.scanner.outbound(ACK);
         for (const stream of left.keys()) windows[stream]! += bytes - set;
         set = bytes;
       } else windows[id]! += bytes;
-      for (const { stream, payload, payload: { length } } of connection.goes()) {
+      for (const { stream, payload, payload: { length } } of connection.sendable()) {
         assert(
           length <= 16_384 && (windows[0]! -= length) >= 0 && (windows[stream]! -= length) >= 0,
         );

@@ -48,7 +48,7 @@ class Reader implements Disposable {
 }
 
 /** Starts a relay whose responses can be paused. A paused TLS socket would keep reading. */
-async function valve(port: number, stack: DisposableStack) {
+async function pausableRelay(port: number, stack: DisposableStack) {
   const far = stack.adopt(net.connect(port, "127.0.0.1"), (one) => one.destroy());
   const server = net.createServer((near) => {
     stack.adopt(near, (one) => one.destroy()).on("error", () => {}).pipe(far);
@@ -68,7 +68,7 @@ for (const secure of [false, true]) {
     using stack = new DisposableStack();
     const peers = [];
     for (const at of [0, 1, 2]) {
-      const { far, ...to } = await valve(serving.port, stack);
+      const { far, ...to } = await pausableRelay(serving.port, stack);
       const socket = secure
         ? tls.connect({ ...to, ca: authority.cert, ALPNProtocols: ["h2"] })
         : net.connect(to);

@@ -50,7 +50,7 @@ function scan(
 }
 
 /** Returns the input whole, byte by byte, and split in two at every offset. */
-function everyCut(input: Uint8Array): Uint8Array[][] {
+function allSplits(input: Uint8Array): Uint8Array[][] {
   const cuts = [[input], [...input].map((byte) => Uint8Array.of(byte))];
   for (let at = 1; at < input.length; at++) cuts.push([input.subarray(0, at), input.subarray(at)]);
   return cuts;
@@ -66,7 +66,11 @@ function open(side: Side, limits: Partial<FrameLimits> = {}): FrameScanner {
   return scanner;
 }
 
-function violates(reason: ViolationReason, scanner: FrameScanner, ...frames: Uint8Array[]): void {
+function assertViolation(
+  reason: ViolationReason,
+  scanner: FrameScanner,
+  ...frames: Uint8Array[]
+): void {
   const { end } = scan(scanner, frames);
   assertEquals(end.violation?.reason, reason);
 }
@@ -84,7 +88,7 @@ const SESSION = concat(
 );
 
 Deno.test("frame scanner: passes a valid session unchanged, at any chunk boundary", () => {
-  for (const chunks of everyCut(concat(PREFACE, SESSION))) {
+  for (const chunks of allSplits(concat(PREFACE, SESSION))) {
     const { passed, dropped, end } = scan(new FrameScanner("server"), chunks);
     assertEquals(passed, concat(PREFACE, SESSION));
     assertEquals([dropped, end], [0, {}]);
@@ -113,7 +117,7 @@ Deno.test("frame scanner: rejects a preface at its first wrong byte", () => {
   for (let at = 0; at < PREFACE.length; at++) {
     const wrong = PREFACE.slice();
     wrong[at]! ^= 0x20;
-    for (const chunks of everyCut(wrong)) {
+    for (const chunks of allSplits(wrong)) {
       const { passed, end } = scan(new FrameScanner("server"), chunks);
       assertEquals(passed.length, 0);
       assertEquals(end.violation?.reason, "preface");
@@ -128,7 +132,7 @@ Deno.test("frame scanner: requires a server to start with SETTINGS", () => {
   for (
     const wrong of [data(1, bytes(3)), settingsAck(), goaway(0, 0, "x".repeat(5000)), bytes(20, 3)]
   ) {
-    violates("preface", new FrameScanner("client"), wrong);
+    assertViolation("preface", new FrameScanner("client"), wrong);
   }
   // A server that refuses the connection may send GOAWAY without SETTINGS.
   const { passed, end } = scan(new FrameScanner("client"), [goaway(0, 12, "not you")]);
@@ -138,7 +142,7 @@ Deno.test("frame scanner: requires a server to start with SETTINGS", () => {
 Deno.test("frame scanner: drops a client's GOAWAY, at any chunk boundary", () => {
   const before = headers(1, bytes(40));
   const after = data(1, bytes(30));
-  for (const chunks of everyCut(concat(before, goaway(1, 0, "bye"), after))) {
+  for (const chunks of allSplits(concat(before, goaway(1, 0, "bye"), after))) {
     const { passed, dropped, end } = scan(open("server"), chunks);
     assertEquals(passed, concat(before, after));
     assertEquals([dropped, end], [1, {}]);
@@ -147,7 +151,7 @@ Deno.test("frame scanner: drops a client's GOAWAY, at any chunk boundary", () =>
 
 Deno.test("frame scanner: reports a server's GOAWAY and stops, at any chunk boundary", () => {
   const before = data(1, bytes(30));
-  for (const chunks of everyCut(concat(before, goaway(7, 11, "too_many_pings"), before))) {
+  for (const chunks of allSplits(concat(before, goaway(7, 11, "too_many_pings"), before))) {
     const { passed, end } = scan(open("client"), chunks);
     assertEquals(passed, before);
     assertEquals(end, { drain: { code: 11, lastStream: 7, debug: "too_many_pings" } });
@@ -161,17 +165,17 @@ Deno.test("frame scanner: truncates GOAWAY debug data", () => {
 
 for (const side of ["server", "client"] as const) {
   for (
-    const [what, asked, answer] of [["PING", ping(), pingAck()], [
+    const [what, request, answer] of [["PING", ping(), pingAck()], [
       "SETTINGS",
       settings(Uint8Array.of(0, 4, 0, 1, 0, 0)),
       settingsAck(),
     ]] as const
   ) {
     Deno.test(`frame scanner: ${side}: passes one ${what} ACK per ${what} sent`, () => {
-      for (const ours of everyCut(concat(asked, data(1, bytes(20)), asked))) {
-        for (const chunks of everyCut(concat(answer, answer, answer, data(1, bytes(5))))) {
+      for (const outbound of allSplits(concat(request, data(1, bytes(20)), request))) {
+        for (const chunks of allSplits(concat(answer, answer, answer, data(1, bytes(5))))) {
           const scanner = open(side);
-          for (const chunk of ours) scanner.outbound(chunk);
+          for (const chunk of outbound) scanner.outbound(chunk);
           const { passed, dropped, end } = scan(scanner, chunks);
           assertEquals(passed, concat(answer, answer, data(1, bytes(5))));
           assertEquals([dropped, end], [1, {}]);
@@ -182,7 +186,7 @@ for (const side of ["server", "client"] as const) {
     Deno.test(`frame scanner: ${side}: an unsolicited ${what} ACK does not count for a later ${what}`, () => {
       const scanner = open(side);
       assertEquals(scan(scanner, [answer, answer]).passed.length, 0);
-      scanner.outbound(asked);
+      scanner.outbound(request);
       assertEquals(scan(scanner, [answer, answer]).passed, answer);
     });
   }
@@ -194,18 +198,18 @@ for (const side of ["server", "client"] as const) {
   });
 
   Deno.test(`frame scanner: ${side}: PUSH_PROMISE ends the connection`, () => {
-    violates("push_promise", open(side), frame(FrameType.pushPromise, 4, 1, bytes(20)));
+    assertViolation("push_promise", open(side), frame(FrameType.pushPromise, 4, 1, bytes(20)));
   });
 }
 
 Deno.test("frame scanner: rejects an oversized frame from its header alone", () => {
   const header = data(1, bytes(16_385)).subarray(0, 9);
-  violates("frame_size", open("server"), header);
+  assertViolation("frame_size", open("server"), header);
   const roomy = open("server");
   const allowed = settings(Uint8Array.of(0, 3, 0, 0, 0, 9, 0, 5, 0, 0, 0x80, 0));
   for (const byte of allowed) roomy.outbound(Uint8Array.of(byte));
   assertEquals(scan(roomy, [data(1, bytes(32_768))]).end, {});
-  violates("frame_size", roomy, data(1, bytes(32_769)));
+  assertViolation("frame_size", roomy, data(1, bytes(32_769)));
 });
 
 Deno.test("frame scanner: rejects fixed-size frames of the wrong length", () => {
@@ -219,8 +223,8 @@ Deno.test("frame scanner: rejects fixed-size frames of the wrong length", () => 
       frame(FrameType.settings, 0, 0, bytes(7)),
       frame(FrameType.settings, FrameFlag.ack, 0, bytes(6)),
     ]
-  ) violates("frame_size", open("server"), wrong);
-  violates("frame_size", open("client"), frame(FrameType.goaway, 0, 0, bytes(7)));
+  ) assertViolation("frame_size", open("server"), wrong);
+  assertViolation("frame_size", open("client"), frame(FrameType.goaway, 0, 0, bytes(7)));
 });
 
 Deno.test("frame scanner: rejects a stream ID that is invalid for the frame type", () => {
@@ -234,17 +238,17 @@ Deno.test("frame scanner: rejects a stream ID that is invalid for the frame type
       reset(0),
       continuation(0, bytes(3)),
     ]
-  ) violates("protocol", open("server"), wrong);
+  ) assertViolation("protocol", open("server"), wrong);
 });
 
 Deno.test("frame scanner: rejects interrupted header blocks and stray CONTINUATIONs", () => {
   const begun = headers(1, bytes(20), 0);
-  violates("protocol", open("server"), begun, data(1, bytes(3)));
-  violates("protocol", open("server"), begun, ping());
-  violates("protocol", open("server"), begun, frame(0xbe, 0, 1, bytes(3)));
-  violates("protocol", open("server"), begun, continuation(3, bytes(3)));
-  violates("protocol", open("server"), continuation(1, bytes(3)));
-  violates(
+  assertViolation("protocol", open("server"), begun, data(1, bytes(3)));
+  assertViolation("protocol", open("server"), begun, ping());
+  assertViolation("protocol", open("server"), begun, frame(0xbe, 0, 1, bytes(3)));
+  assertViolation("protocol", open("server"), begun, continuation(3, bytes(3)));
+  assertViolation("protocol", open("server"), continuation(1, bytes(3)));
+  assertViolation(
     "protocol",
     open("server"),
     begun,
@@ -255,10 +259,15 @@ Deno.test("frame scanner: rejects interrupted header blocks and stray CONTINUATI
 
 Deno.test("frame scanner: limits a header block's size and CONTINUATION count", () => {
   const scanner = () => open("server", { headerBlock: 100, continuations: 2 });
-  violates("header_flood", scanner(), headers(1, bytes(101)));
-  violates("header_flood", scanner(), headers(1, bytes(60), 0), continuation(1, bytes(41)));
+  assertViolation("header_flood", scanner(), headers(1, bytes(101)));
+  assertViolation("header_flood", scanner(), headers(1, bytes(60), 0), continuation(1, bytes(41)));
   const parts = [headers(1, bytes(1), 0), continuation(1, bytes(1)), continuation(1, bytes(1))];
-  violates("header_flood", scanner(), ...parts, continuation(1, bytes(1), FrameFlag.endHeaders));
+  assertViolation(
+    "header_flood",
+    scanner(),
+    ...parts,
+    continuation(1, bytes(1), FrameFlag.endHeaders),
+  );
   const whole = [headers(1, bytes(60), 0), continuation(1, bytes(40), FrameFlag.endHeaders)];
   assertEquals(scan(scanner(), [...whole, ...whole]).end, {}); // the limits apply per block
 });
@@ -288,13 +297,13 @@ for (const [reason, limit, one] of FLOODS) {
 
 Deno.test("frame scanner: outbound DATA or HEADERS resets the PING allowance", () => {
   const scanner = open("server", { pings: { burst: 3, perSecond: 0 } });
-  for (const ours of [data(1, bytes(9)), headers(1, bytes(9)), data(3, bytes(1))]) {
+  for (const outbound of [data(1, bytes(9)), headers(1, bytes(9)), data(3, bytes(1))]) {
     assertEquals(scan(scanner, [ping(), ping(), ping()]).end, {});
-    scanner.outbound(ours);
+    scanner.outbound(outbound);
   }
   assertEquals(scan(scanner, [ping(), ping(), ping()]).end, {});
   scanner.outbound(settings());
-  violates("ping_flood", scanner, ping());
+  assertViolation("ping_flood", scanner, ping());
 });
 
 Deno.test("frame scanner: a clock that steps back does not refill an allowance", () => {
@@ -312,7 +321,7 @@ Deno.test("frame scanner: drops frames of unknown types", () => {
 
 Deno.test("frame scanner: passes nothing after a violation", () => {
   const scanner = open("server");
-  violates("protocol", scanner, continuation(1, bytes(3)));
+  assertViolation("protocol", scanner, continuation(1, bytes(3)));
   const { pass, violation } = scanner.inbound(data(1, bytes(3)), 0);
   assertEquals([pass, violation?.reason], [[], "protocol"]);
 });
@@ -344,7 +353,7 @@ for (const side of ["server", "client"] as const) {
           const [whole, cut] = [scan(open(side), [input]), scan(open(side), chunks)];
           assertEquals(cut.end, whole.end);
           assertEquals(cut.passed, whole.passed);
-          noneThatKills(whole.passed);
+          assertNoFatalFrames(whole.passed);
         },
       ),
       runs(2000),
@@ -353,7 +362,7 @@ for (const side of ["server", "client"] as const) {
 }
 
 /** Asserts that `passed` has none of the frames that crash or hang the runtime. */
-function noneThatKills(passed: Uint8Array): void {
+function assertNoFatalFrames(passed: Uint8Array): void {
   for (let at = 0; at + 9 <= passed.length;) {
     const [length, type, flags] = [
       (passed[at]! << 16) | (passed[at + 1]! << 8) | passed[at + 2]!,

@@ -11,10 +11,10 @@ import { now } from "../sockets.ts";
 class Bench implements AsyncDisposable {
   readonly refused: string[] = [];
   readonly #sockets: net.Socket[] = [];
-  readonly #door: ConnectionAcceptor;
+  readonly #acceptor: ConnectionAcceptor;
 
   constructor(options: Partial<ListenOptions>) {
-    this.#door = new ConnectionAcceptor({ inject() {} }, {
+    this.#acceptor = new ConnectionAcceptor({ inject() {} }, {
       now,
       secure: (socket) =>
         // The handshake never completes.
@@ -30,13 +30,13 @@ class Bench implements AsyncDisposable {
       const socket = new net.Socket();
       Object.defineProperty(socket, "remoteAddress", { value: address });
       this.#sockets.push(socket);
-      this.#door.admit(socket);
+      this.#acceptor.admit(socket);
       return socket;
     });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#door.close();
+    this.#acceptor.close();
     for (const socket of this.#sockets) socket.destroy();
     await settle();
   }

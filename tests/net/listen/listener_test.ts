@@ -12,19 +12,19 @@ import { now, RawPeer, until } from "../sockets.ts";
 
 /** A listener that collects its connections without serving them, and records hook calls. */
 class Bench implements AsyncDisposable {
-  readonly said: string[] = [];
-  readonly gates: Http2Filter[] = [];
+  readonly events: string[] = [];
+  readonly filters: Http2Filter[] = [];
   readonly #listener: Promise<Listener>;
   #port = 0;
 
   constructor(options: Partial<ListenOptions> = {}) {
     this.#listener = listen({ host: "127.0.0.1", port: 0 }, {
-      inject: (gate) => void this.gates.push(gate),
+      inject: (filter) => void this.filters.push(filter),
     }, {
       now,
       hooks: {
-        refused: (reason, address) => void this.said.push(`refused ${reason} ${address}`),
-        violation: ({ reason }, address) => void this.said.push(`violation ${reason} ${address}`),
+        refused: (reason, address) => void this.events.push(`refused ${reason} ${address}`),
+        violation: ({ reason }, address) => void this.events.push(`violation ${reason} ${address}`),
       },
       ...options,
     });
@@ -42,8 +42,8 @@ class Bench implements AsyncDisposable {
   async [Symbol.asyncDispose]() {
     const listener = await this.#listener;
     await listener[Symbol.asyncDispose]();
-    for (const gate of this.gates) gate.destroy();
-    await until(() => this.gates.every((gate) => gate.closed), "every filter is closed");
+    for (const filter of this.filters) filter.destroy();
+    await until(() => this.filters.every((filter) => filter.closed), "every filter is closed");
   }
 }
 
@@ -51,12 +51,12 @@ Deno.test("listener: hands over a connection with its buffered bytes after the p
   await using bench = new Bench();
   await using peer = await bench.dial(PREFACE.subarray(0, 10));
   peer.socket.write(concat(PREFACE.subarray(10), data(1, bytes(20))));
-  await until(() => bench.gates.length === 1, "the connection is accepted");
+  await until(() => bench.filters.length === 1, "the connection is accepted");
   const received: Uint8Array[] = [];
-  bench.gates[0]!.on("data", (chunk: Uint8Array) => received.push(chunk));
+  bench.filters[0]!.on("data", (chunk: Uint8Array) => received.push(chunk));
   await until(() => concat(...received).length === 24 + 29, "all bytes arrive");
-  assertEquals(bench.gates[0]!.remotePort, peer.socket.localPort);
-  assertEquals(bench.said, []);
+  assertEquals(bench.filters[0]!.remotePort, peer.socket.localPort);
+  assertEquals(bench.events, []);
 });
 
 Deno.test("listener: drops clients that miss the preface deadline, but not idle ones", async () => {
@@ -67,29 +67,29 @@ Deno.test("listener: drops clients that miss the preface deadline, but not idle 
   await until(() => silent.closed && slow.closed, "both are dropped");
   await new Promise((resolve) => setTimeout(resolve, 60));
   assert(!idle.closed);
-  assertEquals(bench.said, ["refused deadline 127.0.0.1", "refused deadline 127.0.0.1"]);
+  assertEquals(bench.events, ["refused deadline 127.0.0.1", "refused deadline 127.0.0.1"]);
 });
 
 Deno.test("listener: drops a client that does not speak HTTP/2", async () => {
   await using bench = new Bench();
   await using peer = await bench.dial(new TextEncoder().encode("GET / HTTP/1.1\r\n\r\n"));
   await until(() => peer.closed, "dropped");
-  assertEquals([bench.said, bench.gates.length], [["violation preface 127.0.0.1"], 0]);
+  assertEquals([bench.events, bench.filters.length], [["violation preface 127.0.0.1"], 0]);
 });
 
 Deno.test("listener: limits connections without a preface separately", async () => {
   await using bench = new Bench({ maxUnfinished: 2 });
   await using _ready = await bench.dial(PREFACE);
-  await until(() => bench.gates.length === 1, "the first connection is accepted");
+  await until(() => bench.filters.length === 1, "the first connection is accepted");
   await using first = await bench.dial();
   await using _second = await bench.dial();
   await using third = await bench.dial();
   await until(() => third.closed, "the connection over the limit is refused");
-  assertEquals(bench.said, ["refused unfinished 127.0.0.1"]);
+  assertEquals(bench.events, ["refused unfinished 127.0.0.1"]);
   first.socket.write(PREFACE); // frees a slot
-  await until(() => bench.gates.length === 2, "the waiting connection is accepted");
+  await until(() => bench.filters.length === 2, "the waiting connection is accepted");
   await using fourth = await bench.dial(PREFACE);
-  await until(() => bench.gates.length === 3, "the freed slot is used");
+  await until(() => bench.filters.length === 3, "the freed slot is used");
   assert(!fourth.closed);
 });
 
@@ -100,14 +100,14 @@ for (const reason of ["connections", "address"] as const) {
     );
     await using first = await bench.dial(PREFACE);
     await using _second = await bench.dial(PREFACE);
-    await until(() => bench.gates.length === 2, "two connections are accepted");
+    await until(() => bench.filters.length === 2, "two connections are accepted");
     await using third = await bench.dial(PREFACE);
     await until(() => third.closed, "the third connection is refused");
-    assertEquals(bench.said, [`refused ${reason} 127.0.0.1`]);
+    assertEquals(bench.events, [`refused ${reason} 127.0.0.1`]);
     first.socket.destroy();
-    await until(() => bench.gates[0]!.closed, "the first connection is closed");
+    await until(() => bench.filters[0]!.closed, "the first connection is closed");
     await using fourth = await bench.dial(PREFACE);
-    await until(() => bench.gates.length === 3, "the freed slot is used");
+    await until(() => bench.filters.length === 3, "the freed slot is used");
     assert(!fourth.closed);
   });
 }
@@ -118,14 +118,14 @@ Deno.test("listener: ports share one connection limit, with slots reserved for e
   await using other = new Bench({ limiter });
   await using peers = new AsyncDisposableStack();
   for (let i = 0; i < 7; i++) peers.use(await one.dial(PREFACE));
-  await until(() => one.gates.length === 7, "seven connections are accepted");
+  await until(() => one.filters.length === 7, "seven connections are accepted");
   await using late = await one.dial(PREFACE);
   await until(() => late.closed, "the eighth connection is refused");
   await using _first = await other.dial(PREFACE);
-  await until(() => other.gates.length === 1, "the other port accepts one connection");
+  await until(() => other.filters.length === 1, "the other port accepts one connection");
   await using second = await other.dial(PREFACE);
   await until(() => second.closed, "the other port refuses a second connection");
-  assertEquals([one.said, other.said, limiter.taken], [
+  assertEquals([one.events, other.events, limiter.taken], [
     ["refused connections 127.0.0.1"],
     ["refused connections 127.0.0.1"],
     8,
@@ -133,11 +133,11 @@ Deno.test("listener: ports share one connection limit, with slots reserved for e
 });
 
 Deno.test("listener: reports a port in use, with its address", async () => {
-  const taker = { inject: () => {} };
-  await using first = await listen({ host: "127.0.0.1", port: 0 }, taker, { now });
+  const injector = { inject: () => {} };
+  await using first = await listen({ host: "127.0.0.1", port: 0 }, injector, { now });
   const { port } = first.address;
   const error = await assertRejects(
-    () => listen({ host: "127.0.0.1", port }, taker, { now }),
+    () => listen({ host: "127.0.0.1", port }, injector, { now }),
     ListenError,
     `cannot listen on 127.0.0.1:${port}: the port is already in use`,
   );
@@ -162,39 +162,39 @@ Deno.test("listener: reports a host name that does not resolve", async () => {
 
 Deno.test("listener: accepts IPv6 addresses with and without brackets", async () => {
   for (const host of ["[::1]", "::1"]) {
-    const gates: Http2Filter[] = [];
-    const taker = { inject: (gate: Http2Filter) => void gates.push(gate) };
-    await using listener = await listen({ host, port: 0 }, taker, { now });
+    const filters: Http2Filter[] = [];
+    const injector = { inject: (filter: Http2Filter) => void filters.push(filter) };
+    await using listener = await listen({ host, port: 0 }, injector, { now });
     assertEquals(listener.address.host, "::1");
     await using peer = new RawPeer(listener.address.port, "::1");
     peer.socket.write(PREFACE);
-    await until(() => gates.length === 1, "the connection is accepted");
-    assertEquals(gates[0]!.remoteAddress, "::1");
-    const again = listen({ host, port: listener.address.port }, taker, { now });
+    await until(() => filters.length === 1, "the connection is accepted");
+    assertEquals(filters[0]!.remoteAddress, "::1");
+    const again = listen({ host, port: listener.address.port }, injector, { now });
     await assertRejects(() => again, ListenError, `[::1]:${listener.address.port}: the port`);
-    gates[0]!.destroy();
+    filters[0]!.destroy();
     await until(() => peer.closed, "closed");
   }
 });
 
 Deno.test("listener: closing stops accepting and drops only connections without a preface", async () => {
-  const gates: Http2Filter[] = [];
+  const filters: Http2Filter[] = [];
   const listener = await listen({ host: "127.0.0.1", port: 0 }, {
-    inject: (gate) => void gates.push(gate),
+    inject: (filter) => void filters.push(filter),
   }, { now });
   const { port } = listener.address;
   await using ready = new RawPeer(port);
   ready.socket.write(PREFACE);
   await using unfinished = new RawPeer(port);
   unfinished.socket.write(PREFACE.subarray(0, 5));
-  await until(() => gates.length === 1 && !unfinished.socket.connecting, "both are connected");
+  await until(() => filters.length === 1 && !unfinished.socket.connecting, "both are connected");
   await listener[Symbol.asyncDispose]();
   await until(() => unfinished.closed, "the connection without a preface is dropped");
   assert(!ready.closed);
   await using late = new RawPeer(port);
   await until(() => late.closed, "a new connection is refused");
-  gates[0]!.destroy();
-  await until(() => gates[0]!.closed, "closed");
+  filters[0]!.destroy();
+  await until(() => filters[0]!.closed, "closed");
 });
 
 Deno.test("listener: labels each connection with the configured listener address", async () => {
@@ -203,10 +203,10 @@ Deno.test("listener: labels each connection with the configured listener address
   await using _one = await named.dial(PREFACE);
   await using _two = await nameless.dial(PREFACE);
   await until(
-    () => named.gates.length + nameless.gates.length === 2,
+    () => named.filters.length + nameless.filters.length === 2,
     "both connections are accepted",
   );
-  assertEquals([named.gates[0]!.listener, nameless.gates[0]!.listener], [
+  assertEquals([named.filters[0]!.listener, nameless.filters[0]!.listener], [
     "0.0.0.0:15010",
     undefined,
   ]);
@@ -224,9 +224,9 @@ Deno.test("listener: runs the TLS handshake before the preface", async () => {
   await using first = await bench.dial(PREFACE);
   await until(() => first.closed, "the handshake fails");
   await using _second = await bench.dial(PREFACE);
-  await until(() => bench.gates.length === 1, "the connection is accepted");
-  assertEquals(bench.gates[0]!.identity, identity);
-  assertEquals(bench.said, ["refused handshake 127.0.0.1"]);
+  await until(() => bench.filters.length === 1, "the connection is accepted");
+  assertEquals(bench.filters[0]!.identity, identity);
+  assertEquals(bench.events, ["refused handshake 127.0.0.1"]);
 });
 
 Deno.test("listener: ignores a handshake that completes after the deadline", async () => {
@@ -242,5 +242,5 @@ Deno.test("listener: ignores a handshake that completes after the deadline", asy
   await until(() => peer.closed, "dropped");
   late.resolve();
   await new Promise((resolve) => setTimeout(resolve, 20));
-  assertEquals([bench.said, bench.gates.length], [["refused deadline 127.0.0.1"], 0]);
+  assertEquals([bench.events, bench.filters.length], [["refused deadline 127.0.0.1"], 0]);
 });

@@ -71,15 +71,15 @@ Deno.test("listeners: a port waits for usable TLS files while the others open", 
   await using authority = await Authority.create("test");
   await using files = await TempFolder.create();
   await using server = new PushServer({ now });
-  const told: string[] = [];
+  const events: string[] = [];
   await using listeners = new Listeners({
     server,
     folder: files.path,
     hooks: {},
     ports: {
       ...QUIET,
-      waiting: (address, reason) => void told.push(`${address} waits: ${reason}`),
-      opened: (address) => void told.push(`${address} opened`),
+      waiting: (address, reason) => void events.push(`${address} waits: ${reason}`),
+      opened: (address) => void events.push(`${address} opened`),
     },
     retry: 10,
   });
@@ -92,15 +92,15 @@ Deno.test("listeners: a port waits for usable TLS files while the others open", 
     waiting!.waitingReason!,
     /^cannot listen on localhost:0 with TLS: .*tls\.crt does not exist/,
   );
-  assertEquals(told, [`localhost:0 waits: ${waiting!.waitingReason}`]);
+  assertEquals(events, [`localhost:0 waits: ${waiting!.waitingReason}`]);
 
   const pair = await authority.issue({ names: "DNS:localhost" });
   await files.writeTls({ key: pair.key });
-  await until(() => told.length === 2, "the new reason is reported");
-  assertMatch(told[1]!, /waits: .* found the key .*, but no certificate/);
+  await until(() => events.length === 2, "the new reason is reported");
+  assertMatch(events[1]!, /waits: .* found the key .*, but no certificate/);
   await files.writeTls({ cert: pair.cert });
   await until(() => listeners.ports[0]!.alive, "the port is open");
-  assertEquals(told.slice(2), ["localhost:0 opened"]);
+  assertEquals(events.slice(2), ["localhost:0 opened"]);
   const [opened, other] = listeners.ports;
   assertEquals(opened!.waitingReason, undefined);
   assertEquals(opened!.tls?.subject, "localhost");

@@ -11,20 +11,20 @@ import { listen } from "../../../lib/net/listen/listener.ts";
 // panics if none are left.
 Deno.addSignalListener("SIGTERM", () => Deno.exit(0));
 
-const say = (line: string) => Deno.stdout.writeSync(new TextEncoder().encode(`${line}\n`));
+const print = (line: string) => Deno.stdout.writeSync(new TextEncoder().encode(`${line}\n`));
 const listener = await listen(
   { host: "127.0.0.1", port: 0 },
-  { inject: (gate) => gate.destroy() },
+  { inject: (filter) => filter.destroy() },
   {
     now: () => performance.now(),
     prefaceDeadline: 600_000,
     ...(Deno.args[0] === "uncapped" ? { limiter: new ConnectionLimiter(Infinity) } : {}),
     watchEvery: 100,
     hooks: {
-      dead: () => say("dead"),
-      revived: () => say("revived"),
-      refused: (reason) => say(`refused ${reason}`),
+      dead: () => print("dead"),
+      revived: () => print("revived"),
+      refused: (reason) => print(`refused ${reason}`),
     },
   },
 );
-say(`port ${listener.address.port}`);
+print(`port ${listener.address.port}`);

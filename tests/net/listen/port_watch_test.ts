@@ -9,15 +9,15 @@ import { now, RawPeer, until } from "../sockets.ts";
 
 /** A watched port. While `deaf` is set, connections succeed but never reach the watch. */
 class Bench implements AsyncDisposable {
-  readonly said: string[] = [];
+  readonly events: string[] = [];
   readonly admitted: net.Socket[] = [];
   readonly #sockets: net.Socket[] = [];
   readonly server: net.Server;
   readonly watch: PortWatch;
-  deaf = false;
+  ignoresConnections = false;
   reopen = () => {
-    this.said.push("reopen");
-    this.deaf = false;
+    this.events.push("reopen");
+    this.ignoresConnections = false;
     return Promise.resolve();
   };
 
@@ -28,15 +28,15 @@ class Bench implements AsyncDisposable {
       address: { host: "127.0.0.1", port },
       admit: (socket) => void this.admitted.push(socket),
       reopen: () => this.reopen(),
-      dead: () => void this.said.push("dead"),
-      revived: () => void this.said.push("revived"),
+      dead: () => void this.events.push("dead"),
+      revived: () => void this.events.push("revived"),
       every: 10,
       deadline: 200,
       ...options,
     });
     server.on("connection", (socket) => {
       this.#sockets.push(socket.on("error", () => {}));
-      if (!this.deaf) this.watch.take(socket);
+      if (!this.ignoresConnections) this.watch.take(socket);
     });
   }
 
@@ -68,7 +68,7 @@ class Bench implements AsyncDisposable {
 Deno.test("port watch: leaves a healthy port alone and hides its probes", async () => {
   await using bench = await Bench.start({ deadline: 600_000 });
   await until(() => bench.connected > 5, "several probes arrive");
-  assertEquals([bench.said, bench.admitted.length, bench.watch.alive], [[], 0, true]);
+  assertEquals([bench.events, bench.admitted.length, bench.watch.alive], [[], 0, true]);
   await using peers = new AsyncDisposableStack();
   const ports: (number | undefined)[] = [];
   for (let i = 0; i < 20; i++) { // some of these overlap with a probe
@@ -82,27 +82,27 @@ Deno.test("port watch: leaves a healthy port alone and hides its probes", async 
 
 Deno.test("port watch: reopens a port after two missed probes", async () => {
   await using bench = await Bench.start();
-  bench.deaf = true;
-  await until(() => bench.said.length === 3, "revived");
-  assertEquals(bench.said, ["dead", "reopen", "revived"]);
+  bench.ignoresConnections = true;
+  await until(() => bench.events.length === 3, "revived");
+  assertEquals(bench.events, ["dead", "reopen", "revived"]);
   assert(bench.watch.alive);
 });
 
 Deno.test("port watch: reports the port dead until reopening succeeds", async () => {
   await using bench = await Bench.start();
   let failures = 0;
-  const mend = bench.reopen;
-  bench.reopen = () => ++failures < 3 ? Promise.reject(new Error("no files")) : mend();
-  bench.deaf = true;
+  const reopenNormally = bench.reopen;
+  bench.reopen = () => ++failures < 3 ? Promise.reject(new Error("no files")) : reopenNormally();
+  bench.ignoresConnections = true;
   await until(() => failures === 1, "the first attempt to reopen fails");
   assert(!bench.watch.alive);
   await until(() => bench.watch.alive, "revived");
-  assertEquals(bench.said, ["dead", "reopen", "revived"]);
+  assertEquals(bench.events, ["dead", "reopen", "revived"]);
 });
 
 Deno.test("port watch: disposal does not wait for a pending probe", async () => {
   await using bench = await Bench.start({ deadline: 600_000 });
-  bench.deaf = true;
+  bench.ignoresConnections = true;
   await until(() => bench.connected > 0, "a probe is pending");
 });
 
@@ -114,9 +114,9 @@ Deno.test("listener: stays alive while it is probed, until it is closed", async 
     return Promise.resolve({ socket });
   };
   const listener = await listen({ host: "0.0.0.0", port: 0 }, {
-    inject: (gate) => {
+    inject: (filter) => {
       injected++;
-      gate.destroy();
+      filter.destroy();
     },
   }, {
     now,
@@ -139,14 +139,14 @@ Deno.test("listener: stays alive while it is probed, until it is closed", async 
 
 Deno.test("listener: accepts again after running out of file descriptors", async () => {
   await using process = await OutOfFiles.start("uncapped", 64);
-  const crowd = Array.from({ length: 80 }, () => new RawPeer(process.port));
+  const clients = Array.from({ length: 80 }, () => new RawPeer(process.port));
   await until(
-    () => crowd.every(({ socket }) => !socket.connecting),
+    () => clients.every(({ socket }) => !socket.connecting),
     "the kernel completes every connection",
   );
-  for (const peer of crowd) await peer[Symbol.asyncDispose]();
-  await until(() => process.said.includes("revived"), "revived", 20_000);
-  assertEquals(process.said.filter((line) => line !== "revived"), ["dead"]);
+  for (const peer of clients) await peer[Symbol.asyncDispose]();
+  await until(() => process.events.includes("revived"), "revived", 20_000);
+  assertEquals(process.events.filter((line) => line !== "revived"), ["dead"]);
   await using peer = new RawPeer(process.port);
   peer.socket.write(PREFACE);
   await until(() => peer.closed, "accepted, and closed by the server");
@@ -154,13 +154,13 @@ Deno.test("listener: accepts again after running out of file descriptors", async
 
 Deno.test("listener: the default limit prevents running out of file descriptors", async () => {
   await using process = await OutOfFiles.start("capped", 400);
-  const crowd = Array.from({ length: 400 }, () => new RawPeer(process.port));
+  const clients = Array.from({ length: 400 }, () => new RawPeer(process.port));
   await until(
-    () => crowd.filter(({ closed }) => closed).length === 192,
+    () => clients.filter(({ closed }) => closed).length === 192,
     "connections over the limit are refused",
   );
-  assertEquals(new Set(process.said), new Set(["refused connections"]));
-  for (const peer of crowd) await peer[Symbol.asyncDispose]();
+  assertEquals(new Set(process.events), new Set(["refused connections"]));
+  for (const peer of clients) await peer[Symbol.asyncDispose]();
   await using peer = new RawPeer(process.port);
   peer.socket.write(PREFACE);
   await until(() => peer.closed, "accepted, and closed by the server");
@@ -184,7 +184,7 @@ Deno.test("file limit: reserves descriptors for other uses, and sets no cap if u
 
 /** Runs out_of_files.ts with a low file descriptor limit. */
 class OutOfFiles implements AsyncDisposable {
-  readonly said: string[] = [];
+  readonly events: string[] = [];
   readonly #child: Deno.ChildProcess;
   readonly #reading: Promise<void>;
   port = 0;
@@ -212,7 +212,7 @@ class OutOfFiles implements AsyncDisposable {
       rest = lines.pop()!;
       for (const line of lines) {
         if (line.startsWith("port ")) this.port = Number(line.slice(5));
-        else this.said.push(line);
+        else this.events.push(line);
       }
     }
   }

@@ -72,11 +72,11 @@ let serial = 0x1000;
 
 /** Calls `create` once per cache key. Later calls write copies of the files that it created. */
 async function shared(
-  recipe: unknown,
+  cacheKey: unknown,
   paths: readonly string[],
   create: () => Promise<void>,
 ): Promise<void> {
-  const id = JSON.stringify(recipe);
+  const id = JSON.stringify(cacheKey);
   const texts = generated.get(id);
   if (texts !== undefined) {
     return paths.forEach((path, i) => Deno.writeTextFileSync(path, texts[i]!));

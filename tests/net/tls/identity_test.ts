@@ -14,7 +14,7 @@ async function issued(names?: string): Promise<Uint8Array> {
   return new X509Certificate(cert).raw;
 }
 
-const NOBODY = { uris: [], dnsNames: [], addresses: [] };
+const NO_NAMES = { uris: [], dnsNames: [], addresses: [] };
 
 Deno.test("identity: reads URI, DNS and IP SANs in order", async () => {
   const many = Array.from({ length: 40 }, (_, i) => `DNS:host-${i}.example`); // forces two-byte DER lengths
@@ -24,7 +24,7 @@ Deno.test("identity: reads URI, DNS and IP SANs in order", async () => {
     dnsNames: many.map((name) => name.slice(4)),
     addresses: ["10.0.0.1", "2001:db8:0:0:0:0:0:1"],
   });
-  assertEquals(certificateNames(await issued()), NOBODY);
+  assertEquals(certificateNames(await issued()), NO_NAMES);
 });
 
 Deno.test("identity: terminates on corrupt input and returns only well-formed names", async () => {

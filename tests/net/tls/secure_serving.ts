@@ -73,7 +73,7 @@ export class SecureServing implements AsyncDisposable {
 }
 
 /** A plain `node:tls` server that only completes the handshake. */
-export class Secured implements AsyncDisposable {
+export class HandshakeServer implements AsyncDisposable {
   readonly #server: tls.Server;
   readonly sockets: tls.TLSSocket[] = [];
 
@@ -85,8 +85,8 @@ export class Secured implements AsyncDisposable {
     });
   }
 
-  static async start(options: tls.TlsOptions): Promise<Secured> {
-    const secured = new Secured(options);
+  static async start(options: tls.TlsOptions): Promise<HandshakeServer> {
+    const secured = new HandshakeServer(options);
     secured.#server.listen(0, "127.0.0.1");
     await once(secured.#server, "listening");
     return secured;
@@ -120,7 +120,7 @@ export async function reasonOf(attempt: Promise<unknown>): Promise<string> {
 }
 
 /** Returns the dial error, or the stream's failure if it opened before the server rejected it. */
-export async function fateOf(attempt: Promise<PushStream>): Promise<string> {
+export async function failureOf(attempt: Promise<PushStream>): Promise<string> {
   try {
     const stream = await attempt;
     await until(() => stream.signal.aborted, "the stream ends");

@@ -20,11 +20,11 @@ import { now, until } from "../sockets.ts";
 export const authority = await Authority.create("Test Authority");
 
 /** A CA that is not trusted by default. */
-export const stranger = await Authority.create("Other Authority");
+export const otherAuthority = await Authority.create("Other Authority");
 
 globalThis.addEventListener("unload", () => {
   void authority[Symbol.asyncDispose]();
-  void stranger[Symbol.asyncDispose]();
+  void otherAuthority[Symbol.asyncDispose]();
 });
 
 /** The listener's certificate and key. */
@@ -40,8 +40,8 @@ export const mutual = { ...server, ca: authority.cert };
 
 /** A TLS listener that collects its connections without serving them, and records hook calls. */
 export class Bench implements AsyncDisposable {
-  readonly said: string[] = [];
-  readonly gates: Http2Filter[] = [];
+  readonly events: string[] = [];
+  readonly filters: Http2Filter[] = [];
   readonly problems: (TlsProblem | undefined)[] = [];
   rotations = 0;
   readonly folder: TempFolder;
@@ -69,13 +69,13 @@ export class Bench implements AsyncDisposable {
       ...options,
     });
     const listener = await listen({ host: "127.0.0.1", port: 0 }, {
-      inject: (gate) => void later.bench?.gates.push(gate),
+      inject: (filter) => void later.bench?.filters.push(filter),
     }, {
       now,
       secure: security.secure,
       hooks: {
-        refused: (reason, _, detail) => void later.bench?.said.push(`${reason}: ${detail}`),
-        violation: ({ reason }) => void later.bench?.said.push(`violation ${reason}`),
+        refused: (reason, _, detail) => void later.bench?.events.push(`${reason}: ${detail}`),
+        violation: ({ reason }) => void later.bench?.events.push(`violation ${reason}`),
       },
       ...options,
     });
@@ -94,8 +94,8 @@ export class Bench implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#listener[Symbol.asyncDispose]();
     await this.security[Symbol.asyncDispose]();
-    for (const gate of this.gates) gate.destroy();
-    await until(() => this.gates.every((gate) => gate.closed), "every filter is closed");
+    for (const filter of this.filters) filter.destroy();
+    await until(() => this.filters.every((filter) => filter.closed), "every filter is closed");
     await this.folder[Symbol.asyncDispose]();
   }
 }

@@ -9,24 +9,24 @@ import { authority, Bench, client, mutual, server } from "./tls_bench.ts";
 Deno.test("TLS server: rotation applies to new handshakes and keeps open connections", async () => {
   await using bench = await Bench.open(mutual, { settle: 2000 });
   await using first = bench.dial(client);
-  await until(() => bench.gates.length === 1, "the first connection is accepted");
+  await until(() => bench.filters.length === 1, "the first connection is accepted");
   const [second, third] = [
     await authority.issue({ names: "DNS:localhost, DNS:second.example" }),
     await authority.issue({ names: "DNS:localhost, DNS:third.example" }),
   ];
-  const shown: (string | undefined)[] = [];
+  const presented: (string | undefined)[] = [];
   for (const [at, pair] of [second, third].entries()) {
     await bench.folder.writeTls(pair);
     await until(() => bench.rotations === at + 1, "the new files are loaded");
     await using one = bench.dial(client);
-    await until(() => bench.gates.length === at + 2, "the new connection is accepted");
-    shown.push(one.socket.getPeerCertificate().subjectaltname);
+    await until(() => bench.filters.length === at + 2, "the new connection is accepted");
+    presented.push(one.socket.getPeerCertificate().subjectaltname);
   }
-  assertEquals(shown, [
+  assertEquals(presented, [
     "DNS:localhost, DNS:second.example",
     "DNS:localhost, DNS:third.example",
   ]);
-  bench.gates[0]!.write(bytes(1000));
+  bench.filters[0]!.write(bytes(1000));
   await until(() => first.received.length === 1000, "the first connection still receives data");
   assertEquals([bench.problems, bench.security.status().problem], [[], undefined]);
 });
@@ -65,7 +65,7 @@ Deno.test("TLS server: reports invalid files, keeps the last good ones and recov
   const forClients = await authority.issue({ names: "DNS:a.example", extensions });
   const weak = await authority.issue({ rsa: 1024 });
   await using old = await authority.subordinate("Old", LONG_AGO, "20210101000000Z");
-  const wrongs: readonly [Parameters<TempFolder["writeTls"]>[0], RegExp][] = [
+  const invalidCases: readonly [Parameters<TempFolder["writeTls"]>[0], RegExp][] = [
     [{ key: other.key }, /tls\.key does not match the certificate .*tls\.crt/],
     [{ key: "nonsense" }, /tls\.key contains no valid private key/],
     [{ cert: "nonsense" }, /tls\.crt contains no certificate/],
@@ -77,13 +77,13 @@ Deno.test("TLS server: reports invalid files, keeps the last good ones and recov
     [{ ca: other.cert }, /ca\.crt contains no CA: other.example cannot issue/],
     [{ ca: old.cert }, /ca\.crt contains no valid CA; one expired on 2021-01-01/],
   ];
-  for (const [wrong, expected] of wrongs) {
+  for (const [wrong, expected] of invalidCases) {
     await bench.folder.writeTls(wrong);
-    const told = () => expected.test(bench.problems.at(-1)?.message ?? "");
-    await until(told, `the problem is reported: ${expected}`);
+    const isReported = () => expected.test(bench.problems.at(-1)?.message ?? "");
+    await until(isReported, `the problem is reported: ${expected}`);
     await using _one = bench.dial(client);
-    const count = bench.gates.length;
-    await until(() => bench.gates.length === count + 1, "the last good files are still in use");
+    const count = bench.filters.length;
+    await until(() => bench.filters.length === count + 1, "the last good files are still in use");
   }
   assertEquals(bench.security.status().problem?.severity, "error");
   await bench.folder.writeTls(mutual);
@@ -100,8 +100,8 @@ Deno.test("TLS server: still requires client certificates if ca.crt is removed",
     /ca\.crt is missing; client certificates are still verified/,
   );
   await using one = bench.dial();
-  await until(() => one.closed && bench.said.length > 0, "refused");
-  assertEquals(bench.said, ["handshake: the client presented no certificate"]);
+  await until(() => one.closed && bench.events.length > 0, "refused");
+  assertEquals(bench.events, ["handshake: the client presented no certificate"]);
 });
 
 Deno.test("TLS server: warns a week before expiry, and reports an error after it", async () => {
@@ -135,7 +135,7 @@ Deno.test("TLS server: uses a certificate whose issuer is missing, with a warnin
   await bench.folder.writeTls({ cert: cert + intermediate.cert });
   await until(() => bench.problems.at(-1) === undefined, "the warning clears");
   await using _one = bench.dial(client);
-  await until(() => bench.gates.length === 1, "the connection is accepted");
+  await until(() => bench.filters.length === 1, "the connection is accepted");
 });
 
 Deno.test("TLS server: reports a certificate or CA that is not yet valid, until it is", async () => {

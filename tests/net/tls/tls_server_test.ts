@@ -3,28 +3,28 @@ import { existsSync } from "node:fs";
 import { DAY, LONG_AGO, type Pair, stamp, TempFolder } from "./certificates.ts";
 import { bytes, PREFACE } from "../http2/frames.ts";
 import { RawPeer, until } from "../sockets.ts";
-import { authority, Bench, client, mutual, server, stranger } from "./tls_bench.ts";
+import { authority, Bench, client, mutual, otherAuthority, server } from "./tls_bench.ts";
 
 Deno.test("TLS server: without a ca, clients need no certificate and have no identity", async () => {
   await using bench = await Bench.open(server);
   await using one = bench.dial();
-  await until(() => bench.gates.length === 1, "the connection is accepted");
+  await until(() => bench.filters.length === 1, "the connection is accepted");
   assertEquals(one.socket.alpnProtocol, "h2");
-  assertEquals(bench.gates[0]!.identity, undefined);
+  assertEquals(bench.filters[0]!.identity, undefined);
   assertEquals(bench.security.status().clients, "none");
-  bench.gates[0]!.write(bytes(100_000));
+  bench.filters[0]!.write(bytes(100_000));
   await until(() => one.received.length === 100_000, "the data arrives");
 });
 
 Deno.test("TLS server: with a ca, takes the client's identity from its certificate", async () => {
   await using bench = await Bench.open(mutual);
   await using _one = bench.dial(client);
-  await until(() => bench.gates.length === 1, "the connection is accepted");
-  assertEquals(bench.gates[0]!.identity, {
+  await until(() => bench.filters.length === 1, "the connection is accepted");
+  assertEquals(bench.filters[0]!.identity, {
     uris: ["spiffe://example.org/ns/edge/sa/fra"],
     dnsNames: ["edge.example"],
   });
-  assertEquals([bench.said, bench.security.status().clients], [[], "require"]);
+  assertEquals([bench.events, bench.security.status().clients], [[], "require"]);
 });
 
 Deno.test("TLS server: a comma in a SAN cannot inject another name", async () => {
@@ -33,19 +33,19 @@ Deno.test("TLS server: a comma in a SAN cannot inject another name", async () =>
     extensions: ["subjectAltName=@n\n[n]\nURI.1=spiffe://example.org/x, DNS:admin.example"],
   });
   await using _one = bench.dial(forged);
-  await until(() => bench.gates.length === 1, "the connection is accepted");
-  assertEquals(bench.gates[0]!.identity, { uris: [], dnsNames: [] });
+  await until(() => bench.filters.length === 1, "the connection is accepted");
+  assertEquals(bench.filters[0]!.identity, { uris: [], dnsNames: [] });
 });
 
 const old = await authority.subordinate("Old", LONG_AGO, "20210101000000Z");
 globalThis.addEventListener("unload", () => void old[Symbol.asyncDispose]());
-const ofOld = await old.issue({ names: "DNS:a.example" });
+const expiredIssuerPair = await old.issue({ names: "DNS:a.example" });
 
 const REFUSED: readonly (readonly [string, Pair | Record<never, never>, RegExp])[] = [
   ["no certificate", {}, /^handshake: the client presented no certificate$/],
   [
     "a certificate from an unknown CA",
-    await stranger.issue({ names: "URI:spiffe://example.org/ns/edge/sa/fra" }),
+    await otherAuthority.issue({ names: "URI:spiffe://example.org/ns/edge/sa/fra" }),
     /^handshake: the client's certificate \(spiffe:\/\/example.org\/ns\/edge\/sa\/fra\) is not signed by/,
   ],
   [
@@ -60,7 +60,7 @@ const REFUSED: readonly (readonly [string, Pair | Record<never, never>, RegExp])
   ],
   [
     "a certificate whose issuer expired",
-    { cert: ofOld.cert + old.cert, key: ofOld.key },
+    { cert: expiredIssuerPair.cert + old.cert, key: expiredIssuerPair.key },
     /^handshake: .* \(a.example\) is invalid: the certificate of its issuer Old expired on 2021/,
   ],
   [
@@ -75,9 +75,9 @@ for (const [what, pair, expected] of REFUSED) {
     Deno.test(`TLS server: rejects a client with ${what}, over ${maxVersion}`, async () => {
       await using bench = await Bench.open(mutual);
       await using one = bench.dial({ ...pair, maxVersion });
-      await until(() => one.closed && bench.said.length > 0, "refused");
-      assertMatch(bench.said.join("\n"), expected);
-      assertEquals(bench.gates, []);
+      await until(() => one.closed && bench.events.length > 0, "refused");
+      assertMatch(bench.events.join("\n"), expected);
+      assertEquals(bench.filters, []);
       assertMatch(one.received, /certificate/); // in the GOAWAY
     });
   }
@@ -86,21 +86,21 @@ for (const [what, pair, expected] of REFUSED) {
 Deno.test("TLS server: an optional client certificate may be absent but not invalid", async () => {
   await using bench = await Bench.open(mutual, { certificate: "request" });
   await using _none = bench.dial();
-  await until(() => bench.gates.length === 1, "the client without a certificate is accepted");
-  assertEquals(bench.gates[0]!.identity, undefined);
-  await using bad = bench.dial(await stranger.issue({ names: "DNS:a.example" }));
+  await until(() => bench.filters.length === 1, "the client without a certificate is accepted");
+  assertEquals(bench.filters[0]!.identity, undefined);
+  await using bad = bench.dial(await otherAuthority.issue({ names: "DNS:a.example" }));
   await until(() => bad.closed, "refused");
   await using _good = bench.dial(client);
-  await until(() => bench.gates.length === 2, "the client with a valid certificate is accepted");
-  assertEquals(bench.gates[1]!.identity?.dnsNames, ["edge.example"]);
+  await until(() => bench.filters.length === 2, "the client with a valid certificate is accepted");
+  assertEquals(bench.filters[1]!.identity?.dnsNames, ["edge.example"]);
 });
 
 Deno.test("TLS server: rejects a client outside the allow list and sends the reason", async () => {
   const allow = ["spiffe://example.org/ns/mesh/*", "Mesh.Example"];
   await using bench = await Bench.open(mutual, { allow });
   await using one = bench.dial(client);
-  await until(() => one.closed && bench.said.length > 0, "refused");
-  assertEquals(bench.said, [
+  await until(() => one.closed && bench.events.length > 0, "refused");
+  assertEquals(bench.events, [
     "allow: spiffe://example.org/ns/edge/sa/fra, edge.example is not in the allow list",
   ]);
   assertMatch(one.received, /none of your certificate's names is allowed to connect/);
@@ -108,7 +108,7 @@ Deno.test("TLS server: rejects a client outside the allow list and sends the rea
   await using _three = bench.dial(
     await authority.issue({ names: "URI:spiffe://example.org/ns/mesh/sa/x" }),
   );
-  await until(() => bench.gates.length === 2, "both allowed clients are accepted");
+  await until(() => bench.filters.length === 2, "both allowed clients are accepted");
 });
 
 Deno.test("TLS server: allow patterns do not match across DNS and URI SANs", async () => {
@@ -121,13 +121,13 @@ Deno.test("TLS server: allow patterns do not match across DNS and URI SANs", asy
       "URI:spiffe://example.org/ns/a/sa/mesh.example",
     ]
   ) {
-    const before = bench.said.length;
+    const before = bench.events.length;
     await using one = bench.dial(await authority.issue({ names }));
-    await until(() => one.closed && bench.said.length > before, "refused");
+    await until(() => one.closed && bench.events.length > before, "refused");
   }
-  assertEquals(bench.gates.length, 0);
+  assertEquals(bench.filters.length, 0);
   await using _two = bench.dial(await authority.issue({ names: "DNS:mesh.example" }));
-  await until(() => bench.gates.length === 1, "the allowed client is accepted");
+  await until(() => bench.filters.length === 1, "the allowed client is accepted");
 });
 
 Deno.test("TLS server: rejects plaintext and TLS 1.1 clients with a reason", async () => {
@@ -138,10 +138,10 @@ Deno.test("TLS server: rejects plaintext and TLS 1.1 clients with a reason", asy
   await using old = new RawPeer(bench.port);
   old.socket.write(clientHello11());
   await until(() => old.closed, "refused");
-  assertEquals(bench.said.length, 2);
-  assertEquals(bench.said[0], "handshake: the client does not speak TLS");
-  assertMatch(bench.said[1]!, /^handshake: /);
-  assertEquals(bench.gates, []);
+  assertEquals(bench.events.length, 2);
+  assertEquals(bench.events[0], "handshake: the client does not speak TLS");
+  assertMatch(bench.events[1]!, /^handshake: /);
+  assertEquals(bench.filters, []);
 });
 
 Deno.test("TLS server: reports a slow handshake, but not a TCP probe", async () => {
@@ -150,84 +150,104 @@ Deno.test("TLS server: reports a slow handshake, but not a TCP probe", async () 
   await until(() => !probe.socket.connecting, "connected");
   probe.socket.end();
   await until(() => probe.closed, "gone");
-  assertEquals(bench.said, []);
+  assertEquals(bench.events, []);
   await using slow = new RawPeer(bench.port);
   slow.socket.write(Uint8Array.of(0x16, 3, 1, 2, 0, 1)); // the first bytes of a ClientHello
   await until(() => slow.closed, "dropped");
-  assertEquals(bench.said, ["deadline: undefined"]);
+  assertEquals(bench.events, ["deadline: undefined"]);
 });
 
 Deno.test("TLS server: reports a client that rejects the server certificate", async () => {
   await using bench = await Bench.open(server);
-  await using one = bench.dial({ ca: stranger.cert });
-  await until(() => one.closed && bench.said.length > 0, "the client aborts the handshake");
-  assertMatch(bench.said[0]!, /^handshake: the client rejected the server certificate/);
+  await using one = bench.dial({ ca: otherAuthority.cert });
+  await until(() => one.closed && bench.events.length > 0, "the client aborts the handshake");
+  assertMatch(bench.events[0]!, /^handshake: the client rejected the server certificate/);
 });
 
 Deno.test("TLS server: a new ca also applies to resumed sessions", async () => {
   await using bench = await Bench.open(mutual);
   await using files = await (await TempFolder.create()).writeTls(client);
   const session = files.at("session");
-  assertMatch(await resuming(bench.port, files, ["-sess_out", session]), /^New, /m);
-  assertMatch(await resuming(bench.port, files, ["-sess_in", session]), /^Reused, /m);
-  await until(() => bench.gates.length === 2, "both connections are accepted");
-  assertEquals(bench.gates.map((gate) => gate.identity?.dnsNames), [
+  assertMatch(await runSessionClient(bench.port, files, ["-sess_out", session]), /^New, /m);
+  assertMatch(await runSessionClient(bench.port, files, ["-sess_in", session]), /^Reused, /m);
+  await until(() => bench.filters.length === 2, "both connections are accepted");
+  assertEquals(bench.filters.map((gate) => gate.identity?.dnsNames), [
     ["edge.example"],
     ["edge.example"],
   ]);
-  await bench.folder.writeTls({ ca: stranger.cert });
+  await bench.folder.writeTls({ ca: otherAuthority.cert });
   await until(() => bench.rotations === 1, "the new ca is loaded");
-  assertMatch(await resuming(bench.port, files, ["-sess_in", session]), /^Reused, /m);
-  await until(() => bench.said.length === 1, "refused");
-  assertMatch(bench.said[0]!, /is not signed by a trusted CA/);
-  assertEquals(bench.gates.length, 2);
+  assertMatch(await runSessionClient(bench.port, files, ["-sess_in", session]), /^Reused, /m);
+  await until(() => bench.events.length === 1, "refused");
+  assertMatch(bench.events[0]!, /is not signed by a trusted CA/);
+  assertEquals(bench.filters.length, 2);
 });
 
 for (const version of ["-tls1_2", "-tls1_3"]) {
   Deno.test(`TLS server: resumes the session of an intermediate CA's client, over ${version}`, async () => {
     await using intermediate = await authority.subordinate("Intermediate");
     await using bench = await Bench.open(mutual);
-    const own = await intermediate.issue({ names: "DNS:edge.example" });
-    await using files = await (await TempFolder.create()).writeTls(own);
+    const identity = await intermediate.issue({ names: "DNS:edge.example" });
+    await using files = await (await TempFolder.create()).writeTls(identity);
     const chain = await files.write("chain.crt", intermediate.cert);
-    const whole = await files.write("whole.crt", own.cert + intermediate.cert);
+    const whole = await files.write("whole.crt", identity.cert + intermediate.cert);
     const session = files.at("session");
     for (const [at, sent] of [chain, whole].entries()) {
       const how = [version, "-cert_chain", sent];
-      assertMatch(await resuming(bench.port, files, ["-sess_out", session, ...how]), /^New, /m);
-      assertMatch(await resuming(bench.port, files, ["-sess_in", session, ...how]), /^Reused, /m);
+      assertMatch(
+        await runSessionClient(bench.port, files, ["-sess_out", session, ...how]),
+        /^New, /m,
+      );
+      assertMatch(
+        await runSessionClient(bench.port, files, ["-sess_in", session, ...how]),
+        /^Reused, /m,
+      );
       await until(
-        () => bench.gates.length + bench.said.length === 2 * at + 2,
+        () => bench.filters.length + bench.events.length === 2 * at + 2,
         "both handshakes finish",
       );
-      assertEquals(bench.said, []);
+      assertEquals(bench.events, []);
       await Deno.remove(session);
     }
-    await resuming(bench.port, files, ["-sess_out", session, version, "-cert_chain", chain]);
-    await until(() => bench.gates.length === 5, "the connection is accepted");
-    await bench.folder.writeTls({ ca: stranger.cert + authority.cert });
+    await runSessionClient(bench.port, files, [
+      "-sess_out",
+      session,
+      version,
+      "-cert_chain",
+      chain,
+    ]);
+    await until(() => bench.filters.length === 5, "the connection is accepted");
+    await bench.folder.writeTls({ ca: otherAuthority.cert + authority.cert });
     await until(() => bench.rotations === 1, "the extended ca is loaded");
-    const again = await resuming(bench.port, files, ["-sess_in", session, version]);
+    const again = await runSessionClient(bench.port, files, ["-sess_in", session, version]);
     assertMatch(again, /^Reused, /m);
-    await until(() => bench.gates.length + bench.said.length === 6, "the handshake finishes");
-    assertEquals(bench.said, []);
-    await bench.folder.writeTls({ ca: stranger.cert });
+    await until(() => bench.filters.length + bench.events.length === 6, "the handshake finishes");
+    assertEquals(bench.events, []);
+    await bench.folder.writeTls({ ca: otherAuthority.cert });
     await until(() => bench.rotations === 2, "the replaced ca is loaded");
-    await resuming(bench.port, files, ["-sess_in", session, version, "-cert_chain", chain]);
-    await until(() => bench.said.length === 1, "refused");
-    assertEquals(bench.gates.length, 6);
+    await runSessionClient(bench.port, files, ["-sess_in", session, version, "-cert_chain", chain]);
+    await until(() => bench.events.length === 1, "refused");
+    assertEquals(bench.filters.length, 6);
   });
 }
 
 /** Runs `openssl s_client` to save or resume a session, as Envoy does. Returns its output. */
-async function resuming(
+async function runSessionClient(
   port: number,
   files: TempFolder,
   session: readonly string[],
 ): Promise<string> {
-  const own = ["-cert", files.at("tls.crt"), "-key", files.at("tls.key")];
+  const identity = ["-cert", files.at("tls.crt"), "-key", files.at("tls.key")];
   const version = session.some((one) => one.startsWith("-tls")) ? [] : ["-tls1_2"];
-  const args = ["s_client", "-connect", `127.0.0.1:${port}`, ...version, "-alpn", "h2", ...own];
+  const args = [
+    "s_client",
+    "-connect",
+    `127.0.0.1:${port}`,
+    ...version,
+    "-alpn",
+    "h2",
+    ...identity,
+  ];
   const command = new Deno.Command("openssl", {
     args: [...args, ...session],
     stdin: "piped",

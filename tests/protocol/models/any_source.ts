@@ -7,14 +7,14 @@ import { assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { McpSinkMachine } from "../../../lib/protocol/mcp/sink.ts";
 
-const ASKED: readonly string[] = [
+const REQUESTED: readonly string[] = [
   "istio/networking/v1alpha3/serviceentries",
   "istio/networking/v1alpha3/gateways",
 ];
 const REFUSAL = { code: 3, message: "refused by the model", details: [] };
 
 /** One step: the source pushes or reads, or the sink settles a push. */
-export type Said =
+export type SourceAction =
   | {
     readonly do: "push";
     readonly of: string;
@@ -24,13 +24,13 @@ export type Said =
   | { readonly do: "settle"; readonly which: number; readonly refuses: boolean }
   | { readonly do: "read" };
 
-export const said: fc.Arbitrary<Said> = fc.oneof(
+export const sourceAction: fc.Arbitrary<SourceAction> = fc.oneof(
   {
     arbitrary: fc.record({
       do: fc.constant("push" as const),
       of: fc.constantFrom(
-        ...ASKED,
-        ...ASKED,
+        ...REQUESTED,
+        ...REQUESTED,
         "",
         "$triggerCollection",
         "unasked",
@@ -49,7 +49,7 @@ export const said: fc.Arbitrary<Said> = fc.oneof(
     }),
     weight: 2,
   },
-  { arbitrary: fc.constant<Said>({ do: "read" }), weight: 3 },
+  { arbitrary: fc.constant<SourceAction>({ do: "read" }), weight: 3 },
 );
 
 /** The model's record of a push. */
@@ -64,39 +64,39 @@ interface Expected {
 export class AnySource {
   readonly #sink = new McpSinkMachine({
     nodeId: "sink",
-    collections: ASKED,
+    collections: REQUESTED,
     incremental: true,
     initial: () => ({}),
   });
-  readonly #asked: string[] = [];
+  readonly #requested: string[] = [];
   readonly #waiting: Expected[] = [];
   /** Expected NACKs for unrequested collections, in order. */
   readonly #declined: string[] = [];
-  #over = false;
+  #ended = false;
 
-  step(one: Said): void {
-    if (this.#over) return; // the transport has ended the stream
+  step(one: SourceAction): void {
+    if (this.#ended) return; // the transport has ended the stream
     if (one.do === "push") this.#push(one);
     else if (one.do === "settle") this.#settle(one.which, one.refuses);
     else this.#read();
   }
 
   end(): void {
-    if (this.#over) return;
+    if (this.#ended) return;
     while (this.#waiting.some(({ refused }) => refused === undefined)) this.#settle(0, false);
     while (this.#read());
     assertEquals([this.#waiting, this.#declined], [[], []], "every push is answered");
-    assertEquals(this.#asked, ASKED, "each collection is requested once");
+    assertEquals(this.#requested, REQUESTED, "each collection is requested once");
   }
 
-  #push({ of: type, nonce, incremental }: Extract<Said, { do: "push" }>): void {
+  #push({ of: type, nonce, incremental }: Extract<SourceAction, { do: "push" }>): void {
     const received = this.#sink.receive({ type, nonce, version: "1", incremental }, 1);
     const waiting = this.#waiting.filter(({ collection }) => collection === type).length;
     if (type.length > 1000 || nonce.length > 1000) assertEquals(received.kind, "error");
-    else if (ASKED.includes(type)) assertEquals(received.kind, waiting < 4 ? "push" : "error");
+    else if (REQUESTED.includes(type)) assertEquals(received.kind, waiting < 4 ? "push" : "error");
     else if (this.#declined.length >= 16) assertEquals(received.kind, "error");
     else assertEquals(received.kind, type === "unasked" ? "unasked" : "trigger");
-    if (received.kind === "error") this.#over = true;
+    if (received.kind === "error") this.#ended = true;
     else if (received.kind === "push") {
       this.#waiting.push({ collection: type, nonce, refused: undefined });
     } else this.#declined.push(`${type} ${nonce}`);
@@ -116,10 +116,10 @@ export class AnySource {
     const request = this.#sink.next();
     if (request === undefined) return false;
     const { collection, responseNonce: nonce, errorDetail } = request;
-    if (this.#asked.length < ASKED.length) {
+    if (this.#requested.length < REQUESTED.length) {
       assertEquals([nonce, errorDetail], ["", undefined]);
-      this.#asked.push(collection);
-    } else if (ASKED.includes(collection)) {
+      this.#requested.push(collection);
+    } else if (REQUESTED.includes(collection)) {
       const index = this.#waiting.findIndex((one) => one.collection === collection);
       const [expected] = this.#waiting.splice(index, 1);
       assertEquals(nonce, expected?.nonce, "answers follow the order of the pushes");

@@ -18,7 +18,7 @@ export interface Config {
 }
 
 /** One simulation step. */
-export type Happening =
+export type SimulationStep =
   | { readonly do: "publish"; readonly config: Config }
   | { readonly do: "write" }
   | { readonly do: "to client"; readonly accept: boolean }
@@ -37,13 +37,13 @@ export interface ModelClient {
 }
 
 /** The number of steps within which the simulation must settle. */
-const PATIENCE = 1000;
+const MAX_STEPS = 1000;
 
 export class EnvoyWorld {
   readonly #make: (prefix: string) => StreamMachine<EnvoyRequest>;
   readonly #client: ModelClient;
-  readonly #says: boolean;
-  #said = false;
+  readonly #reportsVersions: boolean;
+  #reportedVersions = false;
   #machine: StreamMachine<EnvoyRequest>;
   #config: Config = { CDS: {}, EDS: {}, LDS: {}, RDS: {} };
   #snapshot: Snapshot;
@@ -51,7 +51,7 @@ export class EnvoyWorld {
   #toServer: EnvoyRequest[] = [];
   #toClient: Push[] = [];
   /** The client's initial requests on this stream that the server has not yet received. */
-  #greeting = new Set<EnvoyRequest>();
+  #initialRequests = new Set<EnvoyRequest>();
   /** Whether routing failures are tolerated until the next `rest`. */
   #excused = false;
   /**
@@ -69,26 +69,26 @@ export class EnvoyWorld {
     make: (prefix: string) => StreamMachine<EnvoyRequest>,
     { says = false } = {},
   ) {
-    this.#says = says;
+    this.#reportsVersions = says;
     this.#client = client;
     this.#make = make;
     this.#snapshot = snapshotOf({ ...this.#config });
     this.#machine = this.#connect();
   }
 
-  step(happening: Happening): void {
-    switch (happening.do) {
+  step(action: SimulationStep): void {
+    switch (action.do) {
       case "publish":
-        this.#publish(happening.config);
+        this.#publish(action.config);
         break;
       case "write":
         this.#write();
         break;
       case "to client":
-        this.#toTheClient(happening.accept);
+        this.#deliverToClient(action.accept);
         break;
       case "to server":
-        this.#toTheServer();
+        this.#deliverToServer();
         break;
       case "reconnect":
         this.#machine = this.#connect();
@@ -128,15 +128,15 @@ export class EnvoyWorld {
     this.#config = config;
     this.#refusedBefore = new Set(this.#refused);
     // The server learns that a reconnecting client has routes only when it requests them.
-    if (this.#greeting.size > 0 && !this.#said) this.#excused = true;
+    if (this.#initialRequests.size > 0 && !this.#reportedVersions) this.#excused = true;
     this.#snapshot = snapshotOf({ ...config }, this.#snapshot);
     this.#machine.retarget(this.#snapshot);
   }
 
   #connect(): StreamMachine<EnvoyRequest> {
     // A client without clusters has no versions to report.
-    this.#said = this.#says && this.#client.versions("Cluster").size > 0;
-    if (!this.#said && !this.#client.isAt(this.#config)) this.#excused = true;
+    this.#reportedVersions = this.#reportsVersions && this.#client.versions("Cluster").size > 0;
+    if (!this.#reportedVersions && !this.#client.isAt(this.#config)) this.#excused = true;
     const machine = this.#make(`s${++this.#streams}-`);
     machine.retarget(this.#snapshot);
     this.#toClient = [];
@@ -144,7 +144,7 @@ export class EnvoyWorld {
     this.#refused = new Set();
     this.#refusedBefore = new Set();
     this.#toServer = this.#client.connect();
-    this.#greeting = new Set(this.#toServer);
+    this.#initialRequests = new Set(this.#toServer);
     return machine;
   }
 
@@ -161,7 +161,7 @@ export class EnvoyWorld {
     if (push !== undefined) this.#toClient.push(push);
   }
 
-  #toTheClient(accept: boolean): void {
+  #deliverToClient(accept: boolean): void {
     const push = this.#toClient.shift();
     if (push === undefined) return;
     if (!accept) this.#refuse(push);
@@ -178,21 +178,21 @@ export class EnvoyWorld {
     }
   }
 
-  #toTheServer(): void {
+  #deliverToServer(): void {
     const request = this.#toServer.shift();
     if (request === undefined) return;
-    this.#greeting.delete(request);
+    this.#initialRequests.delete(request);
     const received = this.#machine.receive(request);
     assert(received.ok, received.ok ? "" : received.message);
   }
 
   #settle(): void {
-    for (let steps = 0; steps < PATIENCE; steps++) {
+    for (let steps = 0; steps < MAX_STEPS; steps++) {
       this.#write();
       const moving = this.#toClient.length + this.#toServer.length > 0;
-      this.#toTheClient(true);
+      this.#deliverToClient(true);
       this.#check();
-      this.#toTheServer();
+      this.#deliverToServer();
       if (moving) continue;
       if (this.#machine.transition === undefined) return;
       assert(
@@ -201,6 +201,6 @@ export class EnvoyWorld {
       );
       this.#expire();
     }
-    throw new Error(`not settled after ${PATIENCE} steps`);
+    throw new Error(`not settled after ${MAX_STEPS} steps`);
   }
 }

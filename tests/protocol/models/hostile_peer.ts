@@ -12,7 +12,7 @@ import type { Snapshot } from "../../../lib/snapshot/snapshot.ts";
 import { snapshotOf } from "../fixtures.ts";
 
 /** A protocol-independent description of a request. */
-export interface Words {
+export interface RequestSpec {
   /** The index of a served type, or an invalid type name. */
   readonly type: number | string;
   /**
@@ -27,8 +27,8 @@ export interface Words {
 }
 
 /** One step on the stream. */
-export type Happening =
-  | { readonly do: "say"; readonly words: Words }
+export type HostileAction =
+  | { readonly do: "say"; readonly words: RequestSpec }
   | { readonly do: "write" }
   | {
     readonly do: "publish";
@@ -49,7 +49,7 @@ export interface Target<Request> {
   readonly reopens: boolean;
   /** Whether every request, including ACKs and NACKs, repeats all names. */
   readonly namesAgain: boolean;
-  readonly request: (words: Words, type: string, nonce: string) => Request;
+  readonly request: (words: RequestSpec, type: string, nonce: string) => Request;
 }
 
 const LIMITS: StreamLimits = { types: 4, names: 5, characters: 60, typeLength: 100 };
@@ -59,7 +59,7 @@ const names = fc.array(fc.constantFrom(...NAMES, "*", "", "x".repeat(40), "none"
   maxLength: 5,
 });
 const version = fc.constantFrom("1", "2", "3", "");
-const words: fc.Arbitrary<Words> = fc.record({
+const words: fc.Arbitrary<RequestSpec> = fc.record({
   type: fc.oneof(
     { arbitrary: fc.nat(9), weight: 12 },
     { arbitrary: fc.constantFrom("", "x", "type.googleapis.com/x", "y".repeat(101)), weight: 1 },
@@ -67,7 +67,7 @@ const words: fc.Arbitrary<Words> = fc.record({
   nonce: fc.oneof(
     { arbitrary: fc.constant("newest" as const), weight: 6 },
     { arbitrary: fc.constantFrom("old", "another's", "none", "never"), weight: 4 },
-  ) as fc.Arbitrary<Words["nonce"]>,
+  ) as fc.Arbitrary<RequestSpec["nonce"]>,
   names,
   dropped: names,
   versions: fc.oneof(
@@ -78,9 +78,9 @@ const words: fc.Arbitrary<Words> = fc.record({
   incremental: fc.boolean(),
 });
 
-export const happening: fc.Arbitrary<Happening> = fc.oneof(
+export const hostileAction: fc.Arbitrary<HostileAction> = fc.oneof(
   { arbitrary: fc.record({ do: fc.constant("say" as const), words }), weight: 6 },
-  { arbitrary: fc.constant<Happening>({ do: "write" }), weight: 6 },
+  { arbitrary: fc.constant<HostileAction>({ do: "write" }), weight: 6 },
   {
     arbitrary: fc.record({
       do: fc.constant("publish" as const),
@@ -122,21 +122,23 @@ export class Stream<Request> {
     return machine;
   }
 
-  step(happening: Happening): void {
-    switch (happening.do) {
+  step(hostileAction: HostileAction): void {
+    switch (hostileAction.do) {
       case "say":
-        return this.#say(happening.words);
+        return this.#send(hostileAction.words);
       case "write":
         return void this.#write();
       case "publish": {
-        const [, kind] = this.#typeAt(happening.kind);
-        return this.publish(kind, happening.name, happening.version);
+        const [, kind] = this.#typeAt(hostileAction.kind);
+        return this.publish(kind, hostileAction.name, hostileAction.version);
       }
       case "renew":
-        return this.#machine.renew?.(this.#typeAt(happening.type)[0], happening.names);
+        return this.#machine.renew?.(this.#typeAt(hostileAction.type)[0], hostileAction.names);
       case "expire": {
         const { transition } = this.#machine;
-        if (transition !== undefined) this.#machine.expire?.(transition.number - happening.back);
+        if (transition !== undefined) {
+          this.#machine.expire?.(transition.number - hostileAction.back);
+        }
       }
     }
   }
@@ -168,10 +170,10 @@ export class Stream<Request> {
       for (const name of NAMES) this.publish(kind, name, `new-${name}`);
     }
     const known = new Set(this.#target.types.map(([type]) => type));
-    const isOdd = this.#machine.status().some(({ type }) => !known.has(type));
+    const hasInvalidType = this.#machine.status().some(({ type }) => !known.has(type));
     // Invalid types count toward the stream's type limit.
-    if (isOdd || !this.#target.reopens) this.#machine = this.#connect();
-    const all = { ...PROPER, names: NAMES };
+    if (hasInvalidType || !this.#target.reopens) this.#machine = this.#connect();
+    const all = { ...WELL_FORMED, names: NAMES };
     const types = this.#target.types.slice(0, LIMITS.types);
     const held = new Map<string, Map<string, string>>();
     for (const [type] of types) this.#receive(this.#target.request(all, type, ""));
@@ -181,7 +183,7 @@ export class Stream<Request> {
       if (push === undefined) break;
       held.set(push.type, after(push, held.get(push.type) ?? new Map()));
       const names = this.#target.namesAgain ? NAMES : [];
-      const answer = this.#target.request({ ...PROPER, names }, push.type, push.nonce);
+      const answer = this.#target.request({ ...WELL_FORMED, names }, push.type, push.nonce);
       this.#receive(answer);
     }
     for (const [type, kind] of types) {
@@ -199,10 +201,10 @@ export class Stream<Request> {
     return types[index % types.length]!;
   }
 
-  #say(words: Words): void {
+  #send(words: RequestSpec): void {
     const type = typeof words.type === "string" ? words.type : this.#typeAt(words.type)[0];
     const pushed = (this.#pushed.get(type) ?? []).map(({ nonce }) => nonce);
-    const nonces: Record<Words["nonce"], string | undefined> = {
+    const nonces: Record<RequestSpec["nonce"], string | undefined> = {
       "newest": pushed.at(-1),
       "old": pushed.at(-2),
       "another's": [...this.#nonces].at(-1),
@@ -251,7 +253,7 @@ export class Stream<Request> {
 }
 
 /** Defaults for a well-formed request. */
-const PROPER: Words = {
+const WELL_FORMED: RequestSpec = {
   type: 0,
   nonce: "newest",
   names: [],

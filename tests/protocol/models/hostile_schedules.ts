@@ -17,7 +17,7 @@ import { collectionResolver } from "../../../lib/protocol/resolve.ts";
 import { SotwMachine } from "../../../lib/protocol/xds/sotw.ts";
 import type { Node } from "../../../lib/wire/messages.ts";
 import { ENVOY_TYPES, xdsResolverOf } from "../fixtures.ts";
-import { happening, Stream, type Target, type Words } from "./hostile_peer.ts";
+import { hostileAction, type RequestSpec, Stream, type Target } from "./hostile_peer.ts";
 import type { Schedules } from "./schedules.ts";
 
 const NODE: Node = {
@@ -33,10 +33,10 @@ const REFUSAL = { errorDetail: { code: 0, message: "", details: [] } };
 
 function against<Request>(target: Target<Request>): Schedules {
   const property = fc.property(
-    fc.array(happening, { maxLength: 60, size: "max" }),
-    (happenings) => {
+    fc.array(hostileAction, { maxLength: 60, size: "max" }),
+    (actions) => {
       const stream = new Stream(target);
-      for (const happening of happenings) stream.step(happening);
+      for (const happening of actions) stream.step(happening);
       stream.checkQuiet();
       stream.checkServed();
     },
@@ -53,7 +53,7 @@ const MESSAGES = ["ServiceEntry", "Gateway", "Sidecar"].map((kind) =>
   [`type.googleapis.com/istio.networking.v1alpha3.${kind}`, kind] as const
 );
 const collections = collectionResolver({ unknownCollection: "empty" });
-const error = ({ refuses }: Words) => refuses ? REFUSAL : {};
+const error = ({ refuses }: RequestSpec) => refuses ? REFUSAL : {};
 const envoy = xdsResolverOf("envoy");
 
 export const HOSTILE_SCHEDULES: readonly Schedules[] = [
@@ -63,14 +63,14 @@ export const HOSTILE_SCHEDULES: readonly Schedules[] = [
     reopens: true,
     namesAgain: true,
     machine: (options) => new SotwMachine({ ...options, resolver: envoy }),
-    request: (words, typeUrl, responseNonce) => ({
+    request: (spec, typeUrl, responseNonce) => ({
       versionInfo: "",
       node: NODE,
-      resourceNames: words.names,
+      resourceNames: spec.names,
       typeUrl,
       responseNonce,
       resourceLocators: [],
-      ...error(words),
+      ...error(spec),
     }),
   }),
   against({
@@ -79,16 +79,16 @@ export const HOSTILE_SCHEDULES: readonly Schedules[] = [
     reopens: false,
     namesAgain: false,
     machine: (options) => new DeltaMachine({ ...options, resolver: envoy }),
-    request: (words, typeUrl, responseNonce) => ({
+    request: (spec, typeUrl, responseNonce) => ({
       node: NODE,
       typeUrl,
-      resourceNamesSubscribe: words.names,
-      resourceNamesUnsubscribe: words.dropped,
-      initialResourceVersions: words.versions,
+      resourceNamesSubscribe: spec.names,
+      resourceNamesUnsubscribe: spec.dropped,
+      initialResourceVersions: spec.versions,
       responseNonce,
       resourceLocatorsSubscribe: [],
       resourceLocatorsUnsubscribe: [],
-      ...error(words),
+      ...error(spec),
     }),
   }),
   against({
@@ -97,12 +97,12 @@ export const HOSTILE_SCHEDULES: readonly Schedules[] = [
     reopens: true,
     namesAgain: false,
     machine: (options) => new McpSourceMachine({ ...options, resolver: collections }),
-    request: (words, collection, responseNonce) => ({
+    request: (spec, collection, responseNonce) => ({
       collection,
-      initialResourceVersions: words.versions,
+      initialResourceVersions: spec.versions,
       responseNonce,
-      incremental: words.incremental,
-      ...error(words),
+      incremental: spec.incremental,
+      ...error(spec),
     }),
   }),
   against({
@@ -113,11 +113,11 @@ export const HOSTILE_SCHEDULES: readonly Schedules[] = [
     machine: (options) => {
       return new MeshConfigMachine({ ...options, resolver: messageTypeResolver(collections) });
     },
-    request: (words, typeUrl, responseNonce) => ({
+    request: (spec, typeUrl, responseNonce) => ({
       typeUrl,
       responseNonce,
       versionInfo: "",
-      ...error(words),
+      ...error(spec),
     }),
   }),
   against({
@@ -129,11 +129,11 @@ export const HOSTILE_SCHEDULES: readonly Schedules[] = [
       const resolver = messageTypeResolver(collections);
       return new IncrementalMeshConfigMachine({ ...options, resolver });
     },
-    request: (words, typeUrl, responseNonce) => ({
+    request: (spec, typeUrl, responseNonce) => ({
       typeUrl,
-      initialResourceVersions: words.versions,
+      initialResourceVersions: spec.versions,
       responseNonce,
-      ...error(words),
+      ...error(spec),
     }),
   }),
 ];

@@ -24,7 +24,7 @@ export function contentOf(version: string): string {
 }
 
 /** Envoy's state for one type. */
-interface Held {
+interface TypeState {
   readonly url: string;
   readonly complete: boolean;
   /** The latest accepted versions by name. */
@@ -36,7 +36,7 @@ interface Held {
 
 export class ModelEnvoy {
   readonly #variant: "sotw" | "delta";
-  readonly #types: Readonly<Record<XdsTypeName, Held>>;
+  readonly #types: Readonly<Record<XdsTypeName, TypeState>>;
   /**
    * Versions of the clusters that can receive traffic, by name. Excludes new clusters that are
    * warming.
@@ -70,7 +70,7 @@ export class ModelEnvoy {
       held.nonce = "";
     }
     const types: XdsTypeName[] = this.#listening ? ["Cluster", "Listener"] : ["Cluster"];
-    return [...types.map((type) => this.#ask(this.#types[type], [])), ...this.#names()];
+    return [...types.map((type) => this.#subscribe(this.#types[type], [])), ...this.#names()];
   }
 
   /** Accepts or rejects a whole push and returns the resulting requests. */
@@ -88,7 +88,7 @@ export class ModelEnvoy {
     const answers = [this.#answer(held, accept), ...this.#names()];
     if (!this.#listening && this.warming.size === 0) {
       this.#listening = true;
-      answers.push(this.#ask(this.#types.Listener, []));
+      answers.push(this.#subscribe(this.#types.Listener, []));
     }
     return answers;
   }
@@ -196,11 +196,11 @@ export class ModelEnvoy {
       if (!names.includes(name)) held.versions.delete(name);
     }
     if (names.join() === (held.asked ?? []).join()) return [];
-    return [this.#ask(held, names)];
+    return [this.#subscribe(held, names)];
   }
 
   /** Subscribes to `names`, replacing any earlier subscription. */
-  #ask(held: Held, names: readonly string[]): EnvoyRequest {
+  #subscribe(held: TypeState, names: readonly string[]): EnvoyRequest {
     const before = held.asked ?? [];
     const first = held.asked === undefined;
     held.asked = names;
@@ -212,13 +212,13 @@ export class ModelEnvoy {
     });
   }
 
-  #answer(held: Held, accept: boolean): EnvoyRequest {
+  #answer(held: TypeState, accept: boolean): EnvoyRequest {
     assert(held.nonce !== "");
     if (this.#variant === "sotw") return this.#sotw(held, held.nonce, accept);
     return this.#delta(held, { responseNonce: held.nonce, ...(accept ? {} : REFUSAL) });
   }
 
-  #sotw({ url, asked }: Held, responseNonce: string, accept: boolean): DiscoveryRequest {
+  #sotw({ url, asked }: TypeState, responseNonce: string, accept: boolean): DiscoveryRequest {
     return {
       versionInfo: "",
       node: NODE,
@@ -230,7 +230,7 @@ export class ModelEnvoy {
     };
   }
 
-  #delta({ url }: Held, parts: Partial<DeltaDiscoveryRequest>): DeltaDiscoveryRequest {
+  #delta({ url }: TypeState, parts: Partial<DeltaDiscoveryRequest>): DeltaDiscoveryRequest {
     return {
       node: NODE,
       typeUrl: url,

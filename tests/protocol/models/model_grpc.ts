@@ -24,7 +24,7 @@ const ORDER: readonly XdsTypeName[] = [
 /** A client that subscribes to the listener `l`. */
 export class ModelGrpc {
   readonly #versions = new Map<XdsTypeName, Map<string, string>>();
-  readonly #asked = new Map<XdsTypeName, readonly string[]>();
+  readonly #subscribed = new Map<XdsTypeName, readonly string[]>();
   readonly #nonces = new Map<XdsTypeName, string>();
   /** The clusters that currently receive calls. */
   #current: readonly string[] = [];
@@ -40,9 +40,9 @@ export class ModelGrpc {
 
   /** Starts a new stream and returns its initial requests. */
   connect(): DiscoveryRequest[] {
-    this.#asked.clear();
+    this.#subscribed.clear();
     this.#nonces.clear();
-    return [this.#ask("Listener", ["l"]), ...this.#names()];
+    return [this.#subscribe("Listener", ["l"]), ...this.#names()];
   }
 
   /** Accepts or rejects a whole push and returns the resulting requests. */
@@ -51,7 +51,7 @@ export class ModelGrpc {
     this.#nonces.set(name, push.nonce);
     if (accept) {
       const next = applied(push, this.versions(name), wildcard);
-      const wanted = this.#asked.get(name) ?? [];
+      const wanted = this.#subscribed.get(name) ?? [];
       this.#versions.set(name, new Map([...next].filter(([one]) => wanted.includes(one))));
       this.#switch();
     }
@@ -68,7 +68,7 @@ export class ModelGrpc {
   isAt(config: Config): boolean {
     return this.#routes().length > 0 &&
       XDS_TYPES.every(({ name, shortName }) =>
-        (this.#asked.get(name) ?? []).every((one) =>
+        (this.#subscribed.get(name) ?? []).every((one) =>
           this.versions(name).get(one) === config[shortName][one]
         )
       );
@@ -79,7 +79,7 @@ export class ModelGrpc {
     assert(this.isAt(config), "subscribed resources differ from the config");
     const routes = config.RDS[contentOf(config.LDS["l"]!)]!;
     assertEquals([...this.#current].sort(), contentOf(routes).split("+").sort());
-    assertEquals([...this.#asked.get("Cluster")!].sort(), [...this.#current].sort());
+    assertEquals([...this.#subscribed.get("Cluster")!].sort(), [...this.#current].sort());
   }
 
   /** Switches to the latest routes once all their clusters are ready. */
@@ -123,12 +123,14 @@ export class ModelGrpc {
       const names = this.#wanted(type);
       const held = this.#versions.get(type)!;
       for (const name of held.keys()) if (!names.includes(name)) held.delete(name);
-      return names.join() === (this.#asked.get(type) ?? []).join() ? [] : [this.#ask(type, names)];
+      return names.join() === (this.#subscribed.get(type) ?? []).join()
+        ? []
+        : [this.#subscribe(type, names)];
     });
   }
 
-  #ask(type: XdsTypeName, names: readonly string[]): DiscoveryRequest {
-    this.#asked.set(type, names);
+  #subscribe(type: XdsTypeName, names: readonly string[]): DiscoveryRequest {
+    this.#subscribed.set(type, names);
     return this.#request(type, true);
   }
 
@@ -136,7 +138,7 @@ export class ModelGrpc {
     return {
       versionInfo: "",
       node: NODE,
-      resourceNames: this.#asked.get(type) ?? [],
+      resourceNames: this.#subscribed.get(type) ?? [],
       typeUrl: xdsType(type).typeUrl,
       responseNonce: this.#nonces.get(type) ?? "",
       resourceLocators: [],

@@ -69,7 +69,7 @@ const rename = (all: boolean): fc.Arbitrary<Action> =>
  * Builds random schedules. After each one settles, a state with all-new versions must arrive in
  * full.
  */
-function holds<Request>(
+function convergenceSchedules<Request>(
   title: string,
   world: () => WorldOptions<Request>,
   rare: readonly fc.Arbitrary<Action>[],
@@ -109,7 +109,7 @@ function sotw(wanted: Wanted, partial = false): WorldOptions<DiscoveryRequest> {
     nonceOf: (request) => request.responseNonce,
     reopens: true,
     strict: !partial,
-    ...(partial ? { accepts: sound } : {}),
+    ...(partial ? { accepts: isAcceptable } : {}),
   };
 }
 
@@ -127,7 +127,7 @@ function delta(wanted: Wanted, partial = false): WorldOptions<DeltaDiscoveryRequ
     nonceOf: (request) => request.responseNonce,
     reopens: false,
     strict: !partial,
-    ...(partial ? { accepts: sound } : {}),
+    ...(partial ? { accepts: isAcceptable } : {}),
   };
 }
 
@@ -227,69 +227,77 @@ function poison(name: string, version: string): boolean {
   return version === "2" && name <= "c";
 }
 
-function sound({ content }: Push): boolean {
+function isAcceptable({ content }: Push): boolean {
   const resources = content.kind === "full" ? [...content.collection] : content.diff.changed;
   return !resources.some(({ name, version }) => poison(name, version));
 }
 
 export const MODEL_SCHEDULES: readonly Schedules[] = [
-  holds(
+  convergenceSchedules(
     "sotw: a client converges on the newest state that it did not NACK",
     () => sotw(ALL),
     [stale, reopen(false), reconnect(true)],
   ),
-  holds("sotw: converges with changing names", () => sotw({ all: false, names: ["a", "b"] }), [
-    stale,
-    rename(true),
-    reconnect(true),
-  ]),
-  holds("sotw: converges for types without a wildcard", endpoints, [
+  convergenceSchedules(
+    "sotw: converges with changing names",
+    () => sotw({ all: false, names: ["a", "b"] }),
+    [
+      stale,
+      rename(true),
+      reconnect(true),
+    ],
+  ),
+  convergenceSchedules("sotw: converges for types without a wildcard", endpoints, [
     stale,
     rename(false),
     reopen(false),
     reconnect(true),
   ]),
-  holds(
+  convergenceSchedules(
     "sotw: converges with a client that partially applies NACKed pushes",
     () => sotw(ALL, true),
     [stale, rename(true), reconnect(true)],
   ),
-  holds(
+  convergenceSchedules(
     "delta: a client converges on the newest state that it did not NACK",
     () => delta(ALL),
     [stale, reconnect(true)],
   ),
-  holds("delta: converges with changing names", () => delta({ all: false, names: ["a", "b"] }), [
-    stale,
-    rename(true),
-    reconnect(true),
-  ]),
-  holds(
+  convergenceSchedules(
+    "delta: converges with changing names",
+    () => delta({ all: false, names: ["a", "b"] }),
+    [
+      stale,
+      rename(true),
+      reconnect(true),
+    ],
+  ),
+  convergenceSchedules(
     "delta: converges with a client that partially applies NACKed pushes",
     () => delta(ALL, true),
     [stale, rename(true), reconnect(true)],
   ),
-  holds(
+  convergenceSchedules(
     "mcp full: a sink converges on the newest state that it did not NACK",
     () => mcp(false),
     [stale, reopen(true), reconnect(true)],
   ),
-  holds(
+  convergenceSchedules(
     "mcp incremental: a sink converges on the newest state that it did not NACK",
     () => mcp(true),
     [stale, reopen(true), reconnect(true)],
   ),
-  holds(
+  convergenceSchedules(
     "mcp: converges with a sink that alternates between full and incremental",
     () => mcp(false),
     [stale, flip, reopen(true), reconnect(true)],
   ),
-  holds(
+  convergenceSchedules(
     "mesh config: a sink converges on the newest state that it did not NACK",
     () => meshConfig(false),
     [stale, reopen(false), reconnect(false)],
   ),
-  holds(
+  convergenceSchedules(
     "mesh config incremental: a sink converges on the newest state that it did not NACK",
     () => meshConfig(true),
     [stale, reopen(true), reconnect(true)],

@@ -38,7 +38,7 @@ export interface WorldOptions<Request> {
   readonly typeOf: (request: Request) => string;
   readonly nonceOf: (request: Request) => string;
   /** Overrides the schedule's decision on whether the client accepts a push. */
-  readonly accepts?: (push: Push, said: boolean) => boolean;
+  readonly accepts?: (push: Push, scheduled: boolean) => boolean;
   /** Whether an empty nonce reopens a type. If not, it leaves a pending push unanswered. */
   readonly reopens: boolean;
   /** Whether a NACK leaves the client's state unchanged. */
@@ -52,7 +52,7 @@ interface Refusal {
 }
 
 /** The number of steps within which the simulation must settle. */
-const PATIENCE = 2000;
+const MAX_STEPS = 2000;
 
 export class World<Request> {
   readonly #options: WorldOptions<Request>;
@@ -70,7 +70,7 @@ export class World<Request> {
   #refused = new Map<string, Refusal[]>();
   /** NACKs recorded when the client sends them, by nonce. */
   readonly #refusals = new Map<string, Refusal>();
-  readonly #heard = new Map<string, number>();
+  readonly #receivedEpochs = new Map<string, number>();
   #opened = new Set<string>();
   /** By type, the request that must reach the server before the client reads pushes again. */
   readonly #ignoring = new Map<string, Request>();
@@ -97,9 +97,9 @@ export class World<Request> {
       case "write":
         return this.#write();
       case "to client":
-        return this.#toTheClient(action.accept);
+        return this.#deliverToClient(action.accept);
       case "to server":
-        return this.#toTheServer();
+        return this.#deliverToServer();
       case "reconnect":
         this.#machine = this.#connect(action.versions);
         return;
@@ -127,16 +127,16 @@ export class World<Request> {
 
   /** Delivers all messages. The client ACKs every push unless `accepts` rejects it. */
   settle(): void {
-    for (let steps = 0; steps < PATIENCE; steps++) {
+    for (let steps = 0; steps < MAX_STEPS; steps++) {
       const before = this.pushes;
       this.#write();
       const wrote = this.pushes !== before;
       const moved = this.#toClient.length > 0 || this.#toServer.length > 0;
-      this.#toTheClient(true);
-      this.#toTheServer();
+      this.#deliverToClient(true);
+      this.#deliverToServer();
       if (!wrote && !moved) return;
     }
-    throw new Error(`not settled after ${PATIENCE} steps`);
+    throw new Error(`not settled after ${MAX_STEPS} steps`);
   }
 
   /** Checks that each client has the newest state, except for resources that it NACKed. */
@@ -202,7 +202,7 @@ export class World<Request> {
     this.#toServer.push({ request, type, epoch: type.peer.epoch });
   }
 
-  #toTheServer(): void {
+  #deliverToServer(): void {
     const item = this.#toServer.shift();
     if (item === undefined) return;
     const received = this.#machine.receive(item.request);
@@ -224,7 +224,7 @@ export class World<Request> {
     }
     // In protocols that can reopen a type, a request with a stale nonce is ignored entirely.
     const isStale = received.events.some(({ kind }) => kind === "stale");
-    if (!(isStale && this.#options.reopens)) this.#heard.set(type, item.epoch);
+    if (!(isStale && this.#options.reopens)) this.#receivedEpochs.set(type, item.epoch);
   }
 
   #write(): void {
@@ -243,7 +243,7 @@ export class World<Request> {
     this.#checkPayload(push);
     const type = this.#options.types.find(({ peer }) => peer.type === push.type)!;
     if (this.#ignoring.has(push.type)) return;
-    this.#toClient.push({ push, type, epoch: this.#heard.get(push.type) ?? 0 });
+    this.#toClient.push({ push, type, epoch: this.#receivedEpochs.get(push.type) ?? 0 });
   }
 
   #checkPayload({ content }: Push): void {
@@ -253,11 +253,12 @@ export class World<Request> {
     }
   }
 
-  #toTheClient(said: boolean): void {
+  #deliverToClient(scheduled: boolean): void {
     const item = this.#toClient.shift();
     if (item === undefined) return;
     const { push, type: { peer, complete } } = item;
-    const accept = (this.#options.accepts?.(push, said) ?? said) || sendsAgain(push, peer.held);
+    const accept = (this.#options.accepts?.(push, scheduled) ?? scheduled) ||
+      sendsAgain(push, peer.held);
     const state = applied(push, peer.held, complete);
     const answer = peer.take(push, accept);
     if (!accept) {

@@ -13,7 +13,7 @@ import { collectionResolver } from "../../../lib/protocol/resolve.ts";
 import type { Push } from "../../../lib/protocol/stream.ts";
 import type { Snapshot } from "../../../lib/snapshot/snapshot.ts";
 import type { RequestResources } from "../../../lib/wire/messages.ts";
-import { AnySource, said } from "./any_source.ts";
+import { AnySource, sourceAction } from "./any_source.ts";
 import { snapshotOf } from "../fixtures.ts";
 import type { Schedules } from "./schedules.ts";
 
@@ -22,11 +22,11 @@ const COLLECTIONS = {
   ServiceEntry: "istio/networking/v1alpha3/serviceentries",
   Gateway: "istio/networking/v1alpha3/gateways",
 } as const;
-const ASKED: readonly string[] = Object.values(COLLECTIONS);
+const REQUESTED: readonly string[] = Object.values(COLLECTIONS);
 const NAMES = ["a", "b", "c", "d"];
 const REFUSAL = { code: 3, message: "refused by the model", details: [] };
 
-type Moved =
+type LinkAction =
   | {
     readonly do: "publish";
     readonly kind: number;
@@ -36,7 +36,7 @@ type Moved =
   | { readonly do: "write" | "to source" | "reconnect" }
   | { readonly do: "to sink"; readonly refuses: boolean };
 
-const moved: fc.Arbitrary<Moved> = fc.oneof(
+const linkAction: fc.Arbitrary<LinkAction> = fc.oneof(
   {
     arbitrary: fc.record({
       do: fc.constant("publish" as const),
@@ -46,12 +46,12 @@ const moved: fc.Arbitrary<Moved> = fc.oneof(
     }),
     weight: 4,
   },
-  { arbitrary: fc.constantFrom<Moved>({ do: "write" }, { do: "to source" }), weight: 10 },
-  { arbitrary: fc.nat(3).map((n): Moved => ({ do: "to sink", refuses: n === 0 })), weight: 6 },
-  { arbitrary: fc.constant<Moved>({ do: "reconnect" }), weight: 1 },
+  { arbitrary: fc.constantFrom<LinkAction>({ do: "write" }, { do: "to source" }), weight: 10 },
+  { arbitrary: fc.nat(3).map((n): LinkAction => ({ do: "to sink", refuses: n === 0 })), weight: 6 },
+  { arbitrary: fc.constant<LinkAction>({ do: "reconnect" }), weight: 1 },
 );
 
-interface Asking {
+interface SinkMode {
   readonly incremental: boolean;
   readonly resumes: boolean;
   readonly cautious: boolean;
@@ -59,9 +59,9 @@ interface Asking {
 
 /** Pinnace's source and sink, joined by a simulated network. */
 class BothEnds {
-  readonly #asking: Asking;
+  readonly #mode: SinkMode;
   readonly #contents: Record<string, Record<string, string>> = { ServiceEntry: {}, Gateway: {} };
-  readonly #held = new Map<string, Map<string, string>>(ASKED.map((name) => [name, new Map()]));
+  readonly #held = new Map<string, Map<string, string>>(REQUESTED.map((name) => [name, new Map()]));
   #snapshot: Snapshot = snapshotOf(this.#contents);
   #streams = 0;
   #source: McpSourceMachine;
@@ -70,8 +70,8 @@ class BothEnds {
   #toSink: Push[] = [];
   #refusals = 0;
 
-  constructor(asking: Asking) {
-    this.#asking = asking;
+  constructor(mode: SinkMode) {
+    this.#mode = mode;
     [this.#source, this.#sink] = this.#connect();
   }
 
@@ -82,23 +82,23 @@ class BothEnds {
     source.retarget(this.#snapshot);
     const sink = new McpSinkMachine({
       nodeId: "sink",
-      collections: ASKED,
+      collections: REQUESTED,
       initial: (collection) => Object.fromEntries(this.#held.get(collection)!),
-      ...this.#asking,
+      ...this.#mode,
     });
     return [source, sink];
   }
 
-  step(one: Moved): void {
+  step(one: LinkAction): void {
     switch (one.do) {
       case "publish":
         return this.publish(KINDS[one.kind]!, one.name, one.version);
       case "write":
         return void this.#write();
       case "to source":
-        return void this.#toTheSource();
+        return void this.#deliverToSource();
       case "to sink":
-        return void this.#toTheSink(one.refuses);
+        return void this.#deliverToSink(one.refuses);
       case "reconnect":
         [this.#source, this.#sink] = this.#connect();
     }
@@ -119,8 +119,8 @@ class BothEnds {
     for (let steps = 0;; steps++) {
       assert(steps < 500, "the exchange does not settle");
       const wrote = this.#write();
-      const read = this.#toTheSource();
-      if (!this.#toTheSink(false) && !wrote && !read) break;
+      const read = this.#deliverToSource();
+      if (!this.#deliverToSink(false) && !wrote && !read) break;
     }
     if (this.#refusals > 0) return;
     for (const kind of KINDS) {
@@ -141,7 +141,7 @@ class BothEnds {
     return push !== undefined || request !== undefined;
   }
 
-  #toTheSource(): boolean {
+  #deliverToSource(): boolean {
     const request = this.#toSource.shift();
     if (request === undefined) return false;
     const received = this.#source.receive(request);
@@ -153,7 +153,7 @@ class BothEnds {
     return true;
   }
 
-  #toTheSink(refuses: boolean): boolean {
+  #deliverToSink(refuses: boolean): boolean {
     const push = this.#toSink.shift();
     if (push === undefined) return false;
     const { type, nonce, version, content } = push;
@@ -175,9 +175,9 @@ class BothEnds {
   }
 }
 
-function bothEnds(title: string, asking: Asking): Schedules {
-  const property = fc.property(fc.array(moved, { maxLength: 80, size: "max" }), (all) => {
-    const ends = new BothEnds(asking);
+function bothEnds(title: string, mode: SinkMode): Schedules {
+  const property = fc.property(fc.array(linkAction, { maxLength: 80, size: "max" }), (all) => {
+    const ends = new BothEnds(mode);
     for (const one of all) ends.step(one);
     ends.settle();
     for (const kind of KINDS) for (const name of NAMES) ends.publish(kind, name, `new-${name}`);
@@ -190,7 +190,7 @@ function bothEnds(title: string, asking: Asking): Schedules {
 export const SINK_SCHEDULES: readonly Schedules[] = [
   {
     title: "mcp sink: answers each push from an arbitrary source once, in order per collection",
-    property: fc.property(fc.array(said, { maxLength: 60, size: "max" }), (all) => {
+    property: fc.property(fc.array(sourceAction, { maxLength: 60, size: "max" }), (all) => {
       const source = new AnySource();
       for (const one of all) source.step(one);
       source.end();

@@ -11,7 +11,7 @@ import { DeltaMachine } from "../../../lib/protocol/xds/delta.ts";
 import type { Resolver, ServedType } from "../../../lib/protocol/resolve.ts";
 import { SotwMachine } from "../../../lib/protocol/xds/sotw.ts";
 import type { StreamMachine } from "../../../lib/protocol/stream.ts";
-import { type Config, EnvoyWorld, type Happening } from "./envoy_world.ts";
+import { type Config, EnvoyWorld, type SimulationStep } from "./envoy_world.ts";
 import { xdsResolverOf } from "../fixtures.ts";
 import { type EnvoyRequest, ModelEnvoy } from "./model_envoy.ts";
 import { ModelGrpc } from "./model_grpc.ts";
@@ -53,7 +53,7 @@ const config: fc.Arbitrary<Config> = clusters.chain((found) => {
 });
 
 /** Configurations for a gRPC client: its listener always exists and clusters never change type. */
-const callable: fc.Arbitrary<Config> = config
+const grpcConfig: fc.Arbitrary<Config> = config
   .filter(({ LDS }) => LDS["l"] !== undefined)
   .map(({ CDS, LDS, RDS }) => {
     const kinds = Object.entries(CDS).map(([name, version]) => {
@@ -65,15 +65,18 @@ const callable: fc.Arbitrary<Config> = config
   });
 
 const plain = (what: "write" | "to server" | "reconnect" | "expire" | "rest") =>
-  fc.constant<Happening>({ do: what });
-const toClient = (accept: boolean) => fc.constant<Happening>({ do: "to client", accept });
+  fc.constant<SimulationStep>({ do: what });
+const toClient = (accept: boolean) => fc.constant<SimulationStep>({ do: "to client", accept });
 
 /** The failures that a schedule may contain. */
-type Trouble = "none" | "lost streams" | "all";
+type FailureMode = "none" | "lost streams" | "all";
 
 /** Generates schedules, weighting normal steps above NACKs, timeouts and reconnects. */
-function schedules(config: fc.Arbitrary<Config>, trouble: Trouble): fc.Arbitrary<Happening[]> {
-  const publish = config.map((one): Happening => ({ do: "publish", config: one }));
+function schedules(
+  config: fc.Arbitrary<Config>,
+  trouble: FailureMode,
+): fc.Arbitrary<SimulationStep[]> {
+  const publish = config.map((one): SimulationStep => ({ do: "publish", config: one }));
   const happening = fc.oneof(
     { arbitrary: publish, weight: 3 },
     { arbitrary: plain("write"), weight: 8 },
@@ -86,7 +89,9 @@ function schedules(config: fc.Arbitrary<Config>, trouble: Trouble): fc.Arbitrary
       { arbitrary: plain("expire"), weight: 1 },
     ]),
   );
-  const begin = config.map((one): Happening[] => [{ do: "publish", config: one }, { do: "rest" }]);
+  const begin = config.map((
+    one,
+  ): SimulationStep[] => [{ do: "publish", config: one }, { do: "rest" }]);
   return fc.tuple(begin, fc.array(happening, { maxLength: 80, size: "max" }))
     .map(([first, rest]) => [...first, ...rest, { do: "rest" }]);
 }
@@ -104,37 +109,37 @@ export type ClientName = keyof typeof CLIENTS;
  * Returns the property that a client's routes stay usable under `trouble`. `change` injects a fault
  * into the engine.
  */
-export function transitionsHold(name: ClientName, trouble: Trouble, change?: Change) {
-  const { kind, machine: Made, client } = CLIENTS[name];
+export function transitionsHold(name: ClientName, trouble: FailureMode, change?: Fault) {
+  const { kind, machine: Machine, client } = CLIENTS[name];
   const resolver = change === undefined ? xdsResolverOf(kind) : faulty(kind, change);
   const make = (prefix: string) =>
-    new Made({ prefix, resolver }) as StreamMachine<unknown> as StreamMachine<EnvoyRequest>;
-  return fc.property(schedules(kind === "grpc" ? callable : config, trouble), (happenings) => {
+    new Machine({ prefix, resolver }) as StreamMachine<unknown> as StreamMachine<EnvoyRequest>;
+  return fc.property(schedules(kind === "grpc" ? grpcConfig : config, trouble), (actions) => {
     const world = new EnvoyWorld(client(), make, { says: trouble === "lost streams" });
-    for (const happening of happenings) world.step(happening);
+    for (const happening of actions) world.step(happening);
   });
 }
 
 /** A fault to inject into the engine. */
-type Change = (type: ServedType) => Partial<ServedType>;
+type Fault = (type: ServedType) => Partial<ServedType>;
 
 /** Returns a resolver with the fault injected. */
-function faulty(kind: ClientKind, change: Change): Resolver {
-  const sound = xdsResolverOf(kind);
+function faulty(kind: ClientKind, change: Fault): Resolver {
+  const base = xdsResolverOf(kind);
   return {
     resolve(typeUrl) {
-      const found = sound.resolve(typeUrl);
+      const found = base.resolve(typeUrl);
       if (found.kind === "unsupported") return found;
       return { kind: "served", type: { ...found.type, ...change(found.type) } };
     },
   };
 }
 
-const without = (type: XdsTypeName): Change => ({ xds }) =>
+const without = (type: XdsTypeName): Fault => ({ xds }) =>
   xds === type ? { xds: undefined as never } : {};
 
 /** Faults that the schedules must detect. */
-export const FAULTS: Readonly<Record<string, Change>> = {
+export const FAULTS: Readonly<Record<string, Fault>> = {
   "without transitions": () => ({ xds: undefined as never }),
   "without transitions of clusters": without("Cluster"),
   "without transitions of endpoints": without("ClusterLoadAssignment"),

@@ -32,7 +32,7 @@ interface Transcript {
   readonly steps: readonly Step[];
 }
 
-interface Verdict {
+interface Outcome {
   readonly type?: string;
   readonly nonce: string;
   readonly code?: number;
@@ -40,15 +40,15 @@ interface Verdict {
 }
 
 interface Step {
-  readonly request?: "nothing" | Partial<Asked>;
+  readonly request?: "nothing" | Partial<DecodedRequest>;
   readonly response?: {
     readonly type: string;
     readonly version: string;
     readonly nonce: string;
     readonly means?: string;
   };
-  readonly accept?: string | Verdict;
-  readonly refuse?: Verdict;
+  readonly accept?: string | Outcome;
+  readonly refuse?: Outcome;
   readonly ask?: string;
   readonly rename?: Readonly<Record<string, readonly string[]>>;
   readonly goOn?: true;
@@ -56,7 +56,7 @@ interface Step {
 }
 
 /** A request of either variant, with empty fields omitted. */
-interface Asked {
+interface DecodedRequest {
   readonly type: string;
   readonly node: true;
   readonly version: string;
@@ -89,14 +89,14 @@ function run(variant: AdsVariant, transcript: Transcript): void {
   const waiting = new Map<string, string>(); // The type of the latest response, by nonce.
   transcript.steps.forEach((step, index) => {
     try {
-      take(machine, step, waiting);
+      runStep(machine, step, waiting);
     } catch (error) {
       throw new Error(`step ${index + 1}, ${JSON.stringify(step)}: ${error}`, { cause: error });
     }
   });
 }
 
-function take(machine: AdsClientMachine, step: Step, waiting: Map<string, string>): void {
+function runStep(machine: AdsClientMachine, step: Step, waiting: Map<string, string>): void {
   const [key, ...more] = Object.keys(step);
   assertEquals(more, [], "a step must have exactly one key");
   if (step.request !== undefined) {
@@ -111,8 +111,8 @@ function take(machine: AdsClientMachine, step: Step, waiting: Map<string, string
     assertEquals(received.kind, means);
     waiting.set(head.nonce, head.type);
   } else if (step.accept !== undefined) {
-    const verdict = typeof step.accept === "string" ? { nonce: step.accept } : step.accept;
-    machine.settle(urlOf(verdict.type ?? waiting.get(verdict.nonce)!), verdict.nonce);
+    const outcome = typeof step.accept === "string" ? { nonce: step.accept } : step.accept;
+    machine.settle(urlOf(outcome.type ?? waiting.get(outcome.nonce)!), outcome.nonce);
   } else if (step.refuse !== undefined) {
     const { nonce, code = 3, message = "", type = waiting.get(nonce)! } = step.refuse;
     machine.settle(urlOf(type), nonce, { code, message, details: [] });
@@ -134,15 +134,15 @@ function compare(machine: AdsClientMachine, expected: NonNullable<Step["status"]
 }
 
 /** Returns a request as the server would decode it. */
-function onTheWire(request: AdsRequest): Partial<Asked> {
+function onTheWire(request: AdsRequest): Partial<DecodedRequest> {
   if (request.variant === "sotw") {
     const read = discoveryRequestCodec.decode(discoveryRequestCodec.encode(request.message));
-    return said({ ...read, names: read.resourceNames, version: read.versionInfo });
+    return normalizeRequest({ ...read, names: read.resourceNames, version: read.versionInfo });
   }
   const read = deltaDiscoveryRequestCodec.decode(
     deltaDiscoveryRequestCodec.encode(request.message),
   );
-  return said({
+  return normalizeRequest({
     ...read,
     names: read.resourceNamesSubscribe,
     unsubscribe: read.resourceNamesUnsubscribe,
@@ -150,7 +150,7 @@ function onTheWire(request: AdsRequest): Partial<Asked> {
   });
 }
 
-function said(read: {
+function normalizeRequest(read: {
   typeUrl: string;
   node?: { id: string; userAgentName: string };
   responseNonce: string;
@@ -159,7 +159,7 @@ function said(read: {
   version?: string;
   unsubscribe?: readonly string[];
   versions?: Record<string, string>;
-}): Partial<Asked> {
+}): Partial<DecodedRequest> {
   const { node, errorDetail: error, unsubscribe = [], versions = {}, version = "" } = read;
   if (node !== undefined) {
     assertEquals({ id: node.id, userAgentName: node.userAgentName }, NODE);

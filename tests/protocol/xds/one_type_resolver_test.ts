@@ -3,28 +3,28 @@ import { XDS_TYPES, xdsType } from "../../../lib/model/xds_type.ts";
 import { oneTypeResolver } from "../../../lib/protocol/xds/one_type_resolver.ts";
 import type { Resolution, Resolver } from "../../../lib/protocol/resolve.ts";
 
-const SAID: Resolution = { kind: "unsupported", message: "as the other says" };
+const INNER_RESOLUTION: Resolution = { kind: "unsupported", message: "as the other says" };
 
 /** Records the types that it is asked to resolve. */
-class Asked implements Resolver {
+class RecordingResolver implements Resolver {
   readonly types: string[] = [];
 
   resolve(type: string): Resolution {
     this.types.push(type);
-    return SAID;
+    return INNER_RESOLUTION;
   }
 }
 
 Deno.test("one type resolver: delegates its own type to the inner resolver", () => {
   for (const type of XDS_TYPES) {
-    const inner = new Asked();
-    assertEquals(oneTypeResolver(inner, type).resolve(type.typeUrl), SAID);
+    const inner = new RecordingResolver();
+    assertEquals(oneTypeResolver(inner, type).resolve(type.typeUrl), INNER_RESOLUTION);
     assertEquals(inner.types, [type.typeUrl]);
   }
 });
 
 Deno.test("one type resolver: rejects other types and names the service to use", () => {
-  const inner = new Asked();
+  const inner = new RecordingResolver();
   const resolver = oneTypeResolver(inner, xdsType("Cluster"));
   const refusal = (type: string) => {
     const resolution = resolver.resolve(type);

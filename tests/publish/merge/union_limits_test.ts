@@ -2,14 +2,14 @@
 import { assertEquals, assertStrictEquals, assertThrows } from "@std/assert";
 import { Union } from "../../../lib/publish/merge/union.ts";
 import { entries, entry } from "./entries.ts";
-import { at, createMerger, owners, served, shared, texts } from "./unions.ts";
+import { at, createUnion, formattedFindings, owners, served, shared } from "./unions.ts";
 
 Deno.test("union: a limited source loses a host to a later entry outside its namespaces", () => {
-  const union = createMerger({ edge: [entry("b/x", { hosts: ["h"] })] });
+  const union = createUnion({ edge: [entry("b/x", { hosts: ["h"] })] });
   union.allow("edge", ["b", "b-*"]);
   union.set("hub", entries(entry("shop/y", { hosts: ["h"] })));
   assertEquals(owners(union), ["shop/y hub"]);
-  assertEquals(texts(union), [
+  assertEquals(formattedFindings(union), [
     'error: b/x: b/x from source "edge" is not served: its host "h" belongs to shop/y from ' +
     'source "hub", and source "edge" may not write to namespace shop; change the host, or allow ' +
     "the source to write to that namespace (receive.from: namespaces) [receive/contested-host]",
@@ -28,7 +28,7 @@ Deno.test("union: a limited source loses a host to a later entry outside its nam
 });
 
 Deno.test("union: the first claim wins between sources limited to disjoint namespaces", () => {
-  const union = createMerger({ b: [entry("b/x", { hosts: ["h"] })] });
+  const union = createUnion({ b: [entry("b/x", { hosts: ["h"] })] });
   union.allow("b", ["b"]);
   union.allow("a", ["a"]);
   union.set("a", entries(entry("a/x", { hosts: ["h"] })));
@@ -38,7 +38,7 @@ Deno.test("union: the first claim wins between sources limited to disjoint names
 });
 
 Deno.test("union: a limited source that stops blocking outside entries wins the host", () => {
-  const union = createMerger({
+  const union = createUnion({
     "": [entry("n/own", { hosts: ["taken"] })],
     m: [entry("m/x", { hosts: ["h", "j"] })],
     u: [entry("u/x", { hosts: ["h", "k"] })],
@@ -53,7 +53,7 @@ Deno.test("union: a limited source that stops blocking outside entries wins the 
 });
 
 Deno.test("union: an entry that changes as it starts to block an outside entry ranks last", () => {
-  const union = createMerger({
+  const union = createUnion({
     "": [entry("n/own", { hosts: ["taken"] })],
     p: [entry("p/x", { hosts: ["h"] }), entry("e/x", { hosts: ["other"] })],
     d: [entry("p/y", { hosts: ["h"] })],
@@ -96,8 +96,8 @@ Deno.test("union: cannot restrict the local configuration", () => {
 });
 
 Deno.test("endpoint merge: a limited source cannot add endpoints outside its namespaces", () => {
-  const own = shared("shop/orders", ["10.0.0.1"]);
-  const union = createMerger({ "": [own] }, "endpoints");
+  const local = shared("shop/orders", ["10.0.0.1"]);
+  const union = createUnion({ "": [local] }, "endpoints");
   union.allow("edge", ["b"]);
   union.set("edge", entries(shared("b/x", ["10.6.6.6"])));
   assertEquals(served(union), ["shop/orders : 10.0.0.1"]);

@@ -17,13 +17,13 @@ import {
   type WorkloadEntry,
 } from "../../../lib/wire/messages.ts";
 import { decoded, entries, entry } from "./entries.ts";
-import { createMerger, served, shared } from "./unions.ts";
+import { createUnion, served, shared } from "./unions.ts";
 
-const united = (parts: Readonly<Record<string, readonly Resource[]>>) =>
-  createMerger(parts, "endpoints");
+const mergedUnion = (parts: Readonly<Record<string, readonly Resource[]>>) =>
+  createUnion(parts, "endpoints");
 
 Deno.test("endpoint merge: the leader gains and loses the other entries' endpoints", () => {
-  const union = united({
+  const union = mergedUnion({
     a: [shared("n/x", ["10.0.0.1"])],
     b: [shared("m/y", ["10.0.0.2", "10.0.0.3"])],
     c: [shared("n/z", ["10.0.0.4"])],
@@ -39,7 +39,7 @@ Deno.test("endpoint merge: the leader gains and loses the other entries' endpoin
 });
 
 Deno.test("endpoint merge: the next entry takes over, and stays leader if the first returns", () => {
-  const union = united({
+  const union = mergedUnion({
     a: [shared("n/x", ["10.0.0.1"])],
     b: [shared("n/y", ["10.0.0.2"])],
     c: [shared("n/z", ["10.0.0.3"])],
@@ -56,14 +56,14 @@ Deno.test("endpoint merge: a restart keeps the leader, regardless of source orde
     a: [shared("n/x", ["10.0.0.1"])],
     c: [shared("n/z", ["10.0.0.3"])],
   };
-  const { collections } = united(parts);
+  const { collections } = mergedUnion(parts);
   const union = new Union({ merge: "endpoints", served: collections });
   for (const name of ["a", "c", "b"] as const) union.set(name, entries(...parts[name]));
   assertEquals(served(union), ["n/y b: 10.0.0.2@b 10.0.0.1@a 10.0.0.3@c"]);
 });
 
 Deno.test("endpoint merge: the local entry leads, and its endpoints are labelled local", () => {
-  const union = united({
+  const union = mergedUnion({
     edge: [shared("n/x", ["10.0.0.1"])],
     "": [shared("n/own", ["10.0.0.2"])],
   });
@@ -75,7 +75,7 @@ Deno.test("endpoint merge: keeps the first of endpoints with equal address and p
     { address: "10.0.0.1", labels: { from: source } },
     { address: "10.0.0.2", ports: { http: port } },
   ];
-  const union = united({
+  const union = mergedUnion({
     a: [shared("n/x", [], { endpoints: endpoints("a", 8080) })],
     b: [shared("n/y", [], { endpoints: endpoints("b", 9090) })],
   });
@@ -89,7 +89,10 @@ Deno.test("endpoint merge: keeps the first of endpoints with equal address and p
 
 Deno.test("endpoint merge: keeps a source label set by an upstream receiver", () => {
   const endpoints = [{ address: "10.0.0.1", labels: { "pinnace-source": "site-1" } }];
-  const union = united({ a: [shared("n/x", [], { endpoints })], b: [shared("n/y", ["10.0.0.2"])] });
+  const union = mergedUnion({
+    a: [shared("n/x", [], { endpoints })],
+    b: [shared("n/y", ["10.0.0.2"])],
+  });
   assertEquals(served(union), ["n/x a: 10.0.0.1@site-1 10.0.0.2@b"]);
 });
 
@@ -98,7 +101,7 @@ Deno.test("endpoint merge: an endpoint keeps the target port of its own entry", 
     { number: 80, protocol: "HTTP", name: "http", targetPort },
     { number: 81, protocol: "TCP", name: "tcp" },
   ];
-  const union = united({
+  const union = mergedUnion({
     a: [shared("n/x", ["10.0.0.1"], { ports: ports(8080) })],
     b: [shared("n/y", ["10.0.0.2"], { ports: ports(9090) })],
     c: [shared("n/z", [], {
@@ -127,7 +130,7 @@ Deno.test("endpoint merge: keeps the leader's other fields and recomputes the ve
     exportTo: ["."],
     ...{ endpoints: [{ address: "10.0.0.1" }] },
   }, { team: "shop" });
-  const union = united({ a: [first], b: [shared("n/y", ["10.0.0.2"], { exportTo: ["*"] })] });
+  const union = mergedUnion({ a: [first], b: [shared("n/y", ["10.0.0.2"], { exportTo: ["*"] })] });
   const merged = union.collections.get("ServiceEntry")!.get("n/x")!;
   const { metadata } = mcpResourceCodec.decode(merged.bytes);
   assertEquals({ ...metadata!.labels }, { team: "shop" });
@@ -151,7 +154,7 @@ Deno.test("endpoint merge: keeps the leader's creation time and omits it from th
   };
   const [x, y] = [shared("n/x", ["10.0.0.1"]), shared("n/y", ["10.0.0.2"])];
   const [before, after] = [x, aged(x)].map((first) =>
-    united({ a: [first], b: [y] }).collections.get("ServiceEntry")!.get("n/x")!
+    mergedUnion({ a: [first], b: [y] }).collections.get("ServiceEntry")!.get("n/x")!
   );
   const { metadata } = mcpResourceCodec.decode(after!.bytes);
   assertEquals({ ...metadata!.createTime }, createTime);
@@ -159,7 +162,7 @@ Deno.test("endpoint merge: keeps the leader's creation time and omits it from th
 });
 
 Deno.test("endpoint merge: reuses the merged entry while its members are unchanged", () => {
-  const union = united({ a: [shared("n/x", ["10.0.0.1"])], b: [shared("n/y", ["10.0.0.2"])] });
+  const union = mergedUnion({ a: [shared("n/x", ["10.0.0.1"])], b: [shared("n/y", ["10.0.0.2"])] });
   const merged = union.collections.get("ServiceEntry")!.get("n/x");
   union.set("b", entries(shared("n/y", ["10.0.0.2"]), entry("n/more")));
   assertStrictEquals(union.collections.get("ServiceEntry")!.get("n/x"), merged);
@@ -182,7 +185,7 @@ Deno.test("endpoint merge: refuses different hosts, ports, locations or resoluti
   ];
   for (const [spec, reason] of cases) {
     const other = shared("n/y", ["10.0.0.2"], spec);
-    const union = united({ a: [shared("n/x", ["10.0.0.1"])], b: [other] });
+    const union = mergedUnion({ a: [shared("n/x", ["10.0.0.1"])], b: [other] });
     assertEquals(served(union), ["n/x a: 10.0.0.1"]);
     const [found, ...more] = union.findings();
     assertEquals([found!.subject, found!.rule, more], ["n/y", "receive/contested-host", []]);
@@ -198,7 +201,7 @@ Deno.test("endpoint merge: refuses different hosts, ports, locations or resoluti
 
 Deno.test("endpoint merge: rechecks when the leader changes, and ignores protocol case", () => {
   const of = (number: number, protocol: string) => ({ ports: [{ number, protocol, name: "p" }] });
-  const union = united({
+  const union = mergedUnion({
     a: [shared("n/x", ["10.0.0.1"], of(80, "HTTP"))],
     b: [shared("n/y", ["10.0.0.2"], of(81, "http"))],
   });
@@ -220,7 +223,7 @@ Deno.test("endpoint merge: refuses DNS entries without endpoints, and DNS_ROUND_
     ["NONE", [], [], undefined],
   ];
   for (const [resolution, first, other, reason] of cases) {
-    const union = united({
+    const union = mergedUnion({
       a: [shared("n/x", first, { resolution })],
       b: [shared("n/y", other, { resolution })],
     });
@@ -235,7 +238,7 @@ Deno.test("endpoint merge: refuses DNS entries without endpoints, and DNS_ROUND_
 });
 
 Deno.test("endpoint merge: the mode can change at runtime", () => {
-  const union = united({ a: [shared("n/x", ["10.0.0.1"])], b: [shared("n/y", ["10.0.0.2"])] });
+  const union = mergedUnion({ a: [shared("n/x", ["10.0.0.1"])], b: [shared("n/y", ["10.0.0.2"])] });
   const merged = union.collections.get("ServiceEntry")!;
   union.setMerge("endpoints");
   assertStrictEquals(union.collections.get("ServiceEntry"), merged);
@@ -249,7 +252,7 @@ Deno.test("endpoint merge: the mode can change at runtime", () => {
 
 Deno.test("endpoint merge: only one of a source's entries for a host gains endpoints", () => {
   const twins = [shared("n/x", ["10.0.0.1"]), shared("n/y", ["10.0.0.2"])];
-  const union = united({ a: twins, b: [shared("n/z", ["10.0.0.3"])] });
+  const union = mergedUnion({ a: twins, b: [shared("n/z", ["10.0.0.3"])] });
   assertEquals(served(union), ["n/x a: 10.0.0.1@a 10.0.0.3@b", "n/y a: 10.0.0.2"]);
   for (const address of ["10.0.0.3", "10.0.0.4"]) {
     union.set("a", entries(...twins, shared("n/w", ["10.0.0.5"])));

@@ -38,7 +38,7 @@ export class Model {
   served = new Map<string, Served>();
   readonly limits = new Map<string, readonly string[]>();
 
-  mayFill(part: string, name: string): boolean {
+  mayWrite(part: string, name: string): boolean {
     const namespaces = this.limits.get(part) ?? [];
     return namespaces.length === 0 || namespaces.includes(name.split("/")[0]!);
   }
@@ -79,7 +79,7 @@ export class Model {
       const target = byName.find((name) => haveEqualHosts(this.leaders.get(name)!, other));
       const isMerged = merge === "endpoints" && target !== undefined &&
         this.leaders.get(target)!.entry.port === other.entry.port &&
-        this.mayFill(other.part, target) && members.get(target)!.length <= MERGED;
+        this.mayWrite(other.part, target) && members.get(target)!.length <= MERGED;
       if (isMerged) members.get(target)!.push(other);
       else this.refused.add(other.entry.name);
     }
@@ -117,8 +117,8 @@ export class Model {
 
   #overreaches(claim: Claim, claims: readonly Claim[]): boolean {
     return claims.some((other) =>
-      contend(claim, other) && !this.mayFill(claim.part, other.entry.name) &&
-      this.mayFill(other.part, claim.entry.name)
+      contend(claim, other) && !this.mayWrite(claim.part, other.entry.name) &&
+      this.mayWrite(other.part, claim.entry.name)
     );
   }
 

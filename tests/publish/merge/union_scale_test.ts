@@ -26,8 +26,8 @@ function counted(one: Resource, count: () => void): Resource {
 fullTest(
   "union: a change among 20,000 entries of one host reads only its merge group",
   () => {
-    let looks = 0;
-    const count = () => void looks++;
+    let reads = 0;
+    const count = () => void reads++;
     const one = (index: number, address: string) =>
       counted(entry(`b/e-${index}`, { hosts: ["h"], ...at(address) }), count);
     const many = Collection.of(
@@ -39,7 +39,7 @@ fullTest(
       union.allow("b", ["a", "b"]);
       union.set("a", entries(entry("a/first", { hosts: ["h"] })));
       union.set("b", new Map([["ServiceEntry", many]]));
-      looks = 0;
+      reads = 0;
       let next = many;
       const started = cpuTime();
       for (let index = 0; index < 20; index++) {
@@ -49,15 +49,15 @@ fullTest(
       const each = (cpuTime() - started) / 20;
       // Decoding and ranking every entry again would take over 1,000 ms per change.
       assert(each < 500, `${merge}: ${each} ms`);
-      assert(looks < 20 * 25_000, `${merge}: ${looks} reads, mostly of lengths`);
+      assert(reads < 20 * 25_000, `${merge}: ${reads} reads, mostly of lengths`);
       assertEquals(union.collections.get("ServiceEntry")!.size, 1);
     }
   },
 );
 
 Deno.test("union: a change in one of two sources of 5,000 entries reads few of them", () => {
-  let looks = 0;
-  const count = () => void looks++;
+  let reads = 0;
+  const count = () => void reads++;
   // Every tenth host conflicts.
   const many = (part: string) =>
     Collection.of(
@@ -72,12 +72,12 @@ Deno.test("union: a change in one of two sources of 5,000 entries reads few of t
   union.set("a", new Map([["ServiceEntry", a]]));
   union.set("b", new Map([["ServiceEntry", b]]));
   assertEquals(union.collections.get("ServiceEntry")!.size, 9500);
-  assert(looks >= 10_000, "each entry was decoded once");
+  assert(reads >= 10_000, "each entry was decoded once");
   const patch = (resources: readonly Resource[]) => {
     const next = b.patch(resources, []);
-    looks = 0;
+    reads = 0;
     union.set("b", new Map([["ServiceEntry", next]]));
-    return looks;
+    return reads;
   };
   const alone = patch([counted(entry("b/e-1", { hosts: ["b-1"], ...at("10.0.0.2") }), count)]);
   assert(alone < 1500, `${alone} reads; expected one entry and the lengths in its leaf`);

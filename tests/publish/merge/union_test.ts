@@ -5,16 +5,16 @@ import { Union } from "../../../lib/publish/merge/union.ts";
 import { Collection } from "../../../lib/snapshot/collection.ts";
 import { resource } from "../../snapshot/snapshots.ts";
 import { decoded, entries, entry } from "./entries.ts";
-import { at, createMerger, owners, texts } from "./unions.ts";
+import { at, createUnion, formattedFindings, owners } from "./unions.ts";
 
 Deno.test("union: has every kind, and reuses the collection of a kind's only source", () => {
   const union = new Union({ merge: "refuse" });
   assertEquals([...union.collections.keys()], KINDS.map(({ kind }) => kind));
-  const own = entries(entry("n/a"));
+  const local = entries(entry("n/a"));
   const gateways = Collection.of(MCP_RESOURCE_TYPE_URL, [resource("n/g", "g")]);
-  union.set("", own);
+  union.set("", local);
   union.set("edge", new Map([["Gateway", gateways], ["ServiceEntry", NOTHING]]));
-  assertStrictEquals(union.collections.get("ServiceEntry"), own.get("ServiceEntry"));
+  assertStrictEquals(union.collections.get("ServiceEntry"), local.get("ServiceEntry"));
   assertStrictEquals(union.collections.get("Gateway"), gateways);
   const newer = entries(entry("n/a"), entry("n/b"));
   union.set("", newer);
@@ -24,7 +24,7 @@ Deno.test("union: has every kind, and reuses the collection of a kind's only sou
 const NOTHING = Collection.empty(MCP_RESOURCE_TYPE_URL);
 
 Deno.test("union: returns the same collections and map while nothing changes", () => {
-  const union = createMerger({ "": [entry("n/a")], edge: [entry("n/b")] });
+  const union = createUnion({ "": [entry("n/a")], edge: [entry("n/b")] });
   const { collections } = union;
   union.set("edge", entries(entry("n/b")));
   union.set("other", entries());
@@ -39,7 +39,7 @@ Deno.test("union: returns the same collections and map while nothing changes", (
 
 Deno.test("union: removing a source that contributed nothing keeps the same collection", () => {
   const [x, y] = [entry("n/x"), entry("n/y")];
-  const union = createMerger({ a: [x], b: [y], c: [x] });
+  const union = createUnion({ a: [x], b: [y], c: [x] });
   union.set("b", undefined);
   const collection = union.collections.get("ServiceEntry");
   union.set("c", undefined);
@@ -47,13 +47,13 @@ Deno.test("union: removing a source that contributed nothing keeps the same coll
 });
 
 Deno.test("union: throws on an unknown kind and changes nothing", () => {
-  const union = createMerger({ "": [entry("n/a")] });
+  const union = createUnion({ "": [entry("n/a")] });
   assertThrows(() => union.set("edge", new Map([["Ingress", NOTHING]])), TypeError, "Ingress");
   assertEquals(owners(union), ["n/a "]);
 });
 
 Deno.test("union: the first source owns a name until it releases it to the next", () => {
-  const union = createMerger({
+  const union = createUnion({
     b: [entry("n/x", at("10.0.0.2"))],
     a: [entry("n/x", at("10.0.0.1"))],
   });
@@ -81,29 +81,29 @@ Deno.test("union: names conflict within a kind but not across kinds", () => {
 });
 
 Deno.test("union: a name conflict finding gives the winner, the losers and a remedy", () => {
-  const union = createMerger({ a: [entry("n/x")], b: [entry("n/x", at("10.0.0.1"))] });
+  const union = createUnion({ a: [entry("n/x")], b: [entry("n/x", at("10.0.0.1"))] });
   union.set("c", entries(entry("n/x", at("10.0.0.2"))));
-  assertEquals(texts(union), [
+  assertEquals(formattedFindings(union), [
     'warning: n/x: ServiceEntry n/x is served from source "a", which claimed it first; the same ' +
     'name from sources "b", "c" is ignored; rename one of the resources, or allow only one ' +
     "source to write to the namespace (receive.from: namespaces) [receive/contested-name]",
   ]);
   union.set("b", undefined);
   union.set("c", entries());
-  assertEquals(texts(union), []);
+  assertEquals(formattedFindings(union), []);
 });
 
 Deno.test("union: reports a name conflict with identical content as a warning", () => {
-  const union = createMerger({ a: [entry("n/x")], b: [entry("n/x")] });
-  assertMatch(texts(union).join(), /^warning: .*identical.*"a".*"b".*served once/);
+  const union = createUnion({ a: [entry("n/x")], b: [entry("n/x")] });
+  assertMatch(formattedFindings(union).join(), /^warning: .*identical.*"a".*"b".*served once/);
 });
 
 Deno.test("union: a local resource overrides a source's resource of the same name", () => {
-  const union = createMerger({ edge: [entry("n/x"), entry("n/y")] });
+  const union = createUnion({ edge: [entry("n/x"), entry("n/y")] });
   union.set("", entries(entry("n/x", at("10.0.0.1"))));
   assertEquals(owners(union), ["n/x ", "n/y edge"]);
   assertMatch(
-    texts(union).join(),
+    formattedFindings(union).join(),
     /n\/x from the local configuration overrides the same name from source "edge"/,
   );
   union.set("", entries());
@@ -152,24 +152,24 @@ Deno.test("union: after a restart, an unchanged entry ranks before a changed one
 });
 
 Deno.test("union: the first entry wins a host, regardless of namespace or case", () => {
-  const union = createMerger({
+  const union = createUnion({
     a: [entry("n/x", { hosts: ["Shop.example.com", "other"] })],
     b: [entry("m/y", { hosts: ["more", "shop.EXAMPLE.com"] })],
   });
   assertEquals(owners(union), ["n/x a"]);
   assertEquals(union.owner("ServiceEntry", "m/y"), undefined);
-  assertEquals(texts(union), [
+  assertEquals(formattedFindings(union), [
     'error: m/y: m/y from source "b" is not served: its host "shop.example.com" belongs to n/x ' +
     'from source "a"; change the host of one entry, or merge their endpoints ' +
     "(receive.merge: endpoints) [receive/contested-host]",
   ]);
   union.set("a", entries(entry("n/x", { hosts: ["other"] })));
   assertEquals(owners(union), ["m/y b", "n/x a"]);
-  assertEquals(texts(union), []);
+  assertEquals(formattedFindings(union), []);
 });
 
 Deno.test("union: wildcard hosts conflict only with the same wildcard", () => {
-  const union = createMerger({
+  const union = createUnion({
     a: [entry("n/x", { hosts: ["*.example.com"] })],
     b: [entry("n/y", { hosts: ["shop.example.com"] })],
   });
@@ -181,13 +181,13 @@ Deno.test("union: wildcard hosts conflict only with the same wildcard", () => {
 
 Deno.test("union: equal hosts within one source do not conflict", () => {
   const twins = [entry("n/x", { hosts: ["h"] }), entry("n/y", { hosts: ["h"] })];
-  const union = createMerger({ a: twins, b: [entry("n/b")] });
+  const union = createUnion({ a: twins, b: [entry("n/b")] });
   assertEquals(owners(union), ["n/b b", "n/x a", "n/y a"]);
-  assertEquals(texts(union), []);
+  assertEquals(formattedFindings(union), []);
 });
 
 Deno.test("union: an entry that claims another entry's host loses all of its hosts", () => {
-  const union = createMerger({
+  const union = createUnion({
     a: [entry("n/x", { hosts: ["h1"] })],
     b: [entry("n/y", { hosts: ["h2"] })],
   });
@@ -196,7 +196,7 @@ Deno.test("union: an entry that claims another entry's host loses all of its hos
 });
 
 Deno.test("union: an entry that adds an unowned host keeps its existing host", () => {
-  const union = createMerger({
+  const union = createUnion({
     "": [entry("n/own", { hosts: ["h3"] })],
     a: [entry("n/v", { hosts: ["other"] })],
     b: [entry("n/x", { hosts: ["h1"] })],
@@ -208,7 +208,7 @@ Deno.test("union: an entry that adds an unowned host keeps its existing host", (
 });
 
 Deno.test("union: an entry that loses a name conflict claims no host", () => {
-  const union = createMerger({
+  const union = createUnion({
     a: [entry("n/x", { hosts: ["h1"] })],
     b: [entry("n/x", { hosts: ["h2"] })],
     c: [entry("n/y", { hosts: ["h2"] })],
@@ -219,18 +219,18 @@ Deno.test("union: an entry that loses a name conflict claims no host", () => {
 });
 
 Deno.test("union: a local entry takes its hosts from a source's entry", () => {
-  const union = createMerger({ edge: [entry("n/x", { hosts: ["h"] })] });
+  const union = createUnion({ edge: [entry("n/x", { hosts: ["h"] })] });
   union.set("", entries(entry("n/own", { hosts: ["h"] })));
   assertEquals(owners(union), ["n/own "]);
   assertMatch(
-    texts(union).join(),
+    formattedFindings(union).join(),
     /n\/x from source "edge" .*"h" belongs to n\/own from the local conf/,
   );
 });
 
 Deno.test("union: serves an undecodable ServiceEntry unchanged, without claiming hosts", () => {
   const broken = resource("n/broken", "not a message");
-  const union = createMerger({ a: [broken], b: [entry("n/y"), resource("n/empty", "")] });
+  const union = createUnion({ a: [broken], b: [entry("n/y"), resource("n/empty", "")] });
   assertEquals(owners(union), ["n/broken a", "n/empty b", "n/y b"]);
   assertStrictEquals(union.collections.get("ServiceEntry")!.get("n/broken"), broken);
 });
@@ -240,7 +240,7 @@ Deno.test("union: limits the findings and counts the omitted ones", () => {
   const hosts = Array.from({ length: 70 }, (_, i) => i);
   const ofHosts = (part: string) =>
     hosts.map((i) => entry(`n/${part}-${i}`, { hosts: [`host-${i}`] }));
-  const union = createMerger({
+  const union = createUnion({
     a: [...names.map((name) => entry(name)), ...ofHosts("a")],
     b: [...names.map((name) => entry(name, at("10.0.0.1"))), ...ofHosts("b")],
   });

@@ -15,12 +15,12 @@ export function owners(union: Union, kind = "ServiceEntry"): string[] {
 }
 
 /** Returns the formatted findings. */
-export function texts(union: Union): string[] {
+export function formattedFindings(union: Union): string[] {
   return union.findings().map(formatFinding);
 }
 
 /** Creates a union of these sources, in this order. */
-export function createMerger(
+export function createUnion(
   parts: Readonly<Record<string, readonly Resource[]>>,
   merge: MergeMode = "refuse",
 ): Union {

@@ -32,7 +32,7 @@ const NAMES = [
 ];
 
 /** A server with the auxiliary services and a stub ADS method. */
-class Side implements AsyncDisposable {
+class AuxiliaryServer implements AsyncDisposable {
   readonly state = new ServingState();
   readonly server: PushServer;
   readonly #sender = new Sender({ now });
@@ -48,9 +48,12 @@ class Side implements AsyncDisposable {
     addCertificateService(server); // Only returns UNIMPLEMENTED, with an explanation.
   }
 
-  static async start(): Promise<Side> {
+  static async start(): Promise<AuxiliaryServer> {
     const server = new PushServer({ now });
-    return new Side(server, await listen({ host: "127.0.0.1", port: 0 }, server, { now }));
+    return new AuxiliaryServer(
+      server,
+      await listen({ host: "127.0.0.1", port: 0 }, server, { now }),
+    );
   }
 
   /** Returns the health status of a service. */
@@ -140,22 +143,26 @@ function statuses(call: Call): string[] {
 }
 
 Deno.test("health: reports NOT_SERVING until the server is ready, then SERVING", async () => {
-  await using side = await Side.start();
-  for (const service of ["", ...NAMES]) assertEquals(await side.check(service), "NOT_SERVING");
-  side.state.set(true);
-  for (const service of ["", ...NAMES]) assertEquals(await side.check(service), "SERVING");
+  await using auxiliary = await AuxiliaryServer.start();
+  for (const service of ["", ...NAMES]) assertEquals(await auxiliary.check(service), "NOT_SERVING");
+  auxiliary.state.set(true);
+  for (const service of ["", ...NAMES]) assertEquals(await auxiliary.check(service), "SERVING");
 });
 
 Deno.test("health: Check returns NOT_FOUND for an unknown service", async () => {
-  await using side = await Side.start();
-  const error = await assertRejects(() => side.check("no.such.Service"), Error, "no.such.Service");
+  await using auxiliary = await AuxiliaryServer.start();
+  const error = await assertRejects(
+    () => auxiliary.check("no.such.Service"),
+    Error,
+    "no.such.Service",
+  );
   assertEquals((error as Error & { code: number }).code, 5);
 });
 
 Deno.test("health: List includes every service and the server itself", async () => {
-  await using side = await Side.start();
-  side.state.set(true);
-  const bytes = await side.caller.unary("/grpc.health.v1.Health/List", new Uint8Array(0));
+  await using auxiliary = await AuxiliaryServer.start();
+  auxiliary.state.set(true);
+  const bytes = await auxiliary.caller.unary("/grpc.health.v1.Health/List", new Uint8Array(0));
   const { statuses } = healthListResponseCodec.decode(bytes);
   assertEquals(
     Object.entries(statuses).map(([name, { status }]) => [name, status]).sort(),
@@ -164,17 +171,17 @@ Deno.test("health: List includes every service and the server itself", async () 
 });
 
 Deno.test("health: Watch sends the current status, then every change", async () => {
-  await using side = await Side.start();
-  const calls = [side.watch(""), side.watch(ADS)];
+  await using auxiliary = await AuxiliaryServer.start();
+  const calls = [auxiliary.watch(""), auxiliary.watch(ADS)];
   for (const call of calls) {
     await until(() => call.received.length === 1, "the first status arrives");
   }
-  side.state.set(true);
+  auxiliary.state.set(true);
   for (const call of calls) {
     await until(() => call.received.length === 2, "the second status arrives");
   }
-  side.state.set(true); // no change
-  side.state.set(false);
+  auxiliary.state.set(true); // no change
+  auxiliary.state.set(false);
   for (const call of calls) {
     await until(() => call.received.length === 3, "the third status arrives");
     assertEquals(statuses(call), ["NOT_SERVING", "SERVING", "NOT_SERVING"]);
@@ -183,58 +190,62 @@ Deno.test("health: Watch sends the current status, then every change", async () 
 });
 
 Deno.test("health: Watch of an unknown service stays open with SERVICE_UNKNOWN", async () => {
-  await using side = await Side.start();
-  const call = side.watch("no.such.Service");
+  await using auxiliary = await AuxiliaryServer.start();
+  const call = auxiliary.watch("no.such.Service");
   await until(() => call.received.length === 1, "the status arrives");
-  side.state.set(true);
-  await side.check("");
+  auxiliary.state.set(true);
+  await auxiliary.check("");
   assertEquals([statuses(call), call.status], [["SERVICE_UNKNOWN"], undefined]);
 });
 
 Deno.test("health: a drain sends NOT_SERVING to watches and still answers checks", async () => {
-  await using side = await Side.start();
-  side.state.set(true);
-  const call = side.watch("");
+  await using auxiliary = await AuxiliaryServer.start();
+  auxiliary.state.set(true);
+  const call = auxiliary.watch("");
   await until(() => call.received.length === 1, "the first status arrives");
   let drained: Promise<void>;
   {
-    using _ = await side.stall();
-    side.state.set(false);
-    drained = side.server.drain(60_000);
+    using _ = await auxiliary.stall();
+    auxiliary.state.set(false);
+    drained = auxiliary.server.drain(60_000);
     assertEquals((await call.ended()).code, 14);
     assertEquals(statuses(call), ["SERVING", "NOT_SERVING"]);
-    assertEquals(await side.check(""), "NOT_SERVING");
+    assertEquals(await auxiliary.check(""), "NOT_SERVING");
   }
   await drained;
 });
 
 Deno.test("health: rejects malformed, missing, repeated and oversized requests", async () => {
-  await using side = await Side.start();
+  await using auxiliary = await AuxiliaryServer.start();
   const refused = await assertRejects(() =>
-    side.caller.unary("/grpc.health.v1.Health/Check", Uint8Array.of(10, 200))
+    auxiliary.caller.unary("/grpc.health.v1.Health/Check", Uint8Array.of(10, 200))
   );
   assertEquals((refused as Error & { code: number }).code, 3);
-  const none = side.caller.call("/grpc.health.v1.Health/Watch");
+  const none = auxiliary.caller.call("/grpc.health.v1.Health/Watch");
   none.raw.end();
   assertEquals((await none.ended()).code, 12);
-  const two = side.caller.call("/grpc.health.v1.Health/Watch");
+  const two = auxiliary.caller.call("/grpc.health.v1.Health/Watch");
   two.send(new Uint8Array(0)).send(new Uint8Array(0));
   assertEquals((await two.ended()).code, 12);
-  const large = await assertRejects(() => side.check("x".repeat(20_000)), Error, "limit of 10000");
+  const large = await assertRejects(
+    () => auxiliary.check("x".repeat(20_000)),
+    Error,
+    "limit of 10000",
+  );
   assertEquals((large as Error & { code: number }).code, 8);
 });
 
 for (const version of REFLECTION_VERSIONS) {
   Deno.test(`reflection ${version}: lists services added before and after it`, async () => {
-    await using side = await Side.start();
-    const answer = await side.reflection(version).ask({ host: "h", listServices: "" });
+    await using auxiliary = await AuxiliaryServer.start();
+    const answer = await auxiliary.reflection(version).ask({ host: "h", listServices: "" });
     assertEquals(answer.validHost, "h");
     assertEquals(answer.listServicesResponse!.service.map(({ name }) => name), NAMES);
   });
 
   Deno.test(`reflection ${version}: returns a symbol's file, and each import once per stream`, async () => {
-    await using side = await Side.start();
-    const stream = side.reflection(version);
+    await using auxiliary = await AuxiliaryServer.start();
+    const stream = auxiliary.reflection(version);
     const files = await stream.files(ADS);
     assertEquals(files[0], "envoy/service/discovery/v3/ads.proto");
     assert(files.includes("envoy/config/core/v3/base.proto"));
@@ -249,8 +260,8 @@ for (const version of REFLECTION_VERSIONS) {
 }
 
 Deno.test("reflection: returns a descriptor that matches the .proto file", async () => {
-  await using side = await Side.start();
-  const { fileDescriptorResponse } = await side.reflection("v1").ask({
+  await using auxiliary = await AuxiliaryServer.start();
+  const { fileDescriptorResponse } = await auxiliary.reflection("v1").ask({
     fileByFilename: "envoy/service/discovery/v3/discovery.proto",
   });
   const file = fileOf(fileDescriptorResponse!.fileDescriptorProto[0]!) as Record<string, [Named]>;
@@ -279,8 +290,8 @@ interface Named {
 }
 
 Deno.test("reflection: reports unknown names and keeps the stream open", async () => {
-  await using side = await Side.start();
-  const stream = side.reflection("v1");
+  await using auxiliary = await AuxiliaryServer.start();
+  const stream = auxiliary.reflection("v1");
   const wrong = [
     { fileContainingSymbol: "no.such.Symbol" },
     { fileContainingSymbol: "envoy.service.discovery.v3.DiscoveryRequest.no_such_field" },
@@ -303,8 +314,8 @@ Deno.test("reflection: reports unknown names and keeps the stream open", async (
 });
 
 Deno.test("reflection: answers pending requests after a half-close, then ends with OK", async () => {
-  await using side = await Side.start();
-  const stream = side.reflection("v1");
+  await using auxiliary = await AuxiliaryServer.start();
+  const stream = auxiliary.reflection("v1");
   for (let i = 0; i < 20; i++) stream.send({ host: String(i), listServices: "*" });
   stream.call.raw.end();
   assertEquals((await stream.call.ended()).code, 0);
@@ -312,8 +323,8 @@ Deno.test("reflection: answers pending requests after a half-close, then ends wi
 });
 
 Deno.test("reflection: ends the stream on an oversized request", async () => {
-  await using side = await Side.start();
-  const large = side.reflection("v1");
+  await using auxiliary = await AuxiliaryServer.start();
+  const large = auxiliary.reflection("v1");
   large.send({ fileContainingSymbol: "x".repeat(20_000) });
   assertEquals((await large.call.ended()).code, 8);
 });

@@ -111,7 +111,7 @@ class Bench implements Disposable {
     });
   }
 
-  tell(...args: Parameters<Bench["answer"]>): readonly ClientConfig[] {
+  configs(...args: Parameters<Bench["answer"]>): readonly ClientConfig[] {
     const answer = this.answer(...args);
     assert(answer instanceof Uint8Array, JSON.stringify(answer));
     return clientStatusResponseCodec.decode(answer).config;
@@ -140,7 +140,7 @@ class SotwClient {
   }
 
   /** ACKs the last response, or NACKs it if an error message is given. */
-  async settle(resourceNames: readonly string[], refusal?: string): Promise<void> {
+  async settle(resourceNames: readonly string[], nackMessage?: string): Promise<void> {
     const { typeUrl, nonce, versionInfo } = discoveryResponseCodec.decode(
       this.stream.written.at(-1)!,
     );
@@ -149,7 +149,7 @@ class SotwClient {
       resourceNames,
       responseNonce: nonce,
       versionInfo,
-      ...(refusal === undefined ? {} : { errorDetail: { code: 13, message: refusal } }),
+      ...(nackMessage === undefined ? {} : { errorDetail: { code: 13, message: nackMessage } }),
     });
   }
 }
@@ -172,15 +172,15 @@ Deno.test("client status: lists clients by node id, with one entry per wildcard 
   await second.send({ typeUrl: CDS });
   await first.send({ typeUrl: CDS });
   await first.settle([]);
-  const told = bench.tell();
-  assertEquals(told.map(({ node }) => [node!.id, node!.cluster, node!.userAgentName]), [
+  const reported = bench.configs();
+  assertEquals(reported.map(({ node }) => [node!.id, node!.cluster, node!.userAgentName]), [
     ["envoy-1", "edge", "envoy"],
     ["envoy-2", "edge", "envoy"],
   ]);
   const { version } = bench.watch.of(2, CDS)!.accepted!;
-  assertEquals(entries(told[0], CDS), [` ACKED SYNCED ${version}`.trim()]);
-  assertEquals(entries(told[1], CDS), ["REQUESTED STALE"]);
-  assertEquals(told[0]!.genericXdsConfigs[0]!.lastUpdated!.seconds, 1_700_000_000);
+  assertEquals(entries(reported[0], CDS), [` ACKED SYNCED ${version}`.trim()]);
+  assertEquals(entries(reported[1], CDS), ["REQUESTED STALE"]);
+  assertEquals(reported[0]!.genericXdsConfigs[0]!.lastUpdated!.seconds, 1_700_000_000);
 });
 
 Deno.test("client status: reports the version and content of each named resource", async () => {
@@ -188,17 +188,17 @@ Deno.test("client status: reports the version and content of each named resource
   await bench.publish("a@1", "b@1");
   const client = bench.sotw("e", 1);
   await client.send({ typeUrl: EDS, resourceNames: ["a", "later"] });
-  assertEquals(entries(bench.tell()[0], EDS), ["a REQUESTED STALE", "later REQUESTED NOT_SENT"]);
+  assertEquals(entries(bench.configs()[0], EDS), ["a REQUESTED STALE", "later REQUESTED NOT_SENT"]);
   await client.settle(["a", "later"]);
-  const [config] = bench.tell();
+  const [config] = bench.configs();
   assertEquals(entries(config, EDS), ["a ACKED SYNCED 1", "later REQUESTED NOT_SENT"]);
   const { xdsConfig } = config!.genericXdsConfigs[0]!;
   assertEquals(xdsConfig!.typeUrl, EDS);
   assertEquals(new TextDecoder().decode(xdsConfig!.value), "ClusterLoadAssignment a@1");
-  const [without] = bench.tell({ excludeResourceContents: true });
+  const [without] = bench.configs({ excludeResourceContents: true });
   assertEquals(without!.genericXdsConfigs.map((one) => one.xdsConfig), [undefined, undefined]);
   await bench.publish("a@2", "later@1");
-  assertEquals(entries(bench.tell()[0], EDS), ["a ACKED STALE 1", "later REQUESTED STALE"]);
+  assertEquals(entries(bench.configs()[0], EDS), ["a ACKED STALE 1", "later REQUESTED STALE"]);
 });
 
 Deno.test("client status: drops unsubscribed names and marks missing listeners DOES_NOT_EXIST", async () => {
@@ -207,7 +207,10 @@ Deno.test("client status: drops unsubscribed names and marks missing listeners D
   const client = bench.sotw("e", 1);
   await client.send({ typeUrl: LDS, resourceNames: ["a", "b", "none"] });
   await client.settle(["a", "none"]);
-  assertEquals(entries(bench.tell()[0], LDS), ["a ACKED SYNCED 1", "none DOES_NOT_EXIST SYNCED"]);
+  assertEquals(entries(bench.configs()[0], LDS), [
+    "a ACKED SYNCED 1",
+    "none DOES_NOT_EXIST SYNCED",
+  ]);
 });
 
 Deno.test("client status: reports a NACK and its reason until the next ACK", async () => {
@@ -220,7 +223,7 @@ Deno.test("client status: reports a NACK and its reason until the next ACK", asy
   bench.clock.pass(5000);
   await settle();
   await client.settle(["a", "b"], "a is no good");
-  const [config] = bench.tell();
+  const [config] = bench.configs();
   assertEquals(entries(config, EDS), ["a NACKED ERROR 1", "b ACKED SYNCED 1"]);
   const { errorState } = config!.genericXdsConfigs[0]!;
   assertEquals([errorState!.details, errorState!.lastUpdateAttempt!.seconds], [
@@ -230,7 +233,7 @@ Deno.test("client status: reports a NACK and its reason until the next ACK", asy
   assert(errorState!.versionInfo !== "");
   await bench.publish("a@3", "b@2");
   await client.settle(["a", "b"]);
-  assertEquals(entries(bench.tell()[0], EDS), ["a ACKED SYNCED 3", "b ACKED SYNCED 2"]);
+  assertEquals(entries(bench.configs()[0], EDS), ["a ACKED SYNCED 3", "b ACKED SYNCED 2"]);
 });
 
 Deno.test("client status: reports only the error if the first push is NACKed", async () => {
@@ -239,7 +242,7 @@ Deno.test("client status: reports only the error if the first push is NACKed", a
   const client = bench.sotw("e", 1);
   await client.send({ typeUrl: CDS });
   await client.settle([], "no");
-  const [config] = bench.tell();
+  const [config] = bench.configs();
   assertEquals(entries(config, CDS), ["NACKED ERROR"]);
   assertEquals(config!.genericXdsConfigs[0]!.errorState!.details, "no");
 });
@@ -261,9 +264,9 @@ Deno.test("client status: includes resources that a delta client already held", 
   });
   const { nonce } = deltaDiscoveryResponseCodec.decode(stream.written[0]!);
   await send({ typeUrl: EDS, responseNonce: nonce });
-  assertEquals(entries(bench.tell()[0], EDS), ["a ACKED SYNCED 1", "b ACKED SYNCED 1"]);
+  assertEquals(entries(bench.configs()[0], EDS), ["a ACKED SYNCED 1", "b ACKED SYNCED 1"]);
   await send({ typeUrl: EDS, resourceNamesUnsubscribe: ["a"] });
-  assertEquals(entries(bench.tell()[0], EDS), ["b ACKED SYNCED 1"]);
+  assertEquals(entries(bench.configs()[0], EDS), ["b ACKED SYNCED 1"]);
 });
 
 Deno.test("client status: groups streams by node and connection, omitting closed and MCP streams", async () => {
@@ -284,12 +287,12 @@ Deno.test("client status: groups streams by node and connection, omitting closed
   );
   sink.request(requestResourcesCodec.encode({ sinkNode: { id: "s" }, collection: "x" }));
   await settle();
-  assertEquals(bench.tell().map((one) => one.genericXdsConfigs.map(({ typeUrl }) => typeUrl)), [
+  assertEquals(bench.configs().map((one) => one.genericXdsConfigs.map(({ typeUrl }) => typeUrl)), [
     [CDS, EDS],
     [CDS],
   ]);
   other.stream.leave();
-  assertEquals(bench.tell().length, 1);
+  assertEquals(bench.configs().length, 1);
   assertEquals(bench.watch.of(3, CDS), undefined);
 });
 
@@ -300,7 +303,7 @@ Deno.test("client status: filters by node matchers and rejects invalid requests"
     await bench.sotw(id, i + 1).send({ typeUrl: CDS });
   }
   const ids = (request: Partially<ClientStatusRequest>) =>
-    bench.tell(request).map(({ node }) => node!.id);
+    bench.configs(request).map(({ node }) => node!.id);
   assertEquals(ids({ nodeMatchers: [{ nodeId: { prefix: "edge" } }] }), ["edge-1", "edge-2"]);
   assertEquals(ids({ nodeMatchers: [{ nodeId: { exact: "no" } }] }), []);
   const refused = bench.answer({ nodeMatchers: [{ nodeId: { safeRegex: { regex: "(" } } }] });
@@ -315,7 +318,7 @@ Deno.test("client status: filters by node matchers and rejects invalid requests"
 Deno.test("client status: serves only loopback callers", () => {
   using bench = new Bench();
   for (const address of ["127.0.0.1", "127.8.0.1", "::1", "::ffff:127.0.0.1"]) {
-    assertEquals(bench.tell({}, { address }), []);
+    assertEquals(bench.configs({}, { address }), []);
   }
   for (const address of ["192.0.2.7", "::ffff:192.0.2.7", "2001:db8::1", ""]) {
     const refused = bench.answer({}, { address }) as EndStatus;
@@ -331,14 +334,14 @@ Deno.test("client status: an oversized response drops contents, then names, then
   const names = Array.from({ length: 20 }, (_, i) => `name-${i}`);
   await client.send({ typeUrl: EDS, resourceNames: names });
   await client.settle(names);
-  const told = (maxResponseBytes: number) =>
-    bench.tell({}, { maxResponseBytes })[0]!.genericXdsConfigs;
-  assert(told(100_000).every(({ xdsConfig }) => xdsConfig !== undefined));
+  const reported = (maxResponseBytes: number) =>
+    bench.configs({}, { maxResponseBytes })[0]!.genericXdsConfigs;
+  assert(reported(100_000).every(({ xdsConfig }) => xdsConfig !== undefined));
   assertEquals(
-    told(7000).map(({ name, xdsConfig }) => [name !== "", xdsConfig]),
+    reported(7000).map(({ name, xdsConfig }) => [name !== "", xdsConfig]),
     Array(20).fill([true, undefined]),
   );
-  assertEquals(told(1000).map(brief).length, 1);
+  assertEquals(reported(1000).map(brief).length, 1);
   const refused = bench.answer({}, { maxResponseBytes: 100 }) as EndStatus;
   assertEquals(refused.code, "RESOURCE_EXHAUSTED");
   assertStringIncludes(refused.message, "node_matchers");
@@ -352,7 +355,7 @@ Deno.test("client status: reports one entry for a type with over 1,000 names", a
     typeUrl: EDS,
     resourceNames: Array.from({ length: 1001 }, (_, i) => `n${i}`),
   });
-  assertEquals(entries(bench.tell()[0], EDS), ["REQUESTED STALE"]);
+  assertEquals(entries(bench.configs()[0], EDS), ["REQUESTED STALE"]);
 });
 
 Deno.test("client status: serves the unary and streaming methods over a connection", async () => {

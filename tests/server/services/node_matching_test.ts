@@ -27,7 +27,7 @@ function node(parts: Partially<Node>): Node {
     .node!;
 }
 
-function fits(parts: Partially<Node>, ...matchers: readonly Partially<NodeMatcher>[]): boolean {
+function matches(parts: Partially<Node>, ...matchers: readonly Partially<NodeMatcher>[]): boolean {
   return compileNodeMatchers(read(...matchers))(briefNode(node(parts)));
 }
 
@@ -58,19 +58,19 @@ Deno.test("node matching: supports every string matcher, with and without ignore
     [{ exact: "" }, "", true],
   ];
   for (const [nodeId, id, expected] of table) {
-    assertEquals(fits({ id }, { nodeId }), expected, JSON.stringify([nodeId, id]));
+    assertEquals(matches({ id }, { nodeId }), expected, JSON.stringify([nodeId, id]));
   }
 });
 
 Deno.test("node matching: ORs matchers, ANDs their fields, and matches all if empty", () => {
-  assertEquals(fits({ id: "a" }), true);
-  assertEquals(fits({ id: "a" }, {}), true);
-  assertEquals(fits({ id: "b" }, { nodeId: { exact: "a" } }, { nodeId: { exact: "b" } }), true);
-  assertEquals(fits({ id: "c" }, { nodeId: { exact: "a" } }, { nodeId: { exact: "b" } }), false);
+  assertEquals(matches({ id: "a" }), true);
+  assertEquals(matches({ id: "a" }, {}), true);
+  assertEquals(matches({ id: "b" }, { nodeId: { exact: "a" } }, { nodeId: { exact: "b" } }), true);
+  assertEquals(matches({ id: "c" }, { nodeId: { exact: "a" } }, { nodeId: { exact: "b" } }), false);
   const both = { nodeId: { exact: "n" }, ...at("ROLE", { stringMatch: { exact: "edge" } }) };
-  assertEquals(fits(withMetadata({ ROLE: { stringValue: "edge" } }), both), true);
-  assertEquals(fits(withMetadata({ ROLE: { stringValue: "core" } }), both), false);
-  assertEquals(fits({ id: "n" }, both), false);
+  assertEquals(matches(withMetadata({ ROLE: { stringValue: "edge" } }), both), true);
+  assertEquals(matches(withMetadata({ ROLE: { stringValue: "core" } }), both), false);
+  assertEquals(matches({ id: "n" }, both), false);
 });
 
 Deno.test("node matching: matches metadata of every value type by path", () => {
@@ -115,22 +115,22 @@ Deno.test("node matching: matches metadata of every value type by path", () => {
     ["number", { orMatch: { valueMatchers: [{ boolMatch: true }] } }, false],
   ];
   for (const [path, value, expected] of table) {
-    assertEquals(fits(metadata, at(path, value)), expected, JSON.stringify([path, value]));
+    assertEquals(matches(metadata, at(path, value)), expected, JSON.stringify([path, value]));
   }
 });
 
 Deno.test("node matching: names the invalid field in errors", () => {
-  const refused = (matcher: Partially<NodeMatcher>, ...others: Partially<NodeMatcher>[]) =>
+  const errorFor = (matcher: Partially<NodeMatcher>, ...others: Partially<NodeMatcher>[]) =>
     assertThrows(() => compileNodeMatchers(read(...others, matcher)), NodeMatcherError).message;
-  assertStringIncludes(refused({ nodeId: {} }, {}), "node_matchers[1].node_id");
-  assertStringIncludes(refused({ nodeId: { safeRegex: { regex: "(" } } }), "safe_regex");
-  assertStringIncludes(refused({ nodeId: { safeRegex: { regex: "a(?!b)" } } }), "safe_regex");
+  assertStringIncludes(errorFor({ nodeId: {} }, {}), "node_matchers[1].node_id");
+  assertStringIncludes(errorFor({ nodeId: { safeRegex: { regex: "(" } } }), "safe_regex");
+  assertStringIncludes(errorFor({ nodeId: { safeRegex: { regex: "a(?!b)" } } }), "safe_regex");
   const long = { nodeId: { safeRegex: { regex: "a".repeat(1001) } } };
-  assertStringIncludes(refused(long), "1000 characters");
-  assertStringIncludes(refused({ nodeMetadatas: [{ value: { boolMatch: true } }] }), "no path");
-  assertStringIncludes(refused({ nodeMetadatas: [{ path: [{ key: "a" }] }] }), "no value");
-  assertStringIncludes(refused({ nodeMetadatas: [{ path: [{}], value: {} }] }), "path[0]");
-  assertStringIncludes(refused(at("a", {})), "has no supported match pattern");
+  assertStringIncludes(errorFor(long), "1000 characters");
+  assertStringIncludes(errorFor({ nodeMetadatas: [{ value: { boolMatch: true } }] }), "no path");
+  assertStringIncludes(errorFor({ nodeMetadatas: [{ path: [{ key: "a" }] }] }), "no value");
+  assertStringIncludes(errorFor({ nodeMetadatas: [{ path: [{}], value: {} }] }), "path[0]");
+  assertStringIncludes(errorFor(at("a", {})), "has no supported match pattern");
   assertThrows(
     () => compileNodeMatchers(read(...Array(101).fill({}))),
     NodeMatcherError,
@@ -140,18 +140,18 @@ Deno.test("node matching: names the invalid field in errors", () => {
 
 Deno.test("node matching: evaluates a regex without catastrophic backtracking", () => {
   const nodeId = { safeRegex: { regex: "(a+)+b" } };
-  assertEquals(fits({ id: "a".repeat(200) }, { nodeId }), false);
+  assertEquals(matches({ id: "a".repeat(200) }, { nodeId }), false);
 });
 
 Deno.test("node matching: limits the size of each regex and of all regexes combined", () => {
   const regexes = (count: number, regex: string) =>
     read(...Array<Partially<NodeMatcher>>(count).fill({ nodeId: { safeRegex: { regex } } }));
-  const refused = (count: number, regex: string) =>
+  const errorFor = (count: number, regex: string) =>
     assertThrows(() => compileNodeMatchers(regexes(count, regex)), NodeMatcherError).message;
-  assertStringIncludes(refused(1, ".{1000}".repeat(142)), "too large");
-  assertStringIncludes(refused(1, ".{200}"), "too large");
-  assertStringIncludes(refused(100, ".{100}"), "combined limit");
-  assertStringIncludes(refused(1, "((a{100}){100}){100}"), "portable RE2 syntax");
+  assertStringIncludes(errorFor(1, ".{1000}".repeat(142)), "too large");
+  assertStringIncludes(errorFor(1, ".{200}"), "too large");
+  assertStringIncludes(errorFor(100, ".{100}"), "combined limit");
+  assertStringIncludes(errorFor(1, "((a{100}){100}){100}"), "portable RE2 syntax");
   compileNodeMatchers(regexes(100, "edge-[0-9]+\\.example\\.com"));
 });
 

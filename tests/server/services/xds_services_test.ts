@@ -31,7 +31,7 @@ const ENVOY: Partially<Node> = { id: "e1", userAgentName: "envoy" };
 const GRPC: Partially<Node> = { id: "g1", userAgentName: "gRPC Go" };
 
 /** The per-type xDS services on a loopback port. */
-class Served implements AsyncDisposable {
+class XdsServer implements AsyncDisposable {
   readonly cache = new SnapshotCache();
   readonly #sender = new Sender({ now });
   readonly server: PushServer;
@@ -58,9 +58,9 @@ class Served implements AsyncDisposable {
     });
   }
 
-  static async start(): Promise<Served> {
+  static async start(): Promise<XdsServer> {
     const server = new PushServer({ now });
-    return new Served(server, await listen({ host: "127.0.0.1", port: 0 }, server, { now }));
+    return new XdsServer(server, await listen({ host: "127.0.0.1", port: 0 }, server, { now }));
   }
 
   /** Publishes resources of every xDS type, each given as `name@version`. */
@@ -103,7 +103,7 @@ for (const type of XDS_TYPES) {
   const names = type.wildcard ? [] : ["a", "b"];
 
   Deno.test(`${shortName}: a stream follows changes without a type_url`, async () => {
-    await using served = await Served.start();
+    await using served = await XdsServer.start();
     served.publish("a@1", "b@1");
     const call = served.caller.call(xdsPaths(type).stream);
     const ask = (responseNonce: string) =>
@@ -127,7 +127,7 @@ for (const type of XDS_TYPES) {
   });
 
   Deno.test(`${shortName}: a delta stream sends changes and accepts ACKs without a type_url`, async () => {
-    await using served = await Served.start();
+    await using served = await XdsServer.start();
     served.publish("a@1", "b@1");
     const call = served.caller.call(xdsPaths(type).delta);
     call.send(
@@ -154,7 +154,7 @@ for (const type of XDS_TYPES) {
   });
 
   Deno.test(`${shortName}: rejects another type and names the service for it`, async () => {
-    await using served = await Served.start();
+    await using served = await XdsServer.start();
     served.publish("a@1");
     const other = XDS_TYPES.find((one) => one !== type)!;
     for (const path of [xdsPaths(type).stream, xdsPaths(type).delta]) {
@@ -178,7 +178,7 @@ for (const type of XDS_TYPES) {
   });
 
   Deno.test(`${shortName}: a fetch returns the full state regardless of version_info`, async () => {
-    await using served = await Served.start();
+    await using served = await XdsServer.start();
     served.publish("a@1", "b@1", "c@1");
     const first = await served.fetch(type, { node: ENVOY, resourceNames: names });
     const all = ["a", "b", ...(type.wildcard ? ["c"] : [])].map((one) => `${name} ${one}@1`);
@@ -199,31 +199,31 @@ for (const type of XDS_TYPES) {
 }
 
 Deno.test("fetch: rejects an unanswerable request and says what to set", async () => {
-  await using served = await Served.start();
-  const refusal = async (type: XdsType, request: Partially<DiscoveryRequest>) => {
+  await using served = await XdsServer.start();
+  const fetchError = async (type: XdsType, request: Partially<DiscoveryRequest>) => {
     const error = await assertRejects(() => served.fetch(type, request), Error);
     return [(error as Error & { code: number }).code, error.message] as const;
   };
   served.publish("a@1");
-  const eds = await refusal(xdsType("ClusterLoadAssignment"), { node: ENVOY });
+  const eds = await fetchError(xdsType("ClusterLoadAssignment"), { node: ENVOY });
   assertEquals(eds[0], 3);
   assertStringIncludes(eds[1], "EDS must be requested by name; set resource_names");
-  const grpc = await refusal(xdsType("Cluster"), { node: GRPC });
+  const grpc = await fetchError(xdsType("Cluster"), { node: GRPC });
   assertEquals(grpc[0], 3);
   assertStringIncludes(grpc[1], "grpc");
   const wildcard = { node: GRPC, resourceNames: ["*"] };
-  const [code, message] = await refusal(xdsType("Cluster"), wildcard);
+  const [code, message] = await fetchError(xdsType("Cluster"), wildcard);
   assertEquals(code, 3);
   assertStringIncludes(message, "resource_names has no usable name");
-  const anonymous = await refusal(xdsType("Cluster"), {});
+  const anonymous = await fetchError(xdsType("Cluster"), {});
   assertEquals(anonymous[0], 3);
   assertStringIncludes(anonymous[1], "node.id");
   const istiod = { id: "sidecar~i", metadata: { fields: { GENERATOR: { stringValue: "api" } } } };
-  assertEquals((await refusal(xdsType("Cluster"), { node: istiod }))[0], 3);
+  assertEquals((await fetchError(xdsType("Cluster"), { node: istiod }))[0], 3);
 });
 
 Deno.test("fetch: waits for the first snapshot", async () => {
-  await using served = await Served.start();
+  await using served = await XdsServer.start();
   const fetching = served.fetch(xdsType("Cluster"), { node: ENVOY });
   const gone = served.caller.call(xdsPaths(xdsType("Cluster")).fetch);
   gone.send(discoveryRequestCodec.encode({ node: ENVOY })).raw.end();
@@ -235,7 +235,7 @@ Deno.test("fetch: waits for the first snapshot", async () => {
 });
 
 Deno.test("fetch: omits unknown names, even if the response is then empty", async () => {
-  await using served = await Served.start();
+  await using served = await XdsServer.start();
   served.publish("a@1");
   for (const type of XDS_TYPES) {
     const some = await served.fetch(type, { node: GRPC, resourceNames: ["a", "no-such"] });
@@ -246,7 +246,7 @@ Deno.test("fetch: omits unknown names, even if the response is then empty", asyn
 });
 
 Deno.test("fetch: answers 100 concurrent calls and leaks no streams", async () => {
-  await using served = await Served.start();
+  await using served = await XdsServer.start();
   served.publish(...Array.from({ length: 200 }, (_, i) => `service-${i}@1`));
   const answers = await Promise.all(
     Array.from({ length: 100 }, () => served.fetch(xdsType("Cluster"), { node: ENVOY })),

@@ -26,24 +26,24 @@ class Bench {
   }
 
   openAs(kind: ClientKind, ...types: readonly (string | undefined)[]) {
-    const over = new AbortController();
+    const controller = new AbortController();
     const start = new DubboStartupWatch({
       clock: this.clock,
       starts: this.#starts,
       stream: {
-        signal: over.signal,
+        signal: controller.signal,
         peer: { address: "192.0.2.9", port: 1 },
         end: () => {
           this.ended++;
-          over.abort();
+          controller.abort();
         },
       },
     });
-    const hear = (...types: readonly (string | undefined)[]) => {
+    const request = (...types: readonly (string | undefined)[]) => {
       for (const type of types) start.recordRequest({ kind, id: "sidecar~a", type });
     };
-    hear(...types);
-    return hear;
+    request(...types);
+    return request;
   }
 }
 
@@ -60,10 +60,10 @@ Deno.test("Dubbo startup: ends a stream that stalls before requesting endpoints"
 
 Deno.test("Dubbo startup: every request resets the idle timeout", async () => {
   const bench = new Bench();
-  const hear = bench.open(LDS);
+  const request = bench.open(LDS);
   for (let i = 0; i < 5; i++) {
     await bench.clock.pass(STARTUP_IDLE_TIMEOUT - 1);
-    hear(RDS);
+    request(RDS);
   }
   assertEquals(bench.ended, 0);
 });

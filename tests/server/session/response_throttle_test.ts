@@ -68,7 +68,7 @@ class Bench implements Disposable {
     this.cache.publish({ snapshot, changedAt: this.clock.now() });
   }
 
-  say(responseNonce: string, refuse = false, collection = COLLECTION): void {
+  request(responseNonce: string, refuse = false, collection = COLLECTION): void {
     const error = refuse ? { errorDetail: { code: 3, message: "no" } } : {};
     this.stream.request(requestResourcesCodec.encode({ collection, responseNonce, ...error }));
   }
@@ -91,7 +91,7 @@ Deno.test("response throttle: limits a resubscribing sink to two responses a sec
   using bench = new Bench();
   const sink = async () => {
     for (let seen = bench.answers; seen < 1000;) {
-      bench.say("");
+      bench.request("");
       await settle();
       if (bench.answers === seen) return;
       seen = bench.answers;
@@ -110,7 +110,7 @@ Deno.test("response throttle: limits a resubscribing sink to two responses a sec
 
 Deno.test("response throttle: answers a flood of requests once, with the latest state", async () => {
   using bench = new Bench();
-  for (let i = 0; i < 1000; i++) bench.say("");
+  for (let i = 0; i < 1000; i++) bench.request("");
   await settle();
   bench.publish(1);
   await settle();
@@ -119,17 +119,17 @@ Deno.test("response throttle: answers a flood of requests once, with the latest 
   await bench.clock.pass(500);
   assertEquals(bench.answers, 1);
   assertEquals(bench.last().resources[0]!.metadata!.version, "2");
-  bench.say(bench.last().nonce);
+  bench.request(bench.last().nonce);
   await bench.clock.pass(60_000);
   assertEquals(bench.answers, 1);
 });
 
 Deno.test("response throttle: delays a sink that NACKs every push, then sends the latest state", async () => {
   using bench = new Bench();
-  bench.say("");
+  bench.request("");
   await settle();
   for (let version = 1; version <= 100; version++) {
-    bench.say(bench.last().nonce, true);
+    bench.request(bench.last().nonce, true);
     bench.publish(version);
     await settle();
   }
@@ -142,10 +142,10 @@ Deno.test("response throttle: delays a sink that NACKs every push, then sends th
 
 Deno.test("response throttle: does not delay a sink that ACKs 2,000 consecutive pushes", async () => {
   using bench = new Bench();
-  bench.say("");
+  bench.request("");
   await settle();
   for (let version = 1; version <= 2000; version++) {
-    bench.say(bench.last().nonce);
+    bench.request(bench.last().nonce);
     bench.publish(version);
     await turnsUntil(() => bench.answers > version);
     assertEquals(bench.answers, version + 1);
@@ -155,14 +155,14 @@ Deno.test("response throttle: does not delay a sink that ACKs 2,000 consecutive 
 
 Deno.test("response throttle: does not delay first requests for many collections", async () => {
   using bench = new Bench();
-  for (let i = 0; i < 100; i++) bench.say("", false, `collection/${i}`);
+  for (let i = 0; i < 100; i++) bench.request("", false, `collection/${i}`);
   await turnsUntil(() => bench.answers === 100);
   assertEquals([bench.answers, bench.paced], [100, 0]);
 });
 
 Deno.test("response throttle: drops delayed responses when the stream ends", async () => {
   using bench = new Bench();
-  for (let i = 0; i < 100; i++) bench.say("");
+  for (let i = 0; i < 100; i++) bench.request("");
   await settle();
   bench.stream.leave();
   await bench.clock.pass(5000);

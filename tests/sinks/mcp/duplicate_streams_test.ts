@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { settle } from "../../net/fakes.ts";
-import { Bench, ENTRIES, OwnSource, RawSource } from "../../sources/mcp/receiving_bench.ts";
+import { Bench, ENTRIES, PinnaceSource, RawSource } from "../../sources/mcp/receiving_bench.ts";
 import { Bench as SinkBench, SINK } from "./sink_bench.ts";
 import { SlowLink } from "../../net/http2/slow_link.ts";
 import { until } from "../../net/sockets.ts";
@@ -14,7 +14,7 @@ Deno.test("two addresses: one stands by, and takes over when the other fails", a
   await using bench = await Bench.start();
   using a = await SlowLink.start(bench.serving.port);
   using b = await SlowLink.start(bench.serving.port);
-  await using edge = new OwnSource([a.port, b.port], "edge-1");
+  await using edge = new PinnaceSource([a.port, b.port], "edge-1");
   edge.publish({ "shop/a": "1" });
   await until(() => edge.sink.behind === undefined, "the sink is current");
   const { links } = edge.sink;
@@ -30,7 +30,7 @@ Deno.test("two addresses: one stands by, and takes over when the other fails", a
 Deno.test("two addresses: replicas with the same instance name both receive the data", async () => {
   await using one = await Bench.start();
   await using two = await Bench.start();
-  await using edge = new OwnSource([one.serving.port, two.serving.port], "edge-1");
+  await using edge = new PinnaceSource([one.serving.port, two.serving.port], "edge-1");
   edge.publish({ "shop/a": "1" });
   await until(() => edge.sink.behind === undefined, "the sink is current");
   for (const bench of [one, two]) assertEquals(bench.entries("edge-1"), { "shop/a": "1" });
@@ -45,7 +45,7 @@ Deno.test("two addresses: an edge may replace its own stream any number of times
       "x-pinnace-resumes": "1",
       "x-pinnace-stream": label,
     };
-    return stack.use(new RawSource(bench.serving.port, headers)).hears(`? ${ENTRIES}`);
+    return stack.use(new RawSource(bench.serving.port, headers)).waitFor(`? ${ENTRIES}`);
   };
   const [process, ...ids] = Array.from({ length: 10 }, uuid);
   for (let i = 1; i < ids.length; i++) await open(`${process} ${ids[i]} ${ids[i - 1]}`);

@@ -2,15 +2,15 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { wrongProtocol } from "../../../lib/net/dial/dial_failure.ts";
 import { explainSinkEnd } from "../../../lib/sinks/mcp/failure.ts";
 import { Authority } from "../../net/tls/certificates.ts";
-import { OwnSource } from "../../sources/mcp/receiving_bench.ts";
-import { dial, fateOf, SecureServing } from "../../net/tls/secure_serving.ts";
+import { PinnaceSource } from "../../sources/mcp/receiving_bench.ts";
+import { dial, failureOf, SecureServing } from "../../net/tls/secure_serving.ts";
 import { Serving } from "../../server/serving.ts";
 import { until } from "../../net/sockets.ts";
 
 Deno.test("dial errors: plaintext to a TLS port suggests enabling TLS", async () => {
   await using ca = await Authority.create("ca");
   await using serving = await SecureServing.start(await ca.issue({ names: "DNS:sink.example" }));
-  assertMatch(await fateOf(dial(serving.port)), /^the port requires TLS.*enable `tls`/);
+  assertMatch(await failureOf(dial(serving.port)), /^the port requires TLS.*enable `tls`/);
 });
 
 Deno.test("dial errors: an HTTP/1 answer or a silent close suggests TLS, an HTTP/2 answer does not", () => {
@@ -21,7 +21,7 @@ Deno.test("dial errors: an HTTP/1 answer or a silent close suggests TLS, an HTTP
 
 Deno.test("dial errors: a gRPC port without ResourceSink is reported as a possible xDS port", async () => {
   await using serving = await Serving.start();
-  await using edge = new OwnSource(serving.port, "edge-1");
+  await using edge = new PinnaceSource(serving.port, "edge-1");
   await until(() => edge.sink.links[0]?.lastError !== undefined, "the dial fails");
   assertMatch(edge.sink.links[0]!.lastError!, /xDS port.*`receive` address.*UNIMPLEMENTED/);
 });

@@ -100,13 +100,13 @@ Deno.test("slow link: a PING waits for the end of a header block", async () => {
   await using pair = await socketPair();
   const chunks: Uint8Array[] = [];
   pair.far.on("data", (chunk: Uint8Array) => chunks.push(chunk));
-  const gate = new Http2Filter(pair.near, { side: "server", now });
+  const filter = new Http2Filter(pair.near, { side: "server", now });
   const headers = Uint8Array.of(0, 0, 1, 1, 0, 0, 0, 0, 1, 0x88);
   const continuation = Uint8Array.of(0, 0, 0, 9, 4, 0, 0, 0, 1);
-  gate.write(headers.subarray(0, 4));
-  gate.ping();
-  gate.write(headers.subarray(4));
-  gate.write(continuation);
+  filter.write(headers.subarray(0, 4));
+  filter.ping();
+  filter.write(headers.subarray(4));
+  filter.write(continuation);
   const expected = concat(headers, continuation, PING_FRAME);
   await until(() => concat(...chunks).length === expected.length, "every frame is written");
   assertEquals(concat(...chunks), expected);
@@ -116,19 +116,20 @@ Deno.test("slow link: a receiver reports an upload to Pinnace edges only, and me
   let time = 0;
   const clock = { ...systemClock, now: () => time += 100 };
   await using bench = await Bench.start({ clock });
-  const reports = (source: RawSource) => source.said.filter((one) => one === "-  12 receiving");
+  const reports = (source: RawSource) =>
+    source.transcript.filter((one) => one === "-  12 receiving");
   using link = await SlowLink.start(bench.serving.port, { rate: 4_000_000 });
   await using edge = new RawSource(link.port, EDGE);
   await using other = new RawSource(link.port);
   for (const source of [edge, other]) {
-    await source.hears(`? ${ENTRIES}`);
-    await source.push("1", [`shop/a@${"1".repeat(2_000_000)}`]).hears("+ 1");
+    await source.waitFor(`? ${ENTRIES}`);
+    await source.push("1", [`shop/a@${"1".repeat(2_000_000)}`]).waitFor("+ 1");
   }
   assertEquals(reports(other), []);
   assert(reports(edge).length > 0);
   const trigger = resourcesCodec.encode({ collection: "$triggerCollection" });
   for (let i = 16 + reports(edge).length; i > 0; i--) edge.call.send(trigger);
-  await edge.push("2").hears("+ 2");
+  await edge.push("2").waitFor("+ 2");
 });
 
 Deno.test("slow link: pushes that are cut off never make a receiver skip the collection", async () => {
@@ -137,7 +138,7 @@ Deno.test("slow link: pushes that are cut off never make a receiver skip the col
   using link = await SlowLink.start(bench.serving.port, { rate: 300_000 });
   for (let i = 0; i < 5; i++) {
     await using source = new RawSource(link.port, EDGE);
-    await source.hears(`? ${ENTRIES}`);
+    await source.waitFor(`? ${ENTRIES}`);
     const before = link.bytes;
     source.push("1", [`shop/a@${"1".repeat(900_000)}`]);
     await until(() => link.bytes > before + 20_000, "the push has begun");
@@ -151,7 +152,7 @@ Deno.test("slow link: cuts during an edge's warm-up never make a receiver skip a
   for (let i = 0; i < 8; i++) {
     await until(() => bench.receiver.list().length === 0, "the previous stream has ended");
     await using source = new RawSource(bench.serving.port, { ...EDGE, [WITHHELD_HEADER]: "1" });
-    await source.hears(`? ${ENTRIES}`);
+    await source.waitFor(`? ${ENTRIES}`);
   }
 });
 

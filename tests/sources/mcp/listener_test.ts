@@ -7,11 +7,11 @@ import { Sender } from "../../../lib/net/grpc/sender.ts";
 import { TempFolder } from "../../config/testdata/temp_folder.ts";
 import { freePorts } from "../../interop/lib/ports.ts";
 import { until } from "../../interop/lib/wait.ts";
-import { judge, RawSource } from "./receiving_bench.ts";
+import { fakeValidator, RawSource } from "./receiving_bench.ts";
 import { now } from "../../net/sockets.ts";
 
 /** A registry that accepts every source and stores nothing. */
-const everyone: SourceRegistry = {
+const acceptAll: SourceRegistry = {
   connect: ({ name, namespaces = [] }) => ({
     ...{ name, namespaces, cautious: false },
     initialVersions: () => ({}),
@@ -27,7 +27,7 @@ Deno.test("receiver listener: disconnects and rejects a source whose token file 
   folder.write("b", "beta");
   const problems: string[] = [];
   using sender = new Sender({ now });
-  await using door = new ReceiverListener({
+  await using listener = new ReceiverListener({
     state: new ServingState(),
     hooks: {},
     folder: folder.path,
@@ -35,8 +35,8 @@ Deno.test("receiver listener: disconnects and rejects a source whose token file 
       ...{ tlsProblem() {}, rotated() {}, exposed() {}, dead() {}, revived() {} },
       ...{ waiting() {}, opened() {} },
     },
-    registry: everyone,
-    validate: judge,
+    registry: acceptAll,
+    validate: fakeValidator,
     sender,
     observer: { opened() {}, push() {}, acked() {}, nacked() {}, closed() {}, denied() {} },
     tokenProblem: (source) => void problems.push(source),
@@ -47,16 +47,18 @@ Deno.test("receiver listener: disconnects and rejects a source whose token file 
     ...{ tokens: { "edge-a": "a", "edge-b": "b" }, collections: [] },
   };
   const settings = { instance: "hub", limits: { message: 1_000_000 }, receive };
-  await door.open(settings as unknown as Settings);
+  await listener.open(settings as unknown as Settings);
   const dial = (token: string) => new RawSource(port!, { authorization: `Bearer ${token}` });
   await using a = dial("alpha");
   await using b = dial("beta");
-  await until("both sources are connected", () => door.streams.length === 2);
+  await until("both sources are connected", () => listener.streams.length === 2);
   Deno.removeSync(folder.at("a"));
   await until("edge-a is disconnected", () => a.call.status !== undefined);
   const details = "the token of edge-a was replaced or revoked";
   assertEquals(a.call.status, { code: 16, details });
-  assertEquals([b.call.status, door.streams.map(({ source }) => source)], [undefined, ["edge-b"]]);
+  assertEquals([b.call.status, listener.streams.map(({ source }) => source)], [undefined, [
+    "edge-b",
+  ]]);
   await using again = dial("alpha");
   assertEquals((await again.call.ended()).code, 16);
   assertEquals(problems.includes("edge-a"), true);

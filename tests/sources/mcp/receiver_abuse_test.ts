@@ -4,7 +4,7 @@ import type { PushValidator } from "../../../lib/ingest/received.ts";
 import { resourcesCodec } from "../../../lib/wire/messages.ts";
 import { FakeClock, FakeStream } from "../../net/fakes.ts";
 import { concat, data, grpcRequest, headers, PREFACE, settings } from "../../net/http2/frames.ts";
-import { Bench, ENTRIES, judge, RawSource, WORKLOADS } from "./receiving_bench.ts";
+import { Bench, ENTRIES, fakeValidator, RawSource, WORKLOADS } from "./receiving_bench.ts";
 import { RawPeer, until } from "../../net/sockets.ts";
 
 Deno.test("receiver: a malformed message ends only its own stream", async () => {
@@ -14,13 +14,13 @@ Deno.test("receiver: a malformed message ends only its own stream", async () => 
   bad.call.send(new Uint8Array([0xff, 0xff, 0xff]));
   assertEquals((await bad.call.ended()).code, 3);
   good.push("1");
-  await good.hears("+ 1");
+  await good.waitFor("+ 1");
 });
 
 Deno.test("receiver: an oversized message ends the stream", async () => {
   await using bench = await Bench.start();
   await using source = new RawSource(bench.serving.port);
-  await source.hears(`? ${ENTRIES}`);
+  await source.waitFor(`? ${ENTRIES}`);
   source.call.send(new Uint8Array(17 * 1024 * 1024));
   assertEquals((await source.call.ended()).code, 8);
   await until(() => bench.receiver.list().length === 0, "the stream has ended");
@@ -99,7 +99,7 @@ Deno.test("receiver: NACKs with UNAVAILABLE and forces a reconnect if the valida
   });
   await using source = new RawSource(bench.serving.port);
   source.push("1");
-  await source.hears("- 1 14 the worker died");
+  await source.waitFor("- 1 14 the worker died");
   assert(bench.log.includes("refused the worker died"));
   await clock.pass(999);
   assertEquals(source.call.status, undefined);
@@ -109,23 +109,23 @@ Deno.test("receiver: NACKs with UNAVAILABLE and forces a reconnect if the valida
 });
 
 Deno.test("receiver: does not validate a push of an unrequested collection", async () => {
-  let judged = 0;
+  let validations = 0;
   await using bench = await Bench.start({
     validate: (...args) => {
-      judged++;
-      return judge(...args);
+      validations++;
+      return fakeValidator(...args);
     },
   });
   await using source = new RawSource(bench.serving.port);
   source.push("n".repeat(900), ["shop/a@1"], { collection: "k8s/core/v1/pods" });
   await until(
-    () => source.said.some((text) => text.includes("unsupported collection")),
+    () => source.transcript.some((text) => text.includes("unsupported collection")),
     "the push is rejected",
   );
-  assertEquals(judged, 0);
+  assertEquals(validations, 0);
   source.push("1", ["shop/a@1"]);
-  await source.hears("+ 1");
-  assertEquals(judged, 1);
+  await source.waitFor("+ 1");
+  assertEquals(validations, 1);
 });
 
 Deno.test("receiver: NACKs with UNAVAILABLE and forces a reconnect if a save fails", async () => {
@@ -134,7 +134,7 @@ Deno.test("receiver: NACKs with UNAVAILABLE and forces a reconnect if a save fai
   bench.unsaved = "no space left on device";
   await using source = new RawSource(bench.serving.port);
   source.push("1", ["shop/a@1"]);
-  await source.hears("- 1 14 no space left on device");
+  await source.waitFor("- 1 14 no space left on device");
   await clock.pass(999);
   assertEquals(source.call.status, undefined);
   await clock.pass(1);
@@ -150,7 +150,7 @@ Deno.test("receiver: backs off forced reconnects while saves keep failing", asyn
   for (const pause of [1000, 2000, 4000]) {
     await using source = new RawSource(bench.serving.port);
     source.push("1", ["shop/a@1"]);
-    await source.hears("- 1 14 no space left on device");
+    await source.waitFor("- 1 14 no space left on device");
     await clock.pass(pause - 1);
     assertEquals(source.call.status, undefined);
     await clock.pass(1);
@@ -164,13 +164,13 @@ Deno.test("receiver: a successful save cancels the forced reconnect", async () =
   bench.unsaved = "no space left on device";
   await using source = new RawSource(bench.serving.port);
   source.push("1", ["shop/a@1"]);
-  await source.hears("- 1 14 no space left on device");
+  await source.waitFor("- 1 14 no space left on device");
   bench.unsaved = undefined;
   source.push("2", ["shop/a@1"]);
-  await source.hears("+ 2");
+  await source.waitFor("+ 2");
   await clock.pass(60_000);
   source.push("3");
-  await source.hears("+ 3");
+  await source.waitFor("+ 3");
 });
 
 Deno.test("receiver: backs off repeated NACKs without delaying other collections", async () => {
@@ -178,28 +178,31 @@ Deno.test("receiver: backs off repeated NACKs without delaying other collections
   await using bench = await Bench.start({ clock });
   await using source = new RawSource(bench.serving.port);
   source.push("1", ["shop/a@bad"]);
-  await source.hears("- 1 3 shop/a: it is bad");
+  await source.waitFor("- 1 3 shop/a: it is bad");
   const pauses = [1000, 2000, 4000, 8000, 16_000, 30_000, 30_000];
   for (const [index, pause] of pauses.entries()) {
     source.push(`again ${index}`, ["shop/a@bad"]);
     source.push(`other ${index}`, [], { collection: WORKLOADS });
-    await source.hears(`+ other ${index}`);
+    await source.waitFor(`+ other ${index}`);
     await clock.pass(pause - 1);
-    assert(!source.said.some((text) => text.startsWith(`- again ${index}`)), "the NACK is delayed");
+    assert(
+      !source.transcript.some((text) => text.startsWith(`- again ${index}`)),
+      "the NACK is delayed",
+    );
     await clock.pass(1);
-    await source.hears(`- again ${index} 3 shop/a: it is bad`);
+    await source.waitFor(`- again ${index} 3 shop/a: it is bad`);
   }
   source.push("good", ["shop/a@1"]);
-  await source.hears("+ good");
+  await source.waitFor("+ good");
   source.push("last", ["shop/a@bad"]);
-  await source.hears("- last 3 shop/a: it is bad"); // The accepted push has reset the backoff.
+  await source.waitFor("- last 3 shop/a: it is bad"); // The accepted push has reset the backoff.
 });
 
 Deno.test("receiver: backs off responses to a flood of triggers, then ends the stream", async () => {
   const clock = new FakeClock();
   await using bench = await Bench.start({ clock });
   await using source = new RawSource(bench.serving.port);
-  const answers = () => source.said.filter((text) => text.startsWith("- ")).length;
+  const answers = () => source.transcript.filter((text) => text.startsWith("- ")).length;
   for (let i = 0; i < 8; i++) source.push("", [], { collection: "$triggerCollection" });
   for (const [index, pause] of [50, 100, 200, 400, 800].entries()) {
     await until(() => answers() === index + 1, `response ${index + 1} arrives`);

@@ -7,14 +7,14 @@ Deno.test("receiver: a name that has authenticated cannot be claimed without cre
   await using bench = await Bench.start({
     naming: { tokens: () => tokens, allowUnauthenticated: true, from: [] },
   });
-  await using proved = new RawSource(bench.serving.port, { authorization: "Bearer secret" });
-  await proved.hears(`? ${ENTRIES}`);
+  await using authenticated = new RawSource(bench.serving.port, { authorization: "Bearer secret" });
+  await authenticated.waitFor(`? ${ENTRIES}`);
   tokens = new TokenIndex([]); // Only the earlier authentication still protects the name.
   await using other = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-a" });
   const { code, details } = await other.call.ended();
   assertEquals(code, 7);
   assertMatch(details, /edge-a requires a certificate or token, because it has authenticated/);
-  assertEquals(proved.call.status, undefined);
+  assertEquals(authenticated.call.status, undefined);
 });
 
 Deno.test("receiver: ends only the streams whose token was revoked or replaced", async () => {
@@ -31,7 +31,7 @@ Deno.test("receiver: ends only the streams whose token was revoked or replaced",
   ].map((headers) =>
     sources.use(new RawSource(bench.serving.port, headers as Record<string, string>))
   );
-  for (const one of [a!, b!, c!, other!]) await one.hears(`? ${ENTRIES}`);
+  for (const one of [a!, b!, c!, other!]) await one.waitFor(`? ${ENTRIES}`);
   tokens = new TokenIndex([["edge-b", "b2"], ["edge-c", "c"]], ["edge-a"]);
   bench.receiver.recheck();
   for (const [source, name] of [[a!, "edge-a"], [b!, "edge-b"]] as const) {
@@ -39,6 +39,6 @@ Deno.test("receiver: ends only the streams whose token was revoked or replaced",
     assertEquals(await source.call.ended(), { code: 16, details });
   }
   assertEquals([c!.call.status, other!.call.status], [undefined, undefined]);
-  await using thief = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-a" });
-  assertEquals((await thief.call.ended()).code, 7);
+  await using impersonator = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-a" });
+  assertEquals((await impersonator.call.ended()).code, 7);
 });

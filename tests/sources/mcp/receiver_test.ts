@@ -1,13 +1,20 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { TokenIndex } from "../../../lib/net/auth/token_index.ts";
 import { FakeClock } from "../../net/fakes.ts";
-import { Bench, ENTRIES, judge, OwnSource, RawSource, WORKLOADS } from "./receiving_bench.ts";
+import {
+  Bench,
+  ENTRIES,
+  fakeValidator,
+  PinnaceSource,
+  RawSource,
+  WORKLOADS,
+} from "./receiving_bench.ts";
 import { until } from "../../net/sockets.ts";
 
 Deno.test("receiver: stores updates from a Pinnace dial-out and resumes after a reconnect", async () => {
   await using bench = await Bench.start();
   {
-    await using source = new OwnSource(bench.serving.port, "edge-1");
+    await using source = new PinnaceSource(bench.serving.port, "edge-1");
     source.publish({ "shop/a": "1", "shop/b": "1" });
     await until(() => bench.entries("edge-1")?.["shop/b"] === "1", "the first push is stored");
     source.publish({ "shop/a": "2" });
@@ -20,7 +27,7 @@ Deno.test("receiver: stores updates from a Pinnace dial-out and resumes after a 
     assert(source.events.includes(`sent ${ENTRIES} delta`), "the change is sent as a delta");
   }
   await until(() => bench.receiver.list().length === 0, "the stream has ended");
-  await using again = new OwnSource(bench.serving.port, "edge-1");
+  await using again = new PinnaceSource(bench.serving.port, "edge-1");
   again.publish({ "shop/c": "1" });
   await until(() => bench.entries("edge-1")?.["shop/c"] === "1", "the offline change is stored");
   assertEquals(bench.entries("edge-1"), { "shop/c": "1" });
@@ -29,7 +36,7 @@ Deno.test("receiver: stores updates from a Pinnace dial-out and resumes after a 
 
 Deno.test("receiver: NACKs a Pinnace dial-out with a reason and accepts the next push", async () => {
   await using bench = await Bench.start();
-  await using source = new OwnSource(bench.serving.port, "edge-1");
+  await using source = new PinnaceSource(bench.serving.port, "edge-1");
   source.publish({ "shop/a": "bad" });
   await until(
     () => source.events.includes(`nack ${ENTRIES} shop/a: it is bad`),
@@ -42,8 +49,8 @@ Deno.test("receiver: NACKs a Pinnace dial-out with a reason and accepts the next
 
 Deno.test("receiver: stores the resources of each source separately", async () => {
   await using bench = await Bench.start();
-  await using one = new OwnSource(bench.serving.port, "edge-1");
-  await using two = new OwnSource(bench.serving.port, "edge-2");
+  await using one = new PinnaceSource(bench.serving.port, "edge-1");
+  await using two = new PinnaceSource(bench.serving.port, "edge-2");
   one.publish({ "shop/a": "1" });
   two.publish({ "shop/a": "2" });
   await until(() => bench.entries("edge-1") !== undefined, "edge-1's push is stored");
@@ -60,17 +67,17 @@ Deno.test("receiver: sends requests first, NACKs the trigger like Istio, and ACK
   bench.saving = saving.promise;
   await using source = new RawSource(bench.serving.port);
   source.push("", [], { collection: "$triggerCollection" });
-  await source.hears("-  12 unsupported collection $triggerCollection");
-  assertEquals(source.said.slice(0, 2), [`? ${ENTRIES}`, `? ${WORKLOADS}`]);
+  await source.waitFor("-  12 unsupported collection $triggerCollection");
+  assertEquals(source.transcript.slice(0, 2), [`? ${ENTRIES}`, `? ${WORKLOADS}`]);
   assertEquals(source.requests[0]!.sinkNode!.id, "receiver-1");
   source.push("1", ["shop/a@1"]);
   await until(() => bench.log.includes("push 1 accepted"), "the push is validated");
-  assertEquals(source.said.length, 3);
+  assertEquals(source.transcript.length, 3);
   saving.resolve();
-  await source.hears("+ 1");
+  await source.waitFor("+ 1");
   assertEquals(bench.entries("127.0.0.1"), { "shop/a": "1" });
   source.push("2", ["shop/b@1"], { collection: "k8s/apps/v1/deployments" });
-  await source.hears("- 2 12 unsupported collection k8s/apps/v1/deployments");
+  await source.waitFor("- 2 12 unsupported collection k8s/apps/v1/deployments");
   assertEquals(bench.log.filter((line) => line.includes(" 2 ")), [], "the push is not reported");
 });
 
@@ -96,7 +103,7 @@ Deno.test("receiver: rejects an unauthorized source with a reason", async () => 
   assertEquals(bench.connected, []);
   assertEquals(bench.log.length, cases.length);
   await using source = new RawSource(bench.serving.port, { authorization: "Bearer secret" });
-  await source.hears(`? ${ENTRIES}`);
+  await source.waitFor(`? ${ENTRIES}`);
   const [{ name, namedBy, namespaces, address }] = bench.connected as [
     typeof bench.connected[0] & object,
   ];
@@ -113,7 +120,7 @@ Deno.test("receiver: forwards the registry's reason for rejecting a source", asy
 Deno.test("receiver: a second stream with the same name replaces the first", async () => {
   await using bench = await Bench.start();
   await using first = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-1" });
-  await first.hears(`? ${ENTRIES}`);
+  await first.waitFor(`? ${ENTRIES}`);
   await using second = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-1" });
   const status = await first.call.ended();
   assertEquals([status.code, status.details], [
@@ -121,7 +128,7 @@ Deno.test("receiver: a second stream with the same name replaces the first", asy
     "replaced by a newer stream from the same source",
   ]);
   second.push("1", ["shop/a@1"]);
-  await second.hears("+ 1");
+  await second.waitFor("+ 1");
   assertEquals(bench.receiver.list().map(({ source, key }) => [source, key]), [["edge-1", 2]]);
   assertEquals(bench.sources.get("edge-1")!.streams, 1);
 });
@@ -133,7 +140,7 @@ Deno.test("receiver: keeps the current stream if two sources keep replacing each
   const dial = async () => {
     const source = sources.use(new RawSource(bench.serving.port, { "x-pinnace-instance": "edge" }));
     await until(
-      () => source.said.length > 0 || source.call.status !== undefined,
+      () => source.transcript.length > 0 || source.call.status !== undefined,
       "a request or a status arrives",
     );
     return source;
@@ -156,7 +163,7 @@ Deno.test("receiver: keeps the current stream if two sources keep replacing each
     assertEquals((await (await dial()).call.ended()).code, 7);
   }
   current.push("1");
-  await current.hears("+ 1");
+  await current.waitFor("+ 1");
   await clock.pass(60_000);
   assertEquals((await dial()).call.status, undefined);
 });
@@ -172,39 +179,39 @@ Deno.test("receiver: neither applies nor ACKs a push whose stream ends while sav
   await using second = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-1" });
   await first.call.ended();
   second.push("1", ["shop/new@1"]);
-  await second.hears("+ 1");
+  await second.waitFor("+ 1");
   saving.resolve();
   second.push("2", ["shop/new@2"]);
-  await second.hears("+ 2");
+  await second.waitFor("+ 2");
   assertEquals(bench.entries("edge-1"), { "shop/new": "2" });
   assertEquals(bench.log.filter((line) => line.startsWith("acked")), ["acked 1", "acked 2"]);
 });
 
 Deno.test("receiver: answers a trigger while validating a push", async () => {
-  const judging = Promise.withResolvers<void>();
+  const validation = Promise.withResolvers<void>();
   await using bench = await Bench.start({
     validate: async (...args) => {
-      await judging.promise;
-      return await judge(...args);
+      await validation.promise;
+      return await fakeValidator(...args);
     },
   });
   await using source = new RawSource(bench.serving.port);
   source.push("1").push("", [], { collection: "$triggerCollection" });
-  await source.hears("-  12 unsupported collection $triggerCollection");
+  await source.waitFor("-  12 unsupported collection $triggerCollection");
   source.call.send(new Uint8Array()); // The trigger that Istio sent before April 2019.
-  await source.hears("-  12 unsupported collection ");
-  assert(!source.said.includes("+ 1"));
-  judging.resolve();
-  await source.hears("+ 1");
+  await source.waitFor("-  12 unsupported collection ");
+  assert(!source.transcript.includes("+ 1"));
+  validation.resolve();
+  await source.waitFor("+ 1");
 });
 
 Deno.test("receiver: a silent source keeps its stream and does not block others", async () => {
   await using bench = await Bench.start();
   await using silent = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-1" });
-  await silent.hears(`? ${WORKLOADS}`);
+  await silent.waitFor(`? ${WORKLOADS}`);
   await using other = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-2" });
   other.push("1");
-  await other.hears("+ 1");
+  await other.waitFor("+ 1");
   assertEquals(silent.call.status, undefined);
   const [info] = bench.receiver.list();
   assertEquals(info!.collections().map(({ requested, acks }) => [requested, acks]), [
@@ -214,13 +221,13 @@ Deno.test("receiver: a silent source keeps its stream and does not block others"
 });
 
 Deno.test("receiver: discards a push if the source disconnects during validation", async () => {
-  const judging = Promise.withResolvers<void>();
+  const validation = Promise.withResolvers<void>();
   let aborted = false;
   await using bench = await Bench.start({
     validate: async (bytes, options, signal) => {
       signal.addEventListener("abort", () => aborted = true);
-      await judging.promise;
-      return await judge(bytes, options, signal);
+      await validation.promise;
+      return await fakeValidator(bytes, options, signal);
     },
   });
   {
@@ -230,20 +237,20 @@ Deno.test("receiver: discards a push if the source disconnects during validation
   }
   await until(() => bench.sources.get("edge-1")!.streams === 0, "the stream has ended");
   assert(aborted);
-  judging.resolve();
+  validation.resolve();
   await using next = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-1" });
   next.push("2", ["shop/b@1"]);
-  await next.hears("+ 2");
+  await next.waitFor("+ 2");
   assertEquals(bench.entries("edge-1"), { "shop/b": "1" });
   assertEquals(bench.log.filter((line) => line.includes(" 1")), []);
 });
 
 Deno.test("receiver: disposal ends the streams and waits for running validations", async () => {
-  const judging = Promise.withResolvers<void>();
+  const validation = Promise.withResolvers<void>();
   const bench = await Bench.start({
     validate: async (bytes, options, signal) => {
-      await judging.promise;
-      return await judge(bytes, options, signal);
+      await validation.promise;
+      return await fakeValidator(bytes, options, signal);
     },
   });
   await using source = new RawSource(bench.serving.port);
@@ -253,7 +260,7 @@ Deno.test("receiver: disposal ends the streams and waits for running validations
   const disposing = bench.receiver[Symbol.asyncDispose]().then(() => disposed = true);
   assertEquals(await source.call.ended(), { code: 14, details: "shutting down" });
   assert(!disposed);
-  judging.resolve();
+  validation.resolve();
   await disposing;
   assertEquals(bench.entries("127.0.0.1"), undefined);
   await using late = new RawSource(bench.serving.port);
@@ -266,7 +273,7 @@ Deno.test("receiver: reports each stream's source, address, start time and colle
   const before = Date.now();
   await using source = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-1" });
   source.push("1", ["shop/a@1"]).push("2", ["shop/a@bad"]);
-  await source.hears("- 2 3 shop/a: it is bad");
+  await source.waitFor("- 2 3 shop/a: it is bad");
   const [info] = bench.receiver.list();
   assertEquals([info!.source, info!.namedBy, info!.instance], ["edge-1", "instance", "edge-1"]);
   assertMatch(info!.address, /^127\.0\.0\.1:\d+$/);

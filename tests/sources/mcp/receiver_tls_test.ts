@@ -65,20 +65,20 @@ Deno.test("receiver: over TLS, names a source by certificate, then token, and re
     using caller = new SecureCaller(listener.address.port, authority.cert, pair);
     await using source = new RawSource(0, headers, caller);
     if (source.call.status === undefined) {
-      await Promise.race([source.hears(`? ${ENTRIES}`), source.call.ended()]);
+      await Promise.race([source.waitFor(`? ${ENTRIES}`), source.call.ended()]);
     }
     return source.call.status;
   };
-  const lure = { "x-pinnace-instance": "edge-b" };
-  const bearer = { ...lure, authorization: "Bearer secret" };
+  const instanceHeader = { "x-pinnace-instance": "edge-b" };
+  const bearer = { ...instanceHeader, authorization: "Bearer secret" };
   assertEquals(await dial(`URI:${spiffe}, DNS:fra.edge.example`, bearer), undefined);
   assertEquals(await dial("DNS:fra.edge.example", bearer), undefined);
   assertEquals(await dial(undefined, bearer), undefined);
-  const nobody = await dial(undefined, lure);
-  assertEquals(nobody?.code, 16);
-  const stranger = await dial("URI:spiffe://example.org/other", bearer);
-  assertEquals(stranger?.code, 7);
-  assertMatch(stranger!.details, /^spiffe:\/\/example\.org\/other: .*receive\.from/);
+  const anonymous = await dial(undefined, instanceHeader);
+  assertEquals(anonymous?.code, 16);
+  const unlisted = await dial("URI:spiffe://example.org/other", bearer);
+  assertEquals(unlisted?.code, 7);
+  assertMatch(unlisted!.details, /^spiffe:\/\/example\.org\/other: .*receive\.from/);
   assertEquals(
     bench.connected.map(({ name, namedBy, namespaces }) => [name, namedBy, namespaces]),
     [

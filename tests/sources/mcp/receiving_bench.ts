@@ -38,7 +38,7 @@ export const ENTRIES = KINDS[0]!.collection;
 export const WORKLOADS = KINDS[1]!.collection;
 
 /** The fake registry's state for one source. */
-export interface Kept {
+export interface SourceRecord {
   /** Upstream versions by collection and resource name. */
   readonly held: Map<string, Record<string, string>>;
   streams: number;
@@ -46,7 +46,7 @@ export interface Kept {
 }
 
 /** A fake validator that rejects a push if any resource has the version `bad`. */
-export const judge: PushValidator = (bytes) => {
+export const fakeValidator: PushValidator = (bytes) => {
   let push: Resources;
   try {
     push = resourcesCodec.decode(bytes);
@@ -64,7 +64,7 @@ export const judge: PushValidator = (bytes) => {
     upstreamVersion: metadata!.version,
   }));
   const bad = resources.find(({ upstreamVersion }) => upstreamVersion === "bad");
-  const judgement: ValidationResult = bad === undefined
+  const result: ValidationResult = bad === undefined
     ? {
       kind: "accepted",
       head,
@@ -74,7 +74,7 @@ export const judge: PushValidator = (bytes) => {
       findings: [],
     }
     : { kind: "refused", head, findings: [], message: `${bad.resource.name}: it is bad` };
-  return Promise.resolve(judgement);
+  return Promise.resolve(result);
 };
 
 /** A receiver with a fake registry and a log of observer calls. */
@@ -82,7 +82,7 @@ export class Bench implements AsyncDisposable {
   readonly serving: Serving;
   readonly receiver: Receiver;
   readonly sender: Sender;
-  readonly sources = new Map<string, Kept>();
+  readonly sources = new Map<string, SourceRecord>();
   readonly connected: SourceStreamInfo[] = [];
   readonly log: string[] = [];
   cautious = false;
@@ -100,7 +100,7 @@ export class Bench implements AsyncDisposable {
       naming: { tokens: () => new TokenIndex([]), allowUnauthenticated: true, from: [] },
       collections: [ENTRIES, WORKLOADS],
       registry: this.#registry(),
-      validate: judge,
+      validate: fakeValidator,
       sender: this.sender,
       clock: systemClock,
       observer: {
@@ -137,34 +137,34 @@ export class Bench implements AsyncDisposable {
       connect: (source) => {
         this.connected.push(source);
         if (this.refused !== undefined) return { refused: this.refused };
-        const kept = this.sources.get(source.name) ??
+        const record = this.sources.get(source.name) ??
           { held: new Map(), streams: 0, end: undefined };
-        this.sources.set(source.name, kept);
-        kept.end?.("replaced by a newer stream from the same source");
-        kept.end = source.end;
-        kept.streams++;
+        this.sources.set(source.name, record);
+        record.end?.("replaced by a newer stream from the same source");
+        record.end = source.end;
+        record.streams++;
         return {
           name: source.name,
           namespaces: source.namespaces ?? [],
-          initialVersions: (collection) => kept.held.get(collection) ?? {},
+          initialVersions: (collection) => record.held.get(collection) ?? {},
           cautious: this.cautious,
           take: async (push, signal) => {
             await this.saving;
             if (this.unsaved !== undefined) return { ok: false, message: this.unsaved };
             if (signal.aborted) return { ok: false, message: "too late" };
             const { head: { type, incremental }, resources, removed } = push;
-            const set = incremental ? { ...kept.held.get(type) } : {};
+            const set = incremental ? { ...record.held.get(type) } : {};
             for (const { resource, upstreamVersion } of resources) {
               set[resource.name] = upstreamVersion;
             }
             for (const name of removed) delete set[name];
-            kept.held.set(type, set);
+            record.held.set(type, set);
             return { ok: true };
           },
           refused: ({ message }) => void this.log.push(`refused ${message}`),
           [Symbol.dispose]: () => {
-            kept.streams--;
-            if (kept.end === source.end) kept.end = undefined;
+            record.streams--;
+            if (record.end === source.end) record.end = undefined;
           },
         };
       },
@@ -174,7 +174,7 @@ export class Bench implements AsyncDisposable {
 
 /** An MCP source whose messages are scripted by the test. */
 export class RawSource implements AsyncDisposable {
-  readonly #own: Caller | undefined;
+  readonly #ownedCaller: Caller | undefined;
   readonly call: Call;
 
   /** Opens the stream on the connection of `caller` if given, otherwise on a new connection. */
@@ -183,10 +183,10 @@ export class RawSource implements AsyncDisposable {
     headers: Readonly<Record<string, string>> = {},
     caller?: Pick<Caller, "call">,
   ) {
-    this.#own = caller === undefined ? new Caller(port) : undefined;
+    this.#ownedCaller = caller === undefined ? new Caller(port) : undefined;
     const metadata = new grpc.Metadata();
     for (const [key, value] of Object.entries(headers)) metadata.set(key, value);
-    this.call = (caller ?? this.#own!).call(RESOURCE_SINK_PATH, metadata);
+    this.call = (caller ?? this.#ownedCaller!).call(RESOURCE_SINK_PATH, metadata);
   }
 
   /** Requests received so far. */
@@ -195,7 +195,7 @@ export class RawSource implements AsyncDisposable {
   }
 
   /** Requests formatted as `? collection`, `+ nonce` (ACK) or `- nonce code message` (NACK). */
-  get said(): string[] {
+  get transcript(): string[] {
     return this.requests.map(({ collection, responseNonce, errorDetail }) => {
       if (errorDetail !== undefined) {
         return `- ${responseNonce} ${errorDetail.code} ${errorDetail.message}`;
@@ -217,13 +217,16 @@ export class RawSource implements AsyncDisposable {
   }
 
   /** Waits for a request with the given formatted text. */
-  async hears(text: string): Promise<void> {
-    await until(() => this.said.includes(text), `${text} is received; got ${this.said}`);
+  async waitFor(text: string): Promise<void> {
+    await until(
+      () => this.transcript.includes(text),
+      `${text} is received; got ${this.transcript}`,
+    );
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.call.raw.cancel();
-    await this.#own?.[Symbol.asyncDispose]();
+    await this.#ownedCaller?.[Symbol.asyncDispose]();
   }
 }
 
@@ -233,7 +236,7 @@ function resourceMessage(text: string) {
 }
 
 /** A Pinnace that dials out to a receiver. */
-export class OwnSource implements AsyncDisposable {
+export class PinnaceSource implements AsyncDisposable {
   readonly #cache = new SnapshotCache();
   readonly #sender = new Sender({ now });
   readonly #sessions: Sessions;

@@ -5,11 +5,11 @@ import { FakeClock } from "../../net/fakes.ts";
 
 function start(retries = new RetryBackoff({ initial: 1000, max: 8000 })) {
   const clock = new FakeClock();
-  const over = new AbortController();
+  const controller = new AbortController();
   const ended: string[] = [];
   const end = (reason: string) => void ended.push(reason);
-  const unsaved = new UnsavedPushes({ clock, retries, signal: over.signal, end });
-  return { clock, over, ended, unsaved };
+  const unsaved = new UnsavedPushes({ clock, retries, signal: controller.signal, end });
+  return { clock, over: controller, ended, unsaved };
 }
 
 Deno.test("unsaved pushes: ends the stream once, after a delay, with the first reason", async () => {
@@ -38,9 +38,9 @@ Deno.test("unsaved pushes: keeps the stream only if every collection is saved la
 });
 
 Deno.test("unsaved pushes: does not end a stream that has already ended", async () => {
-  const { clock, over, ended, unsaved } = start();
+  const { clock, over: controller, ended, unsaved } = start();
   unsaved.add("A", "no space");
-  over.abort();
+  controller.abort();
   await clock.pass(60_000);
   assertEquals(ended, []);
 });

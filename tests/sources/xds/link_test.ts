@@ -29,7 +29,7 @@ for (
     assertEquals(bench.log, [`learned 192.0.2.1:15010: ${failure}`]);
     assertEquals(bench.stream.path, SOTW);
     bench.stream.respond("n1", ["shop/a@1"]);
-    await bench.rest();
+    await bench.flush();
     assertEquals(bench.registry.names(), ["shop/a"]);
     // The fallback persists if the server only closes the stream.
     bench.stream.leave();
@@ -64,7 +64,7 @@ Deno.test("pull link: keeps an idle stream open after the first response", async
 Deno.test("pull link: retries indefinitely with backoff and keeps the pulled resources", async () => {
   await using bench = new PullBench();
   (await bench.start()).respond("n1", ["shop/a@1"]);
-  await bench.rest();
+  await bench.flush();
   bench.dial = () => Promise.reject(new Error("connection refused"));
   bench.stream.fail("UNAVAILABLE: gone");
   const attempts: number[] = [];
@@ -111,14 +111,14 @@ Deno.test("pull link: resets the backoff only after a stream has stayed up for 3
   const delays = () => bench.log.map((line) => /for (\d+)/.exec(line)?.[1]).filter(Boolean);
   for (let i = 0; i < 3; i++) {
     bench.stream.respond("n1");
-    await bench.rest();
+    await bench.flush();
     bench.stream.fail("UNAVAILABLE: gone");
     await bench.pass(30_000);
   }
   bench.stream.respond("n1");
   await bench.pass(30_000);
   bench.stream.fail("UNAVAILABLE: gone");
-  await bench.rest();
+  await bench.flush();
   assertEquals(delays(), ["1000", "2000", "4000", "1000"]);
 });
 
@@ -165,7 +165,7 @@ Deno.test("pull link: retries a failed DNS lookup", async () => {
   await using bench = new PullBench();
   bench.addresses = new Error("no such host");
   bench.pulls.configure([TARGET]);
-  await bench.rest();
+  await bench.flush();
   assertMatch(bench.log[0]!, /upstream\.example:15010 for 1000: no such host/);
   bench.addresses = ["192.0.2.1"];
   await bench.pass(1000);
@@ -201,7 +201,7 @@ Deno.test("pull link: the registry can end a stream", async () => {
   await using bench = new PullBench();
   const stream = await bench.start();
   bench.registry.introductions[0]!.end("another stream of the same name");
-  await bench.rest();
+  await bench.flush();
   assertEquals(stream.ended?.message, "another stream of the same name");
   assertEquals(bench.registry.connected, 0);
 });
@@ -212,10 +212,10 @@ Deno.test("pull link: redials changed servers, keeps unchanged ones and closes r
   await bench.start(TARGET, other);
   const { headers, ...rest } = TARGET;
   bench.pulls.configure([{ headers: { "x-site": "ber" }, ...rest }, { ...other }]);
-  await bench.rest();
+  await bench.flush();
   assertEquals(bench.streams.map((s) => s.signal.aborted), [true, false, false]);
   bench.pulls.configure([{ headers: { "x-site": "ber" }, ...rest }]);
-  await bench.rest();
+  await bench.flush();
   assertEquals(bench.streams.map((s) => s.signal.aborted), [true, true, false]);
   assertEquals(bench.pulls.status().map(({ url }) => url), [TARGET.url]);
   assertEquals(headers, { "x-site": "fra" });
@@ -228,9 +228,9 @@ Deno.test("pull link: disposal stops a link that is dialling, waiting or up", as
     if (moment === "dialling") bench.dial = () => new Promise(() => {});
     if (moment === "waiting") bench.dial = () => Promise.reject(new Error("refused"));
     bench.pulls.configure([TARGET]);
-    await bench.rest();
+    await bench.flush();
     if (moment === "up") bench.stream.respond("n1");
-    await bench.rest();
+    await bench.flush();
     assertEquals(bench.pulls.status()[0]!.state.kind, moment);
     await bench[Symbol.asyncDispose]();
     assertEquals(bench.registry.connected, 0);

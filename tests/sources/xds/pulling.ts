@@ -64,7 +64,7 @@ export class MemoryRegistry implements SourceRegistry {
       namespaces: [],
       cautious: false,
       initialVersions: (type) => Object.fromEntries(kinds.get(type.split("/").at(-1)!) ?? []),
-      take: (judgement) => this.#take(kinds, judgement),
+      take: (result) => this.#take(kinds, result),
       refused: ({ head, message }) => void this.log.push(`refused ${head.nonce}: ${message}`),
       [Symbol.dispose]: () => void this.connected--,
     };
@@ -75,10 +75,10 @@ export class MemoryRegistry implements SourceRegistry {
     return [...this.sets.get(url)?.get(kind)?.keys() ?? []].sort();
   }
 
-  async #take(kinds: Map<string, Map<string, string>>, judgement: Accepted): Promise<TakeResult> {
+  async #take(kinds: Map<string, Map<string, string>>, result: Accepted): Promise<TakeResult> {
     await Promise.resolve();
     if (this.fault !== undefined) return { ok: false, message: this.fault };
-    const { head, kindName, resources, removed } = judgement;
+    const { head, kindName, resources, removed } = result;
     this.log.push(`took ${head.nonce}`);
     const set = new Map(head.incremental ? kinds.get(kindName!) : []);
     for (const name of removed) set.delete(name);
@@ -204,12 +204,12 @@ export class PullBench implements AsyncDisposable {
   /** Starts pulling and returns the newest stream. */
   async start(...targets: PullTarget[]): Promise<ServedStream> {
     this.pulls.configure(targets.length === 0 ? [TARGET] : targets);
-    await this.rest();
+    await this.flush();
     return this.stream;
   }
 
   /** Runs pending work without advancing the clock. */
-  async rest(): Promise<void> {
+  async flush(): Promise<void> {
     const writes = () => this.streams.reduce((sum, { written }) => sum + written.length, 0);
     let before: number;
     do {
@@ -221,7 +221,7 @@ export class PullBench implements AsyncDisposable {
   /** Advances the clock and runs the resulting work. */
   async pass(ms: number): Promise<void> {
     await this.clock.pass(ms);
-    await this.rest();
+    await this.flush();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -21,92 +21,92 @@ function ended(
 
 /** Returns the capabilities of a server that does not support delta xDS. */
 function sotw(): ServerCapabilities {
-  const knowledge = new ServerCapabilities();
-  assert(knowledge.learn(ended("UNIMPLEMENTED", { answered: false, unanswered: [NEWEST] }), 0));
-  assertEquals(knowledge.variant, "sotw");
-  return knowledge;
+  const capabilities = new ServerCapabilities();
+  assert(capabilities.learn(ended("UNIMPLEMENTED", { answered: false, unanswered: [NEWEST] }), 0));
+  assertEquals(capabilities.variant, "sotw");
+  return capabilities;
 }
 
-function entryType(knowledge: ServerCapabilities, now = 0): string | undefined {
-  return knowledge.types(now).map((one) => one.typeUrl).find((u) => u.endsWith("/ServiceEntry"));
+function entryType(capabilities: ServerCapabilities, now = 0): string | undefined {
+  return capabilities.types(now).map((one) => one.typeUrl).find((u) => u.endsWith("/ServiceEntry"));
 }
 
 Deno.test("server capabilities: keeps delta once the server has responded on it", () => {
-  const knowledge = new ServerCapabilities();
+  const capabilities = new ServerCapabilities();
   for (const code of ["UNIMPLEMENTED", "UNKNOWN", "RESOURCE_EXHAUSTED", "OK"] as const) {
-    knowledge.learn(ended(code), 0);
+    capabilities.learn(ended(code), 0);
   }
-  assertEquals(knowledge.variant, "delta");
+  assertEquals(capabilities.variant, "delta");
 });
 
 Deno.test("server capabilities: ignores status codes unrelated to the variant or type", () => {
   for (const code of ["PERMISSION_DENIED", "UNAUTHENTICATED", "CANCELLED", "INTERNAL"] as const) {
-    const knowledge = new ServerCapabilities();
+    const capabilities = new ServerCapabilities();
     const end = ended(code, { answered: false, unanswered: [NEWEST], reason: `no ${NEWEST}` });
-    assertEquals(knowledge.learn(end, 0), false);
-    assertEquals([knowledge.variant, entryType(knowledge)], ["delta", NEWEST]);
+    assertEquals(capabilities.learn(end, 0), false);
+    assertEquals([capabilities.variant, entryType(capabilities)], ["delta", NEWEST]);
   }
 });
 
 Deno.test("server capabilities: retries a rejected type after an hour", () => {
-  const knowledge = sotw();
+  const capabilities = sotw();
   const end = ended("INVALID_ARGUMENT", { reason: `${NEWEST}?`, unanswered: [NEWEST] });
-  assert(knowledge.learn(end, 1000));
-  assertEquals(entryType(knowledge, HOUR + 999), OLDER);
-  assertEquals(entryType(knowledge, HOUR + 1000), NEWEST);
+  assert(capabilities.learn(end, 1000));
+  assertEquals(entryType(capabilities, HOUR + 999), OLDER);
+  assertEquals(entryType(capabilities, HOUR + 1000), NEWEST);
 });
 
 Deno.test("server capabilities: an error must name an unanswered type exactly to exclude it", () => {
-  const knowledge = sotw();
+  const capabilities = sotw();
   const reason = `${NEWEST}List and ${OLDER} are not served`;
   const unanswered = [NEWEST, "networking.istio.io/v1/Gateway"];
-  assert(knowledge.learn(ended("INVALID_ARGUMENT", { reason, unanswered }), 0));
-  assertEquals([entryType(knowledge), knowledge.oneByOne], [NEWEST, true]);
+  assert(capabilities.learn(ended("INVALID_ARGUMENT", { reason, unanswered }), 0));
+  assertEquals([entryType(capabilities), capabilities.oneByOne], [NEWEST, true]);
 });
 
 Deno.test("server capabilities: attributes an error to the only unanswered type", () => {
-  const knowledge = sotw();
-  assert(knowledge.learn(ended("NOT_FOUND", { unanswered: [NEWEST] }), 0));
-  assertEquals([entryType(knowledge), knowledge.oneByOne], [OLDER, false]);
+  const capabilities = sotw();
+  assert(capabilities.learn(ended("NOT_FOUND", { unanswered: [NEWEST] }), 0));
+  assertEquals([entryType(capabilities), capabilities.oneByOne], [OLDER, false]);
 });
 
 Deno.test("server capabilities: stops probing a server that rejects every type", () => {
   for (const code of ["UNIMPLEMENTED", "UNKNOWN", "INVALID_ARGUMENT", "NOT_FOUND"] as const) {
-    const knowledge = sotw();
+    const capabilities = sotw();
     let streams = 1;
     for (;; streams++) {
-      const asked = knowledge.types(0).map(({ typeUrl }) => typeUrl);
-      const unanswered = knowledge.oneByOne ? asked.slice(0, 1) : asked;
-      if (!knowledge.learn(ended(code, { answered: false, unanswered }), 0)) break;
+      const asked = capabilities.types(0).map(({ typeUrl }) => typeUrl);
+      const unanswered = capabilities.oneByOne ? asked.slice(0, 1) : asked;
+      if (!capabilities.learn(ended(code, { answered: false, unanswered }), 0)) break;
     }
     assert(streams <= 13, `${streams} streams`);
-    assertEquals([entryType(knowledge), knowledge.oneByOne], [NEWEST, false]);
+    assertEquals([entryType(capabilities), capabilities.oneByOne], [NEWEST, false]);
   }
 });
 
 Deno.test("server capabilities: probes until it finds a served type", () => {
-  const knowledge = sotw();
-  const hasClient = "networking.istio.io/v1/VirtualService";
+  const capabilities = sotw();
+  const servedType = "networking.istio.io/v1/VirtualService";
   for (let streams = 0;; streams++) {
     assert(streams < 15, "the served type is found");
-    const asked = knowledge.types(0).map(({ typeUrl }) => typeUrl);
-    const unanswered = knowledge.oneByOne ? asked.slice(0, 1) : asked;
-    if (unanswered[0] === hasClient) break;
-    assert(knowledge.learn(ended("INVALID_ARGUMENT", { answered: false, unanswered }), 0));
+    const asked = capabilities.types(0).map(({ typeUrl }) => typeUrl);
+    const unanswered = capabilities.oneByOne ? asked.slice(0, 1) : asked;
+    if (unanswered[0] === servedType) break;
+    assert(capabilities.learn(ended("INVALID_ARGUMENT", { answered: false, unanswered }), 0));
   }
 });
 
 Deno.test("server capabilities: resets after the server was unavailable", () => {
   const broken: StreamEnd[] = [ended(undefined), ended("UNAVAILABLE")];
   for (const end of [...broken, { kind: "silent", reason: "nothing" }] as const) {
-    const knowledge = sotw();
-    knowledge.recordServed(OLDEST);
+    const capabilities = sotw();
+    capabilities.recordServed(OLDEST);
     const unanswered = [NEWEST, OLDER];
-    knowledge.learn(ended("INVALID_ARGUMENT", { unanswered }), 0);
-    assertEquals([knowledge.oneByOne, entryType(knowledge)], [true, OLDEST]);
-    assertEquals(knowledge.learn(end, 0), false);
-    assertEquals([knowledge.variant, knowledge.oneByOne], ["delta", false]);
-    assertEquals(entryType(knowledge), NEWEST);
+    capabilities.learn(ended("INVALID_ARGUMENT", { unanswered }), 0);
+    assertEquals([capabilities.oneByOne, entryType(capabilities)], [true, OLDEST]);
+    assertEquals(capabilities.learn(end, 0), false);
+    assertEquals([capabilities.variant, capabilities.oneByOne], ["delta", false]);
+    assertEquals(entryType(capabilities), NEWEST);
   }
 });
 
@@ -118,12 +118,12 @@ Deno.test("server capabilities: bounds the number of immediate retries", () => {
     { kind: "unheeded", reason: "sent again" },
   ];
   for (let pick = 0; pick < 4; pick++) {
-    const knowledge = new ServerCapabilities();
+    const capabilities = new ServerCapabilities();
     let learned = 0;
     for (let i = 0; i < 1000; i++) {
-      const asked = knowledge.types(0).map(({ typeUrl }) => typeUrl);
+      const asked = capabilities.types(0).map(({ typeUrl }) => typeUrl);
       if (asked.length === 0) break;
-      if (knowledge.learn(ends(asked)[(i * 7 + pick) % 4]!, 0)) learned++;
+      if (capabilities.learn(ends(asked)[(i * 7 + pick) % 4]!, 0)) learned++;
     }
     const urls = KINDS.reduce((sum, { versions }) => sum + versions.length, 0);
     assert(learned <= urls + 2, `${learned} streams`);
@@ -131,20 +131,20 @@ Deno.test("server capabilities: bounds the number of immediate retries", () => {
 });
 
 Deno.test("server capabilities: tries the known version first, then newest to oldest", () => {
-  const knowledge = new ServerCapabilities();
+  const capabilities = new ServerCapabilities();
   assertEquals([
-    knowledge.fallbackFor(NEWEST),
-    knowledge.fallbackFor(OLDER),
-    knowledge.fallbackFor(OLDEST),
+    capabilities.fallbackFor(NEWEST),
+    capabilities.fallbackFor(OLDER),
+    capabilities.fallbackFor(OLDEST),
   ], [
     OLDER,
     OLDEST,
     undefined,
   ]);
-  assertEquals(knowledge.fallbackFor("unknown.istio.io/v1/Kind"), undefined);
-  knowledge.recordServed(OLDEST);
+  assertEquals(capabilities.fallbackFor("unknown.istio.io/v1/Kind"), undefined);
+  capabilities.recordServed(OLDEST);
   assertEquals(
-    [entryType(knowledge), knowledge.fallbackFor(OLDEST), knowledge.fallbackFor(NEWEST)],
+    [entryType(capabilities), capabilities.fallbackFor(OLDEST), capabilities.fallbackFor(NEWEST)],
     [
       OLDEST,
       NEWEST,

@@ -21,7 +21,7 @@ import { until } from "../../net/sockets.ts";
  * Number of responses from a Pinnace that has only ServiceEntries. Every version of an empty kind
  * is requested.
  */
-const ANSWERS = KINDS.reduce(
+const INITIAL_RESPONSES = KINDS.reduce(
   (sum, { kind, versions }) => sum + (kind === "ServiceEntry" ? 1 : versions.length),
   0,
 );
@@ -33,10 +33,10 @@ Deno.test("pull over TCP: receives the full state, then changes, and ACKs every 
   const entries = converted(300);
   upstream.publish(entries);
   downstream.pulls.configure([target]);
-  await until(() => upstream.acks === ANSWERS, "every kind is ACKed");
+  await until(() => upstream.acks === INITIAL_RESPONSES, "every kind is ACKed");
   assertEquals(namesOf(downstream, target), entries.map(({ name }) => name).sort());
   upstream.publish([...entries.slice(1, -1), ...converted(300, "b").slice(-1)]);
-  await until(() => upstream.acks === ANSWERS + 1, "the change is ACKed");
+  await until(() => upstream.acks === INITIAL_RESPONSES + 1, "the change is ACKed");
   assertEquals(namesOf(downstream, target).length, 299);
   assertEquals(upstream.pushes, [300, 1]);
   assertEquals(downstream.log, ["up delta"]);
@@ -50,7 +50,7 @@ Deno.test("pull over TCP: receives only changes after a reconnect", async () => 
   const entries = converted(100);
   upstream.publish(entries);
   downstream.pulls.configure([target]);
-  await until(() => upstream.acks === ANSWERS, "every kind is ACKed");
+  await until(() => upstream.acks === INITIAL_RESPONSES, "every kind is ACKed");
   downstream.pulls.configure([]);
   await until(() => upstream.streams === 0, "the stream has ended");
   upstream.publish(entries.slice(2));
@@ -111,21 +111,21 @@ Deno.test("pull over TCP: mutually pulling tiers converge without redundant push
   await using b = await Upstream.start("b");
   await using ofA = new Downstream("a");
   await using ofB = new Downstream("b");
-  const own = { a: converted(4), b: [] as Resource[] };
-  const createMerger = (
+  const local = { a: converted(4), b: [] as Resource[] };
+  const publishMerged = (
     upstream: Upstream,
-    mine: Resource[],
+    localResources: Resource[],
     downstream: Downstream,
     from: PullTarget,
   ) => {
     const versions = downstream.registry.sets.get(from.url)?.get("ServiceEntry");
     const pulled = converted(9).filter(({ name }) => versions?.has(name));
-    const names = new Set(mine.map(({ name }) => name));
-    upstream.publish([...mine, ...pulled.filter(({ name }) => !names.has(name))]);
+    const names = new Set(localResources.map(({ name }) => name));
+    upstream.publish([...localResources, ...pulled.filter(({ name }) => !names.has(name))]);
   };
   const publish = () => {
-    createMerger(a, own.a, ofA, at(b.port));
-    createMerger(b, own.b, ofB, at(a.port));
+    publishMerged(a, local.a, ofA, at(b.port));
+    publishMerged(b, local.b, ofB, at(a.port));
   };
   for (const [{ registry }] of [[ofA], [ofB]] as const) {
     const connect = registry.connect.bind(registry);
@@ -147,14 +147,14 @@ Deno.test("pull over TCP: mutually pulling tiers converge without redundant push
   ofA.pulls.configure([at(b.port)]);
   ofB.pulls.configure([at(a.port)]);
   await until(() => namesOf(ofA, at(b.port)).length === 4, "a's resources return from b");
-  own.b = converted(6).slice(4);
+  local.b = converted(6).slice(4);
   publish();
   await until(() => namesOf(ofB, at(a.port)).length === 6, "b's resources return from a");
-  await until(() => a.acks + b.acks >= 2 * ANSWERS + 2, "every push is ACKed");
+  await until(() => a.acks + b.acks >= 2 * INITIAL_RESPONSES + 2, "every push is ACKed");
   const before = { pushes: a.pushes.length + b.pushes.length, acks: a.acks + b.acks };
   for (const count of [7, 8]) {
     publish(); // nothing new
-    own.b = converted(count).slice(4);
+    local.b = converted(count).slice(4);
     publish();
     await until(() => namesOf(ofB, at(a.port)).length === count, "the change returns to b");
   }

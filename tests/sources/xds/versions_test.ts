@@ -10,7 +10,7 @@ Deno.test("pull versions: requests the next older version of a type named in an 
   assertEquals(asked[0], "networking.istio.io/v1beta1/ServiceEntry");
   assertEquals(asked.length, KINDS.length);
   bench.stream.respond("n1", ["shop/a@1"], { type: "networking.istio.io/v1beta1/ServiceEntry" });
-  await bench.rest();
+  await bench.flush();
   assertEquals(bench.registry.names(), ["shop/a"]);
 });
 
@@ -37,7 +37,7 @@ Deno.test("pull versions: probes types one at a time if the error names none", a
         if (typeUrl === bad) stream.fail("INVALID_ARGUMENT: no such type");
         else if (responseNonce === "") stream.respond(`n${asked}`, [], { type: typeUrl });
       }
-      await bench.rest();
+      await bench.flush();
     }
     if (!stream.signal.aborted) break;
     await bench.pass(100);
@@ -62,7 +62,7 @@ async function serveOnlyOld(bench: PullBench, names: readonly string[]): Promise
       const nonce = `${bench.streams.length}-${asked.push(typeUrl)}`;
       bench.stream.respond(nonce, typeUrl === OLD ? names : [], { type: typeUrl });
     }
-    await bench.rest();
+    await bench.flush();
   }
   return asked;
 }
@@ -86,13 +86,13 @@ Deno.test("pull versions: an empty version does not remove another version's res
   bench.stream.fail("UNIMPLEMENTED: no delta");
   await bench.pass(100);
   bench.stream.respond("n1", []);
-  await bench.rest();
+  await bench.flush();
   assertEquals(bench.registry.names(), ["shop/a"]);
   assertEquals(bench.stream.requests().at(-1)?.typeUrl, OLDER);
   bench.stream.respond("n2", [], { type: OLDER });
-  await bench.rest();
+  await bench.flush();
   bench.stream.respond("n3", ["shop/b@1"], { type: OLD });
-  await bench.rest();
+  await bench.flush();
   assertEquals(bench.registry.names(), ["shop/b"]);
   await bench.pass(60_000);
   assertEquals(bench.registry.names(), ["shop/b"]);
@@ -124,7 +124,7 @@ Deno.test("pull versions: uses only the first version that has resources", async
   bench.stream.respond("m1", ["shop/a@1"], { type: OLDER });
   bench.stream.respond("m2", ["shop/a@1"], { type: SERVICE_ENTRY });
   bench.stream.respond("m3", [], { type: OLD });
-  await bench.rest();
+  await bench.flush();
   assertEquals(bench.registry.names(), ["shop/a"]);
   assertEquals(bench.registry.log.filter((line) => /m\d/.test(line)), ["took m1"]);
   const answered = bench.stream.requests().map(({ responseNonce }) => responseNonce);
@@ -146,13 +146,13 @@ Deno.test("pull versions: does not treat a rejected response as empty", async ()
 Deno.test("pull versions: checks older versions if a delta removes everything, not if it is empty", async () => {
   await using bench = new PullBench();
   (await bench.start()).respond("n1", ["shop/a@1"]);
-  await bench.rest();
+  await bench.flush();
   for (const [removed, asked] of [[[], undefined], [["shop/a"], OLDER]] as const) {
     bench.stream.fail("UNAVAILABLE: gone");
     await bench.pass(4000);
     bench.stream.requests();
     bench.stream.respond("n2", [], { removed });
-    await bench.rest();
+    await bench.flush();
     assertEquals(bench.registry.names(), ["shop/a"]);
     const url = bench.stream.requests().find(({ responseNonce }) => responseNonce === "")?.typeUrl;
     assertEquals(url, asked);
@@ -162,12 +162,12 @@ Deno.test("pull versions: checks older versions if a delta removes everything, n
 Deno.test("pull versions: applies a deferred removal when the same version sends more", async () => {
   await using bench = new PullBench();
   (await bench.start()).respond("n1", ["shop/a@1"]);
-  await bench.rest();
+  await bench.flush();
   bench.stream.fail("UNAVAILABLE: gone");
   await bench.pass(1000);
   bench.stream.respond("m1", [], { removed: ["shop/a"] });
   bench.stream.respond("m2", ["shop/b@1"]);
-  await bench.rest();
+  await bench.flush();
   assertEquals(bench.registry.names(), ["shop/b"]);
 });
 
@@ -177,7 +177,7 @@ Deno.test("pull versions: stops trying older versions after the server rejects o
     for (const { typeUrl, responseNonce } of bench.stream.requests()) {
       if (responseNonce === "") bench.stream.respond(`n-${typeUrl}`, [], { type: typeUrl });
     }
-    await bench.rest();
+    await bench.flush();
   };
   await respondTo();
   bench.stream.fail(`INVALID_ARGUMENT: what is ${OLDER}?`);

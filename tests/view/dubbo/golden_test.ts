@@ -24,14 +24,14 @@ for (const name of cases.sort()) {
     const folder = new URL(`${name}/`, CASES);
     const world = readWorld(Deno.readTextFileSync(new URL("in.yaml", folder)));
     const view = createViewBuilder(dubboTranslator).build(catalogueOf(world), addressesOf(world));
-    const text = dump(shown(view), { lineWidth: 100, noRefs: true });
+    const text = dump(toGolden(view), { lineWidth: 100, noRefs: true });
     const out = new URL("out.yaml", folder);
     if (UPDATE) Deno.writeTextFileSync(out, text);
     else assertEquals(text, Deno.readTextFileSync(out));
   });
 }
 
-function shown(view: XdsView): unknown {
+function toGolden(view: XdsView): unknown {
   const { collections, lookUps, findings } = view;
   const messages = XDS_TYPES.flatMap(({ name, typeUrl, shortName }) => {
     const all = messagesOf(collections, name, typeUrl);

@@ -30,7 +30,7 @@ for (const { name, view } of cases) {
 const UNBOUNDED = 2 ** 32 - 1;
 
 /** The unlimited circuit breakers of every cluster that no DestinationRule limits. */
-const USUAL_BREAKERS = {
+const DEFAULT_BREAKERS = {
   thresholds: [{
     maxConnections: UNBOUNDED,
     maxPendingRequests: UNBOUNDED,
@@ -39,12 +39,14 @@ const USUAL_BREAKERS = {
   }],
 };
 
-const USUAL_REASONS = "connect-failure,refused-stream,reset-before-request";
+const DEFAULT_RETRY_ON = "connect-failure,refused-stream,reset-before-request";
 
 /** JSON replacer that omits or abbreviates values common to all cases. */
 function shorten(key: string, value: unknown): unknown {
-  if (key === "circuitBreakers" && isDeepStrictEqual(value, USUAL_BREAKERS)) return undefined;
-  if (key === "retryPolicy" && (value as JsonObject)["retryOn"] === USUAL_REASONS) return undefined;
+  if (key === "circuitBreakers" && isDeepStrictEqual(value, DEFAULT_BREAKERS)) return undefined;
+  if (key === "retryPolicy" && (value as JsonObject)["retryOn"] === DEFAULT_RETRY_ON) {
+    return undefined;
+  }
   if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
   const { "@type": type, ...message } = value as JsonObject;
   if (type === undefined) return value;
@@ -55,11 +57,11 @@ function shorten(key: string, value: unknown): unknown {
 Deno.test("envoy view: defaults to unlimited circuit breakers and a retry policy", () => {
   const plain = cases.filter(({ name }) => !name.startsWith("policies"));
   const clusters = plain.flatMap(({ view }) => Object.values(resourcesOf(view)["CDS"]!));
-  for (const { circuitBreakers } of clusters) assertEquals(circuitBreakers, USUAL_BREAKERS);
+  for (const { circuitBreakers } of clusters) assertEquals(circuitBreakers, DEFAULT_BREAKERS);
   const hosts = cases.flatMap(({ view }) => Object.values(resourcesOf(view)["RDS"]!))
     .flatMap(({ virtualHosts }) => virtualHosts as unknown as JsonObject[]);
   for (const { retryPolicy } of hosts) {
-    assertEquals((retryPolicy as JsonObject)["retryOn"], USUAL_REASONS);
+    assertEquals((retryPolicy as JsonObject)["retryOn"], DEFAULT_RETRY_ON);
   }
   assert(clusters.length > 20 && hosts.length > 10);
 });

@@ -16,7 +16,9 @@ const someOf = <T>(values: readonly T[], maxLength: number, minLength = 0) =>
   fc.uniqueArray(fc.constantFrom(...values), { minLength, maxLength });
 
 /** Removes undefined properties. */
-function given<T extends object>(parts: T): { [K in keyof T]: Exclude<T[K], undefined> } {
+function withoutUndefined<T extends object>(
+  parts: T,
+): { [K in keyof T]: Exclude<T[K], undefined> } {
   return Object.fromEntries(Object.entries(parts).filter(([, value]) => value !== undefined)) as {
     [K in keyof T]: Exclude<T[K], undefined>;
   };
@@ -35,7 +37,7 @@ const endpoints: fc.Arbitrary<Endpoint> = fc.record({
   weight: fc.option(weights, { nil: undefined }),
   drain: fc.constantFrom(undefined, true as const),
 }).map(({ address, weight, drain, ...rest }) =>
-  anEndpoint(address, { ...rest, ...given({ weight, drain }) } as Partial<Endpoint>)
+  anEndpoint(address, { ...rest, ...withoutUndefined({ weight, drain }) } as Partial<Endpoint>)
 );
 
 const PROTOCOLS = ["HTTP", "HTTP2", "GRPC", "GRPC-WEB", "TCP", "MONGO", "TLS", "HTTPS", "UDP"];
@@ -49,7 +51,7 @@ const ports = someOf([80, 443, 9000, 65000], 3, 1).chain((numbers) =>
       name: `p${number}`,
       number,
       protocol,
-      ...given({ targetPort }),
+      ...withoutUndefined({ targetPort }),
     } as ServicePort))
   ))
 );
@@ -60,7 +62,7 @@ const HOSTS = [
 ];
 const ADDRESSES = ["10.0.0.0/8", "10.1.0.0/16", "10.1.2.3", "10.1.9.9/16", "fd00::/8", "fd00::1"];
 
-const texts: fc.Arbitrary<ValueMatch> = fc.oneof(
+const valueMatches: fc.Arbitrary<ValueMatch> = fc.oneof(
   fc.record({
     kind: fc.constantFrom("exact" as const, "prefix" as const, "regex" as const),
     value: fc.constantFrom("", "/a", "a|b", "(?P<x>a)", "a(?=b)", "\\1", "[", "(?i)x", "a{2000}"),
@@ -69,23 +71,25 @@ const texts: fc.Arbitrary<ValueMatch> = fc.oneof(
 );
 
 const matches: fc.Arbitrary<HttpMatch> = fc.record({
-  path: fc.option(texts, { nil: undefined }),
-  method: fc.option(texts, { nil: undefined }),
-  headers: fc.dictionary(fc.constantFrom("x-user", ":authority", "", "a b", "X-Y"), texts),
-  without: fc.option(fc.dictionary(fc.constantFrom("x-user", "a b", "x-z"), texts), {
+  path: fc.option(valueMatches, { nil: undefined }),
+  method: fc.option(valueMatches, { nil: undefined }),
+  headers: fc.dictionary(fc.constantFrom("x-user", ":authority", "", "a b", "X-Y"), valueMatches),
+  without: fc.option(fc.dictionary(fc.constantFrom("x-user", "a b", "x-z"), valueMatches), {
     nil: undefined,
   }),
-  queryParams: fc.option(fc.dictionary(fc.constantFrom("q", "", "a b"), texts), { nil: undefined }),
+  queryParams: fc.option(fc.dictionary(fc.constantFrom("q", "", "a b"), valueMatches), {
+    nil: undefined,
+  }),
   anyCase: fc.constantFrom(undefined, true as const),
   port: fc.constantFrom(undefined, 80, 443),
-}).map((match) => given(match) as HttpMatch);
+}).map((match) => withoutUndefined(match) as HttpMatch);
 
 const targets: fc.Arbitrary<WeightedTarget> = fc.record({
   host: fc.constantFrom(...HOSTS.slice(0, 4)),
   subset: fc.constantFrom(undefined, undefined, "v1", "v3"),
   port: fc.constantFrom(undefined, undefined, 80, 7),
   weight: weights,
-}).map((target) => given(target) as WeightedTarget);
+}).map((target) => withoutUndefined(target) as WeightedTarget);
 
 const traffic: fc.Arbitrary<Traffic> = fc.record({
   features: fc.array(fc.option(features, { nil: undefined }), { minLength: 3, maxLength: 3 }),
@@ -99,7 +103,7 @@ const traffic: fc.Arbitrary<Traffic> = fc.record({
       matches: fc.array(matches, { maxLength: 2 }),
       to: fc.array(targets, { minLength: 1, maxLength: 3 }),
       timeout: fc.constantFrom(undefined, 1, 2500),
-    }).map((route) => given(route) as Traffic["http"][number]),
+    }).map((route) => withoutUndefined(route) as Traffic["http"][number]),
     { maxLength: 3 },
   ),
   streams: streams(targets),
@@ -145,12 +149,12 @@ export const catalogues: fc.Arbitrary<Catalogue> = fc.record({
       service.hosts.map((host) => [host, { service, subsets }] as const)
     ),
   );
-  const aimed = served.map(([key, one]): [string, ServedService] => [
+  const linked = served.map(([key, one]): [string, ServedService] => [
     key,
     { ...one, traffic: { ...one.traffic, elsewhere: without(elsewhere, one.service.hosts) } },
   ]);
   const context = { ...CONTEXT, envoy: { ...CONTEXT.envoy, bind, portOffset } };
-  return { services: new Map(aimed), context };
+  return { services: new Map(linked), context };
 });
 
 function without<T>(all: ReadonlyMap<string, T>, names: readonly string[]): Map<string, T> {

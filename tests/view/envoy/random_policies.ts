@@ -26,8 +26,8 @@ function some<T extends object>(
   );
 }
 
-const TEXTS = { "x-a": "1", host: "a.example.com", "a b": "x", "x-b": "%REQ(:path)%" };
-const ODD_TEXTS = { ":path": "/", "x-c": "50%", "x-d": "%NOBODY%", "x-e": "a\nb", "": "x" };
+const HEADERS = { "x-a": "1", host: "a.example.com", "a b": "x", "x-b": "%REQ(:path)%" };
+const INVALID_HEADERS = { ":path": "/", "x-c": "50%", "x-d": "%NOBODY%", "x-e": "a\nb", "": "x" };
 
 const routes: fc.Arbitrary<Route> = some<Route>({
   fault: [
@@ -41,8 +41,8 @@ const routes: fc.Arbitrary<Route> = some<Route>({
     { attempts: 2 ** 31 - 1, perTryTimeout: { seconds: 1e11 }, retryOn: "\n" },
   ],
   headers: [
-    { request: { set: TEXTS, add: ODD_TEXTS, remove: ["x-a", "host", "a b", ""] } },
-    { response: { set: ODD_TEXTS, add: TEXTS, remove: [":status", "server"] } },
+    { request: { set: HEADERS, add: INVALID_HEADERS, remove: ["x-a", "host", "a b", ""] } },
+    { response: { set: INVALID_HEADERS, add: HEADERS, remove: [":status", "server"] } },
   ],
   corsPolicy: [
     {},

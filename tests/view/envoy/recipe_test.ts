@@ -38,7 +38,7 @@ Deno.test("envoy translator: does not serve TCP for a DYNAMIC_DNS service", () =
 });
 
 Deno.test("envoy translator: reports a DYNAMIC_DNS target port that requests would bypass", () => {
-  const said = (number: number, targetPort: number | undefined, protocol = "HTTP") => {
+  const findingsFor = (number: number, targetPort: number | undefined, protocol = "HTTP") => {
     const port = {
       name: "p",
       number,
@@ -47,11 +47,11 @@ Deno.test("envoy translator: reports a DYNAMIC_DNS target port that requests wou
     };
     return rules(served("a/any", { hosts: ["*.a.com"], resolution: "DYNAMIC_DNS", ports: [port] }));
   };
-  assertEquals(said(8080, 80), ["view/dynamic-dns-port"]);
-  assertEquals(said(80, 8080), []);
-  assertEquals(said(8080, 8080), []);
-  assertEquals(said(8080, undefined), []);
-  assertEquals(said(443, 8443, "TLS"), []);
+  assertEquals(findingsFor(8080, 80), ["view/dynamic-dns-port"]);
+  assertEquals(findingsFor(80, 8080), []);
+  assertEquals(findingsFor(8080, 8080), []);
+  assertEquals(findingsFor(8080, undefined), []);
+  assertEquals(findingsFor(443, 8443, "TLS"), []);
 });
 
 Deno.test("envoy translator: does not resolve a wildcard host", () => {
@@ -100,16 +100,16 @@ Deno.test("envoy translator: reports a TCP port shared with HTTP or TLS and name
     ports: [{ name: "p", number: 5432, protocol }],
     addresses: ["192.0.2.9"],
   });
-  const said = (...protocols: string[]) =>
+  const findingsFor = (...protocols: string[]) =>
     viewOf(...protocols.map((protocol, i) => served(`a/s${i}`, port(protocol)))).findings
       .filter(({ rule }) => rule === "view/shared-port")
       .map(({ key, message }) => [key, message.match(/of (a\/.*), so /)?.[1]]);
-  assertEquals(said("MYSQL", "HTTP"), [["a/s0", "a/s1"]]);
-  assertEquals(said("TLS", "MONGO"), [["a/s1", "a/s0"]]);
-  const many = said("HTTP", "HTTP", "TCP", "GRPC", "HTTP2", "HTTP");
+  assertEquals(findingsFor("MYSQL", "HTTP"), [["a/s0", "a/s1"]]);
+  assertEquals(findingsFor("TLS", "MONGO"), [["a/s1", "a/s0"]]);
+  const many = findingsFor("HTTP", "HTTP", "TCP", "GRPC", "HTTP2", "HTTP");
   assertEquals(many, [["a/s2", "a/s0, a/s1, a/s3 and 2 more"]]);
-  assertEquals(said("TCP"), []);
-  assertEquals(said("HTTP", "TLS"), []);
+  assertEquals(findingsFor("TCP"), []);
+  assertEquals(findingsFor("HTTP", "TLS"), []);
 });
 
 Deno.test("envoy translator: reports unserved traffic rules", () => {
@@ -124,9 +124,9 @@ Deno.test("envoy translator: reports a finding once for several ports", () => {
 });
 
 Deno.test("envoy translator: a change to one service leaves other resources unchanged", () => {
-  const maker = createViewBuilder(envoyTranslator);
+  const builder = createViewBuilder(envoyTranslator);
   const make = (...services: [string, ServedService][]) =>
-    maker.build({ services: new Map(services), context: CONTEXT }, NO_ADDRESSES);
+    builder.build({ services: new Map(services), context: CONTEXT }, NO_ADDRESSES);
   const other = served("a/other", {});
   const before = make(served("a/b", {}), other);
   const after = make(served("a/b", { endpoints: [anEndpoint("192.0.2.9")] }), other);
@@ -144,9 +144,9 @@ Deno.test("envoy translator: a change to one service leaves other resources unch
 
 Deno.test("envoy translator: incrementally built routes equal freshly built ones", () => {
   const services = ["a/x", "b/x", "default/x"].map((key) => served(key, {}));
-  const maker = createViewBuilder(envoyTranslator);
+  const builder = createViewBuilder(envoyTranslator);
   const routesOf = (list: typeof services) =>
-    maker.build({ services: new Map(list), context: CONTEXT }, NO_ADDRESSES)
+    builder.build({ services: new Map(list), context: CONTEXT }, NO_ADDRESSES)
       .collections.get("RouteConfiguration")!.get("80")!;
   for (const list of [services.slice(0, 2), services, services.slice(1), services]) {
     const fresh = viewOf(...list).collections.get("RouteConfiguration")!.get("80")!;

@@ -21,7 +21,7 @@ for (const name of cases.sort()) {
     const folder = new URL(`${name}/`, CASES);
     const view = viewOfWorld(readWorld(Deno.readTextFileSync(new URL("in.yaml", folder))));
     assertEquals(refusals(view), [], "a client would reject the view");
-    const text = dump(shown(view), { lineWidth: 100, noRefs: true });
+    const text = dump(toGolden(view), { lineWidth: 100, noRefs: true });
     const out = new URL("out.yaml", folder);
     if (UPDATE) Deno.writeTextFileSync(out, text);
     else assertEquals(text, Deno.readTextFileSync(out));
@@ -29,7 +29,7 @@ for (const name of cases.sort()) {
 }
 
 /** Converts a view to plain objects, omitting empty, false and default enum values. */
-function shown(view: GrpcView): unknown {
+function toGolden(view: GrpcView): unknown {
   return JSON.parse(JSON.stringify(view), (key, value) => {
     if (key === "typedConfig") return { router: routerCodec.typeUrl === value.typeUrl };
     if (key === "typedPerFilterConfig" && Object.keys(value).length === 0) return undefined;

@@ -61,7 +61,7 @@ const services: fc.Arbitrary<Service> = fc.record({
   minHealthy: fc.constantFrom(0, 0.5, 1),
 }).map((given) => aService("shop/orders", given));
 
-const texts: fc.Arbitrary<ValueMatch> = fc.oneof(
+const valueMatches: fc.Arbitrary<ValueMatch> = fc.oneof(
   fc.record({
     kind: fc.constantFrom("exact" as const, "prefix" as const, "regex" as const),
     value: fc.constantFrom("", "/shop.Orders/Put", "a|b", "(?P<x>a)", "a(?=b)", "\\1", "[", "POST"),
@@ -70,11 +70,11 @@ const texts: fc.Arbitrary<ValueMatch> = fc.oneof(
 );
 
 const matches: fc.Arbitrary<HttpMatch> = fc.record({
-  path: fc.option(texts, { nil: undefined }),
-  method: fc.option(texts, { nil: undefined }),
+  path: fc.option(valueMatches, { nil: undefined }),
+  method: fc.option(valueMatches, { nil: undefined }),
   headers: fc.dictionary(
     fc.constantFrom("x-user", ":authority", "x-token-bin", "user-agent", "content-type", "grpc-x"),
-    texts,
+    valueMatches,
   ),
   port: fc.option(fc.constantFrom(80, 443), { nil: undefined }),
 }).map(({ path, method, headers, port }) => ({

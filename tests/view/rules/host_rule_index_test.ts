@@ -161,8 +161,8 @@ Deno.test("host rules: reports each object's status in order of precedence", () 
     "shop/wide": leadingTo("own.c", { hosts: ["*.example.com"] }),
   };
   const rules = { "lab/x": { host: HOST }, "shop/orders": { host: HOST } };
-  const standings = rulesIn({ virtual, rules }).statuses(orders);
-  assertEquals(standings.map(({ kind, name, standing }) => `${kind} ${name} ${standing}`), [
+  const statuses = rulesIn({ virtual, rules }).statuses(orders);
+  assertEquals(statuses.map(({ kind, name, standing }) => `${kind} ${name} ${standing}`), [
     "VirtualService lab/a followed",
     "VirtualService shop/orders overruled",
     "VirtualService shop/wide wider",
@@ -256,7 +256,7 @@ Deno.test("host rules: uses the most specific policy; port settings replace the 
     "shop/d-wide": { host: "*", trafficPolicy: limited(9) },
   };
   const policies = trafficIn({ rules }).policies!.get(HOST);
-  const said = (number: number, subset?: string) => {
+  const summary = (number: number, subset?: string) => {
     const policy = policyFor(policies, number, subset);
     return [
       policy?.connectionPool?.tcp?.maxConnections,
@@ -265,9 +265,9 @@ Deno.test("host rules: uses the most specific policy; port settings replace the 
     ];
   };
   assertEquals(policies?.of, "shop/b-host");
-  assertEquals(said(80), [1, true, true]);
-  assertEquals(said(82), [2, false, false]);
-  assertEquals(said(80, "v1"), [3, true, true]);
-  assertEquals(said(81, "v1"), [4, false, true]);
-  assertEquals(said(82, "v2"), [2, false, false]);
+  assertEquals(summary(80), [1, true, true]);
+  assertEquals(summary(82), [2, false, false]);
+  assertEquals(summary(80, "v1"), [3, true, true]);
+  assertEquals(summary(81, "v1"), [4, false, true]);
+  assertEquals(summary(82, "v2"), [2, false, false]);
 });

@@ -10,17 +10,17 @@ import { readWorld, snapshotOf } from "../world.ts";
  */
 function seenIn(world: string) {
   const snapshot = snapshotOf(readWorld(world));
-  const reaches = new SidecarScopes();
-  reaches.update(snapshot);
+  const scopes = new SidecarScopes();
+  scopes.update(snapshot);
   return (namespace?: string, labels: ClientWorkload["labels"] = {}) => {
     const place = namespace === undefined ? { labels } : { namespace, labels };
-    const reach = reaches.scopeOf(place);
-    const { services } = new CatalogueBuilder(reach).build(snapshot);
+    const scope = scopes.scopeOf(place);
+    const { services } = new CatalogueBuilder(scope).build(snapshot);
     const seen = Array.from(services.values(), ({ key, traffic }) => {
       const to = traffic.http[0]?.to[0]?.host;
       return to === undefined ? key : `${key} to ${to}`;
     });
-    return { key: reach?.key, seen };
+    return { key: scope?.key, seen };
   };
 }
 
@@ -100,13 +100,13 @@ virtualServices:
 });
 
 Deno.test("sidecar scopes: tracks changes to exportTo", () => {
-  const reaches = new SidecarScopes();
+  const scopes = new SidecarScopes();
   const place = { namespace: "lab", labels: {} };
   const world = (exportTo: string) =>
     snapshotOf(readWorld(SERVICES.replace("[80/HTTP]", `[80/HTTP], exportTo: ${exportTo}`)));
   const keys = ["['*']", "[lab]", "['*']", "[.]"].map((exportTo) => {
-    reaches.update(world(exportTo));
-    return reaches.scopeOf(place)?.client;
+    scopes.update(world(exportTo));
+    return scopes.scopeOf(place)?.client;
   });
   assertEquals(keys, [undefined, { namespace: "lab", labels: {} }, undefined, {
     namespace: "",

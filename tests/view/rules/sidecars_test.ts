@@ -11,10 +11,12 @@ import { readWorld, snapshotOf } from "../world.ts";
 /**
  * Sidecars by `namespace/name`, with the hosts of each egress listener and the workload selector.
  */
-type Written = Readonly<Record<string, { egress?: string[][]; labels?: Record<string, string> }>>;
+type SidecarSpecs = Readonly<
+  Record<string, { egress?: string[][]; labels?: Record<string, string> }>
+>;
 
-function sidecars(written: Written): Sidecars {
-  const resources = Object.entries(written).map(([key, { egress = [], labels }]) => {
+function sidecars(specs: SidecarSpecs): Sidecars {
+  const resources = Object.entries(specs).map(([key, { egress = [], labels }]) => {
     const [namespace, name] = key.split("/") as [string, string];
     const body = specCodec("Sidecar").pack({
       egress: egress.map((hosts) => ({ hosts })),
@@ -29,10 +31,10 @@ function sidecars(written: Written): Sidecars {
 
 const SEEN = ["shop a.b", "shop c.d.b", "lab a.b"];
 
-function seen(reach: SidecarScope | undefined): string[] {
+function seen(scope: SidecarScope | undefined): string[] {
   return SEEN.filter((text) => {
     const [namespace, host] = text.split(" ") as [string, string];
-    return reach === undefined || reach.sees(namespace, host);
+    return scope === undefined || scope.sees(namespace, host);
   });
 }
 
@@ -81,8 +83,8 @@ virtualServices:
   const { key, sees } = sidecars({ "shop/default": { egress: [["./*"]] } })
     .scopeOf({ namespace: "shop", labels: {} })!;
   const keys = (
-    reach?: SidecarScope,
-  ) => [...new CatalogueBuilder(reach).build(snapshotOf(world)).services.keys()];
+    scope?: SidecarScope,
+  ) => [...new CatalogueBuilder(scope).build(snapshotOf(world)).services.keys()];
   assertEquals(keys({ key, sees }), ["lab/b", "shop/a"]);
   assertEquals(keys(), ["lab/b", "lab/c", "shop/a"]);
   const none = { ...world, virtualServices: {} };

@@ -35,15 +35,15 @@ virtualServices:
     http: [{ route: [{ destination: { host: nothing.example.com } }] }]
 `);
 
-function straysIn(world: World, reach?: SidecarScope): string[] {
-  const { services } = new CatalogueBuilder(reach).build(snapshotOf(world));
+function unmatchedIn(world: World, scope?: SidecarScope): string[] {
+  const { services } = new CatalogueBuilder(scope).build(snapshotOf(world));
   return [...services.values()].filter(({ routesOnly }) => routesOnly)
     .map(({ key, service: { hosts, ports } }) =>
       `${key} ${hosts.join()} ${ports.map(({ number }) => number).join()}`
     );
 }
 
-function reachOf(namespace: string): SidecarScope {
+function scopeOf(namespace: string): SidecarScope {
   return { key: namespace, sees: () => true, client: { namespace, labels: {} } };
 }
 
@@ -53,13 +53,13 @@ Deno.test("unmatched VirtualServices: serves hosts on port 80 or a matching wild
     "VirtualService shop/api api.example.com,more.example.com 80",
     "VirtualService shop/deep a.wild.example.com 81",
   ];
-  assertEquals(straysIn(WORLD), all);
-  assertEquals(straysIn(WORLD, reachOf("lab")), [
+  assertEquals(unmatchedIn(WORLD), all);
+  assertEquals(unmatchedIn(WORLD, scopeOf("lab")), [
     "VirtualService lab/own own.example.com 80",
     ...all,
   ]);
   const none: SidecarScope = { key: "none", sees: (namespace) => namespace === "lab" };
-  assertEquals(straysIn(WORLD, none), []);
+  assertEquals(unmatchedIn(WORLD, none), []);
 });
 
 Deno.test("unmatched VirtualServices: reports hosts as unserved without HTTP on port 80", () => {
@@ -67,8 +67,8 @@ Deno.test("unmatched VirtualServices: reports hosts as unserved without HTTP on 
   const world = { ...WORLD, services: [orders, wild] };
   const catalogue = new CatalogueBuilder().build(snapshotOf(world));
   const { findings } = createViewBuilder(envoyTranslator).build(catalogue, NO_ADDRESSES);
-  const said = findings.filter(({ key }) => key === "VirtualService shop/api");
-  assertEquals(said.map(({ rule, message }) => `${rule}: ${message}`), [
+  const reported = findings.filter(({ key }) => key === "VirtualService shop/api");
+  assertEquals(reported.map(({ rule, message }) => `${rule}: ${message}`), [
     "view/unserved-traffic: xDS clients do not get requests for " +
     "api.example.com, more.example.com, web.example.com, which no service declares: such hosts are " +
     "served on port 80, but no service uses HTTP on that port (VirtualService shop/api)",
@@ -77,8 +77,8 @@ Deno.test("unmatched VirtualServices: reports hosts as unserved without HTTP on 
 
 Deno.test("unmatched VirtualServices: adds routes but no clusters, and nothing for Dubbo", () => {
   const catalogue = new CatalogueBuilder().build(snapshotOf(WORLD));
-  const namesOf = (recipe: Parameters<typeof createViewBuilder>[0]) => {
-    const { collections } = createViewBuilder(recipe).build(catalogue, NO_ADDRESSES);
+  const namesOf = (translator: Parameters<typeof createViewBuilder>[0]) => {
+    const { collections } = createViewBuilder(translator).build(catalogue, NO_ADDRESSES);
     return [...collections].flatMap(([type, of]) =>
       [...of].filter(({ name }) => /api|more|a\.wild/.test(name)).map(({ name }) =>
         `${type} ${name}`

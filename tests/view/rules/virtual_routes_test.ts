@@ -153,15 +153,21 @@ Deno.test("virtual routes: keeps route features and drops empty ones", () => {
       },
     ],
   });
-  const [asking, silent] = http;
-  assertEquals(Object.keys(asking!.features!), ["of", "rewrite", "retries", "fault", "mirrors"]);
-  assertEquals(asking!.features!.of, "http route 1");
-  assertEquals(asking!.features!.mirrors, [
+  const [withFeatures, withoutFeatures] = http;
+  assertEquals(Object.keys(withFeatures!.features!), [
+    "of",
+    "rewrite",
+    "retries",
+    "fault",
+    "mirrors",
+  ]);
+  assertEquals(withFeatures!.features!.of, "http route 1");
+  assertEquals(withFeatures!.features!.mirrors, [
     { to: { host: "c.d", port: 81 }, percent: 10 },
     { to: { host: "e.f", subset: "v1" }, percent: 100 },
   ]);
-  assertEquals(asking!.to[0]!.headers?.request?.remove, ["x"]);
-  assertEquals(silent, { matches: [], to: TO });
+  assertEquals(withFeatures!.to[0]!.headers?.request?.remove, ["x"]);
+  assertEquals(withoutFeatures, { matches: [], to: TO });
 });
 
 Deno.test("virtual routes: clamps timeouts to the range that clients accept", () => {

@@ -1,11 +1,11 @@
 import { assertEquals } from "@std/assert";
-import { said } from "../said.ts";
+import { findingsFor } from "../said.ts";
 import { cpuTime } from "../../../cpu_time.ts";
 
 const HOST = "api.example.com";
 
 function ofPolicy(trafficPolicy: unknown): readonly string[] {
-  return said("DestinationRule", { host: HOST, trafficPolicy });
+  return findingsFor("DestinationRule", { host: HOST, trafficPolicy });
 }
 
 function ofBalancer(loadBalancer: unknown): readonly string[] {
@@ -14,13 +14,13 @@ function ofBalancer(loadBalancer: unknown): readonly string[] {
 }
 
 Deno.test("DestinationRule: the host must be a domain name or wildcard", () => {
-  assertEquals(said("DestinationRule", { host: "*.example.com" }), []);
-  assertEquals(said("DestinationRule", { host: "*" }), []);
-  assertEquals(said("DestinationRule", {}), [
+  assertEquals(findingsFor("DestinationRule", { host: "*.example.com" }), []);
+  assertEquals(findingsFor("DestinationRule", { host: "*" }), []);
+  assertEquals(findingsFor("DestinationRule", {}), [
     "error istio/destination-host host: host is required → use a fully qualified service " +
     "host, or a wildcard such as *.example.com",
   ]);
-  assertEquals(said("DestinationRule", { host: "orders" }), [
+  assertEquals(findingsFor("DestinationRule", { host: "orders" }), [
     'warning pinnace/short-host host: host "orders" has no domain: Istio appends namespace ' +
     '"shop" and the cluster domain → use the fully qualified host of the service',
   ]);
@@ -28,7 +28,7 @@ Deno.test("DestinationRule: the host must be a domain name or wildcard", () => {
 
 Deno.test("DestinationRule: subsets need unique, valid names and valid labels", () => {
   const subsets = [{ name: "v1.2" }, { name: "v2", labels: { "a b": "c" } }, { name: "v2" }];
-  assertEquals(said("DestinationRule", { host: HOST, subsets }), [
+  assertEquals(findingsFor("DestinationRule", { host: HOST, subsets }), [
     'error istio/subset-name subsets.0.name: invalid subset name "v1.2" → use at most 63 ' +
     "letters, digits and '-', starting and ending with a letter or digit",
     'error istio/subset-name-unique subsets.2.name: duplicate subset name "v2" → give each ' +
@@ -40,7 +40,7 @@ Deno.test("DestinationRule: subsets need unique, valid names and valid labels", 
 Deno.test("DestinationRule: restricts exportTo with a selector and rejects ~", () => {
   const workloadSelector = { matchLabels: { app: "orders" } };
   const ofExport = (exportTo: string[], more = {}) =>
-    said("DestinationRule", { host: HOST, exportTo, ...more });
+    findingsFor("DestinationRule", { host: HOST, exportTo, ...more });
   assertEquals(ofExport([".", "istio-system"]), []);
   assertEquals(ofExport(["shop"], { workloadSelector }), []);
   assertEquals(ofExport(["*"], { workloadSelector }), [
@@ -62,7 +62,7 @@ Deno.test("DestinationRule: rejects an empty traffic policy at any level", () =>
     name: "v1",
     trafficPolicy: { portLevelSettings: [{ port: { number: 80 } }] },
   }];
-  assertEquals(said("DestinationRule", { host: HOST, subsets }), [
+  assertEquals(findingsFor("DestinationRule", { host: HOST, subsets }), [
     "error istio/traffic-policy-empty subsets.0.trafficPolicy.portLevelSettings.0: " +
     `traffic policy is empty → ${hint}`,
   ]);
@@ -169,7 +169,7 @@ Deno.test("DestinationRule: warmup needs a duration and a load balancer that sup
 
 Deno.test("DestinationRule: rejects missing, conflicting and unused TLS settings", () => {
   const ofTls = (tls: unknown, more = {}) =>
-    said("DestinationRule", { host: HOST, trafficPolicy: { tls }, ...more });
+    findingsFor("DestinationRule", { host: HOST, trafficPolicy: { tls }, ...more });
   assertEquals(ofTls({ mode: "MUTUAL", privateKey: "/key.pem" }), [
     "error istio/tls-mutual-certificate trafficPolicy.tls.clientCertificate: TLS mode MUTUAL " +
     "requires `clientCertificate` → set it or `credentialName`, or use ISTIO_MUTUAL for " +

@@ -1,12 +1,12 @@
 import { assertEquals } from "@std/assert";
-import { said } from "../said.ts";
+import { findingsFor } from "../said.ts";
 
 const HTTP = { number: 80, name: "http", protocol: "HTTP" };
 const HTTPS = { number: 443, name: "https", protocol: "HTTPS" };
 const SELECTOR = { istio: "ingressgateway" };
 
 function ofServers(...servers: unknown[]): readonly string[] {
-  return said("Gateway", { selector: SELECTOR, servers });
+  return findingsFor("Gateway", { selector: SELECTOR, servers });
 }
 
 /** Returns the findings for these TLS settings on an HTTPS server. */
@@ -16,15 +16,15 @@ function ofTls(tls: unknown): readonly string[] {
 
 Deno.test("Gateway: rejects a name with dots", () => {
   const spec = { selector: SELECTOR, servers: [{ port: HTTP, hosts: ["*"] }] };
-  assertEquals(said("Gateway", spec, { name: "gate" }), []);
-  assertEquals(said("Gateway", spec, { name: "gate.example.com" }), [
+  assertEquals(findingsFor("Gateway", spec, { name: "gate" }), []);
+  assertEquals(findingsFor("Gateway", spec, { name: "gate.example.com" }), [
     'error istio/gateway-name name: invalid Gateway name "gate.example.com" → use at most 63 ' +
     "letters, digits and '-', without dots, for example gate-example-com",
   ]);
 });
 
 Deno.test("Gateway: needs a selector and servers with ports and hosts", () => {
-  assertEquals(said("Gateway", {}), [
+  assertEquals(findingsFor("Gateway", {}), [
     "error istio/gateway-servers servers: at least one server is required → add servers: [{ " +
     "port: { number: 80, name: http, protocol: HTTP }, hosts: [api.example.com] }]",
     "warning pinnace/gateway-selector selector: without a selector, every gateway in the mesh " +

@@ -1,23 +1,23 @@
 import { assertEquals } from "@std/assert";
-import { said } from "../said.ts";
+import { findingsFor } from "../said.ts";
 
 const HTTP = { number: 80, name: "http", protocol: "HTTP" };
 const REST = { hosts: ["./*"] };
 
 function ofIngress(...ingress: unknown[]): readonly string[] {
-  return said("Sidecar", { ingress });
+  return findingsFor("Sidecar", { ingress });
 }
 
 function ofEgress(...egress: unknown[]): readonly string[] {
-  return said("Sidecar", { egress });
+  return findingsFor("Sidecar", { egress });
 }
 
 Deno.test("Sidecar: reports an empty spec and an empty selector", () => {
-  assertEquals(said("Sidecar", { workloadSelector: { labels: { app: "orders" } } }), [
+  assertEquals(findingsFor("Sidecar", { workloadSelector: { labels: { app: "orders" } } }), [
     "error istio/sidecar-empty : Sidecar is empty → add `egress`, for example [{ hosts: " +
     '["./*", "istio-system/*"] }]',
   ]);
-  assertEquals(said("Sidecar", { workloadSelector: {}, egress: [REST] }), [
+  assertEquals(findingsFor("Sidecar", { workloadSelector: {}, egress: [REST] }), [
     "warning istio/selector-empty workloadSelector: a selector without labels matches every " +
     "workload in the namespace → add labels, or remove the selector",
   ]);
@@ -79,7 +79,7 @@ Deno.test("Sidecar: HTTP pool settings need an HTTP port", () => {
     'protocol "TCP" ignores HTTP settings → use protocol HTTP, HTTP2 or GRPC, or set only ' +
     "`tcp`",
   ]);
-  assertEquals(said("Sidecar", { inboundConnectionPool: {} }), [
+  assertEquals(findingsFor("Sidecar", { inboundConnectionPool: {} }), [
     "error istio/connection-pool-empty inboundConnectionPool: connection pool is empty → set " +
     "`tcp` or `http`, or remove it",
   ]);
@@ -133,18 +133,21 @@ Deno.test("Sidecar: egress hosts need a namespace and must not repeat", () => {
 
 Deno.test("Sidecar: validates the outbound traffic policy and its egress proxy", () => {
   const egressProxy = { host: "*.example.com" };
-  assertEquals(said("Sidecar", { outboundTrafficPolicy: { mode: 3 } }), [
+  assertEquals(findingsFor("Sidecar", { outboundTrafficPolicy: { mode: 3 } }), [
     "error istio/sidecar-outbound-mode outboundTrafficPolicy.mode: ALLOW_ANY_DYNAMIC_DNS can " +
     "only be set mesh-wide → use ALLOW_ANY or REGISTRY_ONLY",
   ]);
-  assertEquals(said("Sidecar", { outboundTrafficPolicy: { egressProxy } }), [
+  assertEquals(findingsFor("Sidecar", { outboundTrafficPolicy: { egressProxy } }), [
     "error istio/sidecar-egress-proxy-mode outboundTrafficPolicy.egressProxy: an egress proxy " +
     "requires that traffic to unknown destinations is allowed → set mode: ALLOW_ANY",
   ]);
-  assertEquals(said("Sidecar", { outboundTrafficPolicy: { mode: "ALLOW_ANY", egressProxy } }), [
-    "error istio/sidecar-egress-proxy outboundTrafficPolicy.egressProxy.port: egress proxy " +
-    "port is required → for example port: { number: 443 }",
-    "error istio/sidecar-egress-proxy outboundTrafficPolicy.egressProxy.host: invalid host " +
-    'name "*.example.com" → use a fully qualified host without a wildcard',
-  ]);
+  assertEquals(
+    findingsFor("Sidecar", { outboundTrafficPolicy: { mode: "ALLOW_ANY", egressProxy } }),
+    [
+      "error istio/sidecar-egress-proxy outboundTrafficPolicy.egressProxy.port: egress proxy " +
+      "port is required → for example port: { number: 443 }",
+      "error istio/sidecar-egress-proxy outboundTrafficPolicy.egressProxy.host: invalid host " +
+      'name "*.example.com" → use a fully qualified host without a wildcard',
+    ],
+  );
 });

@@ -10,7 +10,7 @@ import { signatureFault } from "../../../../lib/net/tls/x509/signature.ts";
 import { trustStore, verifyChain } from "../../../../lib/net/tls/x509/verify_chain.ts";
 import { buildChain, materialOf, opensslAccepts } from "../chain_builder.ts";
 import { CHAINS } from "../chain_cases.ts";
-import { stranger } from "../tls_bench.ts";
+import { otherAuthority } from "../tls_bench.ts";
 import { FULL, isSampled } from "../../../scale.ts";
 
 function faultOf(
@@ -65,11 +65,11 @@ Deno.test("chain verification: reads a CA file as OpenSSL does", async () => {
     "byte order mark": ["\uFEFF" + ca, true],
     "no final newline": [ca.trimEnd(), true],
     "surrounding text": [`# root - 2026\nsubject=x\n${ca}the end\n`, true],
-    "after a commented block": [commented(stranger.cert) + ca, true],
-    "after a block with a commented BEGIN": [`#${stranger.cert}${ca}`, true],
-    "commented out": [stranger.cert + commented(ca), false],
-    "BEGIN commented out": [`${stranger.cert}#${ca}`, false],
-    "indented": [stranger.cert + ca.replace(/^(?=.)/gm, "  "), false],
+    "after a commented block": [commented(otherAuthority.cert) + ca, true],
+    "after a block with a commented BEGIN": [`#${otherAuthority.cert}${ca}`, true],
+    "commented out": [otherAuthority.cert + commented(ca), false],
+    "BEGIN commented out": [`${otherAuthority.cert}#${ca}`, false],
+    "indented": [otherAuthority.cert + ca.replace(/^(?=.)/gm, "  "), false],
   };
   for (const [name, [text, isTrusted]] of Object.entries(files)) {
     await checkCas({ ca: text }, { kind: "files", ca: await folder.write("ca.crt", text) });
