@@ -17,7 +17,7 @@ import {
   sourceAt,
   STORE_DIR,
   type StoreProgress,
-} from "./disk_life.ts";
+} from "./simulated_process.ts";
 import { seeded } from "./random.mjs";
 
 export interface DiskFaultOptions {

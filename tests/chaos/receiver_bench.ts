@@ -9,7 +9,7 @@ import { freePorts } from "../interop/lib/ports.ts";
 import { until } from "../interop/lib/wait.ts";
 import { type CheckResult, node, type ScenarioOptions, settledMemoryOf } from "./bench.ts";
 import { Edge } from "./honest_edge.ts";
-import { TestCredentials } from "./papers.ts";
+import { TestCredentials } from "./credentials.ts";
 import { HONEST_PEERS, isAlive, type Served, witnessOf } from "./witness.ts";
 
 /** The receivers' message size limit in bytes, which the hostile sources know. */

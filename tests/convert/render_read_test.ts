@@ -7,7 +7,7 @@ import { KINDS } from "../../lib/model/kind.ts";
 import { encode } from "../../lib/wire/codec.ts";
 import { readIstioJson } from "../../lib/wire/istio_json.ts";
 import { arbitraryMessage, root } from "../wire/arbitrary.ts";
-import { toJsonSafe } from "./in_json.ts";
+import { toJsonSafe } from "./json_safe.ts";
 import { runs } from "../scale.ts";
 
 for (const { kind, message } of KINDS) {

@@ -14,10 +14,17 @@ import {
 } from "../../lib/wire/messages.ts";
 import { until } from "../interop/lib/wait.ts";
 import { Issuer, jwks } from "../net/tls/issuer.ts";
-import { ENTRIES, RawSource, WORKLOADS } from "../sources/mcp/receiving_bench.ts";
+import { ENTRIES, RawSource, WORKLOADS } from "../sources/mcp/receiver_bench.ts";
 import { authority, client, mutual, otherAuthority } from "../net/tls/tls_bench.ts";
 import { pinnace } from "../cli/command.ts";
-import { ALLOW, type CallResult, CANARY, issuer, SecuredDaemon, tokenOf } from "./guarded.ts";
+import {
+  ALLOW,
+  type CallResult,
+  CANARY,
+  issuer,
+  SecuredDaemon,
+  tokenOf,
+} from "./secured_daemon.ts";
 import { PEER_PROTOCOLS } from "./peer.ts";
 
 const [PERMISSION_DENIED, UNAVAILABLE, UNAUTHENTICATED] = [7, 14, 16];

@@ -7,7 +7,7 @@
 import { parseArgs } from "node:util";
 import { configFuzzer } from "./config_fuzzer.ts";
 import { byCases, type Fuzzer, type Outcome } from "./fuzzer.ts";
-import { http2FilterFuzzer } from "./gate_fuzzer.ts";
+import { http2FilterFuzzer } from "./http2_filter_fuzzer.ts";
 import { patchFuzzer } from "./patch_fuzzer.ts";
 import { pushFuzzer } from "./push_fuzzer.ts";
 import { snapshotFuzzer } from "./snapshot_fuzzer.ts";

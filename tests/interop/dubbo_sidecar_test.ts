@@ -6,7 +6,7 @@ import { assert, assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
 import { METADATA_PORT, startConsumer, startProvider } from "./lib/dubbo.ts";
 import { ENVOY } from "./lib/envoy.ts";
-import { LocalAddresses } from "./lib/own_addresses.ts";
+import { LocalAddresses } from "./lib/local_addresses.ts";
 import { MODES, ServedEnvoy } from "./lib/served_envoy.ts";
 
 const PROVIDER = "hello-provider";

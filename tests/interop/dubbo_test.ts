@@ -12,7 +12,7 @@ import {
   startProvider,
 } from "./lib/dubbo.ts";
 import { DubboSite, PROVIDER, TRI_PORT } from "./lib/dubbo_site.ts";
-import { LocalAddresses } from "./lib/own_addresses.ts";
+import { LocalAddresses } from "./lib/local_addresses.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import { freePort } from "./lib/ports.ts";
 import { simple } from "./lib/services.ts";

@@ -15,7 +15,7 @@ import {
 import type { Any } from "../../lib/wire/messages.ts";
 import { contentHash } from "../../lib/wire/hash.ts";
 import { RecordingScreen } from "../cli/probe/probed_server.ts";
-import { ViewServer } from "../cli/probe/viewed_server.ts";
+import { ViewServer } from "../cli/probe/view_server.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { Istiod } from "./lib/istiod.ts";
 import { until } from "./lib/wait.ts";

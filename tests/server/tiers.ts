@@ -21,7 +21,7 @@ import { addServices } from "../../lib/server/services/services.ts";
 import type { SessionObserver } from "../../lib/server/session/session.ts";
 import { Sessions } from "../../lib/server/session/sessions.ts";
 import { SETTINGS } from "../snapshot/snapshots.ts";
-import { MemoryRegistry, SERVICE_ENTRY } from "../sources/xds/pulling.ts";
+import { MemoryRegistry, SERVICE_ENTRY } from "../sources/xds/pull_bench.ts";
 import { Serving } from "./serving.ts";
 import { now } from "../net/sockets.ts";
 import { quietObserver } from "./quiet_observer.ts";

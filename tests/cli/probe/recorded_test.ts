@@ -8,7 +8,7 @@ import { until } from "../../interop/lib/wait.ts";
 import type { Transcript } from "../../interop/replay/transcript.ts";
 import { GRPC_TARGET, WORLDS } from "../../interop/replay/worlds.ts";
 import { RecordingScreen } from "./probed_server.ts";
-import { ViewServer } from "./viewed_server.ts";
+import { ViewServer } from "./view_server.ts";
 
 const RECORDED = new URL("../../testdata/recorded/", import.meta.url);
 

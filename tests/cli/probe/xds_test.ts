@@ -7,7 +7,7 @@ import type { SessionInfo } from "../../../lib/server/session/session_info.ts";
 import { until } from "../../interop/lib/wait.ts";
 import { discoveryResponseCodec, routeConfigurationCodec } from "../../../lib/wire/messages.ts";
 import { badServer, RecordingScreen } from "./probed_server.ts";
-import { ViewServer } from "./viewed_server.ts";
+import { ViewServer } from "./view_server.ts";
 
 const FLAGS: ProbeFlags = { timeout: "20s", format: "text", maxMessage: "64MiB" };
 

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { Analysis, ANALYSIS_RULES } from "../../../lib/convert/analysis/analyse.ts";
-import { findingsFor, objectOf } from "./said.ts";
+import { findingsFor, objectOf } from "./findings.ts";
 
 const ENTRY = `
 { kind: ServiceEntry, name: orders, spec: { hosts: [orders.example.com], ports: [{ number: 80, name: http, protocol: HTTP }] } }

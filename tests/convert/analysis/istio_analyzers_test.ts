@@ -1,6 +1,6 @@
 /** Tests cross-object checks that mirror Istio's analyzers. Test names give the analyzer code. */
 import { assertEquals } from "@std/assert";
-import { findingsFor } from "./said.ts";
+import { findingsFor } from "./findings.ts";
 
 const entry = (name: string, more: string, namespace = "shop") =>
   `{ kind: ServiceEntry, name: ${name}, namespace: ${namespace}, spec: { hosts: [a.example.com], ${more} } }\n---\n`;

@@ -6,7 +6,7 @@ import { factsOf } from "../../../lib/convert/analysis/read_facts.ts";
 import { REFERENCE_RULES } from "../../../lib/convert/analysis/references.ts";
 import { OBJECT_CONFLICT_RULES } from "../../../lib/convert/analysis/object_conflicts.ts";
 import { buildAnalysisIndex } from "../../../lib/convert/analysis/analysis_index.ts";
-import { CONTEXT, objectOf, type TestObject } from "./said.ts";
+import { CONTEXT, objectOf, type TestObject } from "./findings.ts";
 
 const RULES = [...DESTINATION_RULES, ...OBJECT_CONFLICT_RULES, ...REFERENCE_RULES];
 

@@ -1,7 +1,7 @@
 /** Tests single-object checks that mirror Istio's analyzers. Test names give the analyzer code. */
 import { assertEquals } from "@std/assert";
 import type { KindName } from "../../../lib/wire/istio.ts";
-import { findingsFor } from "./said.ts";
+import { findingsFor } from "./findings.ts";
 
 function findingsOfRule(rule: string, kind: KindName, spec: unknown): string[] {
   return findingsFor(kind, spec).filter((line) => line.includes(rule))

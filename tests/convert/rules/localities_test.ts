@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { findingsFor } from "./said.ts";
+import { findingsFor } from "./findings.ts";
 
 const AT = "trafficPolicy.loadBalancer.localityLbSetting";
 

@@ -5,7 +5,7 @@
  */
 import type { Status } from "../../../lib/admin/status_schema.ts";
 import { Dubbo, METADATA_PORT, registryOf, startProvider } from "./dubbo.ts";
-import { LocalAddresses } from "./own_addresses.ts";
+import { LocalAddresses } from "./local_addresses.ts";
 import { Pinnace, type ServiceConfig } from "./pinnace.ts";
 
 /** The application name of both providers. */

@@ -7,7 +7,7 @@ import { Sender } from "../../../lib/net/grpc/sender.ts";
 import { TempFolder } from "../../config/testdata/temp_folder.ts";
 import { freePorts } from "../../interop/lib/ports.ts";
 import { until } from "../../interop/lib/wait.ts";
-import { fakeValidator, RawSource } from "./receiving_bench.ts";
+import { fakeValidator, RawSource } from "./receiver_bench.ts";
 import { now } from "../../net/sockets.ts";
 
 /** A registry that accepts every source and stores nothing. */

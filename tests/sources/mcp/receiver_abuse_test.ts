@@ -4,7 +4,7 @@ import type { PushValidator } from "../../../lib/ingest/received.ts";
 import { resourcesCodec } from "../../../lib/wire/messages.ts";
 import { FakeClock, FakeStream } from "../../net/fakes.ts";
 import { concat, data, grpcRequest, headers, PREFACE, settings } from "../../net/http2/frames.ts";
-import { Bench, ENTRIES, fakeValidator, RawSource, WORKLOADS } from "./receiving_bench.ts";
+import { Bench, ENTRIES, fakeValidator, RawSource, WORKLOADS } from "./receiver_bench.ts";
 import { RawPeer, until } from "../../net/sockets.ts";
 
 Deno.test("receiver: a malformed message ends only its own stream", async () => {

@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { TokenIndex } from "../../../lib/net/auth/token_index.ts";
-import { Bench, ENTRIES, RawSource } from "./receiving_bench.ts";
+import { Bench, ENTRIES, RawSource } from "./receiver_bench.ts";
 
 Deno.test("receiver: a name that has authenticated cannot be claimed without credentials", async () => {
   let tokens = new TokenIndex([["edge-a", "secret"]]);

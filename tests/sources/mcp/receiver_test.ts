@@ -8,7 +8,7 @@ import {
   PinnaceSource,
   RawSource,
   WORKLOADS,
-} from "./receiving_bench.ts";
+} from "./receiver_bench.ts";
 import { until } from "../../net/sockets.ts";
 
 Deno.test("receiver: stores updates from a Pinnace dial-out and resumes after a reconnect", async () => {

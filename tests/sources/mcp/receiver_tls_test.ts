@@ -5,7 +5,7 @@ import { listen } from "../../../lib/net/listen/listener.ts";
 import { TlsServer } from "../../../lib/net/tls/tls_server.ts";
 import { Authority, type Pair, TempFolder } from "../../net/tls/certificates.ts";
 import { TokenIndex } from "../../../lib/net/auth/token_index.ts";
-import { Bench, ENTRIES, RawSource } from "./receiving_bench.ts";
+import { Bench, ENTRIES, RawSource } from "./receiver_bench.ts";
 import { Call } from "../../server/serving.ts";
 import { now } from "../../net/sockets.ts";
 

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertExists, assertMatch } from "@std/assert";
 import { ADS_PATHS } from "../../../lib/server/services/method_paths.ts";
-import { PullBench, sotwBench, TARGET } from "./pulling.ts";
+import { PullBench, sotwBench, TARGET } from "./pull_bench.ts";
 
 const DELTA = ADS_PATHS.delta;
 const SOTW = ADS_PATHS.sotw;

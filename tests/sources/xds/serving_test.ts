@@ -11,7 +11,7 @@ import type { PushStream } from "../../../lib/net/grpc/push_stream.ts";
 import { discoveryResponseCodec } from "../../../lib/wire/messages.ts";
 import { converted } from "../../ingest/pushes.ts";
 import { frame, FrameType, goaway, settings } from "../../net/http2/frames.ts";
-import { SERVICE_ENTRY } from "./pulling.ts";
+import { SERVICE_ENTRY } from "./pull_bench.ts";
 import { messageOf, Serving } from "../../server/serving.ts";
 import { Relay } from "../../net/dial/relay.ts";
 import { at, Downstream, namesOf, Upstream } from "../../server/tiers.ts";

@@ -5,7 +5,7 @@ import type { ValidationResult } from "../../../lib/ingest/received.ts";
 import { ADS_PATHS } from "../../../lib/server/services/method_paths.ts";
 import { hasAdsClient, pullNodeId } from "../../../lib/sources/xds/node.ts";
 import type { ProtocolName } from "../../../lib/server/session/session_info.ts";
-import { PullBench, SERVICE_ENTRY, sotwBench } from "./pulling.ts";
+import { PullBench, SERVICE_ENTRY, sotwBench } from "./pull_bench.ts";
 
 const DELTA = ADS_PATHS.delta;
 const SOTW = ADS_PATHS.sotw;

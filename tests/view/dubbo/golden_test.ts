@@ -10,7 +10,7 @@ import { dubboTranslator } from "../../../lib/view/dubbo/translator.ts";
 import { createViewBuilder, type XdsView } from "../../../lib/view/view_builder.ts";
 import { anyJson } from "../../../lib/wire/proto_json.ts";
 import { addressesOf, catalogueOf, readWorld } from "../world.ts";
-import { callsOf } from "./as_dubbo_reads.ts";
+import { callsOf } from "./client_model.ts";
 
 const CASES = new URL("../../testdata/views/dubbo/", import.meta.url);
 const UPDATE = Deno.env.get("UPDATE_GOLDEN") === "1";

@@ -8,7 +8,7 @@ import { NO_ADDRESSES } from "../../../lib/view/translator.ts";
 import { createViewBuilder } from "../../../lib/view/view_builder.ts";
 import { clusterLoadAssignmentCodec, routeConfigurationCodec } from "../../../lib/wire/messages.ts";
 import { catalogueOf } from "../world.ts";
-import { callsOf } from "./as_dubbo_reads.ts";
+import { callsOf } from "./client_model.ts";
 
 /** Returns a provider with one endpoint per version. */
 function provider(extra: Record<string, unknown> = {}) {

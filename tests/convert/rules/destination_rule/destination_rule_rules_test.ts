@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { findingsFor } from "../said.ts";
+import { findingsFor } from "../findings.ts";
 import { cpuTime } from "../../../cpu_time.ts";
 
 const HOST = "api.example.com";

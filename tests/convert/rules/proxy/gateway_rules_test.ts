@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { findingsFor } from "../said.ts";
+import { findingsFor } from "../findings.ts";
 
 const HTTP = { number: 80, name: "http", protocol: "HTTP" };
 const HTTPS = { number: 443, name: "https", protocol: "HTTPS" };

@@ -25,7 +25,7 @@ import {
   mustEnd,
 } from "./frame_log.ts";
 import { type Connection, randomConnection } from "./frame_strings.ts";
-import { SendingScanner, withoutWindowUpdates } from "./gate_sending.ts";
+import { SendingScanner, withoutWindowUpdates } from "./sending_scanner.ts";
 import type { CaseFuzzer } from "./fuzzer.ts";
 
 /** The result of filtering a connection. */

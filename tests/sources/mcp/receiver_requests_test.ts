@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { FakeClock } from "../../net/fakes.ts";
-import { Bench, ENTRIES, fakeValidator, RawSource, WORKLOADS } from "./receiving_bench.ts";
+import { Bench, ENTRIES, fakeValidator, RawSource, WORKLOADS } from "./receiver_bench.ts";
 import { Caller } from "../../server/serving.ts";
 import { until } from "../../net/sockets.ts";
 
