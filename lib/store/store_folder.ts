@@ -8,7 +8,6 @@ import { errorMessage } from "../base/error_message.ts";
 import type { Finding } from "../model/finding.ts";
 import type { FileSystem } from "./file_system.ts";
 import { StoredFileError } from "./sections.ts";
-import { StoreFindings } from "./store_findings.ts";
 
 /** Number of damaged files kept for inspection. */
 const KEEP_DAMAGED = 5;
@@ -196,4 +195,34 @@ function* coalesce(pieces: Iterable<Uint8Array>): Generator<Uint8Array, void, vo
     [small, length] = [[], 0];
   }
   if (length > 0) yield Buffer.concat(small);
+}
+
+const MAX_FINDINGS = 20;
+
+/** Keeps the latest findings and passes each new one to a callback. */
+class StoreFindings {
+  readonly #onFinding: ((finding: Finding) => void) | undefined;
+  readonly #findings: Finding[] = [];
+
+  /** `onFinding` must not throw. */
+  constructor(onFinding?: (finding: Finding) => void) {
+    this.#onFinding = onFinding;
+  }
+
+  /** Returns the latest 20 findings, oldest first. */
+  list(): readonly Finding[] {
+    return [...this.#findings];
+  }
+
+  report(finding: Finding): void {
+    this.#findings.push(finding);
+    if (this.#findings.length > MAX_FINDINGS) this.#findings.shift();
+    this.#onFinding?.(finding);
+  }
+
+  /** Adds a warning about a file. */
+  warn(rule: string, file: string, message: string, hint?: string): void {
+    const optionalHint = hint === undefined ? {} : { hint };
+    this.report({ severity: "warning", rule, message, ...optionalHint, position: { file } });
+  }
 }

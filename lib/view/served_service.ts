@@ -2,8 +2,7 @@
 import type { Service } from "../model/service.ts";
 import type { EnvoySettings } from "../model/settings.ts";
 import type { Headers } from "../wire/messages.ts";
-import type { RouteFeatures } from "./rules/route_features.ts";
-import type { Target } from "./rules/route_target.ts";
+import type { RouteFeatures, Target } from "./rules/route_features.ts";
 import type { HostPolicies } from "./rules/traffic_policies.ts";
 
 /** A service as clients see it. Immutable, and keeps its object identity until it changes. */

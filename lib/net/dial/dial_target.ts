@@ -2,13 +2,14 @@
  * Dials a sink or pull source with its TLS settings, token and proxy. Files are read on every
  * attempt, so rotated credentials take effect on the next connection.
  */
-import type { ClientTlsSettings } from "../../model/settings.ts";
+import type { ClientTlsSettings, LimitSettings } from "../../model/settings.ts";
 import { readClientTls } from "../tls/client_tls.ts";
 import type { Proxy } from "./connect_proxy.ts";
 import { DialError, dialStream, type Ping } from "./dial.ts";
 import type { PushStream } from "../grpc/push_stream.ts";
 import { TlsFilesError } from "../tls/tls_files.ts";
 import { readToken, TokenFileError } from "../../base/token_file.ts";
+import { systemLookups } from "../dns/shared_lookups.ts";
 
 /** A destination and its credentials. Variables are expanded and paths are absolute. */
 export interface DialTarget {
@@ -85,3 +86,21 @@ export type Dial = (
 
 /** Resolves a host name to all of its IP addresses. Rejects if there are none. May hang. */
 export type Resolve = (host: string) => Promise<readonly string[]>;
+
+/**
+ * Resolves a name with the system resolver, and returns an IP address as is. Rejects if there is no
+ * address.
+ */
+export function resolveHost(host: string): Promise<readonly string[]> {
+  return systemLookups.find(host);
+}
+
+/** Returns the production `Dial`, which reads the current `limits` on each attempt. */
+export function dialWith(limits: () => LimitSettings): Dial {
+  return (target, address, path, { signal }) =>
+    dialTarget(target, address, path, {
+      signal,
+      now: () => performance.now(),
+      maxReceive: limits().message,
+    });
+}

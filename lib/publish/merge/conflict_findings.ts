@@ -3,8 +3,13 @@ import { formatNames, quote } from "../../convert/rules/names.ts";
 import type { RuleInfo } from "../../convert/rules/rule.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { NameConflict } from "./kind_union.ts";
-import { type MergeSource, type Offer, OWN_PART } from "./offer.ts";
-import type { HostConflict, MergeBlocker } from "./host_conflict.ts";
+import {
+  type HostConflict,
+  type MergeBlocker,
+  type MergeSource,
+  type Offer,
+  OWN_PART,
+} from "./offer.ts";
 
 /** Several sources have a resource with the same kind, namespace and name. Only one is served. */
 export const CONTESTED_NAME_RULE = "receive/contested-name";

@@ -25,8 +25,7 @@ import {
   type MergeBounds,
   MergeGroup,
 } from "./merge_group.ts";
-import type { MergeSource, Offer } from "./offer.ts";
-import type { HostConflict } from "./host_conflict.ts";
+import type { HostConflict, MergeSource, Offer } from "./offer.ts";
 
 export interface HostConflictOptions {
   readonly merge: MergeMode;

@@ -4,8 +4,7 @@ import type { MergeMode } from "../../model/settings.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";
 import { Collection } from "../../snapshot/collection.ts";
 import { type HostConflictOptions, HostConflictResolver } from "./host_conflict_resolver.ts";
-import type { MergeSource, Offer } from "./offer.ts";
-import type { HostConflict } from "./host_conflict.ts";
+import type { HostConflict, MergeSource, Offer } from "./offer.ts";
 
 export interface KindUnionOptions {
   /** Options for resolving host conflicts. Absent if the kind has no hosts. */

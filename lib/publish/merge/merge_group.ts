@@ -4,8 +4,7 @@ import type { MergeMode } from "../../model/settings.ts";
 import type { HostClaim } from "./host_claim.ts";
 import type { NamespaceLimits } from "./namespace_limits.ts";
 import { findIncompatibility, mergeEndpoints } from "./merge_endpoints.ts";
-import { compareOffers } from "./offer.ts";
-import type { MergeBlocker } from "./host_conflict.ts";
+import { compareOffers, type MergeBlocker } from "./offer.ts";
 
 /** Limits on what can be merged into one entry. */
 export interface MergeBounds {

@@ -1,4 +1,4 @@
-/** The inputs of a merge: sources and the resources that they offer. */
+/** Sources, the resources that they offer, and host conflicts between offers. */
 import type { Resource } from "../../model/resource.ts";
 
 export { LOCAL_PART as OWN_PART } from "../source_states.ts";
@@ -21,4 +21,28 @@ export interface Offer {
 export function compareOffers(a: Offer, b: Offer): number {
   if (a.source.order !== b.source.order) return a.source.order - b.source.order;
   return a.resource.name < b.resource.name ? -1 : a.resource.name > b.resource.name ? 1 : 0;
+}
+
+/** An entry that is not served because an entry from another source owns one of its hosts. */
+export interface HostConflict {
+  readonly offer: Offer;
+  readonly host: string;
+  /** The entry that owns the host. */
+  readonly leader: Offer;
+  /**
+   * The reason why the two were not merged. Absent if merging is disabled and no namespace limit
+   * applies.
+   */
+  readonly difference?: MergeBlocker;
+}
+
+/** The reason why an entry is not merged into the owner of its host. */
+export interface MergeBlocker {
+  /**
+   * - `differs`: the entries are incompatible.
+   * - `limited`: the entry's source may not write to the owner's namespace.
+   * - `full`: the owner has reached the merge limit.
+   */
+  readonly kind: "differs" | "limited" | "full";
+  readonly text: string;
 }

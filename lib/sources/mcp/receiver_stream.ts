@@ -8,14 +8,13 @@ import { formatHostPort } from "../../base/host_port.ts";
 import type { McpSinkMachine } from "../../protocol/mcp/sink.ts";
 import type { SinkWatchStatus } from "../../protocol/mcp/sink_watch.ts";
 import type { PushHead, ValidationResult } from "../../ingest/received.ts";
-import { requestResourcesCodec } from "../../wire/messages.ts";
+import { requestResourcesCodec, resourcesCodec } from "../../wire/messages.ts";
 import { readResourcesHead, type ResourcesHead } from "../../wire/resources_head.ts";
 import { CollectionRequester } from "./collection_requester.ts";
 import type { Inbox } from "../../base/inbox.ts";
 import { Pacer } from "../../base/pace.ts";
 import { PushResponder } from "./push_responder.ts";
 import { type EndStatus, STATUS_CODES } from "../../net/grpc/push_stream.ts";
-import { readTrigger } from "./read_trigger.ts";
 import type { ReceivedStreamInfo } from "./receiver_observer.ts";
 import { createSinkMachine, type ReceiverStreamContext } from "./receiver_context.ts";
 import type { Attachment } from "../../net/grpc/sender.ts";
@@ -23,9 +22,9 @@ import type { NamedBy } from "./source_name.ts";
 import type { StreamEnd } from "./source_history.ts";
 import { awaitSilence } from "./source_silence.ts";
 import type { AcceptedPush, RejectedPush } from "../../ingest/source_registry.ts";
-import { oversizedPush } from "./too_large.ts";
 import { UnsavedPushes } from "./unsaved_pushes.ts";
 import { UploadReports } from "./upload_reports.ts";
+import { isTrigger } from "../../model/kind.ts";
 
 /**
  * Backoff for unsolicited messages: a heartbeat is answered at once, but a flood is slowed down.
@@ -311,4 +310,42 @@ export class ReceiverStream implements ReceivedStreamInfo {
     connection[Symbol.dispose]();
     observer.closed(this, this.#reason ?? stream.failure);
   }
+}
+
+/** An upper bound on the size of a trigger, in bytes. */
+const MAX_TRIGGER_BYTES = 256;
+
+/**
+ * Returns the head of a trigger, or undefined for any other or malformed message. Large pushes are
+ * not decoded.
+ */
+function readTrigger(bytes: Uint8Array): PushHead | undefined {
+  if (bytes.length > MAX_TRIGGER_BYTES) return undefined;
+  try {
+    const push = resourcesCodec.decode(bytes);
+    if (!isTrigger(push.collection)) return undefined;
+    const { collection: type, nonce, systemVersionInfo: version, incremental } = push;
+    return { type, nonce, version, incremental };
+  } catch {
+    return undefined; // the error is reported when the message is processed
+  }
+}
+
+/** Matches the error message of grpc-js 1.14.7. */
+const TOO_LARGE_ERROR = /larger than max \((\d+) vs\.? (\d+)\)/;
+
+/**
+ * Returns a rejected push if the stream failed because a message was too large. The message was not
+ * read, so it is attributed to the `awaited` collection, if any.
+ */
+function oversizedPush(
+  failure: string | undefined,
+  awaited: string | undefined,
+): RejectedPush | undefined {
+  const [, size, limit] = TOO_LARGE_ERROR.exec(failure ?? "") ?? [];
+  if (size === undefined) return undefined;
+  const message = `a push of ${size} bytes exceeds limits.message (${limit}); ` +
+    "raise it on the receiver, or send fewer resources";
+  const head = { type: awaited ?? "(unknown)", nonce: "", version: "", incremental: false };
+  return { kind: "refused", head, findings: [], message };
 }

@@ -13,12 +13,11 @@ import { clusterName } from "../shared/names.ts";
 import { endpointsWith } from "../shared/served_parts.ts";
 import type { RoutedService } from "../shared/targets.ts";
 import { viewResource } from "../shared/view_resource.ts";
-import { policyFor } from "../rules/traffic_policies.ts";
+import { type ClusterPolicy, policyFor } from "../rules/traffic_policies.ts";
 import { assignmentOf, type ClusterIssue, type LoadAssignment } from "./endpoint.ts";
 import { ADS, DNS_CACHE } from "./extensions.ts";
 import { connectOptions, thresholdsOf } from "./connection_pool.ts";
 import { commonLbConfigOf, lbPolicyOf, outlierDetectionOf, outlierOf } from "./load_balancing.ts";
-import { isPassthrough } from "./passthrough.ts";
 import { policyIssues } from "./policy_issues.ts";
 import { httpOptions, transportSocket, type Upstream } from "./upstream.ts";
 
@@ -147,4 +146,20 @@ function firstOf(assignment: LoadAssignment["assignment"]): LoadAssignment["assi
   const [group] = assignment.endpoints!;
   const [endpoint] = group!.lbEndpoints!;
   return { ...assignment, endpoints: [{ ...group, lbEndpoints: [endpoint!] }] };
+}
+
+/** Whether a DestinationRule sets `PASSTHROUGH` for any cluster of the port. */
+export function hasPassthroughCluster(
+  { service, traffic }: RoutedService,
+  port: ServicePort,
+): boolean {
+  const policies = traffic.policies?.get(service.hosts[0]!);
+  if (policies === undefined) return false;
+  return ["", ...traffic.subsets.keys()].some((subset) =>
+    isPassthrough(policyFor(policies, port.number, subset))
+  );
+}
+
+function isPassthrough(policy: ClusterPolicy | undefined): boolean {
+  return policy?.loadBalancer?.simple === "PASSTHROUGH";
 }

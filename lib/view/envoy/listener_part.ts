@@ -15,7 +15,7 @@ import { policyFor } from "../rules/traffic_policies.ts";
 import { tcpProxyTimeouts } from "./connection_pool.ts";
 import { hashesSource } from "./hash_policies.ts";
 import { anyRouteUses } from "../rules/route_features.ts";
-import { hasPassthroughCluster } from "./passthrough.ts";
+import { hasPassthroughCluster } from "./cluster.ts";
 import { type Prefix, prefixesOf } from "./prefixes.ts";
 
 export type ListenerPart = HttpPart | TlsPart | TcpPart;

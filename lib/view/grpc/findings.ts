@@ -1,10 +1,13 @@
 /** Reports the parts of a service that gRPC clients do not support. */
 import type { ViewFinding } from "../translator.ts";
-import type { ServedService } from "../served_service.ts";
+import type { ServedService, Traffic } from "../served_service.ts";
 import { protocolClass } from "../shared/names.ts";
 import { unservedFindings } from "../shared/served_parts.ts";
 import { missingTargets } from "../shared/targets.ts";
-import { unservedTraffic } from "./unserved_traffic.ts";
+import { unservedRouteFeatures } from "../rules/unserved_route_features.ts";
+import { faultOf } from "../shared/faults.ts";
+import { unservedPolicies } from "../rules/unserved_policies.ts";
+import { grpcRetries } from "./retries.ts";
 
 /** Collects the findings for one service, without duplicates. */
 export class Findings {
@@ -110,4 +113,33 @@ export class Findings {
       ];
     }
   }
+}
+
+/** Only features that every gRPC library supports are served. */
+const SUPPORTED_FEATURES: ReadonlySet<string> = new Set(["fault", "retries"]);
+
+const SUPPORTED_SETTINGS: ReadonlySet<string> = new Set([
+  "connectionPool.http.http2MaxRequests",
+  "loadBalancer.consistentHash.httpHeaderName",
+  "loadBalancer.consistentHash.ringHash",
+  "loadBalancer.consistentHash.minimumRingSize",
+]);
+
+/** Describes the unsupported parts of the traffic rules, for use in findings. */
+function unservedTraffic(traffic: Traffic): string[] {
+  const { http, virtualService } = traffic;
+  const parts = http.flatMap(({ features }) => {
+    if (features === undefined) return [];
+    const faults: string[] = [];
+    if (features.fault !== undefined) faultOf(features.fault, (what) => faults.push(what));
+    const retries = features.retries === undefined ? [] : grpcRetries(features.retries).unserved;
+    return [...faults, ...retries.map((what) => `the retry setting ${what}`)].map((what) =>
+      `${what} (${features.of}, VirtualService ${virtualService})`
+    );
+  });
+  return [
+    ...unservedRouteFeatures(traffic, SUPPORTED_FEATURES),
+    ...parts,
+    ...unservedPolicies(traffic, (setting) => SUPPORTED_SETTINGS.has(setting)),
+  ];
 }

@@ -3,7 +3,7 @@
  * services that route to it.
  */
 import type { Traffic } from "../served_service.ts";
-import type { Target } from "./route_target.ts";
+import type { Target } from "./route_features.ts";
 
 /** A two-way index between service keys and the hosts that they route to. */
 export class DestinationIndex {

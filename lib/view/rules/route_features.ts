@@ -12,7 +12,16 @@ import type {
   HTTPRewrite,
   HTTPRoute,
 } from "../../wire/messages.ts";
-import type { Target } from "./route_target.ts";
+
+/** A route destination. */
+export interface Target {
+  /** May belong to another service. */
+  readonly host: string;
+  /** Absent means all endpoints. */
+  readonly subset?: string;
+  /** Port of the target service. Defaults to the port that was called. */
+  readonly port?: number;
+}
 
 /** The optional features of an HTTP route. */
 export interface RouteFeatures {

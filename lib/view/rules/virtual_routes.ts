@@ -6,8 +6,7 @@
 import type { Destination, Duration, Headers, VirtualService } from "../../wire/messages.ts";
 import { MAX_DURATION_MS, millisecondsOf } from "../shared/durations.ts";
 import { type ClientWorkload, hasLabels } from "../client_workload.ts";
-import { featuresOf } from "./route_features.ts";
-import type { Target } from "./route_target.ts";
+import { featuresOf, type Target } from "./route_features.ts";
 import type {
   HttpMatch,
   HttpRoute,

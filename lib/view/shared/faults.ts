@@ -6,9 +6,25 @@ import type {
   Partially,
 } from "../../wire/messages.ts";
 import { clampedDuration } from "./durations.ts";
-import { GRPC_STATUS } from "./grpc_status.ts";
 
 export const FAULT_FILTER = "envoy.filters.http.fault";
+
+const GRPC_STATUS_NAMES = [
+  ...["OK", "CANCELLED", "UNKNOWN", "INVALID_ARGUMENT", "DEADLINE_EXCEEDED", "NOT_FOUND"],
+  ...[
+    "ALREADY_EXISTS",
+    "PERMISSION_DENIED",
+    "RESOURCE_EXHAUSTED",
+    "FAILED_PRECONDITION",
+    "ABORTED",
+  ],
+  ...["OUT_OF_RANGE", "UNIMPLEMENTED", "INTERNAL", "UNAVAILABLE", "DATA_LOSS", "UNAUTHENTICATED"],
+];
+
+/** gRPC status codes by name. */
+const GRPC_STATUS: ReadonlyMap<string, number> = new Map(
+  GRPC_STATUS_NAMES.map((name, code) => [name, code]),
+);
 
 /** Returns the fault filter's config, or undefined if neither the delay nor the abort is usable. */
 export function faultOf(

@@ -2,7 +2,7 @@
 import type { Service, ServicePort } from "../../model/service.ts";
 import type { ViewFinding } from "../translator.ts";
 import type { Headers } from "../../wire/messages.ts";
-import type { Target } from "../rules/route_target.ts";
+import type { Target } from "../rules/route_features.ts";
 import type { Traffic, WeightedTarget } from "../served_service.ts";
 import { type ClusterPolicy, policyFor } from "../rules/traffic_policies.ts";
 import { clusterName } from "./names.ts";
