@@ -26,26 +26,31 @@ export interface ReceivedResource {
 export type ValidationResult =
   /** The bytes are not a valid protocol message. The stream must be closed. */
   | { readonly kind: "unreadable"; readonly message: string }
-  /** The whole push is rejected, because a sink accepts all of a push or none of it. */
-  | {
-    readonly kind: "refused";
-    readonly head: PushHead;
-    /** At most 20 errors, each with its resource as `subject`. */
-    readonly findings: readonly Finding[];
-    /** Names resources and rules for the source's operator. At most 2,000 characters. */
-    readonly message: string;
-  }
-  | {
-    readonly kind: "accepted";
-    readonly head: PushHead;
-    /** The Kubernetes kind. Undefined for a trigger, or an empty push of an unknown type. */
-    readonly kindName: string | undefined;
-    readonly resources: readonly ReceivedResource[];
-    /** The names of deleted resources. Empty unless the push is incremental. */
-    readonly removed: readonly string[];
-    /** At most 20 warnings, each with its resource as `subject`. */
-    readonly findings: readonly Finding[];
-  };
+  | RejectedPush
+  | AcceptedPush;
+
+/** The whole push is rejected, because a sink accepts all of a push or none of it. */
+export interface RejectedPush {
+  readonly kind: "refused";
+  readonly head: PushHead;
+  /** At most 20 errors, each with its resource as `subject`. */
+  readonly findings: readonly Finding[];
+  /** Names resources and rules for the source's operator. At most 2,000 characters. */
+  readonly message: string;
+}
+
+/** A push that passed validation. */
+export interface AcceptedPush {
+  readonly kind: "accepted";
+  readonly head: PushHead;
+  /** The Kubernetes kind. Undefined for a trigger, or an empty push of an unknown type. */
+  readonly kindName: string | undefined;
+  readonly resources: readonly ReceivedResource[];
+  /** The names of deleted resources. Empty unless the push is incremental. */
+  readonly removed: readonly string[];
+  /** At most 20 warnings, each with its resource as `subject`. */
+  readonly findings: readonly Finding[];
+}
 
 export interface ValidationOptions {
   /** The encoding of the push. `services` is a JSON array of `Service`. */

@@ -2,7 +2,7 @@
  * The interface between source streams, inbound or pulled, and the registry that stores their
  * resources.
  */
-import type { ValidationResult } from "./received.ts";
+import type { AcceptedPush, RejectedPush } from "./received.ts";
 
 /** Describes a source that has opened a stream. */
 export interface SourceStreamInfo {
@@ -52,15 +52,19 @@ export interface SourceConnection extends Disposable {
   /** Returns `initial_resource_versions` for an MCP collection or type URL. */
   initialVersions(type: string): Readonly<Record<string, string>>;
   /** Applies a valid push. Resolves when it is saved or the attempt has failed. Never rejects. */
-  take(
-    result: Extract<ValidationResult, { kind: "accepted" }>,
-    signal: AbortSignal,
-  ): Promise<TakeResult>;
+  take(result: AcceptedPush, signal: AbortSignal): Promise<TakeResult>;
   /** Records that a push was rejected. */
-  refused(result: Extract<ValidationResult, { kind: "refused" }>): void;
+  refused(result: RejectedPush): void;
 }
 
 export interface SourceRegistry {
   /** Registers a source's stream, and closes any earlier stream with the same name. */
   connect(source: SourceStreamInfo): SourceConnection | { readonly refused: string };
+}
+
+/** Whether the registry accepted the source. */
+export function isConnection(
+  result: ReturnType<SourceRegistry["connect"]>,
+): result is SourceConnection {
+  return typeof result.refused !== "string";
 }

@@ -1,5 +1,11 @@
 /** The state of one source: its resources, its connection and the persistence of its set. */
-import type { SourceSet, SourceState, StoredSource, ValidationResult } from "./received.ts";
+import type {
+  AcceptedPush,
+  RejectedPush,
+  SourceSet,
+  SourceState,
+  StoredSource,
+} from "./received.ts";
 import type { SourceConnection, SourceStreamInfo, TakeResult } from "./registry.ts";
 import { Expiry } from "./expiry.ts";
 import type { OfferOptions } from "../publish/types.ts";
@@ -280,22 +286,18 @@ export class KnownSource {
     await this.#saver.idle();
   }
 
-  async #take(
-    stream: ActiveStream,
-    result: Extract<ValidationResult, { kind: "accepted" }>,
-    signal: AbortSignal,
-  ): Promise<TakeResult> {
+  async #take(stream: ActiveStream, push: AcceptedPush, signal: AbortSignal): Promise<TakeResult> {
     // Only the newest stream of a source may push.
     if (stream !== this.#stream) return { ok: false, message: "replaced by a newer stream" };
     if (signal.aborted || this.#context.signal.aborted) {
       return { ok: false, message: "the stream is closed" };
     }
     this.#markConnected(stream);
-    const { head, resources, removed } = result;
+    const { head, resources, removed } = push;
     const { clock, onEvent } = this.#context;
     this.#lastPushAt = clock.now();
     this.#rejected.accepted(head.type, stream);
-    const next = applyPush(this.#set, result);
+    const next = applyPush(this.#set, push);
     if (next === this.#set && this.isSaved) {
       stream.progress?.accepted(head.type);
       return { ok: true };
@@ -348,7 +350,7 @@ export class KnownSource {
     return this.#saver.save(this.#state);
   }
 
-  #recordRejection({ head, message }: Extract<ValidationResult, { kind: "refused" }>): void {
+  #recordRejection({ head, message }: RejectedPush): void {
     this.#lastPushAt = this.#context.clock.now();
     this.#stream?.progress?.rejected(head.type);
     this.#rejected.add(head.type, this.#stream, { at: this.#lastPushAt, message });

@@ -2,7 +2,7 @@
 import { kindByCollection, kindByTypeUrl, MCP_RESOURCE_TYPE_URL } from "../model/kind.ts";
 import type { Resource } from "../model/resource.ts";
 import { Collection } from "../snapshot/collection.ts";
-import type { ReceivedResource, SourceSet, ValidationResult } from "./received.ts";
+import type { AcceptedPush, ReceivedResource, SourceSet } from "./received.ts";
 import { UpstreamVersions } from "./upstream_versions.ts";
 
 const EMPTY_COLLECTION = Collection.empty(MCP_RESOURCE_TYPE_URL);
@@ -22,7 +22,7 @@ export function emptySet(): SourceSet {
  */
 export function applyPush(
   set: SourceSet,
-  push: Extract<ValidationResult, { readonly kind: "accepted" }>,
+  push: AcceptedPush,
 ): SourceSet {
   const { kindName, resources } = push;
   if (kindName === undefined) return set;

@@ -4,7 +4,12 @@
  */
 import type { WorkerFailure } from "../../base/worker_client.ts";
 import type { CollectionChange } from "../../model/change.ts";
-import type { ReceivedResource, ValidationOptions, ValidationResult } from "../received.ts";
+import type {
+  AcceptedPush,
+  ReceivedResource,
+  ValidationOptions,
+  ValidationResult,
+} from "../received.ts";
 
 /** Asks the worker to validate a push. */
 export interface ValidationRequest {
@@ -24,12 +29,10 @@ export interface ValidationResponse {
   readonly result: PackedResult;
 }
 
-type Accepted = Extract<ValidationResult, { readonly kind: "accepted" }>;
-
 /** A result with all resources in one buffer, which avoids copying thousands of small ones. */
 export type PackedResult =
-  | Exclude<ValidationResult, Accepted>
-  | (Omit<Accepted, "resources" | "removed"> & {
+  | Exclude<ValidationResult, AcceptedPush>
+  | (Omit<AcceptedPush, "resources" | "removed"> & {
     /** Its `kind` is empty if the result has no `kindName`. */
     readonly change: CollectionChange;
     /** The source's versions, in the order of `change.names`. */

@@ -20,11 +20,7 @@ import {
   type SourceNaming,
 } from "./source_name.ts";
 import { SourceHistory } from "./source_history.ts";
-import {
-  isConnection,
-  type SourceConnection,
-  type SourceRegistry,
-} from "../../ingest/source_registry.ts";
+import { isConnection, type SourceConnection, type SourceRegistry } from "../../ingest/registry.ts";
 
 export interface ReceiverOptions {
   /** The node id that is sent to sources. */

@@ -8,7 +8,7 @@ import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { ReceiverObserver } from "./receiver_observer.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
 import type { NamedBy } from "./source_name.ts";
-import type { SourceConnection } from "../../ingest/source_registry.ts";
+import type { SourceConnection } from "../../ingest/registry.ts";
 
 export interface ReceiverStreamContext {
   readonly key: number;

@@ -1,9 +1,8 @@
 /** Events and status of the receiver's streams, for logs, metrics and the admin API. */
 import type { SinkWatchStatus } from "../../protocol/mcp/sink_watch.ts";
-import type { PushHead } from "../../ingest/received.ts";
+import type { AcceptedPush, PushHead, RejectedPush } from "../../ingest/received.ts";
 import type { Status } from "../../wire/messages.ts";
 import type { NamedBy } from "./source_name.ts";
-import type { AcceptedPush, RejectedPush } from "../../ingest/source_registry.ts";
 
 /** An inbound stream from a source. */
 export interface ReceivedStreamInfo {

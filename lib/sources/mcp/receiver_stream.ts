@@ -7,7 +7,12 @@ import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import type { McpSinkMachine } from "../../protocol/mcp/sink.ts";
 import type { SinkWatchStatus } from "../../protocol/mcp/sink_watch.ts";
-import type { PushHead, ValidationResult } from "../../ingest/received.ts";
+import type {
+  AcceptedPush,
+  PushHead,
+  RejectedPush,
+  ValidationResult,
+} from "../../ingest/received.ts";
 import { requestResourcesCodec, resourcesCodec } from "../../wire/messages.ts";
 import { readResourcesHead, type ResourcesHead } from "../../wire/resources_head.ts";
 import { CollectionRequester } from "./collection_requester.ts";
@@ -21,7 +26,6 @@ import type { Attachment } from "../../net/grpc/sender.ts";
 import type { NamedBy } from "./source_name.ts";
 import type { StreamEnd } from "./source_history.ts";
 import { awaitSilence } from "./source_silence.ts";
-import type { AcceptedPush, RejectedPush } from "../../ingest/source_registry.ts";
 import { UnsavedPushes } from "./unsaved_pushes.ts";
 import { UploadReports } from "./upload_reports.ts";
 import { isTrigger } from "../../model/kind.ts";

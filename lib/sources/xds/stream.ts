@@ -10,7 +10,7 @@ import {
   type AdsRequest,
   type AdsTypeStatus,
 } from "../../protocol/xds/ads_client.ts";
-import type { PushValidator, ValidationResult } from "../../ingest/received.ts";
+import type { AcceptedPush, PushValidator, RejectedPush } from "../../ingest/received.ts";
 import type { SourceConnection } from "../../ingest/registry.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Message } from "../../wire/compose.ts";
@@ -47,8 +47,6 @@ const ONE_BY_ONE_TIMEOUT = 5000;
 
 /** Responses of unrequested types are ignored and fill no queue, so they need their own limit. */
 const UNREQUESTED_RATE = { burst: 1000, perSecond: 100 };
-
-type Accepted = Extract<ValidationResult, { kind: "accepted" }>;
 
 /** Pulls resources over one stream until it ends. */
 export class PullStream {
@@ -207,7 +205,7 @@ export class PullStream {
     this.#attachment.wake();
   }
 
-  #reject(result: Extract<ValidationResult, { kind: "refused" }>): NackStatus {
+  #reject(result: RejectedPush): NackStatus {
     const { head: { type }, message } = result;
     this.#versions.recordRejected(kindByTypeUrl(type)?.kind, type);
     this.#options.source.refused(result);
@@ -215,7 +213,7 @@ export class PullStream {
   }
 
   async #store(
-    result: Accepted,
+    result: AcceptedPush,
     first: boolean,
     signal: AbortSignal,
   ): Promise<NackStatus | undefined> {
@@ -250,7 +248,10 @@ export class PullStream {
    * `initial_resource_versions`. Such a server does not compare versions, so it would not report
    * removed resources either.
    */
-  #endIfVersionsIgnored({ resources }: Accepted, held: Readonly<Record<string, string>>): boolean {
+  #endIfVersionsIgnored(
+    { resources }: AcceptedPush,
+    held: Readonly<Record<string, string>>,
+  ): boolean {
     const resent = resources.find(({ resource: { name }, upstreamVersion: told }) =>
       told !== "" && Object.hasOwn(held, name) && held[name] === told
     );

@@ -5,15 +5,13 @@
  * empty response is therefore deferred until the older versions have been requested. If several
  * versions have resources, only the first is used, because they hold the same objects.
  */
-import type { ValidationResult } from "../../ingest/received.ts";
+import type { AcceptedPush } from "../../ingest/received.ts";
 import type { ServerCapabilities } from "./server_capabilities.ts";
-
-type Accepted = Extract<ValidationResult, { kind: "accepted" }>;
 
 /** The actions to take for a valid response. */
 export interface VersionDecision {
   /** The responses to store, in order. If empty, the response is only ACKed. */
-  readonly toStore: readonly Accepted[];
+  readonly toStore: readonly AcceptedPush[];
   /** An additional type URL to request. */
   readonly ask?: string;
 }
@@ -23,7 +21,7 @@ interface KindState {
   /** The type URL whose responses are used. Undefined until one has resources. */
   selected: string | undefined;
   /** Deferred empty responses, by type URL. */
-  readonly deferred: Map<string, Accepted>;
+  readonly deferred: Map<string, AcceptedPush>;
 }
 
 /** Tracks the selected API version of every kind on one stream. */
@@ -37,7 +35,7 @@ export class PullVersions {
   }
 
   /** Decides how to handle a response. `held` lists the stored names of its kind. */
-  decide(response: Accepted, held: readonly string[]): VersionDecision {
+  decide(response: AcceptedPush, held: readonly string[]): VersionDecision {
     const { head: { type }, kindName } = response;
     if (kindName === undefined) return { toStore: [] };
     const state = this.#state(kindName);
@@ -68,7 +66,7 @@ export class PullVersions {
    * Stops waiting for older versions and returns the deferred empty responses to store. Later empty
    * responses are not deferred.
    */
-  flushDeferred(): Accepted[] {
+  flushDeferred(): AcceptedPush[] {
     this.#deferEmpty = false;
     return [...this.#kinds.values()].flatMap(({ deferred }) => {
       const newest = [...deferred.values()].slice(0, 1); // they are all equivalent
@@ -94,7 +92,10 @@ export class PullVersions {
 }
 
 /** Whether applying the response would leave the kind with no resources. */
-function leavesKindEmpty({ head, resources, removed }: Accepted, held: readonly string[]): boolean {
+function leavesKindEmpty(
+  { head, resources, removed }: AcceptedPush,
+  held: readonly string[],
+): boolean {
   if (resources.length > 0) return false;
   if (!head.incremental) return true;
   const gone = new Set(removed);
