@@ -11,7 +11,7 @@ import { Expiry } from "./expiry.ts";
 import type { OfferOptions } from "../publish/types.ts";
 import { countByKind, limitTo } from "./limit_set.ts";
 import type { SourceStatus } from "./source_events.ts";
-import { isAuthenticatedBy } from "./authenticated_by.ts";
+import { isAuthenticated } from "./source_rules.ts";
 import { RejectedPushes } from "./rejected_pushes.ts";
 import { SetSaver } from "./store/set_saver.ts";
 import { addMissing, applyPush, byteLengthOf, initialVersions, sizeProblem } from "./source_set.ts";
@@ -198,17 +198,12 @@ export class KnownSource {
     return this.#namedBy;
   }
 
-  /** Whether the name was ever authenticated. If so, an unauthenticated stream cannot claim it. */
-  get wasAuthenticated(): boolean {
-    return isAuthenticatedBy(this.#namedBy);
-  }
-
   /** Registers a new stream and closes the previous one. */
   connect(info: SourceStreamInfo): SourceConnection {
     this.end("replaced by a newer stream from the same source");
     const stream: ActiveStream = { info, since: this.#context.clock.now(), connected: false };
     this.#stream = stream;
-    if (!this.wasAuthenticated && info.namedBy !== undefined) this.#namedBy = info.namedBy;
+    if (!isAuthenticated(this.#namedBy) && info.namedBy !== undefined) this.#namedBy = info.namedBy;
     this.#expiry.stop();
     if (info.tentative !== true) this.#markConnected(stream);
     // deno-lint-ignore no-this-alias

@@ -34,6 +34,16 @@ export function isSite(name: string): boolean {
   return name.startsWith(SITE_SCHEME);
 }
 
+const AUTHENTICATED_METHODS: ReadonlySet<string> = new Set(["uri", "dns", "token", "jwt"]);
+
+/**
+ * Whether a name established by this method is authenticated, so that no other source can claim it.
+ * True for `uri`, `dns`, `token` and `jwt`; false for `instance` and `address`.
+ */
+export function isAuthenticated(namedBy: string | undefined): boolean {
+  return AUTHENTICATED_METHODS.has(namedBy ?? "");
+}
+
 /** Returns the source name under which a site's resources are served and stored. */
 export function siteSourceName(site: string): string {
   return SITE_SCHEME + site;

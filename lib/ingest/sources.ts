@@ -12,11 +12,10 @@ import { countByKind, limitToNames } from "./limit_set.ts";
 import type { SourceConnection, SourceRegistry, SourceStreamInfo } from "./registry.ts";
 import { emptySet } from "./source_set.ts";
 import { MAX_SOURCES } from "./store/source_store.ts";
-import { isAuthenticatedBy } from "./authenticated_by.ts";
+import { isAuthenticated, isPulled, isSite, policyOf, type SourceRules } from "./source_rules.ts";
 import { KnownSource } from "./source.ts";
 import type { SourceContext } from "./source_context.ts";
 import type { ForgetReason, SourceEvent, SourceStatus } from "./source_events.ts";
-import { isPulled, isSite, policyOf, type SourceRules } from "./source_rules.ts";
 import { canReplace, Sites } from "./sites.ts";
 
 export interface SourcesOptions {
@@ -163,9 +162,8 @@ export class Sources implements SourceRegistry, AsyncDisposable {
       }
       source = this.#add({ name, set: emptySet(), firstSeen: this.#nextFirstSeen() });
     }
-    if (
-      source.wasAuthenticated && !isPulled(name, this.#rules) && !isAuthenticatedBy(info.namedBy)
-    ) {
+    const losesAuthentication = isAuthenticated(source.namedBy) && !isAuthenticated(info.namedBy);
+    if (losesAuthentication && !isPulled(name, this.#rules)) {
       return {
         refused: `${name} has authenticated before and must present a certificate or token`,
       };

@@ -13,14 +13,10 @@ import type { ReceivedStreamInfo, ReceiverObserver } from "./receiver_observer.t
 import { ReceiverStream } from "./receiver_stream.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
 import type { PushServer } from "../../net/grpc/server.ts";
-import {
-  isAuthenticated,
-  nameSource,
-  type NamingOptions,
-  type SourceNaming,
-} from "./source_name.ts";
+import { nameSource, type NamingOptions, type SourceNaming } from "./source_name.ts";
 import { SourceHistory } from "./source_history.ts";
 import { isConnection, type SourceConnection, type SourceRegistry } from "../../ingest/registry.ts";
+import { isAuthenticated } from "../../ingest/source_rules.ts";
 
 export interface ReceiverOptions {
   /** The node id that is sent to sources. */

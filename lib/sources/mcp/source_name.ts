@@ -44,11 +44,6 @@ export type SourceNaming =
     readonly message: string;
   };
 
-/** Whether the name is authenticated, so that no other source can claim it. */
-export function isAuthenticated(by: NamedBy): boolean {
-  return by === "uri" || by === "dns" || by === "token" || by === "jwt";
-}
-
 /** Identifies the source of a stream, or returns the reason for denying it. */
 export function nameSource(
   stream: Pick<PushStream, "peer" | "metadata">,
