@@ -5,22 +5,31 @@ import type { Collections, OfferResult } from "../publish/source_states.ts";
 import type { StoredSource } from "./received.ts";
 import type { SourceEvent } from "./source_events.ts";
 
-export interface SourceContext<Source> {
-  /** Saves a source. Rejects on failure. */
-  readonly save: (source: StoredSource) => Promise<void>;
+/** The services that the registry passes on from its owner. */
+export interface SourceServices {
   readonly clock: Clock;
+  /** Publishes a source's resources unless the guard holds them. See `Publisher.offer`. */
   readonly offer: (
     name: string,
     collections: Collections | undefined,
     options: OfferOptions,
   ) => OfferResult;
+  /** Suspends publishing until disposed, so that a set is saved first. See `Publisher.pause`. */
+  readonly pause: () => Disposable;
+  /**
+   * Called with the namespace patterns that a source may write to, before its set is offered. Empty
+   * allows all.
+   */
+  readonly allowed: (name: string, namespaces: readonly string[]) => void;
+  /** Must not throw. */
   readonly onEvent: (event: SourceEvent) => void;
+}
+
+export interface SourceContext<Source> extends SourceServices {
+  /** Saves a source. Rejects on failure. */
+  readonly save: (source: StoredSource) => Promise<void>;
   /** Aborted when the registry is closed. */
   readonly signal: AbortSignal;
-  /** Suspends publishing until the result is disposed. */
-  readonly pause: () => Disposable;
-  /** Sets the namespace patterns that a source may write to. Empty allows all. */
-  readonly allowed: (name: string, namespaces: readonly string[]) => void;
   /** Called when a source has been disconnected for longer than `receive.keep`. */
   readonly expired: (source: Source) => void;
   /** Called when the set or connection of a source changes, so that its site can be updated. */

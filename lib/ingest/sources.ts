@@ -3,9 +3,8 @@
  * survive disconnections and restarts. A source that is dropped from the configuration is removed,
  * subject to the guard.
  */
-import type { Clock } from "../base/clock.ts";
-import type { Collections, OfferResult } from "../publish/source_states.ts";
-import type { OfferOptions, Outcome } from "../publish/types.ts";
+import type { Collections } from "../publish/source_states.ts";
+import type { Outcome } from "../publish/types.ts";
 import type { SourceStore, StoredSource } from "./received.ts";
 import { servedBySource } from "../publish/merge/origins.ts";
 import { countByKind, limitToNames } from "./limit_set.ts";
@@ -14,30 +13,12 @@ import { emptySet } from "./source_set.ts";
 import { MAX_SOURCES } from "./store/source_store.ts";
 import { isAuthenticated, isPulled, isSite, policyOf, type SourceRules } from "./source_rules.ts";
 import { KnownSource } from "./source.ts";
-import type { SourceContext } from "./source_context.ts";
-import type { ForgetReason, SourceEvent, SourceStatus } from "./source_events.ts";
+import type { SourceContext, SourceServices } from "./source_context.ts";
+import type { ForgetReason, SourceStatus } from "./source_events.ts";
 import { canReplace, Sites } from "./sites.ts";
 
-export interface SourcesOptions {
+export interface SourcesOptions extends SourceServices {
   readonly store: SourceStore;
-  readonly clock: Clock;
-  /** Publishes a source's resources unless the guard holds them. See `Publisher.offer`. */
-  readonly offer: (
-    name: string,
-    collections: Collections | undefined,
-    options: OfferOptions,
-  ) => OfferResult;
-  /**
-   * Suspends publishing until disposed, so that a set can be saved first. See `Publisher.pause`.
-   */
-  readonly pause: () => Disposable;
-  /**
-   * Called with the namespace patterns that a source may write to, before its set is offered. Empty
-   * allows all.
-   */
-  readonly allowed: (name: string, namespaces: readonly string[]) => void;
-  /** Must not throw. */
-  readonly onEvent: (event: SourceEvent) => void;
   /** The maximum size of one source's set, in bytes. Default: {@link MAX_SET_BYTES}. */
   readonly maxSetBytes?: number;
 }
