@@ -7,6 +7,7 @@ import { WireError } from "../wire/wire_error.ts";
 import { toEndpoint } from "./service_of_entry.ts";
 import { changedManifests, changedNames } from "./changed_names.ts";
 import { isZeroWeighted, localManifest } from "./zero_weighted.ts";
+import { endpointsWith } from "./shared/served_parts.ts";
 
 const KIND = "WorkloadEntry";
 
@@ -33,14 +34,9 @@ export class Workloads {
    * an empty selector matches nothing.
    */
   select(namespace: string, labels: Readonly<Record<string, string>>): Endpoint[] {
-    const wanted = Object.entries(labels);
-    if (wanted.length === 0) return [];
+    if (Object.keys(labels).length === 0) return [];
     const all = [...this.#byNamespace.get(namespace) ?? []].sort(([a], [b]) => (a < b ? -1 : 1));
-    return all.map(([, endpoint]) => endpoint).filter((endpoint) =>
-      wanted.every(([key, value]) =>
-        Object.hasOwn(endpoint.labels, key) && endpoint.labels[key] === value
-      )
-    );
+    return endpointsWith(all.map(([, endpoint]) => endpoint), labels);
   }
 
   #set(name: string, endpoint: Endpoint | undefined, touched: Set<string>): void {

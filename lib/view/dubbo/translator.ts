@@ -14,7 +14,13 @@ import { domainsOf } from "../shared/domains.ts";
 import { resolveEndpoints } from "../shared/resolve_endpoints.ts";
 import { clusterName, protocolClass } from "../shared/names.ts";
 import { type EndpointGroup, groupEndpoints } from "../shared/group_endpoints.ts";
-import { destinations, endpointsWith, isHidden, unservedFindings } from "../shared/served_parts.ts";
+import {
+  destinations,
+  endpointsWith,
+  isHidden,
+  needsDnsFallback,
+  unservedFindings,
+} from "../shared/served_parts.ts";
 import { destinationsByHost, missingTargets, type RoutedService } from "../shared/targets.ts";
 import { unservedPolicies } from "../rules/unserved_policies.ts";
 import { dubboDestination } from "./destination.ts";
@@ -145,14 +151,9 @@ class DubboApplication {
   }
 }
 
-/**
- * With no proxy to forward to the original destination, a passthrough service without endpoints
- * uses DNS resolution instead. Its wildcard hosts cannot be resolved and are dropped.
- */
+/** Applies the DNS fallback. Wildcard hosts cannot be resolved, so it drops them. */
 function reachable(service: Service): Service {
-  const { resolution, endpoints, workloadSelector } = service;
-  const passthrough = resolution === "NONE" || resolution === "DYNAMIC_DNS";
-  if (!passthrough || endpoints.length > 0 || workloadSelector !== undefined) return service;
+  if (!needsDnsFallback(service)) return service;
   return {
     ...service,
     resolution: "DNS",

@@ -19,7 +19,7 @@ import {
   groupEndpoints,
   type WeightedEndpoint,
 } from "../shared/group_endpoints.ts";
-import { destinations, endpointsWith, isHidden } from "../shared/served_parts.ts";
+import { destinations, endpointsWith, isHidden, needsDnsFallback } from "../shared/served_parts.ts";
 import { destinationsByHost, type RoutedService } from "../shared/targets.ts";
 import { viewResource } from "../shared/view_resource.ts";
 import { type ClusterPolicy, policyFor } from "../rules/traffic_policies.ts";
@@ -144,17 +144,11 @@ class GrpcService {
   }
 }
 
-/**
- * Restricts a service to dialable hosts and supported ports. With no proxy to forward to the
- * original destination, a passthrough service without endpoints uses DNS resolution instead.
- */
+/** Restricts a service to dialable hosts and supported ports. */
 function dialable(service: Service): Service {
-  const { resolution, endpoints, workloadSelector } = service;
   const hosts = service.hosts.filter((host) => !host.includes("*"));
   const ports = service.ports.filter((port) => protocolClass(port) !== "udp");
-  const passthrough = resolution === "NONE" || resolution === "DYNAMIC_DNS";
-  const lookedUp = passthrough && endpoints.length === 0 && workloadSelector === undefined;
-  return { ...service, hosts, ports, ...(lookedUp ? { resolution: "DNS" } : {}) };
+  return { ...service, hosts, ports, ...(needsDnsFallback(service) ? { resolution: "DNS" } : {}) };
 }
 
 /** Whether the endpoint's address is a DNS name. */

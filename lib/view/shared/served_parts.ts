@@ -38,13 +38,22 @@ export function resolvesOwnHosts(service: Service): boolean {
     service.workloadSelector === undefined;
 }
 
+/**
+ * Whether the service forwards to the original destination and has no endpoints. A proxyless client
+ * has no proxy to do that, so it uses DNS resolution instead.
+ */
+export function needsDnsFallback({ resolution, endpoints, workloadSelector }: Service): boolean {
+  const passthrough = resolution === "NONE" || resolution === "DYNAMIC_DNS";
+  return passthrough && endpoints.length === 0 && workloadSelector === undefined;
+}
+
 const NO_ENDPOINT = { ports: {}, labels: {}, network: "", locality: "", serviceAccount: "" };
 
 /** Returns the endpoints that have all the labels. */
 export function endpointsWith(
   endpoints: readonly Endpoint[],
   labels: Readonly<Record<string, string>>,
-): readonly Endpoint[] {
+): Endpoint[] {
   const wanted = Object.entries(labels);
   return endpoints.filter((endpoint) =>
     wanted.every(([key, value]) =>
