@@ -32,7 +32,7 @@ export interface Restored {
 }
 
 /** The default size limit of one source's set, in bytes: about 350,000 ServiceEntries. */
-export const MAX_SET_BYTES = 128 * 1024 * 1024;
+const MAX_SET_BYTES = 128 * 1024 * 1024;
 
 /** How long disposal waits for pending saves, in milliseconds. */
 const CLOSE_TIMEOUT = 2000;

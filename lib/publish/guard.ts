@@ -7,7 +7,7 @@ import type { Collection } from "../snapshot/collection.ts";
 import { countLosses, LOSS_WINDOW } from "../snapshot/loss.ts";
 
 /** Minimum resource count for the limit to apply. Small configurations change in large steps. */
-export const GUARD_MIN_RESOURCES = 20;
+const GUARD_MIN_RESOURCES = 20;
 
 /** Kinds that are also checked alone, so that many traffic rules cannot hide the loss of services. */
 const BACKEND_KINDS = ["ServiceEntry", "WorkloadEntry"];

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import type { FileSystem } from "./file_system.ts";
 
-export const PROBE_FILE = "probe.tmp";
+const PROBE_FILE = "probe.tmp";
 
 /** One file system block, because a nearly full disk may still accept an empty file. */
 const BLOCK = new Uint8Array(4096);

@@ -7,7 +7,7 @@ import type { FileSystem, WritableFile } from "./file_system.ts";
 /**
  * Default timeout per call, in milliseconds. Long enough to read the largest file from a slow disk.
  */
-export const DEFAULT_TIMEOUT = 30_000;
+const DEFAULT_TIMEOUT = 30_000;
 
 export interface TimeoutFileSystemOptions {
   /** Resolves after `ms` milliseconds, or as soon as the signal is aborted. */

@@ -23,7 +23,7 @@ export interface ValidationWorkerOptions {
  * two-core machine these take 3 ms inline and 5 ms through the worker (10 take 1 and 1.6 ms; 100
  * take 8 ms either way). A larger push would noticeably block the event loop.
  */
-export const SMALL_PUSH = 4 * 1024;
+const SMALL_PUSH = 4 * 1024;
 
 const DEADLINE = 60_000;
 

@@ -38,7 +38,7 @@ export interface ClientTlsMaterial extends TlsMaterial, DefaultCas {
 }
 
 /** The handshake failed. The message explains why. */
-export class ClientTlsError extends Error {
+class ClientTlsError extends Error {
   override readonly name = "ClientTlsError";
 }
 
@@ -225,7 +225,7 @@ async function serverFault(
   { ca, system, systemProblem, runtimeRoots = false, serverName }: ClientTlsMaterial,
 ): Promise<string | undefined> {
   const chain = peerChain(secured);
-  const { certificateNames, namesHost, verifyChain } = await loadX509();
+  const { certificateNames, matchesHostname, verifyChain } = await loadX509();
   const fault = verifyChain(chain, {
     ca: [ca, system].join("\n"),
     role: "server",
@@ -240,7 +240,7 @@ async function serverFault(
     return systemProblem === undefined ? unknown : `${unknown} (${systemProblem})`;
   }
   const names = certificateNames(chain[0]!);
-  if (namesHost(names, serverName)) return undefined;
+  if (matchesHostname(names, serverName)) return undefined;
   const listed = [...names.dnsNames, ...names.addresses, ...names.uris].slice(0, MAX_LISTED_NAMES);
   if (listed.length > 0) return `is for ${listed.join(", ")}, not for ${serverName}`;
   const name = `${net.isIP(serverName) === 0 ? "DNS" : "IP"}:${serverName}`;

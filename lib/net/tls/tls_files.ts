@@ -142,9 +142,9 @@ function checkStrength(
 
 /** Rejects with a {@link TlsFilesError} unless the certificate is valid for servers. */
 export async function checkServerUse({ cert }: TlsMaterial, files: TlsFiles): Promise<void> {
-  const { isFor } = await loadX509();
+  const { isValidForRole } = await loadX509();
   const path = tlsPaths(files).cert!;
-  if (cert === undefined || isFor(certificatesOf(cert, path)[0]!.raw, "server")) return;
+  if (cert === undefined || isValidForRole(certificatesOf(cert, path)[0]!.raw, "server")) return;
   throw new TlsFilesError(
     `the certificate ${path} is not valid for servers: its extended key usage lacks serverAuth`,
     "reissue it with serverAuth, which clients require",

@@ -5,11 +5,12 @@ import type { Finding } from "../../model/finding.ts";
 import type { NameConflict } from "./kind_union.ts";
 import {
   type HostConflict,
+  LOCAL_PART,
   type MergeBlocker,
   type MergeSource,
   type Offer,
-  OWN_PART,
 } from "./offer.ts";
+import { LOCAL_PART } from "../source_states.ts";
 
 /** Several sources have a resource with the same kind, namespace and name. Only one is served. */
 export const CONTESTED_NAME_RULE = "receive/contested-name";
@@ -29,7 +30,7 @@ export function nameFinding(kind: string, { name, owner, others }: NameConflict)
   const losers = listSources(others);
   const message = isEqual
     ? `${kind} ${name} is identical in ${sourceText(owner.source)} and ${losers}; it is served once`
-    : owner.source.name === OWN_PART
+    : owner.source.name === LOCAL_PART
     ? `${kind} ${name} from the local configuration overrides the same name from ${losers}`
     : `${kind} ${name} is served from ${sourceText(owner.source)}, which claimed it first; ` +
       `the same name from ${losers} is ignored`;
@@ -91,7 +92,7 @@ export function moreFindings(rule: string, count: number): Finding {
 }
 
 function sourceText(source: MergeSource): string {
-  return source.name === OWN_PART ? "the local configuration" : `source ${quote(source.name)}`;
+  return source.name === LOCAL_PART ? "the local configuration" : `source ${quote(source.name)}`;
 }
 
 /** Formats the losing sources. The local configuration never loses, so it needs no special case. */

@@ -12,10 +12,11 @@ import {
   type WorkloadEntry,
 } from "../../wire/messages.ts";
 import { decodeEntry } from "../../wire/decode_entry.ts";
-import { type Offer, OWN_PART } from "./offer.ts";
+import type { Offer } from "./offer.ts";
+import { LOCAL_PART } from "../source_states.ts";
 
 /** The label that records the source of each endpoint in a merged entry. */
-export const SOURCE_LABEL = "pinnace-source";
+const SOURCE_LABEL = "pinnace-source";
 
 /** The value of {@link SOURCE_LABEL} for endpoints from the local configuration. */
 const LOCAL_LABEL = "local";
@@ -141,7 +142,7 @@ function withSource(endpoint: WorkloadEntry, source: string): WorkloadEntry {
  * hash suffix.
  */
 export function sourceLabel(source: string): string {
-  if (source === OWN_PART) return LOCAL_LABEL;
+  if (source === LOCAL_PART) return LOCAL_LABEL;
   const value = suggestLabelValue(source);
   if (value !== undefined && source.length <= LABEL_LENGTH) return value;
   const hash = contentHash([source]).slice(0, 8);

@@ -1,6 +1,6 @@
 /** Tracks the namespaces that each source may write to. */
 import { matchesAny } from "../../base/pattern.ts";
-import { OWN_PART } from "./offer.ts";
+import { LOCAL_PART } from "../source_states.ts";
 
 /** Maximum number of cached results per source. The cache is cleared when it is full. */
 const MAX_CACHED = 50_000;
@@ -20,7 +20,7 @@ export class NamespaceLimits {
    */
   set(source: string, patterns: readonly string[]): boolean {
     if (patterns.length === 0) return this.#limits.delete(source);
-    if (source === OWN_PART) {
+    if (source === LOCAL_PART) {
       throw new TypeError("cannot restrict the namespaces of the local configuration");
     }
     const known = this.#limits.get(source)?.patterns;

@@ -1,11 +1,9 @@
 /** Sources, the resources that they offer, and host conflicts between offers. */
 import type { Resource } from "../../model/resource.ts";
 
-export { LOCAL_PART as OWN_PART } from "../source_states.ts";
-
 /** A contributor to the union: the local configuration or a remote source. */
 export interface MergeSource {
-  /** The source's name, or {@link OWN_PART} for the local configuration. */
+  /** The source's name, or `LOCAL_PART` for the local configuration. */
   readonly name: string;
   /** The precedence, lowest first. The local configuration has 0. */
   readonly order: number;

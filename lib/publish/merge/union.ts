@@ -28,7 +28,8 @@ import {
 import { KindUnion } from "./kind_union.ts";
 import { NamespaceLimits } from "./namespace_limits.ts";
 import { MERGE_BOUNDS, type MergeBounds } from "./merge_group.ts";
-import { type MergeSource, type Offer, OWN_PART } from "./offer.ts";
+import type { MergeSource, Offer } from "./offer.ts";
+import { LOCAL_PART } from "../source_states.ts";
 
 export interface UnionOptions {
   readonly merge: MergeMode;
@@ -95,7 +96,7 @@ export class Union {
 
   /** Whether the local configuration is the only source. */
   get isOwn(): boolean {
-    return this.#sources.keys().every((source) => source === OWN_PART);
+    return this.#sources.keys().every((source) => source === LOCAL_PART);
   }
 
   /**
@@ -110,7 +111,7 @@ export class Union {
     const known = this.#sources.get(source);
     if (known !== undefined) this.finishRestore();
     else if (collections === undefined) return;
-    const entry = known ?? { name: source, order: source === OWN_PART ? 0 : ++this.#lastOrder };
+    const entry = known ?? { name: source, order: source === LOCAL_PART ? 0 : ++this.#lastOrder };
     if (collections === undefined) this.#sources.delete(source);
     else this.#sources.set(source, entry);
     for (const [kind, union] of this.#kinds) {

@@ -84,7 +84,7 @@ function mirrorsOf(directed: RoutedService, port: ServicePort, mirrors: readonly
 const ANY: Partially<RouteMatch> = { prefix: "/" };
 
 /** Converts a match to xDS. The method is matched as the `:method` header. */
-export function routeMatch(match: HttpMatch): Partially<RouteMatch> {
+function routeMatch(match: HttpMatch): Partially<RouteMatch> {
   const { path, anyCase, method, headers, without = {}, queryParams = {} } = match;
   const wanted = sortedEntries(headers);
   if (method !== undefined) wanted.push([":method", method]);

@@ -33,7 +33,7 @@ export function destinations(service: Service): readonly Service[] {
  * Whether the service's hosts act as its endpoints. This is never so with a workload selector, even
  * one that matches nothing.
  */
-export function resolvesOwnHosts(service: Service): boolean {
+function resolvesOwnHosts(service: Service): boolean {
   return usesDns(service) && service.endpoints.length === 0 &&
     service.workloadSelector === undefined;
 }

@@ -2,7 +2,7 @@
 export {
   certificateNames,
   certificateSubject,
-  isValidForRole as isFor,
-  matchesHostname as namesHost,
+  isValidForRole,
+  matchesHostname,
 } from "../identity.ts";
 export { verifyChain } from "./verify_chain.ts";
