@@ -7,8 +7,8 @@
  * cached by address and port.
  */
 import { formatHostPort } from "../../base/host_port.ts";
-import type { Endpoint, Service, ServicePort } from "../../model/service.ts";
-import type { EndpointGroup } from "../shared/group_endpoints.ts";
+import type { Service, ServicePort } from "../../model/service.ts";
+import { type EndpointGroup, endpointPort } from "../shared/group_endpoints.ts";
 
 /** The metadata port in Dubbo's own examples. */
 const DEFAULT_METADATA_PORT = 20885;
@@ -38,7 +38,7 @@ export function* metadataFindings(
   if (port === undefined) return;
   const numbers = new Map(
     service.endpoints.filter(({ drain }) => drain !== true)
-      .map((endpoint) => [endpoint.address, portOf(endpoint, port)]),
+      .map((endpoint) => [endpoint.address, endpointPort(endpoint, port)]),
   );
   if (new Set(numbers.values()).size <= 1) return;
   const list = Array.from(
@@ -64,10 +64,4 @@ function sharedAddresses(groups: readonly EndpointGroup[]): string[] {
     .map(([address, numbers]) =>
       numbers.map((number) => formatHostPort(address, number)).join(" and ")
     );
-}
-
-/** Returns undefined if the endpoint lists its ports and this one is not among them. */
-function portOf({ ports }: Endpoint, port: ServicePort): number | undefined {
-  if (Object.hasOwn(ports, port.name)) return ports[port.name];
-  return Object.keys(ports).length > 0 ? undefined : port.targetPort ?? port.number;
 }

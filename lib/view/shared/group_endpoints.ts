@@ -80,13 +80,17 @@ export function groupEndpoints(
 }
 
 /** Returns undefined if the endpoint lists its ports and this one is not among them. */
-function addressOf({ address, ports }: Endpoint, port: ServicePort): EndpointAddress | undefined {
+function addressOf(endpoint: Endpoint, port: ServicePort): EndpointAddress | undefined {
+  const { address } = endpoint;
   if (address.startsWith("unix://")) return { kind: "pipe", path: address.slice(7) };
-  if (Object.hasOwn(ports, port.name)) {
-    return { kind: "socket", address, port: ports[port.name]! };
-  }
-  if (Object.keys(ports).length > 0) return undefined;
-  return { kind: "socket", address, port: port.targetPort ?? port.number };
+  const number = endpointPort(endpoint, port);
+  return number === undefined ? undefined : { kind: "socket", address, port: number };
+}
+
+/** Returns undefined if the endpoint lists its ports and this one is not among them. */
+export function endpointPort({ ports }: Endpoint, port: ServicePort): number | undefined {
+  if (Object.hasOwn(ports, port.name)) return ports[port.name];
+  return Object.keys(ports).length > 0 ? undefined : port.targetPort ?? port.number;
 }
 
 /** Returns the canonical form of an address. */
