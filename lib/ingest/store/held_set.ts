@@ -18,7 +18,7 @@ export function packSets({ set, held }: SourceState): SourceSet {
 }
 
 /** Reverses {@link packSets} for a source that has a held set. */
-export function unpackSets({ collections, upstreamVersions: told }: SourceSet): SourceState {
+export function unpackSets({ collections, upstreamVersions }: SourceSet): SourceState {
   const pick = <T>(all: ReadonlyMap<string, T>, isHeld: boolean) =>
     new Map(
       [...all].filter(([kind]) => kind.startsWith(PREFIX) === isHeld)
@@ -26,7 +26,7 @@ export function unpackSets({ collections, upstreamVersions: told }: SourceSet): 
     );
   const half = (isHeld: boolean) => ({
     collections: pick(collections, isHeld),
-    upstreamVersions: pick(told, isHeld),
+    upstreamVersions: pick(upstreamVersions, isHeld),
   });
   return { set: half(false), held: half(true) };
 }

@@ -88,13 +88,15 @@ export function encodeSource(source: StoredSource): Generator<Uint8Array, void, 
 }
 
 function* encodePieces(source: StoredSource): Generator<Uint8Array, void, void> {
-  const { collections, upstreamVersions: told } = packSets(source);
+  const { collections, upstreamVersions } = packSets(source);
   const all = [...collections].flatMap(([kind, collection]) =>
     Array.from(splitRuns(collection), (run) => ({ kind, run }))
   );
   yield new TextEncoder().encode(`${NAME} ${source.held ? SOURCE_FORMAT : PLAIN_FORMAT} -\n`);
   yield encodeSection(summarise(source, all.length), []);
-  for (const { kind, run } of all) yield encodeSection(indexWith(kind, run, told.get(kind)), run);
+  for (const { kind, run } of all) {
+    yield encodeSection(indexWith(kind, run, upstreamVersions.get(kind)), run);
+  }
 }
 
 function summarise(source: StoredSource, runs: number): Summary {
@@ -119,9 +121,9 @@ function metadataOf({ name, firstSeen, namedBy, site, leaving }: Metadata): Meta
 function indexWith(
   kind: string,
   run: readonly Resource[],
-  told: ReadonlyMap<string, string> = NO_VERSIONS,
+  versions: ReadonlyMap<string, string> = NO_VERSIONS,
 ): SetIndex {
-  return { ...runIndexOf(kind, run), told: run.map(({ name }) => told.get(name) ?? "") };
+  return { ...runIndexOf(kind, run), told: run.map(({ name }) => versions.get(name) ?? "") };
 }
 
 /**
@@ -133,12 +135,12 @@ export function encodeRecord(
   diff: SourceDiff,
   before: Uint8Array,
 ): { readonly bytes: Uint8Array; readonly checksum: Uint8Array } {
-  const { upstreamVersions: told } = packSets(source);
+  const { upstreamVersions } = packSets(source);
   const sections = diff.kinds.flatMap(({ kind, changed, removed, versionChanges: retold }) => {
     const all = changed.length === 0 ? [[]] : [...splitRuns(changed)];
     return all.map((run, at) =>
       encodeSection({
-        ...indexWith(kind, run, told.get(kind)),
+        ...indexWith(kind, run, upstreamVersions.get(kind)),
         ...(at === 0 ? { removed, retold } : {}),
       }, run)
     );
@@ -235,31 +237,34 @@ class SetBuilder {
       throw damaged("an index is incomplete");
     }
     const resources = this.#resources.get(kind) ?? new Map<string, Resource>();
-    const told = this.#upstreamVersions.get(kind) ?? new Map<string, string>();
+    const upstream = this.#upstreamVersions.get(kind) ?? new Map<string, string>();
     this.#resources.set(kind, resources);
-    this.#upstreamVersions.set(kind, told);
+    this.#upstreamVersions.set(kind, upstream);
     for (const name of removed) {
       resources.delete(name);
-      told.delete(name);
+      upstream.delete(name);
     }
     for (const resource of readRun(index, body)) resources.set(resource.name, resource);
-    names.forEach((name, i) => told.set(name, versions[i]!));
-    for (const [name, version] of retold) told.set(name, version);
+    names.forEach((name, i) => upstream.set(name, versions[i]!));
+    for (const [name, version] of retold) upstream.set(name, version);
   }
 
   source(): StoredSource {
     const { kinds, held } = this.#summary!;
     const collections = new Map<string, Collection>();
-    const told = new Map<string, UpstreamVersions>();
+    const upstreamVersions = new Map<string, UpstreamVersions>();
     for (const [kind, expected] of kinds) {
       const collection = EMPTY.patch(this.#resources.get(kind)?.values() ?? [], []);
       if (collection.version !== expected.version || collection.size !== expected.size) {
         throw damaged(`the ${kind} resources do not match the recorded version and size`);
       }
       collections.set(kind, collection);
-      told.set(kind, UpstreamVersions.of(this.#upstreamVersions.get(kind) ?? new Map()));
+      upstreamVersions.set(
+        kind,
+        UpstreamVersions.of(this.#upstreamVersions.get(kind) ?? new Map()),
+      );
     }
-    const set = { collections, upstreamVersions: told };
+    const set = { collections, upstreamVersions };
     return { ...metadataOf(this.#summary!), ...(held ? unpackSets(set) : { set }) };
   }
 }

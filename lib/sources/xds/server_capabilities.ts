@@ -30,7 +30,7 @@ export type StreamEnd =
   /** Ended locally because the server ignores `initial_resource_versions`. */
   | { readonly kind: "unheeded"; readonly reason: string }
   /** Ended locally for any other reason. */
-  | { readonly kind: "ours"; readonly reason: string };
+  | { readonly kind: "local"; readonly reason: string };
 
 /** Time before a rejected type is requested again, in milliseconds. */
 const REJECTED_TYPE_RETRY = 3_600_000;
@@ -122,7 +122,7 @@ export class ServerCapabilities {
    * differ and should be opened soon. That can happen only a bounded number of times in a row.
    */
   learn(end: StreamEnd, now: number): boolean {
-    if (end.kind === "ours") return false;
+    if (end.kind === "local") return false;
     if (end.kind !== "ended") return this.#fallBackToSotw(end.kind);
     const { code, reason, answered, unanswered } = end;
     if (code === undefined || code === "UNAVAILABLE") {

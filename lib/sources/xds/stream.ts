@@ -99,7 +99,7 @@ export class PullStream {
 
   /** Ends the stream. */
   end(reason: string): void {
-    this.#finish({ kind: "ours", reason });
+    this.#finish({ kind: "local", reason });
   }
 
   /** Processes responses until the stream ends, and returns how it ended. */
@@ -252,8 +252,8 @@ export class PullStream {
     { resources }: AcceptedPush,
     held: Readonly<Record<string, string>>,
   ): boolean {
-    const resent = resources.find(({ resource: { name }, upstreamVersion: told }) =>
-      told !== "" && Object.hasOwn(held, name) && held[name] === told
+    const resent = resources.find(({ resource: { name }, upstreamVersion }) =>
+      upstreamVersion !== "" && Object.hasOwn(held, name) && held[name] === upstreamVersion
     );
     if (resent === undefined) return false;
     const reason = `the server resent unchanged resource ${resent.resource.name}, so it ignores ` +

@@ -109,7 +109,7 @@ class DubboApplication {
     const { service } = routed;
     const host = service.hosts[0]!;
     const destination = dubboDestination(routed, port);
-    for (const lack of destination.missing) this.#missing.add(lack);
+    for (const target of destination.missing) this.#missing.add(target);
     for (const [rule, message] of destination.findings) this.#findings.add(rule, message);
     const domains = domainsOf(service, []).filter(({ text }) => !text.includes("*"));
     const data = { name: host, domains, cluster: destination.cluster };

@@ -9,7 +9,7 @@ import { matchesRe2, re2Pattern } from "../shared/pattern.ts";
 export interface GrpcHttpRoutes {
   readonly http: readonly HttpRoute[];
   /** Descriptions of the conditions that gRPC clients cannot evaluate. */
-  readonly unable: readonly string[];
+  readonly unsupported: readonly string[];
 }
 
 /** The result of adapting one match. */
@@ -17,7 +17,7 @@ type AdaptedMatch =
   | { readonly kind: "match"; readonly match: HttpMatch }
   /** No gRPC call can satisfy the match. */
   | { readonly kind: "never" }
-  | { readonly kind: "unable"; readonly what: string }
+  | { readonly kind: "unsupported"; readonly what: string }
   /** Only a wider match can be evaluated. Calls that satisfy it must fail. */
   | { readonly kind: "wider"; readonly match: HttpMatch; readonly what: string };
 
@@ -26,13 +26,15 @@ type AdaptedMatch =
  * receives a call that its original matches would reject.
  */
 export function grpcHttpRoutes(http: readonly HttpRoute[]): GrpcHttpRoutes {
-  const unable: string[] = [];
+  const unsupported: string[] = [];
   const routes = http.flatMap((route): HttpRoute[] => {
     if (route.matches.length === 0) return [route];
     const wider: HttpMatch[] = [];
     const matches = route.matches.flatMap((wanted): HttpMatch[] => {
       const adapted = grpcMatch(wanted);
-      if (adapted.kind === "unable" || adapted.kind === "wider") unable.push(adapted.what);
+      if (adapted.kind === "unsupported" || adapted.kind === "wider") {
+        unsupported.push(adapted.what);
+      }
       if (adapted.kind === "wider") wider.push(adapted.match);
       return adapted.kind === "match" ? withoutHeaders(adapted.match, wanted.without ?? {}) : [];
     });
@@ -41,7 +43,7 @@ export function grpcHttpRoutes(http: readonly HttpRoute[]): GrpcHttpRoutes {
       ...(wider.length === 0 ? [] : [{ matches: wider, to: [] }]),
     ];
   });
-  return { http: routes, unable };
+  return { http: routes, unsupported };
 }
 
 /** gRPC libraries do not specify which scheme their route matching sees. */
@@ -59,19 +61,19 @@ function grpcMatch(wanted: HttpMatch): AdaptedMatch {
 
 function adaptConditions({ path, anyCase, method, headers, port }: HttpMatch): AdaptedMatch {
   if (method?.kind === "regex" && re2Pattern(method.value) === undefined) {
-    return unable("method", method);
+    return unsupportedMatch("method", method);
   }
   if (method !== undefined && !isPost(method)) return { kind: "never" };
   const wanted: [string, ValueMatch][] = [];
   for (const [name, text] of Object.entries(headers)) {
     const what = unsupportedHeader(name, text);
-    if (what !== undefined) return { kind: "unable", what };
+    if (what !== undefined) return { kind: "unsupported", what };
     const accepted = grpcValueMatch(text);
-    if (accepted === undefined) return unable(`header ${name}`, text);
+    if (accepted === undefined) return unsupportedMatch(`header ${name}`, text);
     wanted.push([name, accepted]);
   }
   const accepted = path && grpcValueMatch(path);
-  if (path !== undefined && accepted === undefined) return unable("path", path);
+  if (path !== undefined && accepted === undefined) return unsupportedMatch("path", path);
   return {
     kind: "match",
     match: {
@@ -166,10 +168,10 @@ function unsupportedHeader(name: string, text: ValueMatch): string | undefined {
   return `header ${name}, which is set by the transport`;
 }
 
-function unable(field: string, text: ValueMatch): AdaptedMatch {
+function unsupportedMatch(field: string, text: ValueMatch): AdaptedMatch {
   const value = text.kind === "present" ? "" : text.value;
   return {
-    kind: "unable",
+    kind: "unsupported",
     what: `${field} regex ${JSON.stringify(value)}, which is invalid RE2 or too large`,
   };
 }

@@ -26,7 +26,7 @@ export interface GrpcRoutes {
   /** Destination hosts, ports and subsets that do not exist. */
   readonly missing: readonly string[];
   /** Descriptions of the conditions that gRPC clients cannot evaluate. */
-  readonly unable: readonly string[];
+  readonly unsupported: readonly string[];
 }
 
 /** Returns the RouteConfiguration name for a port: `HOST:PORT`, using the service's first host. */
@@ -51,21 +51,21 @@ export function grpcRoutes(routed: RoutedService, port: ServicePort): GrpcRoutes
   const name = routesName(routed.service, port.number);
   const built = protocolClass(port) === "http"
     ? httpRoutes(routed, port)
-    : { ...tcpRoutes(routed, port), unable: [] };
+    : { ...tcpRoutes(routed, port), unsupported: [] };
   const routes = built.routes.map((route) => routeOf(routed.service, port, route));
   return {
     message: { name, virtualHosts: [{ name, domains: ["*"], routes }] },
     missing: built.missing,
-    unable: built.unable,
+    unsupported: built.unsupported,
   };
 }
 
 function httpRoutes(
   routed: RoutedService,
   port: ServicePort,
-): PortRoutes & { readonly unable: readonly string[] } {
+): PortRoutes & { readonly unsupported: readonly string[] } {
   const { traffic } = routed;
-  const { http, unable } = grpcHttpRoutes(traffic.http.map(withoutTargetHeaders));
+  const { http, unsupported } = grpcHttpRoutes(traffic.http.map(withoutTargetHeaders));
   // If no route for the port can match a gRPC call, all calls must fail. An explicit route is
   // needed, because grpc-java reports an empty route list as a failure of its own policy.
   const hadRoute = traffic.http.some((route) => appliesToPort(route, port));
@@ -74,10 +74,10 @@ function httpRoutes(
       routes: [{ match: { prefix: "/" }, shares: [] }],
       missing: [],
       missingMirrors: [],
-      unable,
+      unsupported,
     };
   }
-  return { ...portRoutes({ ...routed, traffic: { ...traffic, http } }, port), unable };
+  return { ...portRoutes({ ...routed, traffic: { ...traffic, http } }, port), unsupported };
 }
 
 /** Drops per-destination header changes. They are unsupported and would list a cluster twice. */

@@ -97,7 +97,7 @@ class GrpcService {
   #port(routed: RoutedService, port: ServicePort): void {
     const { service, traffic } = routed;
     const built = grpcRoutes(routed, port);
-    this.#findings.unsupported(built.unable);
+    this.#findings.unsupported(built.unsupported);
     this.#findings.missing(built.missing);
     const name = routesName(service, port.number);
     this.#routes.push(viewResource(routeConfigurationCodec, name, built.message));

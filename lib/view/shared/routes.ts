@@ -75,7 +75,7 @@ function mirrorsOf(directed: RoutedService, port: ServicePort, mirrors: readonly
   const missing: string[] = [];
   for (const { to, percent } of mirrors) {
     const found = clusterOf(directed, port, to);
-    if ("lack" in found) missing.push(found.lack);
+    if ("missing" in found) missing.push(found.missing);
     else clusters.push({ cluster: found.cluster, percent });
   }
   return { clusters, missing };

@@ -97,8 +97,8 @@ export function clusterShares(
   const found = new Map<string, ClusterShare>();
   targets.forEach((target, index) => {
     const place = clusterOf(routed, port, target);
-    if ("lack" in place) {
-      missing.push(place.lack);
+    if ("missing" in place) {
+      missing.push(place.missing);
       return;
     }
     const { headers } = target;
@@ -126,7 +126,7 @@ export function defaultShare({ service, traffic }: RoutedService, port: ServiceP
 /** A resolved cluster, or a description of the missing host, port or subset. */
 export type ClusterLookup =
   | { readonly cluster: string; readonly policy?: ClusterPolicy }
-  | { readonly lack: string };
+  | { readonly missing: string };
 
 /** Resolves one target of a route on the called port. */
 export function clusterOf(
@@ -139,14 +139,14 @@ export function clusterOf(
     ? ownDestination(service, traffic)
     : others?.get(host);
   if (destination === undefined || destination.service.ports.length === 0) {
-    return { lack: `host ${host}` };
+    return { missing: `host ${host}` };
   }
-  const lacks = (what: string) => ({ lack: own ? `its ${what}` : `${what} of ${host}` });
+  const missing = (what: string) => ({ missing: own ? `its ${what}` : `${what} of ${host}` });
   const number = port ?? destination.defaultPort ?? called.number;
   if (!destination.service.ports.some((one) => one.number === number)) {
-    return lacks(`port ${number}`);
+    return missing(`port ${number}`);
   }
-  if (subset !== undefined && !destination.subsets.has(subset)) return lacks(`subset ${subset}`);
+  if (subset !== undefined && !destination.subsets.has(subset)) return missing(`subset ${subset}`);
   const name = destination.service.hosts[0]!;
   const policy = policyFor(destination.policies?.get(name), number, subset);
   return {
@@ -163,8 +163,8 @@ export function missingTargets(
 ): ViewFinding[] {
   const rule = "view/missing-target";
   const [targets, mirrored] = [missing, mirrors].map((texts) => [...new Set(texts)]);
-  const absent = (lacks: readonly string[]) =>
-    `${lacks.join(", ")}, which ${lacks.length === 1 ? "does" : "do"} not exist`;
+  const absent = (names: readonly string[]) =>
+    `${names.join(", ")}, which ${names.length === 1 ? "does" : "do"} not exist`;
   return [
     ...(targets!.length === 0 ? [] : [{
       key,
