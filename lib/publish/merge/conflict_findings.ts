@@ -3,13 +3,7 @@ import { formatNames, quote } from "../../convert/rules/names.ts";
 import type { RuleInfo } from "../../convert/rules/rule.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { NameConflict } from "./kind_union.ts";
-import {
-  type HostConflict,
-  LOCAL_PART,
-  type MergeBlocker,
-  type MergeSource,
-  type Offer,
-} from "./offer.ts";
+import type { HostConflict, MergeBlocker, MergeSource, Offer } from "./offer.ts";
 import { LOCAL_PART } from "../source_states.ts";
 
 /** Several sources have a resource with the same kind, namespace and name. Only one is served. */
