@@ -28,7 +28,7 @@ export type StreamEnd =
   /** Ended locally because the first response timed out. */
   | { readonly kind: "silent"; readonly reason: string }
   /** Ended locally because the server ignores `initial_resource_versions`. */
-  | { readonly kind: "unheeded"; readonly reason: string }
+  | { readonly kind: "versionsIgnored"; readonly reason: string }
   /** Ended locally for any other reason. */
   | { readonly kind: "local"; readonly reason: string };
 

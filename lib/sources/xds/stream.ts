@@ -258,7 +258,7 @@ export class PullStream {
     if (resent === undefined) return false;
     const reason = `the server resent unchanged resource ${resent.resource.name}, so it ignores ` +
       "initial_resource_versions; falling back to state-of-the-world xDS";
-    this.#finish({ kind: "unheeded", reason });
+    this.#finish({ kind: "versionsIgnored", reason });
     return true;
   }
 
