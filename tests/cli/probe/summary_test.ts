@@ -18,11 +18,11 @@ const endpoint = (address: string, healthStatus?: "DRAINING" | "UNHEALTHY") => (
 });
 const text = (any: Any) => summarise(any).text;
 
-Deno.test("probe summary: a cluster is its type, and where its endpoints are", () => {
+Deno.test("probe summary: a cluster shows its type and the source of its endpoints", () => {
   const cases: [string, Any][] = [
     ["EDS", clusterCodec.pack({ name: "c", type: "EDS" })],
     [
-      "EDS, endpoints by EDS e, RING_HASH, TLS",
+      "EDS, EDS service name e, RING_HASH, TLS",
       clusterCodec.pack({
         name: "c",
         type: "EDS",
@@ -41,7 +41,7 @@ Deno.test("probe summary: a cluster is its type, and where its endpoints are", (
       }),
     ],
     [
-      "envoy.clusters.aggregate, of a, b, c, 2 more",
+      "envoy.clusters.aggregate, aggregates a, b, c, 2 more",
       clusterCodec.pack({
         clusterType: {
           name: "envoy.clusters.aggregate",
@@ -53,7 +53,7 @@ Deno.test("probe summary: a cluster is its type, and where its endpoints are", (
   for (const [expected, any] of cases) assertEquals(text(any), expected);
 });
 
-Deno.test("probe summary: an assignment is counted, by what matters in operation", () => {
+Deno.test("probe summary: an assignment counts endpoints, localities and health states", () => {
   assertEquals(text(clusterLoadAssignmentCodec.pack({ clusterName: "c" })), "no endpoints");
   const assignment = clusterLoadAssignmentCodec.pack({
     endpoints: [
@@ -74,7 +74,7 @@ Deno.test("probe summary: an assignment is counted, by what matters in operation
   );
 });
 
-Deno.test("probe summary: routes are who calls, what is asked, and where it goes", () => {
+Deno.test("probe summary: a route shows its domains, match and destination", () => {
   const { text, lines } = summarise(routeConfigurationCodec.pack({
     virtualHosts: [
       {
@@ -103,19 +103,19 @@ Deno.test("probe summary: routes are who calls, what is asked, and where it goes
   assertEquals(lines, [
     "a, a:80 /exact → x",
     "a, a:80 /p/* with user → v1 (80), v2 (20)",
-    "a, a:80 ~.*x → the program itself",
+    "a, a:80 ~.*x → non-forwarding action",
     "a, a:80 → no cluster",
     "b → no routes",
   ]);
 });
 
-Deno.test("probe summary: what is many is cut, and said how much", () => {
+Deno.test("probe summary: truncates a long list and counts the rest", () => {
   const virtualHosts = Array.from({ length: 50 }, (_, i) => ({ domains: [`h${i}`], routes: [] }));
   const { text, lines } = summarise(routeConfigurationCodec.pack({ virtualHosts }));
   assertEquals([text, lines.length, lines.at(-1)], ["50 virtual hosts", 21, "… 30 more"]);
 });
 
-Deno.test("probe summary: a listener is where it listens, and what becomes of which connection", () => {
+Deno.test("probe summary: a listener shows its address and filter chains", () => {
   const manager = httpConnectionManagerCodec.pack({ rds: { routeConfigName: "80" } });
   const { text, lines } = summarise(listenerCodec.pack({
     address: at("127.0.0.1", 443),
@@ -140,14 +140,14 @@ Deno.test("probe summary: a listener is where it listens, and what becomes of wh
   assertEquals(lines, [
     "SNI a.example, tls → c",
     "to 240.0.0.1/32, to port 9, h2 → HTTP, routes 80",
-    "all else → echo",
-    "all else → no filters",
+    "default → echo",
+    "default → no filters",
   ]);
   const api = listenerCodec.pack({ apiListener: { apiListener: manager } });
   assertEquals(summarise(api), { text: "API listener, HTTP, routes 80", lines: [] });
 });
 
-Deno.test("probe summary: what is not known or broken is its type and size", () => {
+Deno.test("probe summary: an unknown or corrupt resource shows its type and size", () => {
   assertEquals(text({ typeUrl: "a.B", value: new Uint8Array(1) }), "a.B, 1 byte");
   assertEquals(text({ typeUrl: "", value: new Uint8Array(2) }), "no type, 2 bytes");
   assertMatch(

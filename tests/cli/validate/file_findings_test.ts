@@ -8,18 +8,20 @@ const SERVICE = `services:
     endpoints: [192.0.2.1]
 `;
 
-/** The lines of `pinnace validate`, without the folder; they must end with the number of warnings. */
+/**
+ * Runs `pinnace validate`, checks the warning count, and returns the findings with relative paths.
+ */
 async function validate(files: TempFolder, text: string): Promise<string[]> {
   const config = await files.write("p.yaml", text + SERVICE);
   const { code, stdout, stderr } = await pinnace("validate", "--config", config);
   assertEquals(code, 0, stdout);
   const lines = stdout.replaceAll(`${files.path}/`, "").split("\n").filter((line) => line !== "");
   const count = lines.length === 1 ? "1 warning" : `${lines.length} warnings`;
-  assertMatch(stderr, new RegExp(lines.length === 0 ? "1 file: fine" : `0 errors, ${count}\n`));
+  assertMatch(stderr, new RegExp(lines.length === 0 ? "1 file: OK" : `0 errors, ${count}\n`));
   return lines;
 }
 
-Deno.test("validate: files that are named and cannot be used are a warning where they are named", async () => {
+Deno.test("validate: warns about an unusable file at the setting that refers to it", async () => {
   await using authority = await Authority.create("test");
   await using files = await TempFolder.create();
   const [pair, other] = [
@@ -65,20 +67,20 @@ receive:
   ]);
   for (const line of lines) assertMatch(line, / \[config\/files\]$/);
   const said = [
-    /the key other\.key is not that of the certificate tls\.crt; /,
+    /the key other\.key does not match the certificate tls\.crt; /,
     /nowhere does not exist; /,
-    /the key other\.key is not that of the certificate tls\.crt; /,
-    /token holds no certificate; /,
+    /the key other\.key does not match the certificate tls\.crt; /,
+    /token contains no certificate; /,
     /the token file empty is empty/,
     /the token file gone does not exist/,
     /none\.key does not exist; /,
-    /the sources edge-a and edge-b have the same token/,
+    /sources edge-a and edge-b have the same token/,
     /the token file lost does not exist/,
   ];
   said.forEach((pattern, at) => assertMatch(lines[at]!, pattern));
 });
 
-Deno.test("validate: files that are as they should be are fine", async () => {
+Deno.test("validate: accepts valid certificate, key and token files", async () => {
   await using authority = await Authority.create("test");
   await using files = await TempFolder.create();
   const pair = await authority.issue({ names: "DNS:hub.example" });

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { hints, malformed, normalise, wrong } from "../testdata/settings_input.ts";
 
-Deno.test("listen: a folder of TLS, its files one by one, and whom to let in", () => {
+Deno.test("listen: normalises TLS folders, TLS files and allow lists", () => {
   const { listen } = normalise(`
 listen:
   - { address: "0.0.0.0:1", tls: tls/server }
@@ -32,14 +32,14 @@ listen:
   ]);
 });
 
-Deno.test("listen: plaintext on loopback needs no saying", () => {
+Deno.test("listen: allows plaintext on loopback", () => {
   for (const host of ["localhost", "127.0.0.1", "127.8.7.6", "[::1]", "[::ffff:127.0.0.1]"]) {
     assertEquals(wrong(`listen: ["${host}:1"]`), [], host);
   }
 });
 
-Deno.test("listen: plaintext off loopback is an error, unless it is meant", () => {
-  const said = "is not loopback, and plaintext there can be read and changed on its way";
+Deno.test("listen: plaintext beyond loopback requires insecure", () => {
+  const said = "is not a loopback address, so plaintext traffic can be read or modified in transit";
   for (const host of ["0.0.0.0", "[::]", "10.0.0.1", "pinnace.example", "127.1", "localhost.x"]) {
     assertEquals(wrong(`listen: ["${host}:1"]`), [`error listen.0: ${host}:1 ${said}`]);
     assertEquals(wrong(`listen: [{ address: "${host}:1" }]`), [
@@ -49,62 +49,62 @@ Deno.test("listen: plaintext off loopback is an error, unless it is meant", () =
     assertEquals(wrong(`listen: [{ address: "${host}:1", tls: server }]`), []);
   }
   assertEquals(hints('listen: ["0.0.0.0:1"]'), [
-    'give `tls`, or, where plaintext is meant, write { address: "0.0.0.0:1", insecure: true }',
+    'set `tls`, or allow plaintext with { address: "0.0.0.0:1", insecure: true }',
   ]);
 });
 
-Deno.test("listen: whether it is loopback is asked of the address that a variable holds", () => {
+Deno.test("listen: expands variables before the loopback check", () => {
   const yaml = 'listen: ["${AT}"]';
   assertEquals(wrong(yaml, { AT: "127.0.0.1:1" }), []);
   assertEquals(wrong(yaml, { AT: "10.0.0.1:1" }), [
-    "error listen.0: ${AT} is not loopback, and plaintext there can be read and changed on its way",
+    "error listen.0: ${AT} is not a loopback address, so plaintext traffic can be read or " +
+    "modified in transit",
   ]);
 });
 
-Deno.test("listen: `allow` needs certificates, and someone who vouches for them", () => {
+Deno.test("listen: allow requires TLS with a CA", () => {
   const allow = "allow: [a.example]";
   assertEquals(wrong(`listen: [{ address: "127.0.0.1:1", ${allow} }]`), [
-    "error listen.0.allow: `allow` is about client certificates, but there is no `tls` here",
+    "error listen.0.allow: `allow` matches client certificates, but `tls` is not set",
   ]);
   assertEquals(wrong(`listen: [{ address: "0.0.0.0:1", ${allow}, tls: { cert: c, key: k } }]`), [
-    "error listen.0.allow: `allow` is about client certificates, but `tls` has no `ca` that " +
-    "vouches for them",
+    "error listen.0.allow: `allow` matches client certificates, but `tls` has no `ca` to " +
+    "verify them",
   ]);
   assertEquals(wrong(`listen: [{ address: "0.0.0.0:1", ${allow}, tls: folder }]`), []);
 });
 
-Deno.test("listen: `insecure` beside `tls` has no effect, which is said", () => {
+Deno.test("listen: warns that insecure has no effect with tls", () => {
   assertEquals(wrong('listen: [{ address: "0.0.0.0:1", tls: server, insecure: true }]'), [
-    "warning listen.0.insecure: `insecure` has no effect beside `tls`: there is no plaintext on " +
-    "this address",
+    "warning listen.0.insecure: `insecure` has no effect when `tls` is set",
   ]);
 });
 
-Deno.test("listen: variables in paths of files are looked up", () => {
+Deno.test("listen: expands variables in file paths", () => {
   const folder = 'listen: [{ address: "0.0.0.0:1", tls: "${TLS}/server" }]';
   assertEquals(wrong(folder, { TLS: "/run" }), []);
-  assertEquals(wrong(folder), ["error listen.0.tls: the environment variable TLS is not set"]);
+  assertEquals(wrong(folder), ["error listen.0.tls: environment variable TLS is not set"]);
   const files = 'listen: [{ address: "0.0.0.0:1", tls: { cert: c, key: "${KEY}", ca: "${CA}" } }]';
   assertEquals(wrong(files, { KEY: "" }), [
-    "error listen.0.tls.key: ${KEY} is empty, so it is no path",
-    "error listen.0.tls.ca: the environment variable CA is not set",
+    "error listen.0.tls.key: ${KEY} expands to an empty path",
+    "error listen.0.tls.ca: environment variable CA is not set",
   ]);
 });
 
-Deno.test("listen: forms that are none are said with what would be right", () => {
+Deno.test("listen: explains malformed values", () => {
   const item = (more: string) => malformed(`listen: [{ address: "127.0.0.1:1", ${more} }]`);
-  assertEquals(item("tls: { cert: a }"), ["listen.0.tls: `key` is missing"]);
+  assertEquals(item("tls: { cert: a }"), ["listen.0.tls: `key` is required"]);
   assertEquals(item("tls: { cert: a, key: b, caa: c }"), [
     "listen.0.tls.caa: unknown key `caa`; did you mean `ca`?",
   ]);
   assertEquals(item("tls: true"), [
-    "listen.0.tls: `tls` must be text or a mapping, not true",
+    "listen.0.tls: `tls` must be a string or a mapping, not true",
   ]);
   assertEquals(item("tls: x, allow: []"), [
-    "listen.0.allow: `allow` must not be empty: that could mean nobody or everybody; leave it " +
-    "out to let in whomever the CA vouches for",
+    "listen.0.allow: `allow` must not be empty, which could mean allow all or deny all; omit " +
+    "it to allow every client with a certificate signed by the CA",
   ]);
-  const pattern = "must be a SPIFFE URI (spiffe://…) or a DNS name, in which * stands for any text";
+  const pattern = "must be a SPIFFE URI (spiffe://…) or a DNS name, with * as a wildcard";
   for (const bad of ["https://a/b", "a b", "spiffe://", ""]) {
     assertEquals(item(`allow: ["${bad}"]`), [`listen.0.allow.0: item 1 of \`allow\` ${pattern}`]);
   }

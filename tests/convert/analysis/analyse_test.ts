@@ -11,20 +11,25 @@ const ENTRY = `
 const route = (destination: string, more = "") =>
   `{ kind: VirtualService, name: v, spec: { hosts: [orders.example.com], http: [{ route: [{ destination: ${destination} }] ${more} }] } }`;
 
-Deno.test("analysis: a destination whose host nothing has is told", () => {
+Deno.test("analysis: reports an unknown destination host", () => {
   assertEquals(said(ENTRY + route("{ host: ordres.example.com }")), [
-    'VirtualService v http.0.route.0.destination.host: nothing here has the host "ordres.example.com" [pinnace/unknown-host]',
+    'VirtualService v http.0.route.0.destination.host: unknown host "ordres.example.com" ' +
+    "[pinnace/unknown-host]",
   ]);
 });
 
-Deno.test("analysis: a host under a wildcard is known, one of the cluster may be there", () => {
+Deno.test("analysis: accepts hosts under a wildcard and cluster-local hosts", () => {
   assertEquals(said(ENTRY + route("{ host: a.b.wide.example.com }")), []);
-  assertEquals(said(ENTRY + route("{ host: reviews }")), [], "a service of the own namespace");
+  assertEquals(said(ENTRY + route("{ host: reviews }")), [], "a service in the same namespace");
   assertEquals(said(ENTRY + route("{ host: reviews.shop.svc.cluster.local }")), []);
-  assertEquals(said(ENTRY + route("{ host: Orders.Example.com }")), [], "hosts have no capitals");
+  assertEquals(
+    said(ENTRY + route("{ host: Orders.Example.com }")),
+    [],
+    "hosts are case-insensitive",
+  );
 });
 
-Deno.test("analysis: mirrors, TCP and TLS routes and DestinationRules have hosts too", () => {
+Deno.test("analysis: checks hosts of mirrors, TCP and TLS routes and DestinationRules", () => {
   const objects = `${ENTRY}
 { kind: VirtualService, name: v, spec: { hosts: [orders.example.com],
     http: [{ route: [{ destination: { host: orders.example.com } }], mirror: { host: x.example.com }, mirrors: [{ destination: { host: y.example.com } }] }],
@@ -42,53 +47,58 @@ Deno.test("analysis: mirrors, TCP and TLS routes and DestinationRules have hosts
   ]);
 });
 
-Deno.test("analysis: a host that the namespace does not see is told with whose it is", () => {
+Deno.test("analysis: reports a host not exported to the namespace, with its owner", () => {
   const objects = `
 { kind: ServiceEntry, name: e, namespace: pay, spec: { hosts: [pay.example.com], exportTo: ["."], ports: [{ number: 80, name: http, protocol: HTTP }] } }
 ---
 ${route("{ host: pay.example.com }")}`;
   assertEquals(said(objects), [
-    'VirtualService v http.0.route.0.destination.host: "pay.example.com" is a host of pay/e, which the namespace shop does not see [pinnace/unknown-host]',
+    'VirtualService v http.0.route.0.destination.host: "pay.example.com" belongs to pay/e, ' +
+    "which is not exported to namespace shop [pinnace/unknown-host]",
   ]);
 });
 
-Deno.test("analysis: a port that the host does not have is told", () => {
+Deno.test("analysis: reports an unknown destination port", () => {
   assertEquals(said(ENTRY + route("{ host: orders.example.com, port: { number: 8080 } }")), [
     'VirtualService v http.0.route.0.destination.port.number: "orders.example.com" has no port 8080 [pinnace/unknown-port]',
   ]);
   assertEquals(said(ENTRY + route("{ host: orders.example.com, port: { number: 80 } }")), []);
 });
 
-Deno.test("analysis: a subset that no DestinationRule has is told", () => {
+Deno.test("analysis: reports a subset that no DestinationRule defines", () => {
   const rule = (subset: string) =>
     `{ kind: DestinationRule, name: d, spec: { host: orders.example.com, subsets: [{ name: ${subset} }] } }\n---\n`;
   const destination = route("{ host: orders.example.com, subset: v1 }");
-  const message = 'VirtualService v http.0.route.0.destination.subset: "orders.example.com" has ' +
-    'no subset "v1": such requests fail [pinnace/unknown-subset]';
+  const message =
+    'VirtualService v http.0.route.0.destination.subset: "orders.example.com" has no subset ' +
+    '"v1", so requests to it fail [pinnace/unknown-subset]';
   assertEquals(said(ENTRY + rule("v2") + destination), [message]);
-  assertEquals(said(ENTRY + destination), [message], "and so is one without any");
+  assertEquals(said(ENTRY + destination), [message], "also without a DestinationRule");
   assertEquals(said(ENTRY + rule("v1") + destination), []);
   const ofCluster = route("{ host: reviews, subset: v1 }");
   assertEquals(said(ENTRY + ofCluster), [], "its DestinationRule may be in the cluster");
 });
 
-Deno.test("analysis: a delegate that is not there is told", () => {
+Deno.test("analysis: reports a missing delegate", () => {
   const root = (delegate: string) =>
     `{ kind: VirtualService, name: root, spec: { hosts: [orders.example.com], gateways: [mesh], http: [{ delegate: ${delegate} }] } }`;
   const leaf = `---
 { kind: VirtualService, name: leaf, namespace: pay, spec: { http: [{ route: [{ destination: { host: orders.example.com } }] }] } }`;
   assertEquals(said(ENTRY + root("{ name: leaf }") + "\n" + leaf), [
-    "VirtualService root http.0.delegate: there is no VirtualService shop/leaf here to delegate to [pinnace/unknown-delegate]",
+    "VirtualService root http.0.delegate: delegate VirtualService shop/leaf not found " +
+    "[pinnace/unknown-delegate]",
   ]);
   assertEquals(said(ENTRY + root("{ name: leaf, namespace: pay }") + "\n" + leaf), []);
 });
 
-Deno.test("analysis: of two VirtualServices of sidecars for one host one is heeded", () => {
+Deno.test("analysis: reports two mesh VirtualServices for the same host", () => {
   const virtual = (name: string, more: string) =>
     `{ kind: VirtualService, name: ${name}, spec: { hosts: [orders.example.com], http: [{ route: [{ destination: { host: orders.example.com } }] }]${more} } }\n---\n`;
   assertEquals(said(ENTRY + virtual("a", "") + virtual("b", "")), [
-    'VirtualService a hosts.0: shop/b is for "orders.example.com" as well: sidecars heed one of the two [pinnace/virtual-service-rivals]',
-    'VirtualService b hosts.0: shop/a is for "orders.example.com" as well: sidecars heed one of the two [pinnace/virtual-service-rivals]',
+    'VirtualService a hosts.0: shop/b also routes "orders.example.com"; sidecars use only one ' +
+    "of the two [pinnace/virtual-service-rivals]",
+    'VirtualService b hosts.0: shop/a also routes "orders.example.com"; sidecars use only one ' +
+    "of the two [pinnace/virtual-service-rivals]",
   ]);
   assertEquals(said(ENTRY + virtual("a", ", exportTo: [x]") + virtual("b", ", exportTo: [y]")), []);
   const gateway =
@@ -96,71 +106,80 @@ Deno.test("analysis: of two VirtualServices of sidecars for one host one is heed
   assertEquals(said(ENTRY + virtual("a", "") + virtual("b", ", gateways: [g]") + gateway), []);
 });
 
-Deno.test("analysis: a Gateway that is not there, or has no such host, is told", () => {
+Deno.test("analysis: reports a Gateway that is missing or does not serve the host", () => {
   const gateway = (host: string) =>
     `{ kind: Gateway, name: g, spec: { servers: [{ hosts: ["${host}"], port: { number: 80, name: http, protocol: HTTP } }] } }\n---\n`;
   const virtual = (name: string) =>
     `{ kind: VirtualService, name: v, spec: { hosts: [orders.example.com], gateways: [${name}], http: [{ route: [{ destination: { host: orders.example.com } }] }] } }`;
   assertEquals(said(ENTRY + virtual("g")), [
-    "VirtualService v gateways.0: there is no Gateway shop/g here [pinnace/unknown-gateway]",
+    "VirtualService v gateways.0: unknown Gateway shop/g [pinnace/unknown-gateway]",
   ]);
   assertEquals(said(ENTRY + gateway("*.example.com") + virtual("g")), []);
   assertEquals(said(ENTRY + gateway("shop/orders.example.com") + virtual("shop/g")), []);
   assertEquals(said(ENTRY + gateway("*.example.org") + virtual("g")), [
-    'VirtualService v hosts.0: Gateway shop/g serves no host that "orders.example.com" fits [pinnace/host-not-in-gateway]',
+    "VirtualService v hosts.0: Gateway shop/g serves no host that matches " +
+    '"orders.example.com" [pinnace/host-not-in-gateway]',
   ]);
 });
 
-Deno.test("analysis: two Gateways that open one port of the same workloads for one host are told", () => {
+Deno.test("analysis: reports two Gateways with the same workloads, port and host", () => {
   const gateway = (name: string, selector: string) =>
     `{ kind: Gateway, name: ${name}, spec: { selector: { istio: ${selector} }, servers: [{ hosts: [a.example.com], port: { number: 80, name: http, protocol: HTTP } }] } }\n---\n`;
   assertEquals(said(gateway("a", "x") + gateway("b", "x")), [
-    'Gateway a servers.0: shop/b serves "a.example.com" on port 80 of the same workloads [pinnace/gateway-rivals]',
-    'Gateway b servers.0: shop/a serves "a.example.com" on port 80 of the same workloads [pinnace/gateway-rivals]',
+    'Gateway a servers.0: shop/b also serves "a.example.com" on port 80 of the same workloads ' +
+    "[pinnace/gateway-rivals]",
+    'Gateway b servers.0: shop/a also serves "a.example.com" on port 80 of the same workloads ' +
+    "[pinnace/gateway-rivals]",
   ]);
   assertEquals(said(gateway("a", "x") + gateway("b", "y")), []);
 });
 
-Deno.test("analysis: a selector that none of the namespace's WorkloadEntries fits is told", () => {
+Deno.test("analysis: reports a selector that matches no WorkloadEntry in the namespace", () => {
   const entry =
     `{ kind: ServiceEntry, name: s, spec: { hosts: [s.example.com], resolution: STATIC, ports: [{ number: 80, name: http, protocol: HTTP }], workloadSelector: { labels: { app: s } } } }\n---\n`;
   const workload = (app: string) =>
     `{ kind: WorkloadEntry, name: w, spec: { address: 10.0.0.1, labels: { app: ${app} } } }`;
   assertEquals(said(entry + workload("t")), [
-    'ServiceEntry s workloadSelector.labels: none of the 1 WorkloadEntries of shop has "app=s" [pinnace/selector-matches-nothing]',
+    "ServiceEntry s workloadSelector.labels: none of the 1 WorkloadEntries in shop has " +
+    '"app=s" [pinnace/selector-matches-nothing]',
   ]);
   assertEquals(said(entry + workload("s")), []);
-  assertEquals(said(entry + `{ kind: Gateway, name: g, spec: {} }`), [], "pods may be meant");
+  assertEquals(said(entry + `{ kind: Gateway, name: g, spec: {} }`), [], "it may select pods");
 });
 
-Deno.test("analysis: two Sidecars for the same workloads are told", () => {
+Deno.test("analysis: reports two Sidecars for the same workloads", () => {
   const sidecar = (name: string, selector: string) =>
     `{ kind: Sidecar, name: ${name}, spec: { ${selector} egress: [{ hosts: ["./*"] }] } }\n---\n`;
   assertEquals(said(sidecar("a", "") + sidecar("b", "")), [
-    "Sidecar a : shop/b is for every workload of shop as well: one Sidecar counts, and which is not sure [pinnace/selector-rivals]",
-    "Sidecar b : shop/a is for every workload of shop as well: one Sidecar counts, and which is not sure [pinnace/selector-rivals]",
+    "Sidecar a : shop/b also selects every workload in shop; Istio applies only one Sidecar, " +
+    "and the choice is unspecified [pinnace/selector-rivals]",
+    "Sidecar b : shop/a also selects every workload in shop; Istio applies only one Sidecar, " +
+    "and the choice is unspecified [pinnace/selector-rivals]",
   ]);
   const labels = "workloadSelector: { labels: { app: x } },";
   assertEquals(said(sidecar("a", labels) + sidecar("b", "")), []);
 });
 
-Deno.test("analysis: very many findings of one rule are counted", () => {
+Deno.test("analysis: caps the findings per rule and counts the rest", () => {
   const lines = Array.from(
     { length: 150 },
     (_, i) => `{ kind: DestinationRule, name: d${i}, spec: { host: gone${i}.example.com } }`,
   ).join("\n---\n");
   const found = said(lines);
   assertEquals(found.length, 101);
-  assertEquals(found.at(-1), "DestinationRule d149 : 50 more of the same [pinnace/unknown-host]");
+  assertEquals(
+    found.at(-1),
+    "DestinationRule d149 : 50 more from this rule [pinnace/unknown-host]",
+  );
 });
 
-Deno.test("analysis: what was read of an object is read again for another domain", () => {
+Deno.test("analysis: re-reads cached objects when the domain changes", () => {
   const objects = [
     objectOf({ kind: "ServiceEntry", name: "e", spec: { hosts: ["a.shop.mesh.local"] } }),
     objectOf({ kind: "DestinationRule", name: "d", spec: { host: "a" } }),
   ];
   const analysis = new Analysis();
   assertEquals(analysis.run(objects, { domain: "mesh.local" }), []);
-  assertEquals(analysis.run(objects, { domain: "other.local" }), [], "of that cluster, perhaps");
+  assertEquals(analysis.run(objects, { domain: "other.local" }), [], "may be a cluster-local host");
   assertEquals(ANALYSIS_RULES.length, 13);
 });

@@ -1,4 +1,4 @@
-/** What Istio's own analyzers find in objects together, each by its code. */
+/** Tests cross-object checks that mirror Istio's analyzers. Test names give the analyzer code. */
 import { assertEquals } from "@std/assert";
 import { said } from "./said.ts";
 
@@ -7,16 +7,15 @@ const entry = (name: string, more: string, namespace = "shop") =>
 const port = (protocol: string) =>
   `ports: [{ number: 80, name: p, protocol: ${protocol} }], resolution: DNS`;
 
-Deno.test("analysis: two Telemetries or ProxyConfigs for every workload of a namespace are told, both [IST0160]", () => {
+Deno.test("analysis: reports duplicate namespace-wide Telemetry or ProxyConfig [IST0160]", () => {
   for (const kind of ["Telemetry", "ProxyConfig"]) {
     const object = (name: string, spec = "{}", namespace = "shop") =>
       `{ kind: ${kind}, name: ${name}, namespace: ${namespace}, spec: ${spec} }\n---\n`;
     assertEquals(
       said(object("a") + object("b")),
       ["a", "b"].map((name, i) =>
-        `${kind} ${name} : shop/${
-          ["b", "a"][i]
-        } is for every workload of shop as well: one ${kind} counts, and which is not sure [pinnace/selector-rivals]`
+        `${kind} ${name} : shop/${["b", "a"][i]} also selects every workload in shop; Istio ` +
+        `applies only one ${kind}, and the choice is unspecified [pinnace/selector-rivals]`
       ),
     );
     assertEquals(said(object("a") + object("b", "{}", "pay")), []);
@@ -24,14 +23,18 @@ Deno.test("analysis: two Telemetries or ProxyConfigs for every workload of a nam
   }
   const telemetry = (name: string, service: string) =>
     `{ kind: Telemetry, name: ${name}, spec: { targetRefs: [{ kind: Service, name: ${service} }] } }\n---\n`;
-  assertEquals(said(telemetry("a", "x") + telemetry("b", "y")), [], "each for a service");
+  assertEquals(
+    said(telemetry("a", "x") + telemetry("b", "y")),
+    [],
+    "each targets a different service",
+  );
 });
 
-Deno.test("analysis: one host and port of two protocols is told at both places [IST0177]", () => {
-  const rule = "sidecars take one of the two [pinnace/service-entry-protocols]";
+Deno.test("analysis: reports conflicting protocols on one host and port [IST0177]", () => {
+  const rule = "sidecars use only one of the two [pinnace/service-entry-protocols]";
   assertEquals(said(entry("a", port("HTTP")) + entry("b", port("tls"), "pay")), [
-    `ServiceEntry a ports.0.protocol: pay/b has "a.example.com" on port 80 as TLS, and not HTTP: ${rule}`,
-    `ServiceEntry b ports.0.protocol: shop/a has "a.example.com" on port 80 as HTTP, and not TLS: ${rule}`,
+    `ServiceEntry a ports.0.protocol: pay/b declares "a.example.com" on port 80 as TLS, not HTTP; ${rule}`,
+    `ServiceEntry b ports.0.protocol: shop/a declares "a.example.com" on port 80 as HTTP, not TLS; ${rule}`,
   ]);
   assertEquals(said(entry("a", port("HTTP")) + entry("b", port("http"))), []);
   assertEquals(said(entry("a", port("TCP")) + entry("b", port('""'))), [], "TCP is the default");
@@ -47,9 +50,9 @@ const gateway = (name: string, hosts: string, more = "", namespace = "edge") =>
 const virtual = (name: string) =>
   `{ kind: VirtualService, name: v, spec: { hosts: [b.example.com], gateways: [${name}], http: [{ redirect: { uri: / } }] } }`;
 
-Deno.test("analysis: a Gateway's host is for the namespaces that it names [IST0132]", () => {
-  const message = "VirtualService v hosts.0: Gateway edge/g serves " +
-    '"b.example.com", but not for VirtualServices of the namespace shop [pinnace/host-not-in-gateway]';
+Deno.test("analysis: a Gateway host applies only to the namespaces it names [IST0132]", () => {
+  const message = 'VirtualService v hosts.0: Gateway edge/g serves "b.example.com", but not for ' +
+    "VirtualServices in namespace shop [pinnace/host-not-in-gateway]";
   assertEquals(said(gateway("g", "other/b.example.com") + virtual("edge/g")), [message]);
   assertEquals(said(gateway("g", "./b.example.com") + virtual("edge/g")), [message]);
   for (
@@ -60,24 +63,29 @@ Deno.test("analysis: a Gateway's host is for the namespaces that it names [IST01
   assertEquals(said(gateway("g", "./b.example.com", "", "shop") + virtual("g")), []);
 });
 
-Deno.test("analysis: a Gateway's name may be of the old form, or of the own namespace by a dot", () => {
+Deno.test("analysis: resolves legacy and ./ Gateway references", () => {
   for (const name of ["g.edge.svc.cluster.local", "g.edge"]) {
     assertEquals(said(gateway("g", "b.example.com") + virtual(name)), [], name);
     assertEquals(said(gateway("g", "c.example.com") + virtual(name)), [
-      'VirtualService v hosts.0: Gateway edge/g serves no host that "b.example.com" fits [pinnace/host-not-in-gateway]',
+      'VirtualService v hosts.0: Gateway edge/g serves no host that matches "b.example.com" ' +
+      "[pinnace/host-not-in-gateway]",
     ]);
   }
   assertEquals(said(gateway("g", "b.example.com", "", "shop") + virtual("./g")), []);
 });
 
-Deno.test("analysis: a certificate in two Gateways of the same workloads is told at both [IST0138]", () => {
+Deno.test("analysis: reports a certificate shared by Gateways of one workload [IST0138]", () => {
   const tls = (name: string) => `, tls: { mode: SIMPLE, credentialName: ${name} }`;
   const found = said(
     gateway("a", "a.example.com", tls("c")) + gateway("b", "b.example.com", tls("c")),
   );
-  assertEquals(found.map((line) => line.split(" as well")[0]), [
-    "Gateway a servers.0.tls: edge/b of the same workloads has this certificate",
-    "Gateway b servers.0.tls: edge/a of the same workloads has this certificate",
+  assertEquals(found, [
+    "Gateway a servers.0.tls: edge/b uses the same certificate on the same workloads; a " +
+    "client that reuses an HTTP/2 connection for the other host gets a 404 " +
+    "[pinnace/gateway-certificate-shared]",
+    "Gateway b servers.0.tls: edge/a uses the same certificate on the same workloads; a " +
+    "client that reuses an HTTP/2 connection for the other host gets a 404 " +
+    "[pinnace/gateway-certificate-shared]",
   ]);
   assertEquals(
     said(gateway("a", "a.example.com", tls("c")) + gateway("b", "b.example.com", tls("d"))),
@@ -90,36 +98,43 @@ Deno.test("analysis: a certificate in two Gateways of the same workloads is told
   );
 });
 
-Deno.test("analysis: what has hosts of its own, or is not exported to the root, is no delegate", () => {
+Deno.test("analysis: a delegate must have no hosts and be exported to the root", () => {
   const root =
     `{ kind: VirtualService, name: root, spec: { hosts: [a.example.com], http: [{ delegate: { name: leaf, namespace: pay } }] } }\n---\n`;
   const leaf = (more: string) =>
     `{ kind: VirtualService, name: leaf, namespace: pay, spec: { ${more} http: [{ redirect: { uri: / } }] } }`;
   assertEquals(said(root + leaf("hosts: [b.example.com],")), [
-    "VirtualService root http.0.delegate: VirtualService pay/leaf has hosts of its own, so that nothing is delegated to it [pinnace/unknown-delegate]",
+    "VirtualService root http.0.delegate: VirtualService pay/leaf cannot be a delegate " +
+    "because it has hosts [pinnace/unknown-delegate]",
   ]);
   assertEquals(said(root + leaf('exportTo: ["."],')), [
-    "VirtualService root http.0.delegate: VirtualService pay/leaf is not exported to the namespace shop [pinnace/unknown-delegate]",
+    "VirtualService root http.0.delegate: VirtualService pay/leaf is not exported to " +
+    "namespace shop [pinnace/unknown-delegate]",
   ]);
   assertEquals(said(root + leaf("exportTo: [shop],")), []);
 });
 
-Deno.test("analysis: a subset that no listed endpoint is in is told", () => {
+Deno.test("analysis: reports a subset that matches no listed endpoint", () => {
   const of = (endpoints: string, resolution = "STATIC") =>
     entry("a", `${port("HTTP").replace("DNS", resolution)}${endpoints}`) +
     "{ kind: DestinationRule, name: d, spec: { host: a.example.com, subsets: [{ name: v1, labels: { v: one } }, { name: all }] } }";
   const listed = (label: string) => `, endpoints: [{ address: 10.0.0.1, labels: { v: ${label} } }]`;
   assertEquals(said(of(listed("two"))), [
-    'DestinationRule d subsets.0.labels: no endpoint of "a.example.com" has "v=one": requests to the subset fail [pinnace/subset-matches-nothing]',
+    'DestinationRule d subsets.0.labels: no endpoint of "a.example.com" has "v=one", so ' +
+    "requests to the subset fail [pinnace/subset-matches-nothing]",
   ]);
   assertEquals(said(of(listed("one"))), []);
-  assertEquals(said(of(", workloadSelector: { labels: { app: a } }")), [], "they are not listed");
-  assertEquals(said(of("", "DNS")), [], "nothing is known of them");
+  assertEquals(
+    said(of(", workloadSelector: { labels: { app: a } }")),
+    [],
+    "endpoints are not listed",
+  );
+  assertEquals(said(of("", "DNS")), [], "endpoints are unknown");
   const another = entry("b", `${port("HTTP").replace("DNS", "STATIC")}${listed("one")}`, "pay");
-  assertEquals(said(another + of(listed("two"))), [], "another has one");
+  assertEquals(said(another + of(listed("two"))), [], "another entry has a match");
 });
 
-Deno.test("analysis: workloads that a WorkloadGroup will have fit a selector too", () => {
+Deno.test("analysis: a WorkloadGroup's labels also satisfy a selector", () => {
   const selecting = entry("a", `${port("HTTP")}, workloadSelector: { labels: { app: a } }`);
   const workload = (app: string) =>
     `{ kind: WorkloadEntry, name: w, spec: { address: 10.0.0.1, labels: { app: ${app} } } }\n---\n`;

@@ -2,14 +2,14 @@ import { assertEquals } from "@std/assert";
 import { logPorts } from "../../../lib/daemon/telemetry/port_log.ts";
 import { Log } from "../../../lib/log/log.ts";
 
-/** A log whose lines are kept, without their times. */
+/** Returns a log that records its lines without timestamps. */
 function bench() {
   const lines: string[] = [];
   const sink = (line: string) => void lines.push(line.replace(/^\S+ /, "").trimEnd());
   return { log: new Log({ level: "info", format: "text", sink }), lines };
 }
 
-Deno.test("log: TLS files in trouble are said with what would be right, and when it is over", () => {
+Deno.test("port log: logs a TLS file problem with its hint, and its recovery", () => {
   const { log, lines } = bench();
   const { tlsProblem } = logPorts(log, "listen");
   tlsProblem("[::]:15012", undefined);
@@ -18,51 +18,51 @@ Deno.test("log: TLS files in trouble are said with what would be right, and when
   tlsProblem("[::]:15012", undefined);
   assertEquals(lines, [
     'WARN  tls  it ends soon  use="listen [::]:15012" hint="renew it"',
-    'INFO  tls  the TLS files are as they should be again  use="listen [::]:15012"',
+    'INFO  tls  TLS files are valid again  use="listen [::]:15012"',
   ]);
 });
 
-Deno.test("log: new TLS files are said with whose certificate it is and how long it lasts", () => {
+Deno.test("port log: logs reloaded TLS files with subject and expiry", () => {
   const { log, lines } = bench();
   const notAfter = Date.parse("2030-01-02T03:04:05Z");
   logPorts(log, "receive").rotated("[::]:9901", { subject: "hub.example", notBefore: 0, notAfter });
   assertEquals(lines, [
-    'INFO  tls  new TLS files are in use  use="receive [::]:9901" subject=hub.example ' +
+    'INFO  tls  reloaded TLS files  use="receive [::]:9901" subject=hub.example ' +
     "notAfter=2030-01-02T03:04:05.000Z",
   ]);
 });
 
-Deno.test("log: what is not protected of a port is a warning that names the port and the setting", () => {
+Deno.test("port log: warns about an insecure port with its address and setting", () => {
   const { log, lines } = bench();
   const { exposed } = logPorts(log, "receive");
   exposed("0.0.0.0:9901", "plaintext");
   exposed("0.0.0.0:9901", "unproven");
   assertEquals(lines, [
-    "WARN  listener  plaintext off loopback, as `insecure: true` has it: it can be read and changed " +
-    "on its way  receive=0.0.0.0:9901",
-    "WARN  listener  no source need prove who it is, as `insecure: true` has it: each is believed its " +
+    "WARN  listener  plaintext on a non-loopback address (insecure: true); traffic can be read " +
+    "and modified  receive=0.0.0.0:9901",
+    "WARN  listener  source authentication is disabled (insecure: true); any source can claim any " +
     "name  receive=0.0.0.0:9901",
   ]);
 });
 
-Deno.test("log: a port that died is an error, until it takes connections again", () => {
+Deno.test("port log: logs a dead port as an error, and its recovery", () => {
   const { log, lines } = bench();
   const { dead, revived } = logPorts(log, "listen");
   dead("[::]:15012");
   revived("[::]:15012");
   assertEquals(lines, [
-    'ERROR listener  the port takes no connections; it is opened anew until it does  listen="[::]:15012"',
-    'INFO  listener  the port takes connections again  listen="[::]:15012"',
+    'ERROR listener  port is not accepting connections; reopening it  listen="[::]:15012"',
+    'INFO  listener  port is accepting connections again  listen="[::]:15012"',
   ]);
 });
 
-Deno.test("log: a port that waits for its TLS files is an error with the reason, until it is open", () => {
+Deno.test("port log: logs why a port is waiting for TLS files, and when it opens", () => {
   const { log, lines } = bench();
   const { waiting, opened } = logPorts(log, "receive");
   waiting("[::]:9901", "the key is not that of the certificate");
   opened("[::]:9901");
   assertEquals(lines, [
-    'ERROR listener  the port is not open; it is opened as soon as that is mended  receive="[::]:9901" reason="the key is not that of the certificate"',
-    'INFO  listener  the port is open now  receive="[::]:9901"',
+    'ERROR listener  cannot open port; retrying  receive="[::]:9901" reason="the key is not that of the certificate"',
+    'INFO  listener  port opened  receive="[::]:9901"',
   ]);
 });

@@ -27,7 +27,7 @@ const server = await authority.issue({
 });
 const client = await authority.issue({ names: "URI:spiffe://example.org/ns/edge/sa/fra" });
 
-Deno.test("dial target: mutual TLS: a stream carries messages, each knows who the other is", async () => {
+Deno.test("dial target: carries messages and the client identity over mutual TLS", async () => {
   await using serving = await SecureServing.start({ ...server, ca: authority.cert });
   const { folder, tls } = await files({ ...client, ca: authority.cert });
   await using _ = folder;
@@ -39,7 +39,7 @@ Deno.test("dial target: mutual TLS: a stream carries messages, each knows who th
   stream.end();
 });
 
-Deno.test("dial target: a server's name may be another than the host, a wildcard or an IP address", async () => {
+Deno.test("dial target: matches serverName against DNS, wildcard and IP SANs", async () => {
   await using serving = await SecureServing.start(server);
   const { folder, tls } = await files({ ca: authority.cert });
   await using _ = folder;
@@ -56,7 +56,7 @@ Deno.test("dial target: a server's name may be another than the host, a wildcard
   }
 });
 
-Deno.test("dial target: a server's certificate that is not right is said to be what it is", async () => {
+Deno.test("dial target: reports why a server certificate is invalid", async () => {
   await using intermediate = await stranger.subordinate("Intermediate");
   const strange = await intermediate.issue({ names: "DNS:sink.example" });
   const wrongs: readonly (readonly [Pair, RegExp])[] = [
@@ -70,18 +70,18 @@ Deno.test("dial target: a server's certificate that is not right is said to be w
     ],
     [
       await stranger.issue({ names: "DNS:sink.example" }),
-      /^the server's certificate is signed by an authority that is not among ca \(Other Authority\); if that is an intermediate one, the server must send its/,
+      /^the server's certificate is signed by a CA that is not in ca \(Other Authority\); if that is an intermediate CA, the server must also send its/,
     ],
     [
       await authority.issue({
         names: "DNS:sink.example",
         extensions: ["extendedKeyUsage=clientAuth"],
       }),
-      /^the server's certificate is none for servers: its extended key usage has no serverAuth$/,
+      /^the server's certificate is not valid for servers: its extended key usage lacks serverAuth$/,
     ],
     [
       { cert: strange.cert + intermediate.cert, key: strange.key },
-      /not among ca \(Other Authority\)$/,
+      /not in ca \(Other Authority\)$/,
     ],
     [
       await authority.issue({
@@ -98,16 +98,16 @@ Deno.test("dial target: a server's certificate that is not right is said to be w
   }
 });
 
-Deno.test("dial target: without a ca the system's authorities count, which know no test's", async () => {
+Deno.test("dial target: verifies against the system CAs if ca is not set", async () => {
   await using serving = await SecureServing.start(server);
   const reason = await reasonOf(dial(serving.port, { tls: { files: { kind: "files" } } }));
   assertMatch(
     reason,
-    /authority that this system does not know \(Test Authority\); .*; give it as ca$/,
+    /CA that this system does not trust \(Test Authority\); .*; set ca to that CA$/,
   );
 });
 
-Deno.test("dial target: the system's authorities are those that SSL_CERT_FILE names, where it does", async () => {
+Deno.test("dial target: reads the system CAs from SSL_CERT_FILE if it is set", async () => {
   await using folder = await (await TempFolder.create()).writeTls({ ca: authority.cert });
   const at = (path: string) => () => path;
   const system = await readSystemCas(at(folder.at("ca.crt")));
@@ -129,45 +129,48 @@ Deno.test("dial target: the system's authorities are those that SSL_CERT_FILE na
   stream.end();
 });
 
-Deno.test("dial target: a server that wants another client certificate, or any, says so through us", async () => {
+Deno.test("dial target: reports a missing or rejected client certificate", async () => {
   await using serving = await SecureServing.start({ ...server, ca: authority.cert });
   const none = await files({ ca: authority.cert });
   await using _none = none.folder;
   assertMatch(
     await fateOf(dial(serving.port, { tls: none.tls })),
-    /a client certificate is needed here/,
+    /a client certificate is required/,
   );
   const other = await files({ ...await stranger.issue({}), ca: authority.cert });
   await using _other = other.folder;
   assertMatch(
     await fateOf(dial(serving.port, { tls: other.tls })),
-    /your certificate is not signed by an authority/,
+    /your certificate is not signed by a trusted CA/,
   );
   for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
-    // One that only knows TLS's own words.
+    // This server sends only a TLS alert, without a GOAWAY that explains it.
     const demand = { ...server, ca: authority.cert, requestCert: true, maxVersion };
     await using plain = await Secured.start(demand);
     assertEquals(
       await reasonOf(dial(plain.port, { tls: none.tls })),
-      "the server wants a client certificate, and none is configured",
+      "the server requires a client certificate, but none is configured",
     );
     assertMatch(
       await fateOf(dial(plain.port, { tls: other.tls })),
-      /may not accept our certificate/,
+      /may have rejected the client certificate/,
     );
   }
 });
 
-Deno.test("dial target: a server that speaks no TLS, no HTTP/2 or nothing is said to be that", async () => {
+Deno.test("dial target: reports a server that does not support TLS or HTTP/2", async () => {
   const { folder, tls } = await files({ ca: authority.cert });
   await using _ = folder;
   await using plain = await Serving.start();
   assertMatch(
     await reasonOf(dial(plain.port, { tls })),
-    /the server closed the connection during the TLS handshake; it may not speak TLS/,
+    /the server closed the connection during the TLS handshake; the port may be plaintext/,
   );
   await using http1 = await Secured.start({ ...server, ALPNProtocols: ["http/1.1"] });
-  assertEquals(await reasonOf(dial(http1.port, { tls })), "the server speaks TLS, but not HTTP/2");
+  assertEquals(
+    await reasonOf(dial(http1.port, { tls })),
+    "the server supports TLS, but not HTTP/2",
+  );
   const greeter = net.createServer((socket) => {
     socket.on("error", () => {}).write("220 mail.example ESMTP\r\n");
   });
@@ -178,7 +181,7 @@ Deno.test("dial target: a server that speaks no TLS, no HTTP/2 or nothing is sai
   greeter.close();
 });
 
-Deno.test("dial target: an attempt that is given up in the middle of a handshake leaves no connection", async () => {
+Deno.test("dial target: aborting during a handshake closes the connection", async () => {
   const { folder, tls } = await files({ ca: authority.cert });
   await using _ = folder;
   const sockets: net.Socket[] = [];
@@ -195,17 +198,17 @@ Deno.test("dial target: an attempt that is given up in the middle of a handshake
     await until(() => sockets.length > 0, "connected");
     abort.abort(new Error("enough"));
     await assertRejects(() => attempt, Error, "enough");
-    await until(() => sockets.every((socket) => socket.closed), "nothing is left");
+    await until(() => sockets.every((socket) => socket.closed), "the connection is closed");
     sockets.length = 0;
   }
   silent.close();
 });
 
-Deno.test("dial target: files are read at each attempt; what is wrong with them is its reason", async () => {
+Deno.test("dial target: rereads the TLS files on each attempt and reports their errors", async () => {
   await using serving = await SecureServing.start({ ...server, ca: authority.cert });
   const { folder, tls } = await files({ ...client, ca: stranger.cert });
   await using _ = folder;
-  assertMatch(await reasonOf(dial(serving.port, { tls })), /not among ca/);
+  assertMatch(await reasonOf(dial(serving.port, { tls })), /not in ca/);
   await folder.writeTls({ ca: authority.cert });
   const stream = await dial(serving.port, { tls });
   await echo(stream, 10);
@@ -213,7 +216,7 @@ Deno.test("dial target: files are read at each attempt; what is wrong with them 
   await folder.writeTls({ cert: renewed.cert });
   assertMatch(
     await reasonOf(dial(serving.port, { tls })),
-    /tls\.key is not that of the certificate/,
+    /tls\.key does not match the certificate/,
   );
   await folder.writeTls({ key: renewed.key });
   const next = await dial(serving.port, { tls });
@@ -222,12 +225,12 @@ Deno.test("dial target: files are read at each attempt; what is wrong with them 
     "spiffe://example.org/ns/edge/sa/fra",
     "spiffe://example.org/ns/edge/sa/renewed",
   ]);
-  await echo(stream, 20); // the first lives on
+  await echo(stream, 20); // the first stream still works
   const old = await authority.issue({ names: "DNS:me", from: LONG_AGO, to: "20210101000000Z" });
   await folder.writeTls(old);
   assertEquals(
     await reasonOf(dial(serving.port, { tls })),
-    "our certificate me expired on 2021-01-01T00:00:00Z; renew it",
+    "the client certificate me expired on 2021-01-01T00:00:00Z; renew it",
   );
   stream.end();
   next.end();
