@@ -1,11 +1,17 @@
 /** The state of one source: its resources, its connection and the persistence of its set. */
-import type { SourceSet, SourceState, StoredSource, ValidationResult } from "./received.ts";
+import type {
+  AcceptedPush,
+  RejectedPush,
+  SourceSet,
+  SourceState,
+  StoredSource,
+} from "./received.ts";
 import type { SourceConnection, SourceStreamInfo, TakeResult } from "./registry.ts";
 import { Expiry } from "./expiry.ts";
 import type { OfferOptions } from "../publish/types.ts";
 import { countByKind, limitTo } from "./limit_set.ts";
 import type { SourceStatus } from "./source_events.ts";
-import { isAuthenticatedBy } from "./authenticated_by.ts";
+import { isAuthenticated } from "./source_rules.ts";
 import { RejectedPushes } from "./rejected_pushes.ts";
 import { SetSaver } from "./store/set_saver.ts";
 import { addMissing, applyPush, byteLengthOf, initialVersions, sizeProblem } from "./source_set.ts";
@@ -192,17 +198,12 @@ export class KnownSource {
     return this.#namedBy;
   }
 
-  /** Whether the name was ever authenticated. If so, an unauthenticated stream cannot claim it. */
-  get wasAuthenticated(): boolean {
-    return isAuthenticatedBy(this.#namedBy);
-  }
-
   /** Registers a new stream and closes the previous one. */
   connect(info: SourceStreamInfo): SourceConnection {
     this.end("replaced by a newer stream from the same source");
     const stream: ActiveStream = { info, since: this.#context.clock.now(), connected: false };
     this.#stream = stream;
-    if (!this.wasAuthenticated && info.namedBy !== undefined) this.#namedBy = info.namedBy;
+    if (!isAuthenticated(this.#namedBy) && info.namedBy !== undefined) this.#namedBy = info.namedBy;
     this.#expiry.stop();
     if (info.tentative !== true) this.#markConnected(stream);
     // deno-lint-ignore no-this-alias
@@ -280,22 +281,18 @@ export class KnownSource {
     await this.#saver.idle();
   }
 
-  async #take(
-    stream: ActiveStream,
-    result: Extract<ValidationResult, { kind: "accepted" }>,
-    signal: AbortSignal,
-  ): Promise<TakeResult> {
+  async #take(stream: ActiveStream, push: AcceptedPush, signal: AbortSignal): Promise<TakeResult> {
     // Only the newest stream of a source may push.
     if (stream !== this.#stream) return { ok: false, message: "replaced by a newer stream" };
     if (signal.aborted || this.#context.signal.aborted) {
       return { ok: false, message: "the stream is closed" };
     }
     this.#markConnected(stream);
-    const { head, resources, removed } = result;
+    const { head, resources, removed } = push;
     const { clock, onEvent } = this.#context;
     this.#lastPushAt = clock.now();
     this.#rejected.accepted(head.type, stream);
-    const next = applyPush(this.#set, result);
+    const next = applyPush(this.#set, push);
     if (next === this.#set && this.isSaved) {
       stream.progress?.accepted(head.type);
       return { ok: true };
@@ -348,7 +345,7 @@ export class KnownSource {
     return this.#saver.save(this.#state);
   }
 
-  #recordRejection({ head, message }: Extract<ValidationResult, { kind: "refused" }>): void {
+  #recordRejection({ head, message }: RejectedPush): void {
     this.#lastPushAt = this.#context.clock.now();
     this.#stream?.progress?.rejected(head.type);
     this.#rejected.add(head.type, this.#stream, { at: this.#lastPushAt, message });

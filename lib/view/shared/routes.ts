@@ -75,7 +75,7 @@ function mirrorsOf(directed: RoutedService, port: ServicePort, mirrors: readonly
   const missing: string[] = [];
   for (const { to, percent } of mirrors) {
     const found = clusterOf(directed, port, to);
-    if ("lack" in found) missing.push(found.lack);
+    if ("missing" in found) missing.push(found.missing);
     else clusters.push({ cluster: found.cluster, percent });
   }
   return { clusters, missing };
@@ -84,7 +84,7 @@ function mirrorsOf(directed: RoutedService, port: ServicePort, mirrors: readonly
 const ANY: Partially<RouteMatch> = { prefix: "/" };
 
 /** Converts a match to xDS. The method is matched as the `:method` header. */
-export function routeMatch(match: HttpMatch): Partially<RouteMatch> {
+function routeMatch(match: HttpMatch): Partially<RouteMatch> {
   const { path, anyCase, method, headers, without = {}, queryParams = {} } = match;
   const wanted = sortedEntries(headers);
   if (method !== undefined) wanted.push([":method", method]);

@@ -33,9 +33,18 @@ export function destinations(service: Service): readonly Service[] {
  * Whether the service's hosts act as its endpoints. This is never so with a workload selector, even
  * one that matches nothing.
  */
-export function resolvesOwnHosts(service: Service): boolean {
+function resolvesOwnHosts(service: Service): boolean {
   return usesDns(service) && service.endpoints.length === 0 &&
     service.workloadSelector === undefined;
+}
+
+/**
+ * Whether the service forwards to the original destination and has no endpoints. A proxyless client
+ * has no proxy to do that, so it uses DNS resolution instead.
+ */
+export function needsDnsFallback({ resolution, endpoints, workloadSelector }: Service): boolean {
+  const passthrough = resolution === "NONE" || resolution === "DYNAMIC_DNS";
+  return passthrough && endpoints.length === 0 && workloadSelector === undefined;
 }
 
 const NO_ENDPOINT = { ports: {}, labels: {}, network: "", locality: "", serviceAccount: "" };
@@ -44,7 +53,7 @@ const NO_ENDPOINT = { ports: {}, labels: {}, network: "", locality: "", serviceA
 export function endpointsWith(
   endpoints: readonly Endpoint[],
   labels: Readonly<Record<string, string>>,
-): readonly Endpoint[] {
+): Endpoint[] {
   const wanted = Object.entries(labels);
   return endpoints.filter((endpoint) =>
     wanted.every(([key, value]) =>
