@@ -4,7 +4,6 @@
  */
 import { logUnresolved } from "./telemetry/peer_log.ts";
 import type { SinkStatus } from "../plugin/sink.ts";
-import type { Dial } from "../net/dial/dial_target.ts";
 import { combineObservers } from "../server/session/session_info.ts";
 import { AdminListenError } from "../admin/http.ts";
 import { makeSeed } from "../config/worker/seed.ts";
@@ -29,7 +28,7 @@ import { ClientCertificates, clientUses } from "./client_certificates.ts";
 import { collectionsFor } from "../server/collections.ts";
 import { ConfigFollower } from "./config/config_follower.ts";
 import { ConfigState, type ConfigStateOptions } from "./config/config_state.ts";
-import { dialWith, resolveHost } from "../net/dial/system_dial.ts";
+import { type Dial, dialWith, resolveHost } from "../net/dial/dial_target.ts";
 import { DiscoveryServer } from "../server/discovery_server.ts";
 import { SourceManager } from "./source_manager.ts";
 import { type Ports, portsOf, withAccess, withPorts } from "../net/listen/live_access.ts";

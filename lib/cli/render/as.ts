@@ -12,7 +12,7 @@ import type { ViewKind } from "../../view/client_views.ts";
 import { NO_ADDRESSES } from "../../view/translator.ts";
 import type { XdsView } from "../../view/view_builder.ts";
 import { forRevision, snapshotOf } from "../config_snapshot.ts";
-import { resolveHost } from "../../net/dial/system_dial.ts";
+import { resolveHost } from "../../net/dial/dial_target.ts";
 import { EXIT } from "../exit.ts";
 import { resolveNames } from "../resolve_names.ts";
 import type { ProbeFormat } from "../probe/flags.ts";

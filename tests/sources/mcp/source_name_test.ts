@@ -3,11 +3,11 @@ import fc from "fast-check";
 import { sourceRule } from "../../../lib/model/identity_pattern.ts";
 import { matchesPattern } from "../../../lib/base/pattern.ts";
 import {
-  isAuthenticated,
   nameSource,
   type NamingOptions,
   type SourceNaming,
 } from "../../../lib/sources/mcp/source_name.ts";
+import { isAuthenticated } from "../../../lib/ingest/source_rules.ts";
 import { TokenIndex } from "../../../lib/net/auth/token_index.ts";
 
 interface Dialled {

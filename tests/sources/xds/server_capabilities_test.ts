@@ -115,7 +115,7 @@ Deno.test("server capabilities: bounds the number of immediate retries", () => {
     ended("INVALID_ARGUMENT", { unanswered }),
     ended("INVALID_ARGUMENT", { unanswered, answered: false, reason: unanswered.join() }),
     ended("UNIMPLEMENTED", { unanswered, answered: false }),
-    { kind: "unheeded", reason: "sent again" },
+    { kind: "versionsIgnored", reason: "sent again" },
   ];
   for (let pick = 0; pick < 4; pick++) {
     const capabilities = new ServerCapabilities();
