@@ -1,6 +1,5 @@
 /** Connects the rollout to sessions, sinks, istiod verification and the log. */
 import { Supervisor } from "../base/supervisor.ts";
-import { combineObservers } from "../server/session/session_info.ts";
 import type { Log } from "../log/log.ts";
 import type { Settings, VerifySettings } from "../model/settings.ts";
 import { monotonicClock } from "../base/clock.ts";
@@ -26,8 +25,7 @@ export interface RolloutControllerOptions
 export class RolloutController implements AsyncDisposable {
   readonly rollout: Rollout;
   /** Forwards each NACK to the rollout. */
-  readonly observer: SessionObserver = {
-    ...combineObservers(),
+  readonly observer: Pick<SessionObserver, "event"> = {
     event: (session, { kind }) => {
       const member = kind === "nack" ? session.member?.() : undefined;
       if (member === undefined) return;

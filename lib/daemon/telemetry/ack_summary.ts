@@ -31,6 +31,8 @@ export interface SummaryOptions {
   readonly settle?: number;
 }
 
+type AckObserver = Pick<SessionObserver, "sent" | "event" | "closed">;
+
 const NONE: Summary = { acks: 0, nacks: 0, lost: 0, waiting: 0, late: false, slowest: 0 };
 
 /** Identifies the pushes of one type on one stream. */
@@ -64,11 +66,11 @@ class Batch {
 export function summariseAcks(
   report: (summary: Summary) => void,
   options: SummaryOptions = {},
-): SessionObserver & Disposable {
+): AckObserver & Disposable {
   return new AckSummary(report, options);
 }
 
-class AckSummary implements SessionObserver, Disposable {
+class AckSummary implements AckObserver, Disposable {
   readonly #report: (summary: Summary) => void;
   readonly #clock: Clock;
   readonly #timeout: number;
@@ -88,14 +90,6 @@ class AckSummary implements SessionObserver, Disposable {
     this.#timeout = options.timeout ?? 10_000;
     this.#settle = options.settle ?? 50;
   }
-
-  opened(): void {}
-
-  stalled(): void {}
-
-  throttled(): void {}
-
-  transitionOverdue(): void {}
 
   sent: SessionObserver["sent"] = ({ key }, { type }, { change }) => {
     if (!change) return;

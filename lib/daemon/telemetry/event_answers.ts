@@ -12,14 +12,15 @@ interface SentState {
 }
 
 /** Returns an observer that counts the responses to pushes that carry changes. */
-export function recordAnswers(events: EventLog): SessionObserver {
+export function recordAnswers(
+  events: EventLog,
+): Pick<SessionObserver, "sent" | "event" | "closed"> {
   const sessions = new Map<number, Map<string, SentState>>();
   const settle = (state: SentState, answer: PushOutcome) => {
     if (state.waiting.length > 0) events.answered(state.waiting, answer);
     state.waiting = [];
   };
   return {
-    opened: () => {},
     sent: ({ key, desired }, { type }, { change }) => {
       const types = sessions.get(key) ?? new Map<string, SentState>();
       sessions.set(key, types);
@@ -38,9 +39,6 @@ export function recordAnswers(events: EventLog): SessionObserver {
       const state = sessions.get(key)?.get(event.type);
       if (state !== undefined) settle(state, event.kind);
     },
-    stalled: () => {},
-    throttled: () => {},
-    transitionOverdue: () => {},
     closed: ({ key }) => {
       for (const state of sessions.get(key)?.values() ?? []) settle(state, "lost");
       sessions.delete(key);

@@ -13,7 +13,6 @@ import type { ListenerHooks } from "../../net/listen/listener.ts";
 import type { ReceiverObserver } from "../../sources/mcp/receiver_observer.ts";
 import type { SessionObserver } from "../../server/session/session.ts";
 import { summariseAcks } from "./ack_summary.ts";
-import { linkObservers, listenerHooks, pullObservers, receiverObservers } from "./observers.ts";
 import { recordAnswers } from "./event_answers.ts";
 import {
   meterLinks,
@@ -28,6 +27,7 @@ import { logListeners } from "./listener_log.ts";
 import { logLinks, logSessions, logSummaries } from "./peer_log.ts";
 import { logPublisher } from "./publish_log.ts";
 import { logPulls, logReceiver, logSources } from "./source_log.ts";
+import { fanOut } from "../../base/fan_out.ts";
 
 /** The observer for each component. Disposing it cancels pending log lines. */
 export interface Telemetry extends Disposable {
@@ -60,11 +60,20 @@ export function createTelemetry(log: Log, metrics: Metrics, cache: SnapshotCache
       logSessions(log),
       summaries,
     ),
-    links: linkObservers(meterLinks(metrics), logLinks(log)),
-    listeners: listenerHooks(meterListeners(metrics), logListeners(log)),
+    links: fanOut<LinkObserver>({ up: true, down: true }, [meterLinks(metrics), logLinks(log)]),
+    listeners: fanOut<ListenerHooks>(
+      { refused: true, violation: true, limited: true, dead: true, revived: true },
+      [meterListeners(metrics), logListeners(log)],
+    ),
     publisher: (event) => publisher.forEach((listener) => listener(event)),
-    receiver: receiverObservers(meterReceiver(metrics), logReceiver(log)),
-    pulls: pullObservers(meterPulls(metrics), logPulls(log)),
+    receiver: fanOut<ReceiverObserver>(
+      { opened: true, push: true, acked: true, nacked: true, closed: true, denied: true },
+      [meterReceiver(metrics), logReceiver(log)],
+    ),
+    pulls: fanOut<PullObserver>(
+      { up: true, down: true, learned: true },
+      [meterPulls(metrics), logPulls(log)],
+    ),
     sources: (event) => sources.forEach((listener) => listener(event)),
     [Symbol.dispose]() {
       subscription[Symbol.dispose]();

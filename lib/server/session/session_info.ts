@@ -5,6 +5,7 @@ import type { Member } from "../../rollout/member.ts";
 import type { Message } from "../../wire/compose.ts";
 import type { BriefNode } from "./brief_node.ts";
 import type { DesiredState } from "./membership.ts";
+import { fanOut } from "../../base/fan_out.ts";
 
 /** The wire protocols a session can speak. */
 export type ProtocolName =
@@ -122,17 +123,15 @@ export interface SessionInfo {
   names?(type: string): ReadonlySet<string> | undefined;
 }
 
-/** Returns an observer that forwards every event to each of `all`. */
-export function combineObservers(...all: readonly SessionObserver[]): SessionObserver {
-  return {
-    opened: (session) => all.forEach((observer) => observer.opened(session)),
-    sent: (session, push, sent) => all.forEach((observer) => observer.sent(session, push, sent)),
-    event: (session, event, latency) =>
-      all.forEach((observer) => observer.event(session, event, latency)),
-    stalled: (session) => all.forEach((observer) => observer.stalled(session)),
-    throttled: (session) => all.forEach((observer) => observer.throttled(session)),
-    transitionOverdue: (session, phase) =>
-      all.forEach((observer) => observer.transitionOverdue(session, phase)),
-    closed: (session, reason) => all.forEach((observer) => observer.closed(session, reason)),
-  };
+/** Returns an observer that forwards every event to each of `all` that handles it. */
+export function combineObservers(...all: readonly Partial<SessionObserver>[]): SessionObserver {
+  return fanOut<SessionObserver>({
+    opened: true,
+    sent: true,
+    event: true,
+    stalled: true,
+    throttled: true,
+    transitionOverdue: true,
+    closed: true,
+  }, all);
 }

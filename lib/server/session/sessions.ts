@@ -17,6 +17,7 @@ import type { Traffic } from "../../net/http2/traffic.ts";
 import { UnackedWatch } from "./unacked_watch.ts";
 import { type Targets, WaveAssignments } from "./wave_assignments.ts";
 import { Withholding } from "./withholding.ts";
+import { combineObservers } from "./session_info.ts";
 
 /** Dependencies shared by all sessions. */
 export interface SessionsOptions {
@@ -64,7 +65,7 @@ export class Sessions implements Disposable {
   constructor(options: SessionsOptions) {
     this.#options = options;
     this.#runId = options.clock.now().toString(36);
-    this.#observer = new Siblings(() => this.#live.values()).wrap(options.observer);
+    this.#observer = combineObservers(options.observer, new Siblings(() => this.#live.values()));
     this.#assignments = new WaveAssignments(options.targets, options.views);
     this.#subscription = options.targets.subscribe(() => {
       this.#assignments.update();

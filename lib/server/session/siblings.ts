@@ -19,7 +19,7 @@ export interface Sibling {
 }
 
 /** Watches for cluster changes that require a resend on another stream of the same client. */
-export class Siblings {
+export class Siblings implements Partial<SessionObserver> {
   readonly #live: () => Iterable<Sibling>;
   /** The last ACKed clusters of each stream that has no EDS subscription, by session key. */
   readonly #accepted = new Map<number, Collection>();
@@ -28,30 +28,15 @@ export class Siblings {
     this.#live = live;
   }
 
-  /** Returns an observer that forwards each event to `inner` and then handles it. */
-  wrap(inner: SessionObserver): SessionObserver {
-    return {
-      opened: (session) => inner.opened(session),
-      sent: (session, push, sent) => inner.sent(session, push, sent),
-      event: (session, event, latency) => {
-        inner.event(session, event, latency);
-        this.#onEvent(session, event);
-      },
-      stalled: (session) => inner.stalled(session),
-      throttled: (session) => inner.throttled(session),
-      transitionOverdue: (session, phase) => inner.transitionOverdue(session, phase),
-      closed: (session, reason) => {
-        this.#accepted.delete(session.key);
-        inner.closed(session, reason);
-      },
-    };
+  closed({ key }: SessionInfo): void {
+    this.#accepted.delete(key);
   }
 
   /**
    * Resends endpoints when changed clusters are ACKed. The client would apply any earlier response
    * to the old clusters.
    */
-  #onEvent(session: SessionInfo, event: Event): void {
+  event(session: SessionInfo, event: Event): void {
     if (event.kind !== "ack" || event.type !== CLUSTERS) return;
     if (session.names?.(ENDPOINTS) !== undefined) return;
     const before = this.#accepted.get(session.key);
