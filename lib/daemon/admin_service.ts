@@ -60,7 +60,6 @@ export interface AdminServiceSources {
   readonly findings: () => readonly Finding[];
   readonly connections: () => number;
   readonly pushLoop: () => PushLoop;
-  /** Logs a warning. */
   readonly warn: (message: string) => void;
 }
 
@@ -143,9 +142,9 @@ export class AdminService implements AsyncDisposable {
     if (!at.ok) throw new AdminListenError(`\`admin\`: ${at.message}; ${at.hint}`);
     const { publisher } = this.#sources;
     const token = await this.#token();
-    const listenerOptions = new AdminListener(admin, this.#sources.listenerOptions());
+    const listener = new AdminListener(admin, this.#sources.listenerOptions());
     try {
-      await listenerOptions.open({
+      await listener.open({
         host: at.host,
         port: at.port,
         token,
@@ -166,7 +165,7 @@ export class AdminService implements AsyncDisposable {
           },
         },
       }, access);
-      return listenerOptions;
+      return listener;
     } catch (error) {
       if (!(error instanceof AdminListenError)) throw error;
       throw new AdminListenError(`${error.message}; change \`admin\` in the configuration`, {

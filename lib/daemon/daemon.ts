@@ -2,16 +2,13 @@
  * Wires and runs the process. It starts from the store if the config files are unchanged or
  * invalid, and from the files otherwise, then follows changes to the files.
  */
-import { logUnresolved } from "./telemetry/peer_log.ts";
 import type { SinkStatus } from "../plugin/sink.ts";
-import type { Dial } from "../net/dial/dial_target.ts";
 import { combineObservers } from "../server/session/session_info.ts";
 import { AdminListenError } from "../admin/http.ts";
 import { makeSeed } from "../config/worker/seed.ts";
 import type { Log } from "../log/log.ts";
 import { boundsOf } from "../model/bounds.ts";
 import type { Settings } from "../model/settings.ts";
-import type { Resolver } from "../protocol/resolve.ts";
 import type { SourceStore } from "../ingest/received.ts";
 import type { WarmupMarker } from "../ingest/store/warmup_marker.ts";
 import { monotonicClock, systemClock } from "../base/clock.ts";
@@ -32,17 +29,17 @@ import { ConfigState, type ConfigStateOptions } from "./config/config_state.ts";
 import { dialWith, resolveHost } from "../net/dial/system_dial.ts";
 import { DiscoveryServer } from "../server/discovery_server.ts";
 import { SourceManager } from "./source_manager.ts";
-import { type Ports, portsOf, withAccess, withPorts } from "../net/listen/live_access.ts";
 import { createTelemetry, type Telemetry } from "./telemetry/telemetry.ts";
 import { AdminService } from "./admin_service.ts";
 import { sinkAlerts, SinkManager } from "./sink_manager.ts";
 import { logPorts } from "./telemetry/port_log.ts";
-import { RestartTracker } from "./config/restart_tracker.ts";
 import { logTokenProblems, reportWarmup } from "./telemetry/source_log.ts";
 import { RolloutController } from "./rollout_controller.ts";
 import { folderOf } from "./config/store_path.ts";
 import { MergeController } from "../publish/merge/merge_controller.ts";
 import { openAddresses, throwIfIdle } from "../net/listen/waiting_port.ts";
+import { logUnresolved } from "./telemetry/peer_log.ts";
+import { SettingsFollower } from "./config/settings_follower.ts";
 
 export interface DaemonOptions extends Pick<ConfigStateOptions, "config" | "record" | "records"> {
   readonly store: SnapshotStore;
@@ -90,20 +87,13 @@ export class Daemon implements AsyncDisposable {
   readonly #sources: SourceManager;
   readonly #adminService: AdminService;
   readonly #telemetry: Telemetry;
-  readonly #restartTracker: RestartTracker;
-  readonly #dial: Dial = dialWith(() => this.#settings!.limits);
+  readonly #settingsFollower: SettingsFollower;
+  readonly #dial = dialWith(() => this.#settings!.limits);
+  readonly #collections = () => collectionsFor(this.#settings!.unknownCollection);
   readonly #merge: MergeController;
   readonly #clientCertificates = new ClientCertificates(systemClock);
   #settings: Settings | undefined;
-  /** The configured settings. Those that need a restart may differ from the ones in effect. */
-  #configured: Settings | undefined;
-  /**
-   * Port settings from the last load. Access rules and limits follow the files directly, so that no
-   * guard, wave or pin can delay or undo a revocation.
-   */
-  #ports: Ports | undefined;
   #bounds = boundsOf();
-  #started = false;
 
   /** Wires the components. Nothing runs before {@link Daemon.start}. */
   constructor(options: DaemonOptions) {
@@ -111,13 +101,28 @@ export class Daemon implements AsyncDisposable {
     this.#options = options;
     this.#log = log;
     this.#folder = folderOf(options.config);
-    this.#restartTracker = new RestartTracker(log.logger("config"));
+    this.#settingsFollower = new SettingsFollower({
+      logger: log.logger("config"),
+      inEffect: () => this.#settings!,
+      apply: (settings) => {
+        this.#allow(settings);
+        this.#applyLive(settings);
+      },
+    });
     this.#merge = new MergeController(log);
     this.#adminService = this.#makeAdminService();
     this.#telemetry = createTelemetry(log, this.#adminService.metrics, this.#cache);
     this.#cache.subscribe(() => this.#serving.set(true));
     this.#publisher = this.#makePublisher();
-    this.#rollouts = this.#makeRolloutController();
+    this.#rollouts = new RolloutController({
+      log,
+      store: options.rollouts,
+      history: options.store,
+      sessions: () => this.#discovery.sessions.list(),
+      sinks: () => this.#sinks.members(),
+      cache: this.#cache,
+      folder: this.#folder,
+    });
     this.#alerting = new Alerting({ log, folder: this.#folder, alerts: this.#alerts });
     this.#configState = new ConfigState({
       ...options,
@@ -142,7 +147,7 @@ export class Daemon implements AsyncDisposable {
         this.#adminService.metrics.reloaded(result.ok);
         this.#configState.loaded(result);
       },
-      read: (settings) => this.#onSettingsRead(settings),
+      read: (settings) => this.#settingsFollower.read(settings),
     });
     this.#discovery = new DiscoveryServer({
       ...this.#portOptions("listen"),
@@ -150,7 +155,7 @@ export class Daemon implements AsyncDisposable {
       targets: this.#rollouts.rollout,
       sender: this.#sender,
       observer: combineObservers(this.#telemetry.sessions, this.#rollouts.observer),
-      collections: () => this.#collections(),
+      collections: this.#collections,
       state: this.#serving,
     });
     const { withholding } = this.#discovery.sessions;
@@ -179,12 +184,10 @@ export class Daemon implements AsyncDisposable {
     return this.#adminService.url;
   }
 
-  /** The current publication. */
   get publication(): Publication | undefined {
     return this.#cache.current;
   }
 
-  /** The status of each configured sink. */
   get sinks(): readonly SinkStatus[] {
     return this.#sinks.status();
   }
@@ -223,12 +226,12 @@ export class Daemon implements AsyncDisposable {
       await this.#files.settled();
       throw new NothingToServeError("nothing to serve; see the findings above");
     }
-    const { settings } = current.snapshot;
-    await this.#apply(withPorts(settings, this.#ports ?? settings));
-    this.#started = true;
-    this.#cache.subscribe(({ snapshot }) => this.#reconfigure(snapshot.settings));
+    const settings = this.#settingsFollower.initial(current.snapshot.settings);
+    await this.#apply(settings);
+    this.#settingsFollower.started(settings);
+    this.#cache.subscribe(({ snapshot }) => this.#settingsFollower.published(snapshot.settings));
     // Apply anything published while the ports were opening.
-    this.#reconfigure(this.#cache.current!.snapshot.settings);
+    this.#settingsFollower.published(this.#cache.current!.snapshot.settings);
   }
 
   /** Restores the store. Its ports, sinks and credentials are used only if the files are unchanged. */
@@ -256,7 +259,6 @@ export class Daemon implements AsyncDisposable {
 
   /** Applies the settings at startup, including those that later need a restart to change. */
   async #apply(settings: Settings): Promise<void> {
-    this.#configured = settings;
     this.#applyLive(settings);
     const { connections, stalled } = this.#bounds = boundsOf(settings.limits);
     this.#limiter.resize(connections);
@@ -266,33 +268,6 @@ export class Daemon implements AsyncDisposable {
     throwIfIdle({ listen: this.#discovery.ports, receive: this.#sources.ports }, settings);
     await this.#adminService.open(settings);
     this.#allow(settings);
-    this.#restartTracker.applied(settings);
-  }
-
-  /** Applies the settings that can change at run time, and logs changes that need a restart. */
-  #reconfigure(settings: Settings): void {
-    if (this.#configured === settings) return;
-    this.#configured = settings;
-    this.#applyChanges(settings);
-  }
-
-  #onSettingsRead(settings: Settings): void {
-    const same = JSON.stringify(portsOf(settings)) === JSON.stringify(this.#ports);
-    this.#ports = portsOf(settings);
-    if (this.#started && !same) this.#applyChanges(this.#configured!);
-  }
-
-  #applyChanges(published: Settings): void {
-    const before = this.#settings!;
-    const wanted = this.#ports ?? before;
-    // Peers identify this process by `instance`, so changing it needs a restart.
-    const settings = {
-      ...withPorts(published, withAccess(before, wanted)),
-      instance: before.instance,
-    };
-    this.#allow(settings);
-    this.#applyLive(settings);
-    this.#restartTracker.configured(withPorts(published, wanted));
   }
 
   #allow(settings: Settings): void {
@@ -310,10 +285,6 @@ export class Daemon implements AsyncDisposable {
     this.#clientCertificates.configure(clientUses(settings, this.#folder));
     this.#sources.configure(settings);
     if (this.#merge.configure(settings.receive)) this.#publisher.mergeSettingsChanged();
-  }
-
-  #collections(): Resolver {
-    return collectionsFor(this.#settings!.unknownCollection);
   }
 
   #makeAdminService(): AdminService {
@@ -349,22 +320,7 @@ export class Daemon implements AsyncDisposable {
     });
   }
 
-  #makeRolloutController(): RolloutController {
-    const { log, rollouts: store, store: history } = this.#options;
-    const sessions = () => this.#discovery.sessions.list();
-    return new RolloutController({
-      log,
-      store,
-      history,
-      sessions,
-      sinks: () => this.#sinks.members(),
-      cache: this.#cache,
-      folder: this.#folder,
-    });
-  }
-
   #makePublisher(): Publisher {
-    const { store } = this.#options;
     const onEvent = (event: PublisherEvent) => {
       if (event.kind === "restored") this.#log.configure(event.stored.snapshot.settings.log);
       if (event.kind === "released" && event.why === "confirmed" && event.part !== undefined) {
@@ -376,34 +332,32 @@ export class Daemon implements AsyncDisposable {
     };
     return new Publisher({
       cache: this.#cache,
-      store,
+      store: this.#options.store,
       clock: monotonicClock,
       createMerger: this.#merge.createMerger,
-      onEvent: onEvent,
+      onEvent,
     });
   }
 
   #portOptions(use: "listen" | "receive" | "admin") {
-    const ports = logPorts(this.#log, use);
     return {
       folder: this.#folder,
       hooks: this.#telemetry.listeners,
-      ports,
+      ports: logPorts(this.#log, use),
       limiter: this.#limiter,
     };
   }
 
   #makeSourceManager(): SourceManager {
-    const { sources, workerUrl } = this.#options;
     return new SourceManager({
       ...this.#portOptions("receive"),
-      store: sources,
+      store: this.#options.sources,
       warmup: {
         marker: this.#options.warmup,
         flushed: () => this.#publisher.flushed(),
         withhold: reportWarmup(this.#log, this.#discovery.sessions.withholding),
       },
-      workerUrl,
+      workerUrl: this.#options.workerUrl,
       sender: this.#sender,
       offer: (name, collections, options) => this.#publisher.offer(name, collections, options),
       pause: () => this.#publisher.pause(),
@@ -435,7 +389,7 @@ export class Daemon implements AsyncDisposable {
         sessions: this.#discovery.sessions,
         dial: this.#dial,
         resolve: resolveHost,
-        collections: () => this.#collections(),
+        collections: this.#collections,
         observer: this.#telemetry.links,
         unresolved: logUnresolved(this.#log),
       },
