@@ -3,11 +3,12 @@
  * changed and the responses of peers. The history is lost on restart.
  */
 import type { Cause } from "../model/cause.ts";
-import { wallTimeOf } from "../base/monotonic_time.ts";
+import { timestampOf } from "../base/monotonic_time.ts";
 import type { Collection } from "../snapshot/collection.ts";
 import type { Publication } from "../snapshot/cache.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { ChangeEvent } from "./event_schema.ts";
+import { truncate } from "../base/text.ts";
 
 export type { ChangeEvent } from "./event_schema.ts";
 
@@ -83,7 +84,8 @@ export class EventLog {
    * responses are attributed to the previous event.
    */
   published({ snapshot, changedAt, causes = [] }: Publication): ChangeEvent {
-    const at = iso(this.#now()); // taken first: the diff counts as push time, as the push reuses it
+    // Taken first: the diff counts as push time, as the push reuses it.
+    const at = timestampOf(this.#now());
     const [services, resources] = [emptyDifference(), emptyDifference()];
     const before = this.#published;
     this.#published = snapshot;
@@ -97,7 +99,7 @@ export class EventLog {
       seq: ++this.#newest,
       id: snapshot.id,
       at,
-      changedAt: iso(changedAt),
+      changedAt: timestampOf(changedAt),
       causes: causes.map(truncateCause),
       services,
       resources,
@@ -184,7 +186,7 @@ function emptyDifference(): Difference {
 }
 
 function addName(list: Names, prefix: string, name: string): void {
-  if (list.count++ < MAX_NAMES) list.names.push(prefix + truncate(name));
+  if (list.count++ < MAX_NAMES) list.names.push(prefix + truncate(name, MAX_NAME_LENGTH));
 }
 
 function toChangeEvent({ event, answers, slowest }: Entry): ChangeEvent {
@@ -195,14 +197,6 @@ function toChangeEvent({ event, answers, slowest }: Entry): ChangeEvent {
 /** Truncates file and source names. A source can choose a name of any length. */
 function truncateCause(cause: Cause): Cause {
   return cause.kind === "source" || cause.kind === "file"
-    ? { ...cause, name: truncate(cause.name) }
+    ? { ...cause, name: truncate(cause.name, MAX_NAME_LENGTH) }
     : cause;
-}
-
-function truncate(text: string): string {
-  return text.length > MAX_NAME_LENGTH ? `${text.slice(0, MAX_NAME_LENGTH)}…` : text;
-}
-
-function iso(monotonicMs: number): string {
-  return new Date(wallTimeOf(monotonicMs)).toISOString();
 }

@@ -1,13 +1,14 @@
 /** Builds the response of `/api/v1/status`. */
 import type { Finding } from "../model/finding.ts";
 import type { ClientKind } from "../model/settings.ts";
-import { wallTimeOf } from "../base/monotonic_time.ts";
+import { timestampOf } from "../base/monotonic_time.ts";
 import type { SubscriptionStatus } from "../protocol/stream.ts";
 import type { Alert, PublisherStatus } from "../publish/types.ts";
 import type { RolloutStatus } from "../rollout/rollout_status.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { ChangeEvent } from "./event_schema.ts";
 import type { Status } from "./status_schema.ts";
+import { truncate } from "../base/text.ts";
 
 export type { Status } from "./status_schema.ts";
 
@@ -155,7 +156,7 @@ export function buildStatus(sources: StatusSources): Status {
   return {
     instance,
     version,
-    startedAt: iso(startedAt),
+    startedAt: timestampOf(startedAt),
     listen: listen.map(({ problem, ...port }) => ({ ...port, ...omitUndefined({ problem }) })),
     ...describePublished(sources),
     ...describeHeld(publisher),
@@ -181,7 +182,7 @@ function describePublished(
   return {
     snapshot: {
       id: snapshot.id,
-      publishedAt: iso(published.publishedAt),
+      publishedAt: timestampOf(published.publishedAt),
       saved: published.saved,
       services: snapshot.services.size,
       resources: Object.fromEntries(counts),
@@ -192,7 +193,7 @@ function describePublished(
 function describeHeld({ held }: PublisherStatus): Pick<Status, "held"> {
   if (held === undefined) return {};
   const { id, since, verdict: { removed: removes, of }, message } = held;
-  return { held: { id, since: iso(since), removes, of, message } };
+  return { held: { id, since: timestampOf(since), removes, of, message } };
 }
 
 function describeRollout({ pin, waves }: RolloutStatus): Status["rollout"] {
@@ -208,7 +209,7 @@ function describeRollout({ pin, waves }: RolloutStatus): Status["rollout"] {
 function withIsoSince<T extends { readonly since: number }>(
   one: T,
 ): Omit<T, "since"> & { since: string } {
-  return { ...one, since: iso(one.since) };
+  return { ...one, since: timestampOf(one.since) };
 }
 
 function describeReload({ reload, findings }: StatusSources): Pick<Status, "reload"> {
@@ -216,7 +217,7 @@ function describeReload({ reload, findings }: StatusSources): Pick<Status, "relo
   const { at, ok, durationMs } = reload;
   const errors = findings.filter(({ severity }) => severity === "error").length;
   const warnings = findings.length - errors;
-  return { reload: { at: iso(at), ok, durationMs, errors, warnings } };
+  return { reload: { at: timestampOf(at), ok, durationMs, errors, warnings } };
 }
 
 function describeFinding({ position, path: _, ...rest }: Finding): Status["findings"][number] {
@@ -235,7 +236,7 @@ function describePeer(one: StatusPeer, now: number): Status["peers"][number] {
     ...omitUndefined({ userAgent: mapDefined(peer?.userAgent, truncatePeerString), sink, rule }),
     kind,
     wave,
-    openedAt: iso(openedAt),
+    openedAt: timestampOf(openedAt),
     bytesSent,
     ...omitUndefined({ oldestUnackedMs: mapDefined(oldestUnacked, (at) => now - at) }),
     subscriptions: one.subscriptions().map((each) => ({
@@ -253,11 +254,18 @@ function describeSink(
     address,
     ...omitUndefined({ unresolved }),
     ...(behind &&
-      { behind: { since: iso(behind.since), reason: behind.reason.slice(0, MAX_ERROR_LENGTH) } }),
+      {
+        behind: {
+          since: timestampOf(behind.since),
+          reason: behind.reason.slice(0, MAX_ERROR_LENGTH),
+        },
+      }),
     links: links.map(({ address, state, attempts, lastError, standbyFor }) => ({
       address,
       state: state.kind,
-      ...(state.kind === "waiting" ? { retryAt: iso(state.retryAt) } : { since: iso(state.since) }),
+      ...(state.kind === "waiting"
+        ? { retryAt: timestampOf(state.retryAt) }
+        : { since: timestampOf(state.since) }),
       attempts,
       ...omitUndefined({ lastError, standbyFor }),
     })),
@@ -278,18 +286,18 @@ function describeSource(one: StatusSource): Status["sources"][number] {
     state,
     resources: { ...resources },
     ...omitUndefined({
-      since: mapDefined(since, iso),
-      lastPushAt: mapDefined(lastPushAt, iso),
+      since: mapDefined(since, timestampOf),
+      lastPushAt: mapDefined(lastPushAt, timestampOf),
       refused: mapDefined(
         refused,
-        ({ at, message }) => ({ at: iso(at), message: truncateError(message) }),
+        ({ at, message }) => ({ at: timestampOf(at), message: truncateError(message) }),
       ),
       held: mapDefined(held, ({ id, message }) => ({ id, message })),
       lastError: mapDefined(lastError, truncateError),
     }),
     streams: streams.map(({ address, openedAt, pushes, nacks }) => ({
       address,
-      openedAt: iso(openedAt),
+      openedAt: timestampOf(openedAt),
       pushes,
       nacks,
     })),
@@ -326,12 +334,4 @@ function truncatePeerString(text: string): string {
 
 function truncateError(text: string): string {
   return truncate(text, MAX_ERROR_LENGTH);
-}
-
-function truncate(text: string, maxLength: number): string {
-  return text.length > maxLength ? `${text.slice(0, maxLength)}…` : text;
-}
-
-function iso(monotonicMs: number): string {
-  return new Date(wallTimeOf(monotonicMs)).toISOString();
 }

@@ -22,3 +22,8 @@ export function wallTimeOf(monotonic: number): number {
   // Round the offset to whole seconds, so that the same time is always displayed the same way.
   return monotonic + 1000 * Math.round((Date.now() - monotonicNow()) / 1000);
 }
+
+/** Formats a monotonic time as an RFC 3339 timestamp of the wall clock. */
+export function timestampOf(monotonic: number): string {
+  return new Date(wallTimeOf(monotonic)).toISOString();
+}

@@ -1,7 +1,7 @@
 /** Logs alerts and notifies the webhook when they fire and resolve. */
 import type { Log, Logger } from "../log/log.ts";
 import type { Settings } from "../model/settings.ts";
-import { wallTimeOf } from "../base/monotonic_time.ts";
+import { timestampOf } from "../base/monotonic_time.ts";
 import { monotonicClock } from "../base/clock.ts";
 import { type Alert, LOGGED_ALERTS } from "../publish/types.ts";
 import { postJson } from "../net/http/json_call.ts";
@@ -89,7 +89,7 @@ export class Alerting implements AsyncDisposable {
       instance,
       status,
       ...alert,
-      since: new Date(wallTimeOf(alert.since)).toISOString(),
+      since: timestampOf(alert.since),
       text: `${instance}: ${alert.kind} is ${status}: ${plain}`,
     });
   }

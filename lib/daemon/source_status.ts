@@ -5,6 +5,7 @@ import type { SourceStatus } from "../ingest/source_events.ts";
 import type { HeldCandidate } from "../publish/types.ts";
 import type { PullStatus } from "../plugin/source.ts";
 import type { ReceivedStreamInfo } from "../sources/mcp/receiver_observer.ts";
+import { listFirst } from "../base/text.ts";
 
 export interface SourceStatusInput {
   readonly known: readonly SourceStatus[];
@@ -72,8 +73,7 @@ function describeDeferred(streams: readonly ReceivedStreamInfo[]): string | unde
     one.askedAgainAt === undefined ? [] : [kindByCollection(one.collection)?.kind ?? one.collection]
   );
   if (kinds.length === 0) return undefined;
-  const more = kinds.length > MAX_LISTED ? ` and ${kinds.length - MAX_LISTED} more` : "";
-  return `temporarily not requested: ${kinds.slice(0, MAX_LISTED).join(", ")}${more}; ` +
+  return `temporarily not requested: ${listFirst(kinds, MAX_LISTED)}; ` +
     "the source closed earlier streams on these";
 }
 

@@ -17,14 +17,10 @@ const MAX_FIELDS = 64;
 /** Maximum depth of nested objects and of error causes. */
 const MAX_DEPTH = 4;
 
+/** Matches the names of headers, settings and fields that must be redacted. */
 const SECRET_NAME =
   /authorization|authentication|^auth$|token(?!file)|secret|passw|cookie|credential|private|api[-_]?key|^key$/i;
 const AUTH_SCHEME = /^(bearer|basic|digest|negotiate|token)\s/i;
-
-/** Returns whether a header, setting or field with this name must be redacted. */
-function isSecretName(name: string): boolean {
-  return SECRET_NAME.test(name);
-}
 
 /**
  * Flattens fields into name-value pairs. Nested objects become `outer.inner`, errors become their
@@ -42,7 +38,7 @@ function collect(pairs: [string, FieldValue][], prefix: string, value: Fields, d
     if (one === undefined || typeof one === "function") continue;
     const name = prefix + key;
     if (pairs.length >= MAX_FIELDS) return;
-    if (isSecretName(key)) pairs.push([name, REDACTED]);
+    if (SECRET_NAME.test(key)) pairs.push([name, REDACTED]);
     else if (isPlainObject(one) && depth < MAX_DEPTH) collect(pairs, `${name}.`, one, depth + 1);
     else pairs.push([name, toFieldValue(one)]);
   }

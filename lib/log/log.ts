@@ -21,7 +21,7 @@ export {
   StreamSink,
   type StreamSinkOptions,
 } from "./stream_sink.ts";
-export { STATE_CHANGES, Throttle, type ThrottleOptions } from "./throttle.ts";
+export { STATE_CHANGES, suppressedField, Throttle, type ThrottleOptions } from "./throttle.ts";
 
 const LEVELS: Readonly<Record<LogLevel, LevelName>> = {
   debug: "DEBUG",

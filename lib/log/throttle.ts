@@ -28,6 +28,11 @@ export const STATE_CHANGES = { period: 10_000, burst: 4, keys: 2_000, trailing: 
 /** Writes a message, given the number of messages dropped before it. Must not throw. */
 type Write = (suppressed: number) => void;
 
+/** Returns the log field that counts suppressed messages, or no field if there were none. */
+export function suppressedField(suppressed: number): { readonly unsaid?: number } {
+  return suppressed > 0 ? { unsaid: suppressed } : {};
+}
+
 interface Entry {
   readonly since: number;
   written: number;

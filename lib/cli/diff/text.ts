@@ -2,6 +2,7 @@
 import { type CollectionDiff, type DiffReport, isEqual } from "./report.ts";
 import { escapeControls, paint, type Style } from "../output/terminal.ts";
 import { tableLines } from "../output/text_table.ts";
+import { truncate } from "../../base/text.ts";
 
 /** Values longer than this are truncated, in UTF-16 code units. */
 const MAX_VALUE_LENGTH = 160;
@@ -57,16 +58,18 @@ function fieldLines(fields: CollectionDiff["changed"][number]["fields"], styled:
 }
 
 function textOf(value: unknown): string {
-  const text = escapeControls(JSON.stringify(value));
-  return text.length > MAX_VALUE_LENGTH ? `${text.slice(0, MAX_VALUE_LENGTH)}…` : text;
+  return truncate(escapeControls(JSON.stringify(value)), MAX_VALUE_LENGTH);
 }
 
 const COLUMNS = ["COLLECTION", "OBJECTS", "BYTES", "CHANGE"].map((title) => ({ title }));
 
 function tableOf({ collections, total }: DiffReport, colours: boolean): readonly string[] {
-  const row = (name: string, before: Totals, after: Totals, change: string) => [
-    ...[name, fromTo(before.objects, after.objects), fromTo(before.bytes, after.bytes), change],
-  ];
+  const row = (
+    name: string,
+    before: Totals,
+    after: Totals,
+    change: string,
+  ) => [name, fromTo(before.objects, after.objects), fromTo(before.bytes, after.bytes), change];
   const rows = collections.map((one) => row(one.kind, one.old, one.new, changeOf(one)));
   const all = collections.length > 1 ? [row("total", total.old, total.new, "")] : [];
   return rows.length === 0 ? [] : tableLines(COLUMNS, [...rows, ...all], { colours });

@@ -4,6 +4,7 @@ import { resourceLabel, resourceObject, resourceText, resourceYaml } from "./res
 import type { ProbeFormat } from "./flags.ts";
 import { safeJson } from "../output/safe_json.ts";
 import { duration, escapeControls, paint, type Style } from "../output/terminal.ts";
+import { plural } from "../../base/text.ts";
 
 export interface PrintedPush {
   readonly push: ProbedPush;
@@ -43,7 +44,7 @@ function textOf({ push, after, refused }: PrintedPush, colours: boolean): string
 }
 
 function countsOf({ incremental, resources, removed }: ProbedPush): string {
-  const count = `${resources.length} resource${resources.length === 1 ? "" : "s"}`;
+  const count = plural(resources.length, "resource");
   if (!incremental) return count;
   return `incremental: ${count}${removed.length === 0 ? "" : `, ${removed.length} removed`}`;
 }

@@ -9,10 +9,11 @@ import { adsClient } from "./ads.ts";
 import { mcpClient } from "./mcp.ts";
 import type { ProbeOptions } from "./options.ts";
 import { formatPush } from "./print.ts";
-import { type ProbeEvent, ProbeSession } from "./session.ts";
+import { type ProbeEnd, type ProbeEvent, ProbeSession } from "./session.ts";
 import { Progress } from "../output/progress.ts";
 import { duration, escapeControls, type Screen, screenOf } from "../output/terminal.ts";
 import { interruptSignal } from "../interrupt.ts";
+import { plural } from "../../base/text.ts";
 
 export interface ProbeScreens {
   readonly out: Screen;
@@ -60,27 +61,20 @@ export async function probeUntil(
   if (out.closed.aborted) return EXIT.ok;
   if (end.kind === "answered") {
     if (options.format === "text") {
-      const types = `${end.types} type${end.types === 1 ? "" : "s"}`;
-      await err.write(`received ${types} in ${duration(after())}\n`);
+      await err.write(`received ${plural(end.types, "type")} in ${duration(after())}\n`);
     }
     return EXIT.ok;
   }
-  if (end.kind === "told") return EXIT.ok;
+  if (end.kind === "stopped") return EXIT.ok;
   await err.write(`error: ${escapeControls(end.message)}\n`);
   return EXIT.failure;
 }
-
-type End =
-  | { readonly kind: "answered"; readonly types: number }
-  /** The probe was interrupted with no responses outstanding. */
-  | { readonly kind: "told" }
-  | { readonly kind: "failed"; readonly message: string };
 
 async function run(
   options: ProbeOptions,
   onEvent: (event: ProbeEvent) => void,
   signal: AbortSignal,
-): Promise<End> {
+): Promise<ProbeEnd> {
   const { target, timeout, maxMessage } = options;
   const at = formatHostPort(target.host, target.port);
   const client = options.protocol === "mcp" ? mcpClient(options) : adsClient(options);

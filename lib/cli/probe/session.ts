@@ -6,6 +6,7 @@ import type { ProbeClient } from "./client.ts";
 import type { ProbedPush } from "./push.ts";
 import type { ProbeOptions } from "./options.ts";
 import { duration } from "../output/terminal.ts";
+import { listFirst } from "../../base/text.ts";
 
 /** An event to display while the probe runs. */
 export type ProbeEvent =
@@ -16,7 +17,8 @@ export type ProbeEvent =
 /** The outcome of a probe stream. */
 export type ProbeEnd =
   | { readonly kind: "answered"; readonly types: number }
-  | { readonly kind: "told" }
+  /** The probe was interrupted with no responses outstanding. */
+  | { readonly kind: "stopped" }
   | { readonly kind: "failed"; readonly message: string };
 
 /** Time to wait for the server to resend after a NACK, in milliseconds. */
@@ -163,7 +165,7 @@ export class ProbeSession implements AsyncDisposable {
     if (missing.length > 0) return;
     if (absent.length === 0) return this.#answered.resolve();
     this.#graceTimer = setTimeout(() => {
-      const message = `not found on the server: ${formatList(absent)}`;
+      const message = `not found on the server: ${listFirst(absent, MAX_LISTED)}`;
       if (!this.#options.follow) return this.#fail(message);
       this.#onEvent({ kind: "note", message });
       this.#answered.resolve();
@@ -199,8 +201,8 @@ export class ProbeSession implements AsyncDisposable {
   #stop(): void {
     const { missing, absent } = this.#client.progress();
     const outstanding = this.#options.follow ? missing : [...missing, ...absent];
-    if (outstanding.length === 0) this.#end.resolve({ kind: "told" });
-    else this.#fail(`interrupted while waiting for ${formatList(outstanding)}`);
+    if (outstanding.length === 0) this.#end.resolve({ kind: "stopped" });
+    else this.#fail(`interrupted while waiting for ${listFirst(outstanding, MAX_LISTED)}`);
   }
 
   #onTimeout(): void {
@@ -211,7 +213,9 @@ export class ProbeSession implements AsyncDisposable {
     }
     const { missing, absent } = this.#client.progress();
     this.#fail(
-      `timed out after ${duration(timeout)} waiting for ${formatList([...missing, ...absent])}`,
+      `timed out after ${duration(timeout)} waiting for ${
+        listFirst([...missing, ...absent], MAX_LISTED)
+      }`,
     );
   }
 
@@ -230,9 +234,4 @@ export class ProbeSession implements AsyncDisposable {
   #fail(message: string): void {
     this.#end.resolve({ kind: "failed", message });
   }
-}
-
-function formatList(names: readonly string[]): string {
-  const more = names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : "";
-  return names.slice(0, MAX_LISTED).join(", ") + more;
 }

@@ -24,6 +24,7 @@ import type {
   RouteConfiguration,
   VirtualHost,
 } from "../../wire/messages.ts";
+import { plural } from "../../base/text.ts";
 
 /** Maximum number of list items shown. The rest are only counted. */
 const MAX_LISTED = 3;
@@ -69,7 +70,7 @@ function oneLine(text: string): Summary {
 }
 
 function unknown({ typeUrl, value }: Any): string {
-  return `${typeUrl === "" ? "no type" : typeUrl}, ${count(value.length, "byte")}`;
+  return `${typeUrl === "" ? "no type" : typeUrl}, ${plural(value.length, "byte")}`;
 }
 
 function clusterText(cluster: Cluster): string {
@@ -95,7 +96,7 @@ function assignmentText(assignment: ClusterLoadAssignment): string {
   const { endpoints: localities } = assignment;
   const all = localities.flatMap(({ lbEndpoints }) => lbEndpoints);
   if (all.length === 0) return "no endpoints";
-  const parts = [`${count(all.length, "endpoint")}: ${formatList(addressesOf(assignment))}`];
+  const parts = [`${plural(all.length, "endpoint")}: ${formatList(addressesOf(assignment))}`];
   if (localities.length > 1) parts.push(`${localities.length} localities`);
   const priorities = new Set(localities.map(({ priority }) => priority));
   if (priorities.size > 1) parts.push(`${priorities.size} priorities`);
@@ -126,7 +127,7 @@ function addressText(address: Address | undefined): string {
 
 function routesSummary({ virtualHosts }: RouteConfiguration): Summary {
   const lines = virtualHosts.flatMap(linesOf);
-  return { text: count(virtualHosts.length, "virtual host"), lines: limitLines(lines) };
+  return { text: plural(virtualHosts.length, "virtual host"), lines: limitLines(lines) };
 }
 
 function linesOf({ domains, routes }: VirtualHost): string[] {
@@ -173,7 +174,7 @@ function listenerSummary(listener: Listener): Summary {
     ...filterChains,
     ...(defaultFilterChain === undefined ? [] : [defaultFilterChain]),
   ];
-  const text = `${addressText(address)}, ${count(chains.length, "filter chain")}`;
+  const text = `${addressText(address)}, ${plural(chains.length, "filter chain")}`;
   return { text, lines: limitLines(chains.map(chainText)) };
 }
 
@@ -216,7 +217,7 @@ function filterText(config: Any | undefined, filter?: NamedExtension): string {
 function managerText({ rds, routeConfig }: HttpConnectionManager): string {
   if (rds !== undefined) return `HTTP, routes ${rds.routeConfigName}`;
   if (routeConfig === undefined) return "HTTP, no routes";
-  return `HTTP, inline routes with ${count(routeConfig.virtualHosts.length, "virtual host")}`;
+  return `HTTP, inline routes with ${plural(routeConfig.virtualHosts.length, "virtual host")}`;
 }
 
 /** Joins the first few items and counts the rest. */
@@ -228,8 +229,4 @@ function formatList(texts: readonly string[]): string {
 function limitLines(lines: readonly string[]): readonly string[] {
   const more = lines.length - MAX_LINES;
   return more <= 0 ? lines : [...lines.slice(0, MAX_LINES), `… ${more} more`];
-}
-
-function count(number: number, what: string): string {
-  return `${number} ${what}${number === 1 ? "" : "s"}`;
 }

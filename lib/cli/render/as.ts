@@ -25,6 +25,7 @@ import { escapeControls, paint, type Screen, screenOf } from "../output/terminal
 import { interruptSignal } from "../interrupt.ts";
 import { CLIENT_NAMES, VIEW_BUILDERS } from "../../view/view_builders.ts";
 import { parseXdsType } from "../parse_xds_type.ts";
+import { listFirst } from "../../base/text.ts";
 
 /** Options of {@link renderAs}, not yet validated. */
 export interface RenderAsOptions {
@@ -126,7 +127,7 @@ async function viewOf(
   const { lookUps } = unresolved;
   if (lookUps.size === 0) return { view: unresolved, notes: [] };
   if (!resolve) {
-    const names = formatList([...lookUps].sort());
+    const names = listFirst([...lookUps].sort(), MAX_LISTED);
     const them = lookUps.size === 1 ? "it" : "them";
     return {
       view: unresolved,
@@ -143,11 +144,6 @@ async function viewOf(
   } finally {
     await progress.clear();
   }
-}
-
-function formatList(names: readonly string[]): string {
-  const more = names.length - MAX_LISTED;
-  return names.slice(0, MAX_LISTED).join(", ") + (more > 0 ? ` and ${more} more` : "");
 }
 
 function findingsOf({ findings }: XdsView, as: ViewKind): Finding[] {

@@ -15,6 +15,7 @@ import {
   textLine,
   textOf,
 } from "../output/text_table.ts";
+import { plural } from "../../base/text.ts";
 
 export interface StatusLayout extends Layout {
   /** The time that ages are measured against, in milliseconds since the epoch. */
@@ -277,10 +278,6 @@ function responsesCell(
 
 function age(since: string, { now }: StatusLayout): string {
   return duration(now - Date.parse(since));
-}
-
-function plural(count: number, what: string): string {
-  return `${count} ${what}${count === 1 ? "" : "s"}`;
 }
 
 const WAVE_COLUMNS: readonly Column[] = [

@@ -18,6 +18,7 @@ import { ruleLink } from "./rule_docs.ts";
 import { safeJson } from "../output/safe_json.ts";
 import { sarifLog } from "./sarif.ts";
 import { folderOf } from "../../daemon/config/store_path.ts";
+import { plural } from "../../base/text.ts";
 
 export interface ValidateOptions {
   readonly config: string;
@@ -62,12 +63,8 @@ function describeRules(findings: readonly Finding[]): string {
 
 function describeCounts(report: FindingsReport): string {
   const { files, services, manifests, errors, warnings } = report;
-  const counts = `${count(errors, "error")}, ${count(warnings, "warning")}`;
-  const objects = manifests === 0 ? "" : ` and ${count(manifests, "manifest object")}`;
-  const what = `${count(services, "service")}${objects} in ${count(files, "file")}`;
+  const counts = `${plural(errors, "error")}, ${plural(warnings, "warning")}`;
+  const objects = manifests === 0 ? "" : ` and ${plural(manifests, "manifest object")}`;
+  const what = `${plural(services, "service")}${objects} in ${plural(files, "file")}`;
   return `${what}: ${errors + warnings === 0 ? "OK" : counts}\n`;
-}
-
-function count(n: number, what: string): string {
-  return `${n} ${what}${n === 1 ? "" : "s"}`;
 }

@@ -1,5 +1,5 @@
 /** Logs rejected connections, exceeded limits and protocol violations. */
-import { type Log, Throttle } from "../../log/log.ts";
+import { type Log, suppressedField, Throttle } from "../../log/log.ts";
 import type { ListenerHooks } from "../../net/listen/listener.ts";
 
 /** The throttling period in milliseconds. Each client and reason gets one line per period. */
@@ -38,14 +38,22 @@ export function logListeners(
   const warn = (what: string, reason: string, address: string, detail?: string) =>
     perClient.run(
       JSON.stringify([what, reason, address, detail?.slice(0, DETAIL_KEY_LENGTH)]),
-      (unsaid) => {
-        const more = (count: number) => count > 0 ? { unsaid: count } : {};
+      (suppressed) => {
         const withinBudget = budget.take(`${reason} ${address}`, MAX_LINES_PER_ADDRESS) &&
           budget.take(reason, MAX_LINES_PER_REASON);
-        if (withinBudget) logger.warn(what, { reason, peer: address, detail, ...more(unsaid) });
-        else {
-          overflow.run(`${what} ${reason}`, (unsaid) => {
-            logger.warn(`${what}: too many to log individually`, { reason, ...more(unsaid) });
+        if (withinBudget) {
+          logger.warn(what, {
+            reason,
+            peer: address,
+            detail,
+            ...suppressedField(suppressed),
+          });
+        } else {
+          overflow.run(`${what} ${reason}`, (suppressed) => {
+            logger.warn(`${what}: too many to log individually`, {
+              reason,
+              ...suppressedField(suppressed),
+            });
           });
         }
       },

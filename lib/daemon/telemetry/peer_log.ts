@@ -1,7 +1,7 @@
 /** Observers that log peers' streams and responses, and connections to sinks. */
 import type { LinkObserver } from "../../plugin/plugin.ts";
 import type { Event, Push } from "../../protocol/stream.ts";
-import { type Fields, type Log, type Logger, Throttle } from "../../log/log.ts";
+import { type Fields, type Log, type Logger, suppressedField, Throttle } from "../../log/log.ts";
 import type { Summary } from "./ack_summary.ts";
 import { DownTargets } from "../../log/down_targets.ts";
 import { LineBudget } from "./listener_log.ts";
@@ -39,14 +39,14 @@ export function logSessions(
       if (event.kind === "opened" && !withinBudget("subscriptions", session)) return;
       if (event.kind !== "nack") return logEvent(logger, session, event, latency);
       // A peer may NACK repeatedly, on one stream or many, usually for the same reason.
-      nackThrottle.run(`${peerKey(session)} ${event.type}`, (unsaid) => {
-        if (withinBudget("NACKs", session)) logNack(logger, session, event, unsaid);
+      nackThrottle.run(`${peerKey(session)} ${event.type}`, (suppressed) => {
+        if (withinBudget("NACKs", session)) logNack(logger, session, event, suppressed);
       });
     },
     throttled: (session) => logger.debug("request loop; delaying responses", fieldsOf(session)),
     transitionOverdue: (session, phase) => {
-      late.run(peerKey(session), (unsaid) => {
-        const fields = { ...fieldsOf(session), phase, ...(unsaid > 0 ? { unsaid } : {}) };
+      late.run(peerKey(session), (suppressed) => {
+        const fields = { ...fieldsOf(session), phase, ...suppressedField(suppressed) };
         logger.warn(OVERDUE, fields);
       });
     },
@@ -55,9 +55,9 @@ export function logSessions(
       const fields = fieldsOf(session);
       const standby = session.sink !== undefined && keptStream(reason ?? "") !== undefined;
       if (reason === undefined || standby) return logger.debug("stream closed", fields);
-      endThrottle.run(peerKey(session), (unsaid) => {
+      endThrottle.run(peerKey(session), (suppressed) => {
         if (!withinBudget("ended streams", session)) return;
-        logger.info("stream ended", { ...fields, reason, ...(unsaid > 0 ? { unsaid } : {}) });
+        logger.info("stream ended", { ...fields, reason, ...suppressedField(suppressed) });
       });
     },
   };
@@ -73,10 +73,10 @@ function lineBudget(logger: Logger, now: () => number) {
   return (category: string, { address }: SessionInfo): boolean => {
     const peer = address.replace(/:\d+$/, "");
     if (budget.take(`${category} ${peer}`, MAX_LINES_PER_ADDRESS)) return true;
-    overflow.run(category, (unsaid) => {
+    overflow.run(category, (suppressed) => {
       logger[category === "NACKs" ? "warn" : "info"](`${category}: too many to log individually`, {
         peer,
-        ...(unsaid > 0 ? { unsaid } : {}),
+        ...suppressedField(suppressed),
       });
     });
     return false;
@@ -87,11 +87,11 @@ function logNack(
   logger: Logger,
   session: SessionInfo,
   event: Extract<Event, { kind: "nack" }>,
-  unsaid: number,
+  suppressed: number,
 ): void {
   const { type, nonce, version, code, message, names } = event;
   const fields = { ...fieldsOf(session), type, nonce, version, code, reason: message };
-  const more = unsaid > 0 ? { unsaid } : {};
+  const more = suppressedField(suppressed);
   logger.warn("rejected by the peer (NACK)", { ...fields, resources: names.join(" "), ...more });
 }
 
@@ -158,11 +158,10 @@ export function logLinks(log: Log, down: DownTargets = new DownTargets()): LinkO
     up: (sink, address, standbyFor) => {
       down.up(`${sink} ${address}`);
       if (standbyFor === undefined) logger.info("sink connected", { sink, address });
-      else {logger.info("receiver is already connected through another address; standing by", {
-          sink,
-          address,
-          standbyFor,
-        });}
+      else {
+        const what = "receiver is already connected through another address; standing by";
+        logger.info(what, { sink, address, standbyFor });
+      }
     },
     down: (sink, address, reason, retryInMs) => {
       const fields = { sink, address, reason, retryInMs: Math.round(retryInMs) };

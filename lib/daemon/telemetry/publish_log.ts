@@ -1,5 +1,12 @@
 /** Logs published, held and saved snapshots. */
-import { explain, type Fields, type Log, type Logger, type Throttle } from "../../log/log.ts";
+import {
+  explain,
+  type Fields,
+  type Log,
+  type Logger,
+  suppressedField,
+  type Throttle,
+} from "../../log/log.ts";
 import type { Cause } from "../../model/cause.ts";
 import type { PublisherEvent } from "../../publish/publisher.ts";
 import { resourceCount, type Snapshot } from "../../snapshot/snapshot.ts";
@@ -48,7 +55,10 @@ export function logPublisher(log: Log, changes: Throttle): (event: PublisherEven
       case "held":
       case "released":
         if (event.part === undefined) return logHeld(logger, event, 0);
-        return changes.run(`held ${event.part}`, (unsaid) => logHeld(logger, event, unsaid));
+        return changes.run(
+          `held ${event.part}`,
+          (suppressed) => logHeld(logger, event, suppressed),
+        );
       case "saved":
         return logger.debug("saved", { id: event.id, ...event.report, ms: Math.round(event.ms) });
       case "saveFailed":
@@ -78,9 +88,9 @@ function logPublished(logger: Logger, { publication, before, save }: Published):
 
 type GuardEvent = Extract<PublisherEvent, { kind: "held" | "released" }>;
 
-function logHeld(logger: Logger, event: GuardEvent, unsaid: number): void {
+function logHeld(logger: Logger, event: GuardEvent, suppressed: number): void {
   const { id, part: source } = event;
-  const more = unsaid > 0 ? { unsaid } : {};
+  const more = suppressedField(suppressed);
   if (event.kind === "released") {
     return logger.info("update is no longer held", { id, source, why: event.why, ...more });
   }

@@ -1,6 +1,6 @@
 /** Observers that log events of remote sources, both received and pulled. */
 import type { PullObserver } from "../../plugin/source.ts";
-import { explain, type Log, type Logger, Throttle } from "../../log/log.ts";
+import { explain, type Log, type Logger, suppressedField, Throttle } from "../../log/log.ts";
 import type { SourceEvent } from "../../ingest/source_events.ts";
 import type { ReceivedStreamInfo, ReceiverObserver } from "../../sources/mcp/receiver_observer.ts";
 import type { Withholding } from "../../server/session/withholding.ts";
@@ -23,25 +23,28 @@ export function logSources(log: Log, changes: Throttle): (event: SourceEvent) =>
       case "connected":
       case "disconnected":
       case "forgotten":
-        return changes.run(`source ${source}`, (unsaid) => logPresence(logger, event, unsaid));
+        return changes.run(
+          `source ${source}`,
+          (suppressed) => logPresence(logger, event, suppressed),
+        );
       case "synced":
         return logger.debug("source synced", { source });
       case "pushed": {
         const { type, version, resources, removed } = event;
         const fields = { source, type, version, resources, removed };
         if (!event.held) return logger.debug("push accepted", fields);
-        return throttle.run(`${source} ${type} held`, (unsaid) => {
+        return throttle.run(`${source} ${type} held`, (suppressed) => {
           const what = "source update needs confirmation: it deletes too many resources";
-          logger.warn(what, { ...fields, ...suppressedField(unsaid) });
+          logger.warn(what, { ...fields, ...suppressedField(suppressed) });
         });
       }
       case "refused":
-        return throttle.run(`${source} ${event.type}`, (unsaid) => {
+        return throttle.run(`${source} ${event.type}`, (suppressed) => {
           const fields = {
             source,
             type: event.type,
             reason: event.message,
-            ...suppressedField(unsaid),
+            ...suppressedField(suppressed),
           };
           logger.warn("rejected a push from the source (NACK)", fields);
         });
@@ -53,8 +56,8 @@ export function logSources(log: Log, changes: Throttle): (event: SourceEvent) =>
         });
       }
       case "saveFailed":
-        return throttle.run(`${source} save`, (unsaid) => {
-          const fields = { source, error: explain(event.error), ...suppressedField(unsaid) };
+        return throttle.run(`${source} save`, (suppressed) => {
+          const fields = { source, error: explain(event.error), ...suppressedField(suppressed) };
           logger.error("cannot save the source's resources; serving them anyway", fields);
         });
     }
@@ -63,20 +66,15 @@ export function logSources(log: Log, changes: Throttle): (event: SourceEvent) =>
 
 type Presence = Extract<SourceEvent, { kind: "connected" | "disconnected" | "forgotten" }>;
 
-function logPresence(logger: Logger, event: Presence, unsaid: number): void {
+function logPresence(logger: Logger, event: Presence, suppressed: number): void {
   const { name: source } = event;
-  const more = suppressedField(unsaid);
+  const more = suppressedField(suppressed);
   if (event.kind === "connected") {
     const { address, instance, namedBy } = event;
     logger.info("source connected", { source, address, instance, namedBy, ...more });
   } else if (event.kind === "disconnected") {
     logger.warn("source disconnected; keeping its resources", { source, ...more });
   } else logger.info("source forgotten", { source, why: event.why, ...more });
-}
-
-/** Returns the field that counts suppressed lines, or no field if there were none. */
-function suppressedField(unsaid: number): { readonly unsaid?: number } {
-  return unsaid > 0 ? { unsaid } : {};
 }
 
 /** Returns an observer that logs receiver streams. {@link logSources} warns of rejected pushes. */
@@ -89,9 +87,9 @@ export function logReceiver(log: Log): ReceiverObserver {
       logger.debug("stream opened", fieldsOf(stream));
       const collections = deferredCollections(stream);
       if (collections.length === 0) return;
-      throttle.run(`not asked ${source}`, (unsaid) => {
+      throttle.run(`not asked ${source}`, (suppressed) => {
         const what = "source closed earlier streams on these collections; retrying later";
-        logger.warn(what, { source, collections, ...suppressedField(unsaid) });
+        logger.warn(what, { source, collections, ...suppressedField(suppressed) });
       });
     },
     push: (stream, { head, kind }, bytes) => {
@@ -110,18 +108,18 @@ export function logReceiver(log: Log): ReceiverObserver {
       const fields = fieldsOf(stream);
       if (reason === undefined) logger.debug("stream closed", fields);
       else {
-        throttle.run(`ended ${stream.source}`, (unsaid) => {
-          logger.info("stream ended", { ...fields, reason, ...suppressedField(unsaid) });
+        throttle.run(`ended ${stream.source}`, (suppressed) => {
+          logger.info("stream ended", { ...fields, reason, ...suppressedField(suppressed) });
         });
       }
     },
     denied: (address, reason) =>
       // Throttle by address, because the client can influence the reason.
-      throttle.run(`denied ${address.replace(/:\d+$/, "")}`, (unsaid) => {
+      throttle.run(`denied ${address.replace(/:\d+$/, "")}`, (suppressed) => {
         logger.warn("access denied for source", {
           peer: address,
           reason,
-          ...suppressedField(unsaid),
+          ...suppressedField(suppressed),
         });
       }),
   };
@@ -156,8 +154,8 @@ export function logPulls(log: Log, down: DownTargets = new DownTargets()): PullO
       else logger.warn("cannot connect to source; keeping its resources and retrying", fields);
     },
     learned: (url, address, reason) =>
-      throttle.run(url, (unsaid) => {
-        const fields = { url, address, reason, ...suppressedField(unsaid) };
+      throttle.run(url, (suppressed) => {
+        const fields = { url, address, reason, ...suppressedField(suppressed) };
         logger.info("server does not support a request; reconnecting without it", fields);
       }),
   };

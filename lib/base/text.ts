@@ -1,0 +1,17 @@
+/** Formats counts, lists and long strings for messages. */
+
+/** Returns `1 file` or `2 files`. */
+export function plural(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? "" : "s"}`;
+}
+
+/** Joins the first `limit` items and counts the rest: `a, b and 3 more`. */
+export function listFirst(items: readonly string[], limit: number): string {
+  const more = items.length - limit;
+  return items.slice(0, limit).join(", ") + (more > 0 ? ` and ${more} more` : "");
+}
+
+/** Cuts the text after `maxLength` UTF-16 code units, and marks the cut with `…`. */
+export function truncate(text: string, maxLength: number): string {
+  return text.length > maxLength ? `${text.slice(0, maxLength)}…` : text;
+}
