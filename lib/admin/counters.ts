@@ -76,6 +76,9 @@ const PROTOCOLS: Readonly<Record<string, (kind: Kind) => readonly string[]>> = {
   "mesh-config-incremental": messageUrls,
 };
 
+/** Values of the `protocol` label. */
+export const PROTOCOL_NAMES: readonly string[] = Object.keys(PROTOCOLS);
+
 const KNOWN_TYPES: ReadonlySet<string> = new Set([
   ...KINDS.flatMap((kind) => [kind.collection, ...typeUrls(kind), ...messageUrls(kind)]),
   MESH_CONFIG_TYPE_URL,

@@ -5,7 +5,7 @@
 import * as z from "zod";
 import type { Cause } from "../model/cause.ts";
 
-const time = z.iso.datetime().describe("RFC 3339 timestamp in UTC.");
+export const time = z.iso.datetime().describe("RFC 3339 timestamp in UTC.");
 
 const cause: z.ZodType<Cause> = z.discriminatedUnion("kind", [
   z.object({

@@ -1,22 +1,23 @@
 /** Gauges, which are read from the current state on each scrape. */
 import type { Finding } from "../model/finding.ts";
 import { wallTimeOf } from "../base/monotonic_time.ts";
-import type { Alert, PublisherStatus } from "../publish/types.ts";
+import { type Alert, ALERT_KINDS, type PublisherStatus } from "../publish/types.ts";
 import type { RolloutStatus } from "../rollout/rollout_status.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { Meters, Reading } from "./meters.ts";
 import type { StatusCertificate, StatusSource } from "./status.ts";
-import { truncateLabel } from "./counters.ts";
+import { PROTOCOL_NAMES, truncateLabel } from "./counters.ts";
+import { PHASES } from "../rollout/wave.ts";
 
 /** The stream fields that metrics read. */
-export interface MeteredStream {
+interface MeteredStream {
   readonly protocol: string;
   /** When the oldest unacknowledged push was written, in milliseconds since the epoch. */
   readonly oldestUnacked: number | undefined;
 }
 
 /** The sink fields that metrics read. */
-export interface MeteredSink {
+interface MeteredSink {
   readonly name: string;
   /** The DNS error, while the sink's name does not resolve. */
   readonly unresolved?: string;
@@ -28,7 +29,7 @@ export interface MeteredSink {
 export type MeteredSource = Pick<StatusSource, "name" | "state" | "resources" | "held">;
 
 /** The result of the last configuration load. Times are in milliseconds. */
-export interface MeteredReload {
+interface MeteredReload {
   readonly at: number;
   readonly ok: boolean;
   readonly durationMs: number;
@@ -62,29 +63,20 @@ export interface MetricSources {
   readonly loopDelay: () => number;
 }
 
-/** Values of the `protocol` label. A protocol with no streams reports 0. */
-export const PROTOCOL_NAMES = [
-  "ads",
-  "ads-delta",
-  "mcp-source",
-  "mcp-sink",
-  "mesh-config",
-  "mesh-config-incremental",
-];
-
 /** States of a sink connection. A state with no connections reports 0. */
 const LINK_STATES = ["dialling", "up", "waiting"];
 
 /** States of a source. A state with no sources reports 0. */
 const SOURCE_STATES = ["connected", "stale", "waiting"];
 
-/** Registers the process, peer, source, snapshot and configuration gauges. */
+/** Registers the process, peer, source, snapshot, configuration and rollout metrics. */
 export function addGauges(meters: Meters, sources: MetricSources): void {
   addProcess(meters, sources);
   addPeers(meters, sources);
   addSources(meters, sources);
   addSnapshot(meters, sources);
   addConfig(meters, sources);
+  addRollout(meters, sources);
 }
 
 function addProcess(meters: Meters, { version, startedAt, loopDelay }: MetricSources): void {
@@ -268,6 +260,36 @@ function addConfig(meters: Meters, { reload, conflicts }: MetricSources): void {
   );
 }
 
+function addRollout(meters: Meters, { rollout, alerts, notices }: MetricSources): void {
+  meters.gauge(
+    "pinnace_alerts",
+    "Firing alerts, by kind.",
+    () => countBy(alerts().map(({ kind }) => kind), "kind", ALERT_KINDS),
+  );
+  meters.gauge(
+    "pinnace_wave_phase",
+    "1 for the current phase of a wave, 0 for the other phases.",
+    () =>
+      rollout().waves.flatMap(({ wave, phase: at }) =>
+        PHASES.map((phase) => ({ value: Number(phase === at), labels: { wave: `${wave}`, phase } }))
+      ),
+  );
+  meters.gauge(
+    "pinnace_wave_parked_resources",
+    "Resources that a wave has parked because a peer rejected them.",
+    () =>
+      rollout().waves.map(({ wave, parked }) => ({
+        value: parked?.count ?? 0,
+        labels: { wave: `${wave}` },
+      })),
+  );
+  meters.counter(
+    "pinnace_webhook_notices_total",
+    "Webhook notifications delivered or dropped, and failed attempts, by result.",
+    () => Object.entries(notices()).map(([result, value]) => ({ value, labels: { result } })),
+  );
+}
+
 function singleReading(value: number | undefined): Reading[] {
   return value === undefined ? [] : [{ value }];
 }
@@ -286,7 +308,7 @@ function flag(value: boolean | undefined): number | undefined {
 }
 
 /** Counts the occurrences of each value. Values in `known` that do not occur report 0. */
-export function countBy(
+function countBy(
   values: readonly string[],
   label: string,
   known: readonly string[],

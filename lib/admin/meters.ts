@@ -55,7 +55,7 @@ export class Meters implements AsyncDisposable {
     const results = await Promise.all([this.#reader.collect(), this.#collectGauges()]);
     const errors = results.flatMap(({ errors }) => errors);
     if (errors.length > 0) {
-      throw new AggregateError(errors, errors.map((one) => messageOf(one)).join("; "));
+      throw new AggregateError(errors, errors.map(errorMessage).join("; "));
     }
     const scopeMetrics = results.flatMap(({ resourceMetrics }) => resourceMetrics.scopeMetrics);
     return escapeControls(
@@ -101,13 +101,9 @@ function observe(name: string, instrument: Observable, read: ReadSamples): void 
     try {
       for (const { value, labels } of read()) result.observe(value, labels);
     } catch (cause) {
-      throw new Error(`cannot read ${name}: ${messageOf(cause)}`, { cause });
+      throw new Error(`cannot read ${name}: ${errorMessage(cause)}`, { cause });
     }
   });
-}
-
-function messageOf(error: unknown): string {
-  return errorMessage(error);
 }
 
 /** A reader that collects only on demand. */

@@ -3,18 +3,11 @@
  * sync.
  */
 import { BOUND_NAMES, type LimitName } from "../model/bounds.ts";
-import { addGauges, type MeteredSource, type MetricSources, PROTOCOL_NAMES } from "./gauges.ts";
+import { addGauges, type MeteredSource, type MetricSources } from "./gauges.ts";
 import { Meters, type ReadSamples } from "./meters.ts";
-import { addRolloutGauges } from "./rollout_gauges.ts";
-import { LabeledCounter, TypeCounters } from "./counters.ts";
+import { LabeledCounter, PROTOCOL_NAMES, TypeCounters } from "./counters.ts";
 
-export type {
-  MeteredReload,
-  MeteredSink,
-  MeteredSource,
-  MeteredStream,
-  MetricSources,
-} from "./gauges.ts";
+export type { MetricSources } from "./gauges.ts";
 
 /** Maximum distinct `node` labels for NACKs. Further nodes are counted as `other`. */
 const MAX_NODE_LABELS = 200;
@@ -90,7 +83,6 @@ export class Metrics implements AsyncDisposable {
     this.#addSources();
     this.#addSnapshots();
     addGauges(this.#meters, sources);
-    addRolloutGauges(this.#meters, sources);
   }
 
   /** Records a response that was written. */
@@ -113,7 +105,6 @@ export class Metrics implements AsyncDisposable {
     this.#nodes.add(node === "" ? "unknown" : node);
   }
 
-  /** Records a new stream. */
   opened(protocol: string): void {
     this.#opened.add(protocol);
   }
@@ -133,7 +124,6 @@ export class Metrics implements AsyncDisposable {
     this.#overdue++;
   }
 
-  /** Records a refused connection. */
   refused(reason: string): void {
     this.#refused.add(reason);
   }
@@ -163,12 +153,10 @@ export class Metrics implements AsyncDisposable {
     this.#sourceBytes.add(source, bytes);
   }
 
-  /** Records a rejected push from a source. */
   sourceRejected(source: string): void {
     this.#sourceRejections.add(source);
   }
 
-  /** Records a failure to save a source's resources. */
   sourceSaveFailed(source: string): void {
     this.#sourceSaveFailures.add(source);
   }
@@ -183,7 +171,6 @@ export class Metrics implements AsyncDisposable {
     this.#pullFailures.add(source);
   }
 
-  /** Records a configuration load. */
   reloaded(ok: boolean): void {
     this.#reloads.add(ok ? "ok" : "error");
   }
@@ -237,44 +224,53 @@ export class Metrics implements AsyncDisposable {
     }
     for (const { name } of this.#sources.sinks()) this.#sinkFailures.add(name, 0);
     for (const { name } of this.#sources.sources()) {
-      for (
-        const tally of [
-          this.#sourcePushes,
-          this.#sourceRejections,
-          this.#sourceSaveFailures,
-          this.#sourceBytes,
-        ]
-      ) {
-        tally.add(name, 0);
-      }
+      this.#sourcePushes.add(name, 0);
+      this.#sourceRejections.add(name, 0);
+      this.#sourceSaveFailures.add(name, 0);
+      this.#sourceBytes.add(name, 0);
     }
+  }
+
+  #counter(name: string, description: string, from: LabeledCounter | ReadSamples): void {
+    const read = from instanceof LabeledCounter ? () => from.readings() : from;
+    this.#meters.counter(name, description, read);
   }
 
   #addStreams(): void {
     const types = this.#types;
-    const count = (name: string, description: string, read: ReadSamples) =>
-      this.#meters.counter(name, description, read);
-    count("pinnace_pushes_total", "Responses sent.", () => types.readings("pushes"));
-    count("pinnace_sent_bytes_total", "Bytes of responses sent.", () => types.readings("bytes"));
-    count("pinnace_acks_total", "Responses that peers accepted.", () => types.readings("acks"));
-    count("pinnace_nacks_total", "Responses that peers rejected.", () => types.readings("nacks"));
-    count(
+    this.#counter("pinnace_pushes_total", "Responses sent.", () => types.readings("pushes"));
+    this.#counter(
+      "pinnace_sent_bytes_total",
+      "Bytes of responses sent.",
+      () => types.readings("bytes"),
+    );
+    this.#counter(
+      "pinnace_acks_total",
+      "Responses that peers accepted.",
+      () => types.readings("acks"),
+    );
+    this.#counter(
+      "pinnace_nacks_total",
+      "Responses that peers rejected.",
+      () => types.readings("nacks"),
+    );
+    this.#counter(
       "pinnace_node_nacks_total",
       "Rejected responses, by node ID.",
-      () => this.#nodes.readings(),
+      this.#nodes,
     );
-    count("pinnace_streams_opened_total", "Streams opened.", () => this.#opened.readings());
-    count(
+    this.#counter("pinnace_streams_opened_total", "Streams opened.", this.#opened);
+    this.#counter(
       "pinnace_streams_cut_total",
       "Streams closed because the peer stopped reading.",
       () => [{ value: this.#stalled }],
     );
-    count(
+    this.#counter(
       "pinnace_streams_paced_total",
       "Times that responses were delayed because a peer sent requests in a tight loop.",
       () => [{ value: this.#throttled }],
     );
-    count(
+    this.#counter(
       "pinnace_transitions_overdue_total",
       "Times that a client did not switch to a new set of clusters in time.",
       () => [{ value: this.#overdue }],
@@ -282,16 +278,22 @@ export class Metrics implements AsyncDisposable {
   }
 
   #addConnections(): void {
-    const count = (name: string, description: string, tally: LabeledCounter) =>
-      this.#meters.counter(name, description, () => tally.readings());
-    count("pinnace_connections_refused_total", "Connections refused, by reason.", this.#refused);
-    count(
+    this.#counter(
+      "pinnace_connections_refused_total",
+      "Connections refused, by reason.",
+      this.#refused,
+    );
+    this.#counter(
       "pinnace_violations_total",
       "Connections closed for HTTP/2 protocol violations.",
       this.#violations,
     );
-    count("pinnace_limits_reached_total", "Times that a peer reached a limit.", this.#limits);
-    count(
+    this.#counter(
+      "pinnace_limits_reached_total",
+      "Times that a peer reached a limit.",
+      this.#limits,
+    );
+    this.#counter(
       "pinnace_sink_failures_total",
       "Sink connections that failed or closed.",
       this.#sinkFailures,
@@ -299,23 +301,29 @@ export class Metrics implements AsyncDisposable {
   }
 
   #addSources(): void {
-    const count = (name: string, description: string, tally: LabeledCounter) =>
-      this.#meters.counter(name, description, () => tally.readings());
     const changes = "Pushes from sources that changed resources or were rejected.";
-    count("pinnace_source_pushes_total", changes, this.#sourcePushes);
-    count(
+    this.#counter("pinnace_source_pushes_total", changes, this.#sourcePushes);
+    this.#counter(
       "pinnace_source_save_failures_total",
       "Failures to save a source's resources.",
       this.#sourceSaveFailures,
     );
-    count(
+    this.#counter(
       "pinnace_source_bytes_total",
       "Bytes of pushes received on inbound source streams.",
       this.#sourceBytes,
     );
-    count("pinnace_source_refusals_total", "Rejected pushes from sources.", this.#sourceRejections);
-    count("pinnace_source_failures_total", "xDS pulls that failed or closed.", this.#pullFailures);
-    this.#meters.counter(
+    this.#counter(
+      "pinnace_source_refusals_total",
+      "Rejected pushes from sources.",
+      this.#sourceRejections,
+    );
+    this.#counter(
+      "pinnace_source_failures_total",
+      "xDS pulls that failed or closed.",
+      this.#pullFailures,
+    );
+    this.#counter(
       "pinnace_sources_denied_total",
       "Source streams that were denied access.",
       () => [{ value: this.#denied }],
@@ -323,32 +331,30 @@ export class Metrics implements AsyncDisposable {
   }
 
   #addSnapshots(): void {
-    const count = (name: string, description: string, read: ReadSamples) =>
-      this.#meters.counter(name, description, read);
-    count(
+    this.#counter(
       "pinnace_config_reloads_total",
       "Configuration loads, by result.",
-      () => this.#reloads.readings(),
+      this.#reloads,
     );
-    count(
+    this.#counter(
       "pinnace_snapshots_published_total",
       "Snapshots published.",
       () => [{ value: this.#published }],
     );
-    count(
+    this.#counter(
       "pinnace_publish_causes_total",
       "Snapshots published, by cause.",
-      () => this.#causes.readings(),
+      this.#causes,
     );
-    count(
+    this.#counter(
       "pinnace_snapshots_held_total",
       "Snapshots that the guard held for confirmation.",
       () => [{ value: this.#held }],
     );
-    count(
+    this.#counter(
       "pinnace_store_writes_total",
       "Snapshots written to the store, by result.",
-      () => this.#writes.readings(),
+      this.#writes,
     );
   }
 }

@@ -22,7 +22,7 @@ const MAX_ERROR_LENGTH = 2000;
 const RECENT_EVENTS = 5;
 
 /** The stream fields that the status reads. */
-export interface StatusPeer {
+interface StatusPeer {
   readonly key: number;
   readonly protocol: Status["peers"][number]["protocol"];
   readonly address: string;
@@ -43,7 +43,7 @@ export interface StatusPeer {
 }
 
 /** The sink fields that the status reads. */
-export interface StatusSink {
+interface StatusSink {
   readonly name: string;
   readonly address: string;
   readonly unresolved?: string;
@@ -59,38 +59,17 @@ export interface StatusSink {
   }[];
 }
 
-/** The source fields that the status reads. Times are in milliseconds since the epoch. */
-export interface StatusSource {
-  /**
-   * The identity, token name, instance or address of an inbound source, or `xds://host:port` for a
-   * pulled source.
-   */
-  readonly name: string;
-  readonly via: "receive" | "pull";
-  /** The remote `host:port` of the newest stream, or the dialled address for a pulled source. */
-  readonly address?: string | undefined;
-  /** The instance name that the source reports. */
-  readonly instance?: string | undefined;
-  /** The site that the source belongs to. */
-  readonly site?: string;
-  /** For a site, the member whose resources are in use. */
-  readonly activeMember?: string;
-  /**
-   * A `stale` source is disconnected, and its last resources are still served. A `waiting` source
-   * has not provided any yet.
-   */
-  readonly state: "connected" | "stale" | "waiting";
-  /** When the source entered this state, if known. */
+/** An element of a list in the response, without the fields `Except`. */
+type ItemOf<List extends "sources" | "listen" | "certificates", Except extends string = never> =
+  Readonly<Omit<Status[List][number], Except>>;
+
+/** A source as in the response, but with times in milliseconds since the epoch. */
+export interface StatusSource
+  extends ItemOf<"sources", "since" | "lastPushAt" | "refused" | "streams"> {
+  /** When the source entered its state, if known. */
   readonly since?: number | undefined;
-  /** Resource counts by kind. Kinds with no resources may be omitted. */
-  readonly resources: Readonly<Record<string, number>>;
   readonly lastPushAt?: number | undefined;
-  /** The last rejected push. Cleared when a push is accepted. */
   readonly refused?: { readonly at: number; readonly message: string } | undefined;
-  /** An update that is held for confirmation. */
-  readonly held?: { readonly id: string; readonly message: string } | undefined;
-  /** The last connection error, or the reason that the last stream closed. */
-  readonly lastError?: string | undefined;
   readonly streams: readonly {
     readonly address: string;
     readonly openedAt: number;
@@ -99,29 +78,13 @@ export interface StatusSource {
   }[];
 }
 
-/** The status of a configured listener, which may not be open yet. */
-export interface StatusListener {
-  /** The bound `host:port`, or the configured one if the listener is not open yet. */
-  readonly address: string;
-  /** Whether the listener serves peers (sinks and clients) or accepts sources. */
-  readonly use: "peers" | "sources";
-  readonly tls: boolean;
-  /** Whether the listener accepts connections. */
-  readonly alive: boolean;
-  /** The reason that the listener is not open yet. */
-  readonly problem?: string | undefined;
-}
+/** A listener. Its address is the bound one, or the configured one if it is not open yet. */
+export type StatusListener = ItemOf<"listen">;
 
-/** The status of a certificate that Pinnace presents. */
-export interface StatusCertificate {
-  /** One of `listen ADDRESS`, `receive ADDRESS`, `sink NAME` or `pull URL`. */
-  readonly use: string;
-  /** Absent if the certificate has never been loaded. */
-  readonly subject?: string | undefined;
+/** A certificate that Pinnace presents. */
+export interface StatusCertificate extends ItemOf<"certificates", "notAfter"> {
   /** In milliseconds since the epoch. */
   readonly notAfter?: number | undefined;
-  /** The reason that the certificate files cannot currently be loaded. */
-  readonly problem?: string | undefined;
 }
 
 /** The inputs of {@link buildStatus}. Times are in milliseconds since the epoch. */

@@ -1,9 +1,7 @@
 /** Schema of `/api/v1/status`. docs/api/status.schema.json is generated from it. */
 import * as z from "zod";
-import { eventSchema } from "./event_schema.ts";
-import { rolloutSchema } from "./rollout_schema.ts";
-
-const time = z.iso.datetime().describe("RFC 3339 timestamp in UTC.");
+import { eventSchema, time } from "./event_schema.ts";
+import { PHASES } from "../rollout/wave.ts";
 
 export const findingSchema = z.object({
   severity: z.enum(["error", "warning"]),
@@ -118,6 +116,30 @@ const certificate = z.object({
   problem: z.string().optional(),
 });
 
+const rollout = z.object({
+  pin: z.object({ snapshot: z.string(), since: time }).optional()
+    .describe("The pinned snapshot, which every peer is served instead of the published one."),
+  waves: z.array(z.object({
+    wave: z.int(),
+    phase: z.enum(PHASES),
+    snapshot: z.string().describe("ID of the snapshot served to this wave."),
+    passed: z.string().describe("ID of the snapshot passed to the next wave."),
+    streams: z.int(),
+    waitingFor: z.array(z.string()).readonly().describe(
+      "The first 20 peers that have not responded yet.",
+    ),
+    holdLeftMs: z.int().optional(),
+    parked: z.object({
+      peer: z.string(),
+      message: z.string(),
+      since: time,
+      count: z.int(),
+      resources: z.array(z.string()).readonly().describe("The first 20 parked resources."),
+      rolledBack: z.boolean(),
+    }).optional().describe("A rejected change, which later waves do not receive."),
+  })),
+});
+
 export const statusSchema = z.object({
   instance: z.string(),
   version: z.string(),
@@ -151,7 +173,7 @@ export const statusSchema = z.object({
     .describe(
       "Reasons for withholding discovery responses and pushes. Absent while peers are served.",
     ),
-  rollout: rolloutSchema,
+  rollout,
   alerts: z.array(
     z.object({
       kind: z.string(),
