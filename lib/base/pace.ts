@@ -16,8 +16,7 @@ export class Pacer {
    * delayed, and the gap between later ones grows exponentially. A quiet period resets the delay.
    */
   delay(now: number): number {
-    const { max: most } = this.#bounds;
-    if (now - this.#last > 2 * most) this.#count = 0;
+    if (now - this.#last > 2 * this.#bounds.max) this.#count = 0;
     const pause = this.#count === 0 ? 0 : backoffDelay(this.#count, 0, this.#bounds);
     const at = this.#count === 0 ? now : Math.max(now, this.#last + pause);
     this.#count++;

@@ -3,27 +3,22 @@ import { combineObservers } from "./session/session_info.ts";
 import type { Log } from "../log/log.ts";
 import type { Finding } from "../model/finding.ts";
 import type { Settings } from "../model/settings.ts";
-import type { Resolver } from "../protocol/resolve.ts";
 import { monotonicClock, systemClock } from "../base/clock.ts";
 import { ClientWatch } from "./services/client_watch.ts";
 import type { Sender } from "../net/grpc/sender.ts";
-import type { ServingState } from "../net/grpc/serving_state.ts";
 import type { SessionObserver } from "./session/session.ts";
 import { Sessions } from "./session/sessions.ts";
 import type { Targets } from "./session/wave_assignments.ts";
-import { DiscoveryListeners } from "./discovery_listeners.ts";
-import type { ListenersOptions, ListenerStatus } from "../net/listen/listeners.ts";
+import { DiscoveryListeners, type DiscoveryListenersOptions } from "./discovery_listeners.ts";
+import type { ListenerStatus } from "../net/listen/listeners.ts";
 import { ViewManager } from "./view_manager.ts";
 
-export interface DiscoveryServerOptions extends Omit<ListenersOptions, "server"> {
+export interface DiscoveryServerOptions
+  extends Omit<DiscoveryListenersOptions, "sessions" | "watch"> {
   readonly log: Log;
   readonly targets: Targets;
   readonly sender: Sender;
   readonly observer: SessionObserver;
-  /** Returns the current resolver for MCP collections. */
-  readonly collections: () => Resolver;
-  /** The state that gRPC health checks report. */
-  readonly state: ServingState;
 }
 
 /** Serves published snapshots. Created once, and opened when there is something to serve. */

@@ -5,7 +5,7 @@
 import { xdsTypeByUrl } from "../../model/xds_type.ts";
 import { isPlaceholder } from "../../protocol/initial_versions.ts";
 import type { SubscriptionStatus } from "../../protocol/stream.ts";
-import type { Any, GenericXdsConfig, Partially, Timestamp } from "../../wire/messages.ts";
+import type { GenericXdsConfig, Partially, Timestamp } from "../../wire/messages.ts";
 import type { SentContent, WatchedType } from "./client_watch.ts";
 
 export type ClientEntry = Partially<GenericXdsConfig>;
@@ -85,7 +85,9 @@ function entryOfName(type: ClientType, name: string, contents: boolean): ClientE
     typeUrl: status.type,
     name,
     ...(held === undefined ? {} : acceptedFields(accepted, held.version)),
-    ...(includeContents ? { xdsConfig: any(accepted!.collection.anyType, held.bytes) } : {}),
+    ...(includeContents
+      ? { xdsConfig: { typeUrl: accepted!.collection.anyType, value: held.bytes } }
+      : {}),
     ...(isResourceNacked
       ? { clientStatus: "NACKED", configStatus: "ERROR", errorState: errorOf(refused!) } as const
       : resourceStatus(type, name, held?.version)),
@@ -127,10 +129,6 @@ function errorOf(
   { version, message, at }: NonNullable<WatchedType["refused"]>,
 ): ClientEntry["errorState"] {
   return { details: message, versionInfo: version, lastUpdateAttempt: timestamp(at) };
-}
-
-function any(typeUrl: string, value: Uint8Array): Any {
-  return { typeUrl, value };
 }
 
 function timestamp(ms: number): Timestamp {

@@ -1,7 +1,7 @@
 /** Registers the ADS and MCP services. Each stream runs its own protocol state machine. */
 import type { ClientKind } from "../../model/settings.ts";
 import { DeltaMachine } from "../../protocol/xds/delta.ts";
-import { STREAM_LIMITS, type StreamLimits } from "../../protocol/limits.ts";
+import { STREAM_LIMITS } from "../../protocol/limits.ts";
 import { McpSourceMachine } from "../../protocol/mcp/source.ts";
 import {
   IncrementalMeshConfigMachine,
@@ -10,7 +10,6 @@ import {
 } from "../../protocol/mcp/mesh_config.ts";
 import type { Resolver } from "../../protocol/resolve.ts";
 import { SotwMachine } from "../../protocol/xds/sotw.ts";
-import type { XdsResolvers } from "../../protocol/xds/resolver.ts";
 import {
   deltaCodec,
   incrementalMeshConfigCodec,
@@ -20,18 +19,11 @@ import {
 } from "../session/codecs.ts";
 import { ADS_PATHS, RESOURCE_SOURCE_PATH } from "./method_paths.ts";
 import type { PushServer } from "../../net/grpc/server.ts";
-import type { Sessions } from "../session/sessions.ts";
+import type { XdsServicesOptions } from "./xds_services.ts";
 
 const MESH_CONFIG = "/istio.mcp.v1alpha1.AggregatedMeshConfigService";
 
-export interface ServiceOptions {
-  readonly sessions: Sessions;
-  /** The instance name, sent as `control_plane.identifier` in each xDS response. */
-  readonly instance: string;
-  /** Resolves type URLs, either for all clients or per client kind. */
-  readonly typeUrls: Resolver | XdsResolvers;
-  /** Subscription limits per stream. Defaults to {@link STREAM_LIMITS}. */
-  readonly limits?: StreamLimits;
+export interface ServiceOptions extends XdsServicesOptions {
   /** Called for each new stream, because the unknown-collection policy can change on reload. */
   readonly collections: () => Resolver;
 }

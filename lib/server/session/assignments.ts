@@ -33,7 +33,7 @@ export const UNASSIGNED: Assignment = { kind: "istio", select: SELECT_ALL };
 /** The views of one selector, keyed by client kind and sidecar scope. */
 type ByKind = Map<string, Snapshot>;
 
-type ViewRequest = readonly [kind: ViewKind, select: Select, reach?: SidecarScope];
+type ViewRequest = readonly [kind: ViewKind, select: Select, scope?: SidecarScope];
 
 /**
  * Holds the latest publication and its rules. Builds each view once for all peers that share it.

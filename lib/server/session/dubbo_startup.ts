@@ -92,7 +92,7 @@ export interface StartupRequest {
 /** Watches one stream for a stalled Dubbo startup. */
 export class DubboStartupWatch {
   readonly #options: DubboStartupWatchOptions;
-  #state: "unheard" | "starting" | "over" = "unheard";
+  #state: "new" | "starting" | "over" = "new";
   #lastRequestAt = 0;
 
   constructor(options: DubboStartupWatchOptions) {
@@ -106,7 +106,7 @@ export class DubboStartupWatch {
     const clientKey = `${stream.peer.address} ${id}`;
     this.#lastRequestAt = clock.now();
     if (kind !== "dubbo" || type === LAST_TYPE) this.#state = "over";
-    else if (this.#state === "unheard") {
+    else if (this.#state === "new") {
       if (type === FIRST_TYPE) starts.begin(clientKey, this.#lastRequestAt);
       this.#state = starts.isInProgress(clientKey, this.#lastRequestAt) ? "starting" : "over";
       if (this.#state === "starting") void this.#watch(clientKey);

@@ -38,14 +38,15 @@ export class Membership {
   }
 
   /**
-   * Updates and returns whether the peer gets the `sound` variant of its wave's publication, which
+   * Updates and returns whether the peer gets the `unparked` variant of its wave's publication, which
    * omits parked changes. A peer that connects while a change is parked, and rejects the whole push
    * because of it, would otherwise have no resources and could not test later changes.
    */
   shouldOmitParked({ unparked }: Pick<Publication, "unparked"> = {}): boolean {
     const withoutParked = unparked !== undefined &&
       (this.#withoutParked || this.#answers().refusal?.total === true);
-    if (withoutParked !== this.#withoutParked) this.#desired = undefined; // earlier ACKs were for the other variant
+    // Earlier ACKs were for the other variant.
+    if (withoutParked !== this.#withoutParked) this.#desired = undefined;
     return this.#withoutParked = withoutParked;
   }
 
