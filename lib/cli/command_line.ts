@@ -8,11 +8,11 @@ import type { ClientKind } from "../model/settings.ts";
 import { addAdminTlsOptions, type AdminTlsFlags } from "./admin/tls_flags.ts";
 import { addDiffOptions, type DiffFlags, runDiff } from "./diff/flags.ts";
 import { EXIT } from "./exit.ts";
-import { optionName } from "./option_name.ts";
 import { addProbeOptions, type ProbeFlags } from "./probe/flags.ts";
 import { addRenderOptions, type RenderFlags, runRender } from "./render/flags.ts";
 import { addSnapshotCommands } from "./snapshots/flags.ts";
 import { VERSION } from "../base/version.ts";
+import { formatOption, optionName } from "./flags.ts";
 
 /** Values that the entry point passes to commands. */
 export interface CommandContext {
@@ -32,6 +32,9 @@ interface Options extends AdminTlsFlags {
   readonly watch?: boolean;
   readonly verbose?: boolean;
 }
+
+/** Sets the exit code. */
+type Exit = (code: number) => void;
 
 /** The flags that a command requires. */
 type RequiredFlags = "config" | "config or admin";
@@ -58,7 +61,7 @@ export async function runCommandLine(
   }
 }
 
-function buildProgram(context: CommandContext, exit: (code: number) => void): Command {
+function buildProgram(context: CommandContext, exit: Exit): Command {
   const run: Action = async (options) =>
     await (await import("./run/run.ts")).run({ ...options, ...context });
   const program = new Command("pinnace")
@@ -89,8 +92,7 @@ function buildProgram(context: CommandContext, exit: (code: number) => void): Co
       return await validate({ config, format: format as "text" | "json" | "sarif" });
     },
     exit,
-  ).addOption(new Option("--format <format>", "Output format (default: text)")
-    .choices(["text", "json", "sarif"]))
+  ).addOption(formatOption("json", "sarif"))
     .description("Check a configuration for errors and warnings");
   addRenderCommand(program, exit);
   addDiffCommand(program, exit);
@@ -124,7 +126,7 @@ const TOKEN_FILE = new Option(
   "File with the admin token (default: the token in the store)",
 );
 
-function addRenderCommand(program: Command, exit: (code: number) => void): void {
+function addRenderCommand(program: Command, exit: Exit): void {
   const command = addRenderOptions(program.command("render"));
   const action: Action = async (options, names) => {
     const done = await runRender(options as RenderFlags, names);
@@ -133,7 +135,7 @@ function addRenderCommand(program: Command, exit: (code: number) => void): void 
   configCommand(command, action, exit);
 }
 
-function addDiffCommand(program: Command, exit: (code: number) => void): void {
+function addDiffCommand(program: Command, exit: Exit): void {
   const command = addDiffOptions(program.command("diff"));
   command.action(async (first: string, second: string | undefined, flags: DiffFlags) => {
     const done = await runDiff(flags, [first, second]);
@@ -142,32 +144,29 @@ function addDiffCommand(program: Command, exit: (code: number) => void): void {
   });
 }
 
-function addExplainCommand(program: Command, exit: (code: number) => void): void {
+function addExplainCommand(program: Command, exit: Exit): void {
   configCommand(
     program.command("explain").argument(
       "<service>",
       "Service to explain: namespace/name, name or host",
     ),
     async ({ config, as, format = "text" }, [service]) => {
-      const [{ explain }, { screenOf }] = await Promise.all([
+      const [{ explain }, { standardScreens }] = await Promise.all([
         import("./explain/explain.ts"),
         import("./output/terminal.ts"),
       ]);
-      const screens = { out: screenOf(Deno.stdout), err: screenOf(Deno.stderr) };
       const options = { config, service: service!, format: format as "text" | "json" };
-      return await explain({ ...options, ...(as && { as }) }, screens);
+      return await explain({ ...options, ...(as && { as }) }, standardScreens());
     },
     exit,
   ).addOption(
     new Option("--as <kind>", "Show only this client type")
       .choices(["istio", "envoy", "grpc", "dubbo"]),
-  ).addOption(
-    new Option("--format <format>", "Output format (default: text)").choices(["text", "json"]),
-  )
+  ).addOption(formatOption("json"))
     .description("Explain what each client type receives for a service, and why");
 }
 
-function addStatusCommand(program: Command, exit: (code: number) => void): void {
+function addStatusCommand(program: Command, exit: Exit): void {
   adminCommand(
     program.command("status"),
     async (options) => {
@@ -176,21 +175,17 @@ function addStatusCommand(program: Command, exit: (code: number) => void): void 
       return await status({ ...adminOptions, format: format as "text" | "json", watch, verbose });
     },
     exit,
-  ).addOption(
-    new Option("--format <format>", "Output format (default: text)").choices(["text", "json"]),
-  )
+  ).addOption(formatOption("json"))
     .option("-w, --watch", "Watch for changes until interrupted")
     .option("-V, --verbose", "Show one row per peer subscription")
     .description("Show the peers, sinks and sources of a running instance");
 }
 
-function addSourceCommands(program: Command, exit: (code: number) => void): void {
+function addSourceCommands(program: Command, exit: Exit): void {
   const sources = program.command("sources").helpCommand(false)
     .description("Manage the sources of a running instance");
   const list = sources.command("list").description("List sources and their state")
-    .addOption(
-      new Option("--format <format>", "Output format (default: text)").choices(["text", "json"]),
-    );
+    .addOption(formatOption("json"));
   adminCommand(
     list,
     async (options) => await (await import("./sources/sources.ts")).list(options),
@@ -207,7 +202,7 @@ function addSourceCommands(program: Command, exit: (code: number) => void): void
   }, exit);
 }
 
-function addProbeCommand(program: Command, exit: (code: number) => void): void {
+function addProbeCommand(program: Command, exit: Exit): void {
   const command = addProbeOptions(program.command("probe"));
   command.action(async (address: string, given: ProbeFlags) => {
     const { readProbeOptions } = await import("./probe/options.ts");
@@ -218,7 +213,7 @@ function addProbeCommand(program: Command, exit: (code: number) => void): void {
 }
 
 /** Adds `--config` and the action to a command that reads a configuration. */
-function configCommand(command: Command, action: Action, exit: (code: number) => void): Command {
+function configCommand(command: Command, action: Action, exit: Exit): Command {
   return withAction(withConfig(command), action as AdminAction, { exit, needs: "config" });
 }
 
@@ -226,7 +221,7 @@ function configCommand(command: Command, action: Action, exit: (code: number) =>
 function adminCommand(
   command: Command,
   action: AdminAction,
-  exit: (code: number) => void,
+  exit: Exit,
 ): Command {
   withAction(withConfig(command), action, { exit, needs: "config or admin" })
     .addOption(ADMIN).addOption(STORE).addOption(TOKEN_FILE);
@@ -234,7 +229,7 @@ function adminCommand(
 }
 
 interface ActionOptions {
-  readonly exit: (code: number) => void;
+  readonly exit: Exit;
   readonly needs: RequiredFlags;
 }
 
@@ -246,10 +241,7 @@ function withAction(command: Command, action: AdminAction, options: ActionOption
 }
 
 function withConfig(command: Command): Command {
-  return command.option(
-    "-c, --config <file|dir>",
-    "Configuration file or directory",
-  );
+  return command.option("-c, --config <file|dir>", "Configuration file or directory");
 }
 
 async function runAction(
@@ -264,9 +256,7 @@ async function runAction(
     return command.error("error: --config is required, for example --config services.yaml");
   }
   if (options.config === undefined && options.admin === undefined) {
-    return command.error(
-      "error: --admin host:port or --config is required",
-    );
+    return command.error("error: --admin host:port or --config is required");
   }
   for (const [name, value] of Object.entries(options)) {
     // An unset shell variable expands to "", which as a path would mean the current directory.

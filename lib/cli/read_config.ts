@@ -69,16 +69,6 @@ export function describeRemoteSources({ result: { settings } }: ReadConfig): str
   return `local files only; remote sources (${others}) are validated and served at run time\n`;
 }
 
-/** Writes all of `text`. Ignores a broken pipe, as with `| head`. */
-export async function print(text: string, to: typeof Deno.stdout): Promise<void> {
-  const bytes = new TextEncoder().encode(text);
-  try {
-    for (let at = 0; at < bytes.length;) at += await to.write(bytes.subarray(at));
-  } catch (error) {
-    if (!(error instanceof Deno.errors.BrokenPipe)) throw error;
-  }
-}
-
 /** Returns the finding with its file path shortened by {@link shortPath}. */
 export function withShortPath(finding: Finding): Finding {
   const { position } = finding;

@@ -2,8 +2,7 @@
 import { AdminError, type AdminOptions, requestAdmin } from "./client.ts";
 import { SideError } from "../diff/side.ts";
 import { EXIT } from "../exit.ts";
-import { print } from "../read_config.ts";
-import { escapeControls } from "../output/terminal.ts";
+import { errorText, escapeControls, print } from "../output/terminal.ts";
 
 /** Posts an action and prints `done`, or else the response's message. Returns the exit code. */
 export function postAction(flags: AdminOptions, path: string, done?: string): Promise<number> {
@@ -23,8 +22,7 @@ export async function runAdminCommand(command: () => Promise<void>): Promise<num
     return EXIT.ok;
   } catch (error) {
     if (!(error instanceof AdminError || error instanceof SideError)) throw error;
-    const lines = error.message.split("\n").map(escapeControls);
-    await print(`error: ${lines.join("\n")}\n`, Deno.stderr);
+    await print(errorText(error), Deno.stderr);
     return EXIT.failure;
   }
 }

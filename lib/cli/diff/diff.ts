@@ -3,8 +3,7 @@ import { AdminError, type AdminOptions } from "../admin/client.ts";
 import { diffReport } from "./report.ts";
 import { type DiffSide, readSide, SideError } from "./side.ts";
 import { diffLines } from "./text.ts";
-import { safeJson } from "../output/safe_json.ts";
-import { escapeControls, type Screen } from "../output/terminal.ts";
+import { errorText, safeJson, type Screens } from "../output/terminal.ts";
 
 /** Exit codes follow diff(1), except that a failure is 3 because 2 means a usage error. */
 const DIFF_EXIT = { equal: 0, different: 1, failure: 3 } as const;
@@ -13,11 +12,6 @@ export interface DiffOptions extends Omit<AdminOptions, "config" | "admin"> {
   readonly old: string;
   readonly new: string;
   readonly format: "text" | "json";
-}
-
-interface Screens {
-  readonly out: Screen;
-  readonly err: Screen;
 }
 
 /** Prints the differences and returns one of {@link DIFF_EXIT}. */
@@ -39,7 +33,7 @@ export async function compare(
     report = diffReport(await read("old"), await read("new"));
   } catch (error) {
     if (!(error instanceof SideError || error instanceof AdminError)) throw error;
-    await err.write(`error: ${error.message.split("\n").map(escapeControls).join("\n")}\n`);
+    await err.write(errorText(error));
     return DIFF_EXIT.failure;
   }
   const text = format === "json" ? safeJson(report, 2) : diffLines(report, out.colours).join("\n");

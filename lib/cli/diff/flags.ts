@@ -1,6 +1,7 @@
 /** Command-line flags of `pinnace diff`. */
-import { type Command, Option } from "commander";
+import type { Command } from "commander";
 import { addAdminTlsOptions, type AdminTlsFlags } from "../admin/tls_flags.ts";
+import { formatOption } from "../flags.ts";
 
 export interface DiffFlags extends AdminTlsFlags {
   readonly admin?: string;
@@ -23,9 +24,7 @@ export function addDiffOptions(command: Command): Command {
     )
     .option("--store <dir>", "Store directory to read the admin token from")
     .option("--token-file <file>", "File with the admin token, if the admin API requires one")
-    .addOption(
-      new Option("--format <format>", "Output format (default: text)").choices(["text", "json"]),
-    )
+    .addOption(formatOption("json"))
     .description("Compare two configurations, snapshots or running instances");
 }
 
@@ -46,10 +45,9 @@ export async function runDiff(
   const sides = admin === undefined
     ? { old: first!, new: second! }
     : { old: admin.includes("://") ? admin : `${scheme}://${admin}`, new: first! };
-  const [{ diff }, { screenOf }] = await Promise.all([
+  const [{ diff }, { standardScreens }] = await Promise.all([
     import("./diff.ts"),
     import("../output/terminal.ts"),
   ]);
-  const screens = { out: screenOf(Deno.stdout), err: screenOf(Deno.stderr) };
-  return await diff({ ...adminOptions, ...sides, format }, screens);
+  return await diff({ ...adminOptions, ...sides, format }, standardScreens());
 }

@@ -64,12 +64,8 @@ type ByName = ReadonlyMap<string, Resource>;
 export function diffReport(before: DiffSide, after: DiffSide): DiffReport {
   const localOnly = before.localOnly || after.localOnly;
   const isCompared = ({ source }: SideObject) => !localOnly || source === undefined;
-  const [oldObjects, newObjects] = [before, after].map(({ objects }) =>
-    byKind(objects.filter(isCompared))
-  ) as [
-    ReadonlyMap<string, ByName>,
-    ReadonlyMap<string, ByName>,
-  ];
+  const oldObjects = byKind(before.objects.filter(isCompared));
+  const newObjects = byKind(after.objects.filter(isCompared));
   const kinds = new Set([
     ...KINDS.map(({ kind }) => kind),
     ...oldObjects.keys(),

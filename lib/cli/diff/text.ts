@@ -1,6 +1,6 @@
 /** Formats a comparison as text. */
 import { type CollectionDiff, type DiffReport, isEqual } from "./report.ts";
-import { escapeControls, paint, type Style } from "../output/terminal.ts";
+import { createStyler, escapeControls, type Styler } from "../output/terminal.ts";
 import { tableLines } from "../output/text_table.ts";
 import { truncate } from "../../base/text.ts";
 
@@ -10,11 +10,9 @@ const MAX_VALUE_LENGTH = 160;
 /** Maximum number of fields listed per object. The rest are only counted. */
 const MAX_FIELDS = 100;
 
-type Styler = (text: string, style: Style) => string;
-
 /** Lists each object that differs, followed by object and byte counts per collection. */
 export function diffLines(report: DiffReport, colours: boolean): readonly string[] {
-  const styled: Styler = (text, style) => paint({ text: escapeControls(text), style }, colours);
+  const styled = createStyler(colours);
   const { leftOut, collections, equal } = report;
   return [
     styled(`--- ${headOf(report.old)}`, "bold"),

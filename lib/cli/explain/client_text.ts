@@ -1,17 +1,9 @@
 /** Formats as text what one client type receives for a service. */
 import { widthOf } from "../output/text_width.ts";
 import type { ClientExplanation } from "./schema.ts";
-import { escapeControls, paint, type Style } from "../output/terminal.ts";
+import { escapeControls, type Styler } from "../output/terminal.ts";
 
 type ServedResource = ClientExplanation["gets"][number];
-
-/** Escapes text for the terminal and applies a style. */
-export type Styler = (text: string, style: Style) => string;
-
-/** Returns a {@link Styler} with or without colours. */
-export function createStyler(colours: boolean): Styler {
-  return (text, style) => paint({ text: escapeControls(text), style }, colours);
-}
 
 /** Lists Istio objects, one line per name, followed by what sinks do not receive. */
 export function sinkLines(client: ClientExplanation, styled: Styler): string[] {

@@ -84,9 +84,8 @@ function explainView(
       lookUps: [],
     };
   }
-  const makers = VIEW_BUILDERS[kind];
   const { resources, findings, lookUps } = shareOf({ key }, catalogue, {
-    createBuilder: makers,
+    createBuilder: VIEW_BUILDERS[kind],
     addresses: NO_ADDRESSES,
   });
   const without: Omission[] = [

@@ -7,9 +7,8 @@ import { findService, knownServices } from "./find.ts";
 import { explainService } from "./service.ts";
 import { explanationLines } from "./text.ts";
 import { describeFindings, describeRemoteSources, readConfig } from "../read_config.ts";
-import { safeJson } from "../output/safe_json.ts";
 import { folderOf } from "../../daemon/config/store_path.ts";
-import { escapeControls, type Screen } from "../output/terminal.ts";
+import { escapeControls, safeJson, type Screens } from "../output/terminal.ts";
 
 /** Client types in output order. */
 const CLIENT_KINDS: readonly ClientKind[] = ["istio", "envoy", "grpc", "dubbo"];
@@ -29,7 +28,7 @@ export interface ExplainOptions {
  */
 export async function explain(
   { config, service: query, as, format }: ExplainOptions,
-  { out, err }: { readonly out: Screen; readonly err: Screen },
+  { out, err }: Screens,
 ): Promise<number> {
   const read = readConfig(config);
   const errors = read.findings.filter(({ severity }) => severity === "error");

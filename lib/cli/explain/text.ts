@@ -1,8 +1,8 @@
 /** Formats an explanation as text. */
 import type { ViewKind } from "../../view/client_views.ts";
-import { clientLines, createStyler, sinkLines, type Styler } from "./client_text.ts";
+import { clientLines, sinkLines } from "./client_text.ts";
 import type { Explanation } from "./schema.ts";
-import { escapeControls } from "../output/terminal.ts";
+import { createStyler, escapeControls, type Styler } from "../output/terminal.ts";
 import { type Cell, cell, tableLines } from "../output/text_table.ts";
 import { CLIENT_NAMES } from "../../view/view_builders.ts";
 

@@ -54,6 +54,20 @@ export function screenOf(to: Pick<typeof Deno.stdout, "isTerminal" | "write">): 
   };
 }
 
+export interface Screens {
+  readonly out: Screen;
+  readonly err: Screen;
+}
+
+export function standardScreens(): Screens {
+  return { out: screenOf(Deno.stdout), err: screenOf(Deno.stderr) };
+}
+
+/** Writes all of `text`. Ignores a broken pipe, as with `| head`. */
+export function print(text: string, to: typeof Deno.stdout): Promise<void> {
+  return screenOf(to).write(text);
+}
+
 function consoleSize(): { columns: number; rows: number } | undefined {
   try {
     const { columns, rows } = Deno.consoleSize();
@@ -73,10 +87,34 @@ export function escapeControls(text: string): string {
 
 const SHORT_ESCAPES: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
 
+/** Like `JSON.stringify`, but escapes all control, format and line separator characters. */
+export function safeJson(value: unknown, indent?: number): string {
+  return JSON.stringify(value, null, indent).replace(
+    /[\x7f-\x9f\p{Cf}\p{Zl}\p{Zp}]/gu,
+    (c) =>
+      Array.from(
+        { length: c.length },
+        (_, at) => `\\u${c.charCodeAt(at).toString(16).padStart(4, "0")}`,
+      ).join(""),
+  );
+}
+
+/** Formats an error for stderr, keeping the line breaks of its message. */
+export function errorText({ message }: Error): string {
+  return `error: ${message.split("\n").map(escapeControls).join("\n")}\n`;
+}
+
 /** Wraps the text in the ANSI codes of its style if colours are enabled. */
 export function paint({ text, style }: StyledText, colours: boolean): string {
   const code = CODES[style];
   return colours && code !== "" && text !== "" ? `\x1b[${code}m${text}\x1b[0m` : text;
+}
+
+/** Escapes text for the terminal and applies a style. */
+export type Styler = (text: string, style: Style) => string;
+
+export function createStyler(colours: boolean): Styler {
+  return (text, style) => paint({ text: escapeControls(text), style }, colours);
 }
 
 /** Formats a duration for display: `850ms`, `12s`, `5m12s`, `2h10m`, `4d3h`. */

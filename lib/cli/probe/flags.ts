@@ -4,6 +4,7 @@
  */
 import { type Command, Option } from "commander";
 import type { ViewKind } from "../../view/client_views.ts";
+import { collect } from "../flags.ts";
 
 /** The protocol that the probe uses. */
 export type ProbeProtocol = "mcp" | "ads" | "ads-delta";
@@ -38,8 +39,6 @@ export interface ProbeFlags {
   readonly format: ProbeFormat;
   readonly maxMessage: string;
 }
-
-const collect = (value: string, before: readonly string[] = []) => [...before, value];
 
 /** Adds the argument and flags of `pinnace probe` to a command. */
 export function addProbeOptions(command: Command): Command {

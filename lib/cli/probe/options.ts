@@ -8,10 +8,10 @@ import type { ClientTlsSettings } from "../../model/settings.ts";
 import type { DialTarget } from "../../net/dial/dial_target.ts";
 import type { Node } from "../../wire/messages.ts";
 import { proxyOf } from "../../net/dial/targets.ts";
-import { optionName } from "../option_name.ts";
 import type { ProbeFlags, ProbeFormat } from "./flags.ts";
 import { nodeOf } from "./node.ts";
 import { type ProbeQuery, readQuery } from "./query.ts";
+import { optionName } from "../flags.ts";
 
 /** Validated options of `pinnace probe`. */
 export interface ProbeOptions extends ProbeQuery {

@@ -2,8 +2,7 @@
 import type { ProbedPush } from "./push.ts";
 import { resourceLabel, resourceObject, resourceText, resourceYaml } from "./resource.ts";
 import type { ProbeFormat } from "./flags.ts";
-import { safeJson } from "../output/safe_json.ts";
-import { duration, escapeControls, paint, type Style } from "../output/terminal.ts";
+import { createStyler, duration, escapeControls, safeJson } from "../output/terminal.ts";
 import { plural } from "../../base/text.ts";
 
 export interface PrintedPush {
@@ -29,8 +28,7 @@ export function formatPush(printed: PrintedPush, format: ProbeFormat, colours: b
 }
 
 function textOf({ push, after, refused }: PrintedPush, colours: boolean): string {
-  const styled = (text: string, style: Style) =>
-    paint({ text: escapeControls(text), style }, colours);
+  const styled = createStyler(colours);
   const head = [
     styled(`+${duration(after)}`, "dim"),
     styled(push.type, "bold"),

@@ -11,14 +11,9 @@ import type { ProbeOptions } from "./options.ts";
 import { formatPush } from "./print.ts";
 import { type ProbeEnd, type ProbeEvent, ProbeSession } from "./session.ts";
 import { Progress } from "../output/progress.ts";
-import { duration, escapeControls, type Screen, screenOf } from "../output/terminal.ts";
+import { duration, escapeControls, type Screens, standardScreens } from "../output/terminal.ts";
 import { interruptSignal } from "../interrupt.ts";
 import { plural } from "../../base/text.ts";
-
-export interface ProbeScreens {
-  readonly out: Screen;
-  readonly err: Screen;
-}
 
 /**
  * Runs the probe and prints each push. Returns 0 once every type is answered. With `follow`, runs
@@ -27,7 +22,7 @@ export interface ProbeScreens {
  */
 export async function probe(
   options: ProbeOptions,
-  screens: ProbeScreens = { out: screenOf(Deno.stdout), err: screenOf(Deno.stderr) },
+  screens: Screens = standardScreens(),
 ): Promise<number> {
   using interrupt = interruptSignal();
   return await probeUntil(options, screens, interrupt.signal);
@@ -36,7 +31,7 @@ export async function probe(
 /** Like {@link probe}, but stops when `signal` aborts. */
 export async function probeUntil(
   options: ProbeOptions,
-  { out, err }: ProbeScreens,
+  { out, err }: Screens,
   signal: AbortSignal,
 ): Promise<number> {
   const startedAt = performance.now();

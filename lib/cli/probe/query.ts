@@ -2,11 +2,11 @@
 import { kindByName, KINDS } from "../../model/kind.ts";
 import { type XdsType, xdsTypeByUrl } from "../../model/xds_type.ts";
 import type { ViewKind } from "../../view/client_views.ts";
-import { optionName } from "../option_name.ts";
 import type { ProbeFlags, ProbeProtocol } from "./flags.ts";
 import type { ProbeSubscription } from "./subscription_tracker.ts";
 import { ProbeWalk, type WalkOptions } from "./walk.ts";
 import { parseXdsType } from "../parse_xds_type.ts";
+import { optionName } from "../flags.ts";
 
 /** The protocol, client type and subscriptions of a probe. */
 export interface ProbeQuery {

@@ -7,16 +7,16 @@ import { mcpResourceCodec } from "../../wire/messages.ts";
 import { anyJson } from "../../wire/proto_json.ts";
 import { decodeLimits, type ProbedResource } from "./push.ts";
 import { summarise } from "./summary.ts";
-import { escapeControls, paint, type Style } from "../output/terminal.ts";
+import { createStyler, escapeControls } from "../output/terminal.ts";
 import { dumpYaml } from "../output/dump_yaml.ts";
 
 /** Returns the name, the version and, for an xDS resource, a summary. Has no trailing newline. */
 export function resourceText({ name, version, content }: ProbedResource, colours: boolean): string {
-  const say = (text: string, style: Style) => paint({ text: escapeControls(text), style }, colours);
+  const styled = createStyler(colours);
   const { text, lines } = content.kind === "any" ? summarise(content.any) : { text: "", lines: [] };
   const head = [
-    `  ${say("+", "good")} ${escapeControls(nameOf(name))}`,
-    ...(version === "" ? [] : [say(version, "dim")]),
+    `  ${styled("+", "good")} ${escapeControls(nameOf(name))}`,
+    ...(version === "" ? [] : [styled(version, "dim")]),
     ...(text === "" ? [] : [` ${escapeControls(text)}`]),
   ];
   return [head.join(" "), ...lines.map((line) => `      ${escapeControls(line)}`)].join("\n");
@@ -49,13 +49,9 @@ export function resourceObject({ name, version, content }: ProbedResource): unkn
     return renderResource({ name, version, bytes: mcpResourceCodec.encode(resource) });
   } catch (error) {
     const { body } = resource;
-    const why = errorMessage(error);
-    return { ...unknown(body?.typeUrl ?? "", body?.value ?? new Uint8Array()), name, error: why };
+    const bytes = body?.value?.length ?? 0;
+    return { "@type": body?.typeUrl ?? "", bytes, name, error: errorMessage(error) };
   }
-}
-
-function unknown(type: string, value: Uint8Array) {
-  return { "@type": type, bytes: value.length };
 }
 
 function nameOf(name: string): string {

@@ -15,32 +15,20 @@ export type NamesByType = ReadonlyMap<string, readonly string[]>;
 /** The references that each client type follows, in order. */
 const STEPS: Readonly<Record<ViewKind, readonly Step[]>> = {
   envoy: [
-    {
-      from: "Cluster",
-      referencedType: "ClusterLoadAssignment",
-      requestedType: "ClusterLoadAssignment",
-    },
-    { from: "Listener", referencedType: "RouteConfiguration", requestedType: "RouteConfiguration" },
+    step("Cluster", "ClusterLoadAssignment"),
+    step("Listener", "RouteConfiguration"),
   ],
   grpc: [
-    { from: "Listener", referencedType: "RouteConfiguration", requestedType: "RouteConfiguration" },
-    { from: "Listener", referencedType: "Cluster", requestedType: "Cluster" },
-    { from: "RouteConfiguration", referencedType: "Cluster", requestedType: "Cluster" },
-    { from: "Cluster", referencedType: "Cluster", requestedType: "Cluster" },
-    {
-      from: "Cluster",
-      referencedType: "ClusterLoadAssignment",
-      requestedType: "ClusterLoadAssignment",
-    },
+    step("Listener", "RouteConfiguration"),
+    step("Listener", "Cluster"),
+    step("RouteConfiguration", "Cluster"),
+    step("Cluster", "Cluster"),
+    step("Cluster", "ClusterLoadAssignment"),
   ],
   // Dubbo does not use CDS. It requests the clusters in its routes directly through EDS.
   dubbo: [
-    { from: "Listener", referencedType: "RouteConfiguration", requestedType: "RouteConfiguration" },
-    {
-      from: "RouteConfiguration",
-      referencedType: "Cluster",
-      requestedType: "ClusterLoadAssignment",
-    },
+    step("Listener", "RouteConfiguration"),
+    step("RouteConfiguration", "Cluster", "ClusterLoadAssignment"),
   ],
 };
 
@@ -51,6 +39,14 @@ interface Step {
   readonly referencedType: XdsTypeName;
   /** The type that the client requests for the referenced name. */
   readonly requestedType: XdsTypeName;
+}
+
+function step(
+  from: XdsTypeName,
+  referencedType: XdsTypeName,
+  requestedType = referencedType,
+): Step {
+  return { from, referencedType, requestedType };
 }
 
 /** The types that each client type subscribes to by wildcard. */
@@ -117,8 +113,8 @@ export class ProbeWalk {
     const wanted = new Map<XdsTypeName, Set<string>>(
       this.#steps.map(({ requestedType }) => [requestedType, new Set()]),
     );
-    for (const step of this.#steps) {
-      if (!this.#wildcards.has(step.requestedType)) this.#follow(step, wanted);
+    for (const one of this.#steps) {
+      if (!this.#wildcards.has(one.requestedType)) this.#follow(one, wanted);
     }
     for (const [name, references] of this.#references) {
       const names = wanted.get(name);

@@ -20,8 +20,13 @@ import type { ProbedResource } from "../probe/push.ts";
 import { resourceLabel, resourceObject, resourceText, resourceYaml } from "../probe/resource.ts";
 import { Progress } from "../output/progress.ts";
 import { describeFindings, describeRemoteSources, readConfig } from "../read_config.ts";
-import { safeJson } from "../output/safe_json.ts";
-import { escapeControls, paint, type Screen, screenOf } from "../output/terminal.ts";
+import {
+  escapeControls,
+  paint,
+  safeJson,
+  type Screens,
+  standardScreens,
+} from "../output/terminal.ts";
 import { interruptSignal } from "../interrupt.ts";
 import { CLIENT_NAMES, VIEW_BUILDERS } from "../../view/view_builders.ts";
 import { parseXdsType } from "../parse_xds_type.ts";
@@ -41,9 +46,7 @@ export interface RenderAsOptions {
 }
 
 /** The output streams, DNS resolver and abort signal to render with. */
-export interface RenderAsContext {
-  readonly out: Screen;
-  readonly err: Screen;
+export interface RenderAsContext extends Screens {
   /** Resolves one name. Rejects if it has no address. */
   readonly lookup: (host: string) => Promise<readonly string[]>;
   readonly signal: AbortSignal;
@@ -60,7 +63,7 @@ const MAX_LISTED = 3;
 export async function renderAs(options: RenderAsOptions): Promise<number> {
   using interrupt = interruptSignal();
   const { signal } = interrupt;
-  const [out, err] = [screenOf(Deno.stdout), screenOf(Deno.stderr)];
+  const { out, err } = standardScreens();
   try {
     return await renderAsWith(options, { out, err, lookup: resolveHost, signal });
   } catch (error) {
@@ -121,8 +124,8 @@ async function viewOf(
   { err, lookup, signal }: RenderAsContext,
 ): Promise<{ readonly view: XdsView; readonly notes: readonly string[] }> {
   const catalogue = new CatalogueBuilder().build(forRevision(snapshot));
-  const maker = VIEW_BUILDERS[as]();
-  const make = (addresses: Addresses) => runToCompletion(maker.buildSteps(catalogue, addresses));
+  const builder = VIEW_BUILDERS[as]();
+  const make = (addresses: Addresses) => runToCompletion(builder.buildSteps(catalogue, addresses));
   const unresolved = make(NO_ADDRESSES);
   const { lookUps } = unresolved;
   if (lookUps.size === 0) return { view: unresolved, notes: [] };

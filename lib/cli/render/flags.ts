@@ -2,6 +2,7 @@
 import { type Command, Option } from "commander";
 import type { ClientKind } from "../../model/settings.ts";
 import type { ProbeFormat } from "../probe/flags.ts";
+import { collect } from "../flags.ts";
 
 export interface RenderFlags {
   readonly config: string;
@@ -13,8 +14,6 @@ export interface RenderFlags {
   readonly format?: ProbeFormat;
   readonly resolve?: boolean;
 }
-
-const collect = (value: string, before: readonly string[] = []) => [...before, value];
 
 /** Flags that apply only to Istio objects, and flags that apply only to xDS resources. */
 const ISTIO_FLAGS = ["kind", "collection"] as const;

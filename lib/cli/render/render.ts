@@ -5,9 +5,8 @@ import { KINDS } from "../../model/kind.ts";
 import { type ConfigObject, objectsOf, ownerOf } from "../config_objects.ts";
 import { EXIT } from "../exit.ts";
 import type { ProbeFormat } from "../probe/flags.ts";
-import { describeFindings, describeRemoteSources, print, readConfig } from "../read_config.ts";
-import { safeJson } from "../output/safe_json.ts";
-import { escapeControls } from "../output/terminal.ts";
+import { describeFindings, describeRemoteSources, readConfig } from "../read_config.ts";
+import { escapeControls, print, safeJson } from "../output/terminal.ts";
 import { dumpYaml } from "../output/dump_yaml.ts";
 
 export interface RenderOptions {

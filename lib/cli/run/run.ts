@@ -46,15 +46,15 @@ export async function run(options: RunOptions): Promise<number> {
 
 async function runUntilStopped(options: RunOptions, log: Log): Promise<void> {
   // Register signals first: Deno panics if it has no file descriptors left for the first listener.
-  const running: { app?: Daemon } = {};
-  using signals = new Signals(() => void running.app?.reload());
+  const running: { daemon?: Daemon } = {};
+  using signals = new Signals(() => void running.daemon?.reload());
   await using stores = await openStores(options, log);
   const store = stores.snapshots;
-  await using app = new Daemon({ ...options, ...stores, store, log });
-  running.app = app;
-  const started = app.start();
+  await using daemon = new Daemon({ ...options, ...stores, store, log });
+  running.daemon = daemon;
+  const started = daemon.start();
   const signal = await Promise.race([signals.stop, started]);
-  if (signal === undefined) logStartup(app, store, log);
+  if (signal === undefined) logStartup(daemon, store, log);
   else started.catch(() => {}); // Shutdown interrupts the startup.
   log.logger("pinnace").info("stopping", { signal: await signals.stop });
 }
@@ -126,7 +126,7 @@ function lockWithTimeout(files: TimeoutFileSystem): typeof lockStore {
 /** Starts monitoring the store and logs its problems. */
 function watchStore(
   place: string,
-  { snapshots: { ownership: hold, store }, others, log }: {
+  { snapshots: { ownership, store }, others, log }: {
     readonly snapshots: OpenedStore;
     readonly others: readonly WatchedStore[];
     readonly log: Log;
@@ -135,7 +135,7 @@ function watchStore(
   const logger = log.logger("store");
   return new StoreWatch({
     place,
-    ownership: hold,
+    ownership,
     parts: [store, ...others, new TokenKeeper(place)],
     ...monotonicClock,
     onTrouble: (trouble) => {
@@ -154,26 +154,28 @@ function isExpected(error: unknown): error is Error {
   );
 }
 
-function logStartup(app: Daemon, store: SnapshotStore, log: Log): void {
+function logStartup(daemon: Daemon, store: SnapshotStore, log: Log): void {
   const logger = log.logger("pinnace");
-  const { snapshot } = app.publication!;
+  const { snapshot } = daemon.publication!;
   const fields = { services: snapshot.services.size, resources: resourceCount(snapshot) };
-  if (app.addresses.length === 0) {
+  if (daemon.addresses.length === 0) {
     const why = snapshot.settings.listen.length === 0 ? ": `listen` is empty" : " yet";
     logger.info(`no port for sinks and clients is open${why}`, fields);
-  } else logger.info("serving MCP and ADS", { listen: app.addresses.join(" "), ...fields });
-  if (app.receiverAddresses.length > 0) {
-    logger.info("accepting connections from sources", { receive: app.receiverAddresses.join(" ") });
+  } else logger.info("serving MCP and ADS", { listen: daemon.addresses.join(" "), ...fields });
+  if (daemon.receiverAddresses.length > 0) {
+    logger.info("accepting connections from sources", {
+      receive: daemon.receiverAddresses.join(" "),
+    });
   }
-  if (app.admin !== undefined) logger.info("status and metrics", { url: app.admin });
+  if (daemon.admin !== undefined) logger.info("status and metrics", { url: daemon.admin });
   // A store that is not durable already logged a warning when it was opened.
   if (store.durable) {
     logger.info("snapshots are kept on disk", { store: store.place, newest: snapshot.id });
   }
-  for (const { name, address } of app.sinks) {
+  for (const { name, address } of daemon.sinks) {
     logger.info("connecting to sink", { sink: name, address });
   }
-  if (app.addresses.length > 0) {
+  if (daemon.addresses.length > 0) {
     logger.info(
       "keep k8s:// in istiod's configSources, or it ignores in-cluster config",
     );

@@ -1,6 +1,7 @@
 /** Subcommands and flags of `pinnace snapshots`. */
-import { type Command, Option } from "commander";
+import type { Command } from "commander";
 import type { AdminOptions } from "../admin/client.ts";
+import { formatOption } from "../flags.ts";
 
 export interface SnapshotFlags extends AdminOptions {
   readonly format?: string;
@@ -29,13 +30,13 @@ export function addSnapshotCommands(program: Command, adminCommand: AdminCommand
     });
   };
   add("list", "List snapshots, newest first, with their rollout state").addOption(
-    format("json"),
+    formatOption("json"),
   );
   add("show", "Print the resources of a snapshot").argument("<id>", ID_HELP)
-    .addOption(format("names", "yaml", "json"));
+    .addOption(formatOption("names", "yaml", "json"));
   add("diff", "Compare two snapshots field by field").argument("<old>", ID_HELP)
     .argument("[new]", "Snapshot to compare with (default: the published one)").addOption(
-      format("json"),
+      formatOption("json"),
     );
   add("pin", "Serve a snapshot to all peers, regardless of the configuration").argument(
     "<id>",
@@ -48,11 +49,4 @@ export function addSnapshotCommands(program: Command, adminCommand: AdminCommand
     .argument("[id]", "Promote only if the wave has this snapshot")
     .option("--wave <number>", "Wave to promote from (default: the first with a change)")
     .option("--force", "Promote even if peers have NACKed or not responded");
-}
-
-function format(...others: string[]): Option {
-  return new Option("--format <format>", "Output format (default: text)").choices([
-    "text",
-    ...others,
-  ]);
 }

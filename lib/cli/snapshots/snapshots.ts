@@ -9,11 +9,9 @@ import { postAction, runAdminCommand } from "../admin/command.ts";
 import { compare } from "../diff/diff.ts";
 import { runningSide } from "../diff/side.ts";
 import type { ProbeFormat } from "../probe/flags.ts";
-import { print } from "../read_config.ts";
 import { formatObject } from "../render/render.ts";
-import { safeJson } from "../output/safe_json.ts";
 import type { SnapshotFlags } from "./flags.ts";
-import { escapeControls, screenOf } from "../output/terminal.ts";
+import { escapeControls, print, safeJson, standardScreens } from "../output/terminal.ts";
 
 /** A change that the guard holds until it is confirmed. */
 interface Held {
@@ -54,7 +52,7 @@ export function diff(flags: SnapshotFlags, [old, newer]: string[]): Promise<numb
   return compare(
     (side) => runningSide(flags, side === "old" ? old : newer),
     flags.format === "json" ? "json" : "text",
-    { out: screenOf(Deno.stdout), err: screenOf(Deno.stderr) },
+    standardScreens(),
   );
 }
 

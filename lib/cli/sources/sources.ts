@@ -2,9 +2,8 @@
 import type { Status } from "../../admin/status.ts";
 import { postAction, runAdminCommand } from "../admin/command.ts";
 import { type AdminOptions, requestAdmin } from "../admin/client.ts";
-import { print } from "../read_config.ts";
-import { safeJson } from "../output/safe_json.ts";
 import { sourceLines } from "../status/table.ts";
+import { print, safeJson } from "../output/terminal.ts";
 
 /** Prints every source and returns the exit code. Names are not shortened to fit the terminal. */
 export function list(flags: AdminOptions & { readonly format?: string }): Promise<number> {

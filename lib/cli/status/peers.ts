@@ -20,7 +20,7 @@ type Peer = Status["peers"][number];
 type Subscription = Peer["subscriptions"][number];
 
 /** A push that is unacknowledged for longer than this is highlighted, in milliseconds. */
-const ACK_OVERDUE_MS = 10_000;
+export const ACK_OVERDUE_MS = 10_000;
 
 /** Number of version characters shown, enough to distinguish versions. */
 const VERSION_LENGTH = 8;

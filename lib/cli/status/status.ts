@@ -2,11 +2,18 @@
 import { type Status, statusSchema } from "../../admin/status_schema.ts";
 import { AdminError, type AdminOptions, requestAdmin } from "../admin/client.ts";
 import { EXIT } from "../exit.ts";
-import { safeJson } from "../output/safe_json.ts";
 import { statusLines } from "./table.ts";
-import { escapeControls, type Screen, screenOf } from "../output/terminal.ts";
+import {
+  errorText,
+  escapeControls,
+  safeJson,
+  type Screen,
+  type Screens,
+  standardScreens,
+} from "../output/terminal.ts";
 import { interruptSignal } from "../interrupt.ts";
 import { watchScreen } from "./watch_screen.ts";
+import { ACK_OVERDUE_MS } from "./peers.ts";
 
 export interface StatusOptions extends AdminOptions {
   readonly format: "text" | "json";
@@ -19,23 +26,19 @@ export interface StatusOptions extends AdminOptions {
 /** Polling interval of `--watch`, in milliseconds. */
 const POLL_INTERVAL_MS = 1000;
 
-/** A push that is unacknowledged for longer than this counts as a change, in milliseconds. */
-const ACK_OVERDUE_MS = 10_000;
-
 /**
  * Prints the status or, with `watch`, refreshes it until SIGINT or SIGTERM. Returns 1 if the first
  * request fails.
  */
 export async function status(options: StatusOptions): Promise<number> {
   using interrupt = interruptSignal();
-  const screens = { out: screenOf(Deno.stdout), err: screenOf(Deno.stderr) };
-  return await statusUntil(options, screens, interrupt.signal);
+  return await statusUntil(options, standardScreens(), interrupt.signal);
 }
 
 /** Like {@link status}, but stops when `signal` aborts. */
 export async function statusUntil(
   options: StatusOptions,
-  { out, err }: { readonly out: Screen; readonly err: Screen },
+  { out, err }: Screens,
   signal: AbortSignal,
 ): Promise<number> {
   let first: Status;
@@ -43,7 +46,7 @@ export async function statusUntil(
     first = await fetchStatus(options, signal);
   } catch (error) {
     if (!(error instanceof AdminError)) throw error;
-    await err.write(`error: ${error.message.split("\n").map(escapeControls).join("\n")}\n`);
+    await err.write(errorText(error));
     return EXIT.failure;
   }
   if (options.watch) {

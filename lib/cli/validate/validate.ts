@@ -10,15 +10,14 @@ import { type FindingsReport, findingsReport } from "./findings_report.ts";
 import {
   describeFindings,
   describeRemoteSources,
-  print,
   readConfig,
   withShortPath,
 } from "../read_config.ts";
 import { ruleLink } from "./rule_docs.ts";
-import { safeJson } from "../output/safe_json.ts";
 import { sarifLog } from "./sarif.ts";
 import { folderOf } from "../../daemon/config/store_path.ts";
 import { plural } from "../../base/text.ts";
+import { print, safeJson } from "../output/terminal.ts";
 
 export interface ValidateOptions {
   readonly config: string;

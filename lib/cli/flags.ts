@@ -1,0 +1,20 @@
+/** Helpers for defining command-line flags. */
+import { Option } from "commander";
+
+/** Returns the flag name without the leading dashes: `tokenFile` → `token-file`. */
+export function optionName(name: string): string {
+  return name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+}
+
+/** Parses a repeatable flag. */
+export function collect(value: string, before: readonly string[] = []): string[] {
+  return [...before, value];
+}
+
+/** Returns a `--format` flag that accepts `text`, which is the default, and `others`. */
+export function formatOption(...others: string[]): Option {
+  return new Option("--format <format>", "Output format (default: text)").choices([
+    "text",
+    ...others,
+  ]);
+}
