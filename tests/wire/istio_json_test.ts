@@ -7,28 +7,28 @@ import { WireError } from "../../lib/wire/wire_error.ts";
 const NETWORKING = "istio.networking.v1alpha3";
 const GOOGLE = "google.protobuf";
 
-/** What a value is once it was read, encoded and decoded. */
+/** Returns a JSON value after parsing, encoding and decoding it. */
 function meaning(typeName: string, value: unknown): unknown {
   const { message, problems } = readIstioJson(typeName, value);
   assertEquals(problems, [], JSON.stringify(value));
   return decode(typeName, encode(typeName, message!));
 }
 
-/** What a value is as a field of a message. */
+/** Round-trips a value as the field `name` of a message. */
 function field(typeName: string, name: string, value: unknown): unknown {
   const read = meaning(typeName, { [name]: value }) as Record<string, unknown>;
   const camel = name.replaceAll(/_(.)/g, (_, letter) => letter.toUpperCase());
   return read[camel];
 }
 
-/** The problems of a value, which has no message then. */
+/** Returns the problems of a value and asserts that it yields no message. */
 function problemsOf(typeName: string, value: unknown): readonly JsonProblem[] {
   const { message, problems } = readIstioJson(typeName, value);
   assertEquals(message, undefined);
   return problems;
 }
 
-/** `name: message (hint)` of the one problem of a value as a field of a message. */
+/** Returns the only problem of a field value, as `message (hint)`. */
 function complaint(typeName: string, name: string, value: unknown): string {
   const problems = problemsOf(typeName, { [name]: value });
   assertEquals(problems.length, 1, JSON.stringify(problems));
@@ -36,7 +36,7 @@ function complaint(typeName: string, name: string, value: unknown): string {
   return hint === undefined ? message : `${message} (${hint})`;
 }
 
-Deno.test("istio json: values that Istio takes, field by field", () => {
+Deno.test("Istio JSON: accepts the field values that Istio accepts", () => {
   const entry = `${NETWORKING}.ServiceEntry`;
   const port = `${NETWORKING}.ServicePort`;
   const route = `${NETWORKING}.HTTPRoute`;
@@ -77,7 +77,7 @@ Deno.test("istio json: values that Istio takes, field by field", () => {
   }
 });
 
-Deno.test("istio json: integers of 64 bits are exact as texts, and refused where YAML rounded them", () => {
+Deno.test("Istio JSON: reads 64-bit integers exactly from strings and rejects rounded numbers", () => {
   const type = `${NETWORKING}.ConnectionPoolSettings.TCPSettings.TcpKeepalive`;
   const int64 = `${GOOGLE}.Int64Value`;
   assertEquals(meaning(int64, "9007199254740993"), { value: 9007199254740993n });
@@ -86,7 +86,7 @@ Deno.test("istio json: integers of 64 bits are exact as texts, and refused where
     kind: "value",
     path: [],
     message: "this is too large to be exact as a number",
-    hint: "put it in quotes",
+    hint: "quote the value",
   }]);
   assertEquals(
     complaint(type, "probes", 9007199254740992),
@@ -94,7 +94,7 @@ Deno.test("istio json: integers of 64 bits are exact as texts, and refused where
   );
 });
 
-Deno.test("istio json: Google's own types are what they stand for", () => {
+Deno.test("Istio JSON: parses well-known types", () => {
   const rows: [string, unknown, unknown][] = [
     ["Timestamp", "2020-01-31T12:00:00.5Z", { seconds: 1580472000, nanos: 500_000_000 }],
     ["Timestamp", "1969-12-31T23:59:59.5Z", { seconds: -1, nanos: 500_000_000 }],
@@ -119,7 +119,7 @@ function mapOf(entries: Record<string, unknown>): Record<string, unknown> {
   return Object.assign(Object.create(null), entries);
 }
 
-Deno.test("istio json: an Any holds the message that its type names", () => {
+Deno.test("Istio JSON: parses an Any by its @type", () => {
   const read = (value: unknown) => meaning(`${GOOGLE}.Any`, value);
   const duration = `type.googleapis.com/${GOOGLE}.Duration`;
   assertEquals(read({ "@type": duration, value: "1h" }), {
@@ -133,33 +133,33 @@ Deno.test("istio json: an Any holds the message that its type names", () => {
   });
   const messages = (value: unknown) =>
     problemsOf(`${GOOGLE}.Any`, value).map(({ message }) => message);
-  assertEquals(messages({ "@type": duration }), ["this must have `value` beside `@type`"]);
+  assertEquals(messages({ "@type": duration }), ["this must have `value` as well as `@type`"]);
   assertEquals(messages({ "@type": duration, value: "1h", and: 1 }), [
-    "`and` is no field of an Any of this type",
+    "unknown field `and` in an Any of this type",
   ]);
   assertEquals(messages({ "@type": "a/no.such.Type" }), [
-    "this has a type that is not known here: a/no.such.Type",
+    "this has an unknown type: a/no.such.Type",
   ]);
   assertEquals(messages({ "@type": port, number: "http", nam: "a" }).length, 2);
 });
 
-Deno.test("istio json: what Istio refuses is refused with what would be right", () => {
+Deno.test("Istio JSON: rejects what Istio rejects and suggests a fix", () => {
   const route = `${NETWORKING}.HTTPRoute`;
   const entry = `${NETWORKING}.ServiceEntry`;
   const aDuration = "must be a duration such as 30s or 1h30m, not";
   const rows: [string, string, unknown, string][] = [
-    [route, "timeout", 5, `\`timeout\` ${aDuration} the number 5 (write 5s, if seconds are meant)`],
-    [route, "timeout", "5", `\`timeout\` ${aDuration} "5" (write 5s, if seconds are meant)`],
-    [route, "timeout", "1d", `\`timeout\` ${aDuration} "1d" (write 24h)`],
-    [route, "timeout", "2 days", `\`timeout\` ${aDuration} "2 days" (write 48h)`],
-    [route, "timeout", "30sec", `\`timeout\` ${aDuration} "30sec" (write 30s)`],
-    [route, "timeout", "1h 30m", `\`timeout\` ${aDuration} "1h 30m" (write 1h30m)`],
-    [route, "timeout", "30S", `\`timeout\` ${aDuration} "30S" (write 30s)`],
+    [route, "timeout", 5, `\`timeout\` ${aDuration} the number 5 (use 5s if you mean seconds)`],
+    [route, "timeout", "5", `\`timeout\` ${aDuration} "5" (use 5s if you mean seconds)`],
+    [route, "timeout", "1d", `\`timeout\` ${aDuration} "1d" (use 24h)`],
+    [route, "timeout", "2 days", `\`timeout\` ${aDuration} "2 days" (use 48h)`],
+    [route, "timeout", "30sec", `\`timeout\` ${aDuration} "30sec" (use 30s)`],
+    [route, "timeout", "1h 30m", `\`timeout\` ${aDuration} "1h 30m" (use 1h30m)`],
+    [route, "timeout", "30S", `\`timeout\` ${aDuration} "30S" (use 30s)`],
     [
       route,
       "timeout",
       "soon",
-      `\`timeout\` ${aDuration} "soon" (the units are h, m, s, ms, us and ns)`,
+      `\`timeout\` ${aDuration} "soon" (valid units are h, m, s, ms, us and ns)`,
     ],
     [
       entry,
@@ -168,15 +168,25 @@ Deno.test("istio json: what Istio refuses is refused with what would be right", 
       "`location` must be one of MESH_EXTERNAL, MESH_INTERNAL, " +
       'not "MESH_EXTERN" (did you mean MESH_EXTERNAL?)',
     ],
-    [entry, "hosts", "a.example", '`hosts` must be a list, not "a.example" (begin it with `- `)'],
+    [
+      entry,
+      "hosts",
+      "a.example",
+      '`hosts` must be a list, not "a.example" (start each item with `- `)',
+    ],
     [
       entry,
       "hosts",
       [1.1],
-      "item 1 of `hosts` must be text, not the number 1.1 (put it in quotes, " +
-      "else YAML reads it as a number (1.10 as 1.1))",
+      "item 1 of `hosts` must be a string, not the number 1.1 (quote the value, or YAML reads " +
+      "it as a number (1.10 becomes 1.1))",
     ],
-    [entry, "hosts", [true], 'item 1 of `hosts` must be text, not true (write "true", in quotes)'],
+    [
+      entry,
+      "hosts",
+      [true],
+      'item 1 of `hosts` must be a string, not true (use "true" with the quotes)',
+    ],
     [
       `${NETWORKING}.HTTPMatchRequest`,
       "uri",
@@ -187,19 +197,21 @@ Deno.test("istio json: what Istio refuses is refused with what would be right", 
       `${NETWORKING}.HTTPMatchRequest`,
       "ignoreUriCase",
       "yes",
-      '`ignoreUriCase` must be true or false, not "yes" (write true, without quotes)',
+      '`ignoreUriCase` must be true or false, not "yes" (use true without quotes)',
     ],
     [
       `${NETWORKING}.Percent`,
       "value",
       Infinity,
-      '`value` must be a number that JSON knows, not the number Infinity (write "Infinity", in quotes)',
+      '`value` must be a finite number, not the number Infinity (use "Infinity" with the ' +
+      "quotes)",
     ],
     [
       `${NETWORKING}.HTTPBody`,
       "bytes",
       "-_-_",
-      '`bytes` must be bytes in base64, not "-_-_" (use the alphabet with + and /, not that for URLs)',
+      '`bytes` must be base64-encoded bytes, not "-_-_" (use the standard alphabet with + and ' +
+      "/, not the URL-safe one)",
     ],
     [
       "istio.security.v1beta1.PeerAuthentication",
@@ -211,7 +223,7 @@ Deno.test("istio json: what Istio refuses is refused with what would be right", 
       "istio.security.v1beta1.PeerAuthentication",
       "portLevelMtls",
       { "80": {}, " 80": {} },
-      "`portLevelMtls` has the key 80 twice, written in two ways",
+      "`portLevelMtls` has the key 80 twice, with different spellings",
     ],
   ];
   for (const [type, name, value, expected] of rows) {
@@ -219,7 +231,7 @@ Deno.test("istio json: what Istio refuses is refused with what would be right", 
   }
 });
 
-Deno.test("istio json: every problem is told at once, with the path as it was written", () => {
+Deno.test("Istio JSON: reports all problems with their paths as written", () => {
   const value = {
     hosts: ["a"],
     http: [
@@ -232,15 +244,15 @@ Deno.test("istio json: every problem is told at once, with the path as it was wr
   const problems = problemsOf(`${NETWORKING}.VirtualService`, value);
   assertEquals(problems.map(({ kind, path, hint }) => [kind, path.join("."), hint]), [
     ["unknown-field", "http.0.match.0.uri.prefx", "did you mean prefix?"],
-    ["unknown-field", "http.0.per_try_timeout", "it belongs into `retries`"],
-    ["value", "http.1.cors_policy.max_age", "write 5s, if seconds are meant"],
+    ["unknown-field", "http.0.per_try_timeout", "move it under `retries`"],
+    ["value", "http.1.cors_policy.max_age", "use 5s if you mean seconds"],
     ["value", "http.1.route.0.destination.port.number", undefined],
     ["unknown-field", "htpp", "did you mean http?"],
     ["unknown-field", "exact", undefined],
   ]);
 });
 
-Deno.test("istio json: of two that exclude each other Istio takes one, and that is told", () => {
+Deno.test("Istio JSON: reports conflicting fields and keeps the one Istio would", () => {
   const type = `${NETWORKING}.StringMatch`;
   const both = readIstioJson(type, { regex: "c", exact: "a", prefix: "b" });
   assertEquals(both.message, { regex: "c" });
@@ -251,8 +263,8 @@ Deno.test("istio json: of two that exclude each other Istio takes one, and that 
   assertEquals(both.problems[0], {
     kind: "conflict",
     path: ["exact"],
-    message: "only one of `exact` and `regex` may be set; Istio takes the latter",
-    hint: "take out `exact`",
+    message: "only one of `exact` and `regex` may be set; Istio uses the latter",
+    hint: "remove `exact`",
   });
   assertEquals(readIstioJson(type, { exact: "a", prefix: null }), {
     message: { exact: "a" },
@@ -263,12 +275,12 @@ Deno.test("istio json: of two that exclude each other Istio takes one, and that 
   assertEquals(port.problems, [{
     kind: "conflict",
     path: ["target_port"],
-    message: "`target_port` and `targetPort` are one field; Istio takes the latter",
-    hint: "take out `target_port`",
+    message: "`target_port` and `targetPort` are the same field; Istio uses the latter",
+    hint: "remove `target_port`",
   }]);
 });
 
-Deno.test("istio json: nothing and an empty mapping are the empty message, of every kind", () => {
+Deno.test("Istio JSON: null and {} are the empty message for every kind", () => {
   for (const { message } of KINDS) {
     for (const value of [null, {}]) assertEquals(readIstioJson(message, value).message, {});
     for (const value of [[], "", 5, true]) assertEquals(problemsOf(message, value).length, 1);
@@ -276,7 +288,7 @@ Deno.test("istio json: nothing and an empty mapping are the empty message, of ev
   assertThrows(() => readIstioJson("no.such.Type", {}), WireError, "no.such.Type");
 });
 
-Deno.test("istio json: keys that objects have of themselves are unknown as others", () => {
+Deno.test("Istio JSON: treats Object.prototype property names as ordinary keys", () => {
   for (const key of ["constructor", "toString", "hasOwnProperty"]) {
     assertEquals(problemsOf(`${NETWORKING}.ServiceEntry`, { [key]: 1 })[0]!.path, [key]);
     const labels = meaning(`${NETWORKING}.WorkloadEntry`, { labels: { [key]: "a" } });
@@ -284,13 +296,13 @@ Deno.test("istio json: keys that objects have of themselves are unknown as other
   }
 });
 
-Deno.test("istio json: what is told is bounded, and what is nested too deep refused", () => {
+Deno.test("Istio JSON: limits the number of problems and the nesting depth", () => {
   const hosts = Array.from({ length: 1000 }, () => 5);
   assertEquals(problemsOf(`${NETWORKING}.ServiceEntry`, { hosts }).length, MAX_PROBLEMS);
   const conflicts = Array.from({ length: MAX_PROBLEMS }, () => ({ exact: "a", prefix: "b" }));
   const beyond = problemsOf(`${NETWORKING}.CorsPolicy`, { allowOrigins: [...conflicts, 5] });
   assertEquals(beyond.length, MAX_PROBLEMS);
-  assertEquals(beyond.at(-1)!.kind, "value", "why there is no message is told in any case");
+  assertEquals(beyond.at(-1)!.kind, "value", "the fatal problem is always reported");
 
   const nested = (levels: number): unknown => levels === 0 ? "x" : [nested(levels - 1)];
   const type = `${GOOGLE}.ListValue`;
@@ -300,6 +312,6 @@ Deno.test("istio json: what is told is bounded, and what is nested too deep refu
   assertEquals(problem!.path.length, 51);
   assertEquals(
     problem!.message,
-    "item 1 is nested deeper than 100 messages, which no proxy reads",
+    "item 1 is nested more than 100 messages deep, which proxies reject",
   );
 });

@@ -25,7 +25,7 @@ const names = async (...args: string[]) => {
   return [code, ...stdout.trimEnd().split("\n")];
 };
 
-Deno.test("render: by kind, by collection, by name, and by these together", async () => {
+Deno.test("render: filters by kind, collection and name, alone or combined", async () => {
   const [orders, virtual, rule] = ["ServiceEntry", "VirtualService", "DestinationRule"]
     .map((kind) => `${kind}/default/orders`);
   const billing = "ServiceEntry/shop/billing";
@@ -40,7 +40,7 @@ Deno.test("render: by kind, by collection, by name, and by these together", asyn
   assertEquals(await names("--kind", "Gateway"), [0, ""]);
 });
 
-Deno.test("render: each format says the same objects", async () => {
+Deno.test("render: every format prints the same objects", async () => {
   const yaml = loadAll((await render("shop/billing")).stdout);
   const json = (await render("shop/billing", "--format", "json")).stdout.trimEnd().split("\n");
   assertEquals(json.map((line) => JSON.parse(line)), yaml);
@@ -48,20 +48,24 @@ Deno.test("render: each format says the same objects", async () => {
   assertMatch(stdout, /^ServiceEntry\/shop\/billing {2}[0-9a-f]{16} {2}\d+ bytes {2}p\.yaml\n$/);
 });
 
-Deno.test("render: what is not known is said with the nearest that is", async () => {
+Deno.test("render: suggests the closest match for an unknown kind or name", async () => {
   const cases: [string[], number, string][] = [
-    [["--kind", "VirtualServices"], 2, "no kind VirtualServices; did you mean VirtualService?"],
-    [["--kind", "Pod"], 2, "no kind Pod; one of ServiceEntry, "],
+    [
+      ["--kind", "VirtualServices"],
+      2,
+      "unknown kind VirtualServices; did you mean VirtualService?",
+    ],
+    [["--kind", "Pod"], 2, "unknown kind Pod; expected one of ServiceEntry, "],
     [
       ["--collection", "istio/networking/v1beta1/gateways"],
       2,
       "did you mean istio/networking/v1alpha3/gateways?",
     ],
-    [["shop/biling"], 1, "no resource is named shop/biling; did you mean shop/billing?"],
-    [["billing"], 1, "no resource is named billing; did you mean shop/billing?"],
-    [["--kind", "VirtualService", "a/b"], 1, "no VirtualService is named a/b; names are"],
-    [["--as", "envoy", "--kind", "Gateway"], 2, "--kind is about objects of Istio"],
-    [["--resolve"], 2, "--resolve goes with --as"],
+    [["shop/biling"], 1, "resource shop/biling not found; did you mean shop/billing?"],
+    [["billing"], 1, "resource billing not found; did you mean shop/billing?"],
+    [["--kind", "VirtualService", "a/b"], 1, "VirtualService a/b not found; use namespace/name"],
+    [["--as", "envoy", "--kind", "Gateway"], 2, "--kind applies only to Istio objects"],
+    [["--resolve"], 2, "--resolve requires --as"],
   ];
   for (const [args, code, message] of cases) {
     const result = await render(...args);

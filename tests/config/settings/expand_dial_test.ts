@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { expandDial } from "../../../lib/config/settings/expand_dial.ts";
 import { expandFile, expandTlsFiles } from "../../../lib/config/settings/expand_files.ts";
-import type { DialSettings } from "../../../lib/model/settings.ts";
+import type { McpSinkSettings } from "../../../lib/model/settings.ts";
 import { normalise } from "../testdata/settings_input.ts";
 
 const VALUES: Readonly<Record<string, string>> = {
@@ -13,13 +13,13 @@ const VALUES: Readonly<Record<string, string>> = {
   EMPTY: "",
 };
 const options = { folder: "/etc/pinnace", environment: (name: string) => VALUES[name] };
-const dial = (text: string): DialSettings => normalise(`sinks: [${text}]`).sinks[0]!;
+const dial = (text: string) => normalise(`sinks: [${text}]`).sinks[0] as McpSinkSettings;
 const wrong = (text: string) => {
   const expanded = expandDial(dial(text), options);
   return expanded.ok ? "" : `${expanded.message}; ${expanded.hint}`;
 };
 
-Deno.test("expand dial: nothing is left to expand, and paths are absolute", () => {
+Deno.test("expandDial: expands every variable and makes paths absolute", () => {
   const settings = dial(`{
     address: "\${HOST}:9901",
     tls: { ca: "\${TLS}/ca.crt", cert: tls/tls.crt, key: ../tls.key, serverName: mesh },
@@ -52,8 +52,8 @@ Deno.test("expand dial: nothing is left to expand, and paths are absolute", () =
   });
 });
 
-Deno.test("expand dial: what cannot be expanded is said, without what variables hold", () => {
-  const gone = "the environment variable GONE is not set; set GONE, or write the text itself";
+Deno.test("expandDial: reports errors without revealing variable values", () => {
+  const gone = "environment variable GONE is not set; set GONE, or use a literal value";
   for (
     const text of [
       "'${GONE}:1'",
@@ -66,15 +66,15 @@ Deno.test("expand dial: what cannot be expanded is said, without what variables 
   ) assertEquals(wrong(text), gone, text);
   assertEquals(
     wrong("'${HOST}'"),
-    "${HOST} is not an address; write host:port, as in 127.0.0.1:15010 or [::1]:15010",
+    "invalid address ${HOST}; use host:port, such as 127.0.0.1:15010 or [::1]:15010",
   );
   assertEquals(
     wrong("{ address: 'a:1', proxy: '${PASSWORD}' }"),
-    "`proxy` does not begin with http://; write http://host:port or http://user:password@host:port",
+    "`proxy` must start with http://; use http://host:port or http://user:password@host:port",
   );
 });
 
-Deno.test("expand files: a folder, files, and nothing where there is nothing", () => {
+Deno.test("file expansion: resolves folders and files, and rejects an empty path", () => {
   assertEquals(expandTlsFiles({ kind: "folder", folder: "tls" }, options), {
     ok: true,
     files: { kind: "folder", folder: "/etc/pinnace/tls" },
@@ -83,7 +83,7 @@ Deno.test("expand files: a folder, files, and nothing where there is nothing", (
   assertEquals(expandFile("${TLS}", options), { ok: true, path: "/run/tls" });
   assertEquals(expandFile("${EMPTY}", options), {
     ok: false,
-    message: "${EMPTY} is no path: there is nothing in it",
-    hint: "give its variables a value, or write the path",
+    message: "${EMPTY} expands to an empty path",
+    hint: "set its variables, or use a literal path",
   });
 });

@@ -1,4 +1,4 @@
-/** What Istio's analyzers, and not its validation, say of one object, each by its code. */
+/** Tests single-object checks that mirror Istio's analyzers. Test names give the analyzer code. */
 import { assertEquals } from "@std/assert";
 import type { KindName } from "../../../lib/wire/istio.ts";
 import { said } from "./said.ts";
@@ -8,7 +8,7 @@ function saidBy(rule: string, kind: KindName, spec: unknown): string[] {
     .map((line) => line.replace(`warning ${rule} `, ""));
 }
 
-Deno.test("envoy filter: an operation beside another filter is told without a priority [IST0151]", () => {
+Deno.test("EnvoyFilter: warns about a relative operation without a priority [IST0151]", () => {
   const filter = (operation: string, applyTo: string, more = {}) => ({
     configPatches: [{
       applyTo,
@@ -21,17 +21,19 @@ Deno.test("envoy filter: an operation beside another filter is told without a pr
     saidBy("pinnace/envoy-patch-order", "EnvoyFilter", filter(operation, applyTo, more));
   for (const operation of ["INSERT_BEFORE", "INSERT_AFTER", "REPLACE", "REMOVE"]) {
     assertEquals(told(operation, "HTTP_FILTER"), [
-      `configPatches.0.patch.operation: ${operation} needs what other filters may add or take away, and nothing says which comes first → give the EnvoyFilter a \`priority\`, or use INSERT_FIRST or ADD`,
+      `configPatches.0.patch.operation: ${operation} depends on what other EnvoyFilters add ` +
+      "or remove, and their order is not specified → give the EnvoyFilter a `priority`, or " +
+      "use INSERT_FIRST or ADD",
     ]);
     assertEquals(told(operation, "HTTP_FILTER", { priority: 10 }), []);
   }
   for (const operation of ["INSERT_FIRST", "ADD", "MERGE"]) {
     assertEquals(told(operation, "HTTP_FILTER"), []);
   }
-  assertEquals(told("REMOVE", "ROUTE_CONFIGURATION"), [], "it does nothing there, which is told");
+  assertEquals(told("REMOVE", "ROUTE_CONFIGURATION"), [], "another rule reports the no-op");
 });
 
-Deno.test("virtual service: a delay's share in `percent` is told, with what to write [IST0002]", () => {
+Deno.test("VirtualService: warns about the deprecated delay percent [IST0002]", () => {
   const delay = (share: object) => ({
     hosts: ["a.example.com"],
     http: [{
@@ -40,7 +42,7 @@ Deno.test("virtual service: a delay's share in `percent` is told, with what to w
     }],
   });
   assertEquals(saidBy("pinnace/fault-percent", "VirtualService", delay({ percent: 5 })), [
-    "http.0.fault.delay.percent: `percent` is out of use → write percentage: { value: 5 }",
+    "http.0.fault.delay.percent: `percent` is deprecated → use percentage: { value: 5 }",
   ]);
   assertEquals(
     saidBy("pinnace/fault-percent", "VirtualService", delay({ percentage: { value: 5 } })),

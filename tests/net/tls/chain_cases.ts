@@ -30,7 +30,7 @@ const VIOLATION = /name constraints that the chain violates/;
 
 type Cases = Readonly<Record<string, ChainCase>>;
 
-/** The same change to the root, the intermediate and the leaf in turn. */
+/** Returns three cases that apply `change` to the root, the intermediate and the leaf. */
 function atEveryLevel(
   name: string,
   change: Partial<Spec>,
@@ -51,7 +51,7 @@ function signedWith(key: string, hash: string, ...options: string[]): Spec[] {
   return [{ ...ca(), key }, { ...leaf(), signing }];
 }
 
-/** One chain with a name that a constraint allows, and one with a name that it forbids. */
+/** Returns one case with a name that the constraint allows, and one with a name it forbids. */
 function constraint(rule: string, allowed: string, forbidden: string): Cases {
   const chain = (
     name: string,
@@ -72,7 +72,7 @@ export const CHAINS: Cases = {
   "six intermediates": valid(...Array.from({ length: 7 }, () => ca()), leaf()),
   "twelve intermediates": stricter(/too long/, ...Array.from({ length: 13 }, () => ca()), leaf()),
   "unordered, with duplicates": { ...valid(ca(), ca(), ca(), leaf()), send: [0, 3, 1, 2, 1] },
-  "missing intermediate": { ...refused(/must send its/, ca(), ca(), leaf()), send: [] },
+  "missing intermediate": { ...refused(/must also send its/, ca(), ca(), leaf()), send: [] },
   "intermediate in the bundle": { ...valid(ca(), ca(), leaf()), trust: [0, 1], send: [] },
   "only the intermediate is trusted": { ...valid(ca(), ca(), leaf()), trust: [1] },
   "trusted intermediate of an expired trusted root": {
@@ -179,11 +179,11 @@ export const CHAINS: Cases = {
     refusal: /not valid before/,
   }),
   ...atEveryLevel("serverAuth", bare("extendedKeyUsage=serverAuth"), {
-    refusal: /no clientAuth/,
+    refusal: /lacks clientAuth/,
     validFor: "server",
   }),
   ...atEveryLevel("clientAuth", bare("extendedKeyUsage=clientAuth"), {
-    refusal: /no serverAuth/,
+    refusal: /lacks serverAuth/,
     validFor: "client",
   }),
   ...atEveryLevel("wrong key usage", bare("keyUsage=cRLSign"), { refusal: /key usage without/ }),
