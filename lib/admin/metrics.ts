@@ -231,46 +231,31 @@ export class Metrics implements AsyncDisposable {
     }
   }
 
-  #counter(name: string, description: string, from: LabeledCounter | ReadSamples): void {
-    const read = from instanceof LabeledCounter ? () => from.readings() : from;
-    this.#meters.counter(name, description, read);
-  }
-
   #addStreams(): void {
     const types = this.#types;
-    this.#counter("pinnace_pushes_total", "Responses sent.", () => types.readings("pushes"));
-    this.#counter(
-      "pinnace_sent_bytes_total",
-      "Bytes of responses sent.",
-      () => types.readings("bytes"),
-    );
-    this.#counter(
-      "pinnace_acks_total",
-      "Responses that peers accepted.",
-      () => types.readings("acks"),
-    );
-    this.#counter(
-      "pinnace_nacks_total",
-      "Responses that peers rejected.",
-      () => types.readings("nacks"),
-    );
-    this.#counter(
+    const count = (name: string, description: string, read: ReadSamples) =>
+      this.#meters.counter(name, description, read);
+    count("pinnace_pushes_total", "Responses sent.", () => types.readings("pushes"));
+    count("pinnace_sent_bytes_total", "Bytes of responses sent.", () => types.readings("bytes"));
+    count("pinnace_acks_total", "Responses that peers accepted.", () => types.readings("acks"));
+    count("pinnace_nacks_total", "Responses that peers rejected.", () => types.readings("nacks"));
+    count(
       "pinnace_node_nacks_total",
       "Rejected responses, by node ID.",
-      this.#nodes,
+      () => this.#nodes.readings(),
     );
-    this.#counter("pinnace_streams_opened_total", "Streams opened.", this.#opened);
-    this.#counter(
+    count("pinnace_streams_opened_total", "Streams opened.", () => this.#opened.readings());
+    count(
       "pinnace_streams_cut_total",
       "Streams closed because the peer stopped reading.",
       () => [{ value: this.#stalled }],
     );
-    this.#counter(
+    count(
       "pinnace_streams_paced_total",
       "Times that responses were delayed because a peer sent requests in a tight loop.",
       () => [{ value: this.#throttled }],
     );
-    this.#counter(
+    count(
       "pinnace_transitions_overdue_total",
       "Times that a client did not switch to a new set of clusters in time.",
       () => [{ value: this.#overdue }],
@@ -278,22 +263,16 @@ export class Metrics implements AsyncDisposable {
   }
 
   #addConnections(): void {
-    this.#counter(
-      "pinnace_connections_refused_total",
-      "Connections refused, by reason.",
-      this.#refused,
-    );
-    this.#counter(
+    const count = (name: string, description: string, tally: LabeledCounter) =>
+      this.#meters.counter(name, description, () => tally.readings());
+    count("pinnace_connections_refused_total", "Connections refused, by reason.", this.#refused);
+    count(
       "pinnace_violations_total",
       "Connections closed for HTTP/2 protocol violations.",
       this.#violations,
     );
-    this.#counter(
-      "pinnace_limits_reached_total",
-      "Times that a peer reached a limit.",
-      this.#limits,
-    );
-    this.#counter(
+    count("pinnace_limits_reached_total", "Times that a peer reached a limit.", this.#limits);
+    count(
       "pinnace_sink_failures_total",
       "Sink connections that failed or closed.",
       this.#sinkFailures,
@@ -301,29 +280,23 @@ export class Metrics implements AsyncDisposable {
   }
 
   #addSources(): void {
+    const count = (name: string, description: string, tally: LabeledCounter) =>
+      this.#meters.counter(name, description, () => tally.readings());
     const changes = "Pushes from sources that changed resources or were rejected.";
-    this.#counter("pinnace_source_pushes_total", changes, this.#sourcePushes);
-    this.#counter(
+    count("pinnace_source_pushes_total", changes, this.#sourcePushes);
+    count(
       "pinnace_source_save_failures_total",
       "Failures to save a source's resources.",
       this.#sourceSaveFailures,
     );
-    this.#counter(
+    count(
       "pinnace_source_bytes_total",
       "Bytes of pushes received on inbound source streams.",
       this.#sourceBytes,
     );
-    this.#counter(
-      "pinnace_source_refusals_total",
-      "Rejected pushes from sources.",
-      this.#sourceRejections,
-    );
-    this.#counter(
-      "pinnace_source_failures_total",
-      "xDS pulls that failed or closed.",
-      this.#pullFailures,
-    );
-    this.#counter(
+    count("pinnace_source_refusals_total", "Rejected pushes from sources.", this.#sourceRejections);
+    count("pinnace_source_failures_total", "xDS pulls that failed or closed.", this.#pullFailures);
+    this.#meters.counter(
       "pinnace_sources_denied_total",
       "Source streams that were denied access.",
       () => [{ value: this.#denied }],
@@ -331,30 +304,32 @@ export class Metrics implements AsyncDisposable {
   }
 
   #addSnapshots(): void {
-    this.#counter(
+    const count = (name: string, description: string, read: ReadSamples) =>
+      this.#meters.counter(name, description, read);
+    count(
       "pinnace_config_reloads_total",
       "Configuration loads, by result.",
-      this.#reloads,
+      () => this.#reloads.readings(),
     );
-    this.#counter(
+    count(
       "pinnace_snapshots_published_total",
       "Snapshots published.",
       () => [{ value: this.#published }],
     );
-    this.#counter(
+    count(
       "pinnace_publish_causes_total",
       "Snapshots published, by cause.",
-      this.#causes,
+      () => this.#causes.readings(),
     );
-    this.#counter(
+    count(
       "pinnace_snapshots_held_total",
       "Snapshots that the guard held for confirmation.",
       () => [{ value: this.#held }],
     );
-    this.#counter(
+    count(
       "pinnace_store_writes_total",
       "Snapshots written to the store, by result.",
-      this.#writes,
+      () => this.#writes.readings(),
     );
   }
 }
