@@ -1,13 +1,7 @@
 /** Subcommands and flags of `pinnace snapshots`. */
 import type { Command } from "commander";
-import type { AdminOptions } from "../admin/client.ts";
 import { formatOption } from "../flags.ts";
-
-export interface SnapshotFlags extends AdminOptions {
-  readonly format?: string;
-  readonly wave?: string;
-  readonly force?: boolean;
-}
+import type { SnapshotFlags } from "./snapshots.ts";
 
 /** Adds the admin API connection flags and the action to a command. */
 type AdminCommandBuilder = (

@@ -4,14 +4,19 @@
  */
 import type { ListedSnapshot } from "../../admin/http.ts";
 import type { Status } from "../../admin/status.ts";
-import { requestAdmin } from "../admin/client.ts";
+import { type AdminOptions, requestAdmin } from "../admin/client.ts";
 import { postAction, runAdminCommand } from "../admin/command.ts";
 import { compare } from "../diff/diff.ts";
 import { runningSide } from "../diff/side.ts";
 import type { ProbeFormat } from "../probe/flags.ts";
 import { formatObject } from "../render/render.ts";
-import type { SnapshotFlags } from "./flags.ts";
 import { escapeControls, print, safeJson, standardScreens } from "../output/terminal.ts";
+
+export interface SnapshotFlags extends AdminOptions {
+  readonly format?: string;
+  readonly wave?: string;
+  readonly force?: boolean;
+}
 
 /** A change that the guard holds until it is confirmed. */
 interface Held {
