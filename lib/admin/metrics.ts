@@ -3,18 +3,11 @@
  * sync.
  */
 import { BOUND_NAMES, type LimitName } from "../model/bounds.ts";
-import { addGauges, type MeteredSource, type MetricSources, PROTOCOL_NAMES } from "./gauges.ts";
+import { addGauges, type MeteredSource, type MetricSources } from "./gauges.ts";
 import { Meters, type ReadSamples } from "./meters.ts";
-import { addRolloutGauges } from "./rollout_gauges.ts";
-import { LabeledCounter, TypeCounters } from "./counters.ts";
+import { LabeledCounter, PROTOCOL_NAMES, TypeCounters } from "./counters.ts";
 
-export type {
-  MeteredReload,
-  MeteredSink,
-  MeteredSource,
-  MeteredStream,
-  MetricSources,
-} from "./gauges.ts";
+export type { MetricSources } from "./gauges.ts";
 
 /** Maximum distinct `node` labels for NACKs. Further nodes are counted as `other`. */
 const MAX_NODE_LABELS = 200;
@@ -90,7 +83,6 @@ export class Metrics implements AsyncDisposable {
     this.#addSources();
     this.#addSnapshots();
     addGauges(this.#meters, sources);
-    addRolloutGauges(this.#meters, sources);
   }
 
   /** Records a response that was written. */
@@ -113,7 +105,6 @@ export class Metrics implements AsyncDisposable {
     this.#nodes.add(node === "" ? "unknown" : node);
   }
 
-  /** Records a new stream. */
   opened(protocol: string): void {
     this.#opened.add(protocol);
   }
@@ -133,7 +124,6 @@ export class Metrics implements AsyncDisposable {
     this.#overdue++;
   }
 
-  /** Records a refused connection. */
   refused(reason: string): void {
     this.#refused.add(reason);
   }
@@ -163,12 +153,10 @@ export class Metrics implements AsyncDisposable {
     this.#sourceBytes.add(source, bytes);
   }
 
-  /** Records a rejected push from a source. */
   sourceRejected(source: string): void {
     this.#sourceRejections.add(source);
   }
 
-  /** Records a failure to save a source's resources. */
   sourceSaveFailed(source: string): void {
     this.#sourceSaveFailures.add(source);
   }
@@ -183,7 +171,6 @@ export class Metrics implements AsyncDisposable {
     this.#pullFailures.add(source);
   }
 
-  /** Records a configuration load. */
   reloaded(ok: boolean): void {
     this.#reloads.add(ok ? "ok" : "error");
   }
@@ -237,16 +224,10 @@ export class Metrics implements AsyncDisposable {
     }
     for (const { name } of this.#sources.sinks()) this.#sinkFailures.add(name, 0);
     for (const { name } of this.#sources.sources()) {
-      for (
-        const tally of [
-          this.#sourcePushes,
-          this.#sourceRejections,
-          this.#sourceSaveFailures,
-          this.#sourceBytes,
-        ]
-      ) {
-        tally.add(name, 0);
-      }
+      this.#sourcePushes.add(name, 0);
+      this.#sourceRejections.add(name, 0);
+      this.#sourceSaveFailures.add(name, 0);
+      this.#sourceBytes.add(name, 0);
     }
   }
 

@@ -1,13 +1,14 @@
 /** Builds the response of `/api/v1/status`. */
 import type { Finding } from "../model/finding.ts";
 import type { ClientKind } from "../model/settings.ts";
-import { wallTimeOf } from "../base/monotonic_time.ts";
+import { timestampOf } from "../base/monotonic_time.ts";
 import type { SubscriptionStatus } from "../protocol/stream.ts";
 import type { Alert, PublisherStatus } from "../publish/types.ts";
 import type { RolloutStatus } from "../rollout/rollout_status.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { ChangeEvent } from "./event_schema.ts";
 import type { Status } from "./status_schema.ts";
+import { truncate } from "../base/text.ts";
 
 export type { Status } from "./status_schema.ts";
 
@@ -21,7 +22,7 @@ const MAX_ERROR_LENGTH = 2000;
 const RECENT_EVENTS = 5;
 
 /** The stream fields that the status reads. */
-export interface StatusPeer {
+interface StatusPeer {
   readonly key: number;
   readonly protocol: Status["peers"][number]["protocol"];
   readonly address: string;
@@ -42,7 +43,7 @@ export interface StatusPeer {
 }
 
 /** The sink fields that the status reads. */
-export interface StatusSink {
+interface StatusSink {
   readonly name: string;
   readonly address: string;
   readonly unresolved?: string;
@@ -58,38 +59,17 @@ export interface StatusSink {
   }[];
 }
 
-/** The source fields that the status reads. Times are in milliseconds since the epoch. */
-export interface StatusSource {
-  /**
-   * The identity, token name, instance or address of an inbound source, or `xds://host:port` for a
-   * pulled source.
-   */
-  readonly name: string;
-  readonly via: "receive" | "pull";
-  /** The remote `host:port` of the newest stream, or the dialled address for a pulled source. */
-  readonly address?: string | undefined;
-  /** The instance name that the source reports. */
-  readonly instance?: string | undefined;
-  /** The site that the source belongs to. */
-  readonly site?: string;
-  /** For a site, the member whose resources are in use. */
-  readonly activeMember?: string;
-  /**
-   * A `stale` source is disconnected, and its last resources are still served. A `waiting` source
-   * has not provided any yet.
-   */
-  readonly state: "connected" | "stale" | "waiting";
-  /** When the source entered this state, if known. */
+/** An element of a list in the response, without the fields `Except`. */
+type ItemOf<List extends "sources" | "listen" | "certificates", Except extends string = never> =
+  Readonly<Omit<Status[List][number], Except>>;
+
+/** A source as in the response, but with times in milliseconds since the epoch. */
+export interface StatusSource
+  extends ItemOf<"sources", "since" | "lastPushAt" | "refused" | "streams"> {
+  /** When the source entered its state, if known. */
   readonly since?: number | undefined;
-  /** Resource counts by kind. Kinds with no resources may be omitted. */
-  readonly resources: Readonly<Record<string, number>>;
   readonly lastPushAt?: number | undefined;
-  /** The last rejected push. Cleared when a push is accepted. */
   readonly refused?: { readonly at: number; readonly message: string } | undefined;
-  /** An update that is held for confirmation. */
-  readonly held?: { readonly id: string; readonly message: string } | undefined;
-  /** The last connection error, or the reason that the last stream closed. */
-  readonly lastError?: string | undefined;
   readonly streams: readonly {
     readonly address: string;
     readonly openedAt: number;
@@ -98,29 +78,13 @@ export interface StatusSource {
   }[];
 }
 
-/** The status of a configured listener, which may not be open yet. */
-export interface StatusListener {
-  /** The bound `host:port`, or the configured one if the listener is not open yet. */
-  readonly address: string;
-  /** Whether the listener serves peers (sinks and clients) or accepts sources. */
-  readonly use: "peers" | "sources";
-  readonly tls: boolean;
-  /** Whether the listener accepts connections. */
-  readonly alive: boolean;
-  /** The reason that the listener is not open yet. */
-  readonly problem?: string | undefined;
-}
+/** A listener. Its address is the bound one, or the configured one if it is not open yet. */
+export type StatusListener = ItemOf<"listen">;
 
-/** The status of a certificate that Pinnace presents. */
-export interface StatusCertificate {
-  /** One of `listen ADDRESS`, `receive ADDRESS`, `sink NAME` or `pull URL`. */
-  readonly use: string;
-  /** Absent if the certificate has never been loaded. */
-  readonly subject?: string | undefined;
+/** A certificate that Pinnace presents. */
+export interface StatusCertificate extends ItemOf<"certificates", "notAfter"> {
   /** In milliseconds since the epoch. */
   readonly notAfter?: number | undefined;
-  /** The reason that the certificate files cannot currently be loaded. */
-  readonly problem?: string | undefined;
 }
 
 /** The inputs of {@link buildStatus}. Times are in milliseconds since the epoch. */
@@ -155,7 +119,7 @@ export function buildStatus(sources: StatusSources): Status {
   return {
     instance,
     version,
-    startedAt: iso(startedAt),
+    startedAt: timestampOf(startedAt),
     listen: listen.map(({ problem, ...port }) => ({ ...port, ...omitUndefined({ problem }) })),
     ...describePublished(sources),
     ...describeHeld(publisher),
@@ -181,7 +145,7 @@ function describePublished(
   return {
     snapshot: {
       id: snapshot.id,
-      publishedAt: iso(published.publishedAt),
+      publishedAt: timestampOf(published.publishedAt),
       saved: published.saved,
       services: snapshot.services.size,
       resources: Object.fromEntries(counts),
@@ -192,7 +156,7 @@ function describePublished(
 function describeHeld({ held }: PublisherStatus): Pick<Status, "held"> {
   if (held === undefined) return {};
   const { id, since, verdict: { removed: removes, of }, message } = held;
-  return { held: { id, since: iso(since), removes, of, message } };
+  return { held: { id, since: timestampOf(since), removes, of, message } };
 }
 
 function describeRollout({ pin, waves }: RolloutStatus): Status["rollout"] {
@@ -208,7 +172,7 @@ function describeRollout({ pin, waves }: RolloutStatus): Status["rollout"] {
 function withIsoSince<T extends { readonly since: number }>(
   one: T,
 ): Omit<T, "since"> & { since: string } {
-  return { ...one, since: iso(one.since) };
+  return { ...one, since: timestampOf(one.since) };
 }
 
 function describeReload({ reload, findings }: StatusSources): Pick<Status, "reload"> {
@@ -216,7 +180,7 @@ function describeReload({ reload, findings }: StatusSources): Pick<Status, "relo
   const { at, ok, durationMs } = reload;
   const errors = findings.filter(({ severity }) => severity === "error").length;
   const warnings = findings.length - errors;
-  return { reload: { at: iso(at), ok, durationMs, errors, warnings } };
+  return { reload: { at: timestampOf(at), ok, durationMs, errors, warnings } };
 }
 
 function describeFinding({ position, path: _, ...rest }: Finding): Status["findings"][number] {
@@ -235,7 +199,7 @@ function describePeer(one: StatusPeer, now: number): Status["peers"][number] {
     ...omitUndefined({ userAgent: mapDefined(peer?.userAgent, truncatePeerString), sink, rule }),
     kind,
     wave,
-    openedAt: iso(openedAt),
+    openedAt: timestampOf(openedAt),
     bytesSent,
     ...omitUndefined({ oldestUnackedMs: mapDefined(oldestUnacked, (at) => now - at) }),
     subscriptions: one.subscriptions().map((each) => ({
@@ -253,11 +217,18 @@ function describeSink(
     address,
     ...omitUndefined({ unresolved }),
     ...(behind &&
-      { behind: { since: iso(behind.since), reason: behind.reason.slice(0, MAX_ERROR_LENGTH) } }),
+      {
+        behind: {
+          since: timestampOf(behind.since),
+          reason: behind.reason.slice(0, MAX_ERROR_LENGTH),
+        },
+      }),
     links: links.map(({ address, state, attempts, lastError, standbyFor }) => ({
       address,
       state: state.kind,
-      ...(state.kind === "waiting" ? { retryAt: iso(state.retryAt) } : { since: iso(state.since) }),
+      ...(state.kind === "waiting"
+        ? { retryAt: timestampOf(state.retryAt) }
+        : { since: timestampOf(state.since) }),
       attempts,
       ...omitUndefined({ lastError, standbyFor }),
     })),
@@ -278,18 +249,18 @@ function describeSource(one: StatusSource): Status["sources"][number] {
     state,
     resources: { ...resources },
     ...omitUndefined({
-      since: mapDefined(since, iso),
-      lastPushAt: mapDefined(lastPushAt, iso),
+      since: mapDefined(since, timestampOf),
+      lastPushAt: mapDefined(lastPushAt, timestampOf),
       refused: mapDefined(
         refused,
-        ({ at, message }) => ({ at: iso(at), message: truncateError(message) }),
+        ({ at, message }) => ({ at: timestampOf(at), message: truncateError(message) }),
       ),
       held: mapDefined(held, ({ id, message }) => ({ id, message })),
       lastError: mapDefined(lastError, truncateError),
     }),
     streams: streams.map(({ address, openedAt, pushes, nacks }) => ({
       address,
-      openedAt: iso(openedAt),
+      openedAt: timestampOf(openedAt),
       pushes,
       nacks,
     })),
@@ -326,12 +297,4 @@ function truncatePeerString(text: string): string {
 
 function truncateError(text: string): string {
   return truncate(text, MAX_ERROR_LENGTH);
-}
-
-function truncate(text: string, maxLength: number): string {
-  return text.length > maxLength ? `${text.slice(0, maxLength)}…` : text;
-}
-
-function iso(monotonicMs: number): string {
-  return new Date(wallTimeOf(monotonicMs)).toISOString();
 }

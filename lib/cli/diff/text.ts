@@ -1,7 +1,8 @@
 /** Formats a comparison as text. */
 import { type CollectionDiff, type DiffReport, isEqual } from "./report.ts";
-import { escapeControls, paint, type Style } from "../output/terminal.ts";
+import { createStyler, escapeControls, type Styler } from "../output/terminal.ts";
 import { tableLines } from "../output/text_table.ts";
+import { truncate } from "../../base/text.ts";
 
 /** Values longer than this are truncated, in UTF-16 code units. */
 const MAX_VALUE_LENGTH = 160;
@@ -9,11 +10,9 @@ const MAX_VALUE_LENGTH = 160;
 /** Maximum number of fields listed per object. The rest are only counted. */
 const MAX_FIELDS = 100;
 
-type Styler = (text: string, style: Style) => string;
-
 /** Lists each object that differs, followed by object and byte counts per collection. */
 export function diffLines(report: DiffReport, colours: boolean): readonly string[] {
-  const styled: Styler = (text, style) => paint({ text: escapeControls(text), style }, colours);
+  const styled = createStyler(colours);
   const { leftOut, collections, equal } = report;
   return [
     styled(`--- ${headOf(report.old)}`, "bold"),
@@ -57,16 +56,18 @@ function fieldLines(fields: CollectionDiff["changed"][number]["fields"], styled:
 }
 
 function textOf(value: unknown): string {
-  const text = escapeControls(JSON.stringify(value));
-  return text.length > MAX_VALUE_LENGTH ? `${text.slice(0, MAX_VALUE_LENGTH)}…` : text;
+  return truncate(escapeControls(JSON.stringify(value)), MAX_VALUE_LENGTH);
 }
 
 const COLUMNS = ["COLLECTION", "OBJECTS", "BYTES", "CHANGE"].map((title) => ({ title }));
 
 function tableOf({ collections, total }: DiffReport, colours: boolean): readonly string[] {
-  const row = (name: string, before: Totals, after: Totals, change: string) => [
-    ...[name, fromTo(before.objects, after.objects), fromTo(before.bytes, after.bytes), change],
-  ];
+  const row = (
+    name: string,
+    before: Totals,
+    after: Totals,
+    change: string,
+  ) => [name, fromTo(before.objects, after.objects), fromTo(before.bytes, after.bytes), change];
   const rows = collections.map((one) => row(one.kind, one.old, one.new, changeOf(one)));
   const all = collections.length > 1 ? [row("total", total.old, total.new, "")] : [];
   return rows.length === 0 ? [] : tableLines(COLUMNS, [...rows, ...all], { colours });

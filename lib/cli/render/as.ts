@@ -20,11 +20,17 @@ import type { ProbedResource } from "../probe/push.ts";
 import { resourceLabel, resourceObject, resourceText, resourceYaml } from "../probe/resource.ts";
 import { Progress } from "../output/progress.ts";
 import { describeFindings, describeRemoteSources, readConfig } from "../read_config.ts";
-import { safeJson } from "../output/safe_json.ts";
-import { escapeControls, paint, type Screen, screenOf } from "../output/terminal.ts";
+import {
+  escapeControls,
+  paint,
+  safeJson,
+  type Screens,
+  standardScreens,
+} from "../output/terminal.ts";
 import { interruptSignal } from "../interrupt.ts";
 import { CLIENT_NAMES, VIEW_BUILDERS } from "../../view/view_builders.ts";
 import { parseXdsType } from "../parse_xds_type.ts";
+import { listFirst } from "../../base/text.ts";
 
 /** Options of {@link renderAs}, not yet validated. */
 export interface RenderAsOptions {
@@ -40,9 +46,7 @@ export interface RenderAsOptions {
 }
 
 /** The output streams, DNS resolver and abort signal to render with. */
-export interface RenderAsContext {
-  readonly out: Screen;
-  readonly err: Screen;
+export interface RenderAsContext extends Screens {
   /** Resolves one name. Rejects if it has no address. */
   readonly lookup: (host: string) => Promise<readonly string[]>;
   readonly signal: AbortSignal;
@@ -59,7 +63,7 @@ const MAX_LISTED = 3;
 export async function renderAs(options: RenderAsOptions): Promise<number> {
   using interrupt = interruptSignal();
   const { signal } = interrupt;
-  const [out, err] = [screenOf(Deno.stdout), screenOf(Deno.stderr)];
+  const { out, err } = standardScreens();
   try {
     return await renderAsWith(options, { out, err, lookup: resolveHost, signal });
   } catch (error) {
@@ -120,13 +124,13 @@ async function viewOf(
   { err, lookup, signal }: RenderAsContext,
 ): Promise<{ readonly view: XdsView; readonly notes: readonly string[] }> {
   const catalogue = new CatalogueBuilder().build(forRevision(snapshot));
-  const maker = VIEW_BUILDERS[as]();
-  const make = (addresses: Addresses) => runToCompletion(maker.buildSteps(catalogue, addresses));
+  const builder = VIEW_BUILDERS[as]();
+  const make = (addresses: Addresses) => runToCompletion(builder.buildSteps(catalogue, addresses));
   const unresolved = make(NO_ADDRESSES);
   const { lookUps } = unresolved;
   if (lookUps.size === 0) return { view: unresolved, notes: [] };
   if (!resolve) {
-    const names = formatList([...lookUps].sort());
+    const names = listFirst([...lookUps].sort(), MAX_LISTED);
     const them = lookUps.size === 1 ? "it" : "them";
     return {
       view: unresolved,
@@ -143,11 +147,6 @@ async function viewOf(
   } finally {
     await progress.clear();
   }
-}
-
-function formatList(names: readonly string[]): string {
-  const more = names.length - MAX_LISTED;
-  return names.slice(0, MAX_LISTED).join(", ") + (more > 0 ? ` and ${more} more` : "");
 }
 
 function findingsOf({ findings }: XdsView, as: ViewKind): Finding[] {
