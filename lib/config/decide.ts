@@ -340,3 +340,9 @@ function describeDeferredKey(key: string, { name, path }: SourceFile): Finding {
 function withoutPath({ path: _, ...finding }: Finding): Finding {
   return finding;
 }
+
+/** Returns the inputs that failed to load and have no last good content. */
+export function lackingOf({ refused, includeFailed }: Decision): string[] {
+  const files = refused.filter(({ effective }) => effective === undefined).map(({ name }) => name);
+  return includeFailed ? [...files, "`include`"] : files;
+}

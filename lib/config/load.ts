@@ -8,7 +8,7 @@ import type { Settings } from "../model/settings.ts";
 import { CauseFinder } from "./causes.ts";
 import { SentState } from "./worker/changes.ts";
 import type { Converter } from "./converter.ts";
-import { decide, type Decision } from "./decide.ts";
+import { decide, type Decision, lackingOf } from "./decide.ts";
 import { DEFAULT_FILE_LIMIT } from "./settings/limits.ts";
 import {
   ANY_INPUT,
@@ -390,11 +390,6 @@ function unfinishedOf({ unfinished }: Decision): Pick<LoadResult, "unfinished"> 
   if (unfinished.size === 0) return {};
   const files = Array.from(unfinished.keys(), ({ name }) => name);
   return { unfinished: { files, wait: Math.ceil(Math.min(...unfinished.values())) } };
-}
-
-function lackingOf({ refused, includeFailed }: Decision): string[] {
-  const files = refused.filter(({ effective }) => effective === undefined).map(({ name }) => name);
-  return includeFailed ? [...files, "`include`"] : files;
 }
 
 /** Returns a key for the list of files and the problems of `include`. */

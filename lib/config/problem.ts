@@ -36,3 +36,9 @@ export function toFinding(
     path: [...prefix, ...(found.path ?? [])],
   };
 }
+
+/** A document or list item with its path in the file. */
+export interface WithPath<T> {
+  readonly path: Path;
+  readonly value: T;
+}

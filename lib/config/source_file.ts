@@ -9,22 +9,18 @@ import { checkInput } from "./check.ts";
 import type { Converter } from "./converter.ts";
 import type { Environment } from "./settings/expand.ts";
 import type { ConfigFile } from "./files/files.ts";
-import { classifyDocuments, type Documents } from "./yaml/documents.ts";
+import { type LoadedManifest, loadManifest, readManifests } from "./services/manifests.ts";
 import {
-  type LoadedManifest,
-  loadManifest,
-  readManifests,
-  type WithPath,
-} from "./services/manifests.ts";
-import {
+  classifyDocuments,
   decode,
   type Document,
+  type Documents,
   EMPTY_SERVICES_HINT,
   parse,
   type Parsed,
   type SyntaxProblem,
 } from "./yaml/parse.ts";
-import { type Path, type Problem, problem, toFinding } from "./problem.ts";
+import { type Path, type Problem, problem, toFinding, type WithPath } from "./problem.ts";
 import {
   checkSize,
   equal,

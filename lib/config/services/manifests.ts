@@ -13,7 +13,7 @@ import { contentHash } from "../../wire/hash.ts";
 import type { KindName } from "../../wire/istio.ts";
 import type { Converter } from "../converter.ts";
 import type { Document } from "../yaml/parse.ts";
-import { type Path, type Problem, problem } from "../problem.ts";
+import { type Path, type Problem, problem, type WithPath } from "../problem.ts";
 import { sourceKey } from "../yaml/source_key.ts";
 
 /** A valid object, ready to publish. */
@@ -32,12 +32,6 @@ export interface LoadedManifest {
   readonly neighbour?: ServiceOutline;
   /** Their paths are relative to the object. */
   readonly warnings: readonly Finding[];
-}
-
-/** A document or list item with its path in the file. */
-export interface WithPath<T> {
-  readonly path: Path;
-  readonly value: T;
 }
 
 export interface ManifestProblem {

@@ -14,7 +14,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import { describe } from "../../model/describe.ts";
 import { isMapping } from "../../base/is_mapping.ts";
 import { isUnambiguousKey, meaningInYaml11, plainScalars } from "./plain_scalars.ts";
-import { type Problem, problem } from "../problem.ts";
+import { type Problem, problem, type WithPath } from "../problem.ts";
 
 /** A problem with a line and column, both from 1, for errors that have no path. */
 export interface SyntaxProblem extends Problem {
@@ -264,4 +264,31 @@ function lineOfBadByte(bytes: Uint8Array): number {
     start = end;
   }
   return line;
+}
+
+export interface Documents {
+  /** The document with services and settings; absent if the file has only manifests. */
+  readonly native?: WithPath<Document>;
+  readonly manifests: readonly WithPath<Document>[];
+}
+
+/**
+ * Separates manifests from the native document. Paths omit the index if there is only one document.
+ */
+export function classifyDocuments(
+  documents: ReadonlyMap<number, Document>,
+): Documents | { readonly problem: Problem } {
+  const isSingle = documents.size === 1 && documents.has(0);
+  const placed = Array.from(documents, ([index, value]): WithPath<Document> => ({
+    path: isSingle ? [] : [index],
+    value,
+  }));
+  const [native, another] = placed.filter(({ value }) => !isManifest(value));
+  if (another !== undefined) {
+    const message = "file has more than one document that is not an Istio manifest";
+    const hint = "remove the `---` between them, or move each to its own file";
+    return { problem: problem("config/document", another.path, message, hint) };
+  }
+  const manifests = placed.filter(({ value }) => isManifest(value));
+  return { ...(native === undefined ? {} : { native }), manifests };
 }

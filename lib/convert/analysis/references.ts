@@ -2,10 +2,10 @@
  * Rules for unknown Gateways, hosts that a Gateway does not serve, and selectors that match
  * nothing.
  */
+import { coveringHosts } from "./visibility_index.ts";
 import { quote } from "../rules/names.ts";
 import type { AnalysisRule } from "./analysis_rule.ts";
 import type { Facts, GatewayFacts, SpecString } from "./facts.ts";
-import { HostSet } from "./host_set.ts";
 import { formatLabels, LabelIndex } from "./label_index.ts";
 import type { AnalysedObject, AnalysisIndex } from "./analysis_index.ts";
 
@@ -63,6 +63,25 @@ class ServedHosts {
   /** Whether VirtualServices in at least one namespace may use the host. */
   hasForAnyNamespace(host: string): boolean {
     return this.#all.overlaps(host);
+  }
+}
+
+/** Holds lower-case hosts and wildcards. A lookup takes one step per DNS label of the query. */
+class HostSet {
+  readonly #hosts = new Set<string>();
+  /** Every host in the set, and every wildcard that covers one. */
+  readonly #covering = new Set<string>();
+
+  add(host: string): void {
+    this.#hosts.add(host);
+    for (const wildcard of coveringHosts(host)) this.#covering.add(wildcard);
+  }
+
+  /** Whether some name matches both `host` and a member of the set. */
+  overlaps(host: string): boolean {
+    if (this.#covering.has(host)) return true;
+    for (const wildcard of coveringHosts(host)) if (this.#hosts.has(wildcard)) return true;
+    return false;
   }
 }
 

@@ -3,6 +3,8 @@
  * validation rules and encodes the result if there are no errors. The same manifest always produces
  * the same bytes.
  */
+import { hasZeroWeight } from "../../model/weight_zero.ts";
+import { isMapping } from "../../base/is_mapping.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { Kind } from "../../model/kind.ts";
 import { nearest } from "../../base/nearest.ts";
@@ -30,7 +32,6 @@ import {
 } from "../rules/rule.ts";
 import { identifyKind } from "./identify.ts";
 import { type ParsedMetadata, readMetadata } from "./object_metadata.ts";
-import { zeroWeights } from "./zero_weights.ts";
 
 /** The kind is missing or unsupported. */
 const KIND_RULE: RuleInfo = { id: "pinnace/manifest-kind", severity: "error" };
@@ -218,4 +219,31 @@ function misspeltKeys(manifest: Readonly<Record<string, unknown>>): Problem[] {
     return (suggestion === "apiVersion" || suggestion === "kind") &&
       manifest[suggestion] === undefined;
   });
+}
+
+/**
+ * Returns a problem for each weight of 0. Paths are relative to the spec. It inspects the raw spec,
+ * because the protobuf message cannot distinguish 0 from unset.
+ */
+function zeroWeights(kind: KindName, spec: unknown): Problem[] {
+  if (!isMapping(spec)) return [];
+  if (kind === "WorkloadEntry") {
+    return hasZeroWeight(spec) ? [zeroWeightAt(["weight"], "remove the entry")] : [];
+  }
+  const endpoints: unknown = spec["endpoints"];
+  if (kind !== "ServiceEntry" || !Array.isArray(endpoints)) return [];
+  const problems = endpoints.flatMap((endpoint, index) =>
+    hasZeroWeight(endpoint)
+      ? [zeroWeightAt(["endpoints", index, "weight"], "remove the endpoint")]
+      : []
+  );
+  if (problems.length === 0 || problems.length < endpoints.length) return problems;
+  const none = "all endpoints have weight 0, so Pinnace's xDS clients get no endpoints";
+  return [...problems, { path: ["endpoints"], message: none }];
+}
+
+function zeroWeightAt(path: Path, hint: string): Problem {
+  const message = "Istio treats weight 0 as unset and sends a full share of traffic; Pinnace's " +
+    "Envoy, gRPC and Dubbo clients do not get this endpoint";
+  return { path, message, hint };
 }

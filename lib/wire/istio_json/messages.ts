@@ -5,8 +5,7 @@ import { WireError } from "../wire_error.ts";
 import { isMapping } from "../../base/is_mapping.ts";
 import type { ParseContext, Reader } from "./problems.ts";
 import { enumReader, keyReader, scalarReader } from "./scalars.ts";
-import type { JsonTypes, ReaderOf } from "./type_lookup.ts";
-import { wellKnownReader } from "./well_known.ts";
+import { type JsonTypes, type ReaderOf, wellKnownReader } from "./well_known.ts";
 
 /** Creates and caches a reader for each message type. */
 export class MessageReaders {

@@ -4,7 +4,19 @@ import { parseGoTime } from "./go_time.ts";
 import { isMapping } from "../../base/is_mapping.ts";
 import type { ParseContext, Reader } from "./problems.ts";
 import { rejectNonFinite, scalarReader } from "./scalars.ts";
-import type { JsonTypes, ReaderOf } from "./type_lookup.ts";
+
+/** The set of message types available to the parser. */
+export interface JsonTypes {
+  /** Returns the message type with this full name. */
+  messageType(typeName: string): protobuf.Type | undefined;
+  /** Encodes a message as the value of an Any. */
+  pack(typeName: string, message: object): Uint8Array;
+  /** Returns a hint for an unknown type name. */
+  hint(typeName: string): string | undefined;
+}
+
+/** Returns the reader for a full message name. */
+export type ReaderOf = (typeName: string) => Reader;
 
 /**
  * Returns the reader for a well-known type, or undefined for an ordinary message. `readerOf` is
