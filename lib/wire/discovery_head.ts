@@ -1,6 +1,6 @@
 /** Reads the envelope fields of an xDS response without decoding its resources. */
-import protobuf from "protobufjs/light.js";
 import { errorMessage } from "../base/error_message.ts";
+import { forEachDelimited } from "./field_reader.ts";
 import { WireError } from "./wire_error.ts";
 
 /** The envelope fields of a `DiscoveryResponse` or `DeltaDiscoveryResponse`. */
@@ -23,9 +23,6 @@ const FIELDS = {
 /** Field number of `ControlPlane.identifier`. */
 const IDENTIFIER = 1;
 
-/** The length-delimited wire type, which all fields read here have. */
-const DELIMITED = 2;
-
 /** Reads the envelope fields. Throws {@link WireError} if the bytes are not valid protobuf. */
 export function readDiscoveryHead(bytes: Uint8Array, variant: "sotw" | "delta"): DiscoveryHead {
   const fields = FIELDS[variant];
@@ -36,11 +33,11 @@ export function readDiscoveryHead(bytes: Uint8Array, variant: "sotw" | "delta"):
       else if (field === fields.type) head.type = reader.string();
       else if (field === fields.nonce) head.nonce = reader.string();
       else if (field === fields.controlPlane) head.controlPlane = identifier(reader.bytes());
-      else reader.skipType(DELIMITED);
+      else return false;
+      return true;
     });
   } catch (cause) {
-    const reason = errorMessage(cause);
-    throw new WireError(`invalid discovery response: ${reason}`, { cause });
+    throw new WireError(`invalid discovery response: ${errorMessage(cause)}`, { cause });
   }
   return head;
 }
@@ -48,24 +45,9 @@ export function readDiscoveryHead(bytes: Uint8Array, variant: "sotw" | "delta"):
 function identifier(bytes: Uint8Array): string {
   let text = "";
   forEachDelimited(bytes, (field, reader) => {
-    if (field === IDENTIFIER) text = reader.string();
-    else reader.skipType(DELIMITED);
+    if (field !== IDENTIFIER) return false;
+    text = reader.string();
+    return true;
   });
   return text;
-}
-
-/** Calls `read` for each length-delimited field. `read` must consume or skip the field. */
-function forEachDelimited(
-  bytes: Uint8Array,
-  read: (field: number, reader: protobuf.Reader) => void,
-): void {
-  // protobufjs validates a Buffer less strictly than a plain Uint8Array.
-  const reader = new protobuf.Reader(
-    new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength),
-  );
-  while (reader.pos < reader.len) {
-    const tag = reader.uint32();
-    if ((tag & 7) === DELIMITED) read(tag >>> 3, reader);
-    else reader.skipType(tag & 7);
-  }
 }

@@ -2,8 +2,8 @@
  * Reads individual fields of a ServiceEntry or WorkloadEntry without decoding the rest, which may
  * be a hundred times larger.
  */
-import protobuf from "protobufjs/light.js";
 import { errorMessage } from "../base/error_message.ts";
+import { forEachDelimited } from "./field_reader.ts";
 import { WireError } from "./wire_error.ts";
 
 /** The hosts and visibility of a ServiceEntry. */
@@ -30,9 +30,6 @@ const SELECTOR_LABELS = 1;
 const WORKLOAD_LABELS = 3;
 const METADATA_LABELS = 4;
 
-/** The wire type of strings, bytes and messages. */
-const DELIMITED = 2;
-
 /**
  * Reads `hosts` and `exportTo` from an `istio.mcp.v1alpha1.Resource` that holds a ServiceEntry.
  * Throws {@link WireError} if the bytes are malformed.
@@ -48,8 +45,7 @@ export function readEntryHead(bytes: Uint8Array): EntryHead {
       return true;
     });
   } catch (cause) {
-    const reason = errorMessage(cause);
-    throw new WireError(`invalid ServiceEntry: ${reason}`, { cause });
+    throw new WireError(`invalid ServiceEntry: ${errorMessage(cause)}`, { cause });
   }
   return { hosts, exportTo };
 }
@@ -113,19 +109,4 @@ function fieldValues(bytes: Uint8Array, number: number): Uint8Array[] {
     return true;
   });
   return found;
-}
-
-/** Calls `visit` for each length-delimited field, and skips the field if it returns false. */
-function forEachDelimited(
-  bytes: Uint8Array,
-  visit: (field: number, reader: protobuf.Reader) => boolean,
-): void {
-  // protobufjs validates a Buffer less strictly than a plain Uint8Array.
-  const reader = new protobuf.Reader(
-    new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength),
-  );
-  while (reader.pos < reader.len) {
-    const tag = reader.uint32();
-    if ((tag & 7) !== DELIMITED || !visit(tag >>> 3, reader)) reader.skipType(tag & 7);
-  }
 }

@@ -32,8 +32,8 @@ export function readEnvoyJson(typeName: string, struct: Struct): IstioJson {
     return { problems: [{ kind: "value", path, message, hint: "set its kind" }] };
   }
   const message = readers.of(typeName)(structJson(struct.fields as Fields), context);
-  const { problems, rejected: refused } = context;
-  return refused ? { problems } : { message: message as object, problems };
+  const { problems, rejected } = context;
+  return rejected ? { problems } : { message: message as object, problems };
 }
 
 type Fields = Readonly<Record<string, unknown>>;

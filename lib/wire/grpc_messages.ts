@@ -1,6 +1,5 @@
 /** Types and codecs for the gRPC health and reflection services. */
-import { decode, encode } from "./codec.ts";
-import type { MessageCodec } from "./messages.ts";
+import { codecOf, type MessageCodec } from "./message_codec.ts";
 import type { StringMap } from "./messages/common.ts";
 
 /** `grpc.health.v1.HealthCheckRequest`. */
@@ -55,17 +54,6 @@ export interface ServerReflectionResponse {
 export const REFLECTION_VERSIONS = ["v1", "v1alpha"] as const;
 
 export type ReflectionVersion = typeof REFLECTION_VERSIONS[number];
-
-function codecOf<T>(typeName: string): MessageCodec<T> {
-  const typeUrl = `type.googleapis.com/${typeName}`;
-  return {
-    typeName,
-    typeUrl,
-    encode: (message) => encode(typeName, message),
-    decode: (bytes, options) => decode<T>(typeName, bytes, options),
-    pack: (message) => ({ typeUrl, value: encode(typeName, message) }),
-  };
-}
 
 export const healthCheckRequestCodec: MessageCodec<HealthCheckRequest> = codecOf(
   "grpc.health.v1.HealthCheckRequest",

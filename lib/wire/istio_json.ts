@@ -29,6 +29,6 @@ const readers = new MessageReaders({ messageType, pack: encode, hint: () => unde
 export function readIstioJson(typeName: string, value: unknown): IstioJson {
   const context = new ParseContext();
   const message = readers.of(typeName)(value, context);
-  const { problems, rejected: refused } = context;
-  return refused ? { problems } : { message: message as object, problems };
+  const { problems, rejected } = context;
+  return rejected ? { problems } : { message: message as object, problems };
 }

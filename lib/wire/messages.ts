@@ -11,7 +11,7 @@ import type {
   ForwardProxyCluster,
   UpstreamHttpOptions,
 } from "./messages/cluster.ts";
-import type { NoSettings, Status } from "./messages/common.ts";
+import type { NoSettings } from "./messages/common.ts";
 import type {
   DeltaDiscoveryRequest,
   DeltaDiscoveryResponse,
@@ -62,7 +62,6 @@ export type * from "./messages/node.ts";
 export type * from "./messages/route.ts";
 export type * from "./messages/tls.ts";
 
-export const statusCodec: MessageCodec<Status> = codecOf("google.rpc.Status");
 export const mcpResourceCodec: MessageCodec<McpResource> = codecOf("istio.mcp.v1alpha1.Resource");
 export const requestResourcesCodec: MessageCodec<RequestResources> = codecOf(
   "istio.mcp.v1alpha1.RequestResources",

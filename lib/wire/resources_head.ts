@@ -1,6 +1,6 @@
 /** Reads the envelope fields of an MCP push without decoding its resources. */
-import protobuf from "protobufjs/light.js";
 import { errorMessage } from "../base/error_message.ts";
+import { DELIMITED, readerOf } from "./field_reader.ts";
 import { WireError } from "./wire_error.ts";
 
 /** The envelope fields of an `istio.mcp.v1alpha1.Resources`. */
@@ -19,9 +19,8 @@ const COLLECTION = 2;
 const NONCE = 5;
 const INCREMENTAL = 6;
 
-/** Wire types. */
+/** The wire type of integers and booleans. */
 const VARINT = 0;
-const DELIMITED = 2;
 
 /**
  * A push may have one top-level field per this many bytes, so that megabytes of empty two-byte
@@ -39,10 +38,7 @@ const MIN_FIELD_LIMIT = 10_000;
 export function readResourcesHead(bytes: Uint8Array): ResourcesHead {
   const head = { type: "", nonce: "", version: "", incremental: false };
   try {
-    // protobufjs validates a Buffer less strictly than a plain Uint8Array.
-    const reader = new protobuf.Reader(
-      new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength),
-    );
+    const reader = readerOf(bytes);
     let left = Math.max(MIN_FIELD_LIMIT, Math.ceil(bytes.length / MIN_BYTES_PER_FIELD));
     while (reader.pos < reader.len) {
       if (left-- === 0) throw new RangeError("message has too many fields for its size");
@@ -57,8 +53,7 @@ export function readResourcesHead(bytes: Uint8Array): ResourcesHead {
       else reader.skipType(type);
     }
   } catch (cause) {
-    const reason = errorMessage(cause);
-    throw new WireError(`invalid Resources message: ${reason}`, { cause });
+    throw new WireError(`invalid Resources message: ${errorMessage(cause)}`, { cause });
   }
   return head;
 }
