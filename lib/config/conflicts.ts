@@ -2,8 +2,9 @@
  * Finds services and objects that claim the same name or host, and reports each conflict in every
  * file involved. Conflicting items are never merged.
  */
+import type { Conflict } from "../model/conversion.ts";
 import type { Finding } from "../model/finding.ts";
-import type { Claimant, Conflict, Converter } from "./converter.ts";
+import type { Claimant, Converter } from "./converter.ts";
 import { cachedConcat } from "./cached_concat.ts";
 import type { Path } from "./problem.ts";
 import type { Content, SourceFile } from "./source_file.ts";

@@ -1,5 +1,5 @@
 /** Finds aliases that shadow a name by which xDS clients look up another service. */
-import type { Finding } from "../model/finding.ts";
+import type { ServiceFinding } from "../model/conversion.ts";
 import type { ServiceOutline } from "../model/service.ts";
 import { formatNames } from "./rules/names.ts";
 import { type RuleInfo, toFinding } from "./rules/rule.ts";
@@ -13,7 +13,7 @@ export const ALIAS_RULE: RuleInfo = { id: "pinnace/alias-taken", severity: "warn
  */
 export function checkAliases(
   services: readonly ServiceOutline[],
-): { readonly service: number; readonly finding: Finding }[] {
+): ServiceFinding[] {
   const claims = new Map<string, { readonly index: number; readonly aliasIndex: number }>();
   services.forEach(({ aliases }, index) =>
     aliases.forEach((alias, aliasIndex) => claims.set(alias.toLowerCase(), { index, aliasIndex }))

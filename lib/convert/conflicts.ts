@@ -2,6 +2,7 @@
  * Finds services and manifest objects that share a name, an alias, or a host within one namespace.
  * Duplicates are never merged; the config loader reports them with their file positions.
  */
+import type { Conflict, ObjectClaims } from "../model/conversion.ts";
 import { GENERATED_KINDS, generatedNames } from "../model/generated_names.ts";
 import type { Service } from "../model/service.ts";
 import type { RuleInfo } from "./rules/rule.ts";
@@ -12,31 +13,11 @@ export const CONFLICT_RULES = [
   { id: "pinnace/same-alias", severity: "error" },
 ] as const satisfies readonly RuleInfo[];
 
-/** A name, host or alias that has more than one claimant. */
-export interface Conflict {
-  readonly rule: (typeof CONFLICT_RULES)[number]["id"];
-  /** The duplicated value: `namespace/name`, a host or an alias. */
-  readonly what: string;
-  /** Two or more indexes into the input list, ascending. */
-  readonly claimants: readonly number[];
-  /** Worded so that it can be reported against any of the claimants. */
-  readonly message: string;
-}
-
 /** The fields of a service that can conflict with other services. */
 export type ServiceClaims = Pick<
   Service,
   "name" | "namespace" | "hosts" | "aliases" | "subsets" | "split" | "failover"
 >;
-
-/** The fields of a manifest object that can conflict with other objects. */
-export interface ObjectClaims {
-  readonly kind: string;
-  /** `namespace/name`. */
-  readonly name: string;
-  /** Empty unless the object is a ServiceEntry. */
-  readonly hosts: readonly string[];
-}
 
 export type Claims = ServiceClaims | ObjectClaims;
 

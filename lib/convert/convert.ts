@@ -2,6 +2,7 @@
  * Converts a service to Istio resources: drops invalid labels, runs the validation rules and
  * encodes the result if there are no errors. The same service always produces the same bytes.
  */
+import type { GeneratedResource } from "../model/conversion.ts";
 import type { Finding } from "../model/finding.ts";
 import type { Resource } from "../model/resource.ts";
 import type { GeneratedKind } from "../model/generated_names.ts";
@@ -26,17 +27,11 @@ import { toDestinationRules, toVirtualService } from "./traffic.ts";
 
 export { encodeResource } from "./encode_resource.ts";
 
-/** One Istio object generated from a service. */
-export interface ConvertedResource {
-  readonly kind: GeneratedKind;
-  readonly resource: Resource;
-}
-
 export interface Conversion {
   /** The ServiceEntry. Absent if any finding is an error. */
   readonly resource?: Resource;
   /** All generated objects, ServiceEntry first. Empty if any finding is an error. */
-  readonly resources: readonly ConvertedResource[];
+  readonly resources: readonly GeneratedResource[];
   /** Paths are relative to the service. */
   readonly findings: readonly Finding[];
 }
@@ -75,9 +70,9 @@ export function convertService(service: Service): Conversion {
  * Encodes the VirtualService and DestinationRules. They inherit the service's labels so that every
  * peer that receives the service also receives them.
  */
-function encodeTrafficRules(service: Service, endpoints: readonly Endpoint[]): ConvertedResource[] {
+function encodeTrafficRules(service: Service, endpoints: readonly Endpoint[]): GeneratedResource[] {
   const { name, namespace, labels } = service;
-  const encode = (kind: GeneratedKind, objectName: string, body: Any): ConvertedResource => ({
+  const encode = (kind: GeneratedKind, objectName: string, body: Any): GeneratedResource => ({
     kind,
     resource: encodeResource({ name: objectName, namespace, labels, annotations: {} }, body),
   });

@@ -2,7 +2,7 @@
  * Checks that span several services: plain TCP ports that a sidecar cannot distinguish, aliases
  * that shadow other services, and wildcard hosts that cover other services.
  */
-import type { Finding } from "../model/finding.ts";
+import type { ServiceFinding } from "../model/conversion.ts";
 import type { ServiceOutline, ServicePort } from "../model/service.ts";
 import { checkAliases } from "./aliases.ts";
 import { audienceOf } from "../model/audience.ts";
@@ -10,13 +10,6 @@ import { type AddressRange, toRange } from "./rules/syntax/addresses.ts";
 import { isTcp, isTls, parseProtocol } from "./rules/protocols.ts";
 import { type RuleInfo, toFinding } from "./rules/rule.ts";
 import { checkWildcards } from "./wildcards.ts";
-
-export interface ServiceFinding {
-  /** Index into the input list. */
-  readonly service: number;
-  /** The path is relative to the service. */
-  readonly finding: Finding;
-}
 
 /** Two services use the same plain TCP port, with overlapping addresses or both without any. */
 export const TCP_PORT_RULE: RuleInfo = { id: "pinnace/tcp-port-taken", severity: "warning" };

@@ -2,6 +2,7 @@
  * Finds services that inherit another service's traffic rules. A VirtualService or DestinationRule
  * for a wildcard host applies to every matching host that has none of its own.
  */
+import type { ServiceFinding } from "../model/conversion.ts";
 import type { Finding } from "../model/finding.ts";
 import type { ServiceOutline } from "../model/service.ts";
 import { formatNames, quote } from "./rules/names.ts";
@@ -16,7 +17,7 @@ export const WILDCARD_RULE: RuleInfo = { id: "pinnace/traffic-wildcard", severit
  */
 export function checkWildcards(
   services: readonly ServiceOutline[],
-): { readonly service: number; readonly finding: Finding }[] {
+): ServiceFinding[] {
   const wildcards = new Map<string, WildcardOwner>();
   services.forEach((service, index) => {
     if (!hasTrafficRules(service)) return;

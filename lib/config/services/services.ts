@@ -3,13 +3,14 @@
  * reused from the previous load.
  */
 import { Buffer } from "node:buffer";
+import type { GeneratedResource } from "../../model/conversion.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { Service, ServiceRecord } from "../../model/service.ts";
 import type { DefaultSettings } from "../../model/settings.ts";
 import { contentHash } from "../../wire/hash.ts";
 import { check } from "../check.ts";
-import type { Converter, GeneratedResource } from "../converter.ts";
+import type { Converter } from "../converter.ts";
 import { normaliseService } from "./normalise.ts";
 import { type Path, type Problem, problem } from "../problem.ts";
 import { serviceSchema } from "./schema.ts";

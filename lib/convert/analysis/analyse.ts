@@ -1,5 +1,5 @@
 /** Runs checks across all objects, like those of `istioctl analyze` that need no cluster. */
-import type { Finding } from "../../model/finding.ts";
+import type { AnalysisFinding } from "../../model/conversion.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { KindName } from "../../wire/istio.ts";
 import { MAX_FINDINGS_PER_RULE, overflowFinding, type RuleInfo, toFinding } from "../rules/rule.ts";
@@ -14,13 +14,6 @@ import { type AnalysedObject, type AnalysisIndex, buildAnalysisIndex } from "./a
 export interface AnalysisInput {
   readonly kind: KindName;
   readonly resource: Resource;
-}
-
-export interface AnalysisFinding {
-  /** Index into the input list. */
-  readonly object: number;
-  /** The path is relative to the spec. */
-  readonly finding: Finding;
 }
 
 const RULES: readonly AnalysisRule[] = [

@@ -3,12 +3,12 @@
  * validation rules and encodes the result if there are no errors. The same manifest always produces
  * the same bytes.
  */
+import type { ConvertedManifest } from "../../model/conversion.ts";
 import { hasZeroWeight } from "../../model/weight_zero.ts";
 import { isMapping } from "../../base/is_mapping.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { Kind } from "../../model/kind.ts";
 import { nearest } from "../../base/nearest.ts";
-import type { Resource } from "../../model/resource.ts";
 import type { ServiceOutline } from "../../model/service.ts";
 import { isKindName, type KindName, type SpecByKind, specCodec } from "../../wire/istio.ts";
 import { type JsonProblem, readIstioJson } from "../../wire/istio_json.ts";
@@ -57,21 +57,6 @@ export const MANIFEST_RULES: readonly RuleInfo[] = [
   WEIGHT_RULE,
 ];
 
-export interface ConvertedManifest {
-  /** Absent if the kind could not be determined. */
-  readonly kind?: KindName;
-  /** `namespace/name`. The name part is empty if it could not be read. */
-  readonly name: string;
-  /** Absent if any finding is an error. */
-  readonly resource?: Resource;
-  /** Empty unless the object is a ServiceEntry. */
-  readonly hosts: readonly string[];
-  /** The fields that cross-service checks need. Set only for a ServiceEntry. */
-  readonly neighbour?: ServiceOutline;
-  /** Paths are relative to the manifest. */
-  readonly findings: readonly Finding[];
-}
-
 const ROOTS: Roots = { spec: ["spec"], metadata: ["metadata"] };
 
 /** Allowed top-level keys. `status` belongs to the cluster and is ignored. */
@@ -81,7 +66,7 @@ const KEYS = ["apiVersion", "kind", "metadata", "spec", "status"];
 export function convertManifest(
   manifest: Readonly<Record<string, unknown>>,
   { namespace }: { readonly namespace: string },
-): ConvertedManifest {
+): ConvertedManifest<KindName> {
   const read = readMetadata(manifest["metadata"], namespace);
   const name = `${read.metadata.namespace}/${read.metadata.name}`;
   const found = identifyKind(manifest["apiVersion"], manifest["kind"]);
@@ -107,7 +92,7 @@ interface ManifestHeader {
   readonly findings: readonly Finding[];
 }
 
-function convertBody(spec: unknown, head: ManifestHeader): ConvertedManifest {
+function convertBody(spec: unknown, head: ManifestHeader): ConvertedManifest<KindName> {
   const { kind, kindName, name, read: { metadata, createTime } } = head;
   const identity = { kind: kindName, name };
   const { message, problems } = readIstioJson(kind.message, spec ?? {});

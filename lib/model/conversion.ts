@@ -1,0 +1,61 @@
+/** The data that the config loader and the converter exchange. Neither may import the other. */
+import type { Finding } from "./finding.ts";
+import type { GeneratedKind } from "./generated_names.ts";
+import type { Resource } from "./resource.ts";
+import type { ServiceOutline } from "./service.ts";
+
+/** An Istio object generated from a service. */
+export interface GeneratedResource {
+  readonly kind: GeneratedKind;
+  readonly resource: Resource;
+}
+
+/** The result of converting a manifest. `KindName` is the union of the supported kinds. */
+export interface ConvertedManifest<KindName> {
+  /** Absent if the kind could not be determined. */
+  readonly kind?: KindName;
+  /** `namespace/name`. The name part is empty if it could not be read. */
+  readonly name: string;
+  /** Absent if any finding is an error. */
+  readonly resource?: Resource;
+  /** Empty unless the object is a ServiceEntry. */
+  readonly hosts: readonly string[];
+  /** The fields that cross-service checks need. Set only for a ServiceEntry. */
+  readonly neighbour?: ServiceOutline;
+  /** Paths are relative to the manifest. */
+  readonly findings: readonly Finding[];
+}
+
+/** The fields of a manifest object that can conflict with other objects. */
+export interface ObjectClaims {
+  readonly kind: string;
+  /** `namespace/name`. */
+  readonly name: string;
+  /** Empty unless the object is a ServiceEntry. */
+  readonly hosts: readonly string[];
+}
+
+/** A name, host or alias that has more than one claimant. */
+export interface Conflict {
+  readonly rule: string;
+  /** The duplicated value: `namespace/name`, a host or an alias. */
+  readonly what: string;
+  /** Two or more indexes into the input list, ascending. */
+  readonly claimants: readonly number[];
+  /** Worded so that it can be reported against any of the claimants. */
+  readonly message: string;
+}
+
+export interface ServiceFinding {
+  /** Index into the input list. */
+  readonly service: number;
+  /** The path is relative to the service. */
+  readonly finding: Finding;
+}
+
+export interface AnalysisFinding {
+  /** Index into the input list. */
+  readonly object: number;
+  /** The path is relative to the spec. */
+  readonly finding: Finding;
+}
