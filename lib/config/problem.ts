@@ -1,4 +1,5 @@
 /** Problems found in a document, before they are tied to a file and position. */
+import { pluralise } from "../model/describe.ts";
 import type { Finding, Severity } from "../model/finding.ts";
 
 /** The keys and indexes that lead from the root of a document to a value. */
@@ -16,6 +17,11 @@ export interface Problem {
 /** Creates a problem with severity `error`. */
 export function problem(rule: string, path: Path, message: string, hint?: string): Problem {
   return { severity: "error", rule, path, message, ...(hint === undefined ? {} : { hint }) };
+}
+
+/** Creates a problem with severity `warning`. */
+export function warning(rule: string, path: Path, message: string, hint?: string): Problem {
+  return { ...problem(rule, path, message, hint), severity: "warning" };
 }
 
 /** Converts a problem to a finding about `file`. `prefix` is the path of the validated value. */
@@ -41,4 +47,23 @@ export function toFinding(
 export interface WithPath<T> {
   readonly path: Path;
   readonly value: T;
+}
+
+/** Returns a problem that does not prevent its file from being used. */
+
+/** A problem with one service or object of a file. */
+export interface ItemProblem {
+  readonly problem: Problem | Finding;
+  /** The path of the service or object. */
+  readonly prefix: Path;
+  readonly subject?: string;
+}
+
+/** Validation stops after this many invalid items, because the file is rejected anyway. */
+export const MAX_INVALID = 1000;
+
+export function tooManyErrors(skipped: number, noun: "service" | "object"): Problem {
+  const rest = pluralise(skipped, `more ${noun}`);
+  const message = `stopped after ${MAX_INVALID} invalid ${noun}s; skipped ${rest}`;
+  return problem("config/too-many-errors", [], message);
 }

@@ -2,6 +2,7 @@
  * Tracks one configuration file's current content and its effective content. A file is never
  * applied in part, so the two differ while it is invalid or conflicts with another file.
  */
+import { pluralise } from "../model/describe.ts";
 import type { Finding } from "../model/finding.ts";
 import type { Service } from "../model/service.ts";
 import type { DefaultSettings } from "../model/settings.ts";
@@ -362,8 +363,4 @@ export function isError({ severity }: { readonly severity: string }): boolean {
 
 function countOf({ services, manifests }: FileSeed | Content): number {
   return services.length + manifests.length;
-}
-
-function pluralise(count: number, what: string): string {
-  return `${count} ${what}${count === 1 ? "" : "s"}`;
 }

@@ -1,4 +1,4 @@
-/** Formats YAML values and paths for use in messages. */
+/** Formats YAML values, paths and counts for use in messages. */
 
 /** Describes a value: `the number 5`, `"text"`, `a list`. */
 export function describe(value: unknown): string {
@@ -21,4 +21,9 @@ export function nameOf(path: readonly (string | number)[]): string {
   if (typeof last === "string") return `\`${shorten(last)}\``;
   const list = path.at(-2);
   return typeof list === "string" ? `item ${last + 1} of \`${list}\`` : `item ${last + 1}`;
+}
+
+/** Formats a count with its noun: `1 service`, `2 services`. */
+export function pluralise(count: number, what: string): string {
+  return `${count} ${what}${count === 1 ? "" : "s"}`;
 }

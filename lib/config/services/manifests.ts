@@ -13,7 +13,14 @@ import { contentHash } from "../../wire/hash.ts";
 import type { KindName } from "../../wire/istio.ts";
 import type { Converter } from "../converter.ts";
 import type { Document } from "../yaml/parse.ts";
-import { type Path, type Problem, problem, type WithPath } from "../problem.ts";
+import {
+  type ItemProblem,
+  MAX_INVALID,
+  type Path,
+  problem,
+  tooManyErrors,
+  type WithPath,
+} from "../problem.ts";
 import { sourceKey } from "../yaml/source_key.ts";
 
 /** A valid object, ready to publish. */
@@ -34,13 +41,6 @@ export interface LoadedManifest {
   readonly warnings: readonly Finding[];
 }
 
-export interface ManifestProblem {
-  readonly problem: Problem | Finding;
-  /** The path of the object. */
-  readonly prefix: Path;
-  readonly subject?: string;
-}
-
 export interface ManifestsContext {
   /** The file name, as in {@link ManifestRecord}. */
   readonly file: string;
@@ -54,13 +54,10 @@ export interface ManifestsContext {
 /** The objects of a file in source order. `manifests` is absent if any has an error. */
 export interface ReadManifests {
   readonly manifests?: readonly WithPath<LoadedManifest>[];
-  readonly problems: readonly ManifestProblem[];
+  readonly problems: readonly ItemProblem[];
   /** Every valid object, by source key. */
   readonly known: ReadonlyMap<string, LoadedManifest>;
 }
-
-/** Validation stops after this many invalid objects, because the file is rejected anyway. */
-const MAX_INVALID = 1000;
 
 /** The valid keys of a Kubernetes list. */
 const LIST_KEYS = ["apiVersion", "kind", "metadata", "items"];
@@ -74,14 +71,14 @@ export function readManifests(
   context: ManifestsContext,
 ): ReadManifests {
   const manifests: WithPath<LoadedManifest>[] = [];
-  const problems: ManifestProblem[] = [];
+  const problems: ItemProblem[] = [];
   const known = new Map<string, LoadedManifest>();
   const objects = documents.flatMap((document) => itemsOf(document, problems));
   let invalid = problems.length;
   const broken = invalid > 0;
   for (const [index, { path, value }] of objects.entries()) {
     if (invalid >= MAX_INVALID) {
-      problems.push({ problem: tooManyErrors(objects.length - index), prefix: path });
+      problems.push({ problem: tooManyErrors(objects.length - index, "object"), prefix: path });
       break;
     }
     const source = sourceKey(value);
@@ -102,16 +99,10 @@ export function readManifests(
   return { ...(isValid ? { manifests } : {}), problems, known };
 }
 
-function tooManyErrors(count: number): Problem {
-  const objects = `${count} more object${count === 1 ? "" : "s"}`;
-  const message = `stopped after ${MAX_INVALID} invalid objects; skipped ${objects}`;
-  return problem("config/too-many-errors", [], message);
-}
-
 /** Flattens a list, including nested lists. Returns any other document as it is. */
 function itemsOf(
   document: WithPath<Document>,
-  problems: ManifestProblem[],
+  problems: ItemProblem[],
   depth = 0,
 ): WithPath<Document>[] {
   const { path, value } = document;

@@ -5,8 +5,8 @@
 import ipaddr from "ipaddr.js";
 import type { Endpoint, Resolution, Service, ServicePort } from "../../model/service.ts";
 import type { DefaultSettings } from "../../model/settings.ts";
-import { normaliseTraffic } from "./normalise_traffic.ts";
-import type { Path, Problem } from "../problem.ts";
+import { normaliseTraffic, sorted } from "./normalise_traffic.ts";
+import { type Problem, warning } from "../problem.ts";
 import { type EndpointInput, type PortInput, type ServiceInput, SHORT_PORT } from "./schema.ts";
 
 /** A normalised service and its problems. The service must not be used if any is an error. */
@@ -138,15 +138,4 @@ function resolutionOf(
 function isStaticAddress(address: string): boolean {
   return address === "" || address.startsWith("unix://") ||
     ipaddr.IPv4.isValidFourPartDecimal(address) || ipaddr.IPv6.isValid(address);
-}
-
-function sorted<V>(map: Readonly<Record<string, V>> | undefined): Readonly<Record<string, V>> {
-  if (map === undefined) return {};
-  const keys = Object.keys(map);
-  if (keys.length < 2) return map;
-  return Object.fromEntries(keys.sort().map((key) => [key, map[key]!]));
-}
-
-function warning(rule: string, path: Path, message: string): Problem {
-  return { severity: "warning", rule, path, message };
 }

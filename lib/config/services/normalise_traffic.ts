@@ -2,7 +2,7 @@
 import { hasLabels, isWithin } from "../../model/in_service.ts";
 import type { Endpoint, Service } from "../../model/service.ts";
 import { nearest } from "../../base/nearest.ts";
-import { type Path, type Problem, problem } from "../problem.ts";
+import { type Path, type Problem, problem, warning } from "../problem.ts";
 import type { ServiceInput } from "./schema.ts";
 import { parseFraction } from "./traffic_schema.ts";
 
@@ -168,9 +168,15 @@ function withParents(locality: string): string[] {
 }
 
 function noEffect(path: Path, message: string, hint?: string): Problem {
-  return { ...problem("config/never", path, message, hint), severity: "warning" };
+  return warning("config/never", path, message, hint);
 }
 
-function sorted<V>(map: Readonly<Record<string, V>>): Readonly<Record<string, V>> {
-  return Object.fromEntries(Object.keys(map).sort().map((key) => [key, map[key]!]));
+/** Returns the map with its keys in sorted order. */
+export function sorted<V>(
+  map: Readonly<Record<string, V>> | undefined,
+): Readonly<Record<string, V>> {
+  if (map === undefined) return {};
+  const keys = Object.keys(map);
+  if (keys.length < 2) return map;
+  return Object.fromEntries(keys.sort().map((key) => [key, map[key]!]));
 }

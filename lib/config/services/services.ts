@@ -12,7 +12,7 @@ import { contentHash } from "../../wire/hash.ts";
 import { check } from "../check.ts";
 import type { Converter } from "../converter.ts";
 import { normaliseService } from "./normalise.ts";
-import { type Path, type Problem, problem } from "../problem.ts";
+import { type ItemProblem, MAX_INVALID, type Problem, problem, tooManyErrors } from "../problem.ts";
 import { serviceSchema } from "./schema.ts";
 import { ListItem } from "../yaml/service_list.ts";
 import { sourceKey } from "../yaml/source_key.ts";
@@ -32,13 +32,6 @@ export interface LoadedService {
   readonly warnings: readonly (Problem | Finding)[];
 }
 
-export interface ServiceProblem {
-  readonly problem: Problem | Finding;
-  /** The path of the service. */
-  readonly prefix: Path;
-  readonly subject?: string;
-}
-
 export interface ServicesContext {
   /** The file name, as in {@link ServiceRecord}. */
   readonly file: string;
@@ -51,7 +44,7 @@ export interface ServicesContext {
 /** The services of a file in source order. `services` is absent if any has an error. */
 export interface ReadServices {
   readonly services?: readonly LoadedService[];
-  readonly problems: readonly ServiceProblem[];
+  readonly problems: readonly ItemProblem[];
   /** Every valid service, by source key. */
   readonly known: ReadonlyMap<string, LoadedService>;
 }
@@ -59,12 +52,15 @@ export interface ReadServices {
 /** Validates and converts a list of services. */
 export function readServices(list: readonly unknown[], context: ServicesContext): ReadServices {
   const services: LoadedService[] = [];
-  const problems: ServiceProblem[] = [];
+  const problems: ItemProblem[] = [];
   const known = new Map<string, LoadedService>();
   let invalid = 0;
   for (const [index, raw] of list.entries()) {
     if (invalid >= MAX_INVALID) {
-      problems.push({ problem: tooManyErrors(list.length - index), prefix: ["services", index] });
+      problems.push({
+        problem: tooManyErrors(list.length - index, "service"),
+        prefix: ["services", index],
+      });
       break;
     }
     const prefix = ["services", index];
@@ -82,18 +78,6 @@ export function readServices(list: readonly unknown[], context: ServicesContext)
     }
   }
   return { ...(services.length === list.length ? { services } : {}), problems, known };
-}
-
-/** Validation stops after this many invalid services, because the file is rejected anyway. */
-const MAX_INVALID = 1000;
-
-function tooManyErrors(count: number): Problem {
-  const services = `${count} more service${count === 1 ? "" : "s"}`;
-  return problem(
-    "config/too-many-errors",
-    [],
-    `stopped after ${MAX_INVALID} invalid services; skipped ${services}`,
-  );
 }
 
 interface Rejected {

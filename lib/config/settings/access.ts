@@ -2,8 +2,8 @@
 import * as z from "zod";
 import { matchesPattern } from "../../base/pattern.ts";
 import type { AllowRule, JwtSettings } from "../../model/access.ts";
-import { type Path, type Problem, problem } from "../problem.ts";
-import { checkPath, isOffLoopback, shadowed, warning } from "./checks.ts";
+import { type Path, type Problem, problem, warning } from "../problem.ts";
+import { checkPath, isOffLoopback, shadowed } from "./checks.ts";
 import type { Environment } from "./expand.ts";
 import {
   kindNames,

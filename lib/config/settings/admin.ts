@@ -1,9 +1,9 @@
 /** The `admin` section: the listener for health, metrics and status. */
 import * as z from "zod";
 import type { AdminAccess, Settings } from "../../model/settings.ts";
-import { type Problem, problem } from "../problem.ts";
+import { type Problem, problem, warning } from "../problem.ts";
 import { adminAllow, bearerKeys, checkAccess } from "./access.ts";
-import { addressPath, checkAddress, isOffLoopback, longForm, warning } from "./checks.ts";
+import { addressPath, checkAddress, isOffLoopback, longForm } from "./checks.ts";
 import type { Environment } from "./expand.ts";
 import { address, mapping, orEmpty, toModel } from "./fields.ts";
 import { checkTlsFiles, serverTls } from "./tls.ts";

@@ -1,13 +1,8 @@
 /** Checks that several sections share: addresses, paths and plaintext listeners. */
 import { isLoopback } from "../../base/loopback.ts";
-import { type Path, type Problem, problem } from "../problem.ts";
+import { type Path, type Problem, problem, warning } from "../problem.ts";
 import { type Environment, expand } from "./expand.ts";
 import { expandAddress } from "./expand_address.ts";
-
-/** Returns a problem that does not prevent its file from being used. */
-export function warning(rule: string, path: Path, message: string, hint?: string): Problem {
-  return { ...problem(rule, path, message, hint), severity: "warning" };
-}
 
 /** Validates an address after expanding its variables. `anyPort` allows port 0, for listeners. */
 export function checkAddress(

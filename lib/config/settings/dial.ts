@@ -2,8 +2,8 @@
 import * as z from "zod";
 import { isLoopback } from "../../base/loopback.ts";
 import { INSTANCE_HEADER } from "../../model/stream_headers.ts";
-import { type Path, type Problem, problem } from "../problem.ts";
-import { checkPath, isOffLoopback, warning } from "./checks.ts";
+import { type Path, type Problem, problem, warning } from "../problem.ts";
+import { checkPath, isOffLoopback } from "./checks.ts";
 import { type Environment, expand, withoutSecret } from "./expand.ts";
 import { expandAddress } from "./expand_address.ts";
 import { path, text } from "./fields.ts";

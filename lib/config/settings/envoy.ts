@@ -4,8 +4,7 @@ import * as z from "zod";
 import { isLoopback } from "../../base/loopback.ts";
 import type { Service } from "../../model/service.ts";
 import type { EnvoySettings } from "../../model/settings.ts";
-import type { Problem } from "../problem.ts";
-import { warning } from "./checks.ts";
+import { type Problem, warning } from "../problem.ts";
 import { mapping, text, toModel } from "./fields.ts";
 
 const OFFSET_RANGE = "must be an integer from 0 to 65534";

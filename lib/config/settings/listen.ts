@@ -1,9 +1,9 @@
 /** The `listen` section: the ports that sinks and clients connect to. */
 import * as z from "zod";
 import type { ListenSettings } from "../../model/settings.ts";
-import { type Path, type Problem, problem } from "../problem.ts";
+import { type Path, type Problem, problem, warning } from "../problem.ts";
 import { bearerKeys, checkAccess, listenAllow } from "./access.ts";
-import { addressPath, checkAddress, checkPlaintext, longForm, warning } from "./checks.ts";
+import { addressPath, checkAddress, checkPlaintext, longForm } from "./checks.ts";
 import type { Environment } from "./expand.ts";
 import { address, mapping, orEmpty, shorthand, toModel } from "./fields.ts";
 import { checkTlsFiles, serverTls } from "./tls.ts";

@@ -2,8 +2,7 @@
  * Rejects secrets that are written literally in the configuration. Settings are stored with each
  * snapshot, so such a secret would end up in the store.
  */
-import { type Path, type Problem, problem } from "../problem.ts";
-import { warning } from "./checks.ts";
+import { type Path, type Problem, problem, warning } from "../problem.ts";
 
 const SECRET = /^(proxy-)?authorization$|cookie|token|secret|passw|credential|key/i;
 

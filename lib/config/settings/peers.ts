@@ -3,8 +3,8 @@ import * as z from "zod";
 import { nearest } from "../../base/nearest.ts";
 import { matchesPattern } from "../../base/pattern.ts";
 import type { PeerMatch, PeerRule, Settings } from "../../model/settings.ts";
-import type { Problem } from "../problem.ts";
-import { shadowed, warning } from "./checks.ts";
+import { type Problem, warning } from "../problem.ts";
+import { shadowed } from "./checks.ts";
 import {
   mapping,
   namespacePatterns,

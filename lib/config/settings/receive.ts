@@ -8,16 +8,9 @@ import {
   type Settings,
   type SourceRule,
 } from "../../model/settings.ts";
-import { type Path, type Problem, problem } from "../problem.ts";
+import { type Path, type Problem, problem, warning } from "../problem.ts";
 import { bearerKeys, checkAccess } from "./access.ts";
-import {
-  addressPath,
-  checkAddress,
-  checkPlaintext,
-  longForm,
-  shadowed,
-  warning,
-} from "./checks.ts";
+import { addressPath, checkAddress, checkPlaintext, longForm, shadowed } from "./checks.ts";
 import type { Environment } from "./expand.ts";
 import {
   address,
