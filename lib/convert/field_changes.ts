@@ -101,13 +101,7 @@ function matchItems(
   oldIndexes: readonly number[],
   newIndexes: readonly number[],
 ): (readonly [number, number])[] {
-  const byIdentity = new Map<string, number[]>();
-  for (const j of newIndexes) {
-    const identity = identityOf(after[j]!);
-    const positions = byIdentity.get(identity);
-    if (positions === undefined) byIdentity.set(identity, [j]);
-    else positions.push(j);
-  }
+  const byIdentity = Map.groupBy(newIndexes, (j) => identityOf(after[j]!));
   for (const positions of byIdentity.values()) positions.reverse();
   return oldIndexes.flatMap((i) => {
     const j = byIdentity.get(identityOf(before[i]!))?.pop();
