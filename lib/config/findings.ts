@@ -3,7 +3,7 @@ import type { Finding } from "../model/finding.ts";
 import { locate } from "./yaml/positions.ts";
 
 /** The maximum number of findings listed per rule and file. The rest are only counted. */
-export const FINDINGS_PER_RULE = 50;
+const FINDINGS_PER_RULE = 50;
 
 /**
  * The characters kept at each end of a long message or hint, which may quote a value of any length.

@@ -65,7 +65,7 @@ export interface LoadOptions {
  * The size limit of each `--config` file, in bytes. It is fixed because these files set
  * `limits.file`.
  */
-export const MAIN_FILE_LIMIT = parseSize(DEFAULT_FILE_LIMIT)!;
+const MAIN_FILE_LIMIT = parseSize(DEFAULT_FILE_LIMIT)!;
 
 /**
  * The maximum number of read-aheads per load; one save causes two events. During a burst of edits

@@ -26,7 +26,7 @@ export function toServiceEntry(service: Service): Partially<ServiceEntry> {
 }
 
 /** Returns the sparse `istio.networking.v1alpha3.WorkloadEntry` for an endpoint. */
-export function toWorkloadEntry(endpoint: Endpoint): Partially<WorkloadEntry> {
+function toWorkloadEntry(endpoint: Endpoint): Partially<WorkloadEntry> {
   const { address, ports, labels, network, locality, weight, serviceAccount } = endpoint;
   const message: Mutable<Partially<WorkloadEntry>> = {};
   if (address !== "") message.address = address;

@@ -28,7 +28,7 @@ export interface FileInfo {
 }
 
 /** The maximum number of values in a file. Parser memory depends more on values than on bytes. */
-export const MAX_VALUES = 6_000_000;
+const MAX_VALUES = 6_000_000;
 
 /**
  * Reads a regular file within the limits. Rejects other file types, so it never blocks on a pipe.

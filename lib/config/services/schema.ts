@@ -72,7 +72,7 @@ const NAMESPACE = /^[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?$/;
 const NAME = /^[a-z0-9](?:[-a-z0-9]*[a-z0-9])?(?:\.[a-z0-9](?:[-a-z0-9]*[a-z0-9])?)*$/;
 
 /** A Kubernetes resource name. */
-export function resourceName(description: string): z.ZodString {
+function resourceName(description: string): z.ZodString {
   return z.string()
     .max(253, "must be at most 253 characters long")
     .regex(NAME, {

@@ -8,7 +8,7 @@ import type { Content, SourceFile } from "../source_file.ts";
 import type { Writes } from "./watch_messages.ts";
 
 /** A file is considered complete after this many milliseconds without a change. */
-export const SETTLE_TIME = 5000;
+const SETTLE_TIME = 5000;
 
 /** Milliseconds allowed for a deleted file to reappear, as with `rm` followed by `cp`. */
 const DELETION_GRACE = 2000;
@@ -22,7 +22,7 @@ const STARTUP_SETTLE_TIME = 1000;
 /**
  * Longest wait at startup, and for a file that is repeatedly rewritten and closed, in milliseconds.
  */
-export const MAX_WAIT = 60_000;
+const MAX_WAIT = 60_000;
 
 /** The latest change of a file. */
 interface Change {

@@ -56,7 +56,7 @@ export interface Roots {
 }
 
 /** In Pinnace's service format, spec and metadata fields are both at the root of the service. */
-export const SERVICE_ROOTS: Roots = { spec: [], metadata: [] };
+const SERVICE_ROOTS: Roots = { spec: [], metadata: [] };
 
 /** Maximum findings per rule and object. One extra finding counts the rest. */
 export const MAX_FINDINGS_PER_RULE = 20;

@@ -83,7 +83,7 @@ const kind: PartRule<PolicyTargetReference> = {
 };
 
 /** Returns the selector of a kind that uses `selector.matchLabels`. */
-export function selectorOf({ selector }: TargetedSpec): Selector | undefined {
+function selectorOf({ selector }: TargetedSpec): Selector | undefined {
   return selector && { path: ["selector", "matchLabels"], labels: selector.matchLabels };
 }
 

@@ -141,7 +141,7 @@ const text: Reader = (value, context) => {
 };
 
 /** Returns a hint for a value that YAML parsed as a number or boolean instead of a string. */
-export function quoteHint(value: unknown): string | undefined {
+function quoteHint(value: unknown): string | undefined {
   if (typeof value === "number") {
     return "quote the value, or YAML reads it as a number (1.10 becomes 1.1)";
   }
