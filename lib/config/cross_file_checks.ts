@@ -22,10 +22,10 @@ const servicesOf = cachedConcat<ServiceOutline>(({ services }) =>
 
 function checkServices({ choices, settings }: Decision, converter: Converter): Finding[] {
   const entries = choices.flatMap(({ file, content, current }) =>
-    content.manifests.flatMap(({ path, value: { name, neighbour } }) =>
-      neighbour === undefined
+    content.manifests.flatMap(({ path, value: { name, outline } }) =>
+      outline === undefined
         ? []
-        : [{ file, current, name, service: neighbour, path: [...path, "spec"] }]
+        : [{ file, current, name, service: outline, path: [...path, "spec"] }]
     )
   );
   const services = servicesOf(choices);

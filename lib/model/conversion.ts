@@ -21,7 +21,7 @@ export interface ConvertedManifest<KindName> {
   /** Empty unless the object is a ServiceEntry. */
   readonly hosts: readonly string[];
   /** The fields that cross-service checks need. Set only for a ServiceEntry. */
-  readonly neighbour?: ServiceOutline;
+  readonly outline?: ServiceOutline;
   /** Paths are relative to the manifest. */
   readonly findings: readonly Finding[];
 }

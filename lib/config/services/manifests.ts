@@ -36,7 +36,7 @@ export interface LoadedManifest {
   /** The hosts of a ServiceEntry; empty for other kinds. */
   readonly hosts: readonly string[];
   /** The fields of a ServiceEntry that cross-service checks need. */
-  readonly neighbour?: ServiceOutline;
+  readonly outline?: ServiceOutline;
   /** Their paths are relative to the object. */
   readonly warnings: readonly Finding[];
 }
@@ -151,7 +151,7 @@ export function loadManifest(
   object: Document,
   { file, namespace, converter }: Omit<ManifestsContext, "known">,
 ): LoadedManifest | Rejected {
-  const { kind, name, resource, hosts, neighbour, findings } = converter.convertManifest(object, {
+  const { kind, name, resource, hosts, outline, findings } = converter.convertManifest(object, {
     namespace,
   });
   if (resource === undefined || kind === undefined) return { problems: findings, subject: name };
@@ -168,7 +168,7 @@ export function loadManifest(
       bytes: encoder.encode(json),
     },
     hosts,
-    ...(neighbour === undefined ? {} : { neighbour }),
+    ...(outline === undefined ? {} : { outline }),
     warnings: findings,
   };
 }

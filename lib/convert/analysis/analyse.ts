@@ -50,8 +50,8 @@ export class Analysis {
     const facts = objects.map(({ kind, resource }) => this.#factsOf(kind, resource, context));
     const reported = new Set<string>();
     return byRevision(facts).flatMap((indexes) => {
-      const world = buildAnalysisIndex(indexes.map((index) => facts[index]!), context);
-      const fresh = RULES.flatMap((rule) => findingsOf(rule, world))
+      const analysisIndex = buildAnalysisIndex(indexes.map((index) => facts[index]!), context);
+      const fresh = RULES.flatMap((rule) => findingsOf(rule, analysisIndex))
         .map(({ object, finding }) => ({ object: indexes[object]!, finding }))
         .filter((one) => !reported.has(JSON.stringify(one)));
       for (const one of fresh) reported.add(JSON.stringify(one));
@@ -76,11 +76,11 @@ function byRevision(facts: readonly Facts[]): number[][] {
   return [...named].map((one) => all.filter((index) => (facts[index]!.revision ?? one) === one));
 }
 
-function findingsOf(rule: AnalysisRule, world: AnalysisIndex): AnalysisFinding[] {
+function findingsOf(rule: AnalysisRule, analysisIndex: AnalysisIndex): AnalysisFinding[] {
   const findings: AnalysisFinding[] = [];
   let omitted = 0;
   let last: AnalysedObject | undefined;
-  rule.check(world, (member, problem) => {
+  rule.check(analysisIndex, (member, problem) => {
     last = member;
     if (findings.length >= MAX_FINDINGS) omitted++;
     else {

@@ -11,7 +11,7 @@ export type ReportProblem = (member: AnalysedObject, problem: () => Problem) => 
 
 /** Analysis rules are always warnings, because a missing object may exist in the cluster. */
 export interface AnalysisRule extends RuleInfo {
-  readonly check: (world: AnalysisIndex, report: ReportProblem) => void;
+  readonly check: (objects: AnalysisIndex, report: ReportProblem) => void;
 }
 
 /** Whether the host is in the cluster domain, and so may be a service that Pinnace cannot see. */

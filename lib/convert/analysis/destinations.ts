@@ -9,15 +9,15 @@ import type { AnalysedObject, AnalysisIndex } from "./analysis_index.ts";
 const unknownHost: AnalysisRule = {
   id: "pinnace/unknown-host",
   severity: "warning",
-  check: (world, report) => {
-    for (const member of world.members) {
+  check: (objects, report) => {
+    for (const member of objects.members) {
       const { route, policy } = member.facts;
       for (const { path, host, written } of route?.targets ?? []) {
-        checkHost(host, written, [...path, "host"], member, world, report);
+        checkHost(host, written, [...path, "host"], member, objects, report);
       }
       if (policy !== undefined) {
         const { path, text } = policy.host;
-        if (!text.startsWith("*")) checkHost(text, text, path, member, world, report);
+        if (!text.startsWith("*")) checkHost(text, text, path, member, objects, report);
       }
     }
   },
@@ -28,12 +28,12 @@ function checkHost(
   written: string,
   path: Target["path"],
   member: AnalysedObject,
-  world: AnalysisIndex,
+  objects: AnalysisIndex,
   report: ReportProblem,
 ): void {
   const { namespace } = member.facts;
-  if (world.entries.visibleFrom(host, namespace).length > 0) return;
-  const hidden = world.entries.any(host);
+  if (objects.entries.visibleFrom(host, namespace).length > 0) return;
+  const hidden = objects.entries.any(host);
   if (hidden !== undefined) {
     report(member, () => ({
       path,
@@ -41,7 +41,7 @@ function checkHost(
         `namespace ${namespace}`,
       hint: `add ${namespace} to its \`exportTo\``,
     }));
-  } else if (!isClusterHost(host, world)) {
+  } else if (!isClusterHost(host, objects)) {
     report(member, () => ({
       path,
       message: `unknown host ${quote(written)}`,
@@ -54,10 +54,10 @@ function checkHost(
 const unknownPort: AnalysisRule = {
   id: "pinnace/unknown-port",
   severity: "warning",
-  check: (world, report) => {
-    for (const [member, { host, port, path, written }] of targetsOf(world)) {
+  check: (objects, report) => {
+    for (const [member, { host, port, path, written }] of targetsOf(objects)) {
       if (port === undefined) continue;
-      const groups = world.entries.visibleFrom(host, member.facts.namespace);
+      const groups = objects.entries.visibleFrom(host, member.facts.namespace);
       if (groups.length === 0 || groups.some(({ ports }) => ports.has(port))) continue;
       report(member, () => {
         const known = [...new Set(groups.flatMap(({ ports }) => [...ports]))];
@@ -76,13 +76,13 @@ const unknownPort: AnalysisRule = {
 const unknownSubset: AnalysisRule = {
   id: "pinnace/unknown-subset",
   severity: "warning",
-  check: (world, report) => {
-    for (const [member, { host, subset, path, written }] of targetsOf(world)) {
+  check: (objects, report) => {
+    for (const [member, { host, subset, path, written }] of targetsOf(objects)) {
       if (subset === "") continue;
-      const groups = world.policies.visibleFrom(host, member.facts.namespace);
+      const groups = objects.policies.visibleFrom(host, member.facts.namespace);
       if (groups.some(({ subsets }) => subsets.has(subset))) continue;
       // If the host is unknown and has no DestinationRule, both may be defined in the cluster.
-      if (groups.length === 0 && world.entries.any(host) === undefined) continue;
+      if (groups.length === 0 && objects.entries.any(host) === undefined) continue;
       report(member, () => {
         const known = [...new Set(groups.flatMap(({ subsets }) => [...subsets]))];
         return {
@@ -107,11 +107,11 @@ function* targetsOf({ members }: AnalysisIndex): Iterable<readonly [AnalysedObje
 const emptySubset: AnalysisRule = {
   id: "pinnace/subset-matches-nothing",
   severity: "warning",
-  check: (world, report) => {
-    for (const member of world.members) {
+  check: (objects, report) => {
+    for (const member of objects.members) {
       const { policy, namespace } = member.facts;
-      if (policy === undefined || isClusterHost(policy.host.text, world)) continue;
-      const groups = world.entries.visibleFrom(policy.host.text, namespace);
+      if (policy === undefined || isClusterHost(policy.host.text, objects)) continue;
+      const groups = objects.entries.visibleFrom(policy.host.text, namespace);
       if (groups.length === 0 || groups.some(({ isListed }) => !isListed)) continue;
       policy.subsets.forEach(({ labels }, index) => {
         if (groups.some(({ endpoints }) => endpoints.has(labels))) return;
@@ -130,10 +130,10 @@ const emptySubset: AnalysisRule = {
 const unknownDelegate: AnalysisRule = {
   id: "pinnace/unknown-delegate",
   severity: "warning",
-  check: (world, report) => {
-    for (const member of world.members) {
+  check: (objects, report) => {
+    for (const member of objects.members) {
       for (const { path, text } of member.facts.route?.delegates ?? []) {
-        const delegate = world.byName.get(`VirtualService ${text}`);
+        const delegate = objects.byName.get(`VirtualService ${text}`);
         const problem = delegateProblem(delegate, text, member.facts.namespace);
         if (problem !== undefined) report(member, () => ({ path, ...problem }));
       }

@@ -12,8 +12,8 @@ import type { AnalysedObject, AnalysisIndex } from "./analysis_index.ts";
 const unknownGateway: AnalysisRule = {
   id: "pinnace/unknown-gateway",
   severity: "warning",
-  check: (world, report) => {
-    for (const [member, { text, path }, gateway] of gatewaysOf(world)) {
+  check: (objects, report) => {
+    for (const [member, { text, path }, gateway] of gatewaysOf(objects)) {
       if (gateway !== undefined) continue;
       const hint = text.startsWith(`${member.facts.namespace}/`)
         ? "use namespace/name for a Gateway in another namespace"
@@ -26,9 +26,9 @@ const unknownGateway: AnalysisRule = {
 const hostNotInGateway: AnalysisRule = {
   id: "pinnace/host-not-in-gateway",
   severity: "warning",
-  check: (world, report) => {
+  check: (objects, report) => {
     const served = new Map<Facts, ServedHosts>();
-    for (const [member, { text }, facts] of gatewaysOf(world)) {
+    for (const [member, { text }, facts] of gatewaysOf(objects)) {
       if (facts?.gateway === undefined) continue;
       const hosts = served.get(facts) ?? new ServedHosts(facts.gateway);
       served.set(facts, hosts);

@@ -121,7 +121,7 @@ function convertBody(spec: unknown, head: ManifestHeader): ConvertedManifest<Kin
   return {
     ...identity,
     hosts,
-    ...(kindName === "ServiceEntry" ? { neighbour: neighbourOf(metadata, read.spec) } : {}),
+    ...(kindName === "ServiceEntry" ? { outline: outlineOf(metadata, read.spec) } : {}),
     resource,
     findings: all,
   };
@@ -137,7 +137,7 @@ function findingsOf(rule: RuleInfo, name: string, problems: readonly Problem[]):
   return omitted === 0 ? findings : [...findings, overflowFinding(rule, name, omitted)];
 }
 
-function neighbourOf({ name, namespace }: Metadata, spec: object): ServiceOutline {
+function outlineOf({ name, namespace }: Metadata, spec: object): ServiceOutline {
   const { hosts, addresses, ports, exportTo } = spec as ServiceEntry;
   return {
     name,
