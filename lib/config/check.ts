@@ -9,7 +9,6 @@ import { nearest } from "../base/nearest.ts";
 import { type Path, type Problem, problem } from "./problem.ts";
 import type { IssueDetail } from "./settings/fields.ts";
 
-/** The validated value, or its problems. */
 export type Checked<T> =
   | { readonly ok: true; readonly value: T }
   | { readonly ok: false; readonly problems: readonly Problem[] };

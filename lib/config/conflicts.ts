@@ -27,7 +27,6 @@ export interface FileConflicts {
 
 const MAX_FINDINGS = 200;
 
-/** A claimant and its location. */
 interface ClaimLocation {
   readonly choice: FileChoice;
   /** Path in the file. */

@@ -330,7 +330,6 @@ export class ConfigReader {
     return hasVanished({ gone: [...gone], included, includeChanged, isEmpty });
   }
 
-  /** Applies the decision. */
   #commit({ choices, present, settingKeys, settings, include, includeFailed }: Decision): void {
     for (const { file, content, current } of choices) if (current) file.commit(content);
     this.#files.end(present);

@@ -79,7 +79,6 @@ export interface Denial {
   readonly message: string;
 }
 
-/** Whether a port accepts bearer tokens. */
 export function acceptsBearerTokens({ tokens = {}, jwt }: BearerSettings): boolean {
   return jwt !== undefined || Object.keys(tokens).length > 0;
 }

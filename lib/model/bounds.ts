@@ -47,7 +47,6 @@ export const DEFAULT_BOUNDS: Bounds = {
   adminConnections: 256,
 };
 
-/** The keys of {@link Bounds}. */
 export const BOUND_NAMES = Object.keys(DEFAULT_BOUNDS) as readonly (keyof Bounds)[];
 
 /** A key of `limits` that a peer can exceed. Used as a metric label. */

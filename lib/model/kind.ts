@@ -104,7 +104,6 @@ export function kindByName(name: string): Kind | undefined {
   return byName.get(name);
 }
 
-/** Looks up a kind by its MCP collection. */
 export function kindByCollection(collection: string): Kind | undefined {
   return byCollection.get(collection);
 }

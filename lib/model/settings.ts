@@ -132,7 +132,6 @@ export interface PeerRule {
   readonly wave?: number;
 }
 
-/** The `push` section. */
 export interface PushSettings {
   readonly quiet: number;
   readonly max: number;

@@ -65,12 +65,10 @@ export const XDS_TYPES: readonly XdsType[] = [
 const byTypeUrl = new Map(XDS_TYPES.map((type) => [type.typeUrl, type]));
 const byName = new Map(XDS_TYPES.map((type) => [type.name, type]));
 
-/** Looks up an xDS type by its type URL. */
 export function xdsTypeByUrl(typeUrl: string): XdsType | undefined {
   return byTypeUrl.get(typeUrl);
 }
 
-/** Looks up an xDS type by its name. */
 export function xdsType(name: XdsTypeName): XdsType {
   return byName.get(name)!;
 }

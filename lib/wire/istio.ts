@@ -30,7 +30,6 @@ const codecs: ReadonlyMap<string, MessageCodec<unknown>> = new Map(
   KINDS.map(({ kind, message }) => [kind, codecOf(message)]),
 );
 
-/** Returns the codec for a kind's spec. */
 export function specCodec<K extends KindName>(kind: K): MessageCodec<SpecByKind[K]> {
   return codecs.get(kind) as MessageCodec<SpecByKind[K]>;
 }

@@ -24,7 +24,6 @@ export interface MessageCodec<T> {
   pack(message: Partially<T>): Any;
 }
 
-/** Creates a codec for the message with this full name. */
 export function codecOf<T>(typeName: string): MessageCodec<T> {
   const typeUrl = `type.googleapis.com/${typeName}`;
   return {

@@ -126,7 +126,6 @@ function fieldJson(field: protobuf.Field, value: unknown, depth: Depth): Json {
   return field.repeated ? (value as unknown[]).map(one) : one(value);
 }
 
-/** Whether a field has its default value. */
 function isDefault(field: protobuf.Field, value: unknown): boolean {
   if (field.map) return Object.keys(value as Fields).length === 0;
   if (field.repeated) return (value as unknown[]).length === 0;

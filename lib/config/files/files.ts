@@ -37,7 +37,6 @@ export interface EmptyEntry extends Pick<Included, "covers"> {
   readonly index: number;
 }
 
-/** The maximum number of included files. */
 export const MAX_FILES = 20_000;
 
 const EXTENSION = /\.(?:ya?ml|json)$/i;

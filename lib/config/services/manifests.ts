@@ -44,7 +44,6 @@ export interface LoadedManifest {
 export interface ManifestsContext {
   /** The file name, as in {@link ManifestRecord}. */
   readonly file: string;
-  /** The default namespace. */
   readonly namespace: string;
   readonly converter: Converter;
   /** The file's objects from the previous read with the same namespace, by source key. */
@@ -59,10 +58,8 @@ export interface ReadManifests {
   readonly known: ReadonlyMap<string, LoadedManifest>;
 }
 
-/** The valid keys of a Kubernetes list. */
 const LIST_KEYS = ["apiVersion", "kind", "metadata", "items"];
 
-/** The maximum nesting depth of lists. */
 const MAX_LIST_DEPTH = 8;
 
 /** Validates and converts the manifests of a file. */

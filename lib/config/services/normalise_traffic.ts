@@ -161,7 +161,6 @@ function checkMinHealthy({ minHealthy, endpoints = [] }: ServiceInput): Problem[
   ];
 }
 
-/** Returns a locality and its parent localities. */
 function withParents(locality: string): string[] {
   const parts = locality.split("/");
   return parts.map((_part, index) => parts.slice(0, index + 1).join("/"));

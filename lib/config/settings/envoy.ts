@@ -9,7 +9,6 @@ import { mapping, text, toModel } from "./fields.ts";
 
 const OFFSET_RANGE = "must be an integer from 0 to 65534";
 
-/** The `envoy` section. */
 export const envoySchema = mapping({
   bind: z.string().refine(isAddress, "must be an IP address such as 127.0.0.1 or ::1").describe(
     "IP address that outbound listeners bind to. They have no authentication, so any " +

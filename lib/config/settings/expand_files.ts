@@ -3,7 +3,6 @@ import { resolve } from "node:path";
 import type { TlsFiles } from "../../model/settings.ts";
 import { type Environment, expand, processEnvironment } from "./expand.ts";
 
-/** A failed expansion. */
 export interface ExpansionFailure {
   readonly ok: false;
   readonly message: string;

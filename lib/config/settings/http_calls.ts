@@ -36,7 +36,6 @@ const istiodSchema = mapping({
 }).transform(({ istiod, ...rest }) => ({ url: istiod, ...rest }))
   .transform(toModel<VerifySettings>("url", "tokenFile", "tls"));
 
-/** The `verify` section. */
 export const verifySchema = z.union([istiodSchema, rules(istiodSchema)])
   .describe(
     "One or more istiods whose configuration is read back. A mismatch is treated as a rejection.",

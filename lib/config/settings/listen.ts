@@ -19,7 +19,6 @@ const longListener = mapping({
 
 const listenerSchema = shorthand(address("Address to listen on."), "address", longListener);
 
-/** The `listen` section. */
 export const listenSchema = z.array(listenerSchema).describe(
   "Listeners that sinks and clients connect to.",
 )

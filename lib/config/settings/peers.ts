@@ -40,7 +40,6 @@ const revisionSchema = z.string().regex(
     "Default: the ISTIO_REVISION that an istiod reports.",
 );
 
-/** The `peers` section. */
 export const peersSchema = rules(
   mapping({
     match: matchSchema,

@@ -4,7 +4,6 @@ import { DEFAULT_WAVES, type PushSettings, type WaveSettings } from "../../model
 import { type Problem, problem } from "../problem.ts";
 import { duration, mapping, toModel } from "./fields.ts";
 
-/** The `push` section. */
 export const pushSchema = mapping({
   quiet: duration(
     "Debounce time: a change is pushed once the files have been unchanged for this long.",

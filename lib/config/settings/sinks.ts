@@ -38,7 +38,6 @@ const longSink = mapping({
 }).transform(({ name, ...sink }) => ({ name: name ?? sink.address, ...sink }))
   .transform(toModel<McpSinkSettings>());
 
-/** One MCP sink entry. */
 const mcpSinkSchema = shorthand(
   address("Address of the sink, which is also its name."),
   "address",
@@ -66,7 +65,6 @@ export const sinkKinds = new Kinds<SinkSettings>((kind, keys) =>
 
 const entrySchema = z.lazy(() => z.union([...mcpSinkSchema.options, ...sinkKinds.schemas]));
 
-/** The `sinks` section. */
 export const sinksSchema = orEmpty(
   z.array(entrySchema as z.ZodType<SinkSettings, McpSinkInput>)
     .describe("Destinations that changes are pushed to."),

@@ -136,7 +136,6 @@ export interface LoadStats {
   readonly files: number;
   readonly filesParsed: number;
   readonly services: number;
-  /** Number of manifest objects. */
   readonly manifests: number;
   readonly parseMs: number;
   readonly totalMs: number;

@@ -41,7 +41,6 @@ export function locate(text: string, paths: readonly Path[]): readonly (LineColu
   return lineColumns(text, offsets);
 }
 
-/** A trie of the paths to locate. */
 interface PathTrie {
   readonly children: Map<string | number, PathTrie>;
   readonly targets: number[];

@@ -3,7 +3,6 @@ import { type FactContext, type Facts, fullName } from "./facts.ts";
 import { LabelIndex } from "./label_index.ts";
 import { type Group, VisibilityIndex } from "./visibility_index.ts";
 
-/** One of the objects under analysis. */
 export interface AnalysedObject {
   /** Index into the input list. */
   readonly index: number;

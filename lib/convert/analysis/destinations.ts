@@ -97,7 +97,6 @@ const unknownSubset: AnalysisRule = {
   },
 };
 
-/** Yields every route destination. */
 function* targetsOf({ members }: AnalysisIndex): Iterable<readonly [AnalysedObject, Target]> {
   for (const member of members) {
     for (const target of member.facts.route?.targets ?? []) yield [member, target];

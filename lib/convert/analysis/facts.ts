@@ -62,13 +62,11 @@ export interface PolicyFacts {
   readonly subsets: readonly SubsetFacts[];
 }
 
-/** A DestinationRule subset. */
 export interface SubsetFacts {
   readonly name: string;
   readonly labels: StringMap;
 }
 
-/** A Gateway server. */
 export interface ServerFacts {
   readonly path: Path;
   readonly port: number;
@@ -78,7 +76,6 @@ export interface ServerFacts {
   readonly certificate?: string;
 }
 
-/** A host of a Gateway server. */
 export interface ServerHost {
   /** In lower case. */
   readonly host: string;
@@ -86,7 +83,6 @@ export interface ServerHost {
   readonly namespace: string;
 }
 
-/** Facts about a Gateway. */
 export interface GatewayFacts {
   readonly servers: readonly ServerFacts[];
   readonly selector: StringMap;

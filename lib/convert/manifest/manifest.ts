@@ -47,7 +47,6 @@ const VALUE_RULE: RuleInfo = { id: "istio/value", severity: "error" };
 /** A weight is set to 0, which Istio cannot distinguish from an unset weight. */
 const WEIGHT_RULE: RuleInfo = { id: "pinnace/weight-zero", severity: "warning" };
 
-/** Rules for the structure of manifests. */
 export const MANIFEST_RULES: readonly RuleInfo[] = [
   KIND_RULE,
   METADATA_RULE,

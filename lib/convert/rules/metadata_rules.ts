@@ -75,7 +75,6 @@ const namespace: Rule<unknown> = {
   },
 };
 
-/** Metadata rules shared by all kinds. */
 export const METADATA_RULES: readonly Rule<unknown>[] = [
   name,
   namespace,

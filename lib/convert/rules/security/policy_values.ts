@@ -12,7 +12,6 @@ const MAX_ACCOUNTS = 16;
 const MAX_ACCOUNT_BYTES = 320;
 const encoder = new TextEncoder();
 
-/** Reports empty values. */
 export const checkNonEmpty: ValuesCheck = (path, values, report) => {
   values.forEach((value, index) => {
     if (value === "") report({ path: [...path, index], message: "an empty value matches nothing" });
@@ -81,7 +80,6 @@ export const checkWildcards: ValuesCheck = (path, values, report) => {
   });
 };
 
-/** Reports invalid trust domains. */
 export const checkTrustDomains: ValuesCheck = (path, values, report) => {
   checkWildcards(path, values, report);
   values.forEach((value, index) => {

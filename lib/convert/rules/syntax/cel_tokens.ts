@@ -20,7 +20,6 @@ export interface CelToken {
   readonly at: number;
 }
 
-/** A syntax error in a CEL expression. */
 export class CelSyntaxError extends Error {
   /** Offset in UTF-16 code units. */
   readonly at: number;
