@@ -25,8 +25,6 @@ import { checkTraffic } from "./rules/traffic_rules.ts";
 import { toServiceEntry } from "./service_entry.ts";
 import { toDestinationRules, toVirtualService } from "./traffic.ts";
 
-export { encodeResource } from "./encode_resource.ts";
-
 export interface Conversion {
   /** The ServiceEntry. Absent if any finding is an error. */
   readonly resource?: Resource;

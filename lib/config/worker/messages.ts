@@ -10,8 +10,6 @@ import type { Settings } from "../../model/settings.ts";
 import type { ConfigDigest } from "../files/digest.ts";
 import type { Writes } from "../watch/watch_messages.ts";
 
-export type { CollectionChange };
-
 export type WorkerRequest = LoadRequest | ProbeRequest | DigestRequest;
 
 /** Asks the worker to load the configuration. */
