@@ -12,7 +12,7 @@ import { contentHash } from "../../wire/hash.ts";
 import { check } from "../check.ts";
 import type { Converter } from "../converter.ts";
 import { normaliseService } from "./normalise.ts";
-import { type ItemProblem, MAX_INVALID, type Problem, problem, tooManyErrors } from "../problem.ts";
+import { type ItemProblem, MAX_INVALID, type Problem, tooManyErrors } from "../problem.ts";
 import { serviceSchema } from "./schema.ts";
 import { ListItem } from "../yaml/service_list.ts";
 import { sourceKey } from "../yaml/source_key.ts";
