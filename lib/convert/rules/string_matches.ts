@@ -1,4 +1,5 @@
 /** Validation of `StringMatch` values and regular expressions. */
+import { utf8Length } from "../../wire/utf8.ts";
 import type { StringMatch } from "../../wire/istio.ts";
 import { goRegexError } from "./syntax/go_regex.ts";
 import type { Path, Report } from "./rule.ts";
@@ -8,7 +9,7 @@ const MAX_REGEX_BYTES = 1024;
 
 /** Reports a regular expression that is too long or is not valid RE2. */
 export function checkRegex(path: Path, text: string, report: Report): void {
-  if (new TextEncoder().encode(text).length > MAX_REGEX_BYTES) {
+  if (utf8Length(text) > MAX_REGEX_BYTES) {
     return report({ path, message: `regular expression exceeds ${MAX_REGEX_BYTES} bytes` });
   }
   const error = goRegexError(text);

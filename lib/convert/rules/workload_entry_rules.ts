@@ -1,4 +1,5 @@
 /** Rules for a WorkloadEntry, either standalone or as an endpoint of a ServiceEntry. */
+import { utf8Length } from "../../wire/utf8.ts";
 import type { WorkloadEntry } from "../../wire/messages.ts";
 import { isAddress } from "./syntax/addresses.ts";
 import { checkLabels } from "./labels.ts";
@@ -161,7 +162,7 @@ const unixPathLength: EntryRule = {
   severity: "error",
   check: (entry, report) => {
     if (!isUnix(entry.address)) return;
-    const length = new TextEncoder().encode(unixPath(entry.address)).length;
+    const length = utf8Length(unixPath(entry.address));
     if (length <= MAX_UNIX_PATH_BYTES) return;
     report({
       path: ["address"],

@@ -2,6 +2,7 @@
  * EnvoyFilter rules: Istio's validation, plus warnings for settings that Istio accepts but ignores.
  * Patch values are validated in `envoy_patch_rules.ts`.
  */
+import { utf8Length } from "../../../wire/utf8.ts";
 import type { EnvoyFilter, EnvoyFilterEnvoyConfigObjectPatch } from "../../../wire/istio.ts";
 import {
   canonicalFilterName,
@@ -67,7 +68,7 @@ const incomplete: PartRule<ConfigPatch> = {
 const MAX_VERSION_BYTES = 1024;
 
 function isLongVersion(version: string): boolean {
-  return new TextEncoder().encode(version).length > MAX_VERSION_BYTES;
+  return utf8Length(version) > MAX_VERSION_BYTES;
 }
 
 const version: PartRule<ConfigPatch> = {

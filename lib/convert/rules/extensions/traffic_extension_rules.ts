@@ -1,4 +1,5 @@
 /** Rules for a TrafficExtension. */
+import { utf8Length } from "../../../wire/utf8.ts";
 import type { TrafficExtension } from "../../../wire/istio.ts";
 import { METADATA_RULES } from "../metadata_rules.ts";
 import { forParts } from "../part_rules.ts";
@@ -32,7 +33,7 @@ const script: Rule<TrafficExtension> = {
     const path = ["lua", "inlineCode"];
     const { inlineCode } = spec.lua;
     if (inlineCode === "") return report({ path, message: "Lua script is empty" });
-    if (new TextEncoder().encode(inlineCode).length <= MAX_SCRIPT_BYTES) return;
+    if (utf8Length(inlineCode) <= MAX_SCRIPT_BYTES) return;
     report({ path, message: `Lua script exceeds ${MAX_SCRIPT_BYTES} bytes` });
   },
 };

@@ -1,4 +1,5 @@
 /** Rules for Wasm modules, shared by WasmPlugin and TrafficExtension. */
+import { utf8Length } from "../../../wire/utf8.ts";
 import type { VmConfig } from "../../../wire/istio.ts";
 import { parseGoRequestUrl, parseGoUrl } from "../syntax/go_url.ts";
 import { quote } from "../names.ts";
@@ -23,7 +24,6 @@ export interface TrafficMatch {
 const SCHEMES: ReadonlySet<string> = new Set(["", "file", "http", "https", "oci"]);
 const MAX_SECRET_NAME_BYTES = 253;
 const MAX_NAME_BYTES = 256;
-const encoder = new TextEncoder();
 
 const url: PartRule<WasmModule> = {
   id: "istio/wasm-url",
@@ -124,5 +124,5 @@ function schemeOf(text: string): string | undefined {
 }
 
 function exceedsBytes(text: string, bytes: number): boolean {
-  return text.length * 3 > bytes && encoder.encode(text).length > bytes;
+  return text.length * 3 > bytes && utf8Length(text) > bytes;
 }

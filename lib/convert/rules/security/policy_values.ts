@@ -1,4 +1,5 @@
 /** Checks for the values in the sources, operations and conditions of an AuthorizationPolicy. */
+import { utf8Length } from "../../../wire/utf8.ts";
 import { isAddress, isPrefix } from "../syntax/addresses.ts";
 import { quote } from "../names.ts";
 import type { Path, Report } from "../rule.ts";
@@ -10,7 +11,6 @@ export type ValuesCheck = (path: Path, values: readonly string[], report: Report
 const MAX_ACCOUNTS = 16;
 /** Maximum length of a service account, including its namespace, in bytes. */
 const MAX_ACCOUNT_BYTES = 320;
-const encoder = new TextEncoder();
 
 export const checkNonEmpty: ValuesCheck = (path, values, report) => {
   values.forEach((value, index) => {
@@ -53,7 +53,7 @@ export const checkAccounts: ValuesCheck = (path, values, report) => {
   values.forEach((value, index) => {
     const parts = value.split("/");
     const wellFormed = parts.length <= 2 && !parts.includes("") && !value.includes("*");
-    if (wellFormed && encoder.encode(value).length <= MAX_ACCOUNT_BYTES) return;
+    if (wellFormed && utf8Length(value) <= MAX_ACCOUNT_BYTES) return;
     report({
       path: [...path, index],
       message: wellFormed

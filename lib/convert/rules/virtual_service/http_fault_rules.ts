@@ -1,4 +1,5 @@
 /** Rules for fault injection, direct responses and retries in an HTTP route. */
+import { utf8Length } from "../../../wire/utf8.ts";
 import type { HTTPRoute } from "../../../wire/istio.ts";
 import { checkDuration } from "../syntax/durations.ts";
 import { formatNames, quote } from "../names.ts";
@@ -149,7 +150,7 @@ const responseSize: PartRule<HTTPRoute> = {
 function bodySize(
   body: { readonly string?: string; readonly bytes?: Uint8Array } | undefined,
 ): number {
-  return body?.bytes?.length ?? new TextEncoder().encode(body?.string ?? "").length;
+  return body?.bytes?.length ?? utf8Length(body?.string ?? "");
 }
 
 const retries: PartRule<HTTPRoute> = {

@@ -1,7 +1,6 @@
 /** Validates and compares VirtualService hosts, which may be wildcards. */
+import { utf8Length } from "../../../wire/utf8.ts";
 import { isWildcardDomain } from "../names.ts";
-
-const encoder = new TextEncoder();
 
 /**
  * Whether a host is valid in a VirtualService bound only to Gateways. `sni` also allows the SNI
@@ -9,7 +8,7 @@ const encoder = new TextEncoder();
  */
 export function isGatewayHost(host: string, { sni }: { readonly sni: boolean }): boolean {
   if (!sni || !host.startsWith("outbound_")) return isWildcardDomain(host);
-  if (encoder.encode(host).length > 255) return false;
+  if (utf8Length(host) > 255) return false;
   const parts = host.split("_");
   return parts.length >= 4 && /[0-9]/.test(parts[1]!) && /[a-zA-Z]/.test(parts[3]!);
 }
