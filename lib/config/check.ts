@@ -3,9 +3,8 @@
  * messages are prefixed with the name of the key, so they must read like "must be…".
  */
 import type { z } from "zod";
-import { describe, nameOf } from "../model/describe.ts";
+import { describe, didYouMean, nameOf } from "../model/describe.ts";
 import { isMapping } from "../base/is_mapping.ts";
-import { nearest } from "../base/nearest.ts";
 import { type Path, type Problem, problem } from "./problem.ts";
 import type { IssueDetail } from "./settings/fields.ts";
 
@@ -115,12 +114,11 @@ function wrongType(path: Path, value: unknown, expected: readonly string[]): Pro
 function wrongEnumValue(path: Path, value: unknown, choices: readonly string[]): Problem {
   const name = nameOf(path);
   if (value === undefined || value === null) return wrongType(path, value, [choices.join(", ")]);
-  const closest = typeof value === "string" ? nearest(value, choices) : undefined;
   return problem(
     "config/value",
     path,
     `${name} must be one of ${choices.join(", ")}, not ${describe(value)}`,
-    closest === undefined ? undefined : `did you mean ${closest}?`,
+    typeof value === "string" ? didYouMean(value, choices) : undefined,
   );
 }
 

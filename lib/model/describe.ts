@@ -1,4 +1,5 @@
-/** Formats YAML values, paths and counts for use in messages. */
+/** Formats YAML values, paths, counts and suggestions for use in messages. */
+import { nearest } from "../base/nearest.ts";
 
 /** Describes a value: `the number 5`, `"text"`, `a list`. */
 export function describe(value: unknown): string {
@@ -26,4 +27,10 @@ export function nameOf(path: readonly (string | number)[]): string {
 /** Formats a count with its noun: `1 service`, `2 services`. */
 export function pluralise(count: number, what: string): string {
   return `${count} ${what}${count === 1 ? "" : "s"}`;
+}
+
+/** Returns a hint that names the closest candidate, or undefined if none is close. */
+export function didYouMean(word: string, candidates: Iterable<string>): string | undefined {
+  const closest = nearest(word, candidates);
+  return closest === undefined ? undefined : `did you mean ${closest}?`;
 }

@@ -7,8 +7,7 @@ import type { ManifestRecord } from "../../model/manifest.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { ServiceOutline } from "../../model/service.ts";
 import { isMapping } from "../../base/is_mapping.ts";
-import { describe } from "../../model/describe.ts";
-import { nearest } from "../../base/nearest.ts";
+import { describe, didYouMean } from "../../model/describe.ts";
 import { contentHash } from "../../wire/hash.ts";
 import type { KindName } from "../../wire/istio.ts";
 import type { Converter } from "../converter.ts";
@@ -113,10 +112,7 @@ function itemsOf(
   };
   const unknown = Object.keys(value).filter((key) => !LIST_KEYS.includes(key));
   for (const key of unknown) {
-    const closest = nearest(key, LIST_KEYS);
-    const hint = closest === undefined
-      ? `valid keys: ${LIST_KEYS.join(", ")}`
-      : `did you mean ${closest}?`;
+    const hint = didYouMean(key, LIST_KEYS) ?? `valid keys: ${LIST_KEYS.join(", ")}`;
     report("config/unknown-key", [key], `unknown key \`${key}\` in a list`, hint);
   }
   if (depth === MAX_LIST_DEPTH) return report("config/value", [], "lists are nested too deeply");

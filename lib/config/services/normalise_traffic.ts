@@ -1,4 +1,5 @@
 /** Converts a service's traffic settings to the model and validates them against its endpoints. */
+import { didYouMean } from "../../model/describe.ts";
 import { hasLabels, isWithin } from "../../model/in_service.ts";
 import type { Endpoint, Service } from "../../model/service.ts";
 import { nearest } from "../../base/nearest.ts";
@@ -142,12 +143,7 @@ function checkFailover(
       ];
     }
     if (localities.some((locality) => isWithin(locality, one))) return [];
-    const closest = nearest(one, known);
-    return [noEffect(
-      path,
-      `no endpoint is in ${one}`,
-      closest === undefined ? undefined : `did you mean ${closest}?`,
-    )];
+    return [noEffect(path, `no endpoint is in ${one}`, didYouMean(one, known))];
   });
 }
 

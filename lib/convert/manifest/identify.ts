@@ -1,7 +1,6 @@
 /** Determines the kind of a manifest. */
-import { describe } from "../../model/describe.ts";
+import { describe, didYouMean } from "../../model/describe.ts";
 import { type Kind, kindByName, KINDS } from "../../model/kind.ts";
-import { nearest } from "../../base/nearest.ts";
 import { quote } from "../rules/names.ts";
 import type { Problem } from "../rules/rule.ts";
 
@@ -61,9 +60,8 @@ function unknownKind(kind: string, group: string): KindResult {
   // Skip name-based hints for third-party groups, where a similar name means something else.
   const isKubernetes = !group.includes(".") || /\.(?:k8s|istio)\.io$/.test(group);
   if (!isKubernetes) return failure("kind", message, supportedKindsHint());
-  const suggestion = nearest(kind, KINDS.map((one) => one.kind));
-  const hint = UNSUPPORTED_KIND_HINTS.get(kind) ??
-    (suggestion === undefined ? supportedKindsHint() : `did you mean ${suggestion}?`);
+  const hint = UNSUPPORTED_KIND_HINTS.get(kind) ?? didYouMean(kind, KINDS.map((one) => one.kind)) ??
+    supportedKindsHint();
   return failure("kind", message, hint);
 }
 

@@ -3,6 +3,7 @@
  * validation rules and encodes the result if there are no errors. The same manifest always produces
  * the same bytes.
  */
+import { didYouMean } from "../../model/describe.ts";
 import type { ConvertedManifest } from "../../model/conversion.ts";
 import { hasZeroWeight } from "../../model/weight_zero.ts";
 import { isMapping } from "../../base/is_mapping.ts";
@@ -186,12 +187,9 @@ function jsonFinding(problem: JsonProblem, spec: unknown, name: string): Finding
 
 function unknownKeys(manifest: Readonly<Record<string, unknown>>): Problem[] {
   return Object.keys(manifest).filter((key) => !KEYS.includes(key)).map((key): Problem => {
-    const suggestion = nearest(key, KEYS);
     const hint = key.startsWith("\u{feff}")
       ? "remove the byte order mark before the key"
-      : suggestion === undefined
-      ? "it may belong under `spec`"
-      : `did you mean ${suggestion}?`;
+      : didYouMean(key, KEYS) ?? "it may belong under `spec`";
     return { path: [key], message: `unknown manifest key ${quote(key)}`, hint };
   });
 }

@@ -1,7 +1,6 @@
 /** Parses and validates the metadata of a manifest. */
-import { describe, nameOf } from "../../model/describe.ts";
+import { describe, didYouMean, nameOf } from "../../model/describe.ts";
 import { isMapping } from "../../base/is_mapping.ts";
-import { nearest } from "../../base/nearest.ts";
 import { parseGoTime } from "../../wire/istio_json/go_time.ts";
 import type { StringMap, Timestamp } from "../../wire/messages.ts";
 import { isLabelValue, isQualifiedName, quote, suggestLabelValue } from "../rules/names.ts";
@@ -77,10 +76,7 @@ class MetadataReader {
         this.report([key], "`generateName` does not give a stable name", "use `name`");
         continue;
       }
-      const suggestion = nearest(key, KEYS);
-      const hint = suggestion === undefined
-        ? `valid keys: ${KEYS.join(", ")}`
-        : `did you mean ${suggestion}?`;
+      const hint = didYouMean(key, KEYS) ?? `valid keys: ${KEYS.join(", ")}`;
       this.report([key], `unknown \`metadata\` key ${quote(key)}`, hint);
     }
   }

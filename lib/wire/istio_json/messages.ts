@@ -1,6 +1,6 @@
 /** Parses a mapping as a protobuf message, following Istio's rules. */
 import protobuf from "protobufjs/light.js";
-import { nearest } from "../../base/nearest.ts";
+import { didYouMean } from "../../model/describe.ts";
 import { WireError } from "../wire_error.ts";
 import { isMapping } from "../../base/is_mapping.ts";
 import type { ParseContext, Reader } from "./problems.ts";
@@ -144,8 +144,7 @@ function unknownHint(key: string, type: protobuf.Type): string | undefined {
     resolvedType instanceof protobuf.Type && Object.hasOwn(resolvedType.fields, plain)
   );
   if (parents.length === 1) return `move it under \`${parents[0]!.name}\``;
-  const suggestion = nearest(key, names);
-  return suggestion === undefined ? undefined : `did you mean ${suggestion}?`;
+  return didYouMean(key, names);
 }
 
 function fieldReader(field: protobuf.Field, rank: number, readerOf: ReaderOf): FieldReader {

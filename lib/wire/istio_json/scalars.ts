@@ -3,7 +3,7 @@
  * null fields are skipped before they reach these readers.
  */
 import type protobuf from "protobufjs";
-import { nearest } from "../../base/nearest.ts";
+import { didYouMean } from "../../model/describe.ts";
 import { WireError } from "../wire_error.ts";
 import type { ParseContext, Reader } from "./problems.ts";
 
@@ -37,10 +37,8 @@ export function enumReader(type: protobuf.Enum): Reader {
     } else if (isInteger(value) && value >= INT32.low && value <= INT32.high) {
       return type.valuesById[value] ?? value;
     }
-    return context.mustBe(`one of ${names.join(", ")}`, value, () => {
-      const suggestion = typeof value === "string" ? nearest(value, names) : undefined;
-      return suggestion === undefined ? undefined : `did you mean ${suggestion}?`;
-    });
+    const hint = () => typeof value === "string" ? didYouMean(value, names) : undefined;
+    return context.mustBe(`one of ${names.join(", ")}`, value, hint);
   };
 }
 
