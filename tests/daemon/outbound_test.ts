@@ -1,4 +1,4 @@
-/** CAs and proxies of the program's clients, with its real permissions and environment. */
+/** Tests the CAs and proxies of outbound connections, with real permissions and environment. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { pinnace } from "../cli/command.ts";
 import { TempFolder } from "../net/tls/certificates.ts";
@@ -33,7 +33,7 @@ async function run(
   return new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
 }
 
-const REACHED = /answers 418/;
+const REACHED = /returned HTTP 418/;
 const respond = (socket: { end(text: string): void }) => socket.end("HTTP/1.1 418 Teapot\r\n\r\n");
 
 for (
@@ -43,7 +43,7 @@ for (
     "wrong key usage: intermediate",
   ]
 ) {
-  fullTest(`admin commands: every source of CAs gives the same result: ${name}`, async () => {
+  fullTest(`admin commands: every CA source gives the same result: ${name}`, async () => {
     await using folder = await buildChain({
       ...CHAINS[name]!,
       ...(name.includes("v1") && { send: [2] }),
@@ -66,13 +66,13 @@ for (
     ]);
     for (const output of outputs) assertMatch(output, isValid ? REACHED : /server's certificate/);
     if (!isValid) return assertEquals(peer.received, "");
-    assertMatch(await run(status), /this system does not know/);
+    assertMatch(await run(status), /this system does not trust/);
     const other = await folder.write("other.crt", stranger.cert);
-    assertMatch(await run([...status, "--ca", other]), /not among ca/);
+    assertMatch(await run([...status, "--ca", other]), /not in ca/);
     assertMatch(await run([...status, "--ca", other], { DENO_CERT: ca }), REACHED);
     const missing = { SSL_CERT_FILE: folder.at("missing.crt") };
     assertMatch(await run(status, { ...missing, DENO_CERT: ca }), REACHED);
-    assertMatch(await run(status, missing), /does not know.*SSL_CERT_FILE: .*missing.crt/);
+    assertMatch(await run(status, missing), /does not trust.*SSL_CERT_FILE: .*missing.crt/);
   });
 }
 
@@ -84,12 +84,12 @@ Deno.test("admin commands: HTTP_PROXY applies to every host but loopback", async
   assertEquals(proxy.received, "");
   assertMatch(
     await run(["status", "--admin", "a.invalid:1"], env),
-    /a.invalid:1, or the proxy 127.0.0.1:\d+, answers 418/,
+    /a.invalid:1, or the proxy 127.0.0.1:\d+, returned HTTP 418/,
   );
   assertMatch(proxy.received, /^GET http:\/\/a.invalid:1\/api\/v1\/status/);
 });
 
-Deno.test("admin commands: an https proxy is verified, then tunnels TLS", async () => {
+Deno.test("admin commands: verify an https proxy, then tunnel TLS through it", async () => {
   await using folder = await (await TempFolder.create()).writeTls({ ca: authority.cert });
   await using peer = await HttpPeer.start({ tls: server, respond });
   await using proxy = await HttpPeer.start({
@@ -122,21 +122,21 @@ alerts: { webhook: "https://localhost:${webhook.port}", tls: { ca: ca.crt } }
   await running.run();
   const targets = () => [...new Set(proxy.heads.map((head) => head.split(" ")[1]))].sort();
   await running.process.expect(
-    "all have connected",
+    "the sink, pull and webhook have connected",
     () => webhook.received.includes("verifyFailed") && targets().length >= 2,
     { deadline: 30_000 },
   );
   assertEquals(targets(), ["pull.invalid:2", "sink.invalid:1"]);
 });
 
-Deno.test("validate: reports mistakes in `alerts.tls` and `verify.tls` with their position", async () => {
+Deno.test("validate: reports errors in `alerts.tls` and `verify.tls` with their position", async () => {
   await using folder = await TempFolder.create();
   for (
     const [line, expected] of [
       ['alerts: { webhook: "http://a.invalid", tls: true }', /p.yaml:2:\d+: .*`tls` is set, but/],
       [
         'verify: { istiod: "https://a.invalid", tls: { cert: a } }',
-        /p.yaml:2:\d+: .*without `key`/,
+        /p.yaml:2:\d+: .*`cert` requires `key`/,
       ],
       ['verify: [{ istiod: "https://a.invalid", tls: { ca: no.crt } }]', /p.yaml:2:\d+: .*no.crt/],
     ] as const

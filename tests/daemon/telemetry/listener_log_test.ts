@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { logListeners } from "../../../lib/daemon/telemetry/listener_log.ts";
 import { bench } from "../../log/log_bench.ts";
 
-Deno.test("listener log: of each client that is refused there is a line in a while, and none hides another", () => {
+Deno.test("listener log: throttles refusals separately for each client and reason", () => {
   const { log, lines } = bench();
   let now = 0;
   const { refused, violation } = logListeners(log, { now: () => now });
@@ -21,7 +21,7 @@ Deno.test("listener log: of each client that is refused there is a line in a whi
     `${refusal}handshake peer=192.0.2.2 detail="a certificate expired"`,
     `${refusal}allow peer=192.0.2.1 detail="spiffe://example.org/a is none of those allowed"`,
     `${refusal}address peer=192.0.2.1`,
-    "WARN  listener  connection ended: its peer broke the rules of HTTP/2  reason=frame_size " +
+    "WARN  listener  connection closed: peer violated the HTTP/2 protocol  reason=frame_size " +
     'peer=192.0.2.1 detail="too large"',
   ]);
   now = 10_000;
@@ -29,7 +29,7 @@ Deno.test("listener log: of each client that is refused there is a line in a whi
   assertEquals(lines.at(-1), `${lines[0]} unsaid=999`);
 });
 
-Deno.test("listener log: who calls itself something else each time fills no log and hides nobody", () => {
+Deno.test("listener log: a client that varies its errors cannot flood the log or hide others", () => {
   const { log, lines } = bench();
   let now = 0;
   const { refused } = logListeners(log, { now: () => now });
@@ -37,7 +37,7 @@ Deno.test("listener log: who calls itself something else each time fills no log 
   assertEquals(lines.length, 6);
   assertEquals(
     lines[5],
-    "WARN  listener  connection refused: too many to name each  reason=handshake",
+    "WARN  listener  connection refused: too many to log individually  reason=handshake",
   );
   refused?.("handshake", "192.0.2.2", "a certificate expired");
   assertEquals(lines.length, 7);
