@@ -8,7 +8,7 @@ import type { Settings } from "../model/settings.ts";
 import { CauseFinder } from "./causes.ts";
 import { SentState } from "./worker/changes.ts";
 import type { Converter } from "./converter.ts";
-import { decide, type Decision } from "./decide.ts";
+import { decide, type Decision, lackingOf } from "./decide.ts";
 import { DEFAULT_FILE_LIMIT } from "./settings/limits.ts";
 import {
   ANY_INPUT,
@@ -65,7 +65,7 @@ export interface LoadOptions {
  * The size limit of each `--config` file, in bytes. It is fixed because these files set
  * `limits.file`.
  */
-export const MAIN_FILE_LIMIT = parseSize(DEFAULT_FILE_LIMIT)!;
+const MAIN_FILE_LIMIT = parseSize(DEFAULT_FILE_LIMIT)!;
 
 /**
  * The maximum number of read-aheads per load; one save causes two events. During a burst of edits
@@ -330,7 +330,6 @@ export class ConfigReader {
     return hasVanished({ gone: [...gone], included, includeChanged, isEmpty });
   }
 
-  /** Applies the decision. */
   #commit({ choices, present, settingKeys, settings, include, includeFailed }: Decision): void {
     for (const { file, content, current } of choices) if (current) file.commit(content);
     this.#files.end(present);
@@ -390,11 +389,6 @@ function unfinishedOf({ unfinished }: Decision): Pick<LoadResult, "unfinished"> 
   if (unfinished.size === 0) return {};
   const files = Array.from(unfinished.keys(), ({ name }) => name);
   return { unfinished: { files, wait: Math.ceil(Math.min(...unfinished.values())) } };
-}
-
-function lackingOf({ refused, includeFailed }: Decision): string[] {
-  const files = refused.filter(({ effective }) => effective === undefined).map(({ name }) => name);
-  return includeFailed ? [...files, "`include`"] : files;
 }
 
 /** Returns a key for the list of files and the problems of `include`. */

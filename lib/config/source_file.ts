@@ -2,6 +2,7 @@
  * Tracks one configuration file's current content and its effective content. A file is never
  * applied in part, so the two differ while it is invalid or conflicts with another file.
  */
+import { pluralise } from "../model/describe.ts";
 import type { Finding } from "../model/finding.ts";
 import type { Service } from "../model/service.ts";
 import type { DefaultSettings } from "../model/settings.ts";
@@ -9,22 +10,18 @@ import { checkInput } from "./check.ts";
 import type { Converter } from "./converter.ts";
 import type { Environment } from "./settings/expand.ts";
 import type { ConfigFile } from "./files/files.ts";
-import { classifyDocuments, type Documents } from "./yaml/documents.ts";
+import { type LoadedManifest, loadManifest, readManifests } from "./services/manifests.ts";
 import {
-  type LoadedManifest,
-  loadManifest,
-  readManifests,
-  type WithPath,
-} from "./services/manifests.ts";
-import {
+  classifyDocuments,
   decode,
   type Document,
+  type Documents,
   EMPTY_SERVICES_HINT,
   parse,
   type Parsed,
   type SyntaxProblem,
 } from "./yaml/parse.ts";
-import { type Path, type Problem, problem, toFinding } from "./problem.ts";
+import { type Path, type Problem, problem, toFinding, type WithPath } from "./problem.ts";
 import {
   checkSize,
   equal,
@@ -366,8 +363,4 @@ export function isError({ severity }: { readonly severity: string }): boolean {
 
 function countOf({ services, manifests }: FileSeed | Content): number {
   return services.length + manifests.length;
-}
-
-function pluralise(count: number, what: string): string {
-  return `${count} ${what}${count === 1 ? "" : "s"}`;
 }

@@ -1,4 +1,5 @@
-/** Formats YAML values and paths for use in messages. */
+/** Formats YAML values, paths, counts and suggestions for use in messages. */
+import { nearest } from "../base/nearest.ts";
 
 /** Describes a value: `the number 5`, `"text"`, `a list`. */
 export function describe(value: unknown): string {
@@ -21,4 +22,15 @@ export function nameOf(path: readonly (string | number)[]): string {
   if (typeof last === "string") return `\`${shorten(last)}\``;
   const list = path.at(-2);
   return typeof list === "string" ? `item ${last + 1} of \`${list}\`` : `item ${last + 1}`;
+}
+
+/** Formats a count with its noun: `1 service`, `2 services`. */
+export function pluralise(count: number, what: string): string {
+  return `${count} ${what}${count === 1 ? "" : "s"}`;
+}
+
+/** Returns a hint that names the closest candidate, or undefined if none is close. */
+export function didYouMean(word: string, candidates: Iterable<string>): string | undefined {
+  const closest = nearest(word, candidates);
+  return closest === undefined ? undefined : `did you mean ${closest}?`;
 }

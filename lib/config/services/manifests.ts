@@ -7,13 +7,19 @@ import type { ManifestRecord } from "../../model/manifest.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { ServiceOutline } from "../../model/service.ts";
 import { isMapping } from "../../base/is_mapping.ts";
-import { describe } from "../../model/describe.ts";
-import { nearest } from "../../base/nearest.ts";
+import { describe, didYouMean } from "../../model/describe.ts";
 import { contentHash } from "../../wire/hash.ts";
 import type { KindName } from "../../wire/istio.ts";
 import type { Converter } from "../converter.ts";
 import type { Document } from "../yaml/parse.ts";
-import { type Path, type Problem, problem } from "../problem.ts";
+import {
+  type ItemProblem,
+  MAX_INVALID,
+  type Path,
+  problem,
+  tooManyErrors,
+  type WithPath,
+} from "../problem.ts";
 import { sourceKey } from "../yaml/source_key.ts";
 
 /** A valid object, ready to publish. */
@@ -29,28 +35,14 @@ export interface LoadedManifest {
   /** The hosts of a ServiceEntry; empty for other kinds. */
   readonly hosts: readonly string[];
   /** The fields of a ServiceEntry that cross-service checks need. */
-  readonly neighbour?: ServiceOutline;
+  readonly outline?: ServiceOutline;
   /** Their paths are relative to the object. */
   readonly warnings: readonly Finding[];
-}
-
-/** A document or list item with its path in the file. */
-export interface WithPath<T> {
-  readonly path: Path;
-  readonly value: T;
-}
-
-export interface ManifestProblem {
-  readonly problem: Problem | Finding;
-  /** The path of the object. */
-  readonly prefix: Path;
-  readonly subject?: string;
 }
 
 export interface ManifestsContext {
   /** The file name, as in {@link ManifestRecord}. */
   readonly file: string;
-  /** The default namespace. */
   readonly namespace: string;
   readonly converter: Converter;
   /** The file's objects from the previous read with the same namespace, by source key. */
@@ -60,18 +52,13 @@ export interface ManifestsContext {
 /** The objects of a file in source order. `manifests` is absent if any has an error. */
 export interface ReadManifests {
   readonly manifests?: readonly WithPath<LoadedManifest>[];
-  readonly problems: readonly ManifestProblem[];
+  readonly problems: readonly ItemProblem[];
   /** Every valid object, by source key. */
   readonly known: ReadonlyMap<string, LoadedManifest>;
 }
 
-/** Validation stops after this many invalid objects, because the file is rejected anyway. */
-const MAX_INVALID = 1000;
-
-/** The valid keys of a Kubernetes list. */
 const LIST_KEYS = ["apiVersion", "kind", "metadata", "items"];
 
-/** The maximum nesting depth of lists. */
 const MAX_LIST_DEPTH = 8;
 
 /** Validates and converts the manifests of a file. */
@@ -80,14 +67,14 @@ export function readManifests(
   context: ManifestsContext,
 ): ReadManifests {
   const manifests: WithPath<LoadedManifest>[] = [];
-  const problems: ManifestProblem[] = [];
+  const problems: ItemProblem[] = [];
   const known = new Map<string, LoadedManifest>();
   const objects = documents.flatMap((document) => itemsOf(document, problems));
   let invalid = problems.length;
   const broken = invalid > 0;
   for (const [index, { path, value }] of objects.entries()) {
     if (invalid >= MAX_INVALID) {
-      problems.push({ problem: tooManyErrors(objects.length - index), prefix: path });
+      problems.push({ problem: tooManyErrors(objects.length - index, "object"), prefix: path });
       break;
     }
     const source = sourceKey(value);
@@ -108,16 +95,10 @@ export function readManifests(
   return { ...(isValid ? { manifests } : {}), problems, known };
 }
 
-function tooManyErrors(count: number): Problem {
-  const objects = `${count} more object${count === 1 ? "" : "s"}`;
-  const message = `stopped after ${MAX_INVALID} invalid objects; skipped ${objects}`;
-  return problem("config/too-many-errors", [], message);
-}
-
 /** Flattens a list, including nested lists. Returns any other document as it is. */
 function itemsOf(
   document: WithPath<Document>,
-  problems: ManifestProblem[],
+  problems: ItemProblem[],
   depth = 0,
 ): WithPath<Document>[] {
   const { path, value } = document;
@@ -131,10 +112,7 @@ function itemsOf(
   };
   const unknown = Object.keys(value).filter((key) => !LIST_KEYS.includes(key));
   for (const key of unknown) {
-    const closest = nearest(key, LIST_KEYS);
-    const hint = closest === undefined
-      ? `valid keys: ${LIST_KEYS.join(", ")}`
-      : `did you mean ${closest}?`;
+    const hint = didYouMean(key, LIST_KEYS) ?? `valid keys: ${LIST_KEYS.join(", ")}`;
     report("config/unknown-key", [key], `unknown key \`${key}\` in a list`, hint);
   }
   if (depth === MAX_LIST_DEPTH) return report("config/value", [], "lists are nested too deeply");
@@ -166,7 +144,7 @@ export function loadManifest(
   object: Document,
   { file, namespace, converter }: Omit<ManifestsContext, "known">,
 ): LoadedManifest | Rejected {
-  const { kind, name, resource, hosts, neighbour, findings } = converter.convertManifest(object, {
+  const { kind, name, resource, hosts, outline, findings } = converter.convertManifest(object, {
     namespace,
   });
   if (resource === undefined || kind === undefined) return { problems: findings, subject: name };
@@ -183,7 +161,7 @@ export function loadManifest(
       bytes: encoder.encode(json),
     },
     hosts,
-    ...(neighbour === undefined ? {} : { neighbour }),
+    ...(outline === undefined ? {} : { outline }),
     warnings: findings,
   };
 }

@@ -1,8 +1,9 @@
 /** Converts a service's traffic settings to the model and validates them against its endpoints. */
+import { didYouMean } from "../../model/describe.ts";
 import { hasLabels, isWithin } from "../../model/in_service.ts";
 import type { Endpoint, Service } from "../../model/service.ts";
 import { nearest } from "../../base/nearest.ts";
-import { type Path, type Problem, problem } from "../problem.ts";
+import { type Path, type Problem, problem, warning } from "../problem.ts";
 import type { ServiceInput } from "./schema.ts";
 import { parseFraction } from "./traffic_schema.ts";
 
@@ -142,12 +143,7 @@ function checkFailover(
       ];
     }
     if (localities.some((locality) => isWithin(locality, one))) return [];
-    const closest = nearest(one, known);
-    return [noEffect(
-      path,
-      `no endpoint is in ${one}`,
-      closest === undefined ? undefined : `did you mean ${closest}?`,
-    )];
+    return [noEffect(path, `no endpoint is in ${one}`, didYouMean(one, known))];
   });
 }
 
@@ -161,16 +157,21 @@ function checkMinHealthy({ minHealthy, endpoints = [] }: ServiceInput): Problem[
   ];
 }
 
-/** Returns a locality and its parent localities. */
 function withParents(locality: string): string[] {
   const parts = locality.split("/");
   return parts.map((_part, index) => parts.slice(0, index + 1).join("/"));
 }
 
 function noEffect(path: Path, message: string, hint?: string): Problem {
-  return { ...problem("config/never", path, message, hint), severity: "warning" };
+  return warning("config/never", path, message, hint);
 }
 
-function sorted<V>(map: Readonly<Record<string, V>>): Readonly<Record<string, V>> {
-  return Object.fromEntries(Object.keys(map).sort().map((key) => [key, map[key]!]));
+/** Returns the map with its keys in sorted order. */
+export function sorted<V>(
+  map: Readonly<Record<string, V>> | undefined,
+): Readonly<Record<string, V>> {
+  if (map === undefined) return {};
+  const keys = Object.keys(map);
+  if (keys.length < 2) return map;
+  return Object.fromEntries(keys.sort().map((key) => [key, map[key]!]));
 }

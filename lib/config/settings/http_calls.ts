@@ -3,8 +3,8 @@ import * as z from "zod";
 import { isLoopback } from "../../base/loopback.ts";
 import { urlAddress } from "../../base/url_address.ts";
 import type { HttpSettings, VerifySettings } from "../../model/settings.ts";
-import { type Path, type Problem, problem } from "../problem.ts";
-import { checkPath, warning } from "./checks.ts";
+import { type Path, type Problem, problem, warning } from "../problem.ts";
+import { checkPath } from "./checks.ts";
 import type { Environment } from "./expand.ts";
 import { expandUrl } from "./expand_url.ts";
 import { duration, mapping, path, rules, text, toModel } from "./fields.ts";
@@ -36,7 +36,6 @@ const istiodSchema = mapping({
 }).transform(({ istiod, ...rest }) => ({ url: istiod, ...rest }))
   .transform(toModel<VerifySettings>("url", "tokenFile", "tls"));
 
-/** The `verify` section. */
 export const verifySchema = z.union([istiodSchema, rules(istiodSchema)])
   .describe(
     "One or more istiods whose configuration is read back. A mismatch is treated as a rejection.",

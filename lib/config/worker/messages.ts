@@ -10,8 +10,6 @@ import type { Settings } from "../../model/settings.ts";
 import type { ConfigDigest } from "../files/digest.ts";
 import type { Writes } from "../watch/watch_messages.ts";
 
-export type { CollectionChange };
-
 export type WorkerRequest = LoadRequest | ProbeRequest | DigestRequest;
 
 /** Asks the worker to load the configuration. */
@@ -136,7 +134,6 @@ export interface LoadStats {
   readonly files: number;
   readonly filesParsed: number;
   readonly services: number;
-  /** Number of manifest objects. */
   readonly manifests: number;
   readonly parseMs: number;
   readonly totalMs: number;

@@ -1,5 +1,5 @@
 /** Runs checks across all objects, like those of `istioctl analyze` that need no cluster. */
-import type { Finding } from "../../model/finding.ts";
+import type { AnalysisFinding } from "../../model/conversion.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { KindName } from "../../wire/istio.ts";
 import { MAX_FINDINGS_PER_RULE, overflowFinding, type RuleInfo, toFinding } from "../rules/rule.ts";
@@ -14,13 +14,6 @@ import { type AnalysedObject, type AnalysisIndex, buildAnalysisIndex } from "./a
 export interface AnalysisInput {
   readonly kind: KindName;
   readonly resource: Resource;
-}
-
-export interface AnalysisFinding {
-  /** Index into the input list. */
-  readonly object: number;
-  /** The path is relative to the spec. */
-  readonly finding: Finding;
 }
 
 const RULES: readonly AnalysisRule[] = [
@@ -57,8 +50,8 @@ export class Analysis {
     const facts = objects.map(({ kind, resource }) => this.#factsOf(kind, resource, context));
     const reported = new Set<string>();
     return byRevision(facts).flatMap((indexes) => {
-      const world = buildAnalysisIndex(indexes.map((index) => facts[index]!), context);
-      const fresh = RULES.flatMap((rule) => findingsOf(rule, world))
+      const analysisIndex = buildAnalysisIndex(indexes.map((index) => facts[index]!), context);
+      const fresh = RULES.flatMap((rule) => findingsOf(rule, analysisIndex))
         .map(({ object, finding }) => ({ object: indexes[object]!, finding }))
         .filter((one) => !reported.has(JSON.stringify(one)));
       for (const one of fresh) reported.add(JSON.stringify(one));
@@ -83,11 +76,11 @@ function byRevision(facts: readonly Facts[]): number[][] {
   return [...named].map((one) => all.filter((index) => (facts[index]!.revision ?? one) === one));
 }
 
-function findingsOf(rule: AnalysisRule, world: AnalysisIndex): AnalysisFinding[] {
+function findingsOf(rule: AnalysisRule, analysisIndex: AnalysisIndex): AnalysisFinding[] {
   const findings: AnalysisFinding[] = [];
   let omitted = 0;
   let last: AnalysedObject | undefined;
-  rule.check(world, (member, problem) => {
+  rule.check(analysisIndex, (member, problem) => {
     last = member;
     if (findings.length >= MAX_FINDINGS) omitted++;
     else {

@@ -2,18 +2,18 @@
  * Rules for unknown Gateways, hosts that a Gateway does not serve, and selectors that match
  * nothing.
  */
+import { coveringHosts } from "./visibility_index.ts";
 import { quote } from "../rules/names.ts";
 import type { AnalysisRule } from "./analysis_rule.ts";
 import type { Facts, GatewayFacts, SpecString } from "./facts.ts";
-import { HostSet } from "./host_set.ts";
 import { formatLabels, LabelIndex } from "./label_index.ts";
 import type { AnalysedObject, AnalysisIndex } from "./analysis_index.ts";
 
 const unknownGateway: AnalysisRule = {
   id: "pinnace/unknown-gateway",
   severity: "warning",
-  check: (world, report) => {
-    for (const [member, { text, path }, gateway] of gatewaysOf(world)) {
+  check: (objects, report) => {
+    for (const [member, { text, path }, gateway] of gatewaysOf(objects)) {
       if (gateway !== undefined) continue;
       const hint = text.startsWith(`${member.facts.namespace}/`)
         ? "use namespace/name for a Gateway in another namespace"
@@ -26,9 +26,9 @@ const unknownGateway: AnalysisRule = {
 const hostNotInGateway: AnalysisRule = {
   id: "pinnace/host-not-in-gateway",
   severity: "warning",
-  check: (world, report) => {
+  check: (objects, report) => {
     const served = new Map<Facts, ServedHosts>();
-    for (const [member, { text }, facts] of gatewaysOf(world)) {
+    for (const [member, { text }, facts] of gatewaysOf(objects)) {
       if (facts?.gateway === undefined) continue;
       const hosts = served.get(facts) ?? new ServedHosts(facts.gateway);
       served.set(facts, hosts);
@@ -63,6 +63,25 @@ class ServedHosts {
   /** Whether VirtualServices in at least one namespace may use the host. */
   hasForAnyNamespace(host: string): boolean {
     return this.#all.overlaps(host);
+  }
+}
+
+/** Holds lower-case hosts and wildcards. A lookup takes one step per DNS label of the query. */
+class HostSet {
+  readonly #hosts = new Set<string>();
+  /** Every host in the set, and every wildcard that covers one. */
+  readonly #covering = new Set<string>();
+
+  add(host: string): void {
+    this.#hosts.add(host);
+    for (const wildcard of coveringHosts(host)) this.#covering.add(wildcard);
+  }
+
+  /** Whether some name matches both `host` and a member of the set. */
+  overlaps(host: string): boolean {
+    if (this.#covering.has(host)) return true;
+    for (const wildcard of coveringHosts(host)) if (this.#hosts.has(wildcard)) return true;
+    return false;
   }
 }
 

@@ -3,10 +3,13 @@
  * validation rules and encodes the result if there are no errors. The same manifest always produces
  * the same bytes.
  */
+import { didYouMean } from "../../model/describe.ts";
+import type { ConvertedManifest } from "../../model/conversion.ts";
+import { hasZeroWeight } from "../../model/weight_zero.ts";
+import { isMapping } from "../../base/is_mapping.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { Kind } from "../../model/kind.ts";
 import { nearest } from "../../base/nearest.ts";
-import type { Resource } from "../../model/resource.ts";
 import type { ServiceOutline } from "../../model/service.ts";
 import { isKindName, type KindName, type SpecByKind, specCodec } from "../../wire/istio.ts";
 import { type JsonProblem, readIstioJson } from "../../wire/istio_json.ts";
@@ -30,7 +33,6 @@ import {
 } from "../rules/rule.ts";
 import { identifyKind } from "./identify.ts";
 import { type ParsedMetadata, readMetadata } from "./object_metadata.ts";
-import { zeroWeights } from "./zero_weights.ts";
 
 /** The kind is missing or unsupported. */
 const KIND_RULE: RuleInfo = { id: "pinnace/manifest-kind", severity: "error" };
@@ -46,7 +48,6 @@ const VALUE_RULE: RuleInfo = { id: "istio/value", severity: "error" };
 /** A weight is set to 0, which Istio cannot distinguish from an unset weight. */
 const WEIGHT_RULE: RuleInfo = { id: "pinnace/weight-zero", severity: "warning" };
 
-/** Rules for the structure of manifests. */
 export const MANIFEST_RULES: readonly RuleInfo[] = [
   KIND_RULE,
   METADATA_RULE,
@@ -55,21 +56,6 @@ export const MANIFEST_RULES: readonly RuleInfo[] = [
   VALUE_RULE,
   WEIGHT_RULE,
 ];
-
-export interface ConvertedManifest {
-  /** Absent if the kind could not be determined. */
-  readonly kind?: KindName;
-  /** `namespace/name`. The name part is empty if it could not be read. */
-  readonly name: string;
-  /** Absent if any finding is an error. */
-  readonly resource?: Resource;
-  /** Empty unless the object is a ServiceEntry. */
-  readonly hosts: readonly string[];
-  /** The fields that cross-service checks need. Set only for a ServiceEntry. */
-  readonly neighbour?: ServiceOutline;
-  /** Paths are relative to the manifest. */
-  readonly findings: readonly Finding[];
-}
 
 const ROOTS: Roots = { spec: ["spec"], metadata: ["metadata"] };
 
@@ -80,7 +66,7 @@ const KEYS = ["apiVersion", "kind", "metadata", "spec", "status"];
 export function convertManifest(
   manifest: Readonly<Record<string, unknown>>,
   { namespace }: { readonly namespace: string },
-): ConvertedManifest {
+): ConvertedManifest<KindName> {
   const read = readMetadata(manifest["metadata"], namespace);
   const name = `${read.metadata.namespace}/${read.metadata.name}`;
   const found = identifyKind(manifest["apiVersion"], manifest["kind"]);
@@ -106,7 +92,7 @@ interface ManifestHeader {
   readonly findings: readonly Finding[];
 }
 
-function convertBody(spec: unknown, head: ManifestHeader): ConvertedManifest {
+function convertBody(spec: unknown, head: ManifestHeader): ConvertedManifest<KindName> {
   const { kind, kindName, name, read: { metadata, createTime } } = head;
   const identity = { kind: kindName, name };
   const { message, problems } = readIstioJson(kind.message, spec ?? {});
@@ -135,7 +121,7 @@ function convertBody(spec: unknown, head: ManifestHeader): ConvertedManifest {
   return {
     ...identity,
     hosts,
-    ...(kindName === "ServiceEntry" ? { neighbour: neighbourOf(metadata, read.spec) } : {}),
+    ...(kindName === "ServiceEntry" ? { outline: outlineOf(metadata, read.spec) } : {}),
     resource,
     findings: all,
   };
@@ -151,7 +137,7 @@ function findingsOf(rule: RuleInfo, name: string, problems: readonly Problem[]):
   return omitted === 0 ? findings : [...findings, overflowFinding(rule, name, omitted)];
 }
 
-function neighbourOf({ name, namespace }: Metadata, spec: object): ServiceOutline {
+function outlineOf({ name, namespace }: Metadata, spec: object): ServiceOutline {
   const { hosts, addresses, ports, exportTo } = spec as ServiceEntry;
   return {
     name,
@@ -201,12 +187,9 @@ function jsonFinding(problem: JsonProblem, spec: unknown, name: string): Finding
 
 function unknownKeys(manifest: Readonly<Record<string, unknown>>): Problem[] {
   return Object.keys(manifest).filter((key) => !KEYS.includes(key)).map((key): Problem => {
-    const suggestion = nearest(key, KEYS);
     const hint = key.startsWith("\u{feff}")
       ? "remove the byte order mark before the key"
-      : suggestion === undefined
-      ? "it may belong under `spec`"
-      : `did you mean ${suggestion}?`;
+      : didYouMean(key, KEYS) ?? "it may belong under `spec`";
     return { path: [key], message: `unknown manifest key ${quote(key)}`, hint };
   });
 }
@@ -218,4 +201,31 @@ function misspeltKeys(manifest: Readonly<Record<string, unknown>>): Problem[] {
     return (suggestion === "apiVersion" || suggestion === "kind") &&
       manifest[suggestion] === undefined;
   });
+}
+
+/**
+ * Returns a problem for each weight of 0. Paths are relative to the spec. It inspects the raw spec,
+ * because the protobuf message cannot distinguish 0 from unset.
+ */
+function zeroWeights(kind: KindName, spec: unknown): Problem[] {
+  if (!isMapping(spec)) return [];
+  if (kind === "WorkloadEntry") {
+    return hasZeroWeight(spec) ? [zeroWeightAt(["weight"], "remove the entry")] : [];
+  }
+  const endpoints: unknown = spec["endpoints"];
+  if (kind !== "ServiceEntry" || !Array.isArray(endpoints)) return [];
+  const problems = endpoints.flatMap((endpoint, index) =>
+    hasZeroWeight(endpoint)
+      ? [zeroWeightAt(["endpoints", index, "weight"], "remove the endpoint")]
+      : []
+  );
+  if (problems.length === 0 || problems.length < endpoints.length) return problems;
+  const none = "all endpoints have weight 0, so Pinnace's xDS clients get no endpoints";
+  return [...problems, { path: ["endpoints"], message: none }];
+}
+
+function zeroWeightAt(path: Path, hint: string): Problem {
+  const message = "Istio treats weight 0 as unset and sends a full share of traffic; Pinnace's " +
+    "Envoy, gRPC and Dubbo clients do not get this endpoint";
+  return { path, message, hint };
 }
