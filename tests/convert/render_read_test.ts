@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import protobuf from "protobufjs/light.js";
-import { encodeResource } from "../../lib/convert/convert.ts";
+import { encodeResource } from "../../lib/convert/encode_resource.ts";
 import { renderResource } from "../../lib/convert/render.ts";
 import { KINDS } from "../../lib/model/kind.ts";
 import { encode } from "../../lib/wire/codec.ts";

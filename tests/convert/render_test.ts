@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import { convertService, encodeResource } from "../../lib/convert/convert.ts";
+import { convertService } from "../../lib/convert/convert.ts";
+import { encodeResource } from "../../lib/convert/encode_resource.ts";
 import { renderResource } from "../../lib/convert/render.ts";
 import { specCodec } from "../../lib/wire/istio.ts";
 import { WireError } from "../../lib/wire/wire_error.ts";

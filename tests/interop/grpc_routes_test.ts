@@ -1,6 +1,6 @@
 /** Tests that every proxyless gRPC client accepts and follows VirtualService routes. */
 import { assert, assertEquals } from "@std/assert";
-import { encodeResource } from "../../lib/convert/convert.ts";
+import { encodeResource } from "../../lib/convert/encode_resource.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
 import {
   type Partially,

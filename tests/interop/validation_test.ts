@@ -7,7 +7,7 @@
  * `UPDATE_GOLDEN=1` rewrites them.
  */
 import { assert, assertEquals } from "@std/assert";
-import { encodeResource } from "../../lib/convert/convert.ts";
+import { encodeResource } from "../../lib/convert/encode_resource.ts";
 import { renderResource } from "../../lib/convert/render.ts";
 import { serviceEntryCodec, workloadEntryCodec } from "../../lib/wire/messages.ts";
 import { GENERATED_KINDS } from "../../lib/model/generated_names.ts";

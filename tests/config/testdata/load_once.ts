@@ -6,7 +6,7 @@
 import type { Finding } from "../../../lib/model/finding.ts";
 import type { ServiceRecord } from "../../../lib/model/service.ts";
 import type { Settings } from "../../../lib/model/settings.ts";
-import type { GeneratedResource } from "../../../lib/config/converter.ts";
+import type { GeneratedResource } from "../../../lib/model/conversion.ts";
 import { ConfigReader, type ReaderOptions } from "../../../lib/config/load.ts";
 import type { LoadResult } from "../../../lib/config/worker/messages.ts";
 

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { encodeResource } from "../../../lib/convert/convert.ts";
+import { encodeResource } from "../../../lib/convert/encode_resource.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
 import { Collection } from "../../../lib/snapshot/collection.ts";
 import { CatalogueBuilder } from "../../../lib/view/catalogue.ts";
