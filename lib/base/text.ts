@@ -15,3 +15,9 @@ export function listFirst(items: readonly string[], limit: number): string {
 export function truncate(text: string, maxLength: number): string {
   return text.length > maxLength ? `${text.slice(0, maxLength)}…` : text;
 }
+
+/** Whether two lists have the same strings in the same order. */
+export function sameStrings(a?: readonly string[], b?: readonly string[]): boolean {
+  if (a === b) return true;
+  return a !== undefined && a.length === b?.length && a.every((text, i) => text === b[i]);
+}

@@ -52,7 +52,7 @@ function explain(issue: Issue, root: unknown, prefix: Path): Problem[] {
   }
 }
 
-/** Explains only the likeliest branch: one of the right type, with the fewest unknown keys. */
+/** Explains only the likeliest branch: one of the right type, with the fewest unknown or missing keys. */
 function explainUnion(
   issue: z.core.$ZodIssueInvalidUnion,
   root: unknown,
@@ -60,11 +60,13 @@ function explainUnion(
 ): Problem[] {
   const isType = (inner: Issue) =>
     inner.path.length === 0 && (inner.code === "invalid_type" || inner.code === "invalid_value");
-  const unknownKeys = (branch: readonly Issue[]) =>
-    branch.filter((inner) => inner.code === "custom" && inner.params?.rule === "config/unknown-key")
-      .length;
+  const isWrongKey = (inner: Issue) =>
+    inner.code === "custom"
+      ? inner.params?.rule === "config/unknown-key"
+      : valueAt(root, [...path, ...inner.path as Path]) === undefined;
+  const wrongKeys = (branch: readonly Issue[]) => branch.filter(isWrongKey).length;
   const [closest] = issue.errors.filter((branch) => !branch.some(isType))
-    .sort((a, b) => unknownKeys(a) - unknownKeys(b));
+    .sort((a, b) => wrongKeys(a) - wrongKeys(b));
   if (closest !== undefined) return closest.flatMap((inner) => explain(inner, root, path));
   const expected = issue.errors.flat().filter(isType).map((inner) =>
     inner.code === "invalid_type"

@@ -1,5 +1,5 @@
 /** Problems found in a document, before they are tied to a file and position. */
-import { pluralise } from "../model/describe.ts";
+import { plural } from "../base/text.ts";
 import type { Finding, Severity } from "../model/finding.ts";
 
 /** The keys and indexes that lead from the root of a document to a value. */
@@ -63,7 +63,7 @@ export interface ItemProblem {
 export const MAX_INVALID = 1000;
 
 export function tooManyErrors(skipped: number, noun: "service" | "object"): Problem {
-  const rest = pluralise(skipped, `more ${noun}`);
+  const rest = plural(skipped, `more ${noun}`);
   const message = `stopped after ${MAX_INVALID} invalid ${noun}s; skipped ${rest}`;
   return problem("config/too-many-errors", [], message);
 }

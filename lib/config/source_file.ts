@@ -2,7 +2,7 @@
  * Tracks one configuration file's current content and its effective content. A file is never
  * applied in part, so the two differ while it is invalid or conflicts with another file.
  */
-import { pluralise } from "../model/describe.ts";
+import { plural } from "../base/text.ts";
 import type { Finding } from "../model/finding.ts";
 import type { Service } from "../model/service.ts";
 import type { DefaultSettings } from "../model/settings.ts";
@@ -295,13 +295,13 @@ export class SourceFile implements ConfigFile {
     const gone: Problem[] = [];
     if (services > 0 && !Object.hasOwn(native, "services")) {
       const message = `\`services\` is missing, but the file previously had ${
-        pluralise(services, "service")
+        plural(services, "service")
       }`;
       gone.push(problem("config/services-gone", [], message, EMPTY_SERVICES_HINT));
     }
     if (objects > 0 && manifests === 0) {
       const message = `manifests are missing, but the file previously had ${
-        pluralise(objects, "object")
+        plural(objects, "object")
       }`;
       const hint =
         "for no manifests, write `{ apiVersion: v1, kind: List, items: [] }` or remove the file";

@@ -26,7 +26,7 @@ import { ClientCertificates, clientUses } from "./client_certificates.ts";
 import { collectionsFor } from "../server/collections.ts";
 import { ConfigFollower } from "./config/config_follower.ts";
 import { ConfigState, type ConfigStateOptions } from "./config/config_state.ts";
-import { type Dial, dialWith, resolveHost } from "../net/dial/dial_target.ts";
+import { dialWith, resolveHost } from "../net/dial/dial_target.ts";
 import { DiscoveryServer } from "../server/discovery_server.ts";
 import { SourceManager } from "./source_manager.ts";
 import { createTelemetry, type Telemetry } from "./telemetry/telemetry.ts";

@@ -24,11 +24,6 @@ export function nameOf(path: readonly (string | number)[]): string {
   return typeof list === "string" ? `item ${last + 1} of \`${list}\`` : `item ${last + 1}`;
 }
 
-/** Formats a count with its noun: `1 service`, `2 services`. */
-export function pluralise(count: number, what: string): string {
-  return `${count} ${what}${count === 1 ? "" : "s"}`;
-}
-
 /** Returns a hint that names the closest candidate, or undefined if none is close. */
 export function didYouMean(word: string, candidates: Iterable<string>): string | undefined {
   const closest = nearest(word, candidates);

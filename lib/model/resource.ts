@@ -12,3 +12,8 @@ export interface Resource {
 
 /** The label that assigns an object to an Istio revision. */
 export const REVISION_LABEL = "istio.io/rev";
+
+/** Returns the namespace part of `namespace/name`. */
+export function namespaceOf(objectName: string): string {
+  return objectName.slice(0, Math.max(0, objectName.indexOf("/")));
+}

@@ -4,7 +4,7 @@
  */
 import { audienceOf } from "../model/audience.ts";
 import { fullHost } from "../model/full_host.ts";
-import type { Resource } from "../model/resource.ts";
+import { namespaceOf, type Resource } from "../model/resource.ts";
 import type { Collection } from "../snapshot/collection.ts";
 import { readEntryHead } from "../wire/entry_head.ts";
 import {
@@ -15,7 +15,7 @@ import {
 } from "../wire/messages.ts";
 import { WireError } from "../wire/wire_error.ts";
 import { type ClientWorkload, hasLabels } from "./client_workload.ts";
-import { namespaceOf, wildcardsOf } from "./rules/host_rule_index.ts";
+import { wildcardsOf } from "./rules/host_rule_index.ts";
 
 type Labels = ClientWorkload["labels"];
 

@@ -3,6 +3,7 @@
  * incremental: only changed services are translated, only shared resources with a changed part are
  * reassembled, and all other resources keep their bytes.
  */
+import { sameStrings } from "../base/text.ts";
 import type { Addresses } from "../model/service.ts";
 import type { Resource } from "../model/resource.ts";
 import { runToCompletion } from "../base/run_to_completion.ts";
@@ -211,12 +212,6 @@ function resourcesOf<Data>(
 function setMembership(keys: Set<string>, key: string, has: boolean): void {
   if (has) keys.add(key);
   else keys.delete(key);
-}
-
-function sameStrings(a: readonly string[] | undefined, b: readonly string[] | undefined): boolean {
-  if (a === b) return true;
-  return a !== undefined && b !== undefined && a.length === b.length &&
-    a.every((text, i) => text === b[i]);
 }
 
 function emptyView(): XdsView {

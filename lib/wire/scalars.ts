@@ -5,6 +5,7 @@
  * accepts both. Enum values decode to names, or stay numbers if unknown.
  */
 import type protobuf from "protobufjs";
+import { truncate } from "../base/text.ts";
 import { WireError } from "./wire_error.ts";
 
 /** Converts values to and from their protobufjs representation. */
@@ -49,14 +50,10 @@ export function mismatch(expected: string, value: unknown): WireError {
 function describe(value: unknown): string {
   if (value === null) return "null";
   if (Array.isArray(value)) return "a list";
-  if (typeof value === "string") return JSON.stringify(shorten(value));
+  if (typeof value === "string") return JSON.stringify(truncate(value, 60));
   if (typeof value === "number" || typeof value === "boolean") return String(value);
   if (typeof value === "bigint") return `${value}n`;
   return `a value of type ${typeof value}`;
-}
-
-function shorten(text: string): string {
-  return text.length <= 60 ? text : `${text.slice(0, 60)}…`;
 }
 
 function integer(low: number, high: number): (value: unknown) => number {

@@ -3,6 +3,7 @@
  * that client views follow address changes.
  */
 import { isIP } from "node:net";
+import { sameStrings } from "../../base/text.ts";
 import type { Addresses } from "../../model/service.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import type { Clock } from "../../base/clock.ts";
@@ -259,7 +260,7 @@ export class DnsCache implements Addresses, AsyncDisposable {
     delete entry.failure;
     entry.failures = 0;
     entry.due = clock.now() + REFRESH_INTERVAL * (0.9 + random() / 5);
-    if (sameList(found, entry.addresses)) return;
+    if (sameStrings(found, entry.addresses)) return;
     entry.addresses = found;
     this.#changed.add(entry.host);
   }
@@ -283,8 +284,4 @@ export class DnsCache implements Addresses, AsyncDisposable {
 function usable(addresses: readonly string[]): readonly string[] {
   const dialable = addresses.filter((one) => isIP(one) !== 0 && !one.includes("%"));
   return [...new Set(dialable)].sort().slice(0, MAX_ADDRESSES);
-}
-
-function sameList(a: readonly string[], b: readonly string[] | undefined): boolean {
-  return b !== undefined && a.length === b.length && a.every((one, i) => one === b[i]);
 }

@@ -1,7 +1,6 @@
 /** A ServiceEntry's claim to its hosts. */
-import { namespaceOf } from "./namespace_limits.ts";
 import type { Offer } from "./offer.ts";
-import type { Resource } from "../../model/resource.ts";
+import { namespaceOf, type Resource } from "../../model/resource.ts";
 import { decodeEntry } from "../../wire/decode_entry.ts";
 
 /** A ServiceEntry that competes for its hosts. There is one claim per resource name. */

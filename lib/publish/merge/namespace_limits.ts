@@ -46,8 +46,3 @@ export class NamespaceLimits {
     return allowed;
   }
 }
-
-/** Returns the namespace of a `namespace/name` resource name. */
-export function namespaceOf(name: string): string {
-  return name.slice(0, Math.max(0, name.indexOf("/")));
-}

@@ -1,4 +1,5 @@
 /** Builds Envoy route configurations: one for each port, with a virtual host for each service. */
+import { sameStrings } from "../../base/text.ts";
 import type { Service, ServicePort } from "../../model/service.ts";
 import { type Partially, routeConfigurationCodec, type VirtualHost } from "../../wire/messages.ts";
 import type { Assembled, OwnedPart } from "../translator.ts";
@@ -114,10 +115,6 @@ const DEFAULT_MAX_BODY_BYTES = 4096;
 interface Encoded {
   readonly domains: readonly string[];
   readonly bytes: Uint8Array;
-}
-
-function sameStrings(a: readonly string[], b: readonly string[]): boolean {
-  return a.length === b.length && a.every((text, i) => text === b[i]);
 }
 
 function concat(parts: readonly Uint8Array[]): Uint8Array {

@@ -6,7 +6,7 @@
  * services in its own namespace and in those it is exported to.
  */
 import { isVisibleTo } from "../../model/audience.ts";
-import type { Resource } from "../../model/resource.ts";
+import { namespaceOf, type Resource } from "../../model/resource.ts";
 import type { Service } from "../../model/service.ts";
 import type { Collection } from "../../snapshot/collection.ts";
 import type { Timestamp } from "../../wire/messages.ts";
@@ -47,11 +47,6 @@ export interface HostRuleIndexOptions<Content> {
   readonly distance: (rule: HostRule<Content>, from: RuleContext) => number;
   /** Whether distance is compared before host specificity rather than after it. */
   readonly distanceFirst: boolean;
-}
-
-/** Returns the namespace part of `namespace/name`. */
-export function namespaceOf(objectName: string): string {
-  return objectName.slice(0, Math.max(0, objectName.indexOf("/")));
 }
 
 /** The objects of one kind, indexed by host. */

@@ -1,6 +1,6 @@
 /** Parses VirtualServices and DestinationRules for clients with a given namespace and labels. */
 import { fullHost } from "../../model/full_host.ts";
-import type { Resource } from "../../model/resource.ts";
+import { namespaceOf, type Resource } from "../../model/resource.ts";
 import {
   type DestinationRule,
   destinationRuleCodec,
@@ -12,7 +12,7 @@ import {
 } from "../../wire/messages.ts";
 import { WireError } from "../../wire/wire_error.ts";
 import { type ClientWorkload, hasLabels } from "../client_workload.ts";
-import { type HostRule, namespaceOf } from "./host_rule_index.ts";
+import type { HostRule } from "./host_rule_index.ts";
 import type { ViewContext } from "../served_service.ts";
 import { routesOf, type VirtualRoutes } from "./virtual_routes.ts";
 

@@ -3,13 +3,12 @@
  * namespace that selects its labels takes precedence, then that namespace's default Sidecar, then
  * the root namespace's default.
  */
-import type { Resource } from "../../model/resource.ts";
+import { namespaceOf, type Resource } from "../../model/resource.ts";
 import type { Collection } from "../../snapshot/collection.ts";
 import { mcpResourceCodec } from "../../wire/messages.ts";
 import { specCodec } from "../../wire/istio.ts";
 import { WireError } from "../../wire/wire_error.ts";
 import { type ClientWorkload, hasLabels } from "../client_workload.ts";
-import { namespaceOf } from "./host_rule_index.ts";
 import { covers } from "./virtual_routes.ts";
 
 /** The services and rules visible to a client. */

@@ -15,6 +15,7 @@
  * same host, the first that sets a policy wins.
  */
 import { isDeepStrictEqual } from "node:util";
+import { namespaceOf } from "../../model/resource.ts";
 import { isVisibleTo } from "../../model/audience.ts";
 import type { Service } from "../../model/service.ts";
 import type { Collection } from "../../snapshot/collection.ts";
@@ -25,7 +26,7 @@ import {
   parseDestinationRule,
   parseVirtualService,
 } from "./rule_objects.ts";
-import { type HostRule, HostRuleIndex, namespaceOf, type RuleContext } from "./host_rule_index.ts";
+import { type HostRule, HostRuleIndex, type RuleContext } from "./host_rule_index.ts";
 import { ROOT_NAMESPACE } from "./sidecars.ts";
 import type { Traffic, ViewContext } from "../served_service.ts";
 import type { HostPolicies } from "./traffic_policies.ts";

@@ -3,8 +3,9 @@
  * port 80 if any service uses HTTP on that port. A host that matches a wildcard service is also
  * served on that service's HTTP ports, where it takes precedence over the wildcard.
  */
+import { namespaceOf } from "../../model/resource.ts";
 import type { Service, ServicePort } from "../../model/service.ts";
-import { namespaceOf, wildcardsOf } from "./host_rule_index.ts";
+import { wildcardsOf } from "./host_rule_index.ts";
 import type { Traffic } from "../served_service.ts";
 import { protocolClass } from "../shared/names.ts";
 import type { TrafficRules } from "./traffic_rules.ts";

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertFalse, assertThrows } from "@std/assert";
-import { NamespaceLimits, namespaceOf } from "../../../lib/publish/merge/namespace_limits.ts";
+import { namespaceOf } from "../../../lib/model/resource.ts";
+import { NamespaceLimits } from "../../../lib/publish/merge/namespace_limits.ts";
 
 Deno.test("namespace limits: a source may write to matching namespaces, or all by default", () => {
   const limits = new NamespaceLimits();
