@@ -1,7 +1,4 @@
-/**
- * Schema of `/api/v1/events`, which lists published changes. docs/api/events.schema.json is
- * generated from it.
- */
+/** Schema of the change log at `/api/v1/events`. It generates docs/api/events.schema.json. */
 import * as z from "zod";
 import type { Cause } from "../model/cause.ts";
 

@@ -34,9 +34,7 @@ export interface AdminSources {
   readonly status: () => Status;
   /** Returns the published changes, newest first. */
   readonly events: (query: EventQuery) => readonly ChangeEvent[];
-  /**
-   * Returns the current snapshot and the instance name, or undefined before the first publication.
-   */
+  /** Returns the current snapshot and instance name, or undefined before the first publication. */
   readonly published: () => Pick<ListingRequest, "snapshot" | "instance"> | undefined;
   readonly snapshots: () => Promise<readonly ListedSnapshot[]>;
   readonly rollout: RolloutControl;
@@ -85,10 +83,7 @@ const PATHS = [
   "POST /api/v1/sources/NAME/forget",
 ];
 
-/**
- * Creates the Hono app without binding a port. No route reads a request body, so there is no body
- * size limit.
- */
+/** Creates the Hono app without binding a port. No route reads a body, so none has a size limit. */
 export function adminApp({ host, token, rules, sources }: AdminOptions): Hono {
   const app = new Hono();
   const report = (context: Context, health: Health) =>

@@ -1,6 +1,4 @@
-/**
- * Schema of the lines of `/api/v1/resources`. docs/api/resources.schema.json is generated from it.
- */
+/** Schema of the lines of `/api/v1/resources`. It generates docs/api/resources.schema.json. */
 import * as z from "zod";
 
 /** The first line, which identifies the snapshot. */

@@ -29,10 +29,7 @@ const MIN_TOKEN_LENGTH = 32;
 /** Maximum size of the token file, in bytes. */
 const MAX_FILE_SIZE = 4096;
 
-/**
- * Reads the admin token from `folder`, creating it if necessary. On failure, returns the reason
- * instead of throwing.
- */
+/** Reads or creates the admin token in `folder`. On failure, returns the reason. */
 export async function loadToken(folder: string): Promise<AdminToken> {
   const path = join(folder, TOKEN_FILE);
   try {

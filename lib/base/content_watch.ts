@@ -23,10 +23,7 @@ export class ContentWatch implements AsyncDisposable {
     this.#schedule();
   }
 
-  /**
-   * Checks immediately, or again after the check in progress. Resolves when that check has
-   * finished.
-   */
+  /** Checks now, or again after the check in progress. Resolves when that check has finished. */
   check(): Promise<void> {
     if (this.#closed) return Promise.resolve();
     if (this.#checking !== undefined) this.#again = true;

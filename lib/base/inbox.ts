@@ -27,10 +27,7 @@ export class InboxPool {
     return this.#bytes;
   }
 
-  /**
-   * Opens an inbox under this limit. `onEvicted` is called at most once, after the inbox has been
-   * closed.
-   */
+  /** Opens an inbox under this limit. `onEvicted` is called at most once, after it is closed. */
   open(limits: InboxLimits, onEvicted: () => void): Inbox {
     const inbox: Inbox = new Inbox(limits, {
       changed: (delta) => {
@@ -106,10 +103,7 @@ export class Inbox {
     return true;
   }
 
-  /**
-   * Processes messages in order. Resolves once the inbox is closed and the current message is
-   * finished.
-   */
+  /** Processes messages in order. Resolves once the inbox is closed and the current one is done. */
   async consume(work: (message: Uint8Array) => Promise<void>): Promise<void> {
     while (!this.#closed) {
       const message = this.#queue.shift();

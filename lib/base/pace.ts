@@ -40,10 +40,7 @@ export class RetryBackoff {
     this.#bounds = bounds;
   }
 
-  /**
-   * Records a failure and returns the delay before the next attempt, in milliseconds. A quiet
-   * period resets the delay.
-   */
+  /** Records a failure and returns the retry delay in milliseconds. A quiet period resets it. */
   fail(now: number): number {
     if (now - this.#last > 2 * this.#bounds.max) this.#failed = 0;
     this.#last = now;

@@ -1,7 +1,4 @@
-/**
- * Wildcard patterns for names. `*` matches any string, including the empty one, and every other
- * character matches itself.
- */
+/** Name patterns. `*` matches any string, even an empty one; other characters are literal. */
 
 /**
  * Returns whether the whole of `text` matches the pattern. The worst-case time is proportional to

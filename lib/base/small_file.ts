@@ -9,16 +9,11 @@ export type SmallFile =
   | { readonly ok: false; readonly missing: boolean; readonly reason: string };
 
 export interface ReadOptions {
-  /**
-   * Also accepts a pipe such as `/dev/stdin`. Only commands may set this, because reading waits for
-   * the writer.
-   */
+  /** Also accepts a pipe such as `/dev/stdin`. For commands only, as it waits for the writer. */
   readonly pipes?: boolean;
 }
 
-/**
- * Reads a file of at most `maxBytes` bytes. Never rejects, and the reason never quotes the content.
- */
+/** Reads a file of at most `maxBytes`. Never rejects, and the reason never quotes the content. */
 export async function readSmallFile(
   path: string,
   maxBytes: number,
@@ -36,10 +31,7 @@ export async function readSmallFile(
   }
 }
 
-/**
- * Reads a file whose expected length is `size`. Returns undefined if it has grown beyond
- * `maxBytes`.
- */
+/** Reads a file of expected length `size`. Returns undefined if it has grown beyond `maxBytes`. */
 async function readUpTo(
   path: string,
   size: number,

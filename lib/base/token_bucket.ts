@@ -26,10 +26,7 @@ export class TokenBucket {
     return true;
   }
 
-  /**
-   * Takes tokens even if the balance goes negative. Returns the milliseconds until the debt is
-   * repaid.
-   */
+  /** Takes tokens even if that causes a debt. Returns the milliseconds until it is repaid. */
   borrow(tokens: number, now: number): number {
     this.#fill(now);
     this.#tokens -= tokens;

@@ -1,9 +1,7 @@
 /** Reads bearer tokens from files. */
 import { type ReadOptions, readSmallFile } from "./small_file.ts";
 
-/**
- * A token file is unreadable or invalid. The message names the file, but never quotes its content.
- */
+/** A token file is unreadable or invalid. The message names the file but never quotes it. */
 export class TokenFileError extends Error {
   override readonly name = "TokenFileError";
 
@@ -13,22 +11,15 @@ export class TokenFileError extends Error {
   }
 }
 
-/**
- * Maximum size of a token file, in bytes. HTTP/2 servers accept 8 to 16 KiB of headers in total.
- */
+/** Maximum token file size, in bytes. HTTP/2 servers accept 8 to 16 KiB of headers in total. */
 const MAX_BYTES = 8192;
 
-/**
- * Reads the token in a file, without surrounding whitespace. Rejects with {@link TokenFileError}.
- */
+/** Reads the token in a file and trims its whitespace. Rejects with {@link TokenFileError}. */
 export async function readToken(path: string, options?: ReadOptions): Promise<string> {
   return (await readLines(path, 1, "one line; it must contain only the token", options))[0]!;
 }
 
-/**
- * Reads the tokens accepted for one identity: one, or two during a rotation. Rejects with
- * {@link TokenFileError}.
- */
+/** Reads an identity's token, or two during a rotation. Rejects with {@link TokenFileError}. */
 export function readAcceptedTokens(path: string): Promise<string[]> {
   return readLines(path, 2, "two lines; it must contain one token, or the old and the new one");
 }

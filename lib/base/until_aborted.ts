@@ -1,9 +1,6 @@
 /** Helpers for waiting with an abort signal. */
 
-/**
- * Settles like `promise`, or rejects with the signal's reason as soon as it is aborted. A later
- * result is discarded.
- */
+/** Settles like `promise`, unless the signal aborts first, which rejects with its reason. */
 export function untilAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   promise.catch(() => {}); // Avoid an unhandled rejection after the abort.
   if (signal.aborted) return Promise.reject(signal.reason);

@@ -1,6 +1,4 @@
-/**
- * Request and reply calls to a worker that is started on demand and replaced if it fails or hangs.
- */
+/** Calls a worker that is started on demand and replaced if it fails or hangs. */
 
 /** The worker crashed, reported a failure or missed its deadline. */
 export class WorkerError extends Error {
@@ -20,10 +18,7 @@ export interface WorkerClientOptions {
   readonly deadline: number;
 }
 
-/**
- * Calls a worker. Callers do their own queueing, because the deadline starts when a request is
- * posted.
- */
+/** Calls a worker. Callers do the queueing, since the deadline starts when a request is posted. */
 export class WorkerClient {
   readonly #options: WorkerClientOptions;
   readonly #closed = new AbortController();
@@ -95,9 +90,7 @@ export class WorkerClient {
     }
   }
 
-  /**
-   * Terminates the worker and rejects pending requests with an AbortError that has this message.
-   */
+  /** Terminates the worker. Pending requests reject with an AbortError that has this message. */
   close(message: string): void {
     this.#closed.abort(new DOMException(message, "AbortError"));
     this.#terminate(this.#worker);

@@ -1,7 +1,4 @@
-/**
- * Defines the commands and their options. Each command's implementation is imported only when that
- * command runs.
- */
+/** Defines the commands and their options. Each implementation is imported only when it runs. */
 import { Command, CommanderError, Option } from "commander";
 import { nearest } from "../base/nearest.ts";
 import type { ClientKind } from "../model/settings.ts";

@@ -1,6 +1,4 @@
-/**
- * Lists the Istio objects of a configuration, both generated from services and read from manifests.
- */
+/** Lists the Istio objects of a configuration, generated from services or read from manifests. */
 import type { LoadedManifest } from "../config/services/manifests.ts";
 import type { LoadedService } from "../config/services/services.ts";
 import type { Resource } from "../model/resource.ts";

@@ -12,10 +12,7 @@ export function snapshotOf({ result }: Pick<ReadConfig, "result">): Snapshot | u
   return applyChanges(emptySnapshot(settings), changes, settings, { full: true });
 }
 
-/**
- * Filters a snapshot for clients of a revision. Without a revision, keeps only the resources that
- * apply to all revisions.
- */
+/** Filters a snapshot for a revision. By default, keeps only resources common to all revisions. */
 export function forRevision(snapshot: Snapshot, revision: string = NO_REVISION): Snapshot {
   return new SnapshotViews().of({ namespaces: [], labels: {}, revision }, snapshot);
 }

@@ -1,8 +1,6 @@
 /** Signal handling for commands that run until interrupted. */
 
-/**
- * Returns a signal that aborts on SIGINT or SIGTERM. Disposing it restores the default handlers.
- */
+/** Returns a signal that aborts on SIGINT or SIGTERM. Disposal restores the default handlers. */
 export function interruptSignal(): Disposable & { readonly signal: AbortSignal } {
   const stop = new AbortController();
   const end = () => stop.abort();

@@ -21,10 +21,7 @@ export interface ResolveNamesOptions {
   readonly onNext: (done: number, all: number) => void;
 }
 
-/**
- * Resolves the names concurrently, with a timeout of 10 s each. Rejects only if the signal aborts,
- * with the signal's reason.
- */
+/** Resolves names concurrently, with a 10 s timeout each. Rejects only with the abort reason. */
 export async function resolveNames(
   names: Iterable<string>,
   { lookup, signal, onNext }: ResolveNamesOptions,

@@ -26,10 +26,7 @@ export class CauseFinder {
     this.#settings = JSON.stringify(settings);
   }
 
-  /**
-   * Returns the changes since the previous call. The first call returns none unless there is a
-   * seed.
-   */
+  /** Returns the changes since the last call. The first call returns none unless it has a seed. */
   next(choices: readonly FileChoice[], settings: unknown): readonly Cause[] {
     const now = new Map(choices.map(({ file, content }) => [file.name, content.bytes]));
     const text = JSON.stringify(settings);

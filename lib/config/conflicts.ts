@@ -73,9 +73,7 @@ function locationsOf(choice: FileChoice): ClaimLocation[] {
   ];
 }
 
-/**
- * Keeps the first conflict for each set of claimants: a duplicated item also duplicates its hosts.
- */
+/** Keeps the first conflict per set of claimants: a duplicated item also duplicates its hosts. */
 function dedupeConflicts(conflicts: readonly Conflict[]): readonly Conflict[] {
   const seen = new Set<string>();
   return conflicts.filter(({ claimants }) => {

@@ -1,7 +1,4 @@
-/**
- * The conversion functions that the loader needs. They are injected because `config/` may not
- * import `convert/`.
- */
+/** The loader's conversion functions, injected because `config/` may not import `convert/`. */
 import type {
   AnalysisFinding,
   Conflict,

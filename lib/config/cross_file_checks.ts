@@ -65,9 +65,7 @@ interface LocatedObject {
   readonly spec?: Path;
 }
 
-/**
- * Analyses objects only if there are manifests, because generated objects are always consistent.
- */
+/** Analyses objects only if there are manifests, since generated objects are always consistent. */
 function analyseObjects({ choices, settings }: Decision, converter: Converter): Finding[] {
   if (settings === undefined) return [];
   if (choices.every(({ content }) => content.manifests.length === 0)) return [];

@@ -52,9 +52,7 @@ export interface Decision {
   readonly held: readonly SourceFile[];
   /** Files whose current content is not used. */
   readonly refused: readonly SourceFile[];
-  /**
-   * Rejected files that may be partly written, with the milliseconds until they count as complete.
-   */
+  /** Rejected, possibly half-written files, with the milliseconds until they count as complete. */
   readonly unfinished: ReadonlyMap<SourceFile, number>;
   readonly includeFailed: boolean;
   /** The file entries of `include`. `included` holds the files that they match. */
@@ -114,9 +112,7 @@ class Decider {
     }
   }
 
-  /**
-   * Starts a round. Returns "again" if a file was reverted, or undefined if there are no settings.
-   */
+  /** Starts a round. Returns "again" if a file was reverted, or undefined without settings. */
   #startRound(): Round | "again" | undefined {
     const { root, files, hostName, previous, previousKeys } = this.#input;
     for (const file of this.#main) if (!file.head().ok) this.#reverted.add(file);

@@ -24,9 +24,7 @@ export const ANY_INPUT = "";
 /** A file or `include` that could not be loaded. */
 interface FailedInput {
   readonly name: string;
-  /**
-   * Whether the input may contain the item. `fileGone` is true if the item's file has disappeared.
-   */
+  /** Whether the input may contain the item. `fileGone` is true if the item's file is gone. */
   readonly mayHold: (item: Item, fileGone: boolean) => boolean;
 }
 
@@ -98,9 +96,7 @@ function failedInputs({ refused, unfinished, held, includeFailed }: Decision): F
   return [...inputs, { name: "`include`", mayHold }];
 }
 
-/**
- * Returns a predicate for whether the texts contain an item's name as a word. Reads them lazily.
- */
+/** Returns a test of whether the texts contain an item's name as a word. Reads them lazily. */
 function searchIn(texts: () => Iterable<Uint8Array>): (item: Item) => boolean {
   let words: ReadonlySet<string> | undefined;
   return ({ name }) => {

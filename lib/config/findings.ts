@@ -5,14 +5,10 @@ import { locate } from "./yaml/positions.ts";
 /** The maximum number of findings listed per rule and file. The rest are only counted. */
 const FINDINGS_PER_RULE = 50;
 
-/**
- * The characters kept at each end of a long message or hint, which may quote a value of any length.
- */
+/** Characters kept at each end of a long message or hint, which may quote a value of any length. */
 const KEPT_PER_END = 900;
 
-/**
- * Keeps {@link FINDINGS_PER_RULE} findings per rule and file, and adds one that counts the rest.
- */
+/** Keeps {@link FINDINGS_PER_RULE} findings per rule and file, plus one that counts the rest. */
 export function boundFindings(findings: readonly Finding[]): readonly Finding[] {
   const counts = new Map<string, number>();
   const kept = findings.filter((finding) => {
@@ -44,9 +40,7 @@ function truncate(finding: Finding): Finding {
   return { ...finding, message: cut(message), ...(hint !== undefined && { hint: cut(hint) }) };
 }
 
-/**
- * Adds line and column to the findings. `textOf` returns undefined if a file's text is unavailable.
- */
+/** Adds line and column to findings. `textOf` returns undefined if a file's text is unavailable. */
 export function locateFindings(
   findings: readonly Finding[],
   textOf: (file: string) => string | undefined,

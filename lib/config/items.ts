@@ -12,10 +12,7 @@ export function itemsOf(content: Content | undefined): Item[] {
   return [...content.services, ...content.manifests.map(({ value }) => value)];
 }
 
-/**
- * Returns a key that stays the same if an item moves to another file or a service becomes a
- * manifest.
- */
+/** Returns a key that is stable if an item moves between files or a service becomes a manifest. */
 export function keyOf(item: Item): string {
   return `${"service" in item ? "ServiceEntry" : item.kind} ${item.name}`;
 }

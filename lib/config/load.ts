@@ -61,10 +61,7 @@ export interface LoadOptions {
   readonly writes?: Writes | undefined;
 }
 
-/**
- * The size limit of each `--config` file, in bytes. It is fixed because these files set
- * `limits.file`.
- */
+/** Size limit of each `--config` file, in bytes. Fixed because these files set `limits.file`. */
 const MAIN_FILE_LIMIT = parseSize(DEFAULT_FILE_LIMIT)!;
 
 /**
@@ -86,9 +83,7 @@ export class ConfigReader {
   #settings: Settings | undefined;
   #settingKeys: ReadonlySet<string> = new Set();
   #goodInclude: readonly string[] | undefined;
-  /**
-   * The files that supplied the seed, and its `include`. Kept until the first load without errors.
-   */
+  /** The files that supplied the seed, and its `include`. Kept until the first error-free load. */
   #stored: { readonly files: ReadonlySet<string>; readonly include: string } | undefined;
   #present: readonly SourceFile[] = [];
   /** Valid only for the next load. */
@@ -115,9 +110,7 @@ export class ConfigReader {
     this.#files = new FileSet({ converter, environment });
   }
 
-  /**
-   * Sets the last published state, which broken files fall back to. Ignored after the first load.
-   */
+  /** Sets the last published state, the fallback for broken files. Ignored after the first load. */
   seed(seed: Seed): void {
     if (this.#loaded) return;
     this.#settings = seed.settings;
@@ -306,9 +299,7 @@ export class ConfigReader {
     );
   }
 
-  /**
-   * Returns deleted files that may be about to be rewritten, with the milliseconds left to wait.
-   */
+  /** Returns deleted files that may soon be rewritten, with the milliseconds left to wait. */
   #justDeleted({ present, included }: Decision): ReadonlyMap<SourceFile, number> {
     const missing = new Set(this.#choices.map(({ file }) => file)).difference(new Set(present));
     const deleted = missing.values().filter(({ name, path }) =>

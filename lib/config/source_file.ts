@@ -286,9 +286,7 @@ export class SourceFile implements ConfigFile {
     return { documents: sorted };
   }
 
-  /**
-   * Rejects a file that had services or manifests and omits them without an explicit empty list.
-   */
+  /** Rejects a file that drops its services or manifests without an explicit empty list. */
   #checkMissingSections(native: Document, manifests: number): Problem[] {
     const previous = this.#effective ?? this.#seed;
     const [services, objects] = [previous.services.length, previous.manifests.length];
@@ -310,10 +308,7 @@ export class SourceFile implements ConfigFile {
     return gone;
   }
 
-  /**
-   * Converts the seed, which already has its defaults. Items that fail validation are dropped and
-   * reported.
-   */
+  /** Converts the seed, which already has its defaults. Drops and reports invalid items. */
   #loadSeed(): void {
     const { converter } = this.#context;
     const context = { file: this.name, converter };

@@ -19,10 +19,7 @@ const EJECTION_THRESHOLD = 5;
 
 const LABEL_VALUE = "true";
 
-/**
- * Adds the labels that {@link failoverPolicy} refers to. Returns the input array if `failover` is
- * not set.
- */
+/** Adds the labels that {@link failoverPolicy} uses. Returns its input if `failover` is unset. */
 export function withFailoverLabels(
   endpoints: readonly Endpoint[],
   { failover }: Pick<Service, "failover">,
@@ -38,10 +35,7 @@ export function withFailoverLabels(
   });
 }
 
-/**
- * Returns the traffic policy that prioritizes the served endpoints, or undefined if they all have
- * the highest priority.
- */
+/** Returns the policy that prioritizes the served endpoints, or undefined if all rank highest. */
 export function failoverPolicy(
   endpoints: readonly Endpoint[],
   { failover, minHealthy = 0 }: Pick<Service, "failover" | "minHealthy">,

@@ -1,6 +1,4 @@
-/**
- * Caches checks across all services. Most edits change only endpoints, which these checks ignore.
- */
+/** Caches checks across services. Most edits change only endpoints, which these checks ignore. */
 
 /**
  * Wraps `check` so that it reuses its last result if every item has the same `project` value as in

@@ -50,9 +50,7 @@ function completePort(port: Partially<ServiceEntryPort>): ServiceEntryPort {
   };
 }
 
-/**
- * The cast is safe: map values are typed as possibly undefined only because `Partially` is deep.
- */
+/** The cast is safe: map values appear possibly undefined only because `Partially` is deep. */
 function completeMap<V>(
   map: Readonly<Record<string, V | undefined>> | undefined,
 ): Readonly<Record<string, V>> {

@@ -82,10 +82,7 @@ export function groupPortsByRouteType(
 /** Istio 1.7 and earlier require the weights of a route to add up to this. */
 export const TOTAL_WEIGHT = 100;
 
-/**
- * Returns the positive weights, sorted by subset name. They are scaled to add up to 100 if that
- * needs no rounding.
- */
+/** Returns the positive weights by subset name, scaled to total 100 if that needs no rounding. */
 export function scaledWeights(
   split: Readonly<Record<string, number>>,
 ): readonly (readonly [subset: string, weight: number])[] {

@@ -45,10 +45,7 @@ export class AdminListener implements AsyncDisposable {
       { configured: this.#configured, address: this.#server.address, alive: true, ...tls };
   }
 
-  /**
-   * Opens the port. Call it once. On failure, disposes the listener and rejects with an
-   * AdminListenError.
-   */
+  /** Opens the port. Call it once. A failure disposes the listener and throws AdminListenError. */
   async open(admin: AdminOptions, access = NO_RULES): Promise<void> {
     this.allow(access);
     const options = { ...admin, rules: this.#rules() };

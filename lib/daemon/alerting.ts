@@ -8,10 +8,7 @@ import { postJson } from "../net/http/json_call.ts";
 import { Webhook } from "./webhook.ts";
 import { httpTarget } from "../net/http/target.ts";
 
-/**
- * Milliseconds between alert checks. An alert that fires and resolves between two checks is not
- * reported.
- */
+/** Milliseconds between alert checks. An alert that fires and resolves in between is missed. */
 const POLL_INTERVAL = 1000;
 
 export interface AlertingOptions {
@@ -48,9 +45,7 @@ export class Alerting implements AsyncDisposable {
     });
   }
 
-  /**
-   * Applies the settings. If the webhook URL changed, sends it the alerts that are already firing.
-   */
+  /** Applies the settings. If the webhook URL changed, sends it the alerts already firing. */
   configure(settings: Settings): void {
     const isNew = settings.webhook?.url !== this.#settings?.webhook?.url;
     this.#settings = settings;

@@ -72,10 +72,7 @@ export class ClientCertificates implements Disposable {
     if (uses.length > 0) void this.#poll(this.#polling.signal);
   }
 
-  /**
-   * Returns the results of the last poll. Omits files that have not been read yet and folders
-   * without a certificate.
-   */
+  /** Returns the last poll's results, omitting unread files and folders without a certificate. */
   list(): readonly StatusCertificate[] {
     return this.#uses.flatMap(({ use, files }): StatusCertificate[] => {
       const { own, problem } = this.#results.get(keyOf(files)) ?? {};

@@ -49,9 +49,7 @@ export class IstiodReader implements AsyncDisposable {
     return this.#options.url;
   }
 
-  /**
-   * The reason that verification is failing, if it is. `since` is in milliseconds since the epoch.
-   */
+  /** The current verification failure, if any. `since` is in milliseconds since the epoch. */
   get problem(): { readonly since: number; readonly message: string } | undefined {
     return this.#problem;
   }

@@ -1,7 +1,4 @@
-/**
- * Runs the remote sources: the ResourceSink receiver, the pulls, and the registry of their
- * resources.
- */
+/** Runs the remote sources: the ResourceSink receiver, the pulls, and their resource registry. */
 import type { StatusSource } from "../admin/status.ts";
 import type { Settings, SourceSettings } from "../model/settings.ts";
 import { ValidationWorker } from "../ingest/validate/push_validator.ts";

@@ -14,9 +14,7 @@ export interface SourceStatusInput {
   readonly held: readonly HeldCandidate[];
 }
 
-/**
- * Returns the status of every registered source and of each pull that has delivered nothing yet.
- */
+/** Returns the status of every registered source and each pull that has delivered nothing yet. */
 export function sourceStatuses({ known, streams, pulls, held }: SourceStatusInput): StatusSource[] {
   const byName: SourceIndex = {
     streams: Map.groupBy(streams, ({ source }) => source),

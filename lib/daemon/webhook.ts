@@ -1,7 +1,4 @@
-/**
- * Delivers notifications to a webhook in order, retrying each until it is accepted or runs out of
- * attempts.
- */
+/** Delivers webhook notifications in order, retrying each until accepted or out of attempts. */
 import type { Clock } from "../base/clock.ts";
 import { type Backoff, backoffDelay } from "../base/backoff.ts";
 import { HttpCallError } from "../net/http/json_call.ts";

@@ -13,14 +13,10 @@ export interface WorkerThread {
   dispatchEvent(event: MessageEvent): boolean;
 }
 
-/**
- * A worker loads the configuration, validates pushes from sources (`judge`), or watches folders.
- */
+/** A worker loads the configuration, validates source pushes (`judge`), or watches folders. */
 export type WorkerRole = "load" | "judge" | "watch";
 
-/**
- * Imports a role and returns the function that starts it. Throws a TypeError for an unknown role.
- */
+/** Imports a role and returns its start function. Throws a TypeError for an unknown role. */
 export async function loadWorkerRole(role: string): Promise<(thread: WorkerThread) => void> {
   switch (role as WorkerRole) {
     case "load": {

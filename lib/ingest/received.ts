@@ -101,9 +101,7 @@ export interface StoredSource extends SourceState {
    * pulled source: its URL, such as `xds://host:port`.
    */
   readonly name: string;
-  /**
-   * When the source was first seen, in milliseconds since the epoch. Earlier sources have priority.
-   */
+  /** When the source was first seen, in epoch milliseconds. Earlier sources have priority. */
   readonly firstSeen: number;
   /**
    * The strongest method that has established the name: `uri`, `dns`, `token`, `jwt`, `instance` or

@@ -1,7 +1,4 @@
-/**
- * The interface between source streams, inbound or pulled, and the registry that stores their
- * resources.
- */
+/** The interface between source streams, inbound or pulled, and the registry of their resources. */
 import type { AcceptedPush, RejectedPush } from "./received.ts";
 
 /** Describes a source that has opened a stream. */
@@ -13,9 +10,7 @@ export interface SourceStreamInfo {
   readonly instance?: string;
   /** Whether the source declares support for `initial_resource_versions`, as Pinnace does. */
   readonly resumes?: boolean;
-  /**
-   * How the name was established, such as `uri`, `token` or `address`. Absent for a pulled source.
-   */
+  /** How the name was established, such as `uri`, `token` or `address`. Absent for a pull. */
   readonly namedBy?: string;
   /** Patterns of the namespaces that the source may write to, if the caller has looked them up. */
   readonly namespaces?: readonly string[];
@@ -39,10 +34,7 @@ export interface SourceConnection extends Disposable {
   readonly name: string;
   /** Patterns of the namespaces that the source may write to. Empty allows all. */
   readonly namespaces: readonly string[];
-  /**
-   * Whether to request one collection at a time, because the source may close the stream on an
-   * unsupported one.
-   */
+  /** Whether to request collections one at a time, as an unsupported one may close the stream. */
   readonly cautious: boolean;
   /**
    * Declares the MCP collections or type URLs that the source must answer to count as synced.

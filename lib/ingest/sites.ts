@@ -14,9 +14,7 @@ import { isSite, siteSourceName } from "./source_rules.ts";
 export class Sites {
   readonly #sources: ReadonlyMap<string, KnownSource>;
   readonly #create: (name: string) => KnownSource;
-  /**
-   * The active member of each site. A site without one, as after a restart, serves its stored set.
-   */
+  /** Each site's active member. A site without one, as after a restart, serves its stored set. */
   readonly #active = new WeakMap<KnownSource, KnownSource>();
 
   /** `sources` is the live registry, sites included; `create` adds an empty site to it. */

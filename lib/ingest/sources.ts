@@ -37,10 +37,7 @@ const MAX_SET_BYTES = 128 * 1024 * 1024;
 /** How long disposal waits for pending saves, in milliseconds. */
 const CLOSE_TIMEOUT = 2000;
 
-/**
- * The registry of all sources. Disposing it stops its timers and saves unsaved sets. Streams must
- * be closed by their owners.
- */
+/** The registry of sources. Disposal stops timers and saves sets; owners must close streams. */
 export class Sources implements SourceRegistry, AsyncDisposable {
   readonly #options: SourcesOptions;
   readonly #context: SourceContext<KnownSource>;

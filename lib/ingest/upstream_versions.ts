@@ -1,6 +1,4 @@
-/**
- * An immutable, structurally shared map from resource name to the version that a source assigned.
- */
+/** An immutable, structurally shared map from resource name to the version a source assigned. */
 
 /** Changes are merged into the base once they exceed both this count and 1/64 of the base. */
 const MIN_OVERLAY_SIZE = 64;

@@ -136,9 +136,7 @@ export class Warmup implements Disposable {
     if (reason !== this.#reason) this.#options.withhold(this.#reason = reason);
   }
 
-  /**
-   * Updates the marker only once the sources are saved, since a full disk still allows removing it.
-   */
+  /** Updates the marker only once the sources are saved, since a full disk still allows removal. */
   async #updateMarker(): Promise<void> {
     if (this.#awaitsSave) return;
     const { sources, clock, marker } = this.#options;

@@ -17,9 +17,7 @@ export class DownTargets {
     this.#now = now;
   }
 
-  /**
-   * Records a failure to be retried in `retryInMs`. Returns whether the target was already down.
-   */
+  /** Records a failure to retry in `retryInMs`. Returns whether the target was already down. */
   failed(target: string, retryInMs: number): boolean {
     const now = this.#now();
     for (const [one, until] of this.#expiries) {

@@ -1,7 +1,4 @@
-/**
- * The default log sink. It writes to a stream asynchronously, so that a stalled reader cannot block
- * the process.
- */
+/** The default log sink. Writes are asynchronous, so a stalled reader cannot block the process. */
 
 /** Receives one line without its trailing newline. Must not throw. */
 export type LogSink = (line: string) => void;

@@ -70,10 +70,7 @@ export interface Grant {
   readonly rule?: AllowRule;
 }
 
-/**
- * The decision to reject a caller. The message is sent to the caller and logged, and contains no
- * secrets.
- */
+/** A caller's rejection. The message is sent to the caller and logged, and contains no secrets. */
 export interface Denial {
   readonly code: "UNAUTHENTICATED" | "PERMISSION_DENIED";
   readonly message: string;

@@ -1,12 +1,6 @@
-/**
- * Findings are errors and warnings about the configuration. They are collected as data and never
- * thrown.
- */
+/** Findings are configuration errors and warnings. They are collected as data and never thrown. */
 
-/**
- * With an `error`, the subject is not published. With a `warning`, it is published but is probably
- * a mistake.
- */
+/** An `error` blocks publication of its subject. A `warning` only marks a probable mistake. */
 export type Severity = "error" | "warning";
 
 /** A position in a file. Lines and columns start at 1, and columns count UTF-16 code units. */

@@ -1,7 +1,4 @@
-/**
- * The names of the Istio objects that are generated from a service, for code that must find them
- * again.
- */
+/** The names of the Istio objects generated from a service, for code that must find them. */
 import type { Service } from "./service.ts";
 
 /** The kinds that are generated from services. */
@@ -18,10 +15,7 @@ export const FAILOVER_LABEL = "pinnace-failover-";
 /** Maximum length of a Kubernetes object name. */
 const MAX_NAME_LENGTH = 253;
 
-/**
- * Returns the names, without the namespace, of the objects that a service may generate for each
- * kind.
- */
+/** Returns the unqualified names of the objects that a service may generate for each kind. */
 export function generatedNames(
   service: NamingInput,
 ): Readonly<Record<GeneratedKind, readonly string[]>> {

@@ -1,7 +1,4 @@
-/**
- * The single table of Istio kinds, with each kind's Kubernetes name, MCP collection and xDS type
- * URLs.
- */
+/** The table of Istio kinds, with their Kubernetes names, MCP collections and xDS type URLs. */
 
 /** The names of one Istio kind in each API. */
 export interface Kind {
@@ -13,9 +10,7 @@ export interface Kind {
   readonly versions: readonly string[];
   /** MCP v1alpha1 collection, for example `istio/networking/v1alpha3/serviceentries`. */
   readonly collection: string;
-  /**
-   * Full name of the protobuf message in the resource body. It is the same for every API version.
-   */
+  /** Full name of the protobuf message in the resource body. It is the same in all API versions. */
   readonly message: string;
   /** Whether names are `namespace/name` (true) or a bare `name` (false). */
   readonly namespaced: boolean;
@@ -82,10 +77,7 @@ export const MESH_CONFIG_TYPE_URL = "core/v1alpha1/MeshConfig";
 /** The collection name that a source sends on dial-out to make a ResourceSink send its requests. */
 export const TRIGGER_COLLECTION = "$triggerCollection";
 
-/**
- * Whether a collection name marks a source's trigger message. In Istio before 2019-04-17, the name
- * was empty.
- */
+/** Whether a collection name marks a source's trigger. Before 2019-04-17, Istio left it empty. */
 export function isTrigger(collection: string): boolean {
   return collection === TRIGGER_COLLECTION || collection === "";
 }
@@ -108,10 +100,7 @@ export function kindByCollection(collection: string): Kind | undefined {
   return byCollection.get(collection);
 }
 
-/**
- * Looks up a kind by an xDS type URL of any served version, such as
- * `networking.istio.io/v1/ServiceEntry`.
- */
+/** Looks up a kind by any served xDS type URL, such as `networking.istio.io/v1/ServiceEntry`. */
 export function kindByTypeUrl(typeUrl: string): Kind | undefined {
   return byTypeUrl.get(typeUrl);
 }

@@ -4,8 +4,6 @@
 export interface ManifestRecord {
   /** Relative to the configuration folder, with `/` separators. */
   readonly file: string;
-  /**
-   * The object as written, with its namespace set and without the fields that a cluster manages.
-   */
+  /** The object as written, with its namespace set and without cluster-managed fields. */
   readonly object: Readonly<Record<string, unknown>>;
 }

@@ -8,10 +8,7 @@
 export interface Re2Expression {
   /** The expression without group names, whose syntax varies and which are not used. */
   readonly text: string;
-  /**
-   * `text` with every counted repetition reduced to `{1}`, so that its compile cost is proportional
-   * to its length.
-   */
+  /** `text` with counted repetitions reduced to `{1}`, so its compile cost is linear in length. */
   readonly bare: string;
   /** Upper bound on the instructions in the compiled RE2 program, in UTF-8 mode. */
   readonly size: number;
@@ -70,10 +67,7 @@ interface Atom extends Part {
 
 class Re2SyntaxError extends Error {}
 
-/**
- * Parses an expression. Returns undefined if it is too long or any RE2 implementation would reject
- * it.
- */
+/** Parses an expression. Returns undefined if it is too long or any RE2 library would reject it. */
 export function parseRe2(text: string): Re2Expression | undefined {
   if (text.length > MAX_LENGTH || !text.isWellFormed()) return undefined;
   try {
@@ -226,10 +220,7 @@ class Parser {
     return atom(code >= 0x80 ? WIDE_RANGE_SIZE : this.#charSize(String.fromCharCode(code)));
   }
 
-  /**
-   * Returns the size of an ASCII character. `k` and `s` also fold to the non-ASCII Kelvin sign and
-   * long s.
-   */
+  /** Returns an ASCII character's size. `k` and `s` also fold to the Kelvin sign and long s. */
   #charSize(char: string): number {
     return this.#folds && /[ks]/i.test(char) ? NON_ASCII_SIZE : 1;
   }

@@ -25,10 +25,7 @@ export interface Endpoint {
   readonly labels: Readonly<Record<string, string>>;
   readonly network: string;
   readonly locality: string;
-  /**
-   * 1 or more, or undefined for Istio's default. An endpoint with weight 0 is dropped with a
-   * finding.
-   */
+  /** 1 or more, or undefined for Istio's default. Weight 0 drops the endpoint with a finding. */
   readonly weight?: number;
   readonly serviceAccount: string;
   /**
@@ -65,10 +62,7 @@ export interface Service {
    * in none of them come last. If absent, there is no preference.
    */
   readonly failover?: readonly string[];
-  /**
-   * If the share (0 to 1) of endpoints in service falls below this, draining endpoints are used
-   * too. Default 0.
-   */
+  /** Draining endpoints are used too if the share in service (0 to 1) is below this. Default 0. */
   readonly minHealthy?: number;
 }
 

@@ -14,10 +14,7 @@ export interface XdsType {
   readonly shortName: "CDS" | "EDS" | "LDS" | "RDS";
   /** Full name of the gRPC service that serves only this type. */
   readonly service: string;
-  /**
-   * The suffix of that service's method names, as in `StreamClusters`, `DeltaClusters` and
-   * `FetchClusters`.
-   */
+  /** That service's method suffix, as in `StreamClusters`, `DeltaClusters` and `FetchClusters`. */
   readonly method: string;
   /**
    * Whether a request without names subscribes to all resources, and a resource missing from a

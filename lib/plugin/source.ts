@@ -1,6 +1,4 @@
-/**
- * The Source interface, and the code that gives each source its status, backoff and persistence.
- */
+/** The Source interface, and code that gives each source its status, backoff and persistence. */
 import type { PushValidator } from "../ingest/received.ts";
 import type { SourceConnection, SourceRegistry, TakeResult } from "../ingest/registry.ts";
 import { kindByName } from "../model/kind.ts";

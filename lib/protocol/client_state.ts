@@ -1,16 +1,10 @@
-/**
- * Predicates on a client's clusters, routes and listeners: whether a change affects the client, and
- * what it has accepted.
- */
+/** Predicates on whether a change affects an xDS client, and on what the client has accepted. */
 import { hasAllClusters } from "./missing_clusters.ts";
 import type { Subscription } from "./subscription.ts";
 import { nameChange } from "./union.ts";
 import type { XdsParts, XdsSubscriptions } from "./xds_parts.ts";
 
-/**
- * Whether the change adds or removes clusters that matter to the client, or the client is still
- * missing earlier ones.
- */
+/** Whether the change adds or removes clusters relevant to the client, or it lacks earlier ones. */
 export function affectsClusters(
   subscriptions: XdsSubscriptions,
   before: XdsParts,

@@ -1,16 +1,11 @@
-/**
- * Turns the versions that a peer reports (`initial_resource_versions`) into a collection that can
- * be diffed.
- */
+/** Turns a peer's versions (`initial_resource_versions`) into a diffable collection. */
 import type { Collection } from "../snapshot/collection.ts";
 import type { Resource } from "../model/resource.ts";
 
 /** Placeholder for content that only the peer has. Compared by identity and never sent. */
 const PLACEHOLDER_BYTES = new Uint8Array(0);
 
-/**
- * Returns a placeholder with only a name and a version. The version `""` matches no real version.
- */
+/** Returns a placeholder with only a name and version. The version `""` matches no real one. */
 export function placeholderResource(name: string, version: string): Resource {
   return { name, version, bytes: PLACEHOLDER_BYTES };
 }

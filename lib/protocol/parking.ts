@@ -33,23 +33,16 @@ export interface Proposal {
   readonly target: Collection;
   /** The content to send: `target`, with any parked resources at their last accepted version. */
   readonly collection: Collection;
-  /**
-   * The previously parked changes, if this is a full retry. The peer may have applied some of them.
-   */
+  /** The previously parked changes, if this is a full retry. The peer may have applied some. */
   readonly retried?: Diff;
 }
 
 /** The accepted, parked and rejected content of one subscription. */
 export class Parking {
   #accepted: Collection | undefined;
-  /**
-   * The target at the time of parking. Its differences from `#accepted` are the parked resources.
-   */
+  /** The target when parked. Its differences from `#accepted` are the parked resources. */
   #parked: Collection | undefined;
-  /**
-   * Rejected collection versions, oldest first, each with its changed names unless there were too
-   * many.
-   */
+  /** Rejected collection versions, oldest first, each with its changed names unless too many. */
   readonly #rejectedVersions = new Map<string, readonly string[] | undefined>();
   /** The last rejected version of each resource that a NACK named, oldest first. */
   readonly #rejectedResources = new Map<string, string>();

@@ -26,9 +26,7 @@ export interface ServedType {
    * the subscription then keeps its previous content, or sends nothing if it has none.
    */
   collection(snapshot: Snapshot): Collection | undefined;
-  /**
-   * The empty collection of this type. All streams use one object so that they share cached diffs.
-   */
+  /** The empty collection of this type. All streams use one object to share cached diffs. */
   readonly empty: Collection;
   /** Whether wildcard subscriptions (`*` or no names) are allowed. False for EDS and RDS. */
   readonly wildcard: boolean;

@@ -121,9 +121,7 @@ export interface StreamMachine<Request> {
   receive(request: Request): Received;
   /** Replaces the target snapshot. Nothing is sent before the first call. */
   retarget(snapshot: Snapshot): void;
-  /**
-   * Returns the next push, if one is due, and marks it as sent. Call only when it can be written.
-   */
+  /** Returns the next push, if one is due, and marks it sent. Call only when it can be written. */
   next(): Push | undefined;
   /** Returns the status of each subscription, sorted by type. */
   status(): readonly SubscriptionStatus[];

@@ -64,10 +64,7 @@ export class SubscribedResources implements NameFilter {
     return this.#wildcard || this.#names.has(name);
   }
 
-  /**
-   * Subscribes to all resources, as a first request without names does. Has no effect if the type
-   * does not allow wildcards.
-   */
+  /** Subscribes to everything, like a first request without names, if the type allows wildcards. */
   addLegacyWildcard(): void {
     if (this.#wildcardAllowed) this.#wildcard = true;
   }

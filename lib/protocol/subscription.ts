@@ -59,10 +59,7 @@ export class Subscription {
   readonly #resend = new Set<string>();
   /** Names to send, or to report as removed, even if they are unchanged. */
   readonly #confirm = new Set<string>();
-  /**
-   * Names unsubscribed while a push of them was in flight. If the peer resubscribes, it may or may
-   * not have them.
-   */
+  /** Names unsubscribed during a push of them. A resubscribing peer may or may not have them. */
   readonly #unsubscribedInFlight = new Set<string>();
   readonly #renewals = new Renewals();
   #all: Collection | undefined;
@@ -115,9 +112,7 @@ export class Subscription {
     return this.#resumed;
   }
 
-  /**
-   * The versions that the peer reported from an earlier stream. Cleared once a push has used them.
-   */
+  /** The versions the peer reported from an earlier stream. Cleared once a push has used them. */
   get initialVersions(): Readonly<Record<string, string>> | undefined {
     return this.#initialVersions;
   }
@@ -243,10 +238,7 @@ export class Subscription {
     this.subscribed.clearUnsubscribed();
   }
 
-  /**
-   * Sets the current resources of this type, unless `all` is undefined. Returns true if a push may
-   * be due.
-   */
+  /** Sets this type's resources, unless `all` is undefined. Returns true if a push may be due. */
   retarget(all: Collection | undefined): boolean {
     const before = this.#all;
     if (all === undefined || before === all) return false;
@@ -387,10 +379,7 @@ export class Subscription {
     return this.#resend.size + this.#confirm.size + this.#unsubscribedInFlight.size > 0;
   }
 
-  /**
-   * Returns `accepted` with the versions of all resources to resend cleared, so that the diff
-   * includes them.
-   */
+  /** Returns `accepted` with the versions of resends cleared, so that the diff includes them. */
   #invalidateResends(
     accepted: Collection,
     collection: Collection,

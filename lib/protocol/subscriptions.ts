@@ -20,10 +20,7 @@ export interface MachineOptions {
   /** The nonce prefix. Must be unique among the streams of the process. */
   readonly prefix: string;
   readonly resolver: Resolver;
-  /**
-   * Whether to append a slash and the type to each nonce, for protocols whose responses have no
-   * type field. Default: false.
-   */
+  /** Whether nonces end in `/` and the type, for responses with no type field. Default: false. */
   readonly typedNonces?: boolean;
   /** Default: {@link STREAM_LIMITS}. */
   readonly limits?: StreamLimits;
@@ -86,9 +83,7 @@ export class Subscriptions {
     return { ok: true, subscription, created: true };
   }
 
-  /**
-   * Returns an error if the number or total length of a subscription's names exceeds the limits.
-   */
+  /** Returns an error if the number or total length of a subscription's names exceeds a limit. */
   checkNames(type: string, names: number, characters: number): Failure | undefined {
     const { limits } = this;
     if (names > limits.names) {
@@ -125,10 +120,7 @@ export class Subscriptions {
     this.#advance();
   }
 
-  /**
-   * Sets a new target. Costs one reference comparison per subscription, and rarely a version
-   * comparison.
-   */
+  /** Sets a new target. Compares one reference per subscription, and rarely a version. */
   retarget(snapshot: Snapshot): void {
     const before = this.#snapshot;
     this.#snapshot = snapshot;
@@ -148,10 +140,7 @@ export class Subscriptions {
     }
   }
 
-  /**
-   * Returns the next push, from the subscription with the lowest priority value and then the
-   * longest wait.
-   */
+  /** Returns the next push, ordered by lowest subscription priority value, then longest wait. */
   next(): Push | undefined {
     while (this.#snapshot !== undefined) {
       // A client's initial versions are applied when a push is built, which can unblock a
@@ -209,10 +198,7 @@ export class Subscriptions {
   readonly #isIdle = (one: Subscription) =>
     one.pendingNonce === undefined && !this.#waiting.has(one);
 
-  /**
-   * Starts a transition if this change needs one. `before` is undefined if there is no previous
-   * snapshot to start from.
-   */
+  /** Starts a transition if this change needs one. `before` is the previous snapshot, if any. */
   #begin(before: Snapshot | undefined, after: Snapshot): void {
     if (this.#xds.size === 0) return;
     this.#transition = Transition.forReconnect(this.#xds, this.#isIdle, before, after) ??
@@ -270,9 +256,7 @@ export class Subscriptions {
   }
 }
 
-/**
- * Returns the error for a request that uses resource locators. `field` is the field to use instead.
- */
+/** Returns the error for a request with resource locators. `field` is the field to use instead. */
 export function dynamicParametersError(field: string): Failure {
   const message = `resource locators with dynamic parameters are not supported; use ${field}`;
   return { ok: false, code: "UNIMPLEMENTED", message };

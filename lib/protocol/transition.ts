@@ -47,9 +47,7 @@ type ClusterParts = Pick<XdsParts, "Cluster" | "ClusterLoadAssignment">;
 interface StartState {
   readonly parts: XdsParts;
   readonly missing: MissingClusters;
-  /**
-   * Whether the state comes from an earlier stream, so that its routes and listeners are unknown.
-   */
+  /** Whether the state comes from an earlier stream, so its routes and listeners are unknown. */
   readonly reconnected: boolean;
 }
 
@@ -72,9 +70,7 @@ export class Transition {
   /** The goal of this leg. `#newest` is either the same or the goal of the next leg. */
   #goal: XdsParts;
   #newest: XdsParts;
-  /**
-   * The clusters and endpoints that the client's routes may still refer to, apart from `#newest`.
-   */
+  /** The clusters and endpoints that the client's routes may still use, apart from `#newest`. */
   #kept: ClusterParts;
   #over = false;
   #legs = 1;
@@ -98,9 +94,7 @@ export class Transition {
     this.#kept = parts;
   }
 
-  /**
-   * Returns the transition from one snapshot to the next, or undefined if the stream needs none.
-   */
+  /** Returns the transition between two snapshots, or undefined if the stream needs none. */
   static between(
     subscriptions: XdsSubscriptions,
     isIdle: IsIdle,
@@ -203,10 +197,7 @@ export class Transition {
     }
   }
 
-  /**
-   * Switches to a newer snapshot. Clusters and endpoints follow immediately, and routes once the
-   * client is ready.
-   */
+  /** Switches to a newer snapshot: clusters and endpoints now, routes once the client is ready. */
   retarget(snapshot: Snapshot): void {
     const newest = partsOf(snapshot);
     if (newest === undefined || sameParts(newest, this.#newest)) return;
@@ -327,9 +318,7 @@ export class Transition {
     return true;
   }
 
-  /**
-   * Whether the client has accepted the goal's routes and listeners, ignoring earlier rejections.
-   */
+  /** Whether the client has accepted the goal's routes and listeners, ignoring past rejections. */
   #isRouted(): boolean {
     const all = routingSubscriptions(this.#subscriptions);
     if (this.#reconnected && all.length === 0) return false; // not requested yet

@@ -1,7 +1,4 @@
-/**
- * The inputs of a transition: the xDS collections of a snapshot and a stream's subscriptions to
- * them.
- */
+/** A transition's inputs: a snapshot's xDS collections and a stream's subscriptions to them. */
 import { XDS_TYPES, type XdsTypeName } from "../model/xds_type.ts";
 import type { Collection } from "../snapshot/collection.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
@@ -16,9 +13,7 @@ export type IsIdle = (subscription: Subscription) => boolean;
 /** The CDS, EDS, LDS and RDS collections of a snapshot. */
 export type XdsParts = Readonly<Record<XdsTypeName, Collection>>;
 
-/**
- * Returns the xDS collections of a snapshot, or undefined if it is not a view that has all four.
- */
+/** Returns a snapshot's xDS collections, or undefined if it is not a view that has all four. */
 export function partsOf({ collections }: Snapshot): XdsParts | undefined {
   const Cluster = collections.get("Cluster");
   const ClusterLoadAssignment = collections.get("ClusterLoadAssignment");

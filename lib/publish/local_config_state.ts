@@ -74,10 +74,7 @@ export class LocalConfigState {
     this.#hooks = hooks;
   }
 
-  /**
-   * The accepted snapshot, which may still be waiting to be saved. Its settings can be older than
-   * {@link settings}.
-   */
+  /** The accepted snapshot, possibly unsaved. Its settings can be older than {@link settings}. */
   get inEffect(): Snapshot | undefined {
     return this.#inEffect;
   }
@@ -148,9 +145,7 @@ export class LocalConfigState {
     return { ...step, adopted: snapshot };
   }
 
-  /**
-   * Returns whether the guard accepts a candidate. If not, holds it and applies only its settings.
-   */
+  /** Whether the guard accepts a candidate. If not, holds it and applies only its settings. */
   #checkGuard({ snapshot, causes }: Candidate): boolean {
     const options = { limit: snapshot.settings.push.guard, now: this.#now(), strict: this.#strict };
     this.#strict = false;

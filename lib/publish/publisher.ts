@@ -207,10 +207,7 @@ export class Publisher implements AsyncDisposable {
     this.#start();
   }
 
-  /**
-   * Suspends publishing until the result is disposed, so that several offers are published
-   * together.
-   */
+  /** Suspends publishing until the result is disposed, to publish several offers together. */
   pause(): Disposable {
     this.#pauses++;
     let disposed = false;

@@ -15,9 +15,7 @@ export interface Load {
   readonly usable: boolean;
   readonly settings?: Settings;
   readonly changes: readonly CollectionChange[];
-  /**
-   * Whether startup found no services although the store had some. The loss is held at any size.
-   */
+  /** Whether startup found no services though the store had some. The loss is held at any size. */
   readonly vanished?: boolean;
 }
 

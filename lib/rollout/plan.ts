@@ -27,9 +27,7 @@ export interface RolloutState<S = Snapshot> {
 export interface Promotion {
   /** The wave to promote from. Default: the first wave with a pending change. */
   readonly wave?: number | undefined;
-  /**
-   * A snapshot ID prefix, which ensures that only the snapshot the operator reviewed is promoted.
-   */
+  /** A snapshot ID prefix, so that only the snapshot the operator reviewed is promoted. */
   readonly id?: string | undefined;
   /** Promotes the change even if members have rejected it or have not responded. */
   readonly force?: boolean | undefined;
@@ -156,9 +154,7 @@ export class Plan {
     }
   }
 
-  /**
-   * Returns a wave's policy. The last wave has no hold because there is no later wave to protect.
-   */
+  /** Returns a wave's policy. The last wave has no hold because it has no later wave to protect. */
   #policy(isLast: boolean): WavePolicy {
     const { waves = DEFAULT_WAVES, rollback } = this.#newest.settings.push;
     return { ...(isLast ? { advance: "auto", hold: 0 } : waves), rollback: rollback === "auto" };

@@ -24,10 +24,7 @@ export interface Acked {
 /** Tracks the verification of one peer across successive reads. */
 export class ReadBack {
   readonly #gracePeriod: number;
-  /**
-   * Versions from Pinnace that the peer was seen to have, by label. Its other objects come from
-   * other sources.
-   */
+  /** Pinnace's versions seen on the peer, by label. Its other objects come from other sources. */
   #confirmedVersions = new Map<string, string>();
   /** When each difference was first seen. */
   #firstSeenAt = new Map<string, number>();
@@ -48,9 +45,7 @@ export class ReadBack {
     return this.#isPending || this.#answered !== step;
   }
 
-  /**
-   * Returns `member` as the rollout should see it, with only verified steps counted as answered.
-   */
+  /** Returns `member` as the rollout sees it, with only verified steps counted as answered. */
   of(member: Member): Member {
     const answered = Math.min(member.answered, this.#answered);
     return { ...member, answered, refusal: member.refusal ?? this.#nack };

@@ -72,10 +72,7 @@ export class Rollout implements AsyncDisposable {
     this.#loop = this.#run();
   }
 
-  /**
-   * Loads the stored rollout state. If that fails, raises an alert and starts every wave at the
-   * newest snapshot.
-   */
+  /** Loads the stored state. On failure, alerts and starts every wave at the newest snapshot. */
   async restore(): Promise<void> {
     const { store, history, clock } = this.#options;
     try {
@@ -98,10 +95,7 @@ export class Rollout implements AsyncDisposable {
     return this.#served.find(({ number }) => number === wave)?.publication;
   }
 
-  /**
-   * Calls `changed` whenever {@link of} may return a new value, until the result is
-   * disposed. `changed` must not throw.
-   */
+  /** Calls `changed`, which must not throw, when {@link of} may have changed, until disposed. */
   subscribe(changed: () => void): Disposable {
     this.#subscribers.add(changed);
     return { [Symbol.dispose]: () => void this.#subscribers.delete(changed) };
@@ -135,10 +129,7 @@ export class Rollout implements AsyncDisposable {
     return new Map([...snapshots, ...others.map((one) => [one.id, one] as const)]);
   }
 
-  /**
-   * Returns the snapshot with this ID prefix, or an error message unless exactly one matches.
-   * Throws `StoreError`.
-   */
+  /** Returns the only snapshot with this ID prefix, or an error message. Throws `StoreError`. */
   async find(prefix: string): Promise<Snapshot | string> {
     const { history } = this.#options;
     const inUse = this.inUse();
@@ -316,9 +307,7 @@ function waveTargetsOf({ waves }: Plan): WaveTarget[] {
   return waves.map(({ number, target, candidate, step }) => ({ number, target, candidate, step }));
 }
 
-/**
- * Returns `content` with the newest peer rules and permissions, which waves and pins never delay.
- */
+/** Returns `content` with the newest peer rules and permissions, which no wave or pin delays. */
 function withCurrentSettings(newest: Snapshot, content: Snapshot): Snapshot {
   if (content.id === newest.id) return newest;
   return { ...content, settings: { ...newest.settings, ...viewSettings(content.settings) } };

@@ -11,10 +11,7 @@ import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { Member, Nack } from "./member.ts";
 import { Trial } from "./trial.ts";
 
-/**
- * Milliseconds to wait for members to reconnect after a restart. Matches istiod's maximum reconnect
- * backoff.
- */
+/** Milliseconds for members to reconnect after a restart: istiod's maximum reconnect backoff. */
 export const RECONNECT_TIMEOUT = 60_000;
 
 /** A NACK can be this many steps late and still park its change immediately. */
@@ -150,10 +147,7 @@ export class Wave {
     return { wave, members: this.#members, passed: this.#passed, acked: this.#acked, stop };
   }
 
-  /**
-   * Applies the snapshot that the previous wave passed. If any parked resource has changed, all
-   * parked changes are retried.
-   */
+  /** Applies what the previous wave passed. Retries all parked changes if any of them changed. */
   update(input: Snapshot, policy: WavePolicy, now: number): void {
     this.#policy = policy;
     if (input !== this.#input) {
@@ -227,10 +221,7 @@ export class Wave {
     this.#pass(this.#candidate, now);
   }
 
-  /**
-   * Moves the wave to `snapshot` regardless of member responses, clearing parked changes and the
-   * trial.
-   */
+  /** Moves the wave to `snapshot` unconditionally, clearing parked changes and the trial. */
   settle(now: number, snapshot: Snapshot = this.#input): void {
     this.#input = this.#candidate = this.#acked = snapshot;
     this.#stop = undefined;

@@ -1,4 +1,2 @@
-/**
- * The kinds of sink, one line each. The exported name is the key that selects the kind in `sinks`.
- */
+/** The kinds of sink, one line each. The exported name is the kind's key in `sinks`. */
 export { default as mcp } from "./mcp/mod.ts";

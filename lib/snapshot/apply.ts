@@ -1,7 +1,4 @@
-/**
- * Applies the changes from a config load to a snapshot. The result shares all unchanged data with
- * the previous snapshot.
- */
+/** Applies a config load's changes to a snapshot. The result shares all unchanged data with it. */
 import type { CollectionChange } from "../model/change.ts";
 import type { Resource } from "../model/resource.ts";
 import { runToCompletion } from "../base/run_to_completion.ts";

@@ -1,23 +1,15 @@
-/**
- * Holds the published snapshot and notifies subscribers when it is replaced. Publishing never
- * waits.
- */
+/** Holds the published snapshot and notifies subscribers of a new one. Publishing never waits. */
 import type { Cause } from "../model/cause.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 /** A published snapshot with its metadata. */
 export interface Publication {
   readonly snapshot: Snapshot;
-  /**
-   * The time the change was detected, in milliseconds since the epoch. ACK latency is measured from
-   * it.
-   */
+  /** When the change was detected, in milliseconds since the epoch. ACK latency starts here. */
   readonly changedAt: number;
   /** The causes of the publication, if known. */
   readonly causes?: readonly Cause[];
-  /**
-   * The sequence number of this content within its wave. Set only when served through a rollout.
-   */
+  /** This content's sequence number within its wave. Set only when served through a rollout. */
   readonly step?: number;
   /** The same publication without the wave's parked changes. Set only if this one includes them. */
   readonly unparked?: Publication;

@@ -110,10 +110,7 @@ export class Collection {
     return this.#leaves.map((leaf) => leaf.encoded(format, this.anyType));
   }
 
-  /**
-   * Returns a collection with `changed` upserted and `removed` deleted, or this one if nothing
-   * changes.
-   */
+  /** Returns a copy with `changed` upserted and `removed` deleted, or `this` if nothing changes. */
   patch(changed: Iterable<Resource>, removed: Iterable<string>): Collection {
     if (this.#leaves.length === 0 && Array.isArray(changed) && isAscending(changed)) {
       // Fast path for sorted input, such as resources read from the store.
@@ -134,18 +131,12 @@ export class Collection {
     return new Collection(this.anyType, patchLeaves(this.#leaves, effective));
   }
 
-  /**
-   * Returns a collection with `names` reset to their state in `to`. They are removed if `to` lacks
-   * them or is undefined.
-   */
+  /** Returns a copy with `names` reset to their state in `to`, or removed if not found there. */
   revert(names: readonly string[], to: Collection | undefined): Collection {
     return this.patch(names.flatMap((name) => to?.get(name) ?? []), names);
   }
 
-  /**
-   * Returns the changes from `from` to this collection. The result is cached while both are
-   * reachable.
-   */
+  /** Returns the changes since `from`. The result is cached while both are reachable. */
   diff(from: Collection): Diff {
     let diff = this.#diffs.get(from);
     if (diff === undefined) {
@@ -212,9 +203,7 @@ class ResourceDiff implements Diff {
   }
 }
 
-/**
- * Iterates over the resources of a list of leaves. `leaf` is defined only at the start of a leaf.
- */
+/** Iterates over a list of leaves, by resource. `leaf` is defined only at the start of a leaf. */
 class Cursor {
   #leaf = 0;
   #index = 0;

@@ -44,10 +44,7 @@ export class Difference {
     );
   }
 
-  /**
-   * Returns display labels: `Kind namespace/name` for each resource, plus `settings` if the view
-   * settings differ.
-   */
+  /** Returns `Kind namespace/name` for each resource, plus `settings` if view settings differ. */
   labels(): string[] {
     const of = (part: string, kind = part) => this.#names.get(part)!.map((one) => `${kind} ${one}`);
     const resources = [...this.#to.collections.keys()].flatMap((kind) => of(kind));

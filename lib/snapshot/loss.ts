@@ -41,10 +41,7 @@ function countEmptied(before: Collections, after: Collections): number {
   return count;
 }
 
-/**
- * The WorkloadEntries of a set of collections. They are indexed on first use, which most changes
- * avoid.
- */
+/** The WorkloadEntries of a set of collections. Indexed on first use, which most changes avoid. */
 class Workloads {
   readonly #entries: Collection | undefined;
   /** The labels of the entries, indexed by namespace and label. */
@@ -65,10 +62,7 @@ class Workloads {
     });
   }
 
-  /**
-   * Whether the selector of `service` matches an entry in its namespace. An empty selector matches
-   * none.
-   */
+  /** Whether `selector` matches an entry in the service's namespace. Empty matches none. */
   includes(service: Resource, selector: Labels | undefined): boolean {
     if (!selector?.size) return false;
     const index = this.#index ??= this.#buildIndex();

@@ -14,19 +14,11 @@ export interface Snapshot {
    * and restarts.
    */
   readonly id: string;
-  /**
-   * Resources by Kubernetes kind, such as `ServiceEntry`. Every known kind is present, even if
-   * empty.
-   */
+  /** Resources by Kubernetes kind, such as `ServiceEntry`. Has every known kind, even if empty. */
   readonly collections: ReadonlyMap<string, Collection>;
-  /**
-   * ServiceRecords as JSON, named `namespace/name`. Views are built from them. Never sent to peers.
-   */
+  /** ServiceRecords as JSON, named `namespace/name`. Used to build views, never sent to peers. */
   readonly services: Collection;
-  /**
-   * ManifestRecords as JSON, named `Kind namespace/name`. Never sent to peers. Absent if there are
-   * none.
-   */
+  /** ManifestRecords as JSON, named `Kind namespace/name`. Never sent to peers. Absent if none. */
   readonly manifests?: Collection;
   readonly settings: Settings;
   /**

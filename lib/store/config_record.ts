@@ -23,32 +23,20 @@ export interface ConfigRecord {
   readonly instance: string;
   /** Whether the stored snapshot may lack files that have been broken since the first start. */
   readonly incomplete: boolean;
-  /**
-   * Whether the store is a copy or lost its newest snapshot, and no error-free load has updated it
-   * yet.
-   */
+  /** Whether the store is a copy or lost its newest snapshot, with no error-free load since. */
   readonly outdated: boolean;
   /** Whether the guard is holding a configuration change. */
   readonly held: boolean;
-  /**
-   * Hashes from the last error-free load: of the main files, of all files, and of the published
-   * result.
-   */
+  /** Hashes from the last error-free load: main files, all files and the published result. */
   readonly loaded?: { readonly main: string; readonly all: string; readonly published: string };
 }
 
 export interface StoredConfigRecord extends ConfigRecord {
-  /**
-   * Whether the file's identity changed since it was written, which means that the store was copied
-   * or restored.
-   */
+  /** Whether the file's identity changed since writing, so the store was copied or restored. */
   readonly copied: boolean;
 }
 
-/**
- * Reads the record of the store at `place`, if there is one. Throws `StoredFileError` or the file
- * system's error.
- */
+/** Reads the store's record at `place`, if any. Throws `StoredFileError` or a file system error. */
 export async function readConfigRecord(
   place: string,
   files: FileSystem,
@@ -83,10 +71,7 @@ export class ConfigRecordStore implements WatchedStore {
     this.#mayWrite = mayWrite;
   }
 
-  /**
-   * Saves the record, which `id` holds as JSON. Resolves once it is durable; rejects with the file
-   * system's error.
-   */
+  /** Durably saves the record that `id` holds as JSON. Rejects with the file system's error. */
   save({ id }: { readonly id: string }, { signal }: SaveOptions): Promise<SaveReport> {
     this.#last = id;
     const mayWrite = this.#mayWrite;

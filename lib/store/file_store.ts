@@ -266,10 +266,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
     return Promise.resolve();
   }
 
-  /**
-   * Reads a snapshot. `readBase` returns undefined for an unusable base; later saves do not patch
-   * that base.
-   */
+  /** Reads a snapshot. If `readBase` returns undefined, later saves do not patch that bad base. */
   async #read(
     entry: Entry,
     readBase = (base: Entry): Promise<StoredSnapshot | undefined> =>
@@ -314,19 +311,13 @@ export class FileStore implements SnapshotStore, WatchedStore {
     return this.#hasAllBases(patch);
   }
 
-  /**
-   * Returns the lineage if its bases are intact. A patch of deleted or truncated files could not be
-   * read back.
-   */
+  /** Returns the lineage if its bases are intact. A patch of a damaged base would be unreadable. */
   async #intactLineage(): Promise<Lineage | undefined> {
     const lineage = this.#lineage;
     return lineage && await this.#checkBases(lineage).catch(() => false) ? lineage : undefined;
   }
 
-  /**
-   * Frees space for a save by dropping the history first, then the second base. Returns false if
-   * nothing can be removed.
-   */
+  /** Frees space by dropping the history, then the second base. Returns false if it cannot. */
   async #freeSpace(): Promise<boolean> {
     if (await this.#prune(1, [])) return true;
     if (this.#basesOf(this.#entries.at(-1) ?? {}).length < 2) return false;

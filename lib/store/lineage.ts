@@ -8,21 +8,13 @@ import { type Patch, storedParts } from "./snapshot_file.ts";
 /** Number of bases per patch. With two, losing one file loses only that file's snapshot. */
 const BASES = 2;
 
-/**
- * Smallest snapshot that is patched, in bytes. Below this, the fsync takes longer than the write.
- */
+/** Smallest snapshot that is patched, in bytes. Below this, the fsync outlasts the write. */
 const MIN_PATCHED_BYTES = 256 * 1024;
 
-/**
- * Size limits of a patch, as a share of the full snapshot and in bytes. Every change rewrites the
- * whole patch.
- */
+/** Patch size limits, as a share of the snapshot and in bytes. Every change rewrites the patch. */
 const MAX_PATCH = { share: 1 / 16, bytes: 1024 * 1024 };
 
-/**
- * Maximum number of files in a lineage. Bases are not read back, so they are not trusted
- * indefinitely.
- */
+/** Maximum files in a lineage. Bases are not read back, so they are not trusted indefinitely. */
 const MAX_LINEAGE_FILES = 100;
 
 /** Index overhead per resource, in bytes, not counting its name. */
@@ -43,10 +35,7 @@ export interface SavePlan {
   readonly lineage: Lineage;
 }
 
-/**
- * Plans how to save `snapshot` in the file `name`. `before` is undefined if there is nothing to
- * patch.
- */
+/** Plans how to save `snapshot` in the file `name`. `before` is undefined with nothing to patch. */
 export function planSave(before: Lineage | undefined, snapshot: Snapshot, name: string): SavePlan {
   const names = before && before.files < MAX_LINEAGE_FILES
     ? changedNames(before, snapshot)

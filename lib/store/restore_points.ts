@@ -7,9 +7,7 @@ import { countLosses, LOSS_WINDOW } from "../snapshot/loss.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { StoredSnapshot } from "./store.ts";
 
-/**
- * A snapshot's sequence number, and the time of the deletion that followed it (ms since the epoch).
- */
+/** A snapshot's sequence number, and the time of the deletion after it (ms since the epoch). */
 export type RestorePoint = readonly [sequence: number, lostAt: number];
 
 /** Maximum number of restore points. They must fit in the first line of a snapshot file. */

@@ -105,10 +105,7 @@ export class Saver<T extends { readonly id: string } = Snapshot, Report = SaveRe
     while (this.#attempt !== undefined) await this.#attempt.outcome;
   }
 
-  /**
-   * Returns whether the most recently requested value is saved, waiting at most `budget`
-   * milliseconds.
-   */
+  /** Returns whether the last requested value is saved, waiting at most `budget` milliseconds. */
   async settled(budget: number): Promise<boolean> {
     return this.#pending === undefined || await this.#awaitOutcome(budget) === "saved";
   }

@@ -20,10 +20,7 @@ export const MAX_HEAD = 512;
 /** A section ends after this many resources or body bytes, whichever comes first. */
 const SECTION_LIMITS = { resources: 256, bytes: 256 * 1024 };
 
-/**
- * A stored file is unusable. `reason` is `newer` if a later release wrote it, and `damaged` in
- * every other case.
- */
+/** A stored file is unusable. `reason` is `newer` if a later release wrote it, else `damaged`. */
 export class StoredFileError extends Error {
   override readonly name = "StoredFileError";
 
@@ -117,10 +114,7 @@ export function encodeSection(index: unknown, resources: readonly Resource[]): U
   return out;
 }
 
-/**
- * Reads the section at offset `at`. Its body is a view of `content`. Throws
- * {@link StoredFileError}.
- */
+/** Reads the section at `at`. Its body is a view of `content`. Throws {@link StoredFileError}. */
 export function readSection(content: Uint8Array, at: number): Section {
   if (at + 8 > content.length) throw damaged("truncated section");
   const view = new DataView(content.buffer, content.byteOffset, content.byteLength);
@@ -160,10 +154,7 @@ export interface FirstLine {
   readonly end: number;
 }
 
-/**
- * Reads the first line. Throws {@link StoredFileError} if it is malformed or its format is higher
- * than `newest`.
- */
+/** Reads the first line. Throws {@link StoredFileError} if malformed or above format `newest`. */
 export function readFirstLine(bytes: Uint8Array, name: string, newest: number): FirstLine {
   const end = bytes.subarray(0, MAX_HEAD).indexOf(0x0a) + 1;
   const line = String.fromCharCode(...bytes.subarray(0, end));

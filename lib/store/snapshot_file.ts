@@ -58,10 +58,7 @@ export { MAX_HEAD, StoredFileError as SnapshotFileError } from "./sections.ts";
 /** The format that is written, and the highest that can be read. */
 export const FORMAT = 5;
 
-/**
- * Matches snapshot file names. Captures the sequence number, and the suffix of a temporary or
- * damaged file.
- */
+/** Matches snapshot file names. Captures the sequence number and a temporary or damaged suffix. */
 export const SNAPSHOT_NAME = /^(\d{12})-[0-9a-f]{16}\.snapshot(\.tmp|\.damaged)?$/;
 
 const NAME = "pinnace-snapshot";
@@ -116,9 +113,7 @@ interface Summary {
 
 const encoder = new TextEncoder();
 
-/**
- * Returns every collection that a snapshot can have, including empty ones, keyed by section name.
- */
+/** Returns every collection a snapshot can have, including empty ones, keyed by section name. */
 export function storedParts(
   { collections, services, manifests = NO_MANIFESTS, origins }: Snapshot,
 ): ReadonlyMap<string, Collection> {

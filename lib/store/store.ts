@@ -35,10 +35,7 @@ export interface SaveReport {
 }
 
 export interface SaveOptions {
-  /**
-   * Cancels the save unless the file is already in place. A cancelled save leaves the store
-   * unchanged.
-   */
+  /** Cancels the save, leaving the store unchanged, unless the file is already in place. */
   readonly signal: AbortSignal;
 }
 
@@ -48,22 +45,13 @@ export interface SnapshotStore extends AsyncDisposable {
   readonly durable: boolean;
   /** The folder, or a note that there is none. For display. */
   readonly place: string;
-  /**
-   * Returns the newest snapshot that passes verification. Throws {@link StoreError} if the store
-   * cannot be read at all.
-   */
+  /** Returns the newest valid snapshot. Throws {@link StoreError} if the store is unreadable. */
   load(): Promise<StoredSnapshot | undefined>;
-  /**
-   * Resolves once the snapshot would survive a crash or power loss. Throws {@link StoreError} or
-   * the signal's reason.
-   */
+  /** Resolves once the snapshot is durable. Throws {@link StoreError} or the signal's reason. */
   save(snapshot: Snapshot, options: SaveOptions): Promise<SaveReport>;
   /** Lists the stored snapshots, newest first. */
   list(): Promise<readonly StoreEntry[]>;
-  /**
-   * Returns the newest snapshot with this id. Throws {@link StoreError} if it exists but cannot be
-   * read.
-   */
+  /** Returns the newest snapshot with this id. Throws {@link StoreError} if it is unreadable. */
   read(id: string): Promise<StoredSnapshot | undefined>;
   /** The problem that currently prevents saving, if one was detected between saves. */
   readonly trouble?: StoreTrouble | undefined;

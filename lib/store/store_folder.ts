@@ -1,7 +1,4 @@
-/**
- * File handling shared by the stores: atomic writes, size-limited reads, and setting aside damaged
- * files.
- */
+/** Shared file handling: atomic writes, size-limited reads, and setting aside damaged files. */
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
 import { errorMessage } from "../base/error_message.ts";
@@ -113,10 +110,7 @@ export class StoreFolder {
     this.findings.warn(rule, this.pathOf(name), message, hint);
   }
 
-  /**
-   * Reads a whole file. Throws {@link StoredFileError} if it exceeds the size limit, or the file
-   * system's error.
-   */
+  /** Reads a file. Throws {@link StoredFileError} if it is too large, or a file system error. */
   async read(name: string): Promise<Uint8Array> {
     const { files, description } = this.#options;
     const size = await files.size(this.pathOf(name));

@@ -25,9 +25,7 @@ export class StoreOwnership implements AsyncDisposable {
     this.#lock = lock;
   }
 
-  /**
-   * Locks the store in `folder`, creating the folder if needed. Throws the error of either step.
-   */
+  /** Locks the store in `folder`, creating it if needed. Throws the error of either step. */
   static async acquire(folder: string, options: StoreOwnershipOptions): Promise<StoreOwnership> {
     await makeFolders(folder, options.files);
     return new StoreOwnership(folder, options, await options.lock(folder, options.owner));

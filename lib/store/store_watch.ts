@@ -73,9 +73,7 @@ export class StoreWatch implements AsyncDisposable {
     }
   }
 
-  /**
-   * Checks the store once and repairs what it can. Returns the error that prevents saving, if any.
-   */
+  /** Checks the store and repairs what it can. Returns the error that prevents saving, if any. */
   async #check(): Promise<unknown> {
     const { ownership, parts, place, onRestored } = this.#options;
     if (this.#skip > 0) {

@@ -1,7 +1,4 @@
-/**
- * Read-only access to stored snapshots, for processes that do not own the store. Nothing is locked,
- * set aside or written.
- */
+/** Reads stored snapshots without owning the store. Nothing is locked, set aside or written. */
 import { dirname, join } from "node:path";
 import { missingBasesMessage } from "./lineage.ts";
 import {
@@ -26,10 +23,7 @@ export function storedFiles(folder: string): readonly string[] {
   return [];
 }
 
-/**
- * Returns whether a file starts like a snapshot. Throws the file system's error if it cannot be
- * read.
- */
+/** Returns whether a file starts like a snapshot. Throws the file system's error if unreadable. */
 export function isSnapshotFile(path: string): boolean {
   using file = Deno.openSync(path);
   const bytes = new Uint8Array(MAX_HEAD);
@@ -43,9 +37,7 @@ export function isSnapshotFile(path: string): boolean {
   }
 }
 
-/**
- * Reads and verifies a snapshot file. Throws {@link SnapshotFileError} or the file system's error.
- */
+/** Reads and verifies a snapshot. Throws {@link SnapshotFileError} or the file system's error. */
 export function readSnapshotFile(path: string): StoredSnapshot {
   const bytes = Deno.readFileSync(path);
   const { bases } = decodeHead(bytes);

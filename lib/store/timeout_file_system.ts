@@ -4,9 +4,7 @@
  */
 import type { FileSystem, WritableFile } from "./file_system.ts";
 
-/**
- * Default timeout per call, in milliseconds. Long enough to read the largest file from a slow disk.
- */
+/** Default timeout per call, in milliseconds. Enough to read the largest file from a slow disk. */
 const DEFAULT_TIMEOUT = 30_000;
 
 export interface TimeoutFileSystemOptions {
@@ -16,10 +14,7 @@ export interface TimeoutFileSystemOptions {
   readonly within?: number;
 }
 
-/**
- * Wraps a {@link FileSystem}. A slow call rejects with `Deno.errors.TimedOut`, but may still take
- * effect.
- */
+/** Rejects a slow file system call with `Deno.errors.TimedOut`. It may still take effect. */
 export class TimeoutFileSystem implements FileSystem {
   readonly #files: FileSystem;
   readonly #options: Required<TimeoutFileSystemOptions>;

@@ -114,10 +114,7 @@ export class ResourceGroups<Data> {
   }
 }
 
-/**
- * Returns the parts that can be assembled. Bisects, to find a few bad parts among thousands
- * quickly.
- */
+/** Returns the parts that can be assembled. Bisects to find a few bad ones among thousands. */
 function validParts<Data>(
   parts: readonly OwnedPart<Data>[],
   assemble: (parts: readonly OwnedPart<Data>[]) => unknown,

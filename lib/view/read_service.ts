@@ -1,6 +1,4 @@
-/**
- * Reads the service behind a ServiceEntry, from the local service record or from a remote entry.
- */
+/** Reads the service behind a ServiceEntry, from the local service record or a remote entry. */
 import type { Resource } from "../model/resource.ts";
 import type { Service, ServiceRecord } from "../model/service.ts";
 import { decodeEntry } from "../wire/decode_entry.ts";

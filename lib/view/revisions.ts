@@ -41,10 +41,7 @@ export class Revisions {
     return this.#inUse;
   }
 
-  /**
-   * Applies a snapshot, in time proportional to the change. Returns whether the set of revisions in
-   * use changed.
-   */
+  /** Applies a snapshot in time linear in the change. Returns whether revisions in use changed. */
   update({ collections }: Snapshot): boolean {
     let touched = false;
     for (const [kind, collection] of collections) {

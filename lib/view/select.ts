@@ -164,10 +164,7 @@ function baseOf(
   return all === undefined || selected === undefined ? undefined : { all, selected };
 }
 
-/**
- * Filters a collection, in time proportional to its difference from `before`. Returns `all` itself
- * if everything is selected.
- */
+/** Filters in time linear in the change from `before`. Returns `all` if everything is selected. */
 function filterCollection(
   all: Collection,
   filter: ResourceFilter,

@@ -40,10 +40,7 @@ export interface Traffic {
   readonly unserved: readonly string[];
   /** Descriptions of the rules for these hosts that lose to other rules. */
   readonly overruled?: readonly string[];
-  /**
-   * Other services that the routes lead to, by destination host. Hosts without a service are
-   * omitted.
-   */
+  /** Other services routed to, by destination host. Hosts without a service are omitted. */
   readonly elsewhere?: ReadonlyMap<string, ExternalDestination>;
 }
 
@@ -72,9 +69,7 @@ export interface StreamRoute {
   readonly kind: "tcp" | "tls";
   /** The port that was called. Absent matches any port. */
   readonly port?: number;
-  /**
-   * SNI names of a TLS route, possibly wildcards. Absent matches all the VirtualService's hosts.
-   */
+  /** SNI names of a TLS route, possibly wildcards. Absent matches all VirtualService hosts. */
   readonly names?: readonly string[];
   /** If empty, matching connections must not reach the service. */
   readonly to: readonly WeightedTarget[];

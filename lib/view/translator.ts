@@ -20,9 +20,7 @@ export interface ViewFinding {
 
 /** A service's contribution to a view. `Data` is the translator's input for shared resources. */
 export interface Contribution<Data> {
-  /**
-   * Resources that belong to this service alone. In a name conflict, the first service by key wins.
-   */
+  /** Resources of this service alone. In a name conflict, the first service by key wins. */
   readonly resources: { readonly [Type in XdsTypeName]?: readonly Resource[] };
   /** The service's parts of shared resources. */
   readonly parts: readonly Part<Data>[];

@@ -15,17 +15,13 @@ import type { Contribution, Translator, ViewFinding } from "./translator.ts";
 import { ResourceGroups } from "./groups.ts";
 import type { Catalogue, ServedService, ViewContext } from "./served_service.ts";
 
-/**
- * The xDS resources for one kind of client. Immutable. Shares unchanged data with earlier views.
- */
+/** The immutable xDS resources for one client kind. Shares unchanged data with earlier views. */
 export interface XdsView {
   /** Has an entry, possibly empty, for every type in {@link XDS_TYPES}. */
   readonly collections: ReadonlyMap<XdsTypeName, Collection>;
   /** DNS names that the view depends on, whether or not they have been resolved. */
   readonly lookUps: ReadonlySet<string>;
-  /**
-   * Findings of services in key order, followed by those of name conflicts and shared resources.
-   */
+  /** Findings of services in key order, then those of name conflicts and shared resources. */
   readonly findings: readonly ViewFinding[];
 }
 

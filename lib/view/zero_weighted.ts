@@ -25,9 +25,7 @@ export function isZeroWeighted(manifest: Resource | undefined): boolean {
   return hasZeroWeight(specOf(manifest));
 }
 
-/**
- * Removes the endpoints that the manifest gives weight 0. Uses STATIC resolution if none remain.
- */
+/** Removes endpoints that the manifest gives weight 0. Uses STATIC resolution if none remain. */
 export function withoutZeroWeighted(service: Service, manifest: Resource | undefined): Service {
   const listed = specOf(manifest)?.["endpoints"];
   const zero = new Set(Array.isArray(listed) ? listed.filter(hasZeroWeight).map(keyOf) : []);
@@ -39,9 +37,7 @@ export function withoutZeroWeighted(service: Service, manifest: Resource | undef
   return { ...service, endpoints, ...(endpoints.length === 0 && { resolution: "STATIC" }) };
 }
 
-/**
- * Identifies an endpoint by address and ports, to tell the manifest's endpoints from merged ones.
- */
+/** Identifies an endpoint by address and ports, to tell the manifest's own from merged ones. */
 function keyOf({ address = "", ports = {} }: Partial<Endpoint>): string {
   const numbers = Object.entries(ports ?? {}).map(([name, number]) => [name, Number(number)]);
   return JSON.stringify([address, numbers.sort()]);

@@ -36,10 +36,7 @@ export function encode(typeName: string, value: object): Uint8Array {
 }
 
 export interface DecodeOptions {
-  /**
-   * Maximum total number of strings, byte strings, messages and map entries at all depths. Defaults
-   * to {@link MAX_FIELDS}.
-   */
+  /** Maximum total strings, bytes fields, messages and map entries. Default: {@link MAX_FIELDS}. */
   readonly fields?: number;
 }
 
@@ -77,10 +74,7 @@ class BoundedReader extends protobuf.Reader {
     this.#remaining = limit;
   }
 
-  /**
-   * Rejects field numbers over 29 bits. protobufjs would drop the excess bits and read a different
-   * field.
-   */
+  /** Rejects field numbers over 29 bits, which protobufjs would truncate to a different field. */
   override tag(): number {
     const from = this.pos;
     const tag = super.tag();

@@ -32,9 +32,7 @@ export interface Envelope {
   readonly nonce: string;
   /** Names of removed resources. Only for delta xDS and both forms of incremental MCP. */
   readonly removed?: readonly string[];
-  /**
-   * Whether the response adds to the sink's state instead of replacing it. Only for `Resources`.
-   */
+  /** Whether the response adds to the sink's state instead of replacing it. `Resources` only. */
   readonly incremental?: boolean;
   /** This instance's name, sent as `control_plane.identifier`. Only for xDS. */
   readonly controlPlane?: string;
@@ -126,10 +124,7 @@ export function flatten(message: Message): Uint8Array {
 
 const INCREMENTAL = Uint8Array.of(6 << 3, 1);
 
-/**
- * Returns a writer large enough for the head and tail, with the version (always field 1) already
- * written.
- */
+/** Returns a writer sized for the head and tail, with the version (field 1) already written. */
 function begin({ type, version, nonce, removed = [], controlPlane = "" }: Envelope): Writer {
   let size = sizeOfString(type) + sizeOfString(version) + sizeOfString(nonce) + INCREMENTAL.length +
     sizeOfField(sizeOfString(controlPlane));

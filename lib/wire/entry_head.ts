@@ -1,7 +1,4 @@
-/**
- * Reads individual fields of a ServiceEntry or WorkloadEntry without decoding the rest, which may
- * be a hundred times larger.
- */
+/** Reads single fields of a ServiceEntry or WorkloadEntry without decoding the far larger rest. */
 import { errorMessage } from "../base/error_message.ts";
 import { forEachDelimited } from "./field_reader.ts";
 import { WireError } from "./wire_error.ts";
@@ -23,9 +20,7 @@ const EXPORT_TO = 7;
 const WORKLOAD_SELECTOR = 9;
 const METADATA = 1;
 
-/**
- * Field numbers of `labels` in WorkloadSelector, WorkloadEntry and `istio.mcp.v1alpha1.Metadata`.
- */
+/** `labels` field numbers in WorkloadSelector, WorkloadEntry and `istio.mcp.v1alpha1.Metadata`. */
 const SELECTOR_LABELS = 1;
 const WORKLOAD_LABELS = 3;
 const METADATA_LABELS = 4;

@@ -38,9 +38,7 @@ export function readEnvoyJson(typeName: string, struct: Struct): IstioJson {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/**
- * Returns the path of the first Value with no kind set, which is possible in protobuf but not JSON.
- */
+/** Returns the path of the first Value with no kind, which protobuf allows but JSON does not. */
 function findKindlessInStruct({ fields }: Struct): JsonPath | undefined {
   for (const key of Object.keys(fields)) {
     const path = findKindlessInValue(fields[key]!);

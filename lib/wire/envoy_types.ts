@@ -27,10 +27,7 @@ export function envoyMessageType(typeName: string): protobuf.Type | undefined {
   return found instanceof protobuf.Type && found.fullName === `.${typeName}` ? found : undefined;
 }
 
-/**
- * Suggests a message for an unknown name that is misspelled or has the wrong package, such as an
- * older API version.
- */
+/** Suggests a message for a name that is misspelled or in the wrong package or API version. */
 export function nearestEnvoyMessage(typeName: string): string | undefined {
   byShortName ??= namesOf(envoyRoot());
   const parts = typeName.split(".");

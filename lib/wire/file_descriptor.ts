@@ -139,10 +139,7 @@ function entryOf(field: protobuf.MapField): Fields {
   };
 }
 
-/**
- * Returns the name of a map field's entry message: `labels` → `LabelsEntry`, `node_labels` →
- * `NodeLabelsEntry`.
- */
+/** Returns the name of a map field's entry message: `node_labels` → `NodeLabelsEntry`. */
 export function entryName(field: protobuf.FieldBase): string {
   const words = protoName(field).split("_");
   return `${words.map((word) => word.charAt(0).toUpperCase() + word.slice(1)).join("")}Entry`;

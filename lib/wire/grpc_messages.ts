@@ -34,10 +34,7 @@ export interface ServerReflectionRequest {
   readonly listServices?: string;
 }
 
-/**
- * `ServerReflectionResponse` of `grpc.reflection.v1` and `v1alpha`. One of the last four fields is
- * set.
- */
+/** The response of `grpc.reflection.v1` and `v1alpha`. One of the last four fields is set. */
 export interface ServerReflectionResponse {
   readonly validHost: string;
   readonly originalRequest?: ServerReflectionRequest;

@@ -9,10 +9,7 @@ type PartialValue<V> = V extends Uint8Array | string | number | bigint | boolean
   : V extends readonly (infer Item)[] ? readonly PartialValue<Item>[]
   : Partially<V>;
 
-/**
- * Encodes and decodes one message type. Both throw {@link WireError} as described in
- * `lib/wire/codec.ts`.
- */
+/** Encodes and decodes one message type. Both throw {@link WireError} (see `lib/wire/codec.ts`). */
 export interface MessageCodec<T> {
   /** The full message name. */
   readonly typeName: string;

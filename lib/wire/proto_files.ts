@@ -31,10 +31,7 @@ export class ProtoFiles {
     return described;
   }
 
-  /**
-   * Returns the file that defines a fully qualified message, enum, service, method, field or enum
-   * value.
-   */
+  /** Returns the file of a fully qualified message, enum, service, method, field or enum value. */
   defining(symbol: string): DescribedFile | undefined {
     const { fileOf, root } = this.#files();
     let name = symbol;

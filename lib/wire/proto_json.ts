@@ -1,7 +1,4 @@
-/**
- * Renders messages as proto3 JSON, the format that Envoy config also uses. An Any with a known type
- * is decoded recursively.
- */
+/** Renders messages as proto3 JSON, like Envoy config. A known Any type is decoded recursively. */
 import protobuf from "protobufjs/light.js";
 import { errorMessage } from "../base/error_message.ts";
 import { decode, type DecodeOptions, encode } from "./codec.ts";
@@ -144,10 +141,7 @@ function scalarJson(value: unknown): Json {
   return value as string | boolean;
 }
 
-/**
- * Converts the fields of a Struct to JSON. A Value with no kind becomes null, and a non-finite
- * number becomes a string.
- */
+/** Converts a Struct to JSON. A Value with no kind becomes null; a non-finite number, a string. */
 export function structJson(fields: Fields): JsonObject {
   return Object.fromEntries(
     Object.entries(fields).map(([key, value]) => [key, valueJson(value as Value)]),
@@ -174,10 +168,7 @@ function formatDuration({ seconds, nanos }: Duration): string {
   return `${sign}${whole}${fraction(Math.abs(nanos))}s`;
 }
 
-/**
- * Formats a timestamp, for example `2020-01-01T00:00:00Z`. An out-of-range time is formatted as a
- * duration in seconds.
- */
+/** Formats a timestamp as `2020-01-01T00:00:00Z`, or as a duration in seconds if out of range. */
 export function formatTimestamp({ seconds, nanos }: Duration): string {
   const date = new Date(Number(seconds) * 1000);
   if (Number.isNaN(date.getTime())) return formatDuration({ seconds, nanos });

@@ -1,7 +1,4 @@
-/**
- * Adds per-field handling on top of protobufjs: validation before encoding, and conversion to plain
- * values after decoding.
- */
+/** Extends protobufjs to validate fields before encoding and make them plain after decoding. */
 import protobuf from "protobufjs/light.js";
 import { type Converter, enumConverter, mismatch, scalarConverter } from "./scalars.ts";
 import { WireError } from "./wire_error.ts";
@@ -33,9 +30,7 @@ export class Shape implements Converter {
     this.#byName = new Map(fields.map((field) => [field.name, field]));
   }
 
-  /**
-   * Returns a function that builds and caches shapes on demand. Types may be mutually recursive.
-   */
+  /** Returns a function that lazily builds and caches shapes. Types may be mutually recursive. */
   static cache(): (type: protobuf.Type) => Shape {
     const shapes = new Map<protobuf.Type, Shape>();
     const shapeOf = (type: protobuf.Type): Shape => {
@@ -193,10 +188,7 @@ function newMap(): Fields {
   return Object.create(null);
 }
 
-/**
- * Converts a nested value and prefixes any error with its path. The path is formatted only on
- * failure.
- */
+/** Converts a nested value and prefixes any error with its path, which is only then formatted. */
 function convertAt<K>(
   key: K,
   formatKey: (key: K) => string,

@@ -19,10 +19,7 @@ export function diff(options: DiffOptions, screens: Screens): Promise<number> {
   return compare((side) => readSide(options[side], options), options.format, screens);
 }
 
-/**
- * Like {@link diff}, but loads each side with `read`, which may reject with a SideError or an
- * AdminError.
- */
+/** Like {@link diff}, but loads sides with `read`, which may throw SideError or AdminError. */
 export async function compare(
   read: (side: "old" | "new") => Promise<DiffSide>,
   format: DiffOptions["format"],

@@ -15,9 +15,7 @@ export function sinkLines(client: ClientExplanation, styled: Styler): string[] {
   return [...lines, ...omissionLines(client, styled)];
 }
 
-/**
- * Lists xDS resources by type with a summary of each, followed by what the client does not receive.
- */
+/** Lists xDS resources by type with a summary of each, then what the client does not receive. */
 export function clientLines(client: ClientExplanation, styled: Styler): string[] {
   const { gets } = client;
   if (gets.length === 0) return ["nothing", ...omissionLines(client, styled)];

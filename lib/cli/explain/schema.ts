@@ -97,5 +97,5 @@ export const explanationSchema = z.object({
 /** The explanation of one service. */
 export type Explanation = z.infer<typeof explanationSchema>;
 
-/** What one client type receives for the service. */
+/** The resources that one client type receives for the service. */
 export type ClientExplanation = z.infer<typeof client>;

@@ -1,7 +1,4 @@
-/**
- * Builds the explanation of a service: where it is defined, the objects it generates, and which
- * clients receive them.
- */
+/** Explains a service: where it is defined, the objects it generates, and who receives them. */
 import { resolve } from "node:path";
 import { endpointsInService } from "../../convert/drain.ts";
 import type { Finding } from "../../model/finding.ts";

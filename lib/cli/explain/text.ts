@@ -6,10 +6,7 @@ import { createStyler, escapeControls, type Styler } from "../output/terminal.ts
 import { type Cell, cell, tableLines } from "../output/text_table.ts";
 import { CLIENT_NAMES } from "../../view/view_builders.ts";
 
-/**
- * Formats the service, its endpoints, objects, visibility and findings, and what each client type
- * receives.
- */
+/** Formats a service's endpoints, objects, visibility, findings and per-client resources. */
 export function explanationLines(explained: Explanation, colours: boolean): readonly string[] {
   const styled = createStyler(colours);
   const layout = { colours };

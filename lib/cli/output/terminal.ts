@@ -30,9 +30,7 @@ export interface Screen {
   write(text: string): Promise<void>;
 }
 
-/**
- * Wraps stdout or stderr. Colours are enabled only on a terminal, and only if NO_COLOR is unset.
- */
+/** Wraps stdout or stderr. Colours are used only on a terminal, and only if NO_COLOR is unset. */
 export function screenOf(to: Pick<typeof Deno.stdout, "isTerminal" | "write">): Screen {
   const isTerminal = to.isTerminal();
   const closed = new AbortController();

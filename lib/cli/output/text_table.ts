@@ -1,6 +1,4 @@
-/**
- * Lays out text tables and shrinks their columns to fit the terminal. Widths are in terminal cells.
- */
+/** Lays out text tables and shrinks columns to fit the terminal. Widths are in terminal cells. */
 import { truncateToWidth, widthOf } from "./text_width.ts";
 import { escapeControls, paint, type Style, type StyledText } from "./terminal.ts";
 

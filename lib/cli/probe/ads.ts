@@ -111,9 +111,7 @@ function fromAny(any: Any): ProbedResource {
   return { name: leadingStringField(any.value), version: "", content: { kind: "any", any } };
 }
 
-/**
- * Returns field 1 as a string if the message starts with it. This is the name of an Envoy resource.
- */
+/** Returns field 1 as a string if the message starts with it. This is an Envoy resource's name. */
 function leadingStringField(bytes: Uint8Array): string {
   if (bytes[0] !== 0x0a) return "";
   let length = 0;

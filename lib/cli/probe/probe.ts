@@ -105,10 +105,7 @@ async function run(
   return end.kind === "failed" ? { ...end, message: `${at}: ${end.message}` } : end;
 }
 
-/**
- * Runs writes in order, each in a later event loop turn. Formatting a large push can take seconds
- * and must not delay its ACK.
- */
+/** Runs writes in order, in later event loop turns, so that slow formatting cannot delay an ACK. */
 class Writer {
   #last: Promise<void> = Promise.resolve();
 

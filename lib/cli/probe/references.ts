@@ -1,6 +1,4 @@
-/**
- * Extracts the references between xDS resources, which clients follow from one type to the next.
- */
+/** Extracts references between xDS resources, which clients follow from one type to the next. */
 import type { XdsTypeName } from "../../model/xds_type.ts";
 import {
   aggregateClusterCodec,

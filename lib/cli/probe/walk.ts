@@ -78,10 +78,7 @@ export class ProbeWalk {
     this.#part = as === "grpc" ? "api_listener" : "filter chains";
   }
 
-  /**
-   * Every type that the client subscribes to, in request order. `names` is empty for types whose
-   * names are not known yet.
-   */
+  /** The subscribed types, in request order. `names` is empty until a type's names are known. */
   get types(): readonly AdsType[] {
     const first = [...this.#wildcards, ...(this.#targets.length > 0 ? ["Listener" as const] : [])];
     const names = new Set([...first, ...this.#steps.map(({ requestedType }) => requestedType)]);

@@ -38,10 +38,7 @@ const COLUMNS: readonly Column[] = [
   { title: "LAST NACK", minWidth: 10 },
 ];
 
-/**
- * The {@link COLUMNS} kept on a narrow terminal. The identity and last NACK move to a separate
- * line.
- */
+/** The {@link COLUMNS} kept on a narrow terminal. The identity and last NACK get their own line. */
 const NARROW: readonly { readonly at: number; readonly minWidth?: number }[] = [
   { at: 0, minWidth: 15 },
   { at: 1, minWidth: 8 },
@@ -55,10 +52,7 @@ const NARROW: readonly { readonly at: number; readonly minWidth?: number }[] = [
 /** Indexes into {@link COLUMNS}. */
 const [IDENTITY, UNACKED, NACK] = [2, 8, 9];
 
-/**
- * Returns the header and the lines of each peer, with peers that need attention first. `verbose`
- * adds a row per subscription.
- */
+/** Returns the header and peer lines, problems first. `verbose` adds a row per subscription. */
 export function peerLines(
   peers: readonly Peer[],
   { verbose, ...layout }: Layout & { readonly verbose: boolean },

@@ -26,10 +26,7 @@ export interface StatusOptions extends AdminOptions {
 /** Polling interval of `--watch`, in milliseconds. */
 const POLL_INTERVAL_MS = 1000;
 
-/**
- * Prints the status or, with `watch`, refreshes it until SIGINT or SIGTERM. Returns 1 if the first
- * request fails.
- */
+/** Prints the status; `watch` repeats until SIGINT or SIGTERM. Returns 1 if the first try fails. */
 export async function status(options: StatusOptions): Promise<number> {
   using interrupt = interruptSignal();
   return await statusUntil(options, standardScreens(), interrupt.signal);
@@ -94,10 +91,7 @@ function formatStatus(status: Status, options: StatusOptions, screen: Screen): s
   return `${lines.join("\n")}\n`;
 }
 
-/**
- * Returns a key for detecting changes. Omits ages, byte counts and retry attempts, which change
- * constantly.
- */
+/** Returns a key for detecting changes. Omits the ever-changing ages, byte counts and retries. */
 function changeKeyOf(status: Status): string {
   const peers = status.peers.map(({ bytesSent: _, oldestUnackedMs = 0, ...rest }) => ({
     ...rest,

@@ -1,7 +1,4 @@
-/**
- * Displays changing output. A terminal is redrawn in place, and other streams get a new copy after
- * each change.
- */
+/** Redraws changing output in place on a terminal. Other streams get a new copy per change. */
 import { systemClock } from "../../base/clock.ts";
 import type { Screen } from "../output/terminal.ts";
 

@@ -1,7 +1,4 @@
-/**
- * Output of `pinnace validate --format json`. docs/api/validate.schema.json is generated from the
- * schema in this file.
- */
+/** Output of `pinnace validate --format json`. It generates docs/api/validate.schema.json. */
 import * as z from "zod";
 import { findingSchema } from "../../admin/status_schema.ts";
 import type { Finding } from "../../model/finding.ts";

@@ -32,9 +32,7 @@ export function digestOf(files: Iterable<DigestInput>): ConfigDigest {
   return { main: main.digest("hex"), all: all.digest("hex") };
 }
 
-/**
- * Reads and hashes `config` and the included files. Returns undefined if `config` cannot be read.
- */
+/** Reads and hashes `config` and included files. Returns undefined if `config` cannot be read. */
 export function readDigest(config: string, include: readonly string[]): ConfigDigest | undefined {
   try {
     const root = findRoot(config);

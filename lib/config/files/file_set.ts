@@ -50,9 +50,7 @@ export class FileSet {
     return this.#files.values();
   }
 
-  /**
-   * Starts a load. Each file is reread on first access, unless it still has its stamp in `stamps`.
-   */
+  /** Starts a load. Each file is reread on first access, unless its stamp matches `stamps`. */
   begin(stamps?: Stamps): void {
     this.#stamps = stamps;
     this.#limits.clear();

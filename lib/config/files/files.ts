@@ -207,9 +207,7 @@ function walk(
   }
 }
 
-/**
- * Matches the pattern after `**` in this folder and below. Skips symlinks, which can form a loop.
- */
+/** Matches the pattern after `**` in this folder and below. Skips symlinks, which can loop. */
 function walkDeep(
   folder: string,
   rest: readonly string[],

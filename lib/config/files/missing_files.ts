@@ -45,9 +45,7 @@ export function findUnreachable(
   };
 }
 
-/**
- * Returns whether the previous `include` supplied anything that the `main` files do not contain.
- */
+/** Whether the previous `include` supplied anything that the `main` files do not contain. */
 export function includeSupplied(
   previous: Settings,
   others: readonly SourceFile[],
@@ -77,9 +75,7 @@ export interface StartState {
   readonly isEmpty: boolean;
 }
 
-/**
- * Returns whether startup found nothing in place of stored services, as with an unmounted volume.
- */
+/** Whether startup found nothing in place of stored services, as with an unmounted volume. */
 export function hasVanished({ gone, included, includeChanged, isEmpty }: StartState): boolean {
   if (gone.some((name) => included.empty.some(({ covers }) => covers(name)))) return true;
   return isEmpty && gone.length > 0 && !includeChanged;

@@ -30,9 +30,7 @@ export interface FileInfo {
 /** The maximum number of values in a file. Parser memory depends more on values than on bytes. */
 const MAX_VALUES = 6_000_000;
 
-/**
- * Reads a regular file within the limits. Rejects other file types, so it never blocks on a pipe.
- */
+/** Reads a regular file within the limits. Rejects other types so as not to block on a pipe. */
 export function readBounded(path: string, limits: ReadLimits): FileBytes {
   try {
     const info = Deno.statSync(path);
@@ -107,9 +105,7 @@ function checkValueCount(bytes: Uint8Array): Problem | undefined {
 
 const NEWLINE = 10;
 
-/**
- * Returns whether `bytes` is a prefix of `before` that ends mid-line and lacks more than a newline.
- */
+/** Whether `bytes` is a prefix of `before` that ends mid-line and lacks more than a newline. */
 export function isTruncatedPrefix(bytes: Uint8Array, before: Uint8Array | undefined): boolean {
   if (!lacksNewline(bytes, before) || bytes.length >= before!.length - 1) return false;
   return equal(bytes, before!.subarray(0, bytes.length));

@@ -1,7 +1,4 @@
-/**
- * Validates and encodes the Istio manifests of one file. Unchanged objects are reused from the
- * previous load.
- */
+/** Validates and encodes one file's Istio manifests, reusing unchanged ones from the last load. */
 import type { Finding } from "../../model/finding.ts";
 import type { ManifestRecord } from "../../model/manifest.ts";
 import type { Resource } from "../../model/resource.ts";

@@ -85,10 +85,7 @@ function normaliseEndpoint(input: EndpointInput): Endpoint {
   };
 }
 
-/**
- * Drops endpoints with weight 0. Istio treats 0 as unset and would send them a full share of the
- * traffic.
- */
+/** Drops endpoints with weight 0. Istio treats 0 as unset and would give them a full share. */
 function keepWeighted(endpoints: readonly Endpoint[], problems: Problem[]): readonly Endpoint[] {
   const kept = endpoints.filter(({ weight }) => weight !== 0);
   if (kept.length === endpoints.length) return endpoints;
@@ -131,10 +128,7 @@ function resolutionOf(
   return hosts.some((host) => host.startsWith("*")) ? "NONE" : "DNS";
 }
 
-/**
- * Returns whether an address needs no DNS lookup: an IP, a Unix socket, or empty (a network
- * gateway).
- */
+/** Whether an address needs no DNS lookup: an IP, a Unix socket, or empty (a network gateway). */
 function isStaticAddress(address: string): boolean {
   return address === "" || address.startsWith("unix://") ||
     ipaddr.IPv4.isValidFourPartDecimal(address) || ipaddr.IPv6.isValid(address);

@@ -1,14 +1,9 @@
-/**
- * The schema of one service. It checks only structure; the rules in `convert/` check whether the
- * service is valid in a mesh.
- */
+/** The structural schema of one service. The rules in `convert/` check its validity in a mesh. */
 import * as z from "zod";
 import { mapping, portNumber, text, texts } from "../settings/fields.ts";
 import { failoverSchema, minHealthySchema, splitSchema, subsetsSchema } from "./traffic_schema.ts";
 
-/**
- * The short form of a port, `number[:targetPort][/PROTOCOL]`: `443`, `443/HTTP`, `443:8443/GRPC`.
- */
+/** A port's short form, `number[:targetPort][/PROTOCOL]`: `443`, `443/HTTP`, `443:8443/GRPC`. */
 export const SHORT_PORT = /^(\d{1,5})(?::(\d{1,5}))?(?:\/([A-Za-z0-9_-]+))?$/;
 
 const SHORT_PORT_FORM =

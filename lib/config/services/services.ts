@@ -1,7 +1,4 @@
-/**
- * Validates, normalises, converts and encodes the services of one file. Unchanged services are
- * reused from the previous load.
- */
+/** Validates, normalises, converts and encodes one file's services, reusing unchanged ones. */
 import { Buffer } from "node:buffer";
 import type { GeneratedResource } from "../../model/conversion.ts";
 import type { Finding } from "../../model/finding.ts";

@@ -10,9 +10,7 @@ export type Expansion =
     readonly ok: false;
     readonly message: string;
     readonly hint: string;
-    /**
-     * The name of the unset variable. Absent for an invalid `$`, in which case `message` quotes it.
-     */
+    /** The unset variable's name. Absent for an invalid `$`, which `message` then quotes. */
     readonly unset?: string;
   };
 

@@ -22,9 +22,7 @@ export interface ExpandedDial {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-/**
- * Expands a sink's or source's connection settings. Errors omit variable values and the proxy URL.
- */
+/** Expands a sink's or source's dial settings. Errors omit variable values and the proxy URL. */
 export function expandDial(
   settings: DialSettings,
   options: ExpandOptions,

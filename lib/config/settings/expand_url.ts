@@ -1,9 +1,7 @@
 /** Expands the variables in a configured HTTP URL and parses it. */
 import { type Environment, expand, type Expansion, withoutSecret } from "./expand.ts";
 
-/**
- * Expands and parses a URL. It may be a secret, so messages call it `what` instead of quoting it.
- */
+/** Expands and parses a URL. It may be a secret, so messages call it `what` and never quote it. */
 export function expandUrl(
   text: string,
   what: string,

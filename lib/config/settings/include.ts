@@ -1,7 +1,4 @@
-/**
- * The `include` section: additional service files, xDS servers, and sources of other registered
- * kinds.
- */
+/** The `include` section: service files, xDS servers, and sources of other registered kinds. */
 import * as z from "zod";
 import type { SourceSettings, XdsSourceSettings } from "../../model/settings.ts";
 import { type Path, type Problem, problem } from "../problem.ts";

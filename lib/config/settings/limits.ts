@@ -1,6 +1,4 @@
-/**
- * The `limits` section. The defaults of the limits on peers are in the model's `DEFAULT_BOUNDS`.
- */
+/** The `limits` section. The defaults for peer limits are in the model's `DEFAULT_BOUNDS`. */
 import * as z from "zod";
 import { BOUND_NAMES, type Bounds, DEFAULT_BOUNDS } from "../../model/bounds.ts";
 import type { LimitSettings } from "../../model/settings.ts";

@@ -1,7 +1,4 @@
-/**
- * The schemas of `--config` files and of the files that they include. Sections without checks of
- * their own are declared here.
- */
+/** Schemas of `--config` files, included files, and sections without checks of their own. */
 import * as z from "zod";
 import type { DefaultSettings, LogSettings, WatchSettings } from "../../model/settings.ts";
 import { namespaceName, serviceSchema } from "../services/schema.ts";

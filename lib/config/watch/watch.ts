@@ -142,9 +142,7 @@ export class ConfigWatcher implements AsyncDisposable {
     this.#failedAt = performance.now();
   }
 
-  /**
-   * Returns whether it is too early to retry the watch. A change of folders always allows a retry.
-   */
+  /** Whether it is too early to retry the watch. A change of folders always allows a retry. */
   #isBackingOff({ identity }: WatchTargets): boolean {
     if (this.#failures === 0 || identity !== this.#identity) return false;
     // The retry happens at the first poll after the wait, so one interval is subtracted.
@@ -180,9 +178,7 @@ export class ConfigWatcher implements AsyncDisposable {
     if (this.#events === events) this.#events = undefined; // the next poll opens a new watch
   }
 
-  /**
-   * Reports an error unless it repeats the previous one, so that polling does not flood the log.
-   */
+  /** Reports an error unless it repeats the last one, so that polling does not flood the log. */
   #report(error: unknown): void {
     const text = String(error);
     // Callbacks are expected to fail during shutdown.

@@ -22,10 +22,7 @@ const MAX_MISSED_PINGS = 2;
 /** Maximum number of queued events. Beyond it, they collapse into one event without paths. */
 const MAX_QUEUED = 100;
 
-/**
- * Returns a `WatcherOptions.watchFs` function. Each call to it starts a worker that runs until
- * `close`.
- */
+/** Returns a `WatcherOptions.watchFs` function. Each call runs a new worker until `close`. */
 export function watchInWorker(options: WatchWorkerOptions): (folders: string[]) => FsEvents {
   return (folders) => new WorkerEvents(folders, options);
 }

@@ -19,9 +19,7 @@ const DELETION_GRACE = 2000;
  */
 const STARTUP_SETTLE_TIME = 1000;
 
-/**
- * Longest wait at startup, and for a file that is repeatedly rewritten and closed, in milliseconds.
- */
+/** Longest wait at startup, and for a file repeatedly rewritten and closed, in milliseconds. */
 const MAX_WAIT = 60_000;
 
 /** The latest change of a file. */
@@ -50,10 +48,7 @@ export class WriteTracker {
     this.#now = now;
   }
 
-  /**
-   * Begins a load. `writes` holds the events since the last load. `starting` is true until a load
-   * has succeeded.
-   */
+  /** Begins a load with the `writes` since the last. `starting` is true until a load succeeds. */
   begin(writes: Writes, starting: boolean): void {
     this.#writes = writes;
     this.#starting = starting;
@@ -81,10 +76,7 @@ export class WriteTracker {
     return loss === "end" || (loss === "middle" && !closed) ? left : 0;
   }
 
-  /**
-   * Returns the milliseconds until a deleted file counts as removed, or 0. The first call starts
-   * the timer.
-   */
+  /** Returns the milliseconds until a deletion counts, or 0. The first call starts the timer. */
   remainingDeleted(file: SourceFile): number {
     const now = this.#now();
     if (!this.#deletedAt.has(file)) this.#deletedAt.set(file, now);

@@ -19,10 +19,7 @@ export class SentState {
     this.#sent = new Set();
   }
 
-  /**
-   * Returns the changes from the sent state to `contents`, for each kind that changed, and records
-   * `contents` as sent.
-   */
+  /** Returns the changes from the sent state to `contents`, by kind, and records them as sent. */
   changes(contents: readonly Content[]): CollectionChange[] {
     const current = new Set(contents);
     const [oldItems, newItems] = [

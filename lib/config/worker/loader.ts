@@ -1,7 +1,4 @@
-/**
- * The main thread's side of configuration loading. Sends requests to a worker and replaces the
- * worker if it fails or hangs.
- */
+/** Sends load requests from the main thread to a worker, which is replaced if it fails or hangs. */
 import { type Backoff, backoffDelay } from "../../base/backoff.ts";
 import { WorkerClient, WorkerError } from "../../base/worker_client.ts";
 import type { Finding } from "../../model/finding.ts";
@@ -23,10 +20,7 @@ export interface LoaderOptions {
   readonly config: string;
   /** Creates a worker that runs `startWorker`. */
   readonly createWorker: () => Worker;
-  /**
-   * Returns the published configuration, which broken files fall back to. Called for each new
-   * worker.
-   */
+  /** Returns the published configuration, the fallback for broken files. Called per new worker. */
   readonly seed?: () => Seed | undefined;
   /** Returns the value to use if `instance` is not set. Default: the host name. */
   readonly hostName?: () => string;

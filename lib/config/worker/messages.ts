@@ -1,7 +1,4 @@
-/**
- * Messages between the main thread and the configuration worker. They contain only plain data and
- * transferable buffers.
- */
+/** Messages to and from the configuration worker: only plain data and transferable buffers. */
 import type { WorkerFailure } from "../../base/worker_client.ts";
 import type { Cause } from "../../model/cause.ts";
 import type { CollectionChange } from "../../model/change.ts";
@@ -20,15 +17,9 @@ export interface LoadRequest {
   readonly config: string;
   /** Requests the whole configuration, regardless of what was sent before. */
   readonly full: boolean;
-  /**
-   * The last published configuration, which broken files fall back to. Used only in a worker's
-   * first load.
-   */
+  /** The last published configuration, the fallback for broken files. Used on first load only. */
   readonly seed?: Seed;
-  /**
-   * The value to use if `instance` is not set. Used only in a worker's first load. Default: the
-   * host name.
-   */
+  /** The fallback for `instance`. Used only in a worker's first load. Default: the host name. */
   readonly hostName?: string | undefined;
   /** File system events since the last load. */
   readonly writes?: Writes | undefined;
@@ -83,10 +74,7 @@ export interface LoadResult {
   readonly ok: boolean;
   /** Whether the load produced a configuration. If false, the published one must be kept. */
   readonly usable: boolean;
-  /**
-   * If true, `changes` is the whole configuration and anything not in it is removed. Otherwise it
-   * applies to the last result.
-   */
+  /** Whether `changes` replaces the whole configuration instead of applying to the last result. */
   readonly full: boolean;
   /**
    * All findings for the current configuration. Line and column numbers may be missing, so as not

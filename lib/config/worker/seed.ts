@@ -27,9 +27,7 @@ export interface SeedRecords {
   readonly manifests: readonly ManifestRecord[];
 }
 
-/**
- * Unpacks a seed's records. They are not validated, because the store has already verified them.
- */
+/** Unpacks a seed's records. They are not validated, because the store has verified them. */
 export function recordsOf({ services, manifests }: Seed): SeedRecords {
   return {
     services: unpack(services) as ServiceRecord[],

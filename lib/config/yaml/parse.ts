@@ -36,9 +36,7 @@ export const PARSER_OPTIONS = { maxDepth: 64 } as const;
 /** A line break. In YAML, a lone CR is one too. */
 export const LINE_END = /\r\n?|\n/g;
 
-/**
- * The maximum number of nodes after alias expansion, which guards against "billion laughs" attacks.
- */
+/** Maximum node count after alias expansion, which guards against "billion laughs" attacks. */
 const MAX_EXPANDED = 2_000_000;
 
 /**
@@ -190,9 +188,7 @@ function notMapping(document: unknown, index: number | undefined): Parsed {
 /** The hint for declaring an empty service list. */
 export const EMPTY_SERVICES_HINT = "for no services, write `services: []`";
 
-/**
- * Locates `name: {{ .Values.name }}`, which parses as a mapping used as a key and has no position.
- */
+/** Locates `name: {{ .Values.name }}`, which parses as a mapping in a key and has no position. */
 function templateProblem(text: string, error: unknown): SyntaxProblem | undefined {
   if (!(error instanceof YAMLException) || error.reason !== nonStringKeyMessage(describe({}))) {
     return undefined;
@@ -272,9 +268,7 @@ export interface Documents {
   readonly manifests: readonly WithPath<Document>[];
 }
 
-/**
- * Separates manifests from the native document. Paths omit the index if there is only one document.
- */
+/** Separates manifests from the native document. Paths omit the index for a single document. */
 export function classifyDocuments(
   documents: ReadonlyMap<number, Document>,
 ): Documents | { readonly problem: Problem } {

@@ -22,9 +22,7 @@ export class ListItem {
 
   constructor(readonly text: string) {}
 
-  /**
-   * Returns the parsed value and releases it, so that a large file is never held in memory twice.
-   */
+  /** Returns the parsed value and releases it, so that a large file is never in memory twice. */
   take(): unknown {
     const [value] = this.parsed ?? valuesOf([this])!;
     this.parsed = undefined;

@@ -1,6 +1,4 @@
-/**
- * Serializes a parsed value to a cache key. Two values have the same key only if they are equal.
- */
+/** Serializes a parsed value to a cache key. Two values share a key only if they are equal. */
 
 /** Prefixes values that JSON cannot represent. A string that starts with it gets a second one. */
 const MARK = "\0";

@@ -27,10 +27,7 @@ export const ANALYSIS_RULES: readonly RuleInfo[] = RULES;
 /** Maximum findings per rule across all objects. One extra finding counts the rest. */
 const MAX_FINDINGS = 5 * MAX_FINDINGS_PER_RULE;
 
-/**
- * Maximum revisions to analyse separately, since each costs a full run. With more, all objects are
- * analysed together.
- */
+/** Maximum revisions analysed separately, at a full run each. With more, one run covers all. */
 const MAX_REVISIONS = 8;
 
 /** Analyses a set of objects repeatedly, caching the facts of each resource for its lifetime. */
@@ -66,9 +63,7 @@ export class Analysis {
   }
 }
 
-/**
- * Returns, for each revision in use, the indexes of the objects that its control planes receive.
- */
+/** Returns, for each revision in use, the indexes of objects that its control planes receive. */
 function byRevision(facts: readonly Facts[]): number[][] {
   const all = [...facts.keys()];
   const named = new Set(facts.flatMap(({ revision }) => revision ?? []));

@@ -18,10 +18,7 @@ export interface ClaimConflict {
   readonly conflicting: Claim;
 }
 
-/**
- * Indexes claims by key. Finding conflicts takes time linear in the claims and the namespaces they
- * are exported to.
- */
+/** Indexes claims by key. Finding conflicts is linear in the claims and their export namespaces. */
 export class ClaimIndex {
   readonly #byKey = new Map<string, KeyClaims>();
 

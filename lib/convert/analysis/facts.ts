@@ -101,15 +101,9 @@ export interface Facts {
   readonly route?: RouteFacts;
   readonly policy?: PolicyFacts;
   readonly gateway?: GatewayFacts;
-  /**
-   * For a WorkloadEntry, its spec and metadata labels. For a WorkloadGroup, the labels of its
-   * workloads.
-   */
+  /** A WorkloadEntry's spec and metadata labels, or the labels of a WorkloadGroup's workloads. */
   readonly labels?: StringMap;
-  /**
-   * The workload selector, for kinds of which only one object applies to a workload. Empty selects
-   * the whole namespace.
-   */
+  /** The selector, for kinds that allow one object per workload. Empty selects the namespace. */
   readonly selects?: StringMap;
 }
 

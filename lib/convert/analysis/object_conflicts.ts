@@ -1,7 +1,4 @@
-/**
- * Rules for conflicting objects, of which Istio applies only one. Each object gets a finding that
- * names another.
- */
+/** Rules for conflicting objects, of which Istio applies one. Each one's finding names another. */
 import { quote } from "../rules/names.ts";
 import type { AnalysisRule } from "./analysis_rule.ts";
 import { ClaimIndex } from "./claim_index.ts";

@@ -132,10 +132,7 @@ function entryFacts(spec: istio.ServiceEntry): EntryFacts {
   };
 }
 
-/**
- * Qualifies a gateway name like Istio's `resolveGatewayName`. A bare name or `./name` is in the
- * object's namespace.
- */
+/** Qualifies a name like Istio's `resolveGatewayName`: `name` and `./name` use this namespace. */
 function qualifyGateway(gateway: string, { namespace }: ReadContext): string {
   if (gateway === "mesh") return gateway;
   if (gateway.startsWith("./")) return `${namespace}/${gateway.slice(2)}`;

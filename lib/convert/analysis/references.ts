@@ -1,7 +1,4 @@
-/**
- * Rules for unknown Gateways, hosts that a Gateway does not serve, and selectors that match
- * nothing.
- */
+/** Rules for unknown Gateways, hosts a Gateway does not serve, and selectors that match nothing. */
 import { coveringHosts } from "./visibility_index.ts";
 import { quote } from "../rules/names.ts";
 import type { AnalysisRule } from "./analysis_rule.ts";

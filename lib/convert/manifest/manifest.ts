@@ -127,9 +127,7 @@ function convertBody(spec: unknown, head: ManifestHeader): ConvertedManifest<Kin
   };
 }
 
-/**
- * Converts problems in the spec to findings, up to the limit. One extra finding counts the rest.
- */
+/** Converts the spec's problems to findings, up to the limit. One extra finding counts the rest. */
 function findingsOf(rule: RuleInfo, name: string, problems: readonly Problem[]): Finding[] {
   const found = problems.slice(0, MAX_FINDINGS_PER_RULE);
   const findings = found.map((problem) => toFinding(rule, name, ROOTS.spec, problem));

@@ -8,9 +8,7 @@ interface Exported {
 
 const EXCLUSIVE_ENTRIES = [["*", "every namespace"], ["~", "no namespace"]] as const;
 
-/**
- * Returns the rule for `exportTo`. `none` allows `~` (no namespace), which only services may use.
- */
+/** Returns the `exportTo` rule. `none` allows `~` (no namespace), which only services may use. */
 export function exportToRule<Spec extends Exported>(
   { none = false }: { readonly none?: boolean } = {},
 ): Rule<Spec> {

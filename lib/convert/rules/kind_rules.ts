@@ -1,6 +1,4 @@
-/**
- * Validation rules for each Istio kind, applied to manifests and to objects from remote sources.
- */
+/** Validation rules for each Istio kind, applied to manifests and objects from remote sources. */
 import type { KindName, SpecByKind } from "../../wire/istio.ts";
 import { AUTHORIZATION_POLICY_RULES } from "./security/authorization_policy_rules.ts";
 import { DESTINATION_RULE_RULES } from "./destination_rule/destination_rule_rules.ts";

@@ -1,7 +1,4 @@
-/**
- * Validation of locality patterns: `region/zone/subzone` or a prefix of it, optionally ending in
- * `*`.
- */
+/** Validates locality patterns: `region/zone/subzone` or a prefix, optionally ending in `*`. */
 import { quote } from "./names.ts";
 import type { Path, Report } from "./rule.ts";
 
@@ -30,10 +27,7 @@ export function checkLocalities(localities: Iterable<LocatedLocality>, report: R
   }
 }
 
-/**
- * Sorts the keys of a locality map from widest to narrowest, because Istio may visit them in any
- * order.
- */
+/** Sorts locality map keys from widest to narrowest, because Istio may visit them in any order. */
 export function widestFirst(localities: readonly string[]): string[] {
   const depth = (locality: string) =>
     locality.split("/").length + (locality.endsWith("*") ? 0 : 10);

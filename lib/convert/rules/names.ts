@@ -19,10 +19,7 @@ const MAX_LABEL_LENGTH = 63;
 const MAX_SUBDOMAIN_LENGTH = 253;
 const MAX_DOMAIN_LENGTH = 255;
 
-/**
- * Whether Istio accepts this as a DNS label: RFC 1123 with uppercase allowed, at most 63
- * characters.
- */
+/** Whether Istio accepts this as a DNS label: RFC 1123 plus uppercase, at most 63 characters. */
 export function isIstioLabel(text: string): boolean {
   return text.length <= MAX_LABEL_LENGTH && ISTIO_LABEL.test(text);
 }
@@ -32,9 +29,7 @@ export function isDomain(text: string): boolean {
   return hasDomainLength(text) && hasDomainLabels(text);
 }
 
-/**
- * Whether Istio accepts this as a host: a domain name whose first label may be or start with `*`.
- */
+/** Whether Istio accepts this as a host: a domain whose first label may be or start with `*`. */
 export function isWildcardDomain(text: string): boolean {
   if (!hasDomainLength(text)) return false;
   const dot = text.indexOf(".");
@@ -140,9 +135,7 @@ function trimEnds(text: string): string {
   return text.replace(/^[-.]+/, "").replace(/[-.]+$/, "");
 }
 
-/**
- * Compares case-insensitively, like Go's `EqualFold`. The second argument must be lowercase ASCII.
- */
+/** Compares ignoring case, like Go's `EqualFold`. The second argument must be lowercase ASCII. */
 export function isEqualFold(text: string, lowercase: string): boolean {
   return text.replaceAll("\u017f", "s").toLowerCase() === lowercase;
 }

@@ -6,10 +6,7 @@ import type { Path, Report } from "./rule.ts";
 export interface HostContext {
   /** In a Gateway, the namespace is optional and the host may be an IP address. */
   readonly of: "gateway" | "sidecar";
-  /**
-   * Whether `~` (no namespace) is allowed, as in Gateways that Istio generates from the Gateway
-   * API.
-   */
+  /** Whether `~` (no namespace) is allowed, as in Gateways Istio generates from the Gateway API. */
   readonly none?: boolean;
 }
 

@@ -9,9 +9,7 @@ export interface PartRule<Part> extends RuleInfo {
 /** A part and its path in the spec. */
 export type Located<Part> = readonly [path: Path, part: Part];
 
-/**
- * Turns part rules into rules for a kind, applied to every part that `partsOf` finds in the spec.
- */
+/** Turns part rules into a kind's rules, applied to each part that `partsOf` finds in the spec. */
 export function forParts<Spec, Part>(
   rules: readonly PartRule<Part>[],
   partsOf: (spec: Spec) => Iterable<Located<Part>>,

@@ -32,9 +32,7 @@ export function isHttp(protocol: string): boolean {
   return PROTOCOLS.get(parseProtocol(protocol) ?? "")?.http === true;
 }
 
-/**
- * Whether Istio classifies this as TCP. Includes TLS and HTTPS, but not the other HTTP protocols.
- */
+/** Whether Istio classifies this as TCP. Includes TLS and HTTPS, but no other HTTP protocols. */
 export function isTcp(protocol: string): boolean {
   return PROTOCOLS.get(parseProtocol(protocol) ?? "")?.tcp === true;
 }

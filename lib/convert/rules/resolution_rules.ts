@@ -217,10 +217,7 @@ export const RESOLUTION_RULES: readonly Rule<ServiceEntry>[] = [
   ...ENTRY_RULES.map(forEndpoints),
 ];
 
-/**
- * Applies a WorkloadEntry rule to each endpoint of a ServiceEntry whose resolution allows
- * endpoints.
- */
+/** Applies a WorkloadEntry rule to the endpoints of a ServiceEntry whose resolution allows them. */
 function forEndpoints({ id, severity, check }: EntryRule): Rule<ServiceEntry> {
   return {
     id,

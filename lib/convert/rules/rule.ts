@@ -1,7 +1,4 @@
-/**
- * Types for validation rules, and the functions that run rules and turn their problems into
- * findings.
- */
+/** Validation rule types, and functions that run rules and turn their problems into findings. */
 import type { Finding, Severity } from "../../model/finding.ts";
 import type { StringMap } from "../../wire/messages.ts";
 

@@ -9,9 +9,7 @@ export interface Selector {
   readonly labels: StringMap;
 }
 
-/**
- * Returns the selector rules for a kind. `selectorOf` returns undefined if a spec has no selector.
- */
+/** Returns a kind's selector rules. `selectorOf` returns undefined if a spec has no selector. */
 export function selectorRules<Spec>(
   selectorOf: (spec: Spec) => Selector | undefined,
 ): Rule<Spec>[] {

@@ -1,6 +1,4 @@
-/**
- * Rules that check whether a service's `subsets`, `split` and `failover` can be expressed in Istio.
- */
+/** Checks whether a service's `subsets`, `split` and `failover` can be expressed in Istio. */
 import type { Finding } from "../../model/finding.ts";
 import type { Service } from "../../model/service.ts";
 import { groupPortsByRouteType, scaledWeights, TOTAL_WEIGHT } from "../traffic.ts";

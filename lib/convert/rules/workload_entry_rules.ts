@@ -13,9 +13,7 @@ import type { Report, Rule, RuleInfo } from "./rule.ts";
 const MAX_UNIX_PATH_BYTES = 107;
 
 export interface EntryContext {
-  /**
-   * Allowed addresses: IP or socket (`static`), IP or host name (`dns`), or all three (`alone`).
-   */
+  /** Address forms: IP or socket (`static`), IP or host name (`dns`), or all three (`alone`). */
   readonly use: "static" | "dns" | "alone";
   /** Returns the port names of the ServiceEntry, or undefined for a standalone entry. */
   readonly servicePorts: () => ReadonlySet<string> | undefined;

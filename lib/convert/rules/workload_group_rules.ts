@@ -1,6 +1,4 @@
-/**
- * WorkloadGroup rules for the template, the metadata of generated entries and the readiness probe.
- */
+/** WorkloadGroup rules for the template, generated entries' metadata and the readiness probe. */
 import type { ReadinessProbe, WorkloadGroup } from "../../wire/istio.ts";
 import { checkLabels } from "./labels.ts";
 import { METADATA_RULES } from "./metadata_rules.ts";
@@ -134,10 +132,7 @@ const address: Rule<WorkloadGroup> = {
   },
 };
 
-/**
- * Istio's WorkloadEntry rules that apply to every entry made from the template, whatever its
- * address.
- */
+/** Istio's WorkloadEntry rules that apply to any entry from the template, whatever its address. */
 const INHERITED_RULES = ENTRY_RULES.filter(({ id }) =>
   ["istio/endpoint-port-name", "istio/endpoint-port-number", "istio/endpoint-labels"].includes(id)
 );

@@ -1,7 +1,4 @@
-/**
- * Watches the config files, reloads them in a worker, passes the changes to the publisher and logs
- * the findings.
- */
+/** Watches the config files, reloads them in a worker, updates the publisher and logs findings. */
 import { ConfigLoader } from "../../config/worker/loader.ts";
 import type { DigestResult, LoadResult, Seed } from "../../config/worker/messages.ts";
 import { ConfigWatcher, type WatchTimes } from "../../config/watch/watch.ts";
@@ -38,10 +35,7 @@ export interface ConfigFollowerOptions {
 /** Used until the configuration provides its own values. */
 const INITIAL_WATCH_TIMES: WatchTimes = { quiet: 100, max: 1000, poll: 5000 };
 
-/**
- * Keeps the publisher in sync with the files, starting with the first load. Disposing it stops its
- * workers.
- */
+/** Keeps the publisher in sync with the files, from the first load. Disposing it stops workers. */
 export class ConfigFollower implements AsyncDisposable {
   readonly #options: ConfigFollowerOptions;
   readonly #loader: ConfigLoader;
@@ -108,10 +102,7 @@ export class ConfigFollower implements AsyncDisposable {
     return this.#loader.digest().catch(() => undefined);
   }
 
-  /**
-   * Reloads even if no file appears to have changed. `changedAt` is in milliseconds since the
-   * epoch. Does not reject.
-   */
+  /** Reloads even if no file seems changed. `changedAt` is in epoch milliseconds. Never rejects. */
   async reload(changedAt: number): Promise<void> {
     try {
       await this.#reloader.reload(changedAt);

@@ -1,7 +1,4 @@
-/**
- * Tracks whether the local configuration is complete or held, and keeps the store's
- * {@link ConfigRecord} up to date.
- */
+/** Tracks whether the local configuration is complete or held, and updates {@link ConfigRecord}. */
 import { relative } from "node:path";
 import { readDigest } from "../../config/files/digest.ts";
 import type { DigestResult, LoadResult } from "../../config/worker/messages.ts";
@@ -117,10 +114,7 @@ export class ConfigState implements AsyncDisposable {
     if (incomplete) await saving; // Record the flag before a partial snapshot can be saved.
   }
 
-  /**
-   * Whether `stored` was built from the current files, so that it can be served before they are
-   * parsed.
-   */
+  /** Whether `stored` was built from the current files, so it can be served before parsing. */
   isUnchanged(stored: Snapshot): boolean {
     const { loaded, incomplete } = this.#record;
     return !incomplete && loaded?.published === localHash(stored) &&

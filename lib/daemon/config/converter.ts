@@ -1,6 +1,4 @@
-/**
- * Adapts `lib/convert` to the loader's `Converter` interface, so that neither imports the other.
- */
+/** Adapts `lib/convert` to the loader's `Converter` interface, so neither imports the other. */
 import type { Converter } from "../../config/converter.ts";
 import { Analysis } from "../../convert/analysis/analyse.ts";
 import { conflicts } from "../../convert/conflicts.ts";

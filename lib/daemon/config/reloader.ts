@@ -28,9 +28,7 @@ export class Reloader {
   readonly #options: ReloaderOptions;
   #state: ReloadState | undefined;
   #lastId = -1;
-  /**
-   * The latest findings with lines and columns. They may arrive before the result of their load.
-   */
+  /** The latest findings with lines and columns. They may arrive before their load's result. */
   #positioned: { readonly id: number; readonly findings: readonly Finding[] } | undefined;
   #running: Promise<void> | undefined;
   #pendingSince: number | undefined;

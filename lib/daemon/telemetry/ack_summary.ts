@@ -25,9 +25,7 @@ export interface SummaryOptions {
   readonly clock?: Clock;
   /** How long to wait for a response before reporting the others without it. Default 10 s. */
   readonly timeout?: number;
-  /**
-   * How long to wait after the last response for further pushes of the same change. Default 50 ms.
-   */
+  /** How long to wait after the last response for more pushes of the same change. Default 50 ms. */
   readonly settle?: number;
 }
 

@@ -46,9 +46,7 @@ export function recordAnswers(
   };
 }
 
-/**
- * Returns the kind of a collection or type URL, or undefined for a type built from several kinds.
- */
+/** Returns the kind of a collection or type URL, or undefined if it is built from several kinds. */
 function kindOf(type: string): string | undefined {
   return (kindByCollection(type) ?? kindByTypeUrl(type))?.kind;
 }

@@ -5,10 +5,7 @@ import type { ListenerHooks } from "../../net/listen/listener.ts";
 /** The throttling period in milliseconds. Each client and reason gets one line per period. */
 const THROTTLE_PERIOD = 10_000;
 
-/**
- * Maximum lines per address, reason and period. Many clients may share an address, and one client
- * may use many names.
- */
+/** Maximum lines per address, reason and period. Clients may share an address or use many names. */
 const MAX_LINES_PER_ADDRESS = 5;
 
 /** Maximum lines per reason and period. */

@@ -1,6 +1,4 @@
-/**
- * Observers that turn events into metrics, so that the other components do not depend on metrics.
- */
+/** Observers that turn events into metrics, so that other components do not depend on metrics. */
 import type { PullObserver } from "../../plugin/source.ts";
 import type { LinkObserver } from "../../plugin/plugin.ts";
 import type { Metrics } from "../../admin/metrics.ts";

@@ -110,10 +110,7 @@ function logEvent(
   else logger.info("subscribed", fields);
 }
 
-/**
- * Returns a key that is the same for all streams of a peer. It omits the port, which changes with
- * each connection.
- */
+/** Returns a key shared by all streams of a peer. It omits the port, which varies by connection. */
 function peerKey({ address, peer, sink }: SessionInfo): string {
   return JSON.stringify([address.replace(/:\d+$/, ""), peer?.id, sink]);
 }
@@ -132,9 +129,7 @@ function pushFields(session: SessionInfo, push: Push): Fields {
   return { ...fieldsOf(session), type, nonce, version, ...resources };
 }
 
-/**
- * Returns a function that logs when all peers have responded to a change, or some have timed out.
- */
+/** Returns a function that logs when all peers have answered a change, or some have timed out. */
 export function logSummaries(log: Log): (summary: Summary) => void {
   const logger = log.logger("peer");
   return ({ acks, nacks, lost, waiting, late, slowest }) => {
@@ -148,10 +143,7 @@ export function logSummaries(log: Log): (summary: Summary) => void {
   };
 }
 
-/**
- * Returns an observer that logs each change of a sink's connection state. Repeated failures are
- * logged at debug level.
- */
+/** Returns an observer that logs sink connection changes, and repeated failures at debug level. */
 export function logLinks(log: Log, down: DownTargets = new DownTargets()): LinkObserver {
   const logger = log.logger("sink");
   return {

@@ -15,9 +15,7 @@ import { formatCauses, formatChange } from "./causes.ts";
 /** gRPC's default maximum message size in bytes, which old Pilot versions use. */
 const GRPC_DEFAULT_MAX_BYTES = 4 * 1024 * 1024;
 
-/**
- * Returns a function that warns once when a kind's full response nears the default message limit.
- */
+/** Returns a function that warns once if a kind's full response nears the default message limit. */
 function sizeWarner(logger: Logger): (snapshot: Snapshot) => void {
   const large = new Set<string>();
   return (snapshot) => {

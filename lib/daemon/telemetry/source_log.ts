@@ -135,10 +135,7 @@ function fieldsOf({ source, address: peer, instance }: ReceivedStreamInfo) {
   return { source, peer, ...(instance === source ? {} : { instance }) };
 }
 
-/**
- * Returns an observer that logs each change of a pull's connection state. Repeated failures are
- * logged at debug level.
- */
+/** Returns an observer that logs pull connection changes, and repeated failures at debug level. */
 export function logPulls(log: Log, down: DownTargets = new DownTargets()): PullObserver {
   const logger = log.logger("pull");
   const throttle = new Throttle({ period: THROTTLE_PERIOD });
@@ -161,10 +158,7 @@ export function logPulls(log: Log, down: DownTargets = new DownTargets()): PullO
   };
 }
 
-/**
- * Returns a function that logs a problem with a source's token file, or its recovery if `problem`
- * is undefined.
- */
+/** Returns a function that logs a source's token file problem, or its recovery if undefined. */
 export function logTokenProblems(log: Log): (source: string, problem: string | undefined) => void {
   const logger = log.logger("source");
   return (source, problem) =>

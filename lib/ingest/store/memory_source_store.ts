@@ -1,7 +1,4 @@
-/**
- * An in-memory store for the resource sets of sources, used when the folder is not writable and in
- * tests.
- */
+/** An in-memory store for sources' resource sets, used if the folder is unwritable and in tests. */
 import type { Finding } from "../../model/finding.ts";
 import type { SourceStore, StoredSource } from "../received.ts";
 

@@ -18,19 +18,13 @@ export interface OpenSourceStoreOptions extends SourceStoreOptions {
   readonly durable: boolean;
 }
 
-/**
- * An open source store, which the caller should add to the store watch. Disposing it closes its
- * files.
- */
+/** An open source store, which the caller adds to the store watch. Disposal closes its files. */
 export type OpenedSourceStore = SourceStore & WatchedStore & AsyncDisposable & {
   /** Whether saves survive a restart. */
   readonly durable: boolean;
 };
 
-/**
- * Opens the source store inside the snapshot store's `folder`. Never throws because of a disk
- * error.
- */
+/** Opens the source store in the snapshot store's `folder`. Never throws on a disk error. */
 export async function openSourceStore(
   folder: string,
   options: OpenSourceStoreOptions,

@@ -57,9 +57,7 @@ export class SetSaver {
     return this.#saver.status.failing?.message;
   }
 
-  /**
-   * Saves this state, or a later one, after any save in progress. Never rejects; see {@link error}.
-   */
+  /** Saves this state, or a later one, after the current save. Never rejects; see {@link error}. */
   async save(state: SourceState): Promise<void> {
     await this.#saver.enqueue({ id: "", state });
   }

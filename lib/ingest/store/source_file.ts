@@ -126,10 +126,7 @@ function indexWith(
   return { ...runIndexOf(kind, run), told: run.map(({ name }) => versions.get(name) ?? "") };
 }
 
-/**
- * Encodes a diff as a record that follows the checksum `before`. The record ends with its own
- * checksum.
- */
+/** Encodes a diff as a record that follows the checksum `before` and ends with its own. */
 export function encodeRecord(
   source: StoredSource,
   diff: SourceDiff,

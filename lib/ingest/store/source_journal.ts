@@ -24,10 +24,7 @@ export async function writeSourceFile(
   return { base, length: 0, checksum, seal: sealOf(checksum) };
 }
 
-/**
- * Appends records to a source file. Disposing it closes the file; {@link SourceJournal.open}
- * reopens it.
- */
+/** Appends records to a source file. Disposal closes it; {@link SourceJournal.open} reopens it. */
 export class SourceJournal implements AsyncDisposable {
   readonly #files: FileSystem;
   readonly #path: string;
@@ -50,10 +47,7 @@ export class SourceJournal implements AsyncDisposable {
     return this.#tail.length + size <= Math.max(MIN_JOURNAL_BYTES, this.#tail.base / 2);
   }
 
-  /**
-   * Returns whether the file exists and has the expected size. Throws any file system error other
-   * than NotFound.
-   */
+  /** Whether the file exists with the expected size. Throws file system errors except NotFound. */
   async isIntact(): Promise<boolean> {
     try {
       const { base, length } = this.#tail;
@@ -64,10 +58,7 @@ export class SourceJournal implements AsyncDisposable {
     }
   }
 
-  /**
-   * Opens the file. Returns false if it is missing or its size changed. Throws other file system
-   * errors.
-   */
+  /** Opens the file. Returns false if it is missing or resized. Throws other file system errors. */
   async open(): Promise<boolean> {
     // Check even if the file is open, because data appended to a deleted file is lost.
     if (!await this.isIntact()) return false;

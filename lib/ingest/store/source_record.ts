@@ -42,10 +42,7 @@ export function joinRecord(
   return { bytes, checksum };
 }
 
-/**
- * Reads the record at offset `at`. Returns undefined unless it is a valid successor of the checksum
- * `before`.
- */
+/** Reads the record at offset `at`, or returns undefined unless it follows checksum `before`. */
 export function recordAt(
   bytes: Uint8Array,
   at: number,

@@ -216,10 +216,7 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
     }
   }
 
-  /**
-   * Rewrites a source's file unless it is intact. Throws `StoreError`, in which case the store
-   * watch retries.
-   */
+  /** Rewrites a source's file unless intact. On `StoreError`, the store watch retries. */
   async #recreate(state: FileState, source: StoredSource): Promise<void> {
     await state.journal?.[Symbol.asyncDispose](); // the open file may have been deleted
     try {
@@ -256,10 +253,7 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
     state.journal = new SourceJournal(this.#files, this.#folder.pathOf(name), tail);
   }
 
-  /**
-   * Renames a newer release's file to `<name>.newer`, so that this release can write without
-   * destroying it.
-   */
+  /** Renames a newer release's file to `<name>.newer`, so that writing does not destroy it. */
   async #setNewerAside(name: string): Promise<void> {
     if (!this.#newer.has(name)) return;
     await this.#files.rename(this.#folder.pathOf(name), this.#folder.pathOf(`${name}.newer`));
@@ -273,9 +267,7 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
     await journal?.[Symbol.asyncDispose]();
   }
 
-  /**
-   * Closes the least recently used files in excess of {@link MAX_OPEN}, except those being written.
-   */
+  /** Closes the least recently used files beyond {@link MAX_OPEN}, except those being written. */
   async #closeOldest(): Promise<void> {
     const open = [...this.#states.values()].filter(({ journal }) => journal?.isOpen);
     const idle = open.filter(({ source }) => source !== undefined);

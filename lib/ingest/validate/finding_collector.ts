@@ -1,7 +1,4 @@
-/**
- * Collects a bounded list of findings for a push, and formats the rejection message for the
- * source's operator.
- */
+/** Collects a bounded list of a push's findings, and formats the rejection for the operator. */
 import type { Finding } from "../../model/finding.ts";
 
 /** The maximum number of findings kept per push and severity. */

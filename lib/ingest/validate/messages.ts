@@ -1,7 +1,4 @@
-/**
- * Messages between the main thread and the validation worker. They contain only plain data and
- * transferable buffers.
- */
+/** Messages to and from the validation worker: only plain data and transferable buffers. */
 import type { WorkerFailure } from "../../base/worker_client.ts";
 import type { CollectionChange } from "../../model/change.ts";
 import type {

@@ -1,7 +1,4 @@
-/**
- * The main thread's side of push validation. Sends pushes to a worker, and replaces a worker that
- * fails or hangs.
- */
+/** Sends pushes from the main thread to a validation worker, replacing it if it fails or hangs. */
 import { errorMessage } from "../../base/error_message.ts";
 import { WorkerClient, WorkerError } from "../../base/worker_client.ts";
 import { validatePush } from "./validate_push.ts";

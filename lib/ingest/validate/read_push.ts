@@ -1,7 +1,4 @@
-/**
- * Decodes MCP pushes, xDS responses (state-of-the-world and delta) and plugin services into one
- * form.
- */
+/** Decodes MCP pushes, delta and state-of-the-world xDS and plugin services into one form. */
 import { convertService } from "../../convert/convert.ts";
 import type { Service } from "../../model/service.ts";
 import { quote } from "../../convert/rules/names.ts";

@@ -8,10 +8,7 @@ import { type Push, readPush } from "./read_push.ts";
 import type { ReceivedResource, ValidationOptions, ValidationResult } from "../received.ts";
 import { describeFinding, FindingCollector } from "./finding_collector.ts";
 
-/**
- * The rules specific to received resources. In addition, `istio/*` errors reject a push, and
- * `pinnace/*` rules only warn.
- */
+/** Rules for received resources. `istio/*` errors also reject a push; `pinnace/*` rules warn. */
 export const RECEIVE_RULES: readonly RuleInfo[] = [
   "receive/body",
   "receive/duplicate",

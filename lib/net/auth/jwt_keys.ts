@@ -52,18 +52,14 @@ export class JwtKeys implements AsyncDisposable {
     this.#watch = new ContentWatch({ poll: options.poll ?? 2000, check: () => this.#poll() });
   }
 
-  /**
-   * Reads and watches the JWKS file (an absolute path). All JWTs are rejected until it is usable.
-   */
+  /** Reads and watches the JWKS file (an absolute path). JWTs are rejected until it is usable. */
   static async open(settings: JwtSettings, options: JwtKeysOptions): Promise<JwtKeys> {
     const keys = new JwtKeys(settings, options);
     await keys.#watch.check();
     return keys;
   }
 
-  /**
-   * Authenticates a token at `now` (milliseconds since the epoch). A denial never quotes the token.
-   */
+  /** Verifies a token at `now` (milliseconds since the epoch). A denial never quotes the token. */
   async verify(token: string, now: number): Promise<Bearer | Denial> {
     if (this.#inUse === undefined) return denial("cannot be verified: no keys are loaded");
     const { issuer, audience } = this.#settings;
@@ -102,10 +98,7 @@ export class JwtKeys implements AsyncDisposable {
     if (this.#inUse !== before) this.#options.onChange();
   }
 
-  /**
-   * Loads the keys, or returns why they are invalid. Parser errors are hidden because they quote
-   * the file.
-   */
+  /** Loads the keys, or returns why they are invalid. Hides parser errors, which quote the file. */
   #load(text: string): string | undefined {
     if (text === this.#inUse?.text) return undefined;
     try {

@@ -59,10 +59,7 @@ export class Keyring implements AsyncDisposable {
     return this.#tokens?.current ?? new TokenIndex([]);
   }
 
-  /**
-   * Switches to these files and resolves once they are read. An unusable file authenticates no
-   * caller.
-   */
+  /** Switches to these files and resolves once they are read. An unusable file admits no caller. */
   configure(settings: BearerSettings): Promise<void> {
     if (!this.#closed) this.#reading = this.#reading.then(() => this.#read(settings));
     return this.#reading;

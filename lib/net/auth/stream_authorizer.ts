@@ -21,10 +21,7 @@ export interface StreamAuthorizerOptions {
   readonly clock: Clock;
 }
 
-/**
- * Authorizes new streams and closes those that lose access. Disposing it stops the rechecks and
- * leaves the streams open.
- */
+/** Authorizes streams and closes those that lose access. Disposing it only stops the rechecks. */
 export class StreamAuthorizer implements Disposable {
   readonly #options: StreamAuthorizerOptions;
   readonly #live = new Map<PushStream, Grant>();

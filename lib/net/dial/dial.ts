@@ -244,10 +244,7 @@ class DialledCall {
     return wrongProtocol(this.#filter.greeting);
   }
 
-  /**
-   * Explains a silent close after the TLS handshake, which is how some servers reject a client
-   * certificate.
-   */
+  /** Explains a silent close after TLS setup: some servers reject a client certificate that way. */
   #refusedAfterTls(): string | undefined {
     const { tls } = this.#options;
     if (tls === undefined || this.#filter === undefined || this.#stream !== undefined) {

@@ -17,10 +17,7 @@ export function failureOf({ code, details }: grpc.StatusObject): string | undefi
   return [grpc.status[code], details].filter(Boolean).join(": ");
 }
 
-/**
- * Explains a response that is not gRPC. grpc-js parses its body as a message and reports it as too
- * large.
- */
+/** Explains a non-gRPC response. grpc-js reports its body as an oversized message. */
 export function notGrpc(
   contentType: string | undefined,
   { details }: grpc.StatusObject,

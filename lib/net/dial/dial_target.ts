@@ -87,10 +87,7 @@ export type Dial = (
 /** Resolves a host name to all of its IP addresses. Rejects if there are none. May hang. */
 export type Resolve = (host: string) => Promise<readonly string[]>;
 
-/**
- * Resolves a name with the system resolver, and returns an IP address as is. Rejects if there is no
- * address.
- */
+/** Resolves a name with the system resolver; an IP passes through. Rejects if it has no address. */
 export function resolveHost(host: string): Promise<readonly string[]> {
   return systemLookups.find(host);
 }

@@ -50,18 +50,13 @@ const MAX_CONCURRENT = 8;
 /** A lookup that takes longer counts as hung. In milliseconds. */
 const HUNG_AFTER = 2000;
 
-/**
- * Hung lookups allowed on top of the concurrency limit, so that a few names cannot block the rest.
- */
+/** Hung lookups allowed beyond the concurrency limit, so that a few names cannot block the rest. */
 const MAX_HUNG = 64;
 
 /** Maximum addresses kept per name. */
 const MAX_ADDRESSES = 256;
 
-/**
- * A name stops being pending if its first lookup takes longer. A late result is still used. In
- * milliseconds.
- */
+/** Milliseconds after which a name stops being pending. A late first result is still used. */
 const FIRST_LOOKUP_TIMEOUT = 5000;
 
 interface Entry {
@@ -277,10 +272,7 @@ export class DnsCache implements Addresses, AsyncDisposable {
   }
 }
 
-/**
- * Returns the valid addresses, sorted and deduplicated. Drops those with a zone (link-local), which
- * other hosts cannot dial.
- */
+/** Returns the valid addresses, sorted and unique, except zoned ones that others cannot dial. */
 function usable(addresses: readonly string[]): readonly string[] {
   const dialable = addresses.filter((one) => isIP(one) !== 0 && !one.includes("%"));
   return [...new Set(dialable)].sort().slice(0, MAX_ADDRESSES);

@@ -1,7 +1,4 @@
-/**
- * Repeated DNS lookups of one name, with a timeout. A system lookup may hang and cannot be
- * cancelled.
- */
+/** Repeats a name's DNS lookup, with a timeout. A system lookup may hang and is uncancellable. */
 import type { Clock } from "../../base/clock.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
 

@@ -18,16 +18,10 @@ const READ_PAUSE = 1000;
 /** How long a rate-limited address is remembered (milliseconds), and how many addresses are. */
 const [RATE_LIMITED_TTL, MAX_RATE_LIMITED] = [10_000, 10_000];
 
-/**
- * Initial tokens for a new connection from a rate-limited address. Enough for a well-behaved client
- * that shares the address.
- */
+/** Initial tokens per connection from a rate-limited address, enough for a well-behaved client. */
 const REDUCED_BURST = 100;
 
-/**
- * A first message that arrives at least this fast may outlast `firstRequest`. In bytes per
- * millisecond.
- */
+/** Bytes per millisecond at which an arriving first message may outlast `firstRequest`. */
 const MIN_RATE = 1;
 
 /** Time for a peer to close its side of a stream that the server ended, in milliseconds. */
@@ -84,10 +78,7 @@ export class CallLimits {
     });
   }
 
-  /**
-   * Returns whether a new stream may proceed to its handler. If not, it has been sent an error
-   * status.
-   */
+  /** Whether a new stream may proceed to its handler. If not, it has been sent an error status. */
   admit(http2: ServerHttp2Stream, headers: IncomingHttpHeaders): boolean {
     clearTimeout(this.#firstStreamTimer);
     const refusal = this.#spend() ?? this.#checkStreamLimits(headers);

@@ -7,9 +7,7 @@ export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/**
- * Defines a method with raw messages: bidirectional streaming if `streams` is set, otherwise unary.
- */
+/** Defines a method with raw messages: bidirectional streaming if `streams` is set, else unary. */
 export function rawMethod(
   path: string,
   streams: boolean,
@@ -49,10 +47,7 @@ export function writeMetadata(values: Readonly<Record<string, string>>): grpc.Me
   return metadata;
 }
 
-/**
- * Makes a status message safe for a header: truncates it and replaces lone surrogates, which cannot
- * be encoded.
- */
+/** Truncates a status message for a header and replaces unencodable lone surrogates. */
 export function sanitizeStatusMessage(message: string): string {
   return message.slice(0, 1000).toWellFormed();
 }

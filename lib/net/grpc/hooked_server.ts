@@ -16,9 +16,7 @@ export interface CallTransport {
   readonly filter: Http2Filter;
 }
 
-/**
- * Decides whether a new stream reaches grpc-js. If it returns false, it must respond to the stream.
- */
+/** Decides whether a new stream reaches grpc-js. If it returns false, it must answer the stream. */
 export type Admit = (transport: CallTransport, headers: IncomingHttpHeaders) => boolean;
 
 /** The internals of grpc-js differ from those that this version of Pinnace relies on. */
@@ -64,9 +62,7 @@ export class HookedServer {
     }
   }
 
-  /**
-   * Returns the transport of the call being opened. Must be called synchronously from its handler.
-   */
+  /** Returns the transport of the call being opened. Its handler must call this synchronously. */
   transport(): CallTransport {
     const stream = this.#opening;
     const filter = stream?.session && this.#filters.get(stream.session);
@@ -82,9 +78,7 @@ export class HookedServer {
     this.server.forceShutdown();
   }
 
-  /**
-   * Relies on synchronous events: a session starts during injection, and a call during "stream".
-   */
+  /** Relies on synchronous events: a session starts during injection, a call during "stream". */
   #hook(server: Http2Server): Http2Server {
     server.updateSettings({ initialWindowSize: RECEIVE_WINDOW });
     server.prependListener("session", (session) => {

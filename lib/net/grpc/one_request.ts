@@ -1,7 +1,4 @@
-/**
- * Handles unary and server-streaming methods. On the wire they are ordinary streams with exactly
- * one request.
- */
+/** Handles unary and server-streaming methods, which on the wire are streams with one request. */
 import { errorMessage } from "../../base/error_message.ts";
 import type { Message } from "../../wire/compose.ts";
 import type { EndStatus, PushStream } from "./push_stream.ts";

@@ -27,9 +27,7 @@ export interface Wire {
   sendHeaders?(headers: Readonly<Record<string, string>>): void;
   /** Starts delivering requests. */
   receive(request: (bytes: Uint8Array) => void): void;
-  /**
-   * Counts a request of this size. Returns a status to end the stream with if it exceeds a limit.
-   */
+  /** Counts a request of this size. Returns the stream's end status if it exceeds a limit. */
   count?(bytes: number): EndStatus | undefined;
   /** Undoes the last count. */
   refund?(): void;
@@ -61,10 +59,7 @@ interface Write {
   readonly reject: (error: Error) => void;
 }
 
-/**
- * A stream that writes in pieces. The owner of its {@link Wire} must call `closed` when that
- * closes.
- */
+/** A stream written in pieces. The owner of its {@link Wire} calls `closed` when that closes. */
 export class PieceStream implements PushStream {
   readonly path: string;
   /** The owner adds the grant before any service sees the stream. */

@@ -47,9 +47,7 @@ export interface Peer {
   readonly port: number;
   /** The names in the peer's verified certificate. Absent on plaintext connections. */
   readonly identity?: PeerIdentity;
-  /**
-   * The peer's token identity and permissions. Absent if no rules apply, as on outbound streams.
-   */
+  /** The peer's token identity and permissions. Absent if no rules apply, as when outbound. */
   readonly grant?: Grant;
   /** The configured `listen` address that the peer connected to. Absent on outbound streams. */
   readonly listener?: string;

@@ -1,7 +1,4 @@
-/**
- * Implements `grpc.reflection.v1.ServerReflection` and the older `v1alpha`, for tools such as
- * grpcurl.
- */
+/** Implements `grpc.reflection.v1.ServerReflection` and `v1alpha`, for tools such as grpcurl. */
 import { ProtoFiles } from "../../wire/proto_files.ts";
 import {
   REFLECTION_VERSIONS,

@@ -17,10 +17,7 @@ export interface RequestResponseOptions {
   readonly most?: number;
 }
 
-/**
- * Returns a handler for one stream. After a half-close, it answers the queued requests and ends the
- * stream.
- */
+/** Returns a stream handler. After a half-close, it answers queued requests and ends the stream. */
 export function requestResponseHandler(options: RequestResponseOptions): StreamHandler {
   const { sender, answer, maxRequestBytes, most = 100 } = options;
   const waiting: Uint8Array[] = [];

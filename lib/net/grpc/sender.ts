@@ -37,9 +37,7 @@ export interface SendHooks {
   onCut?(reason: string): void;
 }
 
-/**
- * A stream's registration with the sender. Disposing it stops new writes, but not one in progress.
- */
+/** A stream's sender registration. Disposing it stops new writes, but not one in progress. */
 export interface Attachment extends Disposable {
   /** Signals that the stream may have a message to send. */
   wake(): void;

@@ -35,9 +35,7 @@ export interface PushServerOptions {
   readonly admit?: (stream: PushStream) => Promise<Grant | undefined>;
   /** Maximum request size in bytes. Default: 16 MiB. */
   readonly maxReceive?: number;
-  /**
-   * The server enforces the stream, request and header limits. Default: the defaults of `limits`.
-   */
+  /** The server enforces the stream, request and header limits. Defaults are those of `limits`. */
   readonly bounds?: Partial<Bounds>;
   /** Called each time a peer hits a limit. Must not throw. */
   readonly limited?: CallLimitsOptions["limited"] | undefined;
@@ -288,10 +286,7 @@ function peerOf(filter: Http2Filter): Peer {
   };
 }
 
-/**
- * Returns the error message if grpc-js itself ended the call, as it does for an oversized or
- * malformed message.
- */
+/** Returns the error if grpc-js itself ended the call, as for an oversized or malformed message. */
 function sentErrorMessage({ sentTrailers, sentHeaders }: ServerHttp2Stream): string | undefined {
   const sent = sentTrailers ?? sentHeaders ?? {};
   if (Number(sent["grpc-status"] ?? 0) === 0) return undefined;

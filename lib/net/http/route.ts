@@ -1,6 +1,4 @@
-/**
- * Opens the connection for an HTTP request: direct or through a proxy, with verified TLS for https.
- */
+/** Opens an HTTP request's connection: direct or through a proxy, with verified TLS for https. */
 import type { Socket } from "node:net";
 import type { ProxyServer } from "../../model/proxy_server.ts";
 import type { ClientTlsSettings } from "../../model/settings.ts";
@@ -72,10 +70,7 @@ async function readTls(
   return { ...material, protocol: "http/1.1" };
 }
 
-/**
- * Returns the system's CAs, `DENO_CERT` and the built-in roots. One unreadable file does not
- * disable the rest.
- */
+/** Returns the system, `DENO_CERT` and built-in CAs. An unreadable file affects no others. */
 async function allDefaultCas(): Promise<DefaultCas> {
   const results = await Promise.allSettled([readSystemCas(), readExtraCas()]);
   const system = results.map((one) => one.status === "fulfilled" ? one.value : "").join("\n");

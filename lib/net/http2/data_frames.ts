@@ -26,9 +26,7 @@ export interface Outgoing {
   dropped?(): void;
 }
 
-/**
- * The result of filling a buffer: the length of the frames, and the payload bytes of each write.
- */
+/** The result of filling a buffer: the frames' length, and the payload bytes of each write. */
 export interface Filled {
   readonly length: number;
   readonly shares: ReadonlyMap<Outgoing, number>;
@@ -45,9 +43,7 @@ class Window {
     this.#unreported += bytes;
   }
 
-  /**
-   * Returns the part of a grant to forward to the runtime, so that it can still detect an overflow.
-   */
+  /** Returns the part of a grant to forward to the runtime, so it can still detect an overflow. */
   grant(bytes: number): number {
     const repaid = Math.min(bytes, this.#unreported);
     this.balance += bytes;
@@ -95,9 +91,7 @@ class Stream extends Window {
   }
 }
 
-/**
- * Frames the pending data of a connection's streams round-robin, within the flow-control windows.
- */
+/** Frames a connection's pending stream data round-robin, within the flow-control windows. */
 export class DataFrames {
   readonly #connection = new Window();
   readonly #streams = new Map<number, Stream>();
@@ -123,10 +117,7 @@ export class DataFrames {
     this.#streams.set(stream, new Stream(stream));
   }
 
-  /**
-   * Records the initial window in the peer's latest SETTINGS frame. It takes effect with the ACK,
-   * as it does for the peer.
-   */
+  /** Records the peer's SETTINGS initial window. As for the peer, it takes effect with the ACK. */
   initialWindow(bytes: number): void {
     this.#unacked[this.#unacked.length - 1] = bytes;
   }
@@ -160,9 +151,7 @@ export class DataFrames {
     this.#updateReady(stream);
   }
 
-  /**
-   * Queues bytes on a stream, or drops them if it is closed. The previous write must be complete.
-   */
+  /** Queues bytes on a stream, or drops them if it is closed. The last write must be complete. */
   send(id: number, outgoing: Outgoing): void {
     const stream = this.#streams.get(id);
     if (stream === undefined) return outgoing.dropped?.();

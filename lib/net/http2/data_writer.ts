@@ -11,23 +11,15 @@ import { PING_FRAME } from "./frames.ts";
 /** Maximum size of one socket write, in bytes. */
 const MAX_BATCH = 262_144;
 
-/**
- * A batch of up to this many bytes is copied, so that a slow socket does not retain the large
- * buffer.
- */
+/** Batches up to this many bytes are copied, so a slow socket cannot retain the large buffer. */
 const COPY_THRESHOLD = 32_768;
 
 /** The shared buffer, if no socket is holding it. */
 let spare: Buffer | undefined;
 
-/**
- * Coordinates the writer with the `Http2Filter`, which writes the runtime's frames to the same
- * socket.
- */
+/** Coordinates with the `Http2Filter`, which writes the runtime's frames to the same socket. */
 export interface WriterHooks {
-  /**
-   * Whether frames may be written now. If not, {@link DataWriter.flush} is called once they may.
-   */
+  /** Whether frames may be written. If not, {@link DataWriter.flush} is called once they may. */
   mayWrite(): boolean;
   /** Whether the next batch must start with a PING. */
   takeMarker(): boolean;

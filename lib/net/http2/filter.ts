@@ -50,14 +50,10 @@ export interface Http2FilterOptions {
   readonly hooks?: Http2FilterHooks;
 }
 
-/**
- * The transport of an HTTP/2 session. Destroying the filter destroys its socket, and vice versa.
- */
+/** The transport of an HTTP/2 session. Destroying it destroys its socket, and vice versa. */
 export class Http2Filter extends Duplex {
   readonly identity: PeerIdentity | undefined;
-  /**
-   * The configured `listen` address that the peer connected to. Undefined on outbound connections.
-   */
+  /** The configured `listen` address the peer connected to. Undefined on outbound connections. */
   readonly listener: string | undefined;
   /** Writes messages, bypassing the runtime. Defined only if `sendsData` is set. */
   readonly data: DataWriter | undefined;
@@ -156,9 +152,7 @@ export class Http2Filter extends Duplex {
     this.#waiting.push(callback);
   }
 
-  /**
-   * Charges the peer for work, measured in bytes. Pauses reading while the peer is over `inbound`.
-   */
+  /** Charges the peer for work, in bytes. Pauses reading while the peer is over `inbound`. */
   charge(bytes: number): void {
     const delay = this.#inbound?.borrow(bytes, this.#now()) ?? 0;
     if (delay === 0 || this.#pauseTimer !== undefined) return;
@@ -166,9 +160,7 @@ export class Http2Filter extends Duplex {
     this.pauseReading(Math.min(delay, MAX_READ_PAUSE));
   }
 
-  /**
-   * Pauses reading for `ms` milliseconds, unless it is already paused this way. Writes continue.
-   */
+  /** Pauses reading for `ms` milliseconds, unless already paused this way. Writes continue. */
   pauseReading(ms: number): void {
     if (this.#pauseTimer !== undefined || this.destroyed) return;
     this.#socket.pause();
@@ -316,9 +308,7 @@ export class Http2Filter extends Duplex {
     if (!this.destroyed) this.push(null);
   }
 
-  /**
-   * Resumes one writer per event loop turn, because its write reaches the filter asynchronously.
-   */
+  /** Resumes one writer per event loop turn, since its write reaches the filter asynchronously. */
   #resumeWriters(): void {
     if (this.writableNeedDrain) return; // "drain" will fire again
     this.#waiting.shift()?.();

@@ -63,9 +63,7 @@ export interface Violation {
   readonly limit?: LimitName;
 }
 
-/**
- * `drop` discards the frame. `goaway` also withholds it from the runtime, but parses its payload.
- */
+/** `drop` discards the frame. `goaway` also hides it from the runtime but parses its payload. */
 export type FrameAction = "pass" | "drop" | "goaway" | Violation;
 
 const { data, headers, priority, rstStream, settings, pushPromise, ping, goaway } = FrameType;
@@ -86,10 +84,7 @@ const FIXED_LENGTHS: ReadonlyMap<number, number> = new Map([
   [windowUpdate, 4],
 ]);
 
-/**
- * Maximum length of a GOAWAY as a server's first frame, in bytes. Other protocols rarely look like
- * such a frame.
- */
+/** Maximum bytes of a GOAWAY as a server's first frame. Other protocols rarely resemble one. */
 const MAX_INITIAL_GOAWAY = 4096;
 
 /** Checks the inbound frames of one connection, in order. */
@@ -231,9 +226,7 @@ export class FrameRules {
     }
   }
 
-  /**
-   * Consumes an expected ACK, or returns false. An unsolicited ACK crashes the runtime's HTTP/2.
-   */
+  /** Consumes an expected ACK or returns false. An unsolicited one crashes the runtime's HTTP/2. */
   #consumeAck(kind: "pings" | "settings"): boolean {
     if (this.#unanswered[kind] === 0) return false;
     this.#unanswered[kind]--;

@@ -94,10 +94,7 @@ export class HeaderReader {
     return this.#bytes.slice();
   }
 
-  /**
-   * Consumes up to the rest of the header from `chunk` at `at`. Returns the number of bytes
-   * consumed.
-   */
+  /** Consumes up to the rest of the header from `chunk` at `at`. Returns the byte count. */
   take(chunk: Uint8Array, at: number): number {
     const count = Math.min(FRAME_HEADER_LENGTH - this.#length, chunk.length - at);
     for (let i = 0; i < count; i++) this.#bytes[this.#length + i] = chunk[at + i]!;

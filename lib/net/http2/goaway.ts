@@ -52,9 +52,7 @@ async function endAndWait(socket: Socket, bytes: Uint8Array): Promise<void> {
   });
 }
 
-/**
- * Encodes a GOAWAY with the message as debug data. Streams above `lastStream` were not processed.
- */
+/** Encodes a GOAWAY with `message` as debug data. Streams above `lastStream` were not processed. */
 export function goaway(code: number, lastStream: number, message: string): Uint8Array {
   const debug = new TextEncoder().encode(sanitizeStatusMessage(message));
   const length = 8 + debug.length;

@@ -37,15 +37,10 @@ export const REFUSAL_LIMITS: Readonly<Partial<Record<RefusalReason, LimitName>>>
   deadline: "handshakeTime",
 };
 
-/**
- * Maximum refused connections that are being sent a GOAWAY at once. Each holds a file descriptor
- * beyond the connection limit.
- */
+/** Maximum refused connections awaiting a GOAWAY. Each holds a file descriptor beyond the limit. */
 const MAX_REJECTING = 16;
 
-/**
- * Enforces connection limits and hands over the connections that complete their preface in time.
- */
+/** Enforces connection limits and hands over connections that complete their preface in time. */
 export class ConnectionAcceptor {
   readonly #handler: ConnectionHandler;
   readonly #options: ListenOptions;

@@ -5,10 +5,7 @@
 import { DEFAULT_BOUNDS } from "../../model/bounds.ts";
 import { maxConnectionsForFileLimit } from "./open_files.ts";
 
-/**
- * The fraction of an equal share that is reserved for each port, so that a busy port cannot starve
- * the others.
- */
+/** The fraction of an equal share reserved for each port, so a busy port cannot starve others. */
 const RESERVED_SHARE = 0.25;
 
 /** One port's handle on the shared limit. */
@@ -17,9 +14,7 @@ export interface PortQuota {
   take(): boolean;
   /** Releases a connection slot. */
   release(): void;
-  /**
-   * Stops taking slots and ends this port's reservation. Slots in use stay taken until released.
-   */
+  /** Stops taking slots and ends the port's reservation. Slots in use stay taken until released. */
   close(): void;
 }
 

@@ -30,9 +30,7 @@ export interface Port {
   readonly tls?: TlsFiles;
   /** Whether clients must present a certificate. Applies only if `tls` has a CA. */
   readonly certificate: "require" | "request";
-  /**
-   * Patterns of allowed client identities. If empty, any certificate that the CA signed is allowed.
-   */
+  /** Patterns of allowed client identities. If empty, any certificate the CA signed is allowed. */
   readonly allow: readonly string[];
   /** Whether plaintext is allowed on a non-loopback address. */
   readonly insecure: boolean;
@@ -57,15 +55,11 @@ export interface ListenersOptions {
   readonly retry?: number;
 }
 
-/**
- * Receives port events. Ports are identified by their configured address. Methods must not throw.
- */
+/** Receives port events. Ports are named by their configured address. Methods must not throw. */
 export interface PortObserver {
   /** Called when the problem with the TLS files changes, and with undefined when it is fixed. */
   tlsProblem(address: string, problem: TlsProblem | undefined): void;
-  /**
-   * Called when the problem with a token or JWKS file changes, and with undefined when it is fixed.
-   */
+  /** Called when a token or JWKS file's problem changes, and with undefined when it is fixed. */
   keyProblem?(address: string, setting: string, message: string | undefined): void;
   /** Called when new TLS files are in use. */
   rotated(address: string, certificate: LocalCertificate): void;
@@ -101,9 +95,7 @@ interface PortHandle extends AsyncDisposable {
   secure(): TlsServer | undefined;
 }
 
-/**
- * Opens and closes the ports of one server. Disposing it closes the ports, but not open streams.
- */
+/** Opens and closes one server's ports. Disposing it closes the ports, but not open streams. */
 export class Listeners implements AsyncDisposable {
   readonly #options: ListenersOptions;
   readonly #limiter: ConnectionLimiter;

@@ -111,10 +111,7 @@ export class PortWatch implements AsyncDisposable {
     }
   }
 
-  /**
-   * Probes the port. Returns `unknown` if dialling itself failed, such as for lack of file
-   * descriptors.
-   */
+  /** Probes the port. Returns `unknown` if dialling itself failed, as when out of descriptors. */
   async #dial(): Promise<"seen" | "missed" | "unknown"> {
     const { address: { host, port }, deadline = 2000 } = this.#options;
     const result = Promise.withResolvers<"seen" | "missed" | "unknown">();

@@ -47,9 +47,7 @@ export interface WaitingOptions<T> {
   readonly error: Error;
   /** Opens the port. Rejects if it cannot open yet. */
   readonly open: () => Promise<T>;
-  /**
-   * Called when the reason changes, and once with undefined when the port opens. Must not throw.
-   */
+  /** Called when the reason changes, and with undefined once the port opens. Must not throw. */
   readonly onChange: (reason: string | undefined) => void;
   /** Retry interval in milliseconds. Default: 2 s. */
   readonly every?: number;

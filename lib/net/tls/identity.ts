@@ -13,10 +13,7 @@ import { allowsRole, displayName, parseCertificate, type Role } from "./x509/cer
 export interface CertificateNames {
   /** Each has a scheme, such as `spiffe://`, so it cannot be mistaken for another type of name. */
   readonly uris: readonly string[];
-  /**
-   * Lower-case labels of letters, digits, `-` and `_`. The first label may be `*`. Never an IP
-   * address.
-   */
+  /** Lower-case labels of letters, digits, `-` and `_`. The first label may be `*`. Never an IP. */
   readonly dnsNames: readonly string[];
   /** Valid for `net.isIP`. IPv6 addresses are not abbreviated: `0:0:0:0:0:0:0:1`. */
   readonly addresses: readonly string[];
@@ -47,18 +44,14 @@ export function certificateSubject(certificate: Uint8Array): string {
   return typeof parsed === "string" ? "unreadable" : displayName(parsed.fields.subject);
 }
 
-/**
- * Returns false only if a DER certificate has a readable extended key usage that excludes the role.
- */
+/** Returns false only if a DER certificate has a readable extended key usage without the role. */
 export function isValidForRole(certificate: Uint8Array, role: Role): boolean {
   const parsed = parseCertificate(certificate);
   if (typeof parsed === "string") return true;
   return allowsRole(parsed, role) || parsed.extendedKeyUsage!.includes(ANY_PURPOSE);
 }
 
-/**
- * Go clients accept this purpose, so a listener may present it. `verifyChain` does not accept it.
- */
+/** Go clients accept this purpose, so a listener may present it. `verifyChain` rejects it. */
 const ANY_PURPOSE = "2.5.29.37.0";
 
 /**
@@ -75,10 +68,7 @@ export function matchesHostname({ dnsNames, addresses }: CertificateNames, host:
   );
 }
 
-/**
- * Whether a string is an absolute URI, as RFC 5280 requires, without whitespace or control
- * characters.
- */
+/** Whether this is an absolute URI, per RFC 5280, without whitespace or control characters. */
 function isUri(text: string): boolean {
   return /^[A-Za-z][A-Za-z\d+.-]*:[\x21-\x7e]+$/.test(text);
 }

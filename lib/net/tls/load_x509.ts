@@ -1,6 +1,4 @@
-/**
- * Loads the X.509 code on first use, so that a process without TLS does not pay for its libraries.
- */
+/** Loads the X.509 code on first use, so that a process without TLS does not pay for it. */
 import type * as x509 from "./x509/mod.ts";
 
 let loading: Promise<typeof x509> | undefined;

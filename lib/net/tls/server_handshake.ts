@@ -13,10 +13,7 @@ import type { TlsMaterial } from "./tls_files.ts";
 export interface ClientPolicy {
   /** Applies only if a `ca` is configured. */
   readonly certificate: "require" | "request";
-  /**
-   * URI and DNS name patterns for {@link matchesIdentityPattern}. If empty, any certificate that `ca` signed
-   * is allowed.
-   */
+  /** URI and DNS patterns for {@link matchesIdentityPattern}. Empty allows all that `ca` signed. */
   readonly allow: readonly string[];
   /** The ALPN protocol. Default: h2. */
   readonly protocol?: "h2" | "http/1.1";

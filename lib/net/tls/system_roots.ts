@@ -37,10 +37,7 @@ export async function readSystemCas(
   return undefined;
 }
 
-/**
- * Returns the CAs that `DENO_CERT` adds to the runtime's, as PEM. Rejects with a
- * {@link TlsFilesError}.
- */
+/** Returns the extra CAs in `DENO_CERT`, as PEM. Rejects with a {@link TlsFilesError}. */
 export async function readExtraCas(): Promise<string | undefined> {
   const path = Deno.env.get("DENO_CERT");
   if (!path) return undefined;

@@ -163,10 +163,7 @@ export async function checkCas({ ca }: TlsMaterial, files: TlsFiles): Promise<vo
   );
 }
 
-/**
- * Returns why no CA is valid at `now`, as a phrase that follows the file name. Returns undefined if
- * at least one is valid.
- */
+/** Returns why no CA is valid at `now`, as a phrase to follow the file name, or undefined. */
 export function caDatesFault({ ca = "" }: TlsMaterial, now: number): string | undefined {
   let fault: string | undefined;
   for (const { validFrom, validTo } of pemCertificates(ca)) {

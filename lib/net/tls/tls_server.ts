@@ -50,9 +50,7 @@ export interface TlsServerOptions {
   readonly allow?: readonly string[];
   /** The ALPN protocol. Default: h2. */
   readonly protocol?: "h2" | "http/1.1";
-  /**
-   * Called when a connection is closed because its client failed reverification. Must not throw.
-   */
+  /** Called when failed reverification of a client closes its connection. Must not throw. */
   readonly onEvicted?: (address: string, why: string) => void;
   /** Poll interval in milliseconds. Default: 2 s. */
   readonly poll?: number;
@@ -61,10 +59,7 @@ export interface TlsServerOptions {
    * by one. In milliseconds. Default: 1 s.
    */
   readonly settle?: number;
-  /**
-   * Called when the problem with the files changes, and with undefined when it is fixed. Must not
-   * throw.
-   */
+  /** Called when the files' problem changes, and with undefined once fixed. Must not throw. */
   readonly onProblem?: (problem: TlsProblem | undefined) => void;
   /** Called when new files are in use. Must not throw. */
   readonly onRotated?: (certificate: LocalCertificate) => void;
@@ -94,10 +89,7 @@ const SETTLE_TIME = 1000;
 /** A certificate that expires within this time causes a warning. In milliseconds. */
 const EXPIRES_SOON = 7 * 24 * 3_600_000;
 
-/**
- * Secures a listener's connections. Disposing it stops watching the files and leaves connections
- * open.
- */
+/** Secures a listener's connections. Disposal stops the file watch but closes no connection. */
 export class TlsServer implements AsyncDisposable {
   #options: TlsServerOptions;
   #policy: ClientPolicy;
@@ -130,10 +122,7 @@ export class TlsServer implements AsyncDisposable {
     return new TlsServer(options, inUse);
   }
 
-  /**
-   * Implements `ListenOptions.secure`. Rejects with a HandshakeError that names the client and the
-   * reason.
-   */
+  /** Implements `ListenOptions.secure`. Rejects with a HandshakeError naming client and reason. */
   readonly secure = async (socket: Socket): Promise<SecuredSocket> => {
     const criteria = this.#criteria;
     const secured = await secureServer(socket, this.#inUse.material, criteria.policy);
@@ -149,10 +138,7 @@ export class TlsServer implements AsyncDisposable {
     this.#policy = this.#makePolicy();
   }
 
-  /**
-   * Polls the files now. Resolves when they are in use or {@link TlsServer.status} reports a
-   * problem.
-   */
+  /** Polls now. Resolves when the files are in use or {@link TlsServer.status} has a problem. */
   reload(): Promise<void> {
     return this.#watch.check();
   }
@@ -244,9 +230,7 @@ export class TlsServer implements AsyncDisposable {
     this.#options.onProblem?.(problem);
   }
 
-  /**
-   * Returns why the validity dates of these files prevent clients from connecting now, if they do.
-   */
+  /** Returns why these files' validity dates prevent clients from connecting now, if they do. */
   #datesFault(
     { material, local: { subject, notBefore, notAfter } }: LoadedFiles,
   ): string | undefined {

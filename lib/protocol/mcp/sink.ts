@@ -21,10 +21,7 @@ export interface McpSinkOptions {
   readonly collections: readonly string[];
   /** Whether to request incremental pushes. A source may still send full ones. */
   readonly incremental: boolean;
-  /**
-   * Returns the source's versions of the stored resources of a collection, by name. Called when the
-   * request is written.
-   */
+  /** Returns a collection's stored source versions by name. Called when the request is written. */
   readonly initial: (collection: string) => Readonly<Record<string, string>>;
   /**
    * Whether the source honours `initial_resource_versions`. Istio's library does not: it replies
@@ -84,9 +81,7 @@ export class McpSinkMachine {
   readonly #declined = new Set<RequestResources>();
   /** Watches that retry a previously skipped collection. */
   readonly #retried = new Set<Watch>();
-  /**
-   * The last requested collection, until it is answered. Set only in cautious mode or on a retry.
-   */
+  /** The last requested collection, until answered. Set only in cautious mode or on a retry. */
   #awaited: string | undefined;
   #requestFlow: "open" | "shut" = "open";
 
@@ -104,10 +99,7 @@ export class McpSinkMachine {
     return this.#toRequest.length > 0;
   }
 
-  /**
-   * Returns the next request and marks it as sent. Subscriptions go first, then ACKs and NACKs in
-   * queue order.
-   */
+  /** Returns the next request and marks it sent: subscriptions first, then replies in order. */
   next(): RequestResources | undefined {
     if (this.#requestFlow === "open" && this.#toRequest.length > 0) {
       return this.#subscribe(this.#toRequest.shift()!);
@@ -165,9 +157,7 @@ export class McpSinkMachine {
     }
   }
 
-  /**
-   * In cautious mode, allows the next collection to be requested without waiting for a response.
-   */
+  /** In cautious mode, allows requesting the next collection without waiting for a response. */
   stopWaiting(): void {
     this.#requestFlow = "open";
   }
@@ -243,9 +233,7 @@ export class McpSinkMachine {
   }
 }
 
-/**
- * Maximum size of `initial_resource_versions`, in bytes. Sources accept 4 MiB messages by default.
- */
+/** Maximum bytes of `initial_resource_versions`. Sources accept 4 MiB messages by default. */
 const MAX_INITIAL_BYTES = 3 * 1024 * 1024;
 
 /** Upper bound on the encoding overhead of one map entry, in bytes. */

@@ -1,7 +1,4 @@
-/**
- * Tracks the pushes of one collection requested from a source, and keeps their ACKs and NACKs in
- * order.
- */
+/** Tracks a source's pushes of one collection, and keeps their ACKs and NACKs in order. */
 import type { Status } from "../../wire/messages.ts";
 
 /** The fields of a push other than its resources. */
@@ -34,10 +31,7 @@ export interface SinkWatchStatus {
   readonly lastNack?: string;
   /** The time of the last push, in milliseconds since the epoch. */
   readonly lastPushAt?: number;
-  /**
-   * The earliest time to retry a collection on which earlier streams ended, in milliseconds since
-   * the epoch.
-   */
+  /** The earliest retry of a collection that ended earlier streams, in epoch milliseconds. */
   readonly askedAgainAt?: number;
 }
 
@@ -57,10 +51,7 @@ export class Watch {
   readonly collection: string;
   /** Whether the request for the collection has been written. */
   requested = false;
-  /**
-   * Whether a full push was requested and has not arrived. Incremental pushes are unusable until
-   * then.
-   */
+  /** Whether a requested full push is pending. Incremental pushes are unusable until then. */
   needsFullPush = false;
   /** Unanswered pushes, in arrival order. */
   readonly #waiting: PendingPush[] = [];
@@ -90,10 +81,7 @@ export class Watch {
     return true;
   }
 
-  /**
-   * Records the result of the oldest unsettled push with this nonce. Returns false if there is
-   * none.
-   */
+  /** Settles the oldest unsettled push with this nonce. Returns false if there is none. */
   settle(nonce: string, error: Status | undefined): boolean {
     const push = this.#waiting.find((one) => one.nonce === nonce && one.answer === undefined);
     if (push === undefined) return false;
@@ -102,10 +90,7 @@ export class Watch {
     return true;
   }
 
-  /**
-   * Removes and returns the replies that are ready, in push order. Call {@link markWritten} for
-   * each.
-   */
+  /** Removes and returns the ready replies, in push order. Call {@link markWritten} for each. */
   readyReplies(): SinkReply[] {
     const readyReplies: SinkReply[] = [];
     while (this.#waiting[0]?.answer !== undefined) {

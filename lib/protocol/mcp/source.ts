@@ -15,10 +15,7 @@ import type { MachineOptions, Subscriptions } from "../subscriptions.ts";
 export const SINK_TRAITS: PeerTraits = { partial: false };
 
 export interface McpSourceOptions extends MachineOptions {
-  /**
-   * Whether the source dialled the sink. If so, requests for the trigger collection are ignored.
-   * Default: false.
-   */
+  /** Whether the source dialled the sink, so trigger requests are ignored. Default: false. */
   readonly dialOut?: boolean;
 }
 

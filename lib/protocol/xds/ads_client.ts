@@ -156,10 +156,7 @@ export class AdsClientMachine {
     subscription.names = names;
   }
 
-  /**
-   * Returns the next request, if one is due, and marks it as sent. ACKs and NACKs go before new
-   * subscriptions.
-   */
+  /** Returns the next due request and marks it sent. ACKs and NACKs precede new subscriptions. */
   next(): AdsRequest | undefined {
     const reply = this.#replies.shift();
     if (reply !== undefined) return this.#reply(reply);
@@ -192,9 +189,7 @@ export class AdsClientMachine {
     return this.#subscriptions.get(type)?.asked === true;
   }
 
-  /**
-   * Handles a response header. If the result is `response`, the caller must call {@link settle}.
-   */
+  /** Handles a response head. If the result is `response`, the caller must call {@link settle}. */
   receive({ type, nonce, version }: AdsResponseHead): AdsReceived {
     const subscription = this.#subscriptions.get(type);
     if (subscription === undefined || !subscription.asked) return { kind: "unasked", type };
@@ -207,10 +202,7 @@ export class AdsClientMachine {
     return { kind: "response", type, first };
   }
 
-  /**
-   * Queues the ACK for a response, or a NACK if `error` is given. Throws a TypeError if no such
-   * response is pending.
-   */
+  /** Queues an ACK, or a NACK with `error`. Throws a TypeError if no such response is pending. */
   settle(type: string, nonce: string, error?: Status): void {
     const subscription = this.#subscriptions.get(type);
     const version = subscription?.pending.get(nonce);

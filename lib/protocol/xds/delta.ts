@@ -55,9 +55,7 @@ export class DeltaMachine extends Machine<DeltaDiscoveryRequest> {
   }
 }
 
-/**
- * Handles the first request for a type, which lists the client's resources from an earlier stream.
- */
+/** Handles a type's first request, which lists the client's resources from an earlier stream. */
 function open(request: DeltaDiscoveryRequest, subscription: Subscription): Event[] {
   subscription.incremental = true;
   subscription.startEmpty();

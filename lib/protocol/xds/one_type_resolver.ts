@@ -3,10 +3,7 @@ import { XDS_TYPES, type XdsType, xdsTypeByUrl } from "../../model/xds_type.ts";
 import { quote } from "../quote.ts";
 import type { Resolver } from "../resolve.ts";
 
-/**
- * Returns a resolver that delegates `type` to `inner`. It rejects other types with a message that
- * names the right service.
- */
+/** Returns a resolver that delegates `type` to `inner` and rejects others, naming their service. */
 export function oneTypeResolver(inner: Resolver, type: XdsType): Resolver {
   return {
     resolve(typeUrl) {

@@ -21,10 +21,7 @@ type ViewKind = Exclude<ClientKind, "istio">;
 
 /** Workarounds for Dubbo's xDS client. */
 export interface DubboWorkarounds {
-  /**
-   * Returns an empty resource for a name that does not exist. Without one, the client retries
-   * forever.
-   */
+  /** Returns an empty resource for an unknown name. Without one, the client retries forever. */
   empty(type: XdsTypeName, name: string): Resource;
   /**
    * Returns the route configuration to send for the `opening`th subscription (2 or more, counting
@@ -36,10 +33,7 @@ export interface DubboWorkarounds {
 /** Creates the resolver for one stream. `kind` is called on the first request for each type. */
 export type XdsResolvers = (kind: () => ClientKind) => Resolver;
 
-/**
- * Returns a factory of per-stream resolvers. They share their empty collections, and so the diffs
- * from them.
- */
+/** Returns a factory of per-stream resolvers that share empty collections and their diffs. */
 export function xdsResolvers(dubbo: DubboWorkarounds): XdsResolvers {
   const byKind = tables(dubbo);
   const istio = typeUrlResolver();

@@ -115,9 +115,7 @@ export class HostConflictResolver {
     }
   }
 
-  /**
-   * Records that a source's allowed namespaces changed. Takes effect on the next {@link resolve}.
-   */
+  /** Records that a source's allowed namespaces changed. Applies on the next {@link resolve}. */
   updateLimits(source: MergeSource): void {
     for (const claim of this.#claims.values()) {
       if (claim.source !== source) continue;

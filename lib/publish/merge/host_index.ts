@@ -1,7 +1,4 @@
-/**
- * Indexes claims by host, and tracks which claims lead and which overreach their source's
- * namespaces.
- */
+/** Indexes claims by host, and tracks which lead and which overreach their source's namespaces. */
 import type { HostClaim } from "./host_claim.ts";
 import type { NamespaceLimits } from "./namespace_limits.ts";
 import type { MergeSource } from "./offer.ts";
@@ -145,9 +142,7 @@ export class HostIndex {
     return connectedClaims;
   }
 
-  /**
-   * Returns the groups whose claims may have started or stopped overreaching since the last call.
-   */
+  /** Returns groups whose claims may have started or stopped overreaching since the last call. */
   takeTouched(): readonly ClaimGroup[] {
     const touched = [...this.#touched];
     this.#touched.clear();

@@ -21,10 +21,7 @@ export class HostRanking {
   readonly changed = new Set<HostClaim>();
   #batch: HostClaim[] = [];
 
-  /**
-   * `rankOf` returns a claim's rank, where lower wins. It is called once per claim, before the
-   * claim is decided.
-   */
+  /** `rankOf` is called once per claim, before the claim is decided. The lower rank wins. */
   constructor(index: HostIndex, rankOf: (claim: HostClaim) => number) {
     this.#index = index;
     this.#rankOf = rankOf;
@@ -38,10 +35,7 @@ export class HostRanking {
     this.#batch.push(claim);
   }
 
-  /**
-   * Queues other sources' followers for these hosts, because the owner lost them or dropped in
-   * rank.
-   */
+  /** Queues other sources' followers for these hosts, as the owner lost them or dropped in rank. */
   release(
     { source, hosts }: { readonly source: MergeSource; readonly hosts: readonly string[] },
   ): void {

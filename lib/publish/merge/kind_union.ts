@@ -26,10 +26,7 @@ interface SourceCollection {
 
 const EMPTY = Collection.empty(MCP_RESOURCE_TYPE_URL);
 
-/**
- * The union of one kind. If only one source has resources of the kind, its collection is used as
- * is, without being inspected.
- */
+/** The union of one kind. If only one source has the kind, its collection is used uninspected. */
 export class KindUnion {
   /** The non-empty collections, in source order. */
   #sources: readonly SourceCollection[] = [];
@@ -143,9 +140,7 @@ export class KindUnion {
     this.#collection = this.#collection.patch(changed, removed);
   }
 
-  /**
-   * Returns the winning offer for a name that the source `changed` has added, updated or removed.
-   */
+  /** Returns the winning offer for a name that source `changed` has added, updated or removed. */
   #winner(name: string, changed: MergeSource, served: Collection | undefined): Offer | undefined {
     const offers = this.#offers(name);
     if (offers.length < 2) {

@@ -8,9 +8,7 @@ import type { Merger } from "../source_states.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { FindingLog } from "../../log/finding_log.ts";
 
-/**
- * Owns the union, which is created when the publisher requests it.
- */
+/** Owns the union, which is created when the publisher requests it. */
 export class MergeController implements Disposable {
   readonly #findingLog: FindingLog;
   /** Namespace limits, buffered until the merger is created. */
@@ -21,10 +19,7 @@ export class MergeController implements Disposable {
     this.#findingLog = new FindingLog(log, { category: "source" });
   }
 
-  /**
-   * Creates the merger. The publisher calls this once. Resources in the stored snapshot keep their
-   * owners.
-   */
+  /** Creates the merger. The publisher calls this once. Stored resources keep their owners. */
   readonly createMerger = (stored: Snapshot | undefined): Merger => {
     const served = stored === undefined ? {} : { served: stored.collections };
     const union = new Union({ merge: mergeModeOf(stored?.settings.receive), ...served });

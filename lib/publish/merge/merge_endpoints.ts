@@ -1,7 +1,4 @@
-/**
- * Merges ServiceEntries that have the same hosts by adding the endpoints of the others to the
- * first.
- */
+/** Merges ServiceEntries with the same hosts by adding the endpoints of the others to the first. */
 import type { Resource } from "../../model/resource.ts";
 import { encodeResource } from "../../convert/encode_resource.ts";
 import { formatNames, suggestLabelValue } from "../../convert/rules/names.ts";
@@ -111,10 +108,7 @@ export function mergeEndpoints(first: Offer, others: readonly Offer[]): Resource
   return encodeResource(metadata, serviceEntryCodec.pack(entry), createTime);
 }
 
-/**
- * Adds port overrides to an endpoint if the target ports of its original entry differ from those of
- * the first entry.
- */
+/** Adds port overrides to an endpoint if its entry's target ports differ from the first entry's. */
 function withTargets(
   endpoint: WorkloadEntry,
   original: readonly ServiceEntryPort[],
@@ -137,10 +131,7 @@ function withSource(endpoint: WorkloadEntry, source: string): WorkloadEntry {
   return { ...endpoint, labels: { ...endpoint.labels, [SOURCE_LABEL]: sourceLabel(source) } };
 }
 
-/**
- * Converts a source name to a label value. A name that is too long or cannot be converted gets a
- * hash suffix.
- */
+/** Converts a source name to a label value, with a hash suffix if too long or unconvertible. */
 export function sourceLabel(source: string): string {
   if (source === LOCAL_PART) return LOCAL_LABEL;
   const value = suggestLabelValue(source);

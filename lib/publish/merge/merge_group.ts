@@ -68,10 +68,7 @@ function chooseMembers(
   return chosen;
 }
 
-/**
- * Returns the reason why an entry was not merged into a leader with the same hosts, with merging
- * enabled.
- */
+/** Returns why an entry was not merged into a leader with the same hosts, with merging enabled. */
 export function explainNotMerged(
   leader: HostClaim,
   other: HostClaim,

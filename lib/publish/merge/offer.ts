@@ -27,10 +27,7 @@ export interface HostConflict {
   readonly host: string;
   /** The entry that owns the host. */
   readonly leader: Offer;
-  /**
-   * The reason why the two were not merged. Absent if merging is disabled and no namespace limit
-   * applies.
-   */
+  /** Why the two were not merged. Absent if merging is disabled and no namespace limit applies. */
   readonly difference?: MergeBlocker;
 }
 

@@ -1,7 +1,4 @@
-/**
- * Tracks the source of each served resource. Snapshots store this so that sources keep their
- * resources across a restart.
- */
+/** Tracks each served resource's source. Snapshots store this, so ownership survives a restart. */
 import { MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";
 import type { Resource } from "../../model/resource.ts";
 import { type Collections, LOCAL_PART } from "../source_states.ts";
@@ -25,9 +22,7 @@ export interface Ownership {
   contested(kind: string): Iterable<string>;
 }
 
-/**
- * Maintains origins incrementally. An update is proportional to the changed and contested names.
- */
+/** Maintains origins incrementally. An update is linear in the changed and contested names. */
 export class Origins {
   readonly #union: Ownership;
   #served: Collections = new Map();

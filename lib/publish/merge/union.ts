@@ -42,10 +42,7 @@ export interface UnionOptions {
   readonly bounds?: MergeBounds;
 }
 
-/**
- * Counts the resources of one source that are not served because another source owns their name or
- * host.
- */
+/** Counts a source's resources that are not served because another owns their name or host. */
 export interface Overlap {
   readonly winner: string;
   readonly loser: string;
@@ -185,10 +182,7 @@ export class Union {
     return this.#overlaps = [...pairs.values()];
   }
 
-  /**
-   * Returns the source whose resource is served under this name, if any. For a merged entry, this
-   * is the leader's source.
-   */
+  /** Returns the source served under this name, if any. For a merged entry, it is the leader's. */
   owner(kind: string, name: string): string | undefined {
     return this.#kinds.get(kind)?.owner(name)?.name;
   }

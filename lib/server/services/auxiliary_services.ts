@@ -1,7 +1,4 @@
-/**
- * Auxiliary gRPC services: health and reflection on every server, and client status on servers that
- * have xDS clients.
- */
+/** Auxiliary gRPC services: health, reflection and, on servers with xDS clients, client status. */
 import { addClientStatus, type ClientStatusOptions } from "./client_status.ts";
 import { addHealth } from "../../net/grpc/health_service.ts";
 import { addReflection } from "../../net/grpc/reflection_service.ts";

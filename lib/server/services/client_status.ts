@@ -28,9 +28,7 @@ export interface ClientStatusOptions {
   /** Returns the live sessions, oldest first. */
   readonly sessions: () => readonly SessionInfo[];
   readonly watch: ClientWatch;
-  /**
-   * Maximum response size in bytes. Defaults to 4 MiB, the default receive limit of gRPC clients.
-   */
+  /** Maximum response size in bytes. Defaults to 4 MiB, gRPC clients' default receive limit. */
   readonly maxResponseBytes?: number;
 }
 

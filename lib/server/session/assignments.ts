@@ -1,7 +1,4 @@
-/**
- * Maps each peer to its view of the latest publication, using the `peers` rules. The rules can
- * change with any publication.
- */
+/** Maps each peer to its view of the latest publication, using that publication's `peers` rules. */
 import type { ClientKind, PeerRule } from "../../model/settings.ts";
 import type { Publication } from "../../snapshot/cache.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
@@ -35,9 +32,7 @@ type ByKind = Map<string, Snapshot>;
 
 type ViewRequest = readonly [kind: ViewKind, select: Select, scope?: SidecarScope];
 
-/**
- * Holds the latest publication and its rules. Builds each view once for all peers that share it.
- */
+/** Holds the latest publication and its rules. Builds each view once for all peers sharing it. */
 export class Assignments {
   readonly #views: SnapshotViews;
   readonly #clientViews: ClientViews | undefined;
@@ -97,10 +92,7 @@ export class Assignments {
     return { rule: this.#rules.indexOf(rule) + 1, kind, ...wave, select, ...placed };
   }
 
-  /**
-   * Returns a selector that is shared by all peers with the same filter. Revisions that no resource
-   * refers to are equivalent.
-   */
+  /** Returns the selector shared by peers with the same filter. Unused revisions are equivalent. */
   #selectOf(rule: PeerRule | undefined, revision: string | undefined): Select {
     const { inUse } = this.#revisions;
     if (revision === undefined || inUse.size === 0) return rule ?? SELECT_ALL;

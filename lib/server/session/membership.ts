@@ -1,6 +1,4 @@
-/**
- * Tracks a stream as a member of its rollout wave: the last step that it answered, and any NACK.
- */
+/** Tracks a stream as a member of its rollout wave: the last step it answered, and any NACK. */
 import type { ReplySummary } from "../../protocol/stream.ts";
 import type { Member } from "../../rollout/member.ts";
 import type { Publication } from "../../snapshot/cache.ts";

@@ -1,7 +1,4 @@
-/**
- * Delays responses to a peer that resubscribes or NACKs in a tight loop. The peer gets the latest
- * state when the delay ends.
- */
+/** Delays responses to a peer that resubscribes or NACKs in a loop, then sends the latest state. */
 import type { Clock } from "../../base/clock.ts";
 import { type Rate, TokenBucket } from "../../base/token_bucket.ts";
 

@@ -31,9 +31,7 @@ export interface SessionCodec<Request> {
   typeOf?(request: Request): string;
 }
 
-/**
- * A peer's unverified description of itself. Its authenticated identity comes from the transport.
- */
+/** A peer's unverified self-description. Its authenticated identity comes from the transport. */
 export interface PeerIntroduction {
   readonly id: string;
   /** For example `envoy` or `gRPC Go`. */
@@ -59,18 +57,13 @@ export interface SentPush {
 export interface SessionObserver {
   opened(session: SessionInfo): void;
   sent(session: SessionInfo, push: Push, sent: SentPush): void;
-  /**
-   * `latency` is the milliseconds from detecting a change to this response, if the push had one.
-   */
+  /** `latency` is milliseconds from detecting a change to this response, if the push had one. */
   event(session: SessionInfo, event: Event, latency?: number): void;
   /** Called when the stream is ended because the peer stopped reading. `closed` follows. */
   stalled(session: SessionInfo): void;
   /** Called when responses are delayed because the peer resubscribes or NACKs in a tight loop. */
   throttled(session: SessionInfo): void;
-  /**
-   * Called when a transition between cluster sets times out in `phase`. The client then gets the
-   * latest state directly.
-   */
+  /** Called when a cluster transition times out in `phase`. The client gets the latest state. */
   transitionOverdue(session: SessionInfo, phase: TransitionPhase): void;
   /** `reason` is absent if the peer disconnected normally. */
   closed(session: SessionInfo, reason?: string): void;
@@ -92,9 +85,7 @@ export interface SessionInfo {
   readonly peer: PeerIntroduction | undefined;
   /** The sink name, for a dial-out. */
   readonly sink: string | undefined;
-  /**
-   * The 1-based index of the matching `peers` rule. Absent if none, or before the first request.
-   */
+  /** 1-based index of the matching `peers` rule. Absent if none, or before the first request. */
   readonly rule?: number | undefined;
   /** Set by the matching rule, or detected from the peer's requests. */
   readonly kind: ClientKind;

@@ -32,10 +32,7 @@ export interface SessionsOptions {
 /** The client kind of one peer and the snapshot to serve to it. */
 export interface PeerView {
   readonly kind: ClientKind;
-  /**
-   * Absent before the first publication, while withholding, and while the view is being built for
-   * the first time.
-   */
+  /** Absent before the first publication, while withholding, and during the view's first build. */
   readonly snapshot?: Snapshot;
 }
 
@@ -45,9 +42,7 @@ interface LiveSession extends Sibling {
   readonly expire: (reason: string) => void;
 }
 
-/**
- * The live sessions. Disposing it stops new publications from reaching them, but ends no stream.
- */
+/** The live sessions. Disposing it stops new publications to them, but ends no stream. */
 export class Sessions implements Disposable {
   /** While active, no stream or fetch is given a snapshot. */
   readonly withholding: Withholding = new Withholding();
@@ -158,9 +153,7 @@ export class Sessions implements Disposable {
     return ++this.#lastKey;
   }
 
-  /**
-   * Calls `changed`, which must not throw, whenever {@link view} may have changed, until disposed.
-   */
+  /** Calls `changed`, which must not throw, when {@link view} may have changed, until disposed. */
   onChange(changed: () => void): Disposable {
     const listener = () => changed(); // a distinct entry, even for the same function
     this.#listeners.add(listener);

@@ -51,9 +51,7 @@ export class Siblings implements Partial<SessionObserver> {
   }
 }
 
-/**
- * Whether two streams appear to belong to one client: they have the same node id and IP address.
- */
+/** Whether two streams appear to belong to one client: they share a node id and IP address. */
 function isSameClient(one: SessionInfo, other: SessionInfo): boolean {
   return one.peer !== undefined && one.peer.id === other.peer?.id &&
     hostOf(one.address) === hostOf(other.address);

@@ -1,7 +1,4 @@
-/**
- * Times out cluster transitions, so that a client that rejects a cluster does not keep its old
- * routes forever.
- */
+/** Times out cluster transitions, so that rejecting a cluster does not keep old routes forever. */
 import type { TransitionStatus } from "../../protocol/stream.ts";
 import type { Clock } from "../../base/clock.ts";
 

@@ -28,10 +28,7 @@ import { LagTracker } from "./lag.ts";
 import { explainSinkEnd } from "./failure.ts";
 import { ANSWER_DEADLINE, watchHeartbeat } from "./heartbeat.ts";
 
-/**
- * Interval for redialling a standby address, in milliseconds. By then the address may lead to a
- * different replica.
- */
+/** Milliseconds between redials of a standby address, which may by then lead to another replica. */
 const STANDBY_CHECK_INTERVAL = 30_000;
 
 /** The fully expanded settings of a sink. */

@@ -103,10 +103,7 @@ export class Receiver implements AsyncDisposable {
     this.#start(stream, naming, { connection, history });
   }
 
-  /**
-   * Closes the streams whose identity or permissions have changed. Call it when tokens or rules
-   * change.
-   */
+  /** Closes streams whose identity or permissions changed. Call it when tokens or rules change. */
   recheck(): void {
     for (const [stream, handler] of this.#live) {
       const naming = nameSource(stream, this.#options.naming);

@@ -1,7 +1,4 @@
-/**
- * Handles one inbound ResourceSink stream. Each push is validated and saved before it is
- * acknowledged.
- */
+/** Handles one inbound ResourceSink stream. Each push is validated and saved before its ACK. */
 import { WITHHELD_HEADER } from "../../model/stream_headers.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
@@ -30,9 +27,7 @@ import { UnsavedPushes } from "./unsaved_pushes.ts";
 import { UploadReports } from "./upload_reports.ts";
 import { isTrigger } from "../../model/kind.ts";
 
-/**
- * Backoff for unsolicited messages: a heartbeat is answered at once, but a flood is slowed down.
- */
+/** Backoff for unsolicited messages: a heartbeat is answered at once, but a flood is slowed. */
 const UNSOLICITED_BACKOFF = { initial: 50, max: 2000 };
 
 /** The maximum number of unanswered triggers. */
@@ -319,10 +314,7 @@ export class ReceiverStream implements ReceivedStreamInfo {
 /** An upper bound on the size of a trigger, in bytes. */
 const MAX_TRIGGER_BYTES = 256;
 
-/**
- * Returns the head of a trigger, or undefined for any other or malformed message. Large pushes are
- * not decoded.
- */
+/** Returns a trigger's head, or undefined for anything else. Large pushes are not decoded. */
 function readTrigger(bytes: Uint8Array): PushHead | undefined {
   if (bytes.length > MAX_TRIGGER_BYTES) return undefined;
   try {

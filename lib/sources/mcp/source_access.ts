@@ -19,10 +19,7 @@ export interface SourceAccessOptions extends Pick<ListenersOptions, "folder" | "
   readonly tokenProblem: (source: string, problem: string | undefined) => void;
 }
 
-/**
- * Holds the current naming rules and an authorizer that applies them. Disposing it stops watching
- * files.
- */
+/** Holds the current naming rules and their authorizer. Disposing it stops watching files. */
 export class SourceAccess implements NamingOptions, AsyncDisposable {
   readonly authorizer: StreamAuthorizer;
   readonly allowUnauthenticated: boolean;

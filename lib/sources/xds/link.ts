@@ -115,10 +115,7 @@ export class PullLink implements AsyncDisposable {
     await this.#done;
   }
 
-  /**
-   * Dials and runs one stream until it ends. Returns the reason, and a retry delay if that
-   * overrides the backoff.
-   */
+  /** Dials and runs one stream. Returns why it ended, and any delay that overrides the backoff. */
   async #attempt(signal: AbortSignal): Promise<Disconnect> {
     let capabilities: ServerCapabilities | undefined;
     try {

@@ -2,10 +2,7 @@
 import type { Node } from "../../wire/messages.ts";
 import type { SessionInfo } from "../../server/session/session_info.ts";
 
-/**
- * Returns a node like the one that istiod sends to a config source, so that any MCP-over-xDS server
- * recognizes the request.
- */
+/** Returns a node like istiod's, so that any MCP-over-xDS server recognizes the request. */
 export function pullNode(instance: string): Partial<Node> {
   return {
     id: pullNodeId(instance),

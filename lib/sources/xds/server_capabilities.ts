@@ -83,9 +83,7 @@ export class ServerCapabilities {
     return this.#variant;
   }
 
-  /**
-   * Whether to request one type at a time, to find out which one makes the server end the stream.
-   */
+  /** Whether to request one type at a time, to find which one makes the server end the stream. */
   get oneByOne(): boolean {
     return this.#oneByOne;
   }
@@ -99,9 +97,7 @@ export class ServerCapabilities {
     });
   }
 
-  /**
-   * Returns the version to request after `typeUrl` came back empty, or undefined if there is none.
-   */
+  /** Returns the version to request after `typeUrl` came back empty, if there is one. */
   fallbackFor(typeUrl: string): string | undefined {
     const kind = kindByTypeUrl(typeUrl);
     if (kind === undefined || !this.#fallbackEnabled) return undefined;

@@ -21,9 +21,7 @@ export function withoutDraining(groups: readonly EndpointGroup[]): readonly Endp
   });
 }
 
-/**
- * Builds a ClusterLoadAssignment. Every endpoint must have an IP address and must not be draining.
- */
+/** Builds a ClusterLoadAssignment. Every endpoint must have an IP address and not be draining. */
 export function dubboEndpoints(name: string, groups: readonly EndpointGroup[]): Resource {
   return viewResource(clusterLoadAssignmentCodec, name, {
     clusterName: name,

@@ -18,9 +18,7 @@ export function isMetadataPort({ name, number }: ServicePort): boolean {
   return name === "metadata" || name === "dubbo-metadata" || number === DEFAULT_METADATA_PORT;
 }
 
-/**
- * Yields findings for unreachable provider metadata. `groups` holds the endpoints that get calls.
- */
+/** Yields findings for unreachable provider metadata. `groups` has the endpoints that get calls. */
 export function* metadataFindings(
   service: Service,
   groups: readonly EndpointGroup[],

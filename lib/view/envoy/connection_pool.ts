@@ -1,6 +1,4 @@
-/**
- * Translates a DestinationRule's `connectionPool` to Envoy circuit breakers and connection options.
- */
+/** Maps a DestinationRule's `connectionPool` to Envoy circuit breakers and connection options. */
 import type {
   CircuitThresholds,
   Cluster,

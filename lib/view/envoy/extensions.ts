@@ -25,9 +25,7 @@ import {
 import { FAULT_FILTER } from "../shared/faults.ts";
 import { CORS_FILTER } from "./per_filter_config.ts";
 
-/**
- * The dynamic forward proxy's DNS cache. Envoy requires an identical config wherever it is used.
- */
+/** The dynamic forward proxy's DNS cache. Envoy requires the same config wherever it is used. */
 export const DNS_CACHE: Partially<DnsCacheConfig> = {
   name: "dynamic_dns",
   dnsLookupFamily: "V4_PREFERRED",
@@ -71,9 +69,7 @@ export function httpForwardProxy(): NamedExtension {
 
 const SET_FILTER_STATE = "envoy.filters.http.set_filter_state";
 
-/**
- * HTTP filter that lets virtual hosts set a {@link forwardPort}. An Envoy that lacks it skips it.
- */
+/** HTTP filter that lets virtual hosts set a {@link forwardPort}. An Envoy without it skips it. */
 export const FORWARD_PORT: Partially<HttpFilter> = {
   name: SET_FILTER_STATE,
   typedConfig: filterStateSetterCodec.pack({}),

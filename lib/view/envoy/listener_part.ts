@@ -151,9 +151,7 @@ function proxyFields(
   return { streams: { name, shares, proxy: proxyOf(routed, port, shares) }, missing };
 }
 
-/**
- * Takes timeouts from the service's DestinationRule, and the hash policy from its destinations'.
- */
+/** Takes timeouts from the service's DestinationRule and the hash policy from its destinations'. */
 function proxyOf(
   { service, traffic }: RoutedService,
   port: ServicePort,

@@ -98,9 +98,7 @@ const FAILOVER_OUTLIER_DETECTION: Partially<ClusterOutlierDetection> = {
   enforcingLocalOriginSuccessRate: { value: 0 },
 };
 
-/**
- * Returns the policy's outlier detection, unless it was generated from the service's `failover`.
- */
+/** Returns the policy's outlier detection, unless it came from the service's `failover`. */
 export function outlierOf(
   { failover }: Service,
   policy: ClusterPolicy | undefined,

@@ -69,9 +69,7 @@ function virtualHostName({ hosts }: Service, { number }: ServicePort): string {
   return `${hosts[0]}:${number}`;
 }
 
-/**
- * Assembles route configurations. Each virtual host is encoded once, however often others change.
- */
+/** Assembles route configurations. A virtual host is encoded once, however often others change. */
 export class RouteAssembler {
   readonly #encoded = new WeakMap<RoutePart, Encoded>();
 

@@ -1,7 +1,4 @@
-/**
- * Removes match conditions that Envoy rejects. One invalid match would make it reject all routes of
- * the port.
- */
+/** Removes match conditions that Envoy rejects. One would make it reject all the port's routes. */
 import { envoyPattern } from "../shared/pattern.ts";
 import type { HttpMatch, HttpRoute, Traffic, ValueMatch } from "../served_service.ts";
 

@@ -141,10 +141,7 @@ class EnvoyService {
     );
   }
 
-  /**
-   * HTTP clients put any port other than 80 in `Host`, and Envoy connects to the port it finds
-   * there.
-   */
+  /** HTTP clients put any port other than 80 in `Host`, and Envoy connects to that port. */
   #reportHostPort({ number, targetPort = number }: ServicePort): void {
     if (number === 80 || targetPort === number) return;
     this.#report(

@@ -84,9 +84,7 @@ function extraLocality(
   }
 }
 
-/**
- * Counts the endpoints that are not draining. Draining ones must not add to the locality's weight.
- */
+/** Counts the endpoints that are not draining. Only they may add to the locality's weight. */
 function countActive(endpoints: readonly WeightedEndpoint[]): number {
   return endpoints.filter(({ draining }) => !draining).length;
 }

@@ -45,9 +45,7 @@ export function parseVirtualService(
   };
 }
 
-/**
- * Parses a DestinationRule. Returns undefined if it is invalid or applies only to other clients.
- */
+/** Parses a DestinationRule. Returns undefined if it is invalid or only for other clients. */
 export function parseDestinationRule(
   { name, bytes }: Resource,
   context: ViewContext,

@@ -1,7 +1,4 @@
-/**
- * Computes a client's scope from Sidecars, `exportTo` and rules that match on the client's
- * namespace or labels.
- */
+/** Computes a client's scope from Sidecars, `exportTo` and rules on its namespace or labels. */
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { ClientWorkload } from "../client_workload.ts";
 import { ClientRestrictions } from "../client_restrictions.ts";

@@ -3,9 +3,7 @@ import type { TrafficPolicy } from "../../wire/messages.ts";
 
 /** The traffic policies that DestinationRules set for a host. */
 export interface HostPolicies {
-  /**
-   * `namespace/name` of the DestinationRule that sets the host-level policy, or "" if none does.
-   */
+  /** `namespace/name` of the DestinationRule that sets the host-level policy, or "" if none. */
   readonly of: string;
   readonly whole?: TrafficPolicy;
   /** The policies of the subsets that have one. */

@@ -131,10 +131,7 @@ export class TrafficRules {
   }
 }
 
-/**
- * Ranks objects private to the client's namespace first, then those exported to it by name, then
- * those exported to all.
- */
+/** Ranks objects: private to the client's namespace, exported to it by name, exported to all. */
 function exportDistance(
   { name, exportTo }: HostRule<unknown>,
   { client, service }: RuleContext,
@@ -171,9 +168,7 @@ function conflictsWith(
   return service.hosts.includes(host) || hosts.includes(host);
 }
 
-/**
- * Merges subsets and sorts them by name. `lost` describes duplicate names with different labels.
- */
+/** Merges and sorts subsets by name. `lost` describes duplicate names with different labels. */
 function subsetsOf(destinations: readonly HostRule<DestinationRuleContent>[]) {
   const found = new Map<string, { labels: Readonly<Record<string, string>>; of: string }>();
   const policies = new Map<string, TrafficPolicy>();

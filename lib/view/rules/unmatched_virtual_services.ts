@@ -14,9 +14,7 @@ import type { TrafficRules } from "./traffic_rules.ts";
 export interface UnmatchedVirtualService {
   /** `VirtualService namespace/name`, which cannot collide with a service key. */
   readonly key: string;
-  /**
-   * A service without endpoints that holds the unmatched hosts and the ports they are served on.
-   */
+  /** A service without endpoints that holds the unmatched hosts and their served ports. */
   readonly service: Service;
   readonly traffic: Traffic;
 }

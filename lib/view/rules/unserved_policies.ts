@@ -23,17 +23,13 @@ export function unservedPolicies(
   return [...descriptions];
 }
 
-/**
- * Whether the policy was generated from a `failover` setting, possibly by another Pinnace instance.
- */
+/** Whether the policy was generated from a `failover` setting, possibly by another instance. */
 export function isFailover({ loadBalancer }: Pick<TrafficPolicy, "loadBalancer">): boolean {
   const labels = loadBalancer?.localityLbSetting?.failoverPriority ?? [];
   return labels.length > 0 && labels.every((label) => label.startsWith(FAILOVER_LABEL));
 }
 
-/**
- * Returns the paths of the settings in use. Those generated from `failover` are served separately.
- */
+/** Returns the paths of settings in use. Those generated from `failover` are served separately. */
 function settingsOf(policy: TrafficPolicy | undefined): readonly string[] {
   if (policy === undefined) return [];
   const { portLevelSettings, connectionPool, loadBalancer, outlierDetection, ...rest } = policy;

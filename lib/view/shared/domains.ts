@@ -7,9 +7,7 @@ import type { ViewFinding } from "../translator.ts";
 /** A name by which a service can be called. */
 export interface Domain {
   readonly text: string;
-  /**
-   * Lower ranks win conflicts: 0 for full hosts and addresses, 1 for aliases, 2 for derived names.
-   */
+  /** Lower ranks win: 0 for full hosts and addresses, 1 for aliases, 2 for derived names. */
   readonly rank: number;
 }
 

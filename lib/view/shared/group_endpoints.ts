@@ -1,7 +1,4 @@
-/**
- * Groups the endpoints of a port by locality and priority, and computes their xDS weights and
- * draining state.
- */
+/** Groups a port's endpoints by locality and priority, and computes xDS weights and draining. */
 import ipaddr from "ipaddr.js";
 import type { Endpoint, Service, ServicePort } from "../../model/service.ts";
 import { formatHostPort } from "../../base/host_port.ts";
@@ -139,10 +136,7 @@ class LocalityGroups {
   }
 }
 
-/**
- * Returns the index of the first failover entry that contains the locality. Unlisted ones rank
- * last.
- */
+/** Returns the index of the first failover entry with the locality. Unlisted ones rank last. */
 function rankOf(locality: string, failover: readonly string[]): number {
   const index = failover.findIndex((entry) => `${locality}/`.startsWith(`${entry}/`));
   return index < 0 ? failover.length : index;

@@ -11,9 +11,7 @@ const MAX_GRPC_PROGRAM_SIZE = 2000;
 /** Envoy's default limit on RE2 program size (`re2.max_program_size.error_level`). */
 const MAX_ENVOY_PROGRAM_SIZE = 100;
 
-/**
- * The largest program evaluated in this process. Only HTTP methods are matched, so it can be low.
- */
+/** The largest program evaluated here. Only HTTP methods are matched, so it can be low. */
 const MAX_EVALUATED_PROGRAM_SIZE = 1000;
 
 /**

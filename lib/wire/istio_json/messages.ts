@@ -14,9 +14,7 @@ export class MessageReaders {
 
   constructor(private readonly types: JsonTypes) {}
 
-  /**
-   * Returns the reader for a full message name. Throws {@link WireError} if the type is unknown.
-   */
+  /** Returns the reader for a full message name. Throws {@link WireError} if it is unknown. */
   readonly of = (typeName: string): Reader => {
     let reader = this.#readers.get(typeName);
     if (reader === undefined) {
@@ -124,9 +122,7 @@ function resolveOneof(
   return isLast;
 }
 
-/**
- * Whether `key` is the snake_case spelling of a field also set in camelCase, so Istio ignores it.
- */
+/** Whether Istio ignores `key` as the snake_case spelling of a field also set in camelCase. */
 function isShadowedSpelling({ name, protoName }: FieldReader, key: string, value: Fields): boolean {
   return key === protoName && name !== protoName && value[name] !== undefined;
 }

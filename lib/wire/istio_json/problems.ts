@@ -31,10 +31,7 @@ const SEVERITY: Readonly<Record<JsonProblem["kind"], number>> = {
   value: 3,
 };
 
-/**
- * Converts a value for the codec. If it is invalid, reports why to the context and returns
- * undefined.
- */
+/** Converts a value for the codec. If invalid, reports why to the context and returns undefined. */
 export type Reader = (value: unknown, context: ParseContext) => unknown;
 
 /** The path to the value being read, and the problems found so far. */

@@ -131,10 +131,7 @@ const WELL_KNOWN: ReadonlyMap<string, Reader> = new Map<string, Reader>([
   ),
 ].map(([name, read]) => [`google.protobuf.${name}`, read as Reader]));
 
-/**
- * Returns a reader for an Any. The fields are siblings of `@type`, except that a well-known type
- * goes under `value`.
- */
+/** Returns an Any reader. Fields are siblings of `@type`; a well-known type goes under `value`. */
 function anyReader(types: JsonTypes, readerOf: ReaderOf): Reader {
   return orEmpty((value, context) => {
     if (!isMapping(value)) return context.mustBe("a mapping with `@type`", value);

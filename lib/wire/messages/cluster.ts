@@ -1,7 +1,4 @@
-/**
- * Messages of `envoy.config.cluster.v3` and of cluster extensions, limited to the fields that
- * Pinnace sets.
- */
+/** Messages of `envoy.config.cluster.v3` and cluster extensions, with the fields Pinnace sets. */
 import type { Any, Duration, Int64, NoSettings, StringMap, Wrapped } from "./common.ts";
 import type { ConfigSource, NamedExtension, Percent } from "./config_source.ts";
 import type { ClusterLoadAssignment } from "./endpoint.ts";

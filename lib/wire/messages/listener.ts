@@ -1,7 +1,4 @@
-/**
- * Messages of `envoy.config.listener.v3` and of filter extensions, limited to the fields that
- * Pinnace sets.
- */
+/** Messages of `envoy.config.listener.v3` and filter extensions, with the fields Pinnace sets. */
 import type { Any, Duration, NoSettings, Wrapped } from "./common.ts";
 import type { DnsCacheConfig } from "./cluster.ts";
 import type { CidrRange, ConfigSource, NamedExtension } from "./config_source.ts";

@@ -20,9 +20,7 @@ export interface VirtualHost {
   /** Must not be empty. A domain may appear in only one virtual host of a route configuration. */
   readonly domains: readonly string[];
   readonly routes: readonly Route[];
-  /**
-   * HTTP filter config by filter name. Each is the filter's own message or a {@link FilterConfig}.
-   */
+  /** HTTP filter config by filter name: the filter's own message or a {@link FilterConfig}. */
   readonly typedPerFilterConfig: StringMap<Any>;
   readonly retryPolicy?: RetryPolicy;
 }

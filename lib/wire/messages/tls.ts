@@ -1,7 +1,4 @@
-/**
- * Upstream TLS messages of `envoy.extensions.transport_sockets.tls.v3`, limited to the fields that
- * Pinnace sets.
- */
+/** The upstream `envoy.extensions.transport_sockets.tls.v3` fields that Pinnace sets. */
 import type { NamedExtension } from "./config_source.ts";
 import type { StringMatcher } from "./matcher.ts";
 

@@ -1,7 +1,4 @@
-/**
- * Finds the traffic policies in a DestinationRule: top-level, per subset, and per port within
- * either.
- */
+/** Finds a DestinationRule's traffic policies: top-level, per subset, and per port in either. */
 import type { DestinationRule, TrafficPolicy } from "../../../wire/istio.ts";
 import { type Located, locateParts } from "../part_rules.ts";
 

@@ -109,10 +109,7 @@ export const MATCH_PORT: PartRule<TrafficMatch> = {
   },
 };
 
-/**
- * Returns the scheme of a module URL, or undefined if the URL is invalid. A URL without a scheme is
- * treated as an image name.
- */
+/** Returns a module URL's scheme, or undefined if it is invalid. No scheme means an image name. */
 function schemeOf(text: string): string | undefined {
   const absolute = parseGoRequestUrl(text);
   const image = `http://${text}`;

@@ -1,7 +1,4 @@
-/**
- * Gateway rules for the name and for each server's hosts, bind address and TLS. Port rules are in
- * `gateway_port_rules.ts`.
- */
+/** Gateway rules for the name and each server's hosts, bind address and TLS, but not its port. */
 import type { Gateway, Server } from "../../../wire/istio.ts";
 import { isAddress } from "../syntax/addresses.ts";
 import { GATEWAY_PORT_RULES, hasValidPort } from "./gateway_port_rules.ts";

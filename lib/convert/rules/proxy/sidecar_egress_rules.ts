@@ -150,9 +150,7 @@ function* listenersOf({ egress }: Sidecar): Iterable<Located<IstioEgressListener
   for (const [index, listener] of egress.entries()) yield [["egress", index], listener];
 }
 
-/**
- * Splits `namespace/host`. The host is undefined if there is no namespace or it is a `~` exclusion.
- */
+/** Splits `namespace/host`. The host is undefined without a namespace or for a `~` exclusion. */
 function splitHost(
   text: string,
   localNamespace: string,

@@ -13,9 +13,7 @@ import { checkUnixPath, isUnix } from "../syntax/unix_sockets.ts";
 
 type ListenerRule = PartRule<IstioIngressListener>;
 
-/**
- * Matches `host:port` as Go parses it. The host must be empty, loopback or the unspecified address.
- */
+/** Matches `host:port` as Go does. The host must be empty, loopback or the unspecified address. */
 const ENDPOINT =
   /^(?:127\.0\.0\.1|0\.0\.0\.0|\[(?:127\.0\.0\.1|0\.0\.0\.0|::1?)?\])?:([-+]?[0-9]+)$/;
 

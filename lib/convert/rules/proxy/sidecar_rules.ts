@@ -1,7 +1,4 @@
-/**
- * Rules for a Sidecar. Listener rules are in `sidecar_ingress_rules.ts` and
- * `sidecar_egress_rules.ts`.
- */
+/** Sidecar rules. See also `sidecar_ingress_rules.ts` and `sidecar_egress_rules.ts`. */
 import type { OutboundTrafficPolicy, Sidecar } from "../../../wire/istio.ts";
 import { CONNECTION_POOL_RULES } from "../destination_rule/connection_pool_rules.ts";
 import { checkDestination } from "../virtual_service/destinations.ts";

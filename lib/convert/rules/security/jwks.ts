@@ -1,7 +1,4 @@
-/**
- * Validates a JSON Web Key Set (RFC 7517) the way Istio's library does. A single key is also
- * accepted.
- */
+/** Validates a JSON Web Key Set (RFC 7517) like Istio's library. A single key is also accepted. */
 import { Buffer } from "node:buffer";
 import { X509Certificate } from "node:crypto";
 import { isEqualFold, quote } from "../names.ts";
@@ -70,9 +67,7 @@ function keysOf(set: OrderedJsonObject): JsonValue[] {
   });
 }
 
-/**
- * Validates a key and returns whether it is private or symmetric. Throws {@link JwksError} if invalid.
- */
+/** Validates a key and returns whether it is private or symmetric. Throws {@link JwksError}. */
 function readKey(key: JsonValue, index: number): boolean {
   const keyLabel = `of key ${index}`;
   if (!isJsonObject(key)) throw new JwksError(`key ${index} is not an object`);
@@ -111,9 +106,7 @@ const ENCODING_NAMES: Readonly<Record<Encoding, string>> = {
   certificates: "a list of base64 certificates",
 };
 
-/**
- * Returns the key type that Istio's library uses to pick a parser. It matches `kty` in any case.
- */
+/** Returns the key type that Istio's library uses to pick a parser. `kty` is case-insensitive. */
 function typeOf(key: OrderedJsonObject, keyLabel: string): string {
   let type = "";
   for (const [name, value] of key.members) {
@@ -142,10 +135,7 @@ function isStringOrNull(value: JsonValue): value is string | null {
   return value === null || typeof value === "string";
 }
 
-/**
- * Whether this is standard or URL-safe base64, not mixed. Padding is optional; newlines are
- * ignored.
- */
+/** Whether this is standard or URL-safe base64, not mixed. Padding and newlines are optional. */
 function isBase64(text: string): boolean {
   const padded = text.endsWith("=");
   const plain = text.replace(/[\r\n]/g, "");

@@ -34,19 +34,14 @@ export function isPrefix(text: string): boolean {
   return isIpv6(address, false) && Number(bits) <= 128;
 }
 
-/**
- * Whether this is a valid service address: a prefix if it has exactly one slash, else an IP
- * address.
- */
+/** Whether this is a valid service address: a prefix if it has exactly one slash, else an IP. */
 export function isAddressOrPrefix(text: string): boolean {
   const slash = text.indexOf("/");
   const single = slash >= 0 && text.indexOf("/", slash + 1) < 0;
   return single ? isPrefix(text) : isAddress(text);
 }
 
-/**
- * An address range within one family. The bounds are fixed-width hex, so they compare as strings.
- */
+/** An address range in one family. The bounds are fixed-width hex, so they compare as strings. */
 export interface AddressRange {
   readonly first: string;
   readonly last: string;

@@ -15,9 +15,7 @@ const RESERVED: ReadonlySet<string> = new Set(
     "while").split(" "),
 );
 
-/**
- * Allowed argument counts of the comprehension macros. The first argument must be an identifier.
- */
+/** Allowed argument counts of comprehension macros. The first argument must be an identifier. */
 const MACROS: Readonly<Record<string, readonly number[]>> = {
   all: [2],
   exists: [2],
@@ -39,10 +37,7 @@ const RELATIONS: ReadonlySet<string> = new Set(["<", "<=", ">=", ">", "==", "!="
 const SUMS: ReadonlySet<string> = new Set(["+", "-"]);
 const PRODUCTS: ReadonlySet<string> = new Set(["*", "/", "%"]);
 
-/**
- * Returns the first syntax error and its offset in UTF-16 code units, or undefined if there is
- * none.
- */
+/** Returns the first syntax error and its offset in UTF-16 code units, if there is one. */
 export function findCelError(text: string): { message: string; at: number } | undefined {
   if (text.length > MAX_LENGTH && [...text].length > MAX_LENGTH) {
     return { message: `expression exceeds ${MAX_LENGTH} characters`, at: 0 };
@@ -103,9 +98,7 @@ class Parser {
     });
   }
 
-  /**
-   * Parses sums if `binding` is 0, products if it is at most 1, and a single operand if it is 2.
-   */
+  /** Parses sums if `binding` is 0, products if it is at most 1, and one operand if it is 2. */
   #sum(binding: number): Node {
     return this.#nested("sum", () => {
       let left = this.#unary();
@@ -153,9 +146,7 @@ class Parser {
     return this.#operation(node, ...args);
   }
 
-  /**
-   * Throws unless the macro's variable is an identifier other than the accumulator `__result__`.
-   */
+  /** Throws unless the macro's variable is an identifier, and not the accumulator `__result__`. */
   #checkVariable(macro: CelToken, { name }: Node): void {
     if (name !== undefined && name !== "__result__") return;
     throw new CelSyntaxError(
@@ -188,9 +179,7 @@ class Parser {
     return this.#literal();
   }
 
-  /**
-   * Parses an identifier, a call, or a message such as `a.B{c: 1}`, with an optional leading dot.
-   */
+  /** Parses an identifier, call or message such as `a.B{c: 1}`, with an optional leading dot. */
   #identifier(dot: string): Node {
     const start = this.#next;
     const name = this.#name();

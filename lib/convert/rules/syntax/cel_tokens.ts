@@ -64,10 +64,7 @@ const KEYWORDS: ReadonlySet<string> = new Set(["in", "true", "false", "null"]);
 const INT64_MAX = 2n ** 63n - 1n;
 const UINT64_MAX = 2n ** 64n - 1n;
 
-/**
- * Yields the tokens of an expression, then an `end` token. Throws {@link CelSyntaxError} on invalid
- * input.
- */
+/** Yields an expression's tokens, then an `end` token. Throws {@link CelSyntaxError} if invalid. */
 export function* celTokens(text: string): Iterable<CelToken> {
   for (let at = skip(text, 0); at < text.length;) {
     const token = next(text, at);

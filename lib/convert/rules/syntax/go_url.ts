@@ -99,10 +99,7 @@ function isZone(text: string): boolean {
   });
 }
 
-/**
- * Decodes each percent escape to one character. UTF-8 is not decoded, since only ASCII matters
- * here.
- */
+/** Decodes each percent escape to one character. UTF-8 is not decoded, as only ASCII matters. */
 function unescapeBytes(text: string): string {
   return text.replace(
     /%([0-9a-fA-F]{2})/g,

@@ -1,6 +1,4 @@
-/**
- * Gateway references in a VirtualService: `namespace/name`, `mesh`, or the legacy domain name form.
- */
+/** Gateway references in a VirtualService: `namespace/name`, `mesh`, or a legacy domain name. */
 import { isDomain, isIstioLabel, quote } from "../names.ts";
 import type { Path, Report } from "../rule.ts";
 

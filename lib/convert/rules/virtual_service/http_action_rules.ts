@@ -1,6 +1,4 @@
-/**
- * Rules for HTTP route actions: header changes, CORS, mirroring, redirects, rewrites and timeouts.
- */
+/** Rules for HTTP route actions: headers, CORS, mirroring, redirects, rewrites and timeouts. */
 import type { HTTPRoute } from "../../../wire/istio.ts";
 import { checkDestination } from "./destinations.ts";
 import { checkDuration } from "../syntax/durations.ts";

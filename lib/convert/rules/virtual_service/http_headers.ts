@@ -82,9 +82,7 @@ function checkValue(path: Path, value: string, report: Report): void {
   });
 }
 
-/**
- * Parser states for Envoy's format variables: `%NAME%`, `%NAME(text)%` or `%NAME(["text", …])%`.
- */
+/** Parser states for Envoy format variables: `%NAME%`, `%NAME(text)%` or `%NAME(["text", …])%`. */
 type State = "literal" | "name" | "arguments" | "text" | "item" | "afterItem" | "close" | "end";
 
 /** Returns the syntax error in an Envoy format string, if any. */

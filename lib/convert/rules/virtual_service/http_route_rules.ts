@@ -1,7 +1,4 @@
-/**
- * Rules for HTTP routes. Each route must forward, redirect, respond directly, or delegate to
- * another VirtualService.
- */
+/** Rules for HTTP routes. Each must forward, redirect, respond directly or delegate. */
 import type { HTTPRoute, VirtualService } from "../../../wire/istio.ts";
 import { HTTP_ACTION_RULES } from "./http_action_rules.ts";
 import { HTTP_FAULT_RULES } from "./http_fault_rules.ts";

@@ -1,6 +1,4 @@
-/**
- * Detects VirtualServices generated from Gateway API routes, which Istio validates less strictly.
- */
+/** Detects VirtualServices made from Gateway API routes, which Istio validates less strictly. */
 import type { Metadata } from "../rule.ts";
 
 /** Whether the object is annotated as generated from a Gateway API route. */

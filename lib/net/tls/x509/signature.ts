@@ -1,6 +1,4 @@
-/**
- * Verifies certificate signatures. The runtime's `X509Certificate.verify` lacks RSA-PSS and P-521.
- */
+/** Verifies certificate signatures. Deno's `X509Certificate.verify` lacks RSA-PSS and P-521. */
 import { constants, createHash, createPublicKey, type KeyObject, verify } from "node:crypto";
 import { p521 } from "@noble/curves/nist.js";
 import * as rsa from "@peculiar/asn1-rsa";
