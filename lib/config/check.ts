@@ -64,7 +64,9 @@ function explainUnion(
     inner.code === "custom"
       ? inner.params?.rule === "config/unknown-key"
       : valueAt(root, [...path, ...inner.path as Path]) === undefined;
-  const wrongKeys = (branch: readonly Issue[]) => branch.filter(isWrongKey).length;
+  const isTypo = (inner: Issue) => inner.code === "custom" && inner.params?.isTypo === true;
+  const wrongKeys = (branch: readonly Issue[]) =>
+    branch.filter(isWrongKey).reduce((sum, inner) => sum + (isTypo(inner) ? 0.5 : 1), 0);
   const [closest] = issue.errors.filter((branch) => !branch.some(isType))
     .sort((a, b) => wrongKeys(a) - wrongKeys(b));
   if (closest !== undefined) return closest.flatMap((inner) => explain(inner, root, path));

@@ -281,9 +281,9 @@ export class Daemon implements AsyncDisposable {
     this.#log.configure(settings.log);
     this.#rollouts.configure(settings);
     this.#alerting.configure(settings);
-    if (this.#configState.mayDial) this.#sinks.configure(settings);
     this.#clientCertificates.configure(clientUses(settings, this.#folder));
-    this.#sources.configure(settings);
+    this.#sources.configure(settings); // starts the warm-up, so it must precede the sinks
+    if (this.#configState.mayDial) this.#sinks.configure(settings);
     if (this.#merge.configure(settings.receive)) this.#publisher.mergeSettingsChanged();
   }
 

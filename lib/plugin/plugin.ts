@@ -5,6 +5,9 @@ import { processEnvironment } from "../config/settings/expand.ts";
 import type { Logger } from "../log/log.ts";
 import { ReconnectLoop, type Timing } from "./reconnect_loop.ts";
 
+/** How long `run` may take to end after its signal is aborted. Milliseconds. */
+const STOP_TIMEOUT = 3000;
+
 /**
  * A kind of source or sink: the default export of `<kind>/mod.ts`. Every thread that reads a
  * configuration loads that file, so `run` should import a large implementation lazily.
@@ -47,15 +50,22 @@ export class PluginTask implements AsyncDisposable {
   /** The entry's `address` if it has one, else its name. */
   readonly address: string;
   readonly loop: ReconnectLoop;
+  readonly #host: PluginContext;
   readonly #observer: LinkObserver;
   readonly #abort = new AbortController();
   #done: Promise<void> | undefined;
 
-  constructor(name: string, address: string | undefined, timing: Timing, observer: LinkObserver) {
+  constructor(
+    name: string,
+    address: string | undefined,
+    host: PluginContext,
+    observer: LinkObserver,
+  ) {
     const expanded = address === undefined ? undefined : expandAddress(address, processEnvironment);
     this.name = name;
     this.address = expanded?.ok ? expanded.text : address ?? name;
-    this.loop = new ReconnectLoop(timing);
+    this.loop = new ReconnectLoop(host);
+    this.#host = host;
     this.#observer = observer;
   }
 
@@ -77,6 +87,10 @@ export class PluginTask implements AsyncDisposable {
     );
   }
 
+  get isStopped(): boolean {
+    return this.#abort.signal.aborted;
+  }
+
   /** Records that the current attempt works. */
   up(): void {
     if (this.loop.isUp) return;
@@ -86,6 +100,10 @@ export class PluginTask implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#abort.abort();
-    await this.#done;
+    const timer = new AbortController();
+    const late = this.#host.clock.sleep(STOP_TIMEOUT, timer.signal).then(() => true);
+    const isLate = await Promise.race([this.#done, late]);
+    timer.abort();
+    if (isLate) this.#host.log.error("did not stop in time; abandoning it", { name: this.name });
   }
 }

@@ -21,7 +21,7 @@ export interface Sink<Config = object> extends Plugin<Config, SinkSettings, Sink
 export interface SinkContext extends PluginContext {
   /**
    * Resolves with the newest state of the sink's wave, filtered by `peers`. The first call of each
-   * run gets the current state; later calls wait for a change. Rejects when aborted.
+   * run gets the current state; later calls wait until its resources change. Rejects when aborted.
    */
   next(signal: AbortSignal): Promise<DesiredState>;
   /** Reports that the destination holds this state. The wave waits for it. */
@@ -65,11 +65,13 @@ export interface SinkHost extends PluginContext {
 export class RunningSink implements AsyncDisposable {
   readonly #task: PluginTask;
   readonly #member: SinkMember | undefined;
+  readonly #startedAt: number;
   #reported: (() => SinkStatus) | undefined;
 
   constructor(sink: Sink, config: SinkSettings, host: SinkHost) {
     const task = new PluginTask(config.name, config.address, host, host.streams.observer);
     this.#task = task;
+    this.#startedAt = host.clock.now();
     this.#member = sink.streaming
       ? undefined
       : new SinkMember(config, host.streams.sessions, host.clock);
@@ -81,10 +83,12 @@ export class RunningSink implements AsyncDisposable {
       ...host,
       next: (signal) => member().next(signal),
       ack: (state) => {
+        if (task.isStopped) return;
         member().answer(state);
         task.up();
       },
       nack: (state, message) => {
+        if (task.isStopped) return;
         member().answer(state, message);
         task.up();
         host.log.warn("the sink rejected a change", { sink: config.name, reason: message });
@@ -106,7 +110,10 @@ export class RunningSink implements AsyncDisposable {
   status(): SinkStatus {
     if (this.#reported !== undefined) return this.#reported();
     const { name, address, loop } = this.#task;
-    const behind = this.#member?.lag(loop.lastError);
+    const { lastError } = loop;
+    const behind = this.#member === undefined && lastError !== undefined
+      ? { since: this.#startedAt, reason: `not connected: ${lastError}` }
+      : this.#member?.lag(lastError);
     return { name, address, ...(behind && { behind }), links: [loop.status(address)] };
   }
 

@@ -1,4 +1,5 @@
 /** Makes a sink without a discovery stream a member of its wave. */
+import { collectionsId } from "../snapshot/snapshot.ts";
 import type { Clock } from "../base/clock.ts";
 import { untilAborted } from "../base/until_aborted.ts";
 import type { SinkSettings } from "../model/settings.ts";
@@ -28,7 +29,7 @@ export class SinkMember implements Disposable {
   #desired: DesiredState | undefined;
   #delivered: DesiredState | undefined;
   #answered: DesiredState | undefined;
-  #nack: Nack | undefined;
+  #nack: Omit<Nack, "step"> | undefined;
   /** NACKs after the first ACK; undefined before it. */
   #nacks: number | undefined;
   /** Whether the sink gets its wave's snapshot without parked changes. */
@@ -52,10 +53,10 @@ export class SinkMember implements Disposable {
 
   async next(signal: AbortSignal): Promise<DesiredState> {
     signal.throwIfAborted();
-    while (this.#desired === undefined || this.#desired === this.#delivered) {
+    while (this.#desired === undefined || this.#isDelivered) {
       await untilAborted(this.#changed.promise, signal);
     }
-    return this.#delivered = this.#desired;
+    return this.#delivered = { ...this.#desired }; // a copy, so that each delivery needs its answer
   }
 
   /** Records an ACK, or with a message a NACK. */
@@ -65,14 +66,12 @@ export class SinkMember implements Disposable {
       this.#nack = undefined;
       this.#nacks ??= 0;
       // A sink that keeps up with constant changes is only as late as its last ACK.
-      this.#behindSince = state === this.#desired ? undefined : this.#clock.now();
+      this.#behindSince = this.#isAnswered ? undefined : this.#clock.now();
       return;
     }
     const total = this.#nacks === undefined;
     const count = this.#nacks === undefined ? 0 : ++this.#nacks;
-    const { step } = state;
     this.#nack = {
-      step,
       count,
       total,
       withoutParked: this.#withoutParked,
@@ -83,8 +82,10 @@ export class SinkMember implements Disposable {
 
   describe(): Member {
     const member = { key: this.#key, name: this.#config.name, wave: this.#wave };
-    if (this.#answered?.wave !== this.#wave) return { ...member, answered: 0 };
-    return { ...member, answered: this.#answered.step, refusal: this.#nack };
+    const state = this.#isAnswered ? this.#desired : this.#answered;
+    if (state?.wave !== this.#wave) return { ...member, answered: 0 };
+    const { step } = state;
+    return { ...member, answered: step, refusal: this.#nack && { ...this.#nack, step } };
   }
 
   /** Returns undefined if the sink is current. `error` is set while the sink is down. */
@@ -92,13 +93,23 @@ export class SinkMember implements Disposable {
     let reason: string;
     if (error !== undefined) reason = `not connected: ${error}`;
     else if (this.#nack !== undefined) reason = `it rejected a push: ${this.#nack.message}`;
-    else if (this.#desired === undefined || this.#desired === this.#answered) return undefined;
+    else if (this.#desired === undefined || this.#isAnswered) return undefined;
     else reason = "it has not acknowledged the latest push";
     return { since: this.#behindSince ??= this.#clock.now(), reason };
   }
 
   [Symbol.dispose](): void {
     this.#subscription[Symbol.dispose]();
+  }
+
+  /** A new step or snapshot with the same resources is not delivered again. */
+  get #isDelivered(): boolean {
+    const [a, b] = [this.#desired?.view.collections, this.#delivered?.view.collections];
+    return a !== undefined && b !== undefined && collectionsId("", a) === collectionsId("", b);
+  }
+
+  get #isAnswered(): boolean {
+    return this.#answered === this.#delivered && this.#isDelivered;
   }
 
   #update(): void {
@@ -109,7 +120,8 @@ export class SinkMember implements Disposable {
     const old = this.#desired;
     if (state?.wave === old?.wave && state?.step === old?.step && state?.view === old?.view) return;
     this.#desired = state;
-    this.#behindSince = state && (this.#behindSince ?? this.#clock.now());
+    if (state === undefined) this.#behindSince = undefined;
+    else if (!this.#isAnswered) this.#behindSince ??= this.#clock.now();
     this.#changed.resolve();
     this.#changed = Promise.withResolvers();
   }

@@ -1,6 +1,6 @@
 /** Follows docs/architecture.md in a copy of the source: adds its sink and source, and runs them. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { cpSync } from "node:fs";
+import { cpSync, existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { Running, sourceLaunch } from "../daemon/running.ts";
 import { ROOT } from "../source_files.ts";
@@ -46,7 +46,6 @@ Deno.test("architecture: the documented sink and source work", async (t) => {
     return new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
   };
 
-  setHosts("a.example");
   Deno.mkdirSync(at("canary"));
   await edge.write(`
 include: [{ hosts: hosts.txt }]
@@ -58,7 +57,13 @@ sinks:
   - { name: shop, file: shop.json }
 services: [{ name: z, namespace: shop, hosts: [z.example], ports: [443], resolution: DNS }]
 `);
-  await edge.run(60_000);
+  edge.launch();
+
+  await t.step("sinks get nothing until the source has synced", async () => {
+    await until("the source fails", async () => (await edge.status()).sources[0].lastError);
+    assertEquals(existsSync(at("shop.json")), false);
+    setHosts("a.example");
+  });
 
   await t.step("services reach every sink, filtered by peers", async () => {
     await written("services.json", "a.example,z.example");
@@ -97,11 +102,12 @@ services: [{ name: z, namespace: shop, hosts: [z.example], ports: [443], resolut
 
   await t.step("mistakes are reported against the keys of the right kind", async () => {
     const output = await validate(
-      "sinks: [{ file: 1 }, { file: a, wav: 2 }]\ninclude: [{ hosts: a, tls: true }]",
+      "sinks: [{ file: 1 }, { file: a, wav: 2 }]\ninclude: [{ hosts: a, tls: true }, { host: b }]",
     );
     assertMatch(output, /other\.yaml:1:\d+: .*`file` must be/);
     assertStringIncludes(output, "did you mean `wave`?");
     assertStringIncludes(output, "unknown key `tls`");
-    assertEquals(output.includes("`address`"), false);
+    assertStringIncludes(output, "did you mean `hosts`?");
+    assertEquals(/`address`|`xds`/.test(output), false);
   });
 });

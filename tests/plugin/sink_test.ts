@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { RunningSink, type SinkContext } from "../../lib/plugin/sink.ts";
+import { RunningSink, type Sink, type SinkContext } from "../../lib/plugin/sink.ts";
 import type { Member } from "../../lib/rollout/member.ts";
 import type { DesiredState } from "../../lib/server/session/membership.ts";
 import { bench as logBench } from "../log/log_bench.ts";
@@ -7,24 +7,25 @@ import { settle } from "../net/fakes.ts";
 import { Bench } from "../sinks/mcp/sink_bench.ts";
 
 /** A sink that records each state and leaves the answers to the test. */
-function start(bench: Bench) {
+function start(bench: Bench, plugin?: Sink) {
   const states: DesiredState[] = [];
   const nacks: Member[] = [];
+  const { log, lines } = logBench();
   let context: SinkContext;
   const run = async (_: unknown, given: SinkContext, signal: AbortSignal) => {
     context = given;
     while (true) states.push(await context.next(signal));
   };
-  const sink = new RunningSink({ run }, { name: "test", wave: 1 }, {
+  const sink = new RunningSink(plugin ?? { run }, { name: "test", wave: 1 }, {
     instance: "edge",
     folder: "/",
     clock: bench.clock,
     random: () => 0,
-    log: logBench().log.logger("sink"),
+    log: log.logger("sink"),
     onNack: (member) => nacks.push(member),
     streams: { sessions: bench.sessions, observer: { up() {}, down() {} } } as never,
   });
-  return { sink, states, nacks, context: context! };
+  return { sink, states, nacks, lines, context: context! };
 }
 
 Deno.test("sink: gets no state while responses are withheld", async () => {
@@ -70,4 +71,44 @@ Deno.test("sink: a NACK reaches the rollout and lasts until the next ACK", async
   await bench.publish("4");
   context.ack(states[3]!);
   assertEquals([sink.member()!.refusal, sink.status().behind], [undefined, undefined]);
+});
+
+Deno.test("sink: a new step with the same resources is answered without a delivery", async () => {
+  await using bench = new Bench();
+  const { sink, states, context } = start(bench);
+  await using _ = sink;
+  await bench.publish("1");
+  context.ack(states[0]!);
+  const { snapshot } = bench.cache.current!;
+  bench.cache.publish({ snapshot: { ...snapshot, id: "other" }, changedAt: 0, step: 7 });
+  await settle();
+  assertEquals([states.length, sink.member()!.answered, sink.status().behind], [1, 7, undefined]);
+});
+
+Deno.test("sink: a revert is delivered while the reverted state is still being written", async () => {
+  await using bench = new Bench();
+  const { sink, states, context } = start(bench);
+  await using _ = sink;
+  await bench.publish("1");
+  context.ack(states[0]!);
+  await bench.publish("2");
+  await bench.publish("1");
+  assertEquals([states.length, sink.status().behind !== undefined], [3, true]);
+});
+
+Deno.test("sink: one that ignores its signal is abandoned after 3 s", async () => {
+  await using bench = new Bench();
+  const { sink, lines } = start(bench, { run: () => new Promise(() => {}) });
+  const disposed = sink[Symbol.asyncDispose]();
+  await bench.clock.pass(3000);
+  await disposed;
+  assertEquals(lines.filter((line) => /did not stop in time.*name=test/.test(line)).length, 1);
+});
+
+Deno.test("sink: a streaming sink that cannot start is behind", async () => {
+  await using bench = new Bench();
+  const run = () => Promise.reject(new Error("HOST is not set"));
+  await using sink = start(bench, { streaming: true, run }).sink;
+  await settle();
+  assertEquals(sink.status().behind?.reason, "not connected: HOST is not set");
 });

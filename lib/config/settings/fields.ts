@@ -10,6 +10,8 @@ import { DURATION_PATTERN, parseDuration, parseSize, SIZE_PATTERN } from "./unit
 export interface IssueDetail {
   readonly rule?: string;
   readonly hint?: string;
+  /** Set for an unknown key that resembles a valid one. */
+  readonly isTypo?: boolean;
 }
 
 /** Hints for keys that a mapping rejects. */
@@ -53,6 +55,7 @@ function unknownKey(
     message: `unknown key \`${key}\``,
     params: {
       rule: "config/unknown-key",
+      isTypo: closest !== undefined,
       hint: closest !== undefined
         ? `did you mean \`${closest}\`?`
         : hintOfNeighbour(key, options) ?? `valid keys: ${known.join(", ")}`,

@@ -71,17 +71,23 @@ function readServices(bytes: Uint8Array): Push {
     head: { type: kind.collection, nonce: "", version: "", incremental: false },
     kind,
     count: services.length,
-    items: mapLazily(services, (service, index) => {
-      const { resource, findings } = convertService(service);
-      if (resource !== undefined) {
-        return itemFromResource(mcpResourceCodec.decode(resource.bytes), index);
-      }
-      const { message, rule } = findings.find(({ severity }) => severity === "error")!;
-      const label = `${service.namespace}/${service.name}`;
-      return { label, upstreamVersion: "", problem: `${message} [${rule}]` };
-    }),
+    items: mapLazily(services, itemFromService),
     removed: [],
   };
+}
+
+function itemFromService(service: Service, index: number): PushItem {
+  const label = `${service.namespace}/${service.name}`;
+  try {
+    const { resource, findings } = convertService(service);
+    if (resource) return itemFromResource(mcpResourceCodec.decode(resource.bytes), index);
+    const { message, rule } = findings.find(({ severity }) => severity === "error")!;
+    return { label, upstreamVersion: "", problem: `${message} [${rule}]` };
+  } catch (error) {
+    // A source may pass on parsed JSON that does not match the type.
+    if (!(error instanceof TypeError)) throw error;
+    return { label, upstreamVersion: "", problem: "a field is missing or has the wrong type" };
+  }
 }
 
 function readMcp(bytes: Uint8Array, fields: number): Push {
