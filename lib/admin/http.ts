@@ -144,7 +144,7 @@ async function listResources(
     return context.json({ error: `unknown kind; expected one of ${known}` }, 400);
   }
   const current = published();
-  if (current === undefined) return context.json({ error: "there is nothing to serve yet" }, 503);
+  if (current === undefined) return context.json({ error: "no snapshot to serve yet" }, 503);
   const id = context.req.query("snapshot");
   const snapshot = id === undefined ? current.snapshot : await rollout.find(id);
   if (typeof snapshot === "string") return context.json({ error: snapshot }, 404);

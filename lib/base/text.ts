@@ -5,6 +5,12 @@ export function plural(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
 
+/** Joins items as `a, b and c`, or with another conjunction. */
+export function listAll(items: readonly string[], conjunction = "and"): string {
+  if (items.length < 2) return items.join("");
+  return `${items.slice(0, -1).join(", ")} ${conjunction} ${items.at(-1)}`;
+}
+
 /** Joins the first `limit` items and counts the rest: `a, b and 3 more`. */
 export function listFirst(items: readonly string[], limit: number): string {
   const more = items.length - limit;

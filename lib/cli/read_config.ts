@@ -66,7 +66,7 @@ export function describeRemoteSources({ result: { settings } }: ReadConfig): str
   ];
   if (sources.length === 0) return "";
   const others = sources.join(", ");
-  return `local files only; remote sources (${others}) are validated and served at run time\n`;
+  return `only local files were read; resources from ${others} are not included\n`;
 }
 
 /** Returns the finding with its file path shortened by {@link shortPath}. */

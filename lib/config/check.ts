@@ -5,6 +5,7 @@
 import type { z } from "zod";
 import { describe, didYouMean, nameOf } from "../model/describe.ts";
 import { isMapping } from "../base/is_mapping.ts";
+import { listAll } from "../base/text.ts";
 import { type Path, type Problem, problem } from "./problem.ts";
 import type { IssueDetail } from "./settings/fields.ts";
 
@@ -30,7 +31,7 @@ type Issue = z.core.$ZodIssue;
 function explain(issue: Issue, root: unknown, prefix: Path): Problem[] {
   const path = [...prefix, ...issue.path.map((part) => typeof part === "symbol" ? "" : part)];
   const value = valueAt(root, path);
-  const name = nameOf(path);
+  const name = subjectOf(path);
   switch (issue.code) {
     case "invalid_type":
       return [wrongType(path, value, [issue.expected])];
@@ -91,18 +92,16 @@ const TYPE_NAMES: Readonly<Record<string, string>> = {
 };
 
 function wrongType(path: Path, value: unknown, expected: readonly string[]): Problem {
-  const name = nameOf(path);
-  const expectedNames = expected.map((type) => TYPE_NAMES[type] ?? type).join(" or ");
+  const name = subjectOf(path);
+  const expectedNames = listAll(expected.map((type) => TYPE_NAMES[type] ?? type), "or");
   if (value === undefined) {
     return problem("config/missing", path.slice(0, -1), `${name} is required`);
   }
   if (value === null) {
-    return problem(
-      "config/type",
-      path,
-      `${name} is empty`,
-      `set it to ${expectedNames}, or remove the key`,
-    );
+    const hint = path.length === 1 && path[0] === "services"
+      ? "for no services, write `services: []`"
+      : `set it to ${expectedNames}, or remove ${path.length === 0 ? "it" : "the key"}`;
+    return problem("config/type", path, `${name} is empty`, hint);
   }
   // A header value may be a secret, even if it is a number.
   const shown = path.includes("headers") ? `a ${typeof value}` : describe(value);
@@ -116,7 +115,7 @@ function wrongType(path: Path, value: unknown, expected: readonly string[]): Pro
 }
 
 function wrongEnumValue(path: Path, value: unknown, choices: readonly string[]): Problem {
-  const name = nameOf(path);
+  const name = subjectOf(path);
   if (value === undefined || value === null) return wrongType(path, value, [choices.join(", ")]);
   return problem(
     "config/value",
@@ -124,6 +123,11 @@ function wrongEnumValue(path: Path, value: unknown, choices: readonly string[]):
     `${name} must be one of ${choices.join(", ")}, not ${describe(value)}`,
     typeof value === "string" ? didYouMean(value, choices) : undefined,
   );
+}
+
+/** Names the value at `path`. An invalid root is a list item, because files are checked earlier. */
+function subjectOf(path: Path): string {
+  return path.length === 0 ? "the item" : nameOf(path);
 }
 
 function valueAt(root: unknown, path: Path): unknown {

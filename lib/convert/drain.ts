@@ -51,7 +51,7 @@ function ignoredFinding(service: Service, draining: readonly Endpoint[]): Findin
     path: ["endpoints", index, "drain"],
     message: allDraining
       ? "all endpoints are draining, so they all stay in service"
-      : `${remaining} of ${endpoints.length} endpoints are not draining, which is below ` +
+      : `draining would leave ${remaining} of ${endpoints.length} endpoints, which is below ` +
         `\`minHealthy\` (${percent(minHealthy)}), so all endpoints stay in service`,
     hint: allDraining
       ? "add an endpoint that is not draining, or remove the service"

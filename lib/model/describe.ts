@@ -18,7 +18,7 @@ export function shorten(text: string, maxLength = 60): string {
 /** Describes the last segment of a path: `` `ports` ``, `` item 2 of `ports` ``. */
 export function nameOf(path: readonly (string | number)[]): string {
   const last = path.at(-1);
-  if (last === undefined) return "this";
+  if (last === undefined) return "the value";
   if (typeof last === "string") return `\`${shorten(last)}\``;
   const list = path.at(-2);
   return typeof list === "string" ? `item ${last + 1} of \`${list}\`` : `item ${last + 1}`;

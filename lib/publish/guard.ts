@@ -3,6 +3,7 @@
  * usually a mistake, such as an emptied folder or a failed generator, so it is held for
  * confirmation.
  */
+import { plural } from "../base/text.ts";
 import type { Collection } from "../snapshot/collection.ts";
 import { countLosses, LOSS_WINDOW } from "../snapshot/loss.ts";
 
@@ -93,10 +94,10 @@ export class Guard {
 export function describeHold(id: string, verdict: Verdict): string {
   const { removed, of, limit } = verdict;
   const why = isExcessive(verdict)
-    ? `which reaches push.guard (${limit})`
-    : "which were served before this start";
-  return `would remove ${removed} of ${of} resources or all their endpoints, ${why}; ` +
-    `if that is intended, run: pinnace snapshots confirm ${id}`;
+    ? `push.guard holds a loss of ${Number((limit * 100).toFixed(2))}% or more`
+    : "the resources were served before this start";
+  return `would remove ${removed} of ${plural(of, "resource")}, counting those left without ` +
+    `endpoints; ${why}; if the removal is intended, run: pinnace snapshots confirm ${id}`;
 }
 
 function compare(before: Collections, after: Collections, limit: number): Verdict {

@@ -193,10 +193,13 @@ export class Publisher implements AsyncDisposable {
     }
     const { held } = this.#local;
     const waiting = [...(held === undefined ? [] : [held]), ...this.#sources.held];
-    const message = waiting.length === 0
+    const ids = waiting.map((one) => one.id);
+    const cause = ids.some((one) => one.startsWith(id))
+      ? `the full snapshot ID is required, not the prefix ${id}`
+      : `snapshot ${id} is not held`;
+    const message = ids.length === 0
       ? "no snapshot is waiting for confirmation"
-      : `snapshot ${id} is not held; waiting for confirmation: ` +
-        waiting.map((one) => one.id).join(", ");
+      : `${cause}; waiting for confirmation: ${ids.join(", ")}`;
     return { ok: false, message };
   }
 

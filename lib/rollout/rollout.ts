@@ -138,7 +138,8 @@ export class Rollout implements AsyncDisposable {
     if (more.length > 0) return `ambiguous snapshot ID; it matches ${[id, ...more].join(", ")}`;
     const found = id && (inUse.get(id) ?? (await history.read(id))?.snapshot);
     return found ||
-      `snapshot ${prefix} not found; run \`pinnace snapshots list\` to see the available IDs`;
+      `snapshot ${prefix} not found; run \`pinnace snapshots list\` to see the available IDs ` +
+        "(a held snapshot is not stored until it is confirmed)";
   }
 
   /** Pins the snapshot with this ID prefix for every peer. Throws `StoreError`. */

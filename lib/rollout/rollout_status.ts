@@ -132,7 +132,7 @@ function* waveAlerts(
     yield { kind: "refused", subject, since: since(`refused ${wave}`), message };
   }
   if (phase === "manual") {
-    const message = `${subject} has accepted a change; to promote it, run: ${promote}`;
+    const message = `a change in ${subject} is waiting for promotion; run: ${promote}`;
     yield { kind: "waveWaiting", subject, since: since(`manual ${wave}`), message };
   }
   if (phase !== "pushing") return;

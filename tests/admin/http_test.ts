@@ -27,7 +27,7 @@ function bench(options: Partial<AdminOptions> = {}, shown: Status = status()) {
     sources: {
       forget: (name) => Promise.resolve({ ok: true, message: name }),
       health: () => ({ ok: true }),
-      ready: () => ({ ok: false, reason: "there is nothing to serve yet" }),
+      ready: () => ({ ok: false, reason: "no snapshot to serve yet" }),
       metrics: () => Promise.resolve("pinnace_build_info 1\n"),
       status: () => shown,
       events: (query) => {
@@ -65,7 +65,7 @@ Deno.test("admin: /healthz returns 200 while /readyz returns 503 with the reason
   const { ask } = bench();
   assertEquals((await ask("/healthz")).status, 200);
   const ready = await ask("/readyz");
-  assertEquals([ready.status, await ready.text()], [503, "there is nothing to serve yet\n"]);
+  assertEquals([ready.status, await ready.text()], [503, "no snapshot to serve yet\n"]);
 });
 
 Deno.test("admin: reads need no token on loopback", async () => {

@@ -62,7 +62,7 @@ Deno.test("command line: invalid status and probe options exit 2 before connecti
   const wrong: [string[], string][] = [
     [["status", "--admin", "a:1", "--format", "xml"], "Allowed choices are text, json"],
     [["probe"], "missing required argument 'address'"],
-    [["probe", "nowhere"], "error: invalid address nowhere: expected host:port"],
+    [["probe", "nowhere"], 'error: invalid address "nowhere": expected host:port'],
     [["probe", "a:1", "--protocol", "http"], "Allowed choices are mcp, ads, ads-delta"],
     [["probe", "a:1", "--timeout", "soon"], "invalid --timeout soon: expected a duration"],
     [["probe", "a:1", "--folow"], "Did you mean --follow?"],
@@ -165,7 +165,7 @@ Deno.test("validate, render: succeed without local services and mention remote s
     "both.yaml": `receive: "127.0.0.1:9901"\ninclude: ["xds://hub-0.example:15010"]\n${GOOD}`,
   });
   const note = (others: string) =>
-    `local files only; remote sources (${others}) are validated and served at run time\n`;
+    `only local files were read; resources from ${others} are not included\n`;
   const hub = "xds://hub-0.example:15010";
   const hubs = [0, 1, 2].map((i) => `xds://hub-${i}.example:15010`).join(", ");
   for (
@@ -192,7 +192,7 @@ Deno.test("validate, render: succeed without local services and mention remote s
   assertEquals(code, 1);
   assertMatch(
     stderr,
-    /^resource shop\/elsewhere not found; .*\nlocal files only; /,
+    /^resource shop\/elsewhere not found; .*\nonly local files were read; /,
   );
 });
 
@@ -211,6 +211,6 @@ Deno.test("run: becomes ready with only `receive` and logs that no discovery por
     `receive: "127.0.0.1:0"\nlisten: []\nadmin: "${running.admin}"\n`,
   );
   await running.run();
-  await running.logged(/no port for sinks and clients is open: `listen` is empty +services=0/);
+  await running.logged(/not accepting discovery connections: `listen` is empty +services=0/);
   await running.logged(/accepting connections from sources +receive=127\.0\.0\.1:\d+/);
 });

@@ -20,6 +20,7 @@ Deno.test("manifests: suggests a fix for a missing, misspelled or unsupported ki
       'unknown manifest key "apiversion"; did you mean apiVersion?',
     ],
     [`${api}Kind: Gateway\n${BODY}`, 'unknown manifest key "Kind"; did you mean kind?'],
+    [`kind: Gateway\n${BODY}`, "`apiVersion` is required; use networking.istio.io/v1"],
     [
       BODY,
       "`apiVersion` and `kind` are missing; for example apiVersion: networking.istio.io/v1, kind: VirtualService",

@@ -41,7 +41,7 @@ const BROKEN: Readonly<Record<string, readonly [text: string, ...said: string[]]
   ],
   "server.yaml": [
     "include: ['xds://tier']\n",
-    ":1:11: error: invalid address tier",
+    ':1:11: error: invalid address "tier"',
   ],
   "split.yaml": [
     "services:\n  - name: a\n    ports: [80]\n    split: { v1: 80 }\n    subsets: {}\n",

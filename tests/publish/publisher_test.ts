@@ -301,7 +301,9 @@ Deno.test("publisher: holds a mass deletion until it is confirmed", async () => 
   assertEquals([published?.resources, store.begun.length], [100, 1]);
 
   const wrong = b.publisher.confirm("0123456789abcdef");
-  assert(!wrong.ok && wrong.message.includes(id));
+  assert(!wrong.ok && wrong.message.includes(id) && wrong.message.includes("is not held"));
+  const prefix = b.publisher.confirm(id.slice(0, 6));
+  assert(!prefix.ok && prefix.message.startsWith("the full snapshot ID is required"));
   assertEquals(b.published.length, 1);
 
   await b.clock.advance(5000);

@@ -85,12 +85,12 @@ Deno.test("Istio JSON: reads 64-bit integers exactly from strings and rejects ro
   assertEquals(problemsOf(int64, 9007199254740992), [{
     kind: "value",
     path: [],
-    message: "this is too large to be exact as a number",
+    message: "the value is too large to be exact as a number",
     hint: "quote the value",
   }]);
   assertEquals(
     onlyProblem(type, "probes", 9007199254740992),
-    "`probes` must be a whole number from 0 to 4294967295, not the number 9007199254740992",
+    "`probes` must be an integer from 0 to 4294967295, not the number 9007199254740992",
   );
 });
 
@@ -137,12 +137,12 @@ Deno.test("Istio JSON: parses an Any by its @type", () => {
   });
   const messages = (value: unknown) =>
     problemsOf(`${GOOGLE}.Any`, value).map(({ message }) => message);
-  assertEquals(messages({ "@type": duration }), ["this must have `value` as well as `@type`"]);
+  assertEquals(messages({ "@type": duration }), ["the value must have `value` as well as `@type`"]);
   assertEquals(messages({ "@type": duration, value: "1h", and: 1 }), [
     "unknown field `and` in an Any of this type",
   ]);
   assertEquals(messages({ "@type": "a/no.such.Type" }), [
-    "this has an unknown type: a/no.such.Type",
+    "the value has an unknown type: a/no.such.Type",
   ]);
   assertEquals(messages({ "@type": port, number: "http", nam: "a" }).length, 2);
 });
@@ -195,7 +195,7 @@ Deno.test("Istio JSON: rejects what Istio rejects and suggests a fix", () => {
       `${NETWORKING}.HTTPMatchRequest`,
       "uri",
       "/shop",
-      '`uri` must be a mapping, not "/shop" (its fields are exact, prefix, regex)',
+      '`uri` must be a mapping, not "/shop" (valid fields: exact, prefix, regex)',
     ],
     [
       `${NETWORKING}.HTTPMatchRequest`,
@@ -221,7 +221,7 @@ Deno.test("Istio JSON: rejects what Istio rejects and suggests a fix", () => {
       "istio.security.v1beta1.PeerAuthentication",
       "portLevelMtls",
       { http: {} },
-      '`portLevelMtls` must have keys that are whole numbers from 0 to 4294967295, not "http"',
+      '`portLevelMtls` must have keys that are integers from 0 to 4294967295, not "http"',
     ],
     [
       "istio.security.v1beta1.PeerAuthentication",

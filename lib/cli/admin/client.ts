@@ -135,7 +135,7 @@ async function targetOf(options: AdminOptions, path: string): Promise<Target> {
   const secure = scheme === undefined ? files : scheme.toLowerCase() === "https";
   const url = URL.parse(`${secure ? "https" : "http"}://${address}${path}`);
   if (url === null || parseHostPort(address) === undefined) {
-    throw new AdminError(`invalid address ${address}: expected host:port`);
+    throw new AdminError(`invalid address ${JSON.stringify(address)}: expected host:port`);
   }
   if (files && !secure) {
     throw new AdminError(`--server-name, --ca, --cert and --key require https://${address}`);

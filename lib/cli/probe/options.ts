@@ -40,7 +40,7 @@ export function readProbeOptions(address: string, flags: ProbeFlags): ProbeOptio
   if (empty !== undefined) return `--${optionName(empty[0])} must not be empty`;
   const hostPort = parseHostPort(address.replace(/^(xds|grpc):\/\//, ""));
   if (hostPort === undefined || hostPort.port === 0) {
-    return `invalid address ${address}: expected host:port`;
+    return `invalid address ${JSON.stringify(address)}: expected host:port`;
   }
   const timeout = parseDuration(flags.timeout);
   if (timeout === undefined || timeout <= 0 || timeout > MAX_TIMEOUT_MS) {

@@ -226,6 +226,9 @@ export class ProbeSession implements AsyncDisposable {
 
   #hintFor(why: string): string {
     if (/larger than max/.test(why)) return "; increase --max-message";
+    if (/^UNIMPLEMENTED.*\b(method|service)\b/i.test(why)) {
+      return "; check that this is not a `receive` port, or try another --protocol";
+    }
     // Some servers close the stream at the first type that they do not support.
     const isType = /^(INVALID_ARGUMENT|UNIMPLEMENTED|NOT_FOUND|UNKNOWN)/.test(why);
     return isType && !this.#options.named ? "; use --collection to request specific types" : "";

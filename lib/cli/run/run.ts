@@ -160,7 +160,7 @@ function logStartup(daemon: Daemon, store: SnapshotStore, log: Log): void {
   const fields = { services: snapshot.services.size, resources: resourceCount(snapshot) };
   if (daemon.addresses.length === 0) {
     const why = snapshot.settings.listen.length === 0 ? ": `listen` is empty" : " yet";
-    logger.info(`no port for sinks and clients is open${why}`, fields);
+    logger.info(`not accepting discovery connections${why}`, fields);
   } else logger.info("serving MCP and ADS", { listen: daemon.addresses.join(" "), ...fields });
   if (daemon.receiverAddresses.length > 0) {
     logger.info("accepting connections from sources", {

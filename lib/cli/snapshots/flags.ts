@@ -38,7 +38,7 @@ export function addSnapshotCommands(program: Command, adminCommand: AdminCommand
   );
   add("unpin", "Remove the pin and resume the rollout");
   add("confirm", "Publish a snapshot held by the mass-deletion guard")
-    .argument("<id>", "Snapshot ID, as shown in the log and by `pinnace status`");
+    .argument("<id>", "Full snapshot ID, as shown in the log and by `pinnace status`");
   add("promote", "Promote a wave's change to the next wave immediately")
     .argument("[id]", "Promote only if the wave has this snapshot")
     .option("--wave <number>", "Wave to promote from (default: the first with a change)")

@@ -11,6 +11,7 @@ import { runningSide } from "../diff/side.ts";
 import type { ProbeFormat } from "../probe/flags.ts";
 import { formatObject } from "../render/render.ts";
 import { escapeControls, print, safeJson, standardScreens } from "../output/terminal.ts";
+import { plural } from "../../base/text.ts";
 
 export interface SnapshotFlags extends AdminOptions {
   readonly format?: string;
@@ -100,7 +101,9 @@ function linesOf({ snapshots, rollout: { pin, waves }, held, heldSources }: List
     .difference(new Set(snapshots.map(({ id }) => id)));
   return [
     ...snapshots.map(({ id, savedAt, resources, published }) =>
-      `${id}  ${savedAt}  ${resources} resources${published ? "  published" : ""}${marksOf(id)}`
+      `${id}  ${savedAt}  ${plural(resources, "resource")}${published ? "  published" : ""}${
+        marksOf(id)
+      }`
     ),
     ...others.values().map((id) => `${id}  not in the history${marksOf(id)}`),
     ...(held === undefined ? [] : [`${held.id}  needs confirmation: ${held.message}`]),

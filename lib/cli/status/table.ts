@@ -77,7 +77,7 @@ function headLines(status: Status, layout: StatusLayout): string[] {
     [
       cell(instance, "bold"),
       `  pinnace ${version}, up ${age(startedAt, layout)}`,
-      listen.length === 0 ? ", no open ports" : "",
+      listen.length === 0 ? ", no `listen` address" : "",
       portsOf(status, "peers", ", listening on "),
       portsOf(status, "sources", ", accepting sources on "),
     ],
@@ -130,6 +130,7 @@ function findingsLine({ reload, findings }: Status, layout: StatusLayout): Cell[
     cell(plural(errors, "error"), errors > 0 ? "bad" : "plain"),
     ", ",
     cell(plural(warnings, "warning"), warnings > 0 ? "warn" : "plain"),
+    errors > 0 ? "; run `pinnace validate`" : "",
   ];
 }
 

@@ -62,22 +62,26 @@ function checkSubsets(
   endpoints: readonly Endpoint[] | undefined,
 ): Problem[] {
   if (endpoints === undefined && input.workloadSelector !== undefined) return [];
+  const populated = new Set(
+    subsets.keys().filter((name) => endpoints?.some((one) => hasLabels(one, subsets.get(name)!))),
+  );
   return [...subsets].flatMap(([name, labels]) => {
-    if (endpoints?.some((endpoint) => hasLabels(endpoint, labels)) === true) return [];
+    if (populated.has(name)) return [];
     const isWritten = input.subsets !== undefined && Object.hasOwn(input.subsets, name);
     const path: Path = isWritten ? ["subsets", name] : ["split", name];
-    return [emptySubset(name, labels, path, { isWritten, subsets, endpoints: endpoints ?? [] })];
+    return [emptySubset(name, labels, path, { isWritten, populated, endpoints: endpoints ?? [] })];
   });
 }
 
 interface SubsetContext {
   readonly isWritten: boolean;
-  readonly subsets: ReadonlyMap<string, Labels>;
+  /** Names of the subsets that have endpoints. */
+  readonly populated: ReadonlySet<string>;
   readonly endpoints: readonly Endpoint[];
 }
 
 function emptySubset(name: string, labels: Labels, path: Path, known: SubsetContext): Problem {
-  const { endpoints, isWritten, subsets } = known;
+  const { endpoints, isWritten, populated } = known;
   if (endpoints.length === 0) {
     const message = `subset ${name} is empty because the service has no endpoints`;
     return problem("pinnace/empty-subset", path, message, "add `endpoints` to the service");
@@ -89,7 +93,7 @@ function emptySubset(name: string, labels: Labels, path: Path, known: SubsetCont
     !endpoints.some((endpoint) => endpoint.labels[key] === labels[key])
   );
   const values = valuesOf(endpoints, unmatchedKey);
-  const names = isWritten ? values : [...new Set([...values, ...subsets.keys()])];
+  const names = isWritten ? values : [...new Set([...values, ...populated])];
   const closest = unmatchedKey === undefined
     ? undefined
     : nearest(labels[unmatchedKey]!, names.filter((one) => one !== labels[unmatchedKey]));
@@ -143,7 +147,8 @@ function checkFailover(
       ];
     }
     if (localities.some((locality) => isWithin(locality, one))) return [];
-    return [noEffect(path, `no endpoint is in ${one}`, didYouMean(one, known))];
+    const hint = didYouMean(one, known) ?? "set `locality` on an endpoint, or remove the entry";
+    return [noEffect(path, `no endpoint has locality ${one}`, hint)];
   });
 }
 

@@ -51,7 +51,7 @@ export function expand(text: string, environment: Environment = processEnvironme
     if (name === undefined || !/^[A-Za-z_][A-Za-z0-9_]*$/.test(name)) {
       problem ??= {
         ok: false,
-        message: `invalid variable reference ${match}`,
+        message: `invalid variable reference ${JSON.stringify(match)}`,
         hint: "use ${NAME} for an environment variable and $$ for a dollar sign",
       };
       return "";

@@ -37,7 +37,7 @@ export function expandAddress(
   return {
     ok: false,
     reason: "form",
-    message: `invalid address ${text === "" ? '""' : text}`,
+    message: `invalid address ${JSON.stringify(text)}`,
     hint: "use host:port, such as 127.0.0.1:15010 or [::1]:15010",
   };
 }

@@ -4,6 +4,8 @@ import { DEFAULT_WAVES, type PushSettings, type WaveSettings } from "../../model
 import { type Problem, problem } from "../problem.ts";
 import { duration, mapping, toModel } from "./fields.ts";
 
+const DEFAULT_MAX = "1s";
+
 export const pushSchema = mapping({
   quiet: duration(
     "Debounce time: a change is pushed once the files have been unchanged for this long.",
@@ -11,7 +13,9 @@ export const pushSchema = mapping({
     "1m",
   )
     .prefault("100ms"),
-  max: duration("Maximum time that debouncing may delay a change.", "1ms", "10m").prefault("1s"),
+  max: duration("Maximum time that debouncing may delay a change.", "1ms", "10m").prefault(
+    DEFAULT_MAX,
+  ),
   guard: z.number().min(0, "must be from 0 to 1").max(1, "must be from 0 to 1")
     .describe(
       "Fraction of the published resources at which a removal needs confirmation. " +
@@ -43,5 +47,7 @@ export const pushSchema = mapping({
 export function checkPush(input: z.input<typeof pushSchema>): Problem[] {
   const { quiet, max } = pushSchema.parse(input);
   if (input?.quiet === undefined || quiet <= max) return [];
-  return [problem("config/value", ["push", "quiet"], "`quiet` must not be longer than `max`")];
+  const message = `\`quiet\` (${input.quiet}) must not be longer than ` +
+    `\`max\` (${input.max ?? DEFAULT_MAX})`;
+  return [problem("config/value", ["push", "quiet"], message)];
 }

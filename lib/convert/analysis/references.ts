@@ -129,8 +129,8 @@ const emptySelector: AnalysisRule = {
       if (inNamespace.labels.has(wanted)) continue;
       report(member, () => ({
         path: ["workloadSelector", "labels"],
-        message: `none of the ${inNamespace.entries} WorkloadEntries in ${namespace} has ` +
-          quote(formatLabels(wanted)),
+        message: `no WorkloadEntry in ${namespace} has ${quote(formatLabels(wanted))} ` +
+          `(${inNamespace.entries} checked)`,
         hint: "correct the labels unless they are meant to select pods",
       }));
     }

@@ -39,7 +39,9 @@ export function identifyKind(apiVersion: unknown, kind: unknown): KindResult {
   }
   if (typeof apiVersion !== "string" || apiVersion === "") {
     const known = kindByName(kind);
-    const message = `\`apiVersion\` must be a string, not ${describe(apiVersion)}`;
+    const message = apiVersion === undefined || apiVersion === null
+      ? "`apiVersion` is required"
+      : `\`apiVersion\` must be a string, not ${describe(apiVersion)}`;
     return failure("apiVersion", message, known && `use ${newestApiVersion(known)}`);
   }
   const slash = apiVersion.indexOf("/");

@@ -16,6 +16,7 @@ import {
   defaultCluster,
   type RoutedService,
 } from "../shared/targets.ts";
+import { plural } from "../../base/text.ts";
 
 export interface DubboDestination {
   readonly cluster: string;
@@ -130,7 +131,7 @@ function* routeFindings(
       : "all calls use the catch-all route";
     yield [
       "view/dubbo-match",
-      `conditional routes (${conditional}) are omitted because Dubbo cannot match calls on ` +
+      `omitting ${plural(conditional, "conditional route")} because Dubbo cannot match calls on ` +
       `path, method or header: ${rest}`,
     ];
   }

@@ -1,5 +1,6 @@
 /** Reports VirtualService route features that a kind of client does not support. */
 import type { Traffic } from "../served_service.ts";
+import { listAll } from "../../base/text.ts";
 
 /** Describes the route features that are not in `served`, for use in findings. */
 export function unservedRouteFeatures(
@@ -13,7 +14,7 @@ export function unservedRouteFeatures(
     const where = features === undefined ? "a route" : features.of;
     const fails = names.includes("redirect") || names.includes("directResponse");
     const outcome = fails ? ": matching requests fail" : "";
-    return [`the ${names.join(", ")} of ${where} (VirtualService ${virtualService})${outcome}`];
+    return [`the ${listAll(names)} of ${where} (VirtualService ${virtualService})${outcome}`];
   });
 }
 

@@ -57,7 +57,7 @@ class FieldsReader {
   readonly read: Reader = (value, context) => {
     if (value === null) return {};
     if (!isMapping(value)) {
-      return context.mustBe("a mapping", value, () => `its fields are ${this.#names().join(", ")}`);
+      return context.mustBe("a mapping", value, () => `valid fields: ${this.#names().join(", ")}`);
     }
     const out: Record<string, unknown> = {};
     let oneofs: Map<string, OneofMember> | undefined;

@@ -22,7 +22,7 @@ export function keyReader(type: string): (key: string, context: ParseContext) =>
     const plain = /^".*"$/.test(key) ? key.slice(1, -1) : key;
     return integerOf(plain.replaceAll(/^[ \t\r\n]+|[ \t\r\n]+$/g, ""), range) ??
       context.reject(
-        `must have keys that are ${rangeOf("numbers", range)}, not ${JSON.stringify(key)}`,
+        `must have keys that are integers ${rangeOf(range)}, not ${JSON.stringify(key)}`,
       );
   };
 }
@@ -62,7 +62,7 @@ const INTEGERS: ReadonlyMap<string, Limits> = new Map([
 
 /** Returns a reader that accepts integers as numbers or as strings of digits. */
 function integerReader(limits: Limits): Reader {
-  const expected = `a ${rangeOf("number", limits)}`;
+  const expected = `an integer ${rangeOf(limits)}`;
   return (value, context) => {
     if (value === null) return 0;
     const isNumber = isInteger(value);
@@ -80,8 +80,8 @@ function integerReader(limits: Limits): Reader {
   };
 }
 
-function rangeOf(noun: string, { low, high }: Limits): string {
-  return `whole ${noun} from ${low} to ${high}`;
+function rangeOf({ low, high }: Limits): string {
+  return `from ${low} to ${high}`;
 }
 
 function isInteger(value: unknown): value is number {

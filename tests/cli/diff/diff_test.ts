@@ -173,9 +173,9 @@ Deno.test("diff: exits 3 with the reason if a side cannot be read", async () => 
     [`${dir.path}/nope.yaml`, /nope\.yaml does not exist/],
     [`${dir.path}/bad.yaml`, /bad\.yaml:9:13: error: .*HTPT/],
     [cut, /cannot read .*: checksum mismatch/],
-    [`http://${empty.address}`, /there is nothing to serve yet/],
+    [`http://${empty.address}`, /no snapshot to serve yet/],
     ["https://127.0.0.1:1/status", /invalid admin address/],
-    ["http://127.0.0.1", /invalid address 127\.0\.0\.1: expected host:port/],
+    ["http://127.0.0.1", /invalid address "127\.0\.0\.1": expected host:port/],
   ];
   for (const [side, message] of cases) {
     for (const [old, now] of [[good, side], [side, good]] as const) {

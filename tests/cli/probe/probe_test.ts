@@ -320,6 +320,13 @@ Deno.test("probe: reports invalid server responses", async (t) => {
       /INVALID_ARGUMENT: no gateways; use --collection to request specific types\n$/,
     );
   });
+  await t.step("an unimplemented method", async () => {
+    await using server = await badServer((stream) =>
+      stream.onRequest(() => stream.end({ code: "UNIMPLEMENTED", message: "unknown method" }))
+    );
+    const { err } = await run(server.address);
+    assertMatch(err, /unknown method; .* `receive` port, or try another --protocol\n$/);
+  });
   await t.step("a message over the size limit", async () => {
     const err = await errorFrom(
       (stream) => stream.onRequest(() => send(stream, new Uint8Array(100_000))),

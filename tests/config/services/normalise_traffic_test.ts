@@ -74,6 +74,14 @@ Deno.test("traffic: rejects an empty subset and suggests the nearest match", () 
     "error pinnace/empty-subset split.canery: no endpoint has the label version: canery; " +
     "did you mean canary?",
   ]);
+  // An empty subset is never suggested.
+  assertEquals(
+    found("endpoints: [{ address: 10.0.0.1 }], split: { v1: 1, v2: 1 }"),
+    ["v1", "v2"].map((name) =>
+      `error pinnace/empty-subset split.${name}: no endpoint has the label version: ${name}; ` +
+      `add the label to an endpoint, or define ${name} in \`subsets\``
+    ),
+  );
   // Each label exists, but on different endpoints.
   assertEquals(found(`${ENDPOINTS}, subsets: { b: { color: blue, version: v2 } }`), [
     "error pinnace/empty-subset subsets.b: no endpoint has the labels color: blue, version: " +
@@ -142,8 +150,9 @@ Deno.test("traffic: validates failover localities and warns about ineffective on
     "remove the duplicate",
   ]);
   assertEquals(found(`${ENDPOINTS}, failover: [eu/fre, us]`), [
-    "warning config/never failover.0: no endpoint is in eu/fre; did you mean eu/fra?",
-    "warning config/never failover.1: no endpoint is in us",
+    "warning config/never failover.0: no endpoint has locality eu/fre; did you mean eu/fra?",
+    "warning config/never failover.1: no endpoint has locality us; " +
+    "set `locality` on an endpoint, or remove the entry",
   ]);
   const form = "must be region, region/zone or region/zone/subzone";
   for (const text of ["a/b/c/d", "a//b", "''", "/a", "a/", "'*'", "a b"]) {

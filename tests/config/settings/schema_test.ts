@@ -70,6 +70,23 @@ Deno.test("schema: rejects a non-string label value with a hint", () => {
   assertEquals(service('labels: { v: "1.10", yes: no }'), []);
 });
 
+Deno.test("schema: suggests an empty list if `services` has no value", () => {
+  assertEquals(wrong(wholeFileSchema, "services:"), [
+    "services: `services` is empty; for no services, write `services: []`",
+  ]);
+});
+
+Deno.test("schema: rejects a service that is not a mapping", () => {
+  const texts = ["a", null].flatMap((item) => {
+    const checked = check(serviceSchema, item);
+    return checked.ok ? [] : checked.problems.map(({ message, hint }) => [message, hint]);
+  });
+  assertEquals(texts, [
+    ['the item must be a mapping, not "a"', undefined],
+    ["the item is empty", "set it to a mapping, or remove it"],
+  ]);
+});
+
 Deno.test("schema: validates every port syntax", () => {
   const ports = (list: string) => wrong(serviceSchema, `{ name: a, ports: ${list} }`);
   assertEquals(
@@ -88,7 +105,7 @@ Deno.test("schema: validates every port syntax", () => {
   assertEquals(ports("[]"), ["ports: `ports` must have at least one port"]);
   assertEquals(ports("80"), ["ports: `ports` must be a list, not the number 80"]);
   assertEquals(ports("[[80]]"), [
-    "ports.0: item 1 of `ports` must be a number or a string or a mapping, not a list",
+    "ports.0: item 1 of `ports` must be a number, a string or a mapping, not a list",
   ]);
   assertEquals(ports("[{ number: 80, potocol: TCP }]"), [
     "ports.0.potocol: unknown key `potocol`; did you mean `protocol`?",

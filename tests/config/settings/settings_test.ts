@@ -154,7 +154,7 @@ Deno.test("settings: validates envoy keys and warns about a non-loopback bind", 
 Deno.test("settings: an address must be host:port", () => {
   const bad = ["localhost", "127.0.0.1:", ":80", "a:99999", "http://a:80", "::1:80", "a b:1"];
   for (const address of bad) {
-    assertEquals(wrong(`listen: ["${address}"]`), [`error listen.0: invalid address ${address}`]);
+    assertEquals(wrong(`listen: ["${address}"]`), [`error listen.0: invalid address "${address}"`]);
   }
   for (const address of ["localhost:80", "127.0.0.1:0", "[::1]:80", "[fe80::1%eth0]:80"]) {
     const yaml = `listen: [{ address: "${address}", insecure: true }]`;
@@ -163,7 +163,7 @@ Deno.test("settings: an address must be host:port", () => {
   assertEquals(wrong("sinks: ['a:0']"), [
     "error sinks.0: cannot connect to a:0: the port must not be 0",
   ]);
-  assertEquals(wrong("admin: { address: x }"), ["error admin.address: invalid address x"]);
+  assertEquals(wrong("admin: { address: x }"), ['error admin.address: invalid address "x"']);
 });
 
 Deno.test("settings: expands variables without echoing their values", () => {
@@ -174,7 +174,7 @@ Deno.test("settings: expands variables without echoing their values", () => {
     "error sinks.0.headers.x: environment variable TOKEN is not set",
   ]);
   assertEquals(wrong(yaml, { HOST: "secret", TOKEN: "secret\n" }), [
-    "error sinks.0.address: invalid address ${HOST}",
+    'error sinks.0.address: invalid address "${HOST}"',
     "error sinks.0.headers.x: header x must be printable ASCII",
   ]);
 });
@@ -198,7 +198,7 @@ Deno.test("settings: rejects a duplicate listener and push.quiet above push.max"
   assertEquals(wrong("listen: ['[::1]:0', '[::1]:0']"), []);
   assertEquals(wrong("push: { max: 10ms }"), []);
   assertEquals(wrong("push: { quiet: 2s }"), [
-    "error push.quiet: `quiet` must not be longer than `max`",
+    "error push.quiet: `quiet` (2s) must not be longer than `max` (1s)",
   ]);
 });
 

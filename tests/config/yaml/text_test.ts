@@ -59,10 +59,10 @@ Deno.test("expand: substitutes variables once, unescapes $$ and rejects any othe
   assertEquals(of("${EMPTY}"), "");
   assertEquals(of("$$ $${A} $$$$"), "$ ${A} $$");
   assertEquals(of("a${NONE}b${A}"), "environment variable NONE is not set");
-  assertEquals(of("a$b"), "invalid variable reference $");
-  assertEquals(of("${}"), "invalid variable reference ${}");
-  assertEquals(of("${a-b}"), "invalid variable reference ${a-b}");
-  assertEquals(of("${A"), "invalid variable reference $");
+  assertEquals(of("a$b"), 'invalid variable reference "$"');
+  assertEquals(of("${}"), 'invalid variable reference "${}"');
+  assertEquals(of("${a-b}"), 'invalid variable reference "${a-b}"');
+  assertEquals(of("${A"), 'invalid variable reference "$"');
 });
 
 Deno.test("nearest: matches typos, case and separators, but not unrelated words", () => {

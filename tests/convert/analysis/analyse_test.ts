@@ -153,8 +153,8 @@ Deno.test("analysis: reports a selector that matches no WorkloadEntry in the nam
   const workload = (app: string) =>
     `{ kind: WorkloadEntry, name: w, spec: { address: 10.0.0.1, labels: { app: ${app} } } }`;
   assertEquals(findingsFor(entry + workload("t")), [
-    "ServiceEntry s workloadSelector.labels: none of the 1 WorkloadEntries in shop has " +
-    '"app=s" [pinnace/selector-matches-nothing]',
+    "ServiceEntry s workloadSelector.labels: no WorkloadEntry in shop has " +
+    '"app=s" (1 checked) [pinnace/selector-matches-nothing]',
   ]);
   assertEquals(findingsFor(entry + workload("s")), []);
   assertEquals(

@@ -70,7 +70,7 @@ export class Terminals implements AsyncDisposable {
     });
     this.#running.set(terminal, process);
     // An instance without listeners logs the second message instead.
-    const started = /\bserving\b|no port for sinks and clients is open/;
+    const started = /\bserving\b|not accepting discovery connections/;
     await process.expect(
       "Pinnace is serving",
       () => process.text.some((line) => started.test(line)),

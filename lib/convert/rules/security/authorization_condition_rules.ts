@@ -1,6 +1,6 @@
 /** Rules for the conditions of an AuthorizationPolicy. */
 import type { AuthorizationPolicy, Condition } from "../../../wire/istio.ts";
-import { nearest } from "../../../base/nearest.ts";
+import { didYouMean } from "../../../model/describe.ts";
 import { quote } from "../names.ts";
 import { forParts, type PartRule } from "../part_rules.ts";
 import {
@@ -109,5 +109,5 @@ function keyHint(key: string): string {
   );
   if (deprecatedHint !== undefined) return deprecatedHint;
   const keys = [...VALUE_CHECKS.keys(), ...BRACKETED.slice(0, 2).map((base) => `${base}[…]`)];
-  return nearest(key, keys) ?? `use one of ${keys.join(", ")}`;
+  return didYouMean(key, keys) ?? `use one of ${keys.join(", ")}`;
 }

@@ -88,12 +88,12 @@ findings:
   - key: default/orders
     rule: view/unserved-traffic
     message: >-
-      Dubbo applications do not get the retries, destination headers of http route 2 (VirtualService
-      default/orders-routes)
+      Dubbo applications do not get the retries and destination headers of http route 2
+      (VirtualService default/orders-routes)
   - key: default/orders
     rule: view/unserved-traffic
     message: >-
-      Dubbo applications do not get the retries, mirrors of http route 3 (VirtualService
+      Dubbo applications do not get the retries and mirrors of http route 3 (VirtualService
       default/orders-routes)
   - key: default/orders
     rule: view/unserved-traffic
@@ -110,8 +110,8 @@ findings:
   - key: default/orders
     rule: view/dubbo-match
     message: >-
-      conditional routes (7) are omitted because Dubbo cannot match calls on path, method or header:
-      all calls use the catch-all route
+      omitting 7 conditional routes because Dubbo cannot match calls on path, method or header: all
+      calls use the catch-all route
   - key: default/orders
     rule: view/dubbo-weight
     message: >-

@@ -142,8 +142,8 @@ findings:
   - key: default/billing
     rule: view/dubbo-match
     message: >-
-      conditional routes (1) are omitted because Dubbo cannot match calls on path, method or header:
-      there is no catch-all route, so calls go to all endpoints
+      omitting 1 conditional route because Dubbo cannot match calls on path, method or header: there
+      is no catch-all route, so calls go to all endpoints
   - key: default/ledger
     rule: view/missing-target
     message: >-
@@ -152,8 +152,8 @@ findings:
   - key: default/orders
     rule: view/dubbo-match
     message: >-
-      conditional routes (1) are omitted because Dubbo cannot match calls on path, method or header:
-      all calls use the catch-all route
+      omitting 1 conditional route because Dubbo cannot match calls on path, method or header: all
+      calls use the catch-all route
   - key: default/orders
     rule: view/dubbo-timeout
     message: the route timeout is ignored; set `timeout` on the application's references
