@@ -8,10 +8,10 @@
 export const FIGURES = {
   publish: ["publish → last ACK", "ms"],
   file: ["file → last ACK", "ms"],
-  cpu: ["CPU a change", "ms"],
+  cpu: ["CPU per change", "ms"],
   peak: ["peak memory", "MB"],
   unasked: ["peak memory before any client", "MB"],
-  sent: ["sent a change", "MB"],
+  sent: ["sent per change", "MB"],
   cold: ["first snapshot, cold", "ms"],
   warm: ["first snapshot, warm", "ms"],
   memory: ["memory", "MB"],

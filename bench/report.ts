@@ -28,7 +28,7 @@ export function targetTable(results: Results): string {
     ) => [at === 0 ? `\`${name}\`: ${WORKLOADS[name]!.title}` : "", ...cellsOf(one)])
   );
   const machines = new Set(Object.values(results).map(({ machine }) => machine));
-  const head = ["work", "figure", PINNACE, "best rival", "ratio", "target", ""];
+  const head = ["workload", "figure", PINNACE, "best alternative", "ratio", "target", ""];
   return `Measured on ${[...machines].join("; ")}.\n\n${table(head, rows)}`;
 }
 
@@ -55,8 +55,13 @@ function figureTables(results: Results): string {
       FIGURES[figure].join(", "),
       ...Object.values(measured).map((one) => spreadText(one[figure])),
     ]);
-    return table([`\`${name}\``, ...Object.keys(measured)], rows);
+    return table([`\`${name}\``, ...Object.keys(measured).map(labelOf)], rows);
   }).join("\n\n");
+}
+
+/** Returns the display name for a contender's key in results.json. */
+function labelOf(contender: string): string {
+  return contender.replace(/^floor/, "baseline");
 }
 
 function spreadText(spread: Spread | undefined): string {
@@ -69,7 +74,7 @@ function cellsOf({ figure, ours, best, most, met }: Verdict): (string | number)[
   const [title, unit] = FIGURES[figure];
   const against = best === undefined
     ? ["", "", `≤ ${most} ${unit}`]
-    : [`${best.theirs} ${unit}, ${best.rival}`, best.ratio, `≤ ${rounded(most)}`];
+    : [`${best.theirs} ${unit}, ${labelOf(best.rival)}`, best.ratio, `≤ ${rounded(most)}`];
   return [title, `${ours} ${unit}`, ...against, met ? "met" : "**missed**"];
 }
 
