@@ -61,7 +61,7 @@ export class SourceManager implements AsyncDisposable {
     this.#warmup = new Warmup({ ...options.warmup, clock: monotonicClock, sources: this.sources });
     const { workerUrl } = options;
     this.#validator = new ValidationWorker({
-      createWorker: () => new Worker(workerUrl, { type: "module", name: "judge" }),
+      createWorker: () => new Worker(workerUrl, { type: "module", name: "validate" }),
     });
     const { validate } = this.#validator;
     this.#listener = new ReceiverListener({ ...options, registry: this.sources, validate });

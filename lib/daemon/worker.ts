@@ -13,8 +13,8 @@ export interface WorkerThread {
   dispatchEvent(event: MessageEvent): boolean;
 }
 
-/** A worker loads the configuration, validates source pushes (`judge`), or watches folders. */
-export type WorkerRole = "load" | "judge" | "watch";
+/** A worker loads the configuration, validates source pushes, or watches folders. */
+export type WorkerRole = "load" | "validate" | "watch";
 
 /** Imports a role and returns its start function. Throws a TypeError for an unknown role. */
 export async function loadWorkerRole(role: string): Promise<(thread: WorkerThread) => void> {
@@ -28,7 +28,7 @@ export async function loadWorkerRole(role: string): Promise<(thread: WorkerThrea
       registerKinds();
       return (thread) => startWorker(thread, { converter: istioConverter() });
     }
-    case "judge":
+    case "validate":
       return (await import("../ingest/validate/worker.ts")).startValidationWorker;
     case "watch":
       return (await import("../config/watch/watch_thread.ts")).startWatching;

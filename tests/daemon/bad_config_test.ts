@@ -3,7 +3,7 @@ import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/as
 import { folder, pinnace } from "../cli/command.ts";
 
 /** Broken files by name: the content, then the expected fragments of the error. */
-const BROKEN: Readonly<Record<string, readonly [text: string, ...said: string[]]>> = {
+const BROKEN: Readonly<Record<string, readonly [text: string, ...expected: string[]]>> = {
   "list.yaml": ["- a\n- b\n", ": error: the file must be a mapping, not a list"],
   "text.yaml": ["orders\n", ': error: the file must be a mapping, not "orders"'],
   "empty.yaml": ["", ": error: file is empty; for no services, write `services: []`"],

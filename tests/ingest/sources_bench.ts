@@ -116,7 +116,7 @@ export class Bench implements AsyncDisposable {
     return Array.from(this.effect.get(source)?.get("ServiceEntry") ?? [], ({ name }) => name);
   }
 
-  get said(): string[] {
+  get logged(): string[] {
     return this.events.map(({ kind, name }) => `${name} ${kind}`);
   }
 

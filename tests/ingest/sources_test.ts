@@ -66,7 +66,7 @@ Deno.test("sources: forgets a source that is disconnected for longer than `keep`
   await settle();
   assertEquals(b.names("edge"), []);
   assertEquals(b.disk.sources.size, 0);
-  assertEquals(b.said.at(-1), "edge forgotten");
+  assertEquals(b.logged.at(-1), "edge forgotten");
 });
 
 Deno.test("sources: holds a mass deletion and stores it once confirmed", async () => {
@@ -166,7 +166,7 @@ Deno.test("sources: a failing or hanging disk does not block a source for long",
   assertEquals(await take(edge, "a/x"), { ok: false, message });
   assertEquals(b.names("edge"), ["a/x"]);
   assertEquals(b.sources.status()[0]?.saveError, "disk full");
-  assertEquals(b.said.at(-1), "edge saveFailed");
+  assertEquals(b.logged.at(-1), "edge saveFailed");
   b.disk.failing = undefined;
   await take(edge, "a/x", "a/y");
   assertEquals(b.sources.status()[0]?.saveError, undefined);
@@ -184,10 +184,10 @@ Deno.test("sources: a pulled source stays stale and emits no events until it res
     const tried = b.sources.connect({ name, address: "::1", tentative: true, end: () => {} });
     (tried as SourceConnection)[Symbol.dispose]();
   }
-  assertEquals([b.said, b.sources.status()[0]?.state], [[], "stale"]);
+  assertEquals([b.logged, b.sources.status()[0]?.state], [[], "stale"]);
   const answering = b.sources.connect({ name, address: "::1", tentative: true, end: () => {} });
   await take(answering as SourceConnection, "a/x");
-  assertEquals(b.said, [`${name} connected`, `${name} pushed`]);
+  assertEquals(b.logged, [`${name} connected`, `${name} pushed`]);
   assertEquals(b.sources.status()[0]?.state, "connected");
 });
 
@@ -249,7 +249,7 @@ Deno.test("sources: a forgotten source emits no further events and does not expi
   await settle();
   await take(b.connect("edge"), "a/y");
   await b.clock.advance(120_000);
-  assertEquals(b.said.filter((line) => line === "edge forgotten").length, 1);
+  assertEquals(b.logged.filter((line) => line === "edge forgotten").length, 1);
   assertEquals(b.names("edge"), ["a/y"]);
 });
 

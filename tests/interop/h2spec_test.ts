@@ -13,7 +13,7 @@ interface Deviations {
 /** `overtaken` means that the response closed the stream before the frame under test arrived. */
 type Outcome = "passed" | "failed" | "skipped" | "overtaken";
 
-type Report = ReadonlyMap<string, { readonly outcome: Outcome; readonly said: string }>;
+type Report = ReadonlyMap<string, { readonly outcome: Outcome; readonly output: string }>;
 
 /** Number of times that a section is retried for an overtaken case. */
 const TRIES = 10;
@@ -42,8 +42,8 @@ interopTest(
         await passesOnRetry(pinnace.address, name);
       if (!passes) failed.push(name);
     }
-    const said = failed.map((name) => `${name}: ${report.get(name)!.said}`).join("\n");
-    assertEquals(failed.sort(), documented("failed"), said);
+    const output = failed.map((name) => `${name}: ${report.get(name)!.output}`).join("\n");
+    assertEquals(failed.sort(), documented("failed"), output);
     await pinnace.stop();
   },
 );
@@ -84,7 +84,7 @@ function readReport(xml: string): Report {
   );
   return new Map([...cases].map(([, section, title, body]) => [
     `${section} ${title}`,
-    { outcome: outcomeOf(body!), said: body!.trim() },
+    { outcome: outcomeOf(body!), output: body!.trim() },
   ]));
 }
 

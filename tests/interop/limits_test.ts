@@ -33,7 +33,7 @@ interface Case {
   /**
    * The error that the abuser gets: a status whose message must name the limit, or a full pattern.
    */
-  readonly told: string | RegExp;
+  readonly reported: string | RegExp;
   /** The only port that has this limit. If absent, both the listener and the receiver have it. */
   readonly only?: "listener";
   /** Minimum duration of the abuse, in milliseconds. */
@@ -48,27 +48,27 @@ const GROUPS: Record<string, { limits: object; cases: readonly Case[]; atOnce?: 
       ...{ resets: 5, settings: 1, pings: 2, emptyFrames: 5, continuations: 2, types: 5, names: 5 },
     },
     cases: [
-      { limit: "connectionsPerAddress", abuse: "connections", n: 6, told: GOAWAY },
-      { limit: "streams", abuse: "streams", n: 6, told: EXHAUSTED },
-      { limit: "message", abuse: "message", n: 65_537, told: /^ResourceExhausted: .*65536/ },
-      { limit: "headers", abuse: "header-block", told: GOAWAY },
-      { limit: "headers", abuse: "header-bomb", n: 20, told: EXHAUSTED },
-      { limit: "resets", abuse: "resets", n: 100, told: GOAWAY },
-      { limit: "settings", abuse: "settings", n: 50, told: GOAWAY },
-      { limit: "pings", abuse: "pings", n: 100, told: /ENHANCE_YOUR_CALM: too_many_pings$/ },
-      { limit: "emptyFrames", abuse: "priorities", n: 200, told: GOAWAY },
-      { limit: "continuations", abuse: "continuations", n: 3, told: GOAWAY },
-      { limit: "types", abuse: "types", n: 6, told: EXHAUSTED, only: "listener" },
-      { limit: "names", abuse: "names", n: 6, told: EXHAUSTED, only: "listener" },
+      { limit: "connectionsPerAddress", abuse: "connections", n: 6, reported: GOAWAY },
+      { limit: "streams", abuse: "streams", n: 6, reported: EXHAUSTED },
+      { limit: "message", abuse: "message", n: 65_537, reported: /^ResourceExhausted: .*65536/ },
+      { limit: "headers", abuse: "header-block", reported: GOAWAY },
+      { limit: "headers", abuse: "header-bomb", n: 20, reported: EXHAUSTED },
+      { limit: "resets", abuse: "resets", n: 100, reported: GOAWAY },
+      { limit: "settings", abuse: "settings", n: 50, reported: GOAWAY },
+      { limit: "pings", abuse: "pings", n: 100, reported: /ENHANCE_YOUR_CALM: too_many_pings$/ },
+      { limit: "emptyFrames", abuse: "priorities", n: 200, reported: GOAWAY },
+      { limit: "continuations", abuse: "continuations", n: 3, reported: GOAWAY },
+      { limit: "types", abuse: "types", n: 6, reported: EXHAUSTED, only: "listener" },
+      { limit: "names", abuse: "names", n: 6, reported: EXHAUSTED, only: "listener" },
     ],
   },
   "connections and requests": {
     limits: { connections: 40, handshakes: 5, requests: 20 },
     cases: [
-      { limit: "handshakes", abuse: "no-preface", n: 6, told: GOAWAY },
-      { limit: "requests", abuse: "calls", n: 4000, told: EXHAUSTED },
-      { limit: "requests", abuse: "subscriptions", n: 4000, told: EXHAUSTED, only: "listener" },
-      { limit: "connections", abuse: "connections", n: 40, told: GOAWAY },
+      { limit: "handshakes", abuse: "no-preface", n: 6, reported: GOAWAY },
+      { limit: "requests", abuse: "calls", n: 4000, reported: EXHAUSTED },
+      { limit: "requests", abuse: "subscriptions", n: 4000, reported: EXHAUSTED, only: "listener" },
+      { limit: "connections", abuse: "connections", n: 40, reported: GOAWAY },
     ],
   },
   "timeouts": {
@@ -81,12 +81,12 @@ const GROUPS: Record<string, { limits: object; cases: readonly Case[]; atOnce?: 
     },
     atOnce: true,
     cases: [
-      { limit: "handshakeTime", abuse: "no-preface", told: GOAWAY, takes: 1900 },
-      { limit: "firstRequest", abuse: "no-stream", told: GOAWAY, takes: 1900 },
-      { limit: "firstRequest", abuse: "no-message", told: LATE, takes: 1900 },
-      { limit: "inbound", abuse: "window-updates", n: 100_000, told: /^OK$/, takes: 2000 },
-      { limit: "unacked", abuse: "subscriptions", told: LATE, only: "listener", takes: 3900 },
-      { limit: "stalled", abuse: "no-window", told: /^RST_STREAM ENHANCE/, only: "listener" },
+      { limit: "handshakeTime", abuse: "no-preface", reported: GOAWAY, takes: 1900 },
+      { limit: "firstRequest", abuse: "no-stream", reported: GOAWAY, takes: 1900 },
+      { limit: "firstRequest", abuse: "no-message", reported: LATE, takes: 1900 },
+      { limit: "inbound", abuse: "window-updates", n: 100_000, reported: /^OK$/, takes: 2000 },
+      { limit: "unacked", abuse: "subscriptions", reported: LATE, only: "listener", takes: 3900 },
+      { limit: "stalled", abuse: "no-window", reported: /^RST_STREAM ENHANCE/, only: "listener" },
     ],
   },
 };
@@ -95,7 +95,7 @@ const ADMIN_CASE: Case = {
   limit: "adminConnections",
   abuse: "no-http-request",
   n: 3,
-  told: /^503 .*limits.adminConnections/,
+  reported: /^503 .*limits.adminConnections/,
 };
 
 Deno.test("limits: every limit has a test case", () => {
@@ -105,7 +105,7 @@ Deno.test("limits: every limit has a test case", () => {
 
 /** Exceeds a limit, and checks that the abuser gets the error and that the metric counts it. */
 async function exceed(pinnace: Pinnace, one: Case, address: string, from: string): Promise<void> {
-  const { limit, abuse, n = 1, told, takes = 0 } = one;
+  const { limit, abuse, n = 1, reported, takes = 0 } = one;
   const count = async () => (await pinnace.metrics()).sum(METRIC, { limit });
   const before = await count();
   await using abuser = Process.start({
@@ -117,8 +117,10 @@ async function exceed(pinnace: Pinnace, one: Case, address: string, from: string
     "the abuser has finished",
     ({ event }) => event === "done",
   );
-  const wanted = told instanceof RegExp ? told : new RegExp(`^${told}: .*\\(limits.${limit}\\)$`);
-  assertMatch(String(done.told), wanted);
+  const wanted = reported instanceof RegExp
+    ? reported
+    : new RegExp(`^${reported}: .*\\(limits.${limit}\\)$`);
+  assertMatch(String(done.reported), wanted);
   assert(Number(done.ms) >= takes, `${abuse} ended after only ${done.ms} ms`);
   await pinnace.process.expect(`${limit} is counted`, async () => await count() > before);
 }
@@ -174,7 +176,7 @@ interopTest("limits: the configured limits apply after a restart while pinned", 
     "the config is loaded",
     (line) => Object.values(line).includes("serving MCP and ADS"),
   );
-  const streams: Case = { limit: "streams", abuse: "streams", n: 6, told: EXHAUSTED };
+  const streams: Case = { limit: "streams", abuse: "streams", n: 6, reported: EXHAUSTED };
   for (const port of [pinnace.address, dialled]) await exceed(pinnace, streams, port, "127.0.1.1");
   // Use the same address as the metrics scrapes, which are the well-behaved peer here.
   await exceed(pinnace, ADMIN_CASE, pinnace.admin, "127.0.0.1");

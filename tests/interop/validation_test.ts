@@ -113,7 +113,7 @@ async function assertAccepted(made: readonly GeneratedObject[]): Promise<void> {
     const problems = [...errors, ...(kind === "ServiceEntry" ? [] : warnings)];
     return problems.length === 0 && unlike === ""
       ? []
-      : [`${kind} of ${title}\n  ${JSON.stringify({ said: problems, unlike, question })}`];
+      : [`${kind} of ${title}\n  ${JSON.stringify({ problems, unlike, question })}`];
   });
   assertEquals(wrong.length, 0, `${wrong.length} rejected:\n${wrong.slice(0, 5).join("\n")}`);
   const counts = [...Map.groupBy(made, ({ kind }) => kind)].map(([kind, all]) =>

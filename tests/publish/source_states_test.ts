@@ -20,7 +20,7 @@ function entries(from: number, to: number, text = "x"): Collections {
 function parts() {
   const events: string[] = [];
   return {
-    told: events,
+    events,
     parts: new SourceStates({
       held: ({ part, verdict }) => events.push(`held ${part} ${verdict.removed}/${verdict.of}`),
       released: ({ part }, why) => events.push(`released ${part} ${why}`),
@@ -29,7 +29,7 @@ function parts() {
 }
 
 Deno.test("source states: an unchanged offer emits no event", () => {
-  const { parts: all, told: events } = parts();
+  const { parts: all, events } = parts();
   assertEquals(all.offer("edge", entries(0, 3), LIMIT), "accepted");
   assertEquals(all.offer("edge", entries(0, 3), LIMIT), "same");
   assertEquals(all.offer("gone", undefined, LIMIT), "same");
@@ -39,7 +39,7 @@ Deno.test("source states: an unchanged offer emits no event", () => {
 });
 
 Deno.test("source states: holds only the source that would lose half of its resources", () => {
-  const { parts: all, told: events } = parts();
+  const { parts: all, events } = parts();
   all.offer("edge", entries(0, 40), LIMIT);
   assertEquals(all.offer("edge", entries(0, 20), LIMIT), "held");
   assertEquals(

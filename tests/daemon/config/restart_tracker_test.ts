@@ -12,11 +12,11 @@ function setup() {
   });
   const tracker = new RestartTracker(log.logger("config"));
   tracker.applied(SETTINGS);
-  return { needs: tracker, said: () => lines.splice(0) };
+  return { needs: tracker, logged: () => lines.splice(0) };
 }
 
 Deno.test("restart tracker: logs each change once, and logs when it is reverted", () => {
-  const { needs: tracker, said: takeLines } = setup();
+  const { needs: tracker, logged: takeLines } = setup();
   const warning = "WARN config changing `admin` requires a restart";
   const first = { ...SETTINGS, admin: "127.0.0.1:1" };
   tracker.configured(first);
@@ -32,7 +32,7 @@ Deno.test("restart tracker: logs each change once, and logs when it is reverted"
 });
 
 Deno.test("restart tracker: removing the admin listener requires a restart", () => {
-  const { needs: tracker, said: takeLines } = setup();
+  const { needs: tracker, logged: takeLines } = setup();
   const opened = { ...SETTINGS, admin: "127.0.0.1:1" };
   tracker.applied(opened);
   const { admin: _, ...without } = opened;
@@ -41,7 +41,7 @@ Deno.test("restart tracker: removing the admin listener requires a restart", () 
 });
 
 Deno.test("restart tracker: `receive` requires a restart, but sinks, peers and pulls do not", () => {
-  const { needs: tracker, said: takeLines } = setup();
+  const { needs: tracker, logged: takeLines } = setup();
   const { address } = SETTINGS.listen[0]!;
   const dial = { address, headers: {} };
   tracker.configured({
@@ -75,7 +75,7 @@ Deno.test("restart tracker: `receive` requires a restart, but sinks, peers and p
 });
 
 Deno.test("restart tracker: only the limits on peer requests require a restart", () => {
-  const { needs: tracker, said: takeLines } = setup();
+  const { needs: tracker, logged: takeLines } = setup();
   const { limits } = SETTINGS;
   tracker.configured({ ...SETTINGS, limits: { ...limits, file: 1, streams: 1000 } });
   assertEquals(takeLines(), []);

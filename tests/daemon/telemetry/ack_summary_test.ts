@@ -9,11 +9,11 @@ function setup() {
   const summaries: Summary[] = [];
   const clock = new FakeClock();
   const observer = summariseAcks((summary) => void summaries.push(summary), { clock });
-  return { said: summaries, clock, observer };
+  return { summaries, clock, observer };
 }
 
 Deno.test("ack summary: reports once all peers respond, with the slowest time", async () => {
-  const { said: summaries, clock, observer } = setup();
+  const { summaries, clock, observer } = setup();
   for (const key of [1, 2, 3]) observer.sent(peer(key), push("a"), CHANGE);
   observer.event(peer(1), ack("a"), 10);
   observer.event(peer(3), nack("a"), 40);
@@ -25,7 +25,7 @@ Deno.test("ack summary: reports once all peers respond, with the slowest time", 
 });
 
 Deno.test("ack summary: combines consecutive pushes into one summary", async () => {
-  const { said: summaries, clock, observer } = setup();
+  const { summaries, clock, observer } = setup();
   for (const key of [1, 2, 3]) {
     observer.sent(peer(key), push("a"), CHANGE);
     observer.event(peer(key), ack("a"), key);
@@ -36,7 +36,7 @@ Deno.test("ack summary: combines consecutive pushes into one summary", async () 
 });
 
 Deno.test("ack summary: ignores initial responses to subscriptions", async () => {
-  const { said: summaries, clock, observer } = setup();
+  const { summaries, clock, observer } = setup();
   observer.sent(peer(1), push("a"), { bytes: 1, change: false });
   observer.event(peer(1), ack("a"));
   await clock.advance(60_000);
@@ -44,7 +44,7 @@ Deno.test("ack summary: ignores initial responses to subscriptions", async () =>
 });
 
 Deno.test("ack summary: does not wait for a disconnected peer", async () => {
-  const { said: summaries, clock, observer } = setup();
+  const { summaries, clock, observer } = setup();
   observer.sent(peer(1), push("a"), CHANGE);
   observer.sent(peer(2), push("a"), CHANGE);
   observer.sent(peer(2), push("b"), CHANGE);
@@ -56,7 +56,7 @@ Deno.test("ack summary: does not wait for a disconnected peer", async () => {
 });
 
 Deno.test("ack summary: reports a silent peer after 10 s and again when it disconnects", async () => {
-  const { said: summaries, clock, observer } = setup();
+  const { summaries, clock, observer } = setup();
   observer.sent(peer(1), push("a"), CHANGE);
   observer.sent(peer(2), push("a"), CHANGE);
   observer.event(peer(1), ack("a"), 5);
@@ -78,7 +78,7 @@ Deno.test("ack summary: reports a silent peer after 10 s and again when it disco
 });
 
 Deno.test("ack summary: a silent peer does not delay later summaries", async () => {
-  const { said: summaries, clock, observer } = setup();
+  const { summaries, clock, observer } = setup();
   observer.sent(peer(1), push("a"), CHANGE);
   await clock.advance(11_000);
   assertEquals(summaries.map(({ waiting }) => waiting), [1]);
@@ -94,7 +94,7 @@ Deno.test("ack summary: a silent peer does not delay later summaries", async () 
 });
 
 Deno.test("ack summary: under continuous changes, counts only overdue peers as waiting", async () => {
-  const { said: summaries, clock, observer } = setup();
+  const { summaries, clock, observer } = setup();
   observer.sent(peer(1), push("a"), CHANGE); // never responds
   for (let i = 0; i < 300; i++) {
     observer.sent(peer(2 + (i % 2)), push("a"), CHANGE);
@@ -105,7 +105,7 @@ Deno.test("ack summary: under continuous changes, counts only overdue peers as w
 });
 
 Deno.test("ack summary: reports nothing after disposal", async () => {
-  const { said: summaries, clock, observer } = setup();
+  const { summaries, clock, observer } = setup();
   observer.sent(peer(1), push("a"), CHANGE);
   observer[Symbol.dispose]();
   await clock.advance(20_000);

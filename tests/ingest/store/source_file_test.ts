@@ -20,13 +20,13 @@ Deno.test("source file: round-trips a set after any sequence of changes", () => 
     kindName: fc.constantFrom("ServiceEntry", "Gateway"),
     entries: fc.dictionary(fc.nat(60).map((i) => `a/${i}`), fc.nat(3).map(String)),
     removed: fc.array(fc.nat(60).map((i) => `a/${i}`), { maxLength: 20 }),
-    told: fc.constantFrom("", "x", "y"),
+    upstream: fc.constantFrom("", "x", "y"),
     namedBy: fc.constantFrom("dns", "instance"),
   });
   fc.assert(
     fc.property(names, fc.array(change, { maxLength: 8 }), (name, changes) => {
       const all: StoredSource[] = [stored(name, { "a/0": "zero" })];
-      for (const { kindName, entries, removed, told: upstream, namedBy } of changes) {
+      for (const { kindName, entries, removed, upstream, namedBy } of changes) {
         const resources = Object.entries(entries).map(([name, text]) => ({
           resource: { name, version: text.repeat(4), bytes: new TextEncoder().encode(text) },
           upstreamVersion: upstream === "" ? text : upstream,

@@ -60,16 +60,16 @@ Deno.test("JWT: reloads keys, keeps them if the file is invalid, drops them if i
   await until("the new key is loaded", () => changes === 2);
   assertEquals(await both(), ["a", "b"]);
   for (
-    const [text, said] of [["{", "not a JWK Set"], [
+    const [text, logged] of [["{", "not a JWK Set"], [
       '{"keys":[{"k":"x"}]}',
       "symmetric key",
     ]] as const
   ) {
     await folder.write("jwks", text);
-    await until(said, () => problem.includes(said));
+    await until(logged, () => problem.includes(logged));
     assertEquals(await both(), ["a", "b"]);
   }
   await Deno.remove(path);
   await until("the removal is detected", () => changes === 3);
-  for (const said of await both()) assertMatch(said, /no keys are loaded/);
+  for (const logged of await both()) assertMatch(logged, /no keys are loaded/);
 });
