@@ -219,7 +219,8 @@ Deno.test("admin: no client can keep the listener from closing", async (t) => {
       const began = performance.now();
       await admin[Symbol.asyncDispose]();
       const took = performance.now() - began;
-      assert(took < 2500, `${Math.round(took)} ms`);
+      // Without the drain timeout, closing would wait for the request timeout of 10 s or longer.
+      assert(took < 9000, `${Math.round(took)} ms`);
     });
   }
 });

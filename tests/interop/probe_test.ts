@@ -27,9 +27,9 @@ function start(address: string, flags: Partial<ProbeFlags>) {
   const options = readProbeOptions(address, { ...FLAGS, ...flags });
   if (typeof options === "string") throw new Error(options);
   const [out, err] = [new RecordingScreen(), new RecordingScreen()];
-  const reported = new AbortController();
-  const code = probeUntil(options, { out, err }, reported.signal);
-  return { out, err, code, reported };
+  const controller = new AbortController();
+  const code = probeUntil(options, { out, err }, controller.signal);
+  return { out, err, code, controller };
 }
 
 const ads = { configSource: { ads: {}, resourceApiVersion: "V3" } } as const;
@@ -133,7 +133,7 @@ for (const protocol of ["ads", "ads-delta"] as const) {
       const before = probe.out.text.length;
       await server.serve(serving("a", "b"));
       await until("the new resources", () => has(ENVOY.two.filter((l) => l.endsWith("b")), before));
-      probe.reported.abort();
+      probe.controller.abort();
       assertEquals([await probe.code, probe.err.text], [0, ""]);
     },
   );

@@ -23,7 +23,7 @@ function start(address: string, flags: Partial<ProbeFlags> = {}, terminal = fals
   const [out, err] = [new RecordingScreen(), new RecordingScreen({ isTerminal: terminal })];
   const controller = new AbortController();
   const code = probeUntil(options, { out, err }, controller.signal);
-  return { out, err, code, reported: controller };
+  return { out, err, code, controller };
 }
 
 /** Runs a probe until it exits. */
@@ -72,7 +72,7 @@ for (const protocol of ["mcp", "ads", "ads-delta"] as const) {
     const gone = protocol === "ads" ? "1 resource" : "- shop/billing";
     await until("the change", () => probe.out.text.slice(before).includes(gone));
     await until("the second ACK", () => server.sessions.list()[0]?.subscriptions()[0]?.acks === 2);
-    probe.reported.abort();
+    probe.controller.abort();
     assertEquals(await probe.code, 0);
     assertEquals(probe.out.text.slice(before).includes("shop/billing"), protocol !== "ads");
   });
@@ -101,7 +101,7 @@ for (const protocol of ["mcp", "ads", "ads-delta"] as const) {
     server.publish({ "default/orders": "other.example" });
     await until("the next version is ACKed", () => subscription()?.acks === 1);
     assert(!probe.err.text.includes("resent"), probe.err.text);
-    probe.reported.abort();
+    probe.controller.abort();
     assertEquals(await probe.code, 0);
   });
 }
@@ -161,7 +161,7 @@ Deno.test("probe: shows progress only on a terminal and clears it at the end", a
 Deno.test("probe: --follow shows a status line on a terminal", async () => {
   await using server = await serving();
   const only = { collection: ["ServiceEntry"], follow: true };
-  const { err, reported: controller, code } = start(server.address, only, true);
+  const { err, controller, code } = start(server.address, only, true);
   await until(
     "the status line",
     () => err.text.endsWith("watching for updates; press Ctrl-C to stop"),
@@ -340,7 +340,7 @@ Deno.test("probe: fails if interrupted before a response", async () => {
   await using server = await badServer((stream) => stream.onRequest(() => {}));
   const probe = start(server.address);
   await new Promise((resolve) => setTimeout(resolve, 100));
-  probe.reported.abort();
+  probe.controller.abort();
   assertEquals(await probe.code, 1);
   assertMatch(probe.err.text, /interrupted while waiting for/);
 });

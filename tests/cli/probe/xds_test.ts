@@ -17,7 +17,7 @@ function start(address: string, flags: Partial<ProbeFlags>) {
   const [out, err] = [new RecordingScreen(), new RecordingScreen()];
   const controller = new AbortController();
   const code = probeUntil(options, { out, err }, controller.signal);
-  return { out, err, code, reported: controller };
+  return { out, err, code, controller };
 }
 
 async function run(address: string, flags: Partial<ProbeFlags>) {
@@ -93,7 +93,7 @@ for (const protocol of ["ads", "ads-delta"] as const) {
       const { ClusterLoadAssignment, RouteConfiguration } = subscriptionCounts(server);
       return ClusterLoadAssignment === 1 && RouteConfiguration === 0;
     });
-    probe.reported.abort();
+    probe.controller.abort();
     assertEquals([await probe.code, probe.err.text], [0, ""]);
   });
 
@@ -114,7 +114,7 @@ for (const protocol of ["ads", "ads-delta"] as const) {
     });
     assertEquals(server.sessions.list()[0]!.kind, "grpc");
     assert(!probe.out.text.includes("5432"), probe.out.text);
-    probe.reported.abort();
+    probe.controller.abort();
     assertEquals(await probe.code, 0);
   });
 }
@@ -176,7 +176,7 @@ Deno.test("probe: --follow waits for a missing resource to appear", async () => 
   );
   await server.configure(ROUTED + DATABASE);
   await until("endpoints", () => probe.out.text.includes("ClusterLoadAssignment/"));
-  probe.reported.abort();
+  probe.controller.abort();
   assertEquals(await probe.code, 0);
 });
 
@@ -225,7 +225,7 @@ Deno.test("probe: does not follow references in NACKed resources", async () => {
     return session?.subscriptions().filter(({ nacks }) => nacks === 1).length === 2;
   });
   assertEquals(subscriptionCounts(server), { Cluster: "all", Listener: "all" });
-  probe.reported.abort();
+  probe.controller.abort();
   assertEquals(await probe.code, 0);
 });
 

@@ -37,7 +37,7 @@ function start(options: Partial<StatusOptions>, out = new RecordingScreen()) {
   const controller = new AbortController();
   const all: StatusOptions = { format: "text", watch: false, verbose: false, ...options };
   const code = statusUntil(all, { out, err }, controller.signal);
-  return { out, err, reported: controller, code };
+  return { out, err, controller, code };
 }
 
 Deno.test("status: prints a table, or JSON that matches the schema", async () => {
@@ -87,7 +87,7 @@ Deno.test("status --watch: redraws in place, fits the terminal and restores it",
   let shown = status();
   await using server = await admin(() => shown);
   const screen = new RecordingScreen({ isTerminal: true, columns: 60, rows: 8 });
-  const { out, reported: controller, code } = start({ admin: server.address, watch: true }, screen);
+  const { out, controller, code } = start({ admin: server.address, watch: true }, screen);
   await until("the first frame", () => out.text.includes("more lines"));
   assert(out.text.startsWith("\x1b[?1049h\x1b[?25l\x1b[H"), JSON.stringify(out.text));
   shown = { ...shown, instance: "edge-2" };
@@ -109,7 +109,7 @@ Deno.test("status --watch: shows every section on a small terminal with many pee
   const peers = Array.from({ length: 200 }, (_, key) => ({ ...peer!, key }));
   await using server = await admin(() => ({ ...status(), peers }));
   const screen = new RecordingScreen({ isTerminal: true, columns: 80, rows: 24 });
-  const { out, reported: controller, code } = start({ admin: server.address, watch: true }, screen);
+  const { out, controller, code } = start({ admin: server.address, watch: true }, screen);
   await until("the first frame", () => out.text.includes("CHANGES"));
   for (const title of ["PEERS  … 198 more", "SINKS", "SOURCES"]) {
     assertStringIncludes(out.text, title);
@@ -135,7 +135,7 @@ Deno.test("status --watch: without a terminal, prints only meaningful changes", 
       sinks: [{ ...sink!, links }],
     };
   });
-  const { out, reported: controller, code } = start({ admin: server.address, watch: true });
+  const { out, controller, code } = start({ admin: server.address, watch: true });
   await until("three polls", () => polls >= 3);
   assertEquals(out.text.match(/^edge-1/gm)?.length, 1);
   shown = { ...shown, instance: "edge-2" };
@@ -148,7 +148,7 @@ Deno.test("status --watch: without a terminal, prints only meaningful changes", 
 Deno.test("status --watch: reports an outage and recovers", async () => {
   const server = await admin(status);
   const { address } = server;
-  const { out, reported: controller, code } = start({
+  const { out, controller, code } = start({
     admin: address,
     watch: true,
     format: "json",
@@ -195,7 +195,7 @@ Deno.test("status --watch: the process exits 0 on a broken pipe", async () => {
 Deno.test("status: stops waiting for a response when interrupted", async () => {
   using silent = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const accepted = silent.accept();
-  const { reported: controller, code } = start({
+  const { controller, code } = start({
     admin: `127.0.0.1:${silent.addr.port}`,
     watch: true,
   });
