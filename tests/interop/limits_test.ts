@@ -120,7 +120,7 @@ async function exceed(pinnace: Pinnace, one: Case, address: string, from: string
   const wanted = reported instanceof RegExp
     ? reported
     : new RegExp(`^${reported}: .*\\(limits.${limit}\\)$`);
-  assertMatch(String(done.reported), wanted);
+  assertMatch(String(done.told), wanted);
   assert(Number(done.ms) >= takes, `${abuse} ended after only ${done.ms} ms`);
   await pinnace.process.expect(`${limit} is counted`, async () => await count() > before);
 }
