@@ -86,7 +86,7 @@ export class Warmup implements Disposable {
       subject,
       since,
       message: `warm-up timed out before ${subject} synced, so peers may lack its services; ` +
-        "check `pinnace sources list`, or adjust receive.expect and receive.warmup",
+        "check `pinnace sources list`, or adjust `receive.expect` or the source's `warmup`",
     }));
   }
 

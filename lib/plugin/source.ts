@@ -2,30 +2,15 @@
 import type { PushValidator } from "../ingest/received.ts";
 import type { SourceConnection, SourceRegistry, TakeResult } from "../ingest/registry.ts";
 import { kindByName } from "../model/kind.ts";
-import type { Service } from "../model/service.ts";
 import type { SourceSettings } from "../model/settings.ts";
 import type { Dial, Resolve } from "../net/dial/dial_target.ts";
 import type { Sender } from "../net/grpc/sender.ts";
 import { type LinkObserver, type Plugin, type PluginContext, PluginTask } from "./plugin.ts";
 import type { LinkStatus } from "./reconnect_loop.ts";
+import type { SourceService } from "./source_service.ts";
 
 /** A supplier of services besides the local files: an entry of `include`. */
 export type Source<Config = object> = Plugin<Config, SourceSettings, SourceContext>;
-
-const DEFAULTS = {
-  addresses: [],
-  location: "MESH_EXTERNAL",
-  endpoints: [],
-  exportTo: ["*"],
-  subjectAltNames: [],
-  labels: {},
-  annotations: {},
-} satisfies Partial<Service>;
-
-/** A service of a source. Only its ServiceEntry is kept, so it has no traffic rules or aliases. */
-export type SourceService =
-  & Pick<Service, "name" | "namespace" | "hosts" | "ports" | "resolution">
-  & Partial<Pick<Service, keyof typeof DEFAULTS>>;
 
 export interface SourceContext extends PluginContext {
   /**
@@ -114,13 +99,12 @@ export class RunningSource implements AsyncDisposable {
     end: (reason: string) => void,
     signal: AbortSignal,
   ): Promise<TakeResult> {
+    // Imported late, so that this thread loads zod only if such a source is configured.
+    const { normaliseServices } = await import("./source_service.ts");
     signal.throwIfAborted();
+    const bytes = new TextEncoder().encode(JSON.stringify(normaliseServices(services)));
     const connection = this.#connection ??= this.#connect(end);
     const { name: queue, namespaces } = connection;
-    const json = JSON.stringify(
-      services.map((service) => ({ ...DEFAULTS, ...service, aliases: [] })),
-    );
-    const bytes = new TextEncoder().encode(json);
     const options = { protocol: "services", namespaces, queue } as const;
     const result = await this.#streams.validate(bytes, options, signal);
     if (result.kind === "unreadable") throw new TypeError(result.message);

@@ -18,7 +18,7 @@ import {
   resourcesCodec,
 } from "../../wire/messages.ts";
 import { WireError } from "../../wire/wire_error.ts";
-import type { PushHead, ValidationOptions } from "../received.ts";
+import type { MalformedService, PushHead, ValidationOptions } from "../received.ts";
 
 /** A resource of a push, or the reason why it cannot be decoded. */
 export interface PushItem {
@@ -65,7 +65,9 @@ export function readPush(bytes: Uint8Array, protocol: ValidationOptions["protoco
 
 /** Converts the services of a plugin to a full push of ServiceEntries. */
 function readServices(bytes: Uint8Array): Push {
-  const services: readonly Service[] = JSON.parse(new TextDecoder().decode(bytes));
+  const services: readonly (Service | MalformedService)[] = JSON.parse(
+    new TextDecoder().decode(bytes),
+  );
   const kind = kindByName("ServiceEntry")!;
   return {
     head: { type: kind.collection, nonce: "", version: "", incremental: false },
@@ -76,18 +78,13 @@ function readServices(bytes: Uint8Array): Push {
   };
 }
 
-function itemFromService(service: Service, index: number): PushItem {
+function itemFromService(service: Service | MalformedService, index: number): PushItem {
+  if ("problem" in service) return { ...service, upstreamVersion: "" };
+  const { resource, findings } = convertService(service);
+  if (resource) return itemFromResource(mcpResourceCodec.decode(resource.bytes), index);
+  const { message, rule } = findings.find(({ severity }) => severity === "error")!;
   const label = `${service.namespace}/${service.name}`;
-  try {
-    const { resource, findings } = convertService(service);
-    if (resource) return itemFromResource(mcpResourceCodec.decode(resource.bytes), index);
-    const { message, rule } = findings.find(({ severity }) => severity === "error")!;
-    return { label, upstreamVersion: "", problem: `${message} [${rule}]` };
-  } catch (error) {
-    // A source may pass on parsed JSON that does not match the type.
-    if (!(error instanceof TypeError)) throw error;
-    return { label, upstreamVersion: "", problem: "a field is missing or has the wrong type" };
-  }
+  return { label, upstreamVersion: "", problem: `${message} [${rule}]` };
 }
 
 function readMcp(bytes: Uint8Array, fields: number): Push {
