@@ -53,9 +53,13 @@ export const KNOWN: readonly Known[] = [
   },
   {
     name: "Endpoints are resent after a cluster change",
-    fits: answers(({ phase, type, ours, theirs }) =>
-      phase.endsWith(", cluster changed") && type === "ClusterLoadAssignment" &&
-      ours.length === 1 && theirs.length === 0
+    fits: answers(({ mode, phase, type, ours, theirs }) =>
+      type === "ClusterLoadAssignment" &&
+      (phase.endsWith(", cluster changed")
+        ? ours.length === 1 && theirs.length === 0
+        // Only if the reconnecting client's EDS request is answered before its CDS request arrives.
+        : mode === "sotw" && phase === "stream 2" && theirs.length === 1 &&
+          same(ours, [...theirs, ...theirs]))
     ),
   },
   {
