@@ -27,6 +27,7 @@ Deno.test("source services: a malformed service rejects the set and names the fi
     [{ resolution: undefined }, /shop\/a: resolution: .*STATIC/],
     [{ resolution: "static" }, /shop\/a: resolution: /],
     [{ location: "INSIDE" }, /shop\/a: location: /],
+    [{ hosts: undefined, ports: undefined, resolution: undefined }, /shop\/a: hosts: /],
     [{ hosts: "a.example" }, /shop\/a: hosts: .*expected array/],
     [{ ports: [{ name: "tls", number: 443 }] }, /ports\[0\]\.protocol: /],
     [{ ports: ["443/TLS"] }, /ports\[0\]: .*expected object/],

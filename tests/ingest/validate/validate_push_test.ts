@@ -390,10 +390,3 @@ Deno.test("push validation: a manifest's explicit creation time stays part of th
   });
   assert(versions[0] !== versions[1]);
 });
-
-Deno.test("push validation: rejects a malformed service of a plugin by name", () => {
-  const bytes = new TextEncoder().encode(JSON.stringify([{ name: "a", namespace: "shop" }]));
-  const result = validatePush(bytes, { protocol: "services", namespaces: [] });
-  assertEquals(result.kind, "refused");
-  assertStringIncludes((result as { message: string }).message, "shop/a: a field is missing");
-});
