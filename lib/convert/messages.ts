@@ -4,12 +4,6 @@
  */
 import type { Partially, ServiceEntry, ServiceEntryPort, WorkloadEntry } from "../wire/messages.ts";
 
-/** The `ServiceEntry.Resolution` enum names. */
-export const RESOLUTIONS = ["NONE", "STATIC", "DNS", "DNS_ROUND_ROBIN", "DYNAMIC_DNS"] as const;
-
-/** The `ServiceEntry.Location` enum names. */
-export const LOCATIONS = ["MESH_EXTERNAL", "MESH_INTERNAL"] as const;
-
 /** Fills in the default of every omitted field. */
 export function completeServiceEntry(message: Partially<ServiceEntry>): ServiceEntry {
   const { workloadSelector } = message;

@@ -4,10 +4,12 @@
  */
 
 /** Istio's ServiceEntry.Location. */
-export type Location = "MESH_EXTERNAL" | "MESH_INTERNAL";
+export const LOCATIONS = ["MESH_EXTERNAL", "MESH_INTERNAL"] as const;
+export type Location = (typeof LOCATIONS)[number];
 
 /** Istio's ServiceEntry.Resolution. */
-export type Resolution = "NONE" | "STATIC" | "DNS" | "DNS_ROUND_ROBIN" | "DYNAMIC_DNS";
+export const RESOLUTIONS = ["NONE", "STATIC", "DNS", "DNS_ROUND_ROBIN", "DYNAMIC_DNS"] as const;
+export type Resolution = (typeof RESOLUTIONS)[number];
 
 export interface ServicePort {
   readonly name: string;

@@ -1,7 +1,7 @@
 /** Checks the shape of a source's services, which may be parsed JSON, and applies defaults. */
 import * as z from "zod";
 import type { MalformedService } from "../ingest/received.ts";
-import type { Service } from "../model/service.ts";
+import { LOCATIONS, RESOLUTIONS, type Service } from "../model/service.ts";
 
 const strings = z.array(z.string()).readonly();
 const labels = z.record(z.string(), z.string()).readonly().default({});
@@ -29,9 +29,9 @@ const service = z.strictObject({
   namespace: z.string(),
   hosts: strings,
   ports: z.array(port).readonly(),
-  resolution: z.enum(["NONE", "STATIC", "DNS", "DNS_ROUND_ROBIN", "DYNAMIC_DNS"]),
+  resolution: z.enum(RESOLUTIONS),
   addresses: strings.default([]),
-  location: z.enum(["MESH_EXTERNAL", "MESH_INTERNAL"]).default("MESH_EXTERNAL"),
+  location: z.enum(LOCATIONS).default("MESH_EXTERNAL"),
   endpoints: z.array(endpoint).readonly().default([]),
   exportTo: strings.default(["*"]),
   subjectAltNames: strings.default([]),

@@ -1,15 +1,14 @@
 /** Converts a ServiceEntry, such as one from a remote source, to a service. */
-import type { Endpoint, Location, Resolution, Service, ServicePort } from "../model/service.ts";
+import {
+  type Endpoint,
+  type Location,
+  type Resolution,
+  RESOLUTIONS,
+  type Service,
+  type ServicePort,
+} from "../model/service.ts";
 import type { DecodedEntry } from "../wire/decode_entry.ts";
 import type { ServiceEntryPort, WorkloadEntry } from "../wire/messages.ts";
-
-const RESOLUTIONS: readonly (Resolution | number)[] = [
-  "NONE",
-  "STATIC",
-  "DNS",
-  "DNS_ROUND_ROBIN",
-  "DYNAMIC_DNS",
-];
 
 /**
  * Converts the ServiceEntry called `name` (`namespace/name`). Returns undefined if its resolution
@@ -19,7 +18,7 @@ export function serviceOfEntry(
   name: string,
   { labels, annotations, entry }: DecodedEntry,
 ): Service | undefined {
-  if (!RESOLUTIONS.includes(entry.resolution)) return undefined;
+  if (!RESOLUTIONS.some((known) => known === entry.resolution)) return undefined;
   const slash = name.indexOf("/");
   const { hosts, addresses, location, exportTo, subjectAltNames, workloadSelector } = entry;
   return {

@@ -1,5 +1,6 @@
 /** The structural schema of one service. The rules in `convert/` check its validity in a mesh. */
 import * as z from "zod";
+import { LOCATIONS, RESOLUTIONS } from "../../model/service.ts";
 import { mapping, portNumber, text, texts } from "../settings/fields.ts";
 import { failoverSchema, minHealthySchema, splitSchema, subsetsSchema } from "./traffic_schema.ts";
 
@@ -103,9 +104,9 @@ export const serviceSchema = mapping({
   ports: z.array(portSchema).min(1, "must have at least one port").describe(
     "Ports of the service.",
   ),
-  location: z.enum(["MESH_EXTERNAL", "MESH_INTERNAL"])
+  location: z.enum(LOCATIONS)
     .describe("Whether the service is part of the mesh. Default: MESH_EXTERNAL.").optional(),
-  resolution: z.enum(["NONE", "STATIC", "DNS", "DNS_ROUND_ROBIN", "DYNAMIC_DNS"])
+  resolution: z.enum(RESOLUTIONS)
     .describe(
       "How endpoints are resolved. Default: STATIC for IP addresses, unix:// or an empty " +
         "list; DNS for names. Without `endpoints`: STATIC with a workloadSelector, " +

@@ -1,6 +1,6 @@
 /** ServiceEntry rules that depend on the resolution. */
 import type { ServiceEntry } from "../../wire/messages.ts";
-import { LOCATIONS, RESOLUTIONS } from "../messages.ts";
+import { LOCATIONS, RESOLUTIONS } from "../../model/service.ts";
 import { isDomain, isEqualFold, quote } from "./names.ts";
 import { isHttp, isTcp, isTls, parseProtocol } from "./protocols.ts";
 import type { Report, Rule } from "./rule.ts";
