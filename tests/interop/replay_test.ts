@@ -22,7 +22,7 @@ const RECORDED = new URL("../testdata/recorded/", import.meta.url);
 const FILES = [...Deno.readDirSync(RECORDED)].map(({ name }) => name).sort();
 
 /** Number of concurrent comparisons. Each mostly waits to confirm that no more responses arrive. */
-const AT_ONCE = 3;
+const AT_ONCE = 4;
 
 interopTest(
   `replay: ${FILES.length} transcripts match go-control-plane except for known differences`,

@@ -57,8 +57,8 @@ export const KNOWN: readonly Known[] = [
       type === "ClusterLoadAssignment" &&
       (phase.endsWith(", cluster changed")
         ? ours.length === 1 && theirs.length === 0
-        // Only if the reconnecting client's EDS request is answered before its CDS request arrives.
-        : mode === "sotw" && phase === "stream 2" && theirs.length === 1 &&
+        // A reconnecting client that requests EDS before CDS.
+        : mode === "sotw" && /^stream [23]$/.test(phase) && theirs.length === 1 &&
           same(ours, [...theirs, ...theirs]))
     ),
   },

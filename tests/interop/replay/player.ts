@@ -1,6 +1,7 @@
 /**
  * Replays a transcript against a control plane. Each request is sent once the responses that
- * preceded it in the recording have arrived. Responses that no recorded request answers are ACKed.
+ * preceded it in the recording have arrived and the server has stopped sending, so that no request
+ * races with a response. Responses that no recorded request answers are ACKed.
  *
  * @module
  */
@@ -25,10 +26,15 @@ export interface Phase {
   readonly ended?: string;
 }
 
-/** Milliseconds to wait for a recorded response before continuing without it. */
+/**
+ * Milliseconds after the last request or change at which a recorded response is given up. A phase
+ * must stay well below the 10 s for which Pinnace keeps a deleted cluster.
+ */
 const RESPONSE_TIMEOUT = 3000;
-/** Milliseconds of silence after which no more responses are expected. */
-const QUIET = 700;
+/** Milliseconds of silence that end a step, and a phase. */
+const STEP_QUIET = 120;
+const PHASE_QUIET = 700;
+const POLL = 10;
 
 /** Replays a transcript. Its first stream sees the world that is currently served. */
 export async function play(transcript: Transcript, stage: ReplayTarget): Promise<readonly Phase[]> {
@@ -59,6 +65,8 @@ class Player {
   #stream = 0;
   #taken = 0;
   #recorded = 0;
+  /** The time of the last request or change. */
+  #actedAt = 0;
   #phase: { label: string; responses: WireResponse[] } | undefined;
 
   constructor(transcript: Transcript, stage: ReplayTarget, client: RawClient) {
@@ -87,6 +95,7 @@ class Player {
             this.#phase = { label: `stream ${this.#stream}, ${step.world}`, responses: [] };
           }
           await this.#stage.change(step.world);
+          this.#actedAt = performance.now();
           break;
         case "ask":
           await this.#ask(step);
@@ -141,6 +150,7 @@ class Player {
 
   async #send(type: string, request: object): Promise<void> {
     await this.#client.send({ typeUrl: type, ...request });
+    this.#actedAt = performance.now();
   }
 
   #of(type: string): Subscription {
@@ -172,17 +182,30 @@ class Player {
     return fresh.length > 0;
   }
 
-  /** Waits until the stream has as many responses as the recording had at this point. */
+  /** Waits for as many responses as the recording had at this point, and then for silence. */
   async #wait(answers: number): Promise<void> {
     this.#recorded += answers;
     await this.#until(() => this.#taken >= this.#recorded);
     // Do not wait again for responses that already timed out.
     this.#recorded = Math.min(this.#recorded, this.#taken);
+    await this.#settle(STEP_QUIET);
   }
 
   async #until(condition: () => boolean): Promise<void> {
-    const end = performance.now() + RESPONSE_TIMEOUT;
-    while (!(this.#take(), condition()) && performance.now() < end) await pause(5);
+    const end = this.#actedAt + RESPONSE_TIMEOUT;
+    while (!(this.#take(), condition()) && performance.now() < end) await pause(POLL);
+  }
+
+  /**
+   * Collects responses until `quiet` milliseconds pass without one, and returns whether there were
+   * any. It counts polls, so that a stall of the whole machine is not taken for silence.
+   */
+  async #settle(quiet: number): Promise<boolean> {
+    const before = this.#taken;
+    for (let silence = 0; silence < quiet; silence = this.#take() ? 0 : silence + POLL) {
+      await pause(POLL);
+    }
+    return this.#taken > before;
   }
 
   /** Ends a phase by collecting and acknowledging responses until the stream is quiet. */
@@ -202,19 +225,10 @@ class Player {
             : {}),
         });
       }
-    } while (await this.#more());
+    } while (await this.#settle(PHASE_QUIET));
     const ended = this.#client.ended(this.#stream);
     this.#phases.push({ ...this.#phase, ...(ended === undefined ? {} : { ended }) });
     this.#phase = undefined;
-  }
-
-  async #more(): Promise<boolean> {
-    const end = performance.now() + QUIET;
-    while (performance.now() < end) {
-      if (this.#take()) return true;
-      await pause(5);
-    }
-    return false;
   }
 }
 
