@@ -97,12 +97,13 @@ for (const protocol of ["mcp", "ads", "ads-delta"] as const) {
     const subscription = () => server.sessions.list()[0]?.subscriptions()[0];
     await until("the NACK", () => subscription()?.nacks === 1);
     assertEquals(subscription()?.lastNack, "not today");
-    assertMatch(probe.out.text, /NACKed: not today\n/);
     server.publish({ "default/orders": "other.example" });
     await until("the next version is ACKed", () => subscription()?.acks === 1);
-    assert(!probe.err.text.includes("resent"), probe.err.text);
     probe.controller.abort();
     assertEquals(await probe.code, 0);
+    // The probe prints after it replies, so its output is complete only when it has exited.
+    assertMatch(probe.out.text, /NACKed: not today\n/);
+    assert(!probe.err.text.includes("resent"), probe.err.text);
   });
 }
 
