@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { tmpdir } from "node:os";
 
 /**
  * Below the ephemeral range, so that nothing else takes a port before a process binds it or while
@@ -10,8 +11,13 @@
  */
 const RANGE = { from: 23_000, size: 9000 };
 
-/** Ports already tried. A port that was handed out appears free until it is bound. */
 const tried = new Set<number>();
+
+/**
+ * The prefix of a folder that reserves a port. A port that was handed out appears free until it is
+ * bound, and parallel test files share a process id but no memory.
+ */
+const RESERVATION = `${tmpdir()}/pinnace-${Deno.pid}-port-`;
 
 /** Returns `count` ports from {@link freePort}. */
 export function freePorts(count: number): number[] {
@@ -19,12 +25,12 @@ export function freePorts(count: number): number[] {
 }
 
 /**
- * Returns a port that is currently free and has not been returned before.
+ * Returns a port that is currently free, and that neither this test file nor a parallel one has.
  * @throws {Error} if there is none left
  */
 export function freePort(): number {
   while (tried.size < RANGE.size) {
-    // Choose at random, because concurrent test files do not coordinate.
+    // Choose at random, because separate test runs do not coordinate.
     const port = RANGE.from + Math.floor(Math.random() * RANGE.size);
     if (take(port)) return port;
   }
@@ -35,9 +41,12 @@ function take(port: number): boolean {
   if (tried.has(port)) return false;
   tried.add(port);
   try {
+    Deno.mkdirSync(RESERVATION + port);
+    addEventListener("unload", () => Deno.removeSync(RESERVATION + port));
     Deno.listen({ hostname: "127.0.0.1", port }).close();
     return true;
   } catch (error) {
+    if (error instanceof Deno.errors.AlreadyExists) return false;
     if (error instanceof Deno.errors.AddrInUse) return false;
     throw error;
   }
