@@ -161,10 +161,9 @@ Deno.test("HTTP/2 filter: whenWritable runs callbacks in order, on drain or on c
   const order: number[] = [];
   bench.filter.whenWritable(() => order.push(0));
   assertEquals(order, [0]); // called synchronously while writable
-  while (!bench.filter.writableNeedDrain || !bench.filter.blocked) {
-    bench.filter.write(new Uint8Array(100_000));
-    await new Promise((resolve) => setTimeout(resolve, 0));
-  }
+  // More than the kernel buffers, so that the write cannot finish while the peer is paused.
+  bench.filter.write(new Uint8Array(16_000_000));
+  assert(bench.filter.writableNeedDrain && bench.filter.blocked);
   for (const i of [1, 2, 3]) bench.filter.whenWritable(() => order.push(i));
   await new Promise((resolve) => setTimeout(resolve, 50));
   assertEquals(order, [0]);
