@@ -2,6 +2,7 @@ import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/
 import { disk, type FileSystem } from "../../lib/store/file_system.ts";
 import { FileStore, type FileStoreOptions } from "../../lib/store/file_store.ts";
 import { StoreError } from "../../lib/store/store.ts";
+import { fullTest } from "../scale.ts";
 import { SimulatedDisk } from "./simulated_disk.ts";
 import { contentOf, largeSnapshot, snapshotOf } from "../snapshot/snapshots.ts";
 
@@ -270,7 +271,7 @@ Deno.test("file store: an aborted save leaves the store unchanged", async () => 
   }
 });
 
-Deno.test("file store: saving 10,000 services does not block the event loop for long", async () => {
+fullTest("file store: saving 10,000 services does not block the event loop for long", async () => {
   const folder = await Deno.makeTempDir();
   try {
     await using store = await FileStore.open(folder, { files: disk, now: Date.now });
