@@ -13,6 +13,7 @@ import { eventsSchema } from "../../lib/admin/event_schema.ts";
 import type { Status } from "../../lib/admin/status.ts";
 import { largeSnapshot } from "../snapshot/snapshots.ts";
 import { NO_ROLLOUT, status } from "./statuses.ts";
+import { HeldTimers } from "../held_timers.ts";
 
 const TOKEN = "t".repeat(64);
 
@@ -226,6 +227,7 @@ Deno.test("admin: no client can keep the listener from closing", async (t) => {
 });
 
 Deno.test("admin: completes an in-flight response while closing", async () => {
+  using _drainTimeout = new HeldTimers(1000);
   const { options } = bench();
   const answer = Promise.withResolvers<string>();
   const asked = Promise.withResolvers<void>();

@@ -6,6 +6,7 @@ import { ORIGINS_ANY_TYPE, type Snapshot } from "../../lib/snapshot/snapshot.ts"
 import { Collection } from "../../lib/snapshot/collection.ts";
 import { resourcesJsonSchema } from "../../scripts/status_schema.ts";
 import { largeSnapshot, resource, snapshotOf } from "../snapshot/snapshots.ts";
+import { HeldTimers } from "../held_timers.ts";
 
 async function read(stream: ReadableStream<Uint8Array> | undefined): Promise<ResourceLine[]> {
   const text = await new Response(stream).text();
@@ -67,6 +68,7 @@ Deno.test("resource listing: sends small chunks and yields between them", async 
 
 Deno.test("resource listing: limits concurrency and frees a slot on completion, cancel or timeout", async () => {
   const listed = { snapshot: largeSnapshot(1000), instance: "edge" };
+  using timeouts = new HeldTimers(200);
   const listings = new ResourceListings(200);
   const open = Array.from({ length: 4 }, () => listings.open(listed)!);
   assertEquals(listings.open(listed), undefined);
@@ -78,7 +80,7 @@ Deno.test("resource listing: limits concurrency and frees a slot on completion, 
   await another.cancel();
   const late = open[1]!.getReader();
   await late.read();
-  await new Promise((next) => setTimeout(next, 300));
+  await timeouts.expire();
   await assertRejects(
     async () => {
       while (!(await late.read()).done);

@@ -70,7 +70,11 @@ Deno.test("permissions: file access can be limited to the program, config and st
   const text = await settled(started.process);
   assertStringIncludes(text, "serving MCP and ADS");
   assertStringIncludes(text, "snapshots are kept");
-  assert(!/Requires|NotCapable/.test(text), text);
-  const stored = [...Deno.readDirSync(`${started.dir.path}/store/snapshots`)];
-  assertEquals(stored.length, 1);
+  // The port opens while the first snapshot is being saved.
+  await started.process.expect("one snapshot is stored", () => {
+    const stored = [...Deno.readDirSync(`${started.dir.path}/store/snapshots`)];
+    return stored.length === 1 && stored[0]!.name.endsWith(".snapshot");
+  });
+  const log = started.process.text.join("\n");
+  assert(!/Requires|NotCapable/.test(log), log);
 });

@@ -2,6 +2,7 @@ import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/
 import { disk, type FileSystem } from "../../lib/store/file_system.ts";
 import { FileStore, type FileStoreOptions } from "../../lib/store/file_store.ts";
 import { StoreError } from "../../lib/store/store.ts";
+import { cpuTime } from "../cpu_time.ts";
 import { fullTest } from "../scale.ts";
 import { SimulatedDisk } from "./simulated_disk.ts";
 import { contentOf, largeSnapshot, snapshotOf } from "../snapshot/snapshots.ts";
@@ -277,16 +278,17 @@ fullTest("file store: saving 10,000 services does not block the event loop for l
     await using store = await FileStore.open(folder, { files: disk, now: Date.now });
     const snapshot = largeSnapshot(10_000);
     let longest = 0;
-    let last = performance.now();
+    let turns = 0;
+    let last = cpuTime();
     const timer = setInterval(() => {
-      const now = performance.now();
+      const now = cpuTime();
+      turns++;
       [longest, last] = [Math.max(longest, now - last), now];
     }, 1);
     await store.save(snapshot, { signal });
     clearInterval(timer);
-    // The target is 20 ms. The margin is for a machine that is busy with other tests.
-    assert(longest < 100, `${longest} ms`);
-    assert(longest > 0, "the save never yielded to the event loop");
+    assert(longest < 100, `${longest} ms of CPU time`);
+    assert(turns > 0, "the save never yielded to the event loop");
   } finally {
     await Deno.remove(folder, { recursive: true });
   }

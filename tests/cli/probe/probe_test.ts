@@ -6,7 +6,8 @@ import { readProbeOptions } from "../../../lib/cli/probe/options.ts";
 import { discoveryResponseCodec, resourcesCodec } from "../../../lib/wire/messages.ts";
 import type { PushStream } from "../../../lib/net/grpc/push_stream.ts";
 import { until } from "../../interop/lib/wait.ts";
-import { badServer, ProbedServer, RecordingScreen } from "./probed_server.ts";
+import { badServer, holdOneHourTimeout, ProbedServer, RecordingScreen } from "./probed_server.ts";
+import { HeldTimers } from "../../held_timers.ts";
 
 const FLAGS: ProbeFlags = {
   protocol: "mcp",
@@ -120,10 +121,11 @@ Deno.test("probe: --nack without --follow waits for the server's reaction", asyn
 });
 
 Deno.test("probe: reports a server that resends a NACKed version", async () => {
+  using waitAfterNack = new HeldTimers(2000);
   let nonces = 0;
   await using server = await badServer((stream) => {
     stream.onRequest(() => {
-      if (++nonces > 3) return;
+      if (++nonces > 3) return void waitAfterNack.expire();
       send(stream, resourcesCodec.encode({ collection: "c", nonce: String(nonces) }));
     });
   });
@@ -250,7 +252,6 @@ Deno.test("probe: reports invalid server responses", async (t) => {
     await using server = await badServer(behave);
     const { code, err } = await run(server.address, {
       collection: ["ServiceEntry"],
-      timeout: "3s",
       ...flags,
     });
     assertEquals(code, 1);
@@ -263,22 +264,26 @@ Deno.test("probe: reports invalid server responses", async (t) => {
     assertMatch(err, /cannot decode the response: cannot decode/);
   });
   await t.step("no response", async () => {
-    const err = await errorFrom((stream) => stream.onRequest(() => {}), { timeout: "500ms" });
+    using timeout = holdOneHourTimeout();
+    const err = await errorFrom(
+      (stream) => stream.onRequest(() => void timeout.expire()),
+      { timeout: "1h" },
+    );
     assertMatch(
       err,
-      /timed out after 500ms waiting for istio\/networking\/v1alpha3\/serviceentries/,
+      /timed out after 1h waiting for istio\/networking\/v1alpha3\/serviceentries/,
     );
   });
   await t.step("only a collection that was not requested", async () => {
-    const err = await errorFrom(
-      (stream) =>
-        stream.onRequest(() =>
-          send(stream, resourcesCodec.encode({ collection: "x", nonce: "1" }))
-        ),
-      { timeout: "500ms" },
+    using timeout = holdOneHourTimeout();
+    await using server = await badServer((stream) =>
+      stream.onRequest(() => send(stream, resourcesCodec.encode({ collection: "x", nonce: "1" })))
     );
-    assertMatch(err, /received x, which was not requested\n/);
-    assertMatch(err, /timed out after \S+ waiting for/);
+    const { code, err } = start(server.address, { collection: ["ServiceEntry"], timeout: "1h" });
+    await until("a warning", () => err.text.includes("received x, which was not requested\n"));
+    await timeout.expire();
+    assertEquals(await code, 1);
+    assertMatch(err.text, /timed out after 1h waiting for/);
   });
   await t.step("a response without a nonce", async () => {
     const err = await errorFrom(
@@ -338,9 +343,10 @@ Deno.test("probe: reports invalid server responses", async (t) => {
 });
 
 Deno.test("probe: fails if interrupted before a response", async () => {
-  await using server = await badServer((stream) => stream.onRequest(() => {}));
+  const requested = Promise.withResolvers<void>();
+  await using server = await badServer((stream) => stream.onRequest(() => requested.resolve()));
   const probe = start(server.address);
-  await new Promise((resolve) => setTimeout(resolve, 100));
+  await requested.promise;
   probe.controller.abort();
   assertEquals(await probe.code, 1);
   assertMatch(probe.err.text, /interrupted while waiting for/);

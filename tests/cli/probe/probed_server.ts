@@ -21,6 +21,7 @@ import { contentHash } from "../../../lib/wire/hash.ts";
 import { mcpResourceCodec, serviceEntryCodec } from "../../../lib/wire/messages.ts";
 import type { Screen } from "../../../lib/cli/output/terminal.ts";
 import { SETTINGS } from "../../snapshot/snapshots.ts";
+import { HeldTimers } from "../../held_timers.ts";
 
 /** Returns a ServiceEntry resource with this host. */
 export function entry(name: string, host: string): Resource {
@@ -141,4 +142,9 @@ export class RecordingScreen implements Screen {
     else this.text += text;
     return Promise.resolve();
   }
+}
+
+/** Holds the timer of `--timeout 1h`, which the time spent connecting shortens. */
+export function holdOneHourTimeout(): HeldTimers {
+  return new HeldTimers(3_000_000, 3_600_000);
 }

@@ -6,7 +6,7 @@ import { readProbeOptions } from "../../../lib/cli/probe/options.ts";
 import type { SessionInfo } from "../../../lib/server/session/session_info.ts";
 import { until } from "../../interop/lib/wait.ts";
 import { discoveryResponseCodec, routeConfigurationCodec } from "../../../lib/wire/messages.ts";
-import { badServer, RecordingScreen } from "./probed_server.ts";
+import { badServer, holdOneHourTimeout, RecordingScreen } from "./probed_server.ts";
 import { ViewServer } from "./view_server.ts";
 
 const FLAGS: ProbeFlags = { timeout: "20s", format: "text", maxMessage: "64MiB" };
@@ -157,9 +157,13 @@ Deno.test("probe: reports a missing resource and exits 1", async () => {
   assertEquals(missing.code, 1);
   assertMatch(missing.err, /not found on the server: LDS nobody:1\n$/);
   // A server does not report missing endpoints, because they may appear later.
-  const silent = await run(server.address, { type: ["EDS"], resource: ["x"], timeout: "300ms" });
-  assertEquals(silent.code, 1);
-  assertMatch(silent.err, /timed out after 300ms waiting for EDS x\n$/);
+  await until("the first session is closed", () => server.sessions.list().length === 0);
+  using timeout = holdOneHourTimeout();
+  const silent = start(server.address, { type: ["EDS"], resource: ["x"], timeout: "1h" });
+  await until("the session is open", () => server.sessions.list().length === 1);
+  await timeout.expire();
+  assertEquals(await silent.code, 1);
+  assertMatch(silent.err.text, /timed out after 1h waiting for EDS x\n$/);
 });
 
 Deno.test("probe: --follow waits for a missing resource to appear", async () => {

@@ -196,9 +196,11 @@ Deno.test("watch worker: collapses unread events into one without paths", async 
   const code =
     "onmessage = () => { postMessage({ kind: 'watching' }); for (let i = 0; i < 5000; i++) " +
     "postMessage({ kind: 'event', paths: ['/p' + i] }); postMessage({ kind: 'failed', message: 'over' }) }";
-  const events = watchInWorker({ createWorker: () => workerOf(code) })(["/"]);
-  await events.ready;
-  await delay(500);
+  const worker = workerOf(code);
+  const events = watchInWorker({ createWorker: () => worker })(["/"]);
+  await new Promise((resolve) =>
+    worker.addEventListener("message", ({ data }) => data.kind === "failed" && resolve(data))
+  );
   let count = 0;
   let sawOverflow = false;
   await assertRejects(
@@ -275,16 +277,17 @@ Deno.test("watch worker: reopens the event stream when a poll finds a missed cha
 Deno.test("watch worker: backs off after repeated failures", async () => {
   using folder = new TempFolder();
   const config = folder.write("c.yaml", text("a"));
-  let opened = 0;
+  const openedAt: number[] = [];
   const failing = (): FsEvents => {
-    opened++;
+    openedAt.push(performance.now());
     const next = () => Promise.reject(new Error("no events here"));
     return { close() {}, ready: Promise.resolve(false), [Symbol.asyncIterator]: () => ({ next }) };
   };
   await using watcher = watcherOf(config, failing, 20);
   folder.write("c.yaml", text("b"));
   await until(() => watcher.state.names === "b", () => watcher.state.names);
-  await delay(1000);
-  assert(opened >= 3 && opened <= 9, `${opened} attempts in 50 polls`);
+  await until(() => openedAt.length >= 6, () => `${openedAt.length} attempts`);
+  const wait = openedAt[5]! - openedAt[4]!;
+  assert(wait >= 5 * 20, `the sixth attempt came ${wait} ms after the fifth`);
   assertEquals(watcher.state.errors, ["Error: no events here"]);
 });

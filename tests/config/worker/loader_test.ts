@@ -4,6 +4,7 @@ import type { LoadResult, PositionsResult } from "../../../lib/config/worker/mes
 import { makeSeed } from "../../../lib/config/worker/seed.ts";
 import { TempFolder } from "../testdata/temp_folder.ts";
 import { HANG } from "../../hang.ts";
+import { HeldTimers } from "../../held_timers.ts";
 
 const REAL = new URL("../testdata/loading_worker.ts", import.meta.url);
 const script = (text: string) => new URL(`data:text/javascript,${encodeURIComponent(text)}`);
@@ -93,12 +94,13 @@ Deno.test("loader: replaces a hung worker after the deadline", async () => {
   using folder = new TempFolder();
   const config = folder.write("c.yaml", ONE);
   let url = HANGING;
+  using deadlines = new HeldTimers(2000);
   await using loader = new ConfigLoader({
     config,
     createWorker: () => start(url)(),
     deadline: 2000,
   });
-  const failed = await loader.load();
+  const [failed] = await Promise.all([loader.load(), deadlines.expire()]);
   assertStringIncludes(failed.findings[0]!.message, "no reply from the worker within 2 s");
   assertEquals(await loader.probe(), false, "polling does not retry immediately");
   url = FAILING;

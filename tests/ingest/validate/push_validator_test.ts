@@ -8,6 +8,7 @@ import {
 import type { ValidationOptions, ValidationResult } from "../../../lib/ingest/received.ts";
 import { mcpPush, mcpResource } from "../pushes.ts";
 import { HANG } from "../../hang.ts";
+import { HeldTimers } from "../../held_timers.ts";
 
 const REAL = new URL("./validation_worker.ts", import.meta.url);
 const script = (text: string) => new URL(`data:text/javascript,${encodeURIComponent(text)}`);
@@ -85,18 +86,22 @@ Deno.test("validation worker: one source's backlog does not block another source
 });
 
 Deno.test("validation worker: the deadline excludes time spent in the queue", async () => {
-  const slow = script(`addEventListener("message", ({ data }) => setTimeout(() => {
-    const judgement = { kind: "unreadable", message: "seen" };
-    postMessage({ kind: "validated", id: data.id, result: judgement });
-  }, 400));`);
+  const answersAfterTheFirst = script(`addEventListener("message", ({ data: { id } }) => {
+    const result = { kind: "unreadable", message: "seen" };
+    if (id > 1) postMessage({ kind: "validated", id, result });
+  });`);
+  using deadlines = new HeldTimers(3000);
   await using worker = new ValidationWorker({
-    createWorker: start(slow),
+    createWorker: start(answersAfterTheFirst),
     small: 0,
     deadline: 3000,
   });
-  const all = Array.from({ length: 10 }, () => worker.validate(push(2), OPTIONS, signal));
-  const kinds = (await Promise.all(all)).map(({ kind }) => kind);
-  assertEquals(kinds, new Array(10).fill("unreadable"));
+  const first = assertRejects(() => worker.validate(push(2), OPTIONS, signal), Error, "within 3 s");
+  const queued = Array.from({ length: 9 }, () => worker.validate(push(2), OPTIONS, signal));
+  await deadlines.expire();
+  await first;
+  const kinds = (await Promise.all(queued)).map(({ kind }) => kind);
+  assertEquals(kinds, new Array(9).fill("unreadable"));
 });
 
 Deno.test("validation worker: aborted requests do not pile up in the worker", async () => {
@@ -153,12 +158,15 @@ Deno.test("validation worker: an exception is an internal error on either thread
 Deno.test("validation worker: replaces a worker that hangs", async () => {
   let url = HANGING;
   const createWorker = () => start(url)();
+  using deadlines = new HeldTimers(300);
   await using worker = new ValidationWorker({ createWorker, small: 0, deadline: 300 });
-  await assertRejects(
+  const hung = assertRejects(
     () => worker.validate(push(2), OPTIONS, signal),
     ValidationWorkerError,
     "within 0.3 s",
   );
+  await deadlines.expire();
+  await hung;
   url = FAILING; // fails at once, which distinguishes it from the hung worker
   await assertRejects(
     () => worker.validate(push(2), OPTIONS, signal),

@@ -117,9 +117,11 @@ Deno.test("dial: reports a refused connection", async () => {
 
 Deno.test("dial: waits for a silent server until the signal aborts, then disconnects", async () => {
   await using mute = await RawServer.start(new Uint8Array());
-  const signal = AbortSignal.timeout(100);
-  const error = await assertRejects(() => dial(mute.port, { signal }));
-  assertEquals((error as Error).name, "TimeoutError");
+  const controller = new AbortController();
+  const rejected = assertRejects(() => dial(mute.port, { signal: controller.signal }));
+  await until(() => mute.sockets.length === 1, "the client connects");
+  controller.abort(new DOMException("too late", "TimeoutError"));
+  assertEquals((await rejected as Error).name, "TimeoutError");
   await until(() => mute.sockets[0]!.closed, "the connection is closed");
 });
 

@@ -9,6 +9,7 @@ import {
 } from "../../../lib/net/listen/listener.ts";
 import { bytes, concat, data, PREFACE } from "../http2/frames.ts";
 import { now, RawPeer, until } from "../sockets.ts";
+import { HeldTimers } from "../../held_timers.ts";
 
 /** A listener that collects its connections without serving them, and records hook calls. */
 class Bench implements AsyncDisposable {
@@ -60,12 +61,15 @@ Deno.test("listener: hands over a connection with its buffered bytes after the p
 });
 
 Deno.test("listener: drops clients that miss the preface deadline, but not idle ones", async () => {
+  using deadlines = new HeldTimers(60);
   await using bench = new Bench({ prefaceDeadline: 60 });
   await using idle = await bench.dial(PREFACE);
+  await until(() => bench.filters.length === 1, "the idle connection is accepted");
+  assertEquals(deadlines.pending, 0);
   await using silent = await bench.dial();
   await using slow = await bench.dial(PREFACE.subarray(0, 23));
+  await deadlines.expire(2);
   await until(() => silent.closed && slow.closed, "both are dropped");
-  await new Promise((resolve) => setTimeout(resolve, 60));
   assert(!idle.closed);
   assertEquals(bench.events, ["refused deadline 127.0.0.1", "refused deadline 127.0.0.1"]);
 });

@@ -6,6 +6,7 @@ import { maxConnectionsForFileLimit } from "../../../lib/net/listen/open_files.t
 import { PortWatch, type PortWatchOptions } from "../../../lib/net/listen/port_watch.ts";
 import { PREFACE } from "../http2/frames.ts";
 import { now, RawPeer, until } from "../sockets.ts";
+import { HeldTimers } from "../../held_timers.ts";
 
 /** A watched port. While `deaf` is set, connections succeed but never reach the watch. */
 class Bench implements AsyncDisposable {
@@ -107,6 +108,7 @@ Deno.test("port watch: disposal does not wait for a pending probe", async () => 
 });
 
 Deno.test("listener: stays alive while it is probed, until it is closed", async () => {
+  using _probeDeadlines = new HeldTimers(2000);
   let injected = 0;
   let admitted = 0;
   const secure = (socket: net.Socket) => {

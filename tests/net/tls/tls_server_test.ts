@@ -4,6 +4,7 @@ import { DAY, LONG_AGO, type Pair, stamp, TempFolder } from "./certificates.ts";
 import { bytes, PREFACE } from "../http2/frames.ts";
 import { RawPeer, until } from "../sockets.ts";
 import { authority, Bench, client, mutual, otherAuthority, server } from "./tls_bench.ts";
+import { HeldTimers } from "../../held_timers.ts";
 
 Deno.test("TLS server: without a ca, clients need no certificate and have no identity", async () => {
   await using bench = await Bench.open(server);
@@ -145,14 +146,16 @@ Deno.test("TLS server: rejects plaintext and TLS 1.1 clients with a reason", asy
 });
 
 Deno.test("TLS server: reports a slow handshake, but not a TCP probe", async () => {
+  using deadlines = new HeldTimers(100);
   await using bench = await Bench.open(server, { prefaceDeadline: 100 });
   await using probe = new RawPeer(bench.port);
   await until(() => !probe.socket.connecting, "connected");
   probe.socket.end();
-  await until(() => probe.closed, "gone");
+  await until(() => probe.closed && deadlines.pending === 0, "gone");
   assertEquals(bench.events, []);
   await using slow = new RawPeer(bench.port);
   slow.socket.write(Uint8Array.of(0x16, 3, 1, 2, 0, 1)); // the first bytes of a ClientHello
+  await deadlines.expire();
   await until(() => slow.closed, "dropped");
   assertEquals(bench.events, ["deadline: undefined"]);
 });
