@@ -7,6 +7,7 @@ import type { Bounds, LimitName } from "../../model/bounds.ts";
 import { TokenBucket } from "../../base/token_bucket.ts";
 import type { Http2Filter } from "../http2/filter.ts";
 import { type EndStatus, type PushStream, STATUS_CODES } from "./push_stream.ts";
+import { scheduleRelease } from "./release_timer.ts";
 import { StreamTraffic } from "../http2/traffic.ts";
 
 /** Burst size, in seconds of the request rate. A client sends many requests at startup. */
@@ -23,9 +24,6 @@ const REDUCED_BURST = 100;
 
 /** Bytes per millisecond at which an arriving first message may outlast `firstRequest`. */
 const MIN_RATE = 1;
-
-/** Time for a peer to close its side of a stream that the server ended, in milliseconds. */
-export const RELEASE_AFTER = 1000;
 
 /** State and settings shared by the connections of one server. */
 export interface CallLimitsOptions {
@@ -56,7 +54,7 @@ export class CallLimits {
   readonly #firstStreamTimer: ReturnType<typeof setTimeout>;
   readonly #silent = new Map<ServerHttp2Stream, SilentCall>();
   readonly #refused = new Set<ServerHttp2Stream>();
-  #releaseTimer: ReturnType<typeof setTimeout> | undefined;
+  #cancelRelease: (() => void) | undefined;
   #streams = 0;
 
   constructor(filter: Http2Filter, options: CallLimitsOptions) {
@@ -73,7 +71,7 @@ export class CallLimits {
     }, firstRequest);
     filter.once("close", () => {
       clearTimeout(this.#firstStreamTimer);
-      clearTimeout(this.#releaseTimer);
+      this.#cancelRelease?.();
       for (const { timer } of this.#silent.values()) clearTimeout(timer);
     });
   }
@@ -196,10 +194,10 @@ export class CallLimits {
       "grpc-message": encodeURI(message),
     }, { endStream: true });
     this.#refused.add(http2.resume().once("close", () => this.#refused.delete(http2)));
-    clearTimeout(this.#releaseTimer);
-    this.#releaseTimer = setTimeout(() => {
+    this.#cancelRelease?.();
+    this.#cancelRelease = scheduleRelease(() => {
       for (const one of this.#refused) if (!one.destroyed) one.close(constants.NGHTTP2_NO_ERROR);
-    }, RELEASE_AFTER);
+    });
   }
 }
 

@@ -7,7 +7,8 @@ import { constants, type ServerHttp2Stream } from "node:http2";
 import * as grpc from "@grpc/grpc-js";
 import type { Grant } from "../../model/access.ts";
 import { type Bounds, boundsOf } from "../../model/bounds.ts";
-import { CallLimits, type CallLimitsOptions, RELEASE_AFTER } from "./call_limits.ts";
+import { CallLimits, type CallLimitsOptions } from "./call_limits.ts";
+import { scheduleRelease } from "./release_timer.ts";
 import type { Http2Filter } from "../http2/filter.ts";
 import { rawMethod, readMetadata, sanitizeStatusMessage } from "./grpc_bytes.ts";
 import { HookedServer } from "./hooked_server.ts";
@@ -232,16 +233,16 @@ export class PushServer implements AsyncDisposable {
     siblings.add(stream);
     if (outbound) limits.cancelFirstRequestDeadline(http2);
     else limits.expectFirstRequest(http2, stream);
-    let release: ReturnType<typeof setTimeout> | undefined;
+    let cancelRelease: (() => void) | undefined;
     http2.once("close", () => {
-      clearTimeout(release);
+      cancelRelease?.();
       siblings.delete(stream);
       stream.closed(sentErrorMessage(http2));
     });
     call.once("cancelled", () => { // also fires after the trailers are sent
       stream.closed(sentErrorMessage(http2));
       if (isTooLarge(stream.failure)) limits.reportLimit("message");
-      if (!http2.closed) release = setTimeout(() => wire.release(), RELEASE_AFTER);
+      if (!http2.closed) cancelRelease = scheduleRelease(() => wire.release());
     });
     call.once("end", () => halfClosed(stream));
     if (this.#draining && !whileDraining) {

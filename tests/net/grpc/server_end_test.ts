@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import http2 from "node:http2";
+import { setImmediate } from "node:timers/promises";
 import * as grpc from "@grpc/grpc-js";
 import { type PushStream, StreamOverError } from "../../../lib/net/grpc/push_stream.ts";
 import {
@@ -191,4 +192,29 @@ Deno.test("server: draining waits for a slow reader only until the deadline", as
   await write;
   await until(() => serving.server.connections === 0, "every connection is closed");
   session.destroy();
+});
+
+Deno.test("server: sends the status even if the event loop blocks as a call ends", async () => {
+  await using serving = await Serving.start();
+  await using caller = new Caller(serving.port);
+  const real = { setTimeout };
+  using restore = new DisposableStack();
+  restore.defer(() => void Object.assign(globalThis, real));
+  /** Blocks once, until the timer that releases the stream is overdue. */
+  const blocking = (callback: () => void, ms = 0) => {
+    if (ms >= 100) {
+      restore.dispose();
+      queueMicrotask(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1100));
+    }
+    return real.setTimeout.call(globalThis, callback, ms);
+  };
+  serving.server.addCall("/test.Service/Call", async (stream, request) => {
+    await stream.write(messageOf(request));
+    await setImmediate(); // as in the sender; overdue timers then run before the status is written
+    Object.assign(globalThis, { setTimeout: blocking });
+    stream.end();
+  });
+  const response = await caller.unary("/test.Service/Call", bytes(10));
+  assertEquals(new Uint8Array(response), bytes(10));
+  assert(restore.disposed, "the event loop was not blocked");
 });
