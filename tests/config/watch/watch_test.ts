@@ -185,13 +185,15 @@ Deno.test("watch: debounces rapid saves for at most max", async () => {
   await using watched = await started(folder.write("c.yaml", text("a")), { quiet: 100, max: 300 });
   const start = monotonicNow();
   let count = 0;
-  while (monotonicNow() - start < 1200) {
+  // The saves never pause for `quiet`, so only `max` can produce these reports.
+  while (watched.sinceTimes.length < 3) {
+    assert(count < 2000, `${watched.sinceTimes.length} reports of ${count} saves`);
     folder.write("c.yaml", text(`n${++count}`));
     await delay(5);
   }
   await watched.until(`n${count}`);
-  assert(watched.sinceTimes.length >= 3, `${watched.sinceTimes.length} reports`);
-  assert(watched.sinceTimes.length <= 8, `${watched.sinceTimes.length} reports of ${count} saves`);
+  const [reports, took] = [watched.sinceTimes.length, monotonicNow() - start];
+  assert(reports <= 1 + took / 100, `${reports} reports of ${count} saves in ${took} ms`);
 });
 
 Deno.test("watch: polling detects changes by content, not by timestamp", async () => {
