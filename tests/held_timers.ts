@@ -8,10 +8,10 @@ import { until } from "./net/sockets.ts";
 
 type Timer = ReturnType<typeof setTimeout>;
 
-/** The longest delay that `setTimeout` accepts, in milliseconds. */
-const NEVER = 2 ** 31 - 1;
+/** A timeout is held for at most this many milliseconds, so a broken test fails and does not hang. */
+const MAX_HOLD = 30_000;
 
-/** Until disposed, timeouts of `min` to `max` milliseconds expire only through {@link expire}. */
+/** Until disposed, timeouts of `min` to `max` milliseconds wait for {@link expire}. */
 export class HeldTimers implements Disposable {
   readonly #real = { setTimeout, clearTimeout };
   readonly #held = new Map<Timer, () => void>();
@@ -21,7 +21,7 @@ export class HeldTimers implements Disposable {
     Object.assign(globalThis, {
       setTimeout: (callback: (...args: unknown[]) => void, ms = 0, ...args: unknown[]) => {
         if (ms < min || ms > max) return set(callback, ms, ...args);
-        const timer = set(() => {}, NEVER);
+        const timer: Timer = set(() => this.#fire(timer), MAX_HOLD);
         this.#held.set(timer, () => callback(...args));
         return timer;
       },
@@ -40,11 +40,13 @@ export class HeldTimers implements Disposable {
   /** Waits until at least `count` timeouts are pending, then expires all of them. */
   async expire(count = 1): Promise<void> {
     await until(() => this.pending >= count, `${count} timeouts are pending`);
-    for (const [timer, callback] of [...this.#held]) {
-      if (!this.#held.has(timer)) continue; // cleared by an earlier callback
-      clearTimeout(timer);
-      callback();
-    }
+    for (const timer of [...this.#held.keys()]) this.#fire(timer);
+  }
+
+  #fire(timer: Timer): void {
+    const callback = this.#held.get(timer); // an earlier callback may have cleared it
+    clearTimeout(timer);
+    callback?.();
   }
 
   [Symbol.dispose](): void {
