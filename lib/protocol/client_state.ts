@@ -29,6 +29,19 @@ export function affectsClusters(
 }
 
 /**
+ * Whether the change adds routes that the client learns of through its listeners. Until it has
+ * them, the old listeners serve the old routes.
+ */
+export function addsRoutes(
+  subscriptions: XdsSubscriptions,
+  before: XdsParts,
+  after: XdsParts,
+): boolean {
+  return subscriptions.get("Listener")?.subscribed.wildcard === true &&
+    nameChange(before.RouteConfiguration, after.RouteConfiguration).added.length > 0;
+}
+
+/**
  * Whether the client subscribes to routes or listeners. If so it may have some, possibly from an
  * earlier stream.
  */

@@ -62,6 +62,8 @@ export class Subscription {
   /** Names unsubscribed during a push of them. A resubscribing peer may or may not have them. */
   readonly #unsubscribedInFlight = new Set<string>();
   readonly #renewals = new Renewals();
+  /** Names to renew once they exist again. The peer may never learn that they were missing. */
+  #deferredRenewals: Set<string> | undefined;
   #all: Collection | undefined;
   #initialVersions: Readonly<Record<string, string>> | undefined;
   #resumed = false;
@@ -204,9 +206,13 @@ export class Subscription {
   /** Resends these names because their parent resources changed. */
   renew(names: Iterable<string>): void {
     for (const name of names) {
-      // Skip missing resources: they would produce an empty response, which Envoy does not ACK once
-      // it has no subscribed names.
-      if (!this.subscribed.has(name) || this.#all?.get(name) === undefined) continue;
+      if (!this.subscribed.has(name)) continue;
+      // A missing resource would produce an empty response, which Envoy does not ACK once it has no
+      // subscribed names.
+      if (this.#all?.get(name) === undefined) {
+        (this.#deferredRenewals ??= new Set()).add(name);
+        continue;
+      }
       this.#renewals.add(name);
       if (this.incremental) this.resend(name);
       else this.forceResponse();
@@ -243,6 +249,9 @@ export class Subscription {
     const before = this.#all;
     if (all === undefined || before === all) return false;
     this.#all = all;
+    const deferred = this.#deferredRenewals;
+    this.#deferredRenewals = undefined;
+    if (deferred !== undefined) this.renew(deferred);
     return before?.version !== all.version;
   }
 

@@ -20,6 +20,7 @@ import {
   NOTHING_MISSING,
 } from "./missing_clusters.ts";
 import {
+  addsRoutes,
   affectsClusters,
   hasRoutes,
   isInSync,
@@ -104,7 +105,10 @@ export class Transition {
     if (subscriptions.size < 2 || sameXds(before, after)) return undefined;
     const [old, target] = [partsOf(before), partsOf(after)];
     if (old === undefined || target === undefined) return undefined;
-    if (!affectsClusters(subscriptions, old, target) || !hasRoutes(subscriptions)) return undefined;
+    // New routes are tracked as well, because the next snapshot may remove what the old ones use.
+    const isAffected = affectsClusters(subscriptions, old, target) ||
+      addsRoutes(subscriptions, old, target);
+    if (!isAffected || !hasRoutes(subscriptions)) return undefined;
     // A client that subscribes to clusters by name may use one until it unsubscribes, whatever its
     // routes are.
     const subscribesByName = subscriptions.get("Cluster")?.subscribed.wildcard === false;
@@ -143,7 +147,10 @@ export class Transition {
       : collectionFromVersions(initialVersions, target.Cluster, clusters.subscribed);
     if (Cluster === undefined) return undefined;
     const { added, removed } = nameChange(Cluster, target.Cluster);
-    if (added.length + removed.length === 0) return undefined;
+    // A reported cluster may still be warming. If it stops using EDS, only CDS can complete it.
+    const dropsEndpoints = old !== undefined &&
+      nameChange(old.ClusterLoadAssignment, target.ClusterLoadAssignment).removed.length > 0;
+    if (added.length + removed.length === 0 && !dropsEndpoints) return undefined;
     const empty = (type: XdsTypeName) => Collection.empty(target[type].anyType);
     const parts = {
       Cluster,

@@ -62,6 +62,8 @@ export class EnvoyWorld {
   #refusedBefore = new Set<string>();
   /** Whether the client sent any NACK on this stream. */
   #refuses = false;
+  /** Whether the client NACKed routes or listeners on this stream. */
+  #refusesRoutes = false;
 
   /** `says` is whether the client reports its resource versions when it reconnects. */
   constructor(
@@ -127,6 +129,10 @@ export class EnvoyWorld {
   #publish(config: Config): void {
     this.#config = config;
     this.#refusedBefore = new Set(this.#refused);
+    // The removal of a cluster does not wait for routes or listeners that were NACKed earlier.
+    for (const name of this.#refusesRoutes ? this.#client.versions("Cluster").keys() : []) {
+      if (!Object.hasOwn(config.CDS, name)) this.#refusedBefore.add(name);
+    }
     // The server learns that a reconnecting client has routes only when it requests them.
     if (this.#initialRequests.size > 0 && !this.#reportedVersions) this.#excused = true;
     this.#snapshot = snapshotOf({ ...config }, this.#snapshot);
@@ -140,7 +146,7 @@ export class EnvoyWorld {
     const machine = this.#make(`s${++this.#streams}-`);
     machine.retarget(this.#snapshot);
     this.#toClient = [];
-    this.#refuses = false;
+    this.#refuses = this.#refusesRoutes = false;
     this.#refused = new Set();
     this.#refusedBefore = new Set();
     this.#toServer = this.#client.connect();
@@ -171,7 +177,10 @@ export class EnvoyWorld {
   #refuse({ type, content }: Push): void {
     this.#refuses = true;
     const { name } = xdsTypeByUrl(type)!;
-    if (name !== "Cluster" && name !== "ClusterLoadAssignment") return;
+    if (name !== "Cluster" && name !== "ClusterLoadAssignment") {
+      this.#refusesRoutes = true;
+      return;
+    }
     const held = this.#client.versions(name);
     for (const one of content.kind === "full" ? content.collection : content.diff.changed) {
       if (held.get(one.name) !== one.version) this.#refused.add(one.name);

@@ -137,3 +137,32 @@ transcripts:
       - server: { nonce: n5, type: RDS, changed: [r@b] }
       - client: { type: RDS, ack: n5 }
       - server: { nonce: n6, type: CDS, removed: [a] }
+
+  - title: resends endpoints that were briefly missing when their cluster changed
+    kind: envoy
+    steps:
+      - state: { CDS: [a@1], EDS: [a@1] }
+      - client: { type: CDS }
+      - server: { nonce: n1, type: CDS, changed: [a@1] }
+      - client: { type: CDS, ack: n1 }
+      - client: { type: EDS, subscribe: [a] }
+      - server: { nonce: n2, type: EDS, changed: [a@1] }
+      - state: { CDS: [a@2], EDS: [] }
+      - server: { nonce: n3, type: CDS, changed: [a@2] }
+      - state: { CDS: [a@2], EDS: [a@1] }
+      - client: { type: EDS, ack: n2 }
+      - server: { nonce: n4, type: EDS, changed: [a@1] }
+
+  - title: delays routes for a reported cluster that stops using EDS before it has endpoints
+    kind: envoy
+    steps:
+      - state: { CDS: [a@1], EDS: [a@1] }
+      - client: { type: CDS, versions: { a: "1" } }
+      - server: { nonce: n1, type: CDS }
+      - state: { CDS: [a@2], EDS: [], RDS: [r@a] }
+      - client: { type: RDS, subscribe: [r] }
+      - server: nothing
+      - client: { type: CDS, ack: n1 }
+      - server: { nonce: n2, type: CDS, changed: [a@2] }
+      - client: { type: CDS, ack: n2 }
+      - server: { nonce: n3, type: RDS, changed: [r@a] }

@@ -503,3 +503,26 @@ transcripts:
       - server: { nonce: n3, type: CDS, full: [a@2] }
       - client: { type: CDS, ack: n3 }
       - server: nothing
+
+  - title: keeps a cluster until the client has the routes that an earlier snapshot added
+    kind: envoy
+    steps:
+      - state: { CDS: [a@1, b@1], LDS: [l@1], RDS: [r@a] }
+      - client: { type: CDS }
+      - server: { nonce: n1, type: CDS, full: [a@1, b@1] }
+      - client: { type: CDS, ack: n1 }
+      - client: { type: LDS }
+      - server: { nonce: n2, type: LDS, full: [l@1] }
+      - client: { type: LDS, ack: n2 }
+      - client: { type: RDS, names: [r] }
+      - server: { nonce: n3, type: RDS, full: [r@a] }
+      - client: { type: RDS, ack: n3 }
+      - state: { LDS: [l@2], RDS: [s@b] }
+      - state: { CDS: [b@1] }
+      - server: { nonce: n4, type: LDS, full: [l@2] }
+      - client: { type: LDS, ack: n4 }
+      - server: nothing
+      - client: { type: RDS, nonce: n3, names: [r, s] }
+      - server: { nonce: n5, type: RDS, full: [s@b] }
+      - client: { type: RDS, ack: n5, names: [s] }
+      - server: { nonce: n6, type: CDS, full: [b@1] }
