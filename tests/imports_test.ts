@@ -135,3 +135,8 @@ Deno.test("imports: the layer check rejects forbidden imports", () => {
   assert(one("lib/sinks/mod.ts", "lib/sinks/mcp/mod.ts"));
   assert(one("lib/cli/run/run.ts", "lib/daemon/daemon.ts"));
 });
+
+Deno.test("imports: tests use fast-check only with the fixed seed", () => {
+  const users = sources("tests").flatMap(imports).filter(({ to }) => to === "fast-check");
+  assertEquals(users.map(({ from }) => from), ["tests/fast_check.ts"]);
+});

@@ -15,9 +15,9 @@ export function scaled(full: number): number {
   return FULL ? full : Math.ceil(full / DIVISOR);
 }
 
-/** Returns fast-check parameters. A quick run tries fewer cases, and always the same ones. */
-export function runs(full: number): { readonly numRuns: number; readonly seed?: number } {
-  return FULL ? { numRuns: full } : { numRuns: Math.max(scaled(full), 3), seed: 1 };
+/** Returns fast-check parameters. A quick run tries fewer cases. */
+export function runs(full: number): { readonly numRuns: number } {
+  return { numRuns: FULL ? full : Math.max(scaled(full), 3) };
 }
 
 /** Whether a sweep includes the case with this index. A quick run takes an even sample. */

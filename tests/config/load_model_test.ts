@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../fast_check.ts";
 import { ConfigReader } from "../../lib/config/load.ts";
 import type { LoadResult } from "../../lib/config/worker/messages.ts";
 import { PLAIN_CONVERTER } from "./testdata/plain_converter.ts";
@@ -96,7 +96,7 @@ Deno.test("load: under random edits, serves current or last good content and con
         assertEquals(reader.hasChanged(), false);
       }
     }),
-    { ...runs(150), seed: 1 },
+    runs(150),
   );
 });
 

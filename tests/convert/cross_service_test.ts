@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../fast_check.ts";
 import ipaddr from "ipaddr.js";
 import { checkAcrossServices, FINDINGS_PER_PORT } from "../../lib/convert/cross_service.ts";
 import type { Service } from "../../lib/model/service.ts";

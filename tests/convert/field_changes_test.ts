@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../fast_check.ts";
 import { fieldChanges } from "../../lib/convert/field_changes.ts";
 import type { JsonObject } from "../../lib/wire/proto_json.ts";
 

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../fast_check.ts";
 import { checkAliases } from "../../lib/convert/aliases.ts";
 import { conflicts } from "../../lib/convert/conflicts.ts";
 import { convertService } from "../../lib/convert/convert.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import fc from "fast-check";
+import fc from "../fast_check.ts";
 import { ALL_SCHEDULES } from "../protocol/models/all_schedules.ts";
 import { type Fuzzer, MAX_FAILURES } from "./fuzzer.ts";
 

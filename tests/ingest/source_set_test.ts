@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../fast_check.ts";
 import type { ReceivedResource, SourceSet, ValidationResult } from "../../lib/ingest/received.ts";
 import { applyPush, emptySet, initialVersions } from "../../lib/ingest/source_set.ts";
 import { UpstreamVersions } from "../../lib/ingest/upstream_versions.ts";

@@ -9,9 +9,8 @@ import { freePorts } from "./lib/ports.ts";
 import { randomServices } from "./lib/random_ports.ts";
 import { randomFrom } from "./lib/random_services.ts";
 import { MODES, ServedEnvoy } from "./lib/served_envoy.ts";
+import { SEED } from "../seed.ts";
 
-/** Printed by the test. Set `ENVOY_SEED` to reproduce a run. */
-const SEED = Number(Deno.env.get("ENVOY_SEED") ?? Date.now() % 2 ** 31);
 const STEPS = 25;
 
 /**
@@ -67,8 +66,6 @@ for (const mode of MODES) {
     `envoy ${mode}: accepts random service changes and keeps no stale resources`,
     [ENVOY],
     async () => {
-      // deno-lint-ignore no-console
-      console.log(`  seed ${SEED}`);
       const random = randomFrom(SEED);
       const ports = freePorts(3);
       await using served = await ServedEnvoy.start(mode, {

@@ -3,7 +3,7 @@
  * config.
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import fc from "fast-check";
+import fc from "../fast_check.ts";
 import type { Json, JsonObject } from "../../lib/wire/proto_json.ts";
 import { Authority, TempFolder } from "../net/tls/certificates.ts";
 import { envoyPattern } from "../../lib/view/shared/pattern.ts";
@@ -14,8 +14,6 @@ import { ENVOY, validate, type Verdict } from "./lib/envoy.ts";
 import { asServed, inline, type Resources, withClusters } from "./lib/static_envoy.ts";
 
 const ACCEPTED: Verdict = { kind: "accepted" };
-/** Printed by the test. Set `ENVOY_SEED` to reproduce a run. */
-const SEED = Number(Deno.env.get("ENVOY_SEED") ?? Date.now() % 2 ** 31);
 const RUNS = 60;
 
 /** A real CA, certificate and key to substitute for the files that the config refers to. */
@@ -67,10 +65,8 @@ interopTest("envoy: every golden case passes --mode validate", [ENVOY], async ()
 });
 
 interopTest("envoy: random services pass --mode validate", [ENVOY], async () => {
-  // deno-lint-ignore no-console
-  console.log(`  seed ${SEED}`);
   await using trusted = await TlsFixtures.create();
-  for (const catalogue of fc.sample(catalogues, { numRuns: RUNS, seed: SEED })) {
+  for (const catalogue of fc.sample(catalogues, { numRuns: RUNS })) {
     const resources = resourcesOf(viewOf(catalogue));
     const servicesJson = () => JSON.stringify([...catalogue.services.values()], null, 1);
     const served = await validate(trusted.in(asServed(resources)));

@@ -6,10 +6,9 @@ import { type IstioJson, type JsonPath, readIstioJson } from "../../lib/wire/ist
 import { nameOf, root } from "../wire/arbitrary.ts";
 import { GoProgram, withoutGo } from "./protos/go_program.ts";
 import { IstioValues, jsonOf } from "./protos/istio_values.ts";
+import { SEED } from "../seed.ts";
 
 const ignore = await withoutGo();
-/** Printed by each test. Set `JSON_SEED` to reproduce a run. */
-const seed = Number(Deno.env.get("JSON_SEED") ?? Date.now() % 2 ** 31);
 /** Number of values per type. */
 const COUNT = Number(Deno.env.get("JSON_COUNT") ?? 200);
 
@@ -95,10 +94,9 @@ Deno.test({
   name: "istio json: accepts, rejects and parses every message type as Istio does",
   ignore,
   async fn() {
-    print(`JSON_SEED=${seed}`);
     await using go = await GoProgram.build("current");
     const types = reachableTypes([...SPECS, ...OTHERS]);
-    const values = new IstioValues(seed);
+    const values = new IstioValues(SEED);
     const totals = { taken: 0, refused: 0, conflicts: 0, identical: 0 };
     for (const type of types) {
       const name = nameOf(type);
@@ -126,9 +124,8 @@ Deno.test({
   name: "istio json: reports unknown fields at any depth, which Istio ignores",
   ignore,
   async fn() {
-    print(`JSON_SEED=${seed}`);
     await using go = await GoProgram.build("current");
-    const values = new IstioValues(seed);
+    const values = new IstioValues(SEED);
     let count = 0;
     for (const type of reachableTypes(SPECS)) {
       const name = nameOf(type);

@@ -19,8 +19,7 @@ import { KIND_NAMES, mutations } from "./validation/kind_verdicts.ts";
 import { askIstio, buildValidation } from "./validation/program.ts";
 import { restyled } from "./validation/restyled.ts";
 import type { KindObject } from "./validation/samples.ts";
-
-const seed = Number(Deno.env.get("SEED") ?? Math.floor(Math.random() * 2 ** 31));
+import { SEED } from "../seed.ts";
 
 /** Set `KINDS` to test only some kinds. */
 const kinds = Deno.env.get("KINDS")?.split(",").filter(isKindName) ?? KIND_NAMES;
@@ -149,14 +148,14 @@ function nameOf({ kind, metadata }: Manifest | IstioObject): string {
 }
 
 interopTest(
-  `istiod: objects of every kind match Istio's parsing of the manifests (SEED=${seed})`,
+  `istiod: objects of every kind match Istio's parsing of the manifests (SEED=${SEED})`,
   ["istiod"],
   async () => {
     await buildValidation();
     // Regenerated ServiceEntries lose their endpoints at random, which the guard would hold.
     const config = { services: [], include: ["istio/"], push: { guard: 1 } };
     await using pinnace = await Pinnace.prepare(config);
-    const first = new Map(kinds.map((kind) => [kind, manifestsOf(kind, seed)]));
+    const first = new Map(kinds.map((kind) => [kind, manifestsOf(kind, SEED)]));
     await write(pinnace.folder, first);
     await pinnace.run();
     await assertNoErrors(pinnace);
@@ -165,7 +164,7 @@ interopTest(
 
     // Delete a quarter of each kind and change the rest.
     const second = new Map(
-      kinds.map((kind) => [kind, manifestsOf(kind, seed + 1).slice(0, 0.75 * PER_KIND)]),
+      kinds.map((kind) => [kind, manifestsOf(kind, SEED + 1).slice(0, 0.75 * PER_KIND)]),
     );
     await write(pinnace.folder, second);
     try {

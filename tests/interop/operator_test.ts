@@ -1,5 +1,5 @@
 /**
- * Random operator actions on edge → receiver → istiod. `OPERATOR_SEED` and `OPERATOR_PASSES` select
+ * Random operator actions on edge → receiver → istiod. `SEED` and `OPERATOR_PASSES` select
  * other and longer runs; a pass takes every action once, in random order.
  */
 import { assertEquals } from "@std/assert";
@@ -12,8 +12,8 @@ import { Operator } from "./lib/operator.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import { pause, until } from "./lib/wait.ts";
 import { Chance } from "./validation/chance.ts";
+import { SEED } from "../seed.ts";
 
-const SEED = Number(Deno.env.get("OPERATOR_SEED") ?? 1);
 const PASSES = Number(Deno.env.get("OPERATOR_PASSES") ?? 3);
 
 /** Mistakes pile up for this many actions before they are corrected. */
@@ -44,7 +44,7 @@ async function storeActions(role: string, pinnace: Pinnace, chance: Chance) {
 }
 
 interopTest(
-  `operator: istiod never loses a service that was not removed (seed ${SEED})`,
+  `operator: istiod never loses a service that was not removed (SEED=${SEED})`,
   ["istiod"],
   async () => {
     const chance = new Chance(SEED);

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../fast_check.ts";
 import { KINDS } from "../../lib/model/kind.ts";
 import { decode, encode, WireError } from "../../lib/wire/codec.ts";
 import { arbitraryMessage, root } from "../wire/arbitrary.ts";
@@ -8,10 +8,9 @@ import { differences } from "./protos/differences.ts";
 import { GoProgram, withoutGo } from "./protos/go_program.ts";
 import { PARTIAL_XDS, PARTLY_CODED_XDS } from "./protos/partial_xds.ts";
 import { plainMessage, sparseMessage } from "./protos/plain_value.ts";
+import { SEED } from "../seed.ts";
 
 const ignore = await withoutGo();
-/** Printed by each test that uses it. Set `PROTOS_SEED` to reproduce a run. */
-const seed = Number(Deno.env.get("PROTOS_SEED") ?? Date.now() % 2 ** 31);
 
 const MCP = "istio.mcp.v1alpha1";
 const ENTRY = "istio.networking.v1alpha3.ServiceEntry";
@@ -145,9 +144,8 @@ Deno.test({
   name: "protos: messages encoded by Go round-trip through Pinnace",
   ignore,
   async fn() {
-    print(`seed ${seed}`);
     await using go = await GoProgram.build("current");
-    const made = lines(await go.run(["generate", `${seed}`, "100", ...CODED]));
+    const made = lines(await go.run(["generate", `${SEED}`, "100", ...CODED]));
     assertEquals(made.length, 100 * CODED.length);
     for (const { type, bytes, value } of made) {
       assertEquals(decodePlain(type, Uint8Array.fromBase64(bytes)), value);
@@ -168,7 +166,6 @@ Deno.test({
   name: "protos: messages encoded by Pinnace round-trip through Go",
   ignore,
   async fn() {
-    print(`seed ${seed}`);
     await using go = await GoProgram.build("current");
     const made = randomMessages(CODED);
     const read = lines(await go.run(["read"], jsonLines(made)));
@@ -188,7 +185,6 @@ Deno.test({
   name: "protos: partially defined types round-trip through Go",
   ignore,
   async fn() {
-    print(`seed ${seed}`);
     await using go = await GoProgram.build("current");
     const made = randomMessages(PARTLY_CODED_XDS);
     const read = lines(await go.run(["read"], jsonLines(made)));
@@ -223,7 +219,6 @@ Deno.test({
   name: "protos: MCP requests and responses round-trip through the legacy Go module",
   ignore,
   async fn() {
-    print(`seed ${seed}`);
     await using go = await GoProgram.build("legacy");
     const made = randomMessages(MCP_MESSAGES);
     const read = lines(await go.run(["read"], jsonLines(made)));
@@ -242,10 +237,9 @@ Deno.test({
   name: "protos: corrupted messages are rejected or decoded as in Go",
   ignore,
   async fn() {
-    print(`seed ${seed}`);
     await using go = await GoProgram.build("current");
-    const broken = lines(await go.run(["generate", `${seed}`, "300", ...REQUESTED]))
-      .map((line, i) => ({ type: line.type, bytes: corrupt(line.bytes, seed + i) }));
+    const broken = lines(await go.run(["generate", `${SEED}`, "300", ...REQUESTED]))
+      .map((line, i) => ({ type: line.type, bytes: corrupt(line.bytes, SEED + i) }));
     const read = lines(await go.run(["read"], jsonLines(broken)));
     let refused = 0;
     broken.forEach(({ type, bytes }, i) => {
@@ -282,7 +276,7 @@ interface Made {
 /** Returns 100 random messages of each type. */
 function randomMessages(types: readonly string[]): Made[] {
   return types.flatMap((type) =>
-    fc.sample(arbitraryMessage(root.lookupType(type)), { numRuns: 100, seed })
+    fc.sample(arbitraryMessage(root.lookupType(type)), { numRuns: 100 })
       .map((value) => ({ type, value, bytes: encode(type, value).toBase64() }))
   );
 }

@@ -1,6 +1,6 @@
 /**
  * Makes 2,000 random changes at two edges in about two minutes while killing processes. istiod must
- * end up with exactly the edges' resources. Set `SOAK_SEED` to reproduce a run.
+ * end up with exactly the edges' resources. `SEED` selects the actions.
  */
 import { assert, assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
@@ -11,6 +11,7 @@ import { below, type Random, randomFrom, RandomServices } from "./lib/random_ser
 import { SERVICE_ENTRIES } from "./lib/services.ts";
 import { Sink } from "./lib/sink.ts";
 import { pause } from "./lib/wait.ts";
+import { SEED } from "../seed.ts";
 
 const CHANGES = 2000;
 
@@ -162,9 +163,7 @@ interopTest(
   "soak: istiod converges after 2,000 changes at two edges with process kills",
   ["istiod", "mcp-sink-client"],
   async () => {
-    const seed = Number(Deno.env.get("SOAK_SEED") ?? Math.floor(Math.random() * 2 ** 32));
-    print(`SOAK_SEED=${seed}`);
-    const random = randomFrom(seed);
+    const random = randomFrom(SEED);
     const { config, dialled } = receiving();
     await using receiver = await Pinnace.start({ ...config, log: { level: "info" } });
     const configOf = (name: string, services: RandomServices) =>

@@ -23,9 +23,9 @@ import {
 } from "./validation/kind_verdicts.ts";
 import { askIstio, buildValidation, hasGo, type Verdict } from "./validation/program.ts";
 import { type KindObject, objectsOf } from "./validation/samples.ts";
+import { SEED } from "../seed.ts";
 
 const canBuild = await hasGo();
-const seed = Number(Deno.env.get("SEED") ?? Math.floor(Math.random() * 2 ** 31));
 const runs = Number(Deno.env.get("KINDS_RUNS") ?? 1000);
 
 for (const kind of KIND_NAMES) {
@@ -48,7 +48,7 @@ for (const kind of KIND_NAMES) {
         [],
         "every rule is triggered",
       );
-      await compare([...mutations(kind, seed, runs)]);
+      await compare([...mutations(kind, SEED, runs)]);
     },
   });
 }
@@ -68,7 +68,7 @@ async function compare(objects: readonly KindObject[]): Promise<Verdict[]> {
   });
   // deno-lint-ignore no-console -- prints the run's statistics
   console.log(
-    `SEED=${seed}: ${counts.error} rejected, ${counts.warning} with warnings, ${counts.fine} valid`,
+    `SEED=${SEED}: ${counts.error} rejected, ${counts.warning} with warnings, ${counts.fine} valid`,
   );
   assertEquals(
     differences.length,

@@ -23,6 +23,7 @@ import {
   ISTIO_RULES,
   writeCounts,
 } from "./validation/verdicts.ts";
+import { SEED } from "../seed.ts";
 
 const GOLDEN = new URL("../testdata/convert/istio_verdicts.txt", import.meta.url);
 
@@ -40,7 +41,6 @@ Deno.test({
   ignore: !canBuild,
   fn: async (t) => {
     await buildValidation();
-    const seed = Number(Deno.env.get("SEED") ?? Math.floor(Math.random() * 2 ** 32));
     const seen = new Set<string>();
     const check = async (name: string, subjects: readonly Subject[]) => {
       const verdicts = await askIstio(subjects.map(question));
@@ -52,11 +52,11 @@ Deno.test({
     await t.step("handwritten objects", async () => {
       checkGolden(await check("handwritten", [...corners(), ...singleChanges()]));
     });
-    await t.step(`random objects (SEED=${seed})`, async () => {
-      await check("random", [...randomSubjects(seed, RANDOM_OBJECTS)]);
+    await t.step(`random objects (SEED=${SEED})`, async () => {
+      await check("random", [...randomSubjects(SEED, RANDOM_OBJECTS)]);
     });
-    await t.step(`objects generated from services (SEED=${seed})`, async () => {
-      await assertAccepted([...randomServiceObjects(seed, RANDOM_SERVICES)]);
+    await t.step(`objects generated from services (SEED=${SEED})`, async () => {
+      await assertAccepted([...randomServiceObjects(SEED, RANDOM_SERVICES)]);
     });
     await t.step("every rule was triggered", () => {
       assertEquals([...seen].sort(), ISTIO_RULES);

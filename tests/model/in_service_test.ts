@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../fast_check.ts";
 import { hasLabels, honoursDrain, isWithin, prioritiesOf } from "../../lib/model/in_service.ts";
 import type { Endpoint } from "../../lib/model/service.ts";
 

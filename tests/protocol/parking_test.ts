@@ -2,7 +2,7 @@
  * Checks the proposals made after NACKs against a reference implementation that uses plain maps.
  */
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../fast_check.ts";
 import { placeholderResource } from "../../lib/protocol/initial_versions.ts";
 import { resourcesNamedIn } from "../../lib/protocol/nack_names.ts";
 import { Parking, type Proposal } from "../../lib/protocol/parking.ts";

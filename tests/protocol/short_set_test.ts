@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../fast_check.ts";
 import { ShortSet } from "../../lib/protocol/short_set.ts";
 
 Deno.test("short set: matches the contents and order of a Set", () => {

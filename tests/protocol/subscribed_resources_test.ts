@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../fast_check.ts";
 import { SubscribedResources } from "../../lib/protocol/subscribed_resources.ts";
 import type { Collection } from "../../lib/snapshot/collection.ts";
 import { collectionOf, type Contents } from "./fixtures.ts";

@@ -3,7 +3,7 @@
  * injected faults.
  */
 import { assert } from "@std/assert";
-import fc from "fast-check";
+import fc from "../fast_check.ts";
 import { XDS_TYPES, xdsTypeByUrl } from "../../lib/model/xds_type.ts";
 import { xdsResolverOf } from "./fixtures.ts";
 import {

@@ -3,7 +3,7 @@
  * slow saves.
  */
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../fast_check.ts";
 import { Guard } from "../../lib/publish/guard.ts";
 import { Publisher } from "../../lib/publish/publisher.ts";
 import { SnapshotCache } from "../../lib/snapshot/cache.ts";

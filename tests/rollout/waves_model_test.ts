@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../fast_check.ts";
 import { HOLD, Site } from "./site.ts";
 import { runs } from "../scale.ts";
 
@@ -32,6 +32,6 @@ Deno.test("waves: no schedule of edits, reconnects and restarts passes a NACK or
       await site.run(9 * HOLD);
       assertEquals(site.served[2], "a=9 b=9 c=9");
     }),
-    { ...runs(150), seed: 1 },
+    runs(150),
   );
 });

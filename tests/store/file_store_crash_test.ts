@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import fc from "fast-check";
+import fc from "../fast_check.ts";
 import { FileStore } from "../../lib/store/file_store.ts";
 import type { Snapshot } from "../../lib/snapshot/snapshot.ts";
 import { type Choose, crashAt, forEveryChoice, SimulatedDisk } from "./simulated_disk.ts";

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import fc from "../fast_check.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
 import { disk } from "../../lib/store/file_system.ts";
 import { FileStore } from "../../lib/store/file_store.ts";

@@ -1,6 +1,6 @@
 /** Service fixtures for view tests. */
 import type { Endpoint, Service } from "../../lib/model/service.ts";
-import fc from "fast-check";
+import fc from "../fast_check.ts";
 import type { Traffic, ViewContext, WeightedTarget } from "../../lib/view/served_service.ts";
 
 /** The default view context for tests. */

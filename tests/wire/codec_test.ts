@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertStrictEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import fc from "../fast_check.ts";
 import { decode, encode, WireError } from "../../lib/wire/codec.ts";
 import { arbitraryMessage, messageTypes, nameOf } from "./arbitrary.ts";
 import { runs } from "../scale.ts";

@@ -1,5 +1,5 @@
 import { assertEquals, assertNotEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../fast_check.ts";
 import { contentHash, VERSION_LENGTH } from "../../lib/wire/hash.ts";
 import { runs } from "../scale.ts";
 

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertInstanceOf, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import fc from "../fast_check.ts";
 import { decode, encode, MAX_FIELDS, WireError } from "../../lib/wire/codec.ts";
 import { arbitraryMessage, messageTypes, nameOf, root } from "./arbitrary.ts";
 import { fullTest, runs, scaled } from "../scale.ts";

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import fc from "../fast_check.ts";
 import { resourcesCodec } from "../../lib/wire/messages.ts";
 import { readResourcesHead } from "../../lib/wire/resources_head.ts";
 import { WireError } from "../../lib/wire/wire_error.ts";

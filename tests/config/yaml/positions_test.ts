@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../../fast_check.ts";
 import { dump } from "js-yaml";
 import { locate } from "../../../lib/config/yaml/positions.ts";
 import type { Path } from "../../../lib/config/problem.ts";

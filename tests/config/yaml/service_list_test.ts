@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../../fast_check.ts";
 import { parse } from "../../../lib/config/yaml/parse.ts";
 import { type ListItem, parseByItems } from "../../../lib/config/yaml/service_list.ts";
 import { runs, scaled } from "../../scale.ts";
@@ -62,7 +62,7 @@ Deno.test("service list: matches the whole-file parser or declines the input", (
       const whole = { ...document, services: items.map((item) => item.take()) };
       assertEquals(parse(text), { ok: true, documents: new Map([[0, whole]]) });
     }),
-    { ...runs(10_000), seed: 1 },
+    runs(10_000),
   );
   assert(read > scaled(500), `only ${read} inputs were parsed item by item`);
 });

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../../fast_check.ts";
 import { FairQueue } from "../../../lib/ingest/validate/fair_queue.ts";
 
 function drain<T>(queue: FairQueue<T>): T[] {

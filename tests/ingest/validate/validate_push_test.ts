@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import fc from "fast-check";
+import fc from "../../fast_check.ts";
 import {
   composeDelta,
   composeMcp,

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../../fast_check.ts";
 import { grpcWrites, MAX_WRITE_SIZE } from "../../../lib/net/grpc/pieces.ts";
 import { bytes, concat } from "../http2/frames.ts";
 import { runs } from "../../scale.ts";

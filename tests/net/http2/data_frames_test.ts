@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../../fast_check.ts";
 import { DataFrames } from "../../../lib/net/http2/data_frames.ts";
 import { FRAME_LIMITS } from "../../../lib/net/http2/frame_rules.ts";
 import { FrameScanner } from "../../../lib/net/http2/frame_scanner.ts";

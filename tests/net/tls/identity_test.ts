@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { X509Certificate } from "node:crypto";
-import fc from "fast-check";
+import fc from "../../fast_check.ts";
 import { certificateNames, matchesHostname } from "../../../lib/net/tls/identity.ts";
 import { Authority } from "./certificates.ts";
 import { runs } from "../../scale.ts";

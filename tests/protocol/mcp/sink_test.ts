@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import fc from "../../fast_check.ts";
 import { kindByName } from "../../../lib/model/kind.ts";
 import { McpSinkMachine } from "../../../lib/protocol/mcp/sink.ts";
 import { McpSourceMachine } from "../../../lib/protocol/mcp/source.ts";

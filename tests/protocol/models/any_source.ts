@@ -4,7 +4,7 @@
  * @module
  */
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../../fast_check.ts";
 import { McpSinkMachine } from "../../../lib/protocol/mcp/sink.ts";
 
 const REQUESTED: readonly string[] = [

@@ -5,7 +5,7 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../../fast_check.ts";
 import type { StreamLimits } from "../../../lib/protocol/limits.ts";
 import type { Push, Received, StreamMachine } from "../../../lib/protocol/stream.ts";
 import type { Snapshot } from "../../../lib/snapshot/snapshot.ts";

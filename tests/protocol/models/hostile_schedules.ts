@@ -5,7 +5,7 @@
  *
  * @module
  */
-import fc from "fast-check";
+import fc from "../../fast_check.ts";
 import { DeltaMachine } from "../../../lib/protocol/xds/delta.ts";
 import { McpSourceMachine } from "../../../lib/protocol/mcp/source.ts";
 import {

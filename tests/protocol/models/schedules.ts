@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type fc from "fast-check";
+import type fc from "../../fast_check.ts";
 
 /** A named property of a protocol, checked over random schedules. */
 export interface Schedules {

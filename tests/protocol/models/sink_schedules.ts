@@ -6,7 +6,7 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../../fast_check.ts";
 import { McpSinkMachine } from "../../../lib/protocol/mcp/sink.ts";
 import { McpSourceMachine } from "../../../lib/protocol/mcp/source.ts";
 import { collectionResolver } from "../../../lib/protocol/resolve.ts";

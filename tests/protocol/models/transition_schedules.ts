@@ -4,7 +4,7 @@
  *
  * @module
  */
-import fc from "fast-check";
+import fc from "../../fast_check.ts";
 import type { ClientKind } from "../../../lib/model/settings.ts";
 import type { XdsTypeName } from "../../../lib/model/xds_type.ts";
 import { DeltaMachine } from "../../../lib/protocol/xds/delta.ts";

@@ -3,7 +3,7 @@
  * a restart.
  */
 import { assertEquals, assertStrictEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../../fast_check.ts";
 import type { MergeMode } from "../../../lib/model/settings.ts";
 import { limitToNames } from "../../../lib/ingest/limit_set.ts";
 import { Origins, servedBySource } from "../../../lib/publish/merge/origins.ts";

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../../fast_check.ts";
 import { SortedQueue } from "../../../lib/publish/merge/sorted_queue.ts";
 
 Deno.test("sorted queue: shifts the smallest item after any sequence of batches", () => {

@@ -3,7 +3,7 @@
  * are added, changed and removed. On failure, fast-check prints the seed and path.
  */
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../../fast_check.ts";
 import type { Resource } from "../../../lib/model/resource.ts";
 import type { MergeMode } from "../../../lib/model/settings.ts";
 import { Union } from "../../../lib/publish/merge/union.ts";

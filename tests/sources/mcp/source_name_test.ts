@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import fc from "fast-check";
+import fc from "../../fast_check.ts";
 import { sourceRule } from "../../../lib/model/identity_pattern.ts";
 import { matchesPattern } from "../../../lib/base/pattern.ts";
 import {

@@ -1,6 +1,6 @@
 /** Properties that hold for every Envoy view, checked with generated services. */
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../../fast_check.ts";
 import { XDS_TYPES } from "../../../lib/model/xds_type.ts";
 import type { Catalogue } from "../../../lib/view/served_service.ts";
 import type { XdsView } from "../../../lib/view/view_builder.ts";

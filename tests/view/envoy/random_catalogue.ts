@@ -1,5 +1,5 @@
 /** Generates catalogues that cover all service and traffic features, for Envoy property tests. */
-import fc from "fast-check";
+import fc from "../../fast_check.ts";
 import type { Endpoint, Service, ServicePort } from "../../../lib/model/service.ts";
 import type {
   Catalogue,

@@ -1,5 +1,5 @@
 /** Generates valid and invalid route features and DestinationRule policies. */
-import fc from "fast-check";
+import fc from "../../fast_check.ts";
 import { featuresOf, type RouteFeatures } from "../../../lib/view/rules/route_features.ts";
 import type { HostPolicies } from "../../../lib/view/rules/traffic_policies.ts";
 import {

@@ -1,6 +1,6 @@
 /** Properties that hold for every gRPC view, checked with generated services. */
 import { assert, assertAlmostEquals, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../../fast_check.ts";
 import type { Endpoint, Service, ServicePort } from "../../../lib/model/service.ts";
 import type { HttpMatch, ValueMatch, WeightedTarget } from "../../../lib/view/served_service.ts";
 import type { ServedService, Traffic } from "../../../lib/view/served_service.ts";

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import fc from "../../fast_check.ts";
 import type { Endpoint, ServicePort } from "../../../lib/model/service.ts";
 import { groupEndpoints } from "../../../lib/view/shared/group_endpoints.ts";
 import { aService } from "../services.ts";
