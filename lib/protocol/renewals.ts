@@ -10,6 +10,7 @@ import type { NameFilter } from "./initial_versions.ts";
 export class Renewals {
   /** Maps each name to the nonce of the push that carried it, or to undefined if not sent yet. */
   readonly #pushes = new Map<string, string | undefined>();
+  #deferred: Set<string> | undefined;
 
   /** Whether any resend is pending. */
   get any(): boolean {
@@ -24,6 +25,18 @@ export class Renewals {
   /** Marks a resource for resending, even if an earlier resend is in flight. */
   add(name: string): void {
     this.#pushes.set(name, undefined);
+  }
+
+  /** Remembers a missing resource to resend once it is back. The peer may never see it go. */
+  defer(name: string): void {
+    (this.#deferred ??= new Set()).add(name);
+  }
+
+  /** Returns and forgets the deferred names, if any. They do not count as pending. */
+  takeDeferred(): ReadonlySet<string> | undefined {
+    const names = this.#deferred;
+    this.#deferred = undefined;
+    return names;
   }
 
   /** Records that `collection` was pushed with this nonce. */

@@ -62,8 +62,6 @@ export class Subscription {
   /** Names unsubscribed during a push of them. A resubscribing peer may or may not have them. */
   readonly #unsubscribedInFlight = new Set<string>();
   readonly #renewals = new Renewals();
-  /** Names to renew once they exist again. The peer may never learn that they were missing. */
-  #deferredRenewals: Set<string> | undefined;
   #all: Collection | undefined;
   #initialVersions: Readonly<Record<string, string>> | undefined;
   #resumed = false;
@@ -210,7 +208,7 @@ export class Subscription {
       // A missing resource would produce an empty response, which Envoy does not ACK once it has no
       // subscribed names.
       if (this.#all?.get(name) === undefined) {
-        (this.#deferredRenewals ??= new Set()).add(name);
+        this.#renewals.defer(name);
         continue;
       }
       this.#renewals.add(name);
@@ -249,8 +247,7 @@ export class Subscription {
     const before = this.#all;
     if (all === undefined || before === all) return false;
     this.#all = all;
-    const deferred = this.#deferredRenewals;
-    this.#deferredRenewals = undefined;
+    const deferred = this.#renewals.takeDeferred();
     if (deferred !== undefined) this.renew(deferred);
     return before?.version !== all.version;
   }
