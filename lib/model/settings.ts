@@ -75,6 +75,23 @@ export interface McpSinkSettings extends DialSettings {
   readonly wave: number;
 }
 
+/** The `kubernetes` key of a sink. */
+export interface KubernetesSettings {
+  /** Absent inside a cluster, where the pod's service account is used. */
+  readonly kubeconfig?: string;
+  readonly context?: string;
+  /** Default: `instance`. */
+  readonly owner?: string;
+  readonly namespaces?: readonly string[];
+  /** Default: true if `receive` is set. */
+  readonly replicated?: boolean;
+  readonly leaseNamespace?: string;
+}
+
+export interface KubernetesSinkSettings extends SinkSettings {
+  readonly kubernetes: KubernetesSettings;
+}
+
 /** An entry of `include` that is not a file. */
 export interface SourceSettings extends EntrySettings {
   /** `kind://address`. Unique; names the source in logs, metrics and status. */
