@@ -4,7 +4,9 @@
  * @module
  */
 import { BIN, binary } from "./binaries.ts";
+import { CONDA_PEERS, type CondaPeer, fetchConda } from "./conda.ts";
 import { install, type InstalledPeer, INSTALLS, toolVersion } from "./installs.ts";
+import { copyModuleFile, ISTIO_CRDS, type ModuleFile } from "./module_files.ts";
 import { type BuiltPeer, type Peer, PEERS } from "./peers.ts";
 import { fetchWheel, type WheelPeer, WHEELS, wheelStamp } from "./wheels.ts";
 
@@ -14,10 +16,20 @@ export type BuildResult =
 
 /** The peers to prepare, grouped by how they are obtained. */
 export interface Wanted {
-  readonly wheels: readonly WheelPeer[];
-  readonly installs: readonly InstalledPeer[];
-  readonly built: readonly BuiltPeer[];
+  readonly wheels?: readonly WheelPeer[];
+  readonly conda?: readonly CondaPeer[];
+  readonly installs?: readonly InstalledPeer[];
+  readonly files?: readonly ModuleFile[];
+  readonly built?: readonly BuiltPeer[];
 }
+
+/** What a Kubernetes API server with Istio's CRDs needs, and its clients. */
+export const KUBERNETES: Wanted = { conda: CONDA_PEERS, files: [ISTIO_CRDS] };
+
+const ALL: Wanted = { ...KUBERNETES, wheels: WHEELS, installs: INSTALLS, built: PEERS };
+
+const NO_GO = "Go is not installed (https://go.dev/dl)";
+const NO_MICROMAMBA = "micromamba is not installed (https://mamba.readthedocs.io)";
 
 /**
  * Prepares the peers, by default all that the interop tests use. A failure does not stop the
@@ -25,17 +37,25 @@ export interface Wanted {
  */
 export async function buildPeers(
   report: (line: string) => void,
-  { wheels, installs, built }: Wanted = { wheels: WHEELS, installs: INSTALLS, built: PEERS },
+  { wheels = [], conda = [], installs = [], files = [], built = [] }: Wanted = ALL,
 ): Promise<readonly BuildResult[]> {
   await Deno.mkdir(BIN, { recursive: true });
   const results: BuildResult[] = [];
   for (const peer of wheels) results.push(await fetchPeer(peer, report));
+  for (const peer of conda) results.push(await fetchCondaPeer(peer, report));
   for (const peer of installs) results.push(await installPeer(peer, report));
   const version = await toolVersion(["go", "version"]);
+  for (const peer of files) {
+    results.push(
+      version === undefined
+        ? { kind: "failed", peer, reason: NO_GO }
+        : await copyPeer(peer, report),
+    );
+  }
   for (const peer of built) {
     results.push(
       version === undefined
-        ? { kind: "failed", peer, reason: "Go is not installed (https://go.dev/dl)" }
+        ? { kind: "failed", peer, reason: NO_GO }
         : await buildPeer(peer, version, report),
     );
   }
@@ -46,6 +66,28 @@ async function fetchPeer(peer: WheelPeer, report: (line: string) => void): Promi
   return await prepareIfStale(peer, wheelStamp(peer), async () => {
     report(`fetching ${peer.binary}: ${peer.what}`);
     await fetchWheel(peer);
+  });
+}
+
+async function fetchCondaPeer(
+  peer: CondaPeer,
+  report: (line: string) => void,
+): Promise<BuildResult> {
+  return await prepareIfStale(peer, peer.spec, async () => {
+    if (await toolVersion(["micromamba", "--version"]) === undefined) {
+      throw new Error(NO_MICROMAMBA);
+    }
+    report(`fetching ${peer.binary}: ${peer.what}`);
+    await fetchConda(peer);
+  });
+}
+
+async function copyPeer(peer: ModuleFile, report: (line: string) => void): Promise<BuildResult> {
+  const folder = new URL(`../${peer.module}/`, import.meta.url);
+  const sources = `${peer.dependency} ${peer.path} ${await hashFolder(folder)}`;
+  return await prepareIfStale(peer, sources, async () => {
+    report(`copying ${peer.binary}: ${peer.what}`);
+    await copyModuleFile(peer);
   });
 }
 

@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { join } from "node:path";
 import { BIN, binary } from "./binaries.ts";
 import type { Peer } from "./peers.ts";
 
@@ -92,22 +93,25 @@ export async function install(peer: InstalledPeer): Promise<void> {
   const copy = new URL(`${peer.binary}.d/`, BIN);
   await removeIfExists(copy);
   await copyFolder(new URL(`../${peer.folder}/`, import.meta.url), copy);
-  for (const [command, ...args] of peer.steps) await step(copy, command!, args);
+  for (const [command, ...args] of peer.steps) await step(copy.pathname, command!, args);
   const words = peer.run.map((word) => quoted(word.replaceAll("@/", copy.pathname)));
   const script = `#!/bin/sh\nexec ${words.join(" ")} "$@"\n`;
   await Deno.writeTextFile(binary(peer.binary), script, { mode: 0o755 });
 }
 
-async function step(cwd: URL, command: string, args: readonly string[]): Promise<void> {
-  // A path is relative to the copy.
-  const program = command.includes("/") ? new URL(command, cwd).pathname : command;
+/**
+ * Runs a command and returns its standard output. A path is relative to `cwd`. Throws with the
+ * command's output on failure.
+ */
+export async function step(cwd: string, command: string, args: readonly string[]): Promise<string> {
+  const program = command.includes("/") ? join(cwd, command) : command;
   const { success, stdout, stderr } = await new Deno.Command(program, {
     args: [...args],
     cwd,
     stdout: "piped",
     stderr: "piped",
   }).output();
-  if (success) return;
+  if (success) return new TextDecoder().decode(stdout);
   // Maven reports errors on standard output.
   const output = new TextDecoder().decode(stderr) + new TextDecoder().decode(stdout);
   throw new Error(`${command} ${args.join(" ")}: ${output.trim().slice(-2000)}`);

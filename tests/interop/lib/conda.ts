@@ -1,0 +1,37 @@
+/**
+ * Installs the peers that come from conda-forge, with micromamba.
+ *
+ * @module
+ */
+import { binary } from "./binaries.ts";
+import { step } from "./installs.ts";
+import type { Peer } from "./peers.ts";
+
+/** A self-contained program in a conda-forge package. */
+export interface CondaPeer extends Peer {
+  /** The package's name and version. */
+  readonly spec: string;
+}
+
+export const CONDA_PEERS: readonly CondaPeer[] = [
+  { binary: "etcd", spec: "etcd=3.4.16", what: "the store of the Kubernetes API" },
+  { binary: "kube-apiserver", spec: "kubernetes-server=1.34.3", what: "Kubernetes API server" },
+  { binary: "kubectl", spec: "kubernetes-client=1.34.3", what: "Kubernetes client" },
+  { binary: "helm", spec: "kubernetes-helm=4.2.0", what: "Helm, to render the chart" },
+];
+
+/** Installs a package in a temporary environment, and keeps only the peer's binary. */
+export async function fetchConda(peer: CondaPeer): Promise<void> {
+  const folder = await Deno.makeTempDir({ prefix: "pinnace-conda-" });
+  try {
+    await step(folder, "micromamba", [
+      ...["create", "--yes", "--quiet", "--prefix", `${folder}/env`],
+      ...["--override-channels", "--channel", "conda-forge", peer.spec],
+    ]);
+    // Replace the binary atomically, because another test may be running it.
+    await Deno.copyFile(`${folder}/env/bin/${peer.binary}`, `${binary(peer.binary)}.new`);
+    await Deno.rename(`${binary(peer.binary)}.new`, binary(peer.binary));
+  } finally {
+    await Deno.remove(folder, { recursive: true });
+  }
+}
