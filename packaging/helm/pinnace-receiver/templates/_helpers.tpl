@@ -1,0 +1,141 @@
+{{/* The name of the release's objects. It leaves room for a suffix. */}}
+{{- define "receiver.name" -}}
+{{- $name := printf "%s-%s" .Release.Name .Chart.Name -}}
+{{- if contains "pinnace" .Release.Name }}{{ $name = .Release.Name }}{{ end -}}
+{{- $name | replace "." "-" | trunc 56 | trimSuffix "-" -}}
+{{- end }}
+
+{{- define "receiver.selector" -}}
+app.kubernetes.io/name: {{ .Chart.Name }}
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "receiver.labels" -}}
+{{ include "receiver.selector" . }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
+{{- end }}
+
+{{/* The metadata of an object in the release namespace. */}}
+{{- define "receiver.metadata" -}}
+name: {{ include "receiver.name" . }}
+namespace: {{ .Release.Namespace | quote }}
+labels:
+  {{- include "receiver.labels" . | nindent 2 }}
+{{- end }}
+
+{{- define "receiver.image" -}}
+{{- $image := .Values.image -}}
+{{- if not $image.repository -}}
+{{- fail "image.repository is required: build packaging/Containerfile and push it to your registry" -}}
+{{- else if $image.digest -}}
+{{ $image.repository }}@{{ $image.digest }}
+{{- else -}}
+{{ $image.repository }}:{{ $image.tag | default .Chart.AppVersion }}
+{{- end -}}
+{{- end }}
+
+{{/* The name of the Secret with the TLS files. */}}
+{{- define "receiver.tlsSecret" -}}
+{{- $tls := .Values.tls -}}
+{{- if and $tls.existingSecret (or $tls.cert $tls.key $tls.ca) -}}
+{{- fail "set either tls.existingSecret or tls.cert, tls.key and tls.ca, not both" -}}
+{{- else if not (or $tls.existingSecret (and $tls.cert $tls.key $tls.ca)) -}}
+{{- fail "TLS is required: set tls.existingSecret, or all of tls.cert, tls.key and tls.ca" -}}
+{{- end -}}
+{{- $tls.existingSecret | default (printf "%s-tls" (include "receiver.name" .)) -}}
+{{- end }}
+
+{{/* The MCP collection of each kind: istio/GROUP/VERSION/PLURAL, for the API group GROUP.istio.io. */}}
+{{- define "receiver.collections" -}}
+ServiceEntry: istio/networking/v1alpha3/serviceentries
+WorkloadEntry: istio/networking/v1alpha3/workloadentries
+WorkloadGroup: istio/networking/v1alpha3/workloadgroups
+VirtualService: istio/networking/v1alpha3/virtualservices
+DestinationRule: istio/networking/v1alpha3/destinationrules
+Gateway: istio/networking/v1alpha3/gateways
+Sidecar: istio/networking/v1alpha3/sidecars
+EnvoyFilter: istio/networking/v1alpha3/envoyfilters
+ProxyConfig: istio/networking/v1beta1/proxyconfigs
+AuthorizationPolicy: istio/security/v1beta1/authorizationpolicies
+PeerAuthentication: istio/security/v1beta1/peerauthentications
+RequestAuthentication: istio/security/v1beta1/requestauthentications
+Telemetry: istio/telemetry/v1alpha1/telemetries
+WasmPlugin: istio/extensions/v1alpha1/wasmplugins
+TrafficExtension: istio/extensions/v1alpha1/trafficextensions
+{{- end }}
+
+{{/* The RBAC rules for the namespaces that the receiver writes to. */}}
+{{- define "receiver.rules" -}}
+{{- $collections := include "receiver.collections" . | fromYaml -}}
+{{- range .Values.kinds }}
+{{- $parts := get $collections . | splitList "/" }}
+- apiGroups: [{{ index $parts 1 }}.istio.io]
+  resources: [{{ last $parts }}]
+  verbs: [list, watch, create, patch, delete]
+{{- end }}
+{{- if .Values.readServices }}
+- apiGroups: [""]
+  resources: [services]
+  verbs: [list, watch]
+{{- end }}
+{{- end }}
+
+{{/* A role and its binding. Takes root, name, rules and, for a Role, namespace. */}}
+{{- define "receiver.role" -}}
+{{- $kind := ternary "ClusterRole" "Role" (empty .namespace) -}}
+{{- $metadata := dict "name" .name "labels" (include "receiver.labels" .root | fromYaml) -}}
+{{- with .namespace }}{{ $_ := set $metadata "namespace" . }}{{ end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: {{ $kind }}
+metadata:
+  {{- toYaml $metadata | nindent 2 }}
+rules:
+  {{- trim .rules | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: {{ $kind }}Binding
+metadata:
+  {{- toYaml $metadata | nindent 2 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: {{ $kind }}
+  name: {{ .name | quote }}
+subjects:
+  - kind: ServiceAccount
+    name: {{ include "receiver.name" .root }}
+    namespace: {{ .root.Release.Namespace | quote }}
+{{- end }}
+
+{{/* Pinnace's configuration. `instance` defaults to the host name, which is the pod's name. */}}
+{{- define "receiver.config" -}}
+{{- $config := deepCopy .Values.config -}}
+{{- if not .Values.receive.from -}}
+{{- fail "receive.from is required: list the edges that may connect, such as spiffe://example.org/edge/*" -}}
+{{- end -}}
+{{- range list "instance" "listen" "sinks" "receive.address" "receive.tls" "receive.from" "receive.collections" "admin.address" -}}
+{{- $path := splitList "." . -}}
+{{- $parent := ternary $config (get $config (first $path) | default dict) (eq (len $path) 1) -}}
+{{- if hasKey $parent (last $path) -}}
+{{- fail (printf "remove config.%s: the chart controls this setting" .) -}}
+{{- end -}}
+{{- end -}}
+
+{{- $known := include "receiver.collections" . | fromYaml -}}
+{{- $collections := list -}}
+{{- range .Values.kinds }}{{ $collections = append $collections (get $known .) }}{{ end -}}
+{{- $receive := dict "from" .Values.receive.from "collections" $collections -}}
+{{- $_ := set $receive "address" (printf "0.0.0.0:%d" (int .Values.ports.receive)) -}}
+{{- $_ = set $receive "tls" "/var/run/secrets/pinnace/tls" -}}
+{{- $admin := dict "address" (printf "0.0.0.0:%d" (int .Values.ports.admin)) -}}
+{{- $kubernetes := dict -}}
+{{- with .Values.namespaces }}{{ $_ = set $kubernetes "namespaces" . }}{{ end -}}
+
+{{- $_ = set $config "receive" (merge $receive ($config.receive | default dict)) -}}
+{{- $_ = set $config "admin" (merge $admin ($config.admin | default dict)) -}}
+{{- $_ = set $config "listen" list -}}
+{{- $_ = set $config "sinks" (list (dict "name" "cluster" "kubernetes" $kubernetes)) -}}
+{{- toYaml $config -}}
+{{- end }}

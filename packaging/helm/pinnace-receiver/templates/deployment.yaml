@@ -1,0 +1,102 @@
+{{- $scheme := ternary "HTTP" "HTTPS" (empty (dig "admin" "tls" "" .Values.config)) -}}
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  {{- include "receiver.metadata" . | nindent 2 }}
+spec:
+  replicas: {{ int .Values.replicas }}
+  strategy:
+    rollingUpdate: { maxUnavailable: 0, maxSurge: 1 }
+  selector:
+    matchLabels:
+      {{- include "receiver.selector" . | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- merge (include "receiver.labels" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
+      annotations:
+        # Some settings apply only at startup, so a new configuration replaces the pods.
+        checksum/config: {{ include "receiver.config" . | sha256sum | quote }}
+        {{- with .Values.podAnnotations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+    spec:
+      serviceAccountName: {{ include "receiver.name" . }}
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 10
+      securityContext:
+        {{- toYaml .Values.podSecurityContext | nindent 8 }}
+      {{- with .Values.image.pullSecrets }}
+      imagePullSecrets:
+        {{- range . }}
+        - name: {{ quote . }}
+        {{- end }}
+      {{- end }}
+      containers:
+        - name: pinnace
+          image: {{ include "receiver.image" . | quote }}
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          args: [--config, /etc/pinnace/pinnace.yaml, --store, /var/lib/pinnace]
+          {{- with .Values.extraEnv }}
+          env:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
+          ports:
+            - { name: receive, containerPort: {{ int .Values.ports.receive }} }
+            - { name: admin, containerPort: {{ int .Values.ports.admin }} }
+          startupProbe:
+            httpGet: { path: /healthz, port: admin, scheme: {{ $scheme }} }
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 60
+          readinessProbe:
+            httpGet: { path: /readyz, port: admin, scheme: {{ $scheme }} }
+            periodSeconds: 5
+            timeoutSeconds: 3
+          livenessProbe:
+            httpGet: { path: /healthz, port: admin, scheme: {{ $scheme }} }
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 3
+          resources:
+            {{- toYaml .Values.resources | nindent 12 }}
+          securityContext:
+            readOnlyRootFilesystem: true
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: config, mountPath: /etc/pinnace, readOnly: true }
+            - { name: tls, mountPath: /var/run/secrets/pinnace/tls, readOnly: true }
+            - { name: store, mountPath: /var/lib/pinnace }
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+      volumes:
+        - name: config
+          configMap:
+            name: {{ include "receiver.name" . }}
+        - name: tls
+          secret:
+            secretName: {{ include "receiver.tlsSecret" . | quote }}
+        # The cluster holds the state, so a replica can lose its store.
+        - name: store
+          emptyDir: {}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      {{- with .Values.topologyKeys }}
+      topologySpreadConstraints:
+        {{- range . }}
+        - topologyKey: {{ quote . }}
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              {{- include "receiver.selector" $ | nindent 14 }}
+        {{- end }}
+      {{- end }}
+      {{- range $key := list "nodeSelector" "tolerations" "affinity" "priorityClassName" }}
+      {{- with get $.Values $key }}
+      {{- dict $key . | toYaml | nindent 6 }}
+      {{- end }}
+      {{- end }}

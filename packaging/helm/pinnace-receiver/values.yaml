@@ -1,0 +1,87 @@
+image:
+  # Required. Build packaging/Containerfile and push it to your registry.
+  repository: ""
+  # Default: the chart's appVersion.
+  tag: ""
+  # "sha256:…". It replaces the tag.
+  digest: ""
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+replicas: 2
+
+receive:
+  # Required. The edges that may connect, as in Pinnace's `receive.from`:
+  #   - { source: "spiffe://example.org/edge/fra", namespaces: [fra] }
+  from: []
+
+# Required: either existingSecret, or cert, key and ca.
+tls:
+  # A Secret in the release namespace with tls.crt, tls.key and ca.crt.
+  existingSecret: ""
+  # The receiver's certificate and key, in PEM format.
+  cert: ""
+  key: ""
+  # The CA that signs the edges' certificates, in PEM format.
+  ca: ""
+
+# The namespaces that the receiver may write to. They must exist. An empty list allows all.
+namespaces: []
+
+# The Istio kinds that the receiver requests and may write. The default is what Pinnace generates
+# from `services`.
+kinds: [ServiceEntry, VirtualService, DestinationRule]
+
+# Allows reading Services, so that the receiver can warn when a host collides with one.
+readServices: true
+
+# Further Pinnace settings, such as `log`, `limits`, `push.guard` or `admin.allow`.
+config: {}
+
+# The container's ports.
+ports:
+  receive: 9901
+  admin: 15014
+
+# The Service that edges connect to. A load balancer must pass TLS through.
+service:
+  type: ClusterIP
+  port: 9901
+  # With type NodePort or LoadBalancer. 0 lets Kubernetes choose.
+  nodePort: 0
+  loadBalancerSourceRanges: []
+  annotations: {}
+
+resources:
+  requests: { cpu: 100m, memory: 256Mi }
+  limits: { memory: 1Gi }
+
+podDisruptionBudget:
+  enabled: true
+  maxUnavailable: 1
+
+# On OpenShift, set runAsUser, runAsGroup and fsGroup to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  seccompProfile: { type: RuntimeDefault }
+
+# The receiver stays outside the mesh, because the edges have no mesh identity.
+podLabels:
+  sidecar.istio.io/inject: "false"
+  istio.io/dataplane-mode: none
+podAnnotations: {}
+
+# The replicas are spread over these node labels where possible.
+topologyKeys: [kubernetes.io/hostname, topology.kubernetes.io/zone]
+nodeSelector: {}
+tolerations: []
+affinity: {}
+priorityClassName: ""
+
+# For variables and files that `config` refers to.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
