@@ -17,7 +17,10 @@ import type { Finding } from "../model/finding.ts";
 import type { AdminAccess, Settings } from "../model/settings.ts";
 import { CONFLICT_RULES } from "../publish/merge/conflict_findings.ts";
 import { monotonicClock } from "../base/clock.ts";
-import type { Alert, Publisher } from "../publish/publisher.ts";
+import type { Alert } from "../publish/publisher.ts";
+import type { DestinationSlot } from "../plugin/destination.ts";
+import type { RolloutControl } from "../admin/rollout_routes.ts";
+import type { Publishing } from "./holds.ts";
 import type { Rollout } from "../rollout/rollout.ts";
 import type { SnapshotCache } from "../snapshot/cache.ts";
 import type { SnapshotStore } from "../store/store.ts";
@@ -34,10 +37,11 @@ export interface AdminServiceSources {
   readonly listenerOptions: () => AdminListenerOptions;
   readonly cache: SnapshotCache;
   readonly store: SnapshotStore;
-  readonly publisher: () => Publisher;
+  readonly publisher: () => Publishing;
   readonly rollout: () => Rollout;
   /** The reasons that discovery responses and pushes are withheld. */
   readonly withheld: () => readonly WithholdingReason[];
+  readonly inbound: Pick<DestinationSlot, "destination" | "problem">;
   /** All firing alerts. */
   readonly alerts: () => readonly Alert[];
   /** Counts of webhook notifications by outcome. */
@@ -156,7 +160,7 @@ export class AdminService implements AsyncDisposable {
           events: (query) => this.#sources.events().list(query),
           published: () => this.#published(),
           snapshots: () => this.#snapshots(),
-          rollout: this.#sources.rollout(),
+          rollout: this.#rolloutControl(),
           confirm: (id) => publisher().confirm(id),
           forget: async (name) => {
             const outcome = await this.#sources.forget(name);
@@ -174,6 +178,17 @@ export class AdminService implements AsyncDisposable {
     }
   }
 
+  #rolloutControl(): RolloutControl {
+    const { rollout, inbound } = this.#sources;
+    const message = "a pin has no effect on the cluster of a receiver replica; pin on the edge";
+    return {
+      find: (id) => rollout().find(id),
+      pin: async (id) => inbound.destination ? { ok: false, message } : await rollout().pin(id),
+      unpin: () => rollout().unpin(),
+      promote: (promotion) => rollout().promote(promotion),
+    };
+  }
+
   async #token(): Promise<AdminToken> {
     const { store, warn } = this.#sources;
     if (!store.durable) return { kind: "none", reason: "the store is not on disk" };
@@ -183,9 +198,10 @@ export class AdminService implements AsyncDisposable {
   }
 
   #ready(): Health {
-    const { cache, ports } = this.#sources;
+    const { cache, ports, inbound } = this.#sources;
     const { listen, receive } = ports();
     if (cache.current === undefined) return { ok: false, reason: "no snapshot to serve yet" };
+    if (inbound.problem !== undefined) return { ok: false, reason: inbound.problem };
     // An instance that only dials sinks needs no port.
     if (this.#hasPorts && listen.length === 0) return { ok: false, reason: "no port is open" };
     const dead = [...listen, ...receive].find(({ alive }) => !alive);

@@ -39,6 +39,8 @@ import { folderOf } from "./config/store_path.ts";
 import { MergeController } from "../publish/merge/merge_controller.ts";
 import { openAddresses, throwIfIdle } from "../net/listen/waiting_port.ts";
 import { logUnresolved } from "./telemetry/peer_log.ts";
+import { DestinationSlot } from "../plugin/destination.ts";
+import { type Publishing, withSinkHolds } from "./holds.ts";
 import { SettingsFollower } from "./config/settings_follower.ts";
 
 export interface DaemonOptions extends Pick<ConfigStateOptions, "config" | "record" | "records"> {
@@ -67,10 +69,12 @@ export class Daemon implements AsyncDisposable {
   readonly #folder: string;
   readonly #cache = new SnapshotCache();
   readonly #publisher: Publisher;
+  readonly #publishing: Publishing;
+  readonly #inbound = new DestinationSlot();
   readonly #rollouts: RolloutController;
   readonly #alerting: Alerting;
   readonly #alerts = () => [
-    ...this.#publisher.status().alerts,
+    ...this.#publishing.status().alerts,
     ...this.#rollouts.alerts(),
     ...this.#configState.alerts(),
     ...sinkAlerts(this.sinks, monotonicClock.now()),
@@ -114,6 +118,7 @@ export class Daemon implements AsyncDisposable {
     this.#telemetry = createTelemetry(log, this.#adminService.metrics, this.#cache);
     this.#cache.subscribe(() => this.#serving.set(true));
     this.#publisher = this.#makePublisher();
+    this.#publishing = withSinkHolds(this.#publisher, () => this.#sinks.holds());
     this.#rollouts = new RolloutController({
       log,
       store: options.rollouts,
@@ -283,6 +288,7 @@ export class Daemon implements AsyncDisposable {
     this.#alerting.configure(settings);
     this.#clientCertificates.configure(clientUses(settings, this.#folder));
     this.#sources.configure(settings); // starts the warm-up, so it must precede the sinks
+    this.#inbound.require(this.#sources.isReplica);
     if (this.#configState.mayDial) this.#sinks.configure(settings);
     if (this.#merge.configure(settings.receive)) this.#publisher.mergeSettingsChanged();
   }
@@ -295,7 +301,8 @@ export class Daemon implements AsyncDisposable {
       }),
       cache: this.#cache,
       store: this.#options.store,
-      publisher: () => this.#publisher,
+      publisher: () => this.#publishing,
+      inbound: this.#inbound,
       rollout: () => this.#rollouts.rollout,
       withheld: () => this.#discovery.sessions.withholding.reasons,
       alerts: this.#alerts,
@@ -305,11 +312,12 @@ export class Daemon implements AsyncDisposable {
       sinks: () => this.sinks,
       ports: () => ({ listen: this.#discovery.ports, receive: this.#sources.ports }),
       clientCertificates: () => this.#clientCertificates.list(),
-      sources: () => this.#sources.statuses(this.#publisher.status().heldParts ?? []),
+      sources: () => this.#sources.statuses(this.#publishing.status().heldParts ?? []),
       forget: (name) => this.#sources.sources.forget(name),
       events: () => this.#telemetry.events,
       findings: () => [
-        ...this.#merge.findings(),
+        ...this.#sources.isReplica ? [] : this.#merge.findings(),
+        ...this.#sinks.findings(),
         ...this.#options.sources.findings(),
         ...this.#options.rollouts.findings(),
         ...this.#discovery.findings(),
@@ -328,7 +336,7 @@ export class Daemon implements AsyncDisposable {
       }
       this.#configState.observe(event);
       this.#telemetry.publisher(event);
-      if (event.kind === "published") this.#merge.logFindings();
+      if (event.kind === "published" && !this.#inbound.destination) this.#merge.logFindings();
     };
     return new Publisher({
       cache: this.#cache,
@@ -352,6 +360,7 @@ export class Daemon implements AsyncDisposable {
     return new SourceManager({
       ...this.#portOptions("receive"),
       store: this.#options.sources,
+      inbound: this.#inbound,
       warmup: {
         marker: this.#options.warmup,
         flushed: () => this.#publisher.flushed(),
@@ -378,6 +387,13 @@ export class Daemon implements AsyncDisposable {
     });
   }
 
+  #incompleteReason(): string | undefined {
+    if (this.#sources.isMissingSources) return "an expected source has not synced";
+    return this.#configState.isClean
+      ? undefined
+      : "the configuration has not loaded without errors";
+  }
+
   #makeSinkManager(): SinkManager {
     return new SinkManager({
       log: this.#log.logger("sink"),
@@ -385,6 +401,11 @@ export class Daemon implements AsyncDisposable {
       clock: monotonicClock,
       random: Math.random,
       onNack: (member) => this.#rollouts.rollout.refused(member),
+      onAnswer: (sink, answer) => this.#adminService.metrics.sinkAnswered(sink, answer),
+      settings: () => this.#settings!,
+      incomplete: () => this.#incompleteReason(),
+      namespaces: this.#configState.namespaces,
+      inbound: this.#inbound,
       streams: {
         sessions: this.#discovery.sessions,
         dial: this.#dial,

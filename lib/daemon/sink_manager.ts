@@ -1,6 +1,10 @@
 /** Runs each entry of `sinks` with the plugin for its kind. */
 import { Supervisor } from "../base/supervisor.ts";
-import type { Settings, SinkSettings } from "../model/settings.ts";
+import type { PeerRule, Settings, SinkSettings } from "../model/settings.ts";
+import type { Finding } from "../model/finding.ts";
+import { replicaSink } from "../model/kubernetes_sinks.ts";
+import type { SinkHold } from "../plugin/sink_host.ts";
+import { ruleFor, sinkFacts } from "../view/peer_rules.ts";
 import { pluginOf } from "../plugin/plugin.ts";
 import { RunningSink, type Sink, type SinkHost, type SinkStatus } from "../plugin/sink.ts";
 import type { Alert } from "../publish/types.ts";
@@ -19,19 +23,36 @@ export function sinkAlerts(sinks: readonly SinkStatus[], now: number): Alert[] {
   });
 }
 
+/** The settings whose change restarts a sink. */
+interface SinkKey {
+  readonly config: SinkSettings;
+  readonly instance: string;
+  /** Set for the sink of a replica, which applies its `peers` rule itself. */
+  readonly replica?: { readonly rule: PeerRule | undefined };
+}
+
 /** Starts, restarts and stops sinks as the settings change. Disposing it stops all. */
 export class SinkManager implements AsyncDisposable {
-  readonly #sinks: Supervisor<{ config: SinkSettings; instance: string }, RunningSink>;
+  readonly #sinks: Supervisor<SinkKey, RunningSink>;
 
   constructor(host: Omit<SinkHost, "instance">) {
-    this.#sinks = new Supervisor(({ config, instance }) => {
+    this.#sinks = new Supervisor(({ config, instance, replica }) => {
       const sink = pluginOf<Sink>(kinds, config.kind ?? "mcp");
-      return new RunningSink(sink, config, { ...host, instance });
+      return new RunningSink(sink, config, { ...host, instance }, replica !== undefined);
     });
   }
 
   status(): SinkStatus[] {
     return this.#sinks.tasks.map((sink) => sink.status());
+  }
+
+  findings(): Finding[] {
+    return this.#sinks.tasks.flatMap(({ findings }) => findings);
+  }
+
+  /** Returns the deletions that sinks hold for confirmation. */
+  holds(): SinkHold[] {
+    return this.#sinks.tasks.flatMap(({ holds }) => holds);
   }
 
   /** Returns the rollout members that are not discovery streams. */
@@ -40,8 +61,14 @@ export class SinkManager implements AsyncDisposable {
   }
 
   /** Peers identify this process by `instance`, so a new one restarts every sink. */
-  configure({ sinks, instance }: Settings): void {
-    this.#sinks.configure(sinks.map((config) => ({ config, instance })));
+  configure(settings: Settings): void {
+    const { sinks, instance, peers } = settings;
+    this.#sinks.configure(sinks.map((config) => ({
+      config,
+      instance,
+      ...(config === replicaSink(settings) &&
+        { replica: { rule: ruleFor(peers, sinkFacts(config.name)) } }),
+    })));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

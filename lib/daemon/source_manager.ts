@@ -16,6 +16,7 @@ import { resourceCount, type Snapshot } from "../snapshot/snapshot.ts";
 import type { ListenerStatus } from "../net/listen/listeners.ts";
 import { Supervisor } from "../base/supervisor.ts";
 import type { Logger } from "../log/log.ts";
+import { replicaSink } from "../model/kubernetes_sinks.ts";
 import { pluginOf } from "../plugin/plugin.ts";
 import { RunningSource, type Source, type SourceStreams } from "../plugin/source.ts";
 import * as kinds from "../sources/mod.ts";
@@ -37,6 +38,9 @@ export interface SourceManagerOptions
   readonly streams: Omit<SourceStreams, "registry" | "validate" | "sender">;
 }
 
+/** How long a replica keeps a disconnected source's set, to resume from it. Milliseconds. */
+const REPLICA_KEEP = 60_000;
+
 /** Receives resources from remote sources. Disposing it closes all streams. */
 export class SourceManager implements AsyncDisposable {
   readonly sources: Sources;
@@ -44,12 +48,15 @@ export class SourceManager implements AsyncDisposable {
   readonly #validator: ValidationWorker;
   readonly #listener: ReceiverListener;
   readonly #pulls: Supervisor<{ config: SourceSettings; instance: string }, RunningSource>;
+  /** On a replica, the cluster is the guard's baseline and decides conflicts. */
+  #isReplica = false;
 
   constructor(options: SourceManagerOptions) {
     this.sources = new Sources({
       store: options.store,
       clock: monotonicClock,
-      offer: options.offer,
+      offer: (name, collections, offer) =>
+        options.offer(name, collections, this.#isReplica ? { ...offer, trusted: true } : offer),
       pause: options.pause,
       allowed: options.allowed,
       onEvent: (event) => {
@@ -74,6 +81,15 @@ export class SourceManager implements AsyncDisposable {
     });
   }
 
+  get isReplica(): boolean {
+    return this.#isReplica;
+  }
+
+  /** Whether a source that warm-up gave up on is still missing. */
+  get isMissingSources(): boolean {
+    return this.#warmup.alerts().length > 0;
+  }
+
   /** The receiver ports. */
   get ports(): readonly ListenerStatus[] {
     return this.#listener.ports;
@@ -91,6 +107,7 @@ export class SourceManager implements AsyncDisposable {
 
   /** Returns the alerts about sources. `overlaps` counts their conflicts. */
   alerts(overlaps: () => readonly Overlap[]): Alert[] {
+    if (this.#isReplica) return [];
     const stale = staleSourceAlerts(this.sources.status(), overlaps, monotonicClock.now());
     return [...this.#warmup.alerts(), ...stale];
   }
@@ -106,6 +123,7 @@ export class SourceManager implements AsyncDisposable {
   /** Applies the settings that can change at run time: the pulls and the write permissions. */
   configure(settings: Settings): void {
     const { pull, instance } = settings;
+    this.#isReplica = replicaSink(settings) !== undefined;
     this.sources.configure(rulesOf(settings));
     this.#warmup.configure(rulesOf(settings));
     // A change of `warmup` alone must not reconnect.
@@ -137,8 +155,14 @@ export class SourceManager implements AsyncDisposable {
   }
 }
 
-function rulesOf({ receive, pull }: Settings): SourceRules {
-  return { ...(receive === undefined ? {} : { receive }), pull, kinds: Object.keys(kinds) };
+function rulesOf(settings: Settings): SourceRules {
+  const { receive, pull } = settings;
+  const replica = replicaSink(settings) && { keep: REPLICA_KEEP, warmup: 0 };
+  return {
+    ...(receive && { receive: { ...receive, ...replica } }),
+    pull,
+    kinds: Object.keys(kinds),
+  };
 }
 
 const NO_COLLECTIONS: Collections = new Map();

@@ -1,5 +1,5 @@
 /** The interface between source streams, inbound or pulled, and the registry of their resources. */
-import type { AcceptedPush, RejectedPush } from "./received.ts";
+import type { AcceptedPush, RejectedPush, SourceSet } from "./received.ts";
 
 /** Describes a source that has opened a stream. */
 export interface SourceStreamInfo {
@@ -34,6 +34,8 @@ export interface SourceConnection extends Disposable {
   readonly name: string;
   /** Patterns of the namespaces that the source may write to. Empty allows all. */
   readonly namespaces: readonly string[];
+  /** The source's latest resources. */
+  readonly collections: SourceSet["collections"];
   /** Whether to request collections one at a time, as an unsupported one may close the stream. */
   readonly cautious: boolean;
   /**

@@ -213,6 +213,9 @@ export class KnownSource {
       get namespaces() {
         return source.#namespaces;
       },
+      get collections() {
+        return source.#set.collections;
+      },
       cautious: info.resumes !== true,
       requested: (types, isReceiving) => this.#trackSync(stream, types, isReceiving),
       // Includes a set that the guard holds, because the source got an ACK for it.

@@ -23,7 +23,10 @@ export class FindingLog implements Disposable {
   #deferred: DeferredFindings | undefined;
   #settled = Promise.resolve();
 
-  constructor(log: Log, { timeout = 10_000, category = "config" }: FindingLogOptions = {}) {
+  constructor(
+    log: Pick<Log, "logger">,
+    { timeout = 10_000, category = "config" }: FindingLogOptions = {},
+  ) {
     this.#logger = log.logger(category);
     this.#timeout = timeout;
   }

@@ -47,8 +47,8 @@ export interface LinkObserver {
 /** Keeps {@link Plugin.run} running for one entry. */
 export class PluginTask implements AsyncDisposable {
   readonly name: string;
-  /** The entry's `address` if it has one, else its name. */
-  readonly address: string;
+  /** The entry's `address`, the one that the plugin has reported, or else its name. */
+  address: string;
   readonly loop: ReconnectLoop;
   readonly #host: PluginContext;
   readonly #observer: LinkObserver;

@@ -1,4 +1,5 @@
 /** The Sink interface, and the code that gives each sink its status, backoff and wave. */
+import type { Finding } from "../model/finding.ts";
 import type { SinkSettings } from "../model/settings.ts";
 import type { Dial, Resolve } from "../net/dial/dial_target.ts";
 import type { Resolver } from "../protocol/resolve.ts";
@@ -7,7 +8,9 @@ import type { DesiredState } from "../server/session/membership.ts";
 import type { Sessions } from "../server/session/sessions.ts";
 import { type LinkObserver, type Plugin, type PluginContext, PluginTask } from "./plugin.ts";
 import type { LinkStatus } from "./reconnect_loop.ts";
-import { type Lag, SinkMember } from "./sink_member.ts";
+import type { SinkHold, SinkProblems, StatefulSinkServices } from "./sink_host.ts";
+import { type Lag, type NackOptions, SinkMember } from "./sink_member.ts";
+import { ProblemReport } from "./sink_problems.ts";
 
 /** A destination for the published resources: an entry of `sinks`. */
 export interface Sink<Config = object> extends Plugin<Config, SinkSettings, SinkContext> {
@@ -18,7 +21,7 @@ export interface Sink<Config = object> extends Plugin<Config, SinkSettings, Sink
   readonly streaming?: true;
 }
 
-export interface SinkContext extends PluginContext {
+export interface SinkContext extends PluginContext, StatefulSinkServices {
   /**
    * Resolves with the newest state of the sink's wave, filtered by `peers`. The first call of each
    * run gets the current state; later calls wait until its resources change. Rejects when aborted.
@@ -27,7 +30,13 @@ export interface SinkContext extends PluginContext {
   /** Reports that the destination holds this state. The wave waits for it. */
   ack(state: DesiredState): void;
   /** Reports that the destination rejects this state. For an outage, throw from `run` instead. */
-  nack(state: DesiredState, message: string): void;
+  nack(state: DesiredState, message: string, options?: NackOptions): void;
+  /** Sets or clears the reason why the destination lacks the state, which the status then shows. */
+  waitingFor(obstacle: string | undefined): void;
+  /** Shows the sink as up at this address, before it has answered. */
+  connected(address: string): void;
+  /** Replaces the sink's findings and held deletions. New ones are logged. */
+  problems(problems: SinkProblems): void;
   /** Replaces the default status, for a sink that has several connections. */
   report(status: () => SinkStatus): void;
   readonly streams: SinkStreams;
@@ -55,10 +64,12 @@ export interface SinkStatus {
   readonly links: readonly LinkStatus[];
 }
 
-export interface SinkHost extends PluginContext {
+export interface SinkHost extends PluginContext, StatefulSinkServices {
   readonly streams: SinkStreams;
   /** Passes a NACK to the rollout. */
   readonly onNack: (member: Member) => void;
+  /** Counts the answers of a sink that has no stream. */
+  readonly onAnswer: (sink: SinkSettings, answer: "ack" | "nack") => void;
 }
 
 /** Runs one configured sink. It stays in its wave while it is down, so that the wave waits. */
@@ -66,13 +77,16 @@ export class RunningSink implements AsyncDisposable {
   readonly #task: PluginTask;
   readonly #member: SinkMember | undefined;
   readonly #startedAt: number;
+  readonly #problems: ProblemReport;
   #reported: (() => SinkStatus) | undefined;
 
-  constructor(sink: Sink, config: SinkSettings, host: SinkHost) {
+  /** The sink of a replica takes its resources from `inbound`, so it is in no wave. */
+  constructor(sink: Sink, config: SinkSettings, host: SinkHost, isReplica = false) {
     const task = new PluginTask(config.name, config.address, host, host.streams.observer);
     this.#task = task;
     this.#startedAt = host.clock.now();
-    this.#member = sink.streaming
+    this.#problems = new ProblemReport(host.log.with({ sink: config.name }));
+    this.#member = sink.streaming || isReplica
       ? undefined
       : new SinkMember(config, host.streams.sessions, host.clock);
     const member = () => {
@@ -86,20 +100,36 @@ export class RunningSink implements AsyncDisposable {
         if (task.isStopped) return;
         member().answer(state);
         task.up();
+        host.onAnswer(config, "ack");
       },
-      nack: (state, message) => {
+      nack: (state, message, options) => {
         if (task.isStopped) return;
-        member().answer(state, message);
+        member().answer(state, message, options);
         task.up();
+        host.onAnswer(config, "nack");
         host.log.warn("the sink rejected a change", { sink: config.name, reason: message });
         host.onNack(member().describe());
       },
+      waitingFor: (obstacle) => member().waitingFor(obstacle),
+      connected: (address) => {
+        task.address = address;
+        if (!task.isStopped) task.up();
+      },
+      problems: (problems) => task.isStopped || this.#problems.set(problems),
       report: (status) => this.#reported = status,
     };
     task.start((signal) => {
       this.#member?.restart();
       return sink.run(config, context, signal).finally(() => this.#reported = undefined);
     });
+  }
+
+  get findings(): readonly Finding[] {
+    return this.#problems.findings;
+  }
+
+  get holds(): readonly SinkHold[] {
+    return this.#problems.holds;
   }
 
   /** Undefined for a streaming sink. */

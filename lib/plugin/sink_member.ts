@@ -17,6 +17,14 @@ export interface Lag {
   readonly reason: string;
 }
 
+export interface NackOptions {
+  /**
+   * Set if the destination has applied everything that the message does not name. The same message
+   * for a later state then means that the later change was accepted.
+   */
+  readonly partial?: boolean;
+}
+
 /** Tracks the desired state of one sink and its answers. */
 export class SinkMember implements Disposable {
   readonly #config: SinkSettings;
@@ -35,6 +43,7 @@ export class SinkMember implements Disposable {
   /** Whether the sink gets its wave's snapshot without parked changes. */
   #withoutParked = false;
   #behindSince: number | undefined;
+  #obstacle: string | undefined;
 
   constructor(config: SinkSettings, sessions: Sessions, clock: Clock) {
     this.#config = config;
@@ -48,7 +57,14 @@ export class SinkMember implements Disposable {
 
   /** Makes {@link next} return the current state again. */
   restart(): void {
-    this.#delivered = undefined;
+    this.#delivered = this.#obstacle = undefined;
+  }
+
+  /** Sets or clears the reason why the destination lacks the delivered state. */
+  waitingFor(obstacle: string | undefined): void {
+    this.#obstacle = obstacle;
+    if (obstacle !== undefined) this.#behindSince ??= this.#clock.now();
+    else if (this.#isAnswered && this.#nack === undefined) this.#behindSince = undefined;
   }
 
   async next(signal: AbortSignal): Promise<DesiredState> {
@@ -60,7 +76,7 @@ export class SinkMember implements Disposable {
   }
 
   /** Records an ACK, or with a message a NACK. */
-  answer(state: DesiredState, message?: string): void {
+  answer(state: DesiredState, message?: string, { partial = false }: NackOptions = {}): void {
     this.#answered = state;
     if (message === undefined) {
       this.#nack = undefined;
@@ -69,14 +85,13 @@ export class SinkMember implements Disposable {
       this.#behindSince = this.#isAnswered ? undefined : this.#clock.now();
       return;
     }
+    message = message.slice(0, MAX_MESSAGE);
+    const isRepeat = partial && message === this.#nack?.message;
+    if (this.#nacks !== undefined && !isRepeat) this.#nacks++;
+    if (partial) this.#nacks ??= 0;
     const total = this.#nacks === undefined;
-    const count = this.#nacks === undefined ? 0 : ++this.#nacks;
-    this.#nack = {
-      count,
-      total,
-      withoutParked: this.#withoutParked,
-      message: message.slice(0, MAX_MESSAGE),
-    };
+    this.#nack = { count: this.#nacks ?? 0, total, withoutParked: this.#withoutParked, message };
+    this.#behindSince ??= this.#clock.now();
     this.#update();
   }
 
@@ -92,6 +107,7 @@ export class SinkMember implements Disposable {
   lag(error: string | undefined): Lag | undefined {
     let reason: string;
     if (error !== undefined) reason = `not connected: ${error}`;
+    else if (this.#obstacle !== undefined) reason = this.#obstacle;
     else if (this.#nack !== undefined) reason = `it rejected a push: ${this.#nack.message}`;
     else if (this.#desired === undefined || this.#isAnswered) return undefined;
     else reason = "it has not acknowledged the latest push";

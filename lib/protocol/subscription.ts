@@ -10,6 +10,7 @@ import { SubscribedResources } from "./subscribed_resources.ts";
 import { resourcesNamedIn } from "./nack_names.ts";
 import { Parking, type Proposal } from "./parking.ts";
 import { Renewals } from "./renewals.ts";
+import { isRetained } from "./retained.ts";
 import type { ServedType } from "./resolve.ts";
 import { adaptSelection } from "./adapt_selection.ts";
 import type { Content, Event, Push, SubscriptionStatus } from "./stream.ts";
@@ -78,6 +79,8 @@ export class Subscription {
   #sentVersion: string | undefined;
   #ackedVersion: string | undefined;
   #lastNack: string | undefined;
+  /** The message of the last answer, if that was a NACK of a push that the peer retains. */
+  #retainedNack: string | undefined;
   #acks = 0;
   #nacks = 0;
   #nacksSinceFirstAck = 0;
@@ -145,7 +148,13 @@ export class Subscription {
 
   /** Whether the peer has answered every push but is out of date because of a NACK. */
   get isRejecting(): boolean {
+    if (this.#retainedNack !== undefined) return true;
     return this.#nacks > 0 && this.#pending === undefined && !this.isInSync(this.#all!);
+  }
+
+  /** Whether the peer has taken no push at all. */
+  get hasTakenNothing(): boolean {
+    return this.#acks === 0 && this.#retainedNack === undefined;
   }
 
   /** The number of NACKs since the first ACK. */
@@ -259,11 +268,13 @@ export class Subscription {
     for (const name of this.#unsubscribedInFlight) {
       if (!this.subscribed.has(name)) this.#unsubscribedInFlight.delete(name);
     }
-    if (error !== undefined) return this.#handleNack(error, pending);
+    if (error !== undefined && !isRetained(error)) return this.#handleNack(error, pending);
     const { nonce, proposal, sent: { version } } = pending;
     this.#parking.accept(proposal);
     this.#renewals.accepted(nonce);
     this.#stateUnknown = false;
+    if (error !== undefined) return this.#handleRetainedNack(error, pending);
+    this.#retainedNack = undefined;
     this.#acks++;
     this.#ackedVersion = version;
     return { kind: "ack", type: this.type, nonce, version, collection: proposal.collection };
@@ -338,6 +349,16 @@ export class Subscription {
     if (this.#acks > 0) this.#nacksSinceFirstAck++;
     this.#lastNack = message;
     return { kind: "nack", type, nonce, version: sent.version, code: error.code, message, names };
+  }
+
+  /** The same message means the same rejection, which this push has not caused. */
+  #handleRetainedNack({ code, message: text }: Status, { nonce, sent }: PendingPush): Event {
+    const message = text.slice(0, MAX_MESSAGE_LENGTH);
+    if (!this.hasTakenNothing && message !== this.#retainedNack) this.#nacksSinceFirstAck++;
+    this.#nacks++;
+    this.#lastNack = this.#retainedNack = message;
+    const { type } = this;
+    return { kind: "nack", type, nonce, version: sent.version, code, message, names: [] };
   }
 
   /** Takes the reported initial versions, if any, as the peer's accepted state. */

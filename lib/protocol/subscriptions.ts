@@ -174,11 +174,11 @@ export class Subscriptions {
     // Envoy does not answer a push once it has no subscribed names.
     const complete = this.#snapshot !== undefined && this.#transition === undefined &&
       all.every((one) => one.subscribed.empty || this.#isIdle(one));
-    const rejecting = all.filter((one) => one.isRejecting).map((one) => one.status());
+    const rejecting = all.filter((one) => one.isRejecting);
     if (rejecting.length === 0) return { complete };
     const count = all.reduce((sum, one) => sum + one.nacksSinceFirstAck, 0);
-    const total = rejecting.some(({ acks }) => acks === 0);
-    return { complete, refusal: { count, total, message: rejecting[0]!.lastNack! } };
+    const total = rejecting.some((one) => one.hasTakenNothing);
+    return { complete, refusal: { count, total, message: rejecting[0]!.status().lastNack! } };
   }
 
   /** Returns the subscribed names of a type, or undefined for a wildcard or no subscription. */

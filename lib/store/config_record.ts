@@ -27,6 +27,8 @@ export interface ConfigRecord {
   readonly outdated: boolean;
   /** Whether the guard is holding a configuration change. */
   readonly held: boolean;
+  /** The namespaces that Kubernetes sinks have written to, most recent first. */
+  readonly namespaces?: readonly string[];
   /** Hashes from the last error-free load: main files, all files and the published result. */
   readonly loaded?: { readonly main: string; readonly all: string; readonly published: string };
 }

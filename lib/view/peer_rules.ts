@@ -30,6 +30,11 @@ export interface PeerFacts {
   readonly sink?: string;
 }
 
+/** Returns the attributes of a sink that has no stream. */
+export function sinkFacts(sink: string): PeerFacts {
+  return { protocol: "mcp", id: "", annotations: {}, metadata: {}, identities: [], sink };
+}
+
 /** Returns the first rule whose conditions all match the peer. */
 export function ruleFor(rules: readonly PeerRule[], peer: PeerFacts): PeerRule | undefined {
   return rules.find(({ match }) => matches(match, peer));

@@ -49,7 +49,8 @@ function variablesSet(names: readonly string[], environment: Environment): strin
   );
 }
 
-function parseProxyUrl(text: string): ProxyServer | undefined {
+/** Parses a proxy URL as curl and Go do. The default scheme is http. */
+export function parseProxyUrl(text: string): ProxyServer | undefined {
   const url = URL.parse(/:\/|^\s*unix:/.test(text) ? text : `http://${text.trim()}`);
   const scheme = PROXY_SCHEMES.find((one) => url?.protocol === `${one}:`);
   if (!url?.hostname || url.port === "0" || scheme === undefined) return undefined;

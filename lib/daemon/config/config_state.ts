@@ -20,6 +20,7 @@ import {
 import type { SnapshotCache } from "../../snapshot/cache.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { StoredSnapshot } from "../../store/store.ts";
+import { type NamespaceRecord, withNamespaces } from "../../plugin/sink_host.ts";
 import { contentHash } from "../../wire/hash.ts";
 
 /** Hashes only speed up the next start, so they are recorded once edits pause. Milliseconds. */
@@ -62,12 +63,14 @@ export class ConfigState implements AsyncDisposable {
 
   constructor(options: ConfigStateOptions) {
     const { config, record, records, warn } = this.#options = options;
-    const { instance = Deno.hostname(), incomplete = false, held = false, loaded } = record ?? {};
+    const { instance = Deno.hostname(), incomplete = false, held = false } = record ?? {};
+    const { loaded, namespaces } = record ?? {};
     this.#record = {
       instance,
       incomplete,
       held,
       ...(loaded && { loaded }),
+      ...(namespaces && { namespaces }),
       outdated: record !== undefined && (record.outdated || record.copied),
       config: { absolute: config, relative: relative(records.place, config) },
     };
@@ -82,6 +85,25 @@ export class ConfigState implements AsyncDisposable {
   /** The default of `instance`: the name that this store first ran under. */
   get defaultInstance(): string {
     return this.#record.instance;
+  }
+
+  /** Whether the last load used every file as it is on disk. */
+  get isClean(): boolean {
+    return this.#cleanLoad !== undefined;
+  }
+
+  /** The namespaces that sinks have written to. */
+  get namespaces(): NamespaceRecord {
+    const known = () => this.#record.namespaces;
+    return {
+      get known() {
+        return known();
+      },
+      add: async (added) => {
+        const namespaces = withNamespaces(known(), added);
+        if (namespaces !== undefined) await this.#update({ namespaces });
+      },
+    };
   }
 
   /** False while a restored store substitutes for the files, because sinks may have newer data. */

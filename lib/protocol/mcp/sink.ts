@@ -10,6 +10,7 @@ import { isTrigger } from "../../model/kind.ts";
 import type { RequestResources, Status } from "../../wire/messages.ts";
 import { STREAM_LIMITS } from "../limits.ts";
 import { quote } from "../quote.ts";
+import { isRetained } from "../retained.ts";
 import { type SinkPush, type SinkWatchStatus, Watch } from "./sink_watch.ts";
 import type { StreamErrorCode } from "../stream.ts";
 
@@ -150,11 +151,19 @@ export class McpSinkMachine {
     }
     for (const { nonce: responseNonce, error: errorDetail } of watch.readyReplies()) {
       // Like Istio's sink, do not set `incremental` on a NACK: the base for a diff is uncertain.
-      const parts = errorDetail === undefined
-        ? { incremental: this.#options.incremental }
-        : { errorDetail };
+      const isKept = errorDetail === undefined || isRetained(errorDetail);
+      const parts = {
+        ...(isKept && { incremental: this.#options.incremental }),
+        ...(errorDetail && { errorDetail }),
+      };
       this.#replies.push({ answer: this.#request(collection, { responseNonce, ...parts }), watch });
     }
+  }
+
+  /** Asks for a full push of a requested collection, so that it can be answered again. */
+  refresh(collection: string): void {
+    const { incremental } = this.#options;
+    this.#replies.push({ answer: this.#request(collection, { incremental }) });
   }
 
   /** In cautious mode, allows requesting the next collection without waiting for a response. */

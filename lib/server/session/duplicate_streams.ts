@@ -33,13 +33,19 @@ export type Relation =
 
 /** Compares a new stream with the live one. A stream without a valid label is unrelated. */
 export function relationOf(stream: PushStream, live: PushStream): Relation {
-  const [, process, , replaces] = labelOf(stream);
-  const [, liveProcess, liveId] = labelOf(live);
-  if (process === undefined || process !== liveProcess) return { kind: "unrelated" };
-  if (replaces === liveId) return { kind: "replacement" };
+  return relationOfLabels(labelOf(stream), labelOf(live));
+}
+
+/** Like {@link relationOf}, for a live stream that may be at another replica. */
+export function relationOfLabels(
+  label: StreamLabel | undefined,
+  live: StreamLabel | undefined,
+): Relation {
+  if (live === undefined || label?.process !== live.process) return { kind: "unrelated" };
+  if (label.replaces === live.id) return { kind: "replacement" };
   return {
     kind: "duplicate",
-    status: { code: "ALREADY_EXISTS", message: `${DECLINED} ${liveId}` },
+    status: { code: "ALREADY_EXISTS", message: `${DECLINED} ${live.id}` },
   };
 }
 
@@ -48,6 +54,12 @@ export function keptStream(failure: string): string | undefined {
   return DECLINED_FAILURE.exec(failure)?.[1];
 }
 
-function labelOf({ metadata }: PushStream): readonly (string | undefined)[] {
-  return LABEL.exec(metadata[STREAM_HEADER]?.[0] ?? "") ?? [];
+/** Returns the label of a stream, if it has a valid one. */
+export function labelOf({ metadata }: PushStream): StreamLabel | undefined {
+  return parseLabel(metadata[STREAM_HEADER]?.[0]);
+}
+
+export function parseLabel(text = ""): StreamLabel | undefined {
+  const [, process, id, replaces] = LABEL.exec(text) ?? [];
+  return process === undefined ? undefined : { process, id: id!, replaces };
 }

@@ -5,7 +5,7 @@ import type { ClientKind, SinkSettings } from "../../model/settings.ts";
 import type { StreamMachine } from "../../protocol/stream.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
-import type { PeerFacts } from "../../view/peer_rules.ts";
+import { type PeerFacts, sinkFacts } from "../../view/peer_rules.ts";
 import type { Message } from "../../wire/compose.ts";
 import type { ClientViews } from "../../view/client_views.ts";
 import { DubboStartups } from "./dubbo_startup.ts";
@@ -136,8 +136,7 @@ export class Sessions implements Disposable {
     { name, wave: configured }: Pick<SinkSettings, "name" | "wave">,
     omitParked: boolean,
   ): { readonly wave: number; readonly withoutParked: boolean; readonly state?: DesiredState } {
-    const facts = { id: "", annotations: {}, metadata: {}, identities: [], sink: name };
-    const assignment = this.#assignments.assign({ protocol: "mcp", ...facts }, configured);
+    const assignment = this.#assignments.assign(sinkFacts(name), configured);
     const wave = assignment.wave ?? configured;
     const withoutParked = omitParked &&
       this.#assignments.of(wave).publication?.unparked !== undefined;

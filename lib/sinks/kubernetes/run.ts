@@ -1,1 +1,28 @@
-export async function run(..._: unknown[]): Promise<void> {}
+/** Connects the Kubernetes sink to its cluster, and runs it as a single owner or as a replica. */
+import { errorMessage } from "../../base/error_message.ts";
+import { replicaSink } from "../../model/kubernetes_sinks.ts";
+import type { KubernetesSinkSettings } from "../../model/settings.ts";
+import type { SinkContext } from "../../plugin/sink.ts";
+import { ApiClient } from "./api/client.ts";
+import { readAccess } from "./api/kubeconfig.ts";
+import { Cluster } from "./cluster.ts";
+import { runReplica } from "./replica/replica.ts";
+import { runSingleOwner } from "./single_owner.ts";
+
+/** Implements `Sink.run`. Each call reads the kubeconfig again. */
+export async function run(
+  config: KubernetesSinkSettings,
+  context: SinkContext,
+  signal: AbortSignal,
+): Promise<void> {
+  const { clock, folder, inbound } = context;
+  const isReplica = replicaSink(context.settings())?.name === config.name;
+  try {
+    using client = new ApiClient(await readAccess(config.kubernetes, folder), clock);
+    using cluster = new Cluster(client, config.kubernetes.namespaces, clock, signal);
+    await (isReplica ? runReplica : runSingleOwner)(config, context, cluster);
+  } catch (error) {
+    if (isReplica && !signal.aborted) inbound.failed(errorMessage(error));
+    throw error;
+  }
+}

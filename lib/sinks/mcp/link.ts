@@ -4,6 +4,7 @@ import {
   HEARTBEAT_HEADER,
   INSTANCE_HEADER,
   RESUMES_HEADER,
+  RETAINS_HEADER,
   WITHHELD_HEADER,
 } from "../../model/stream_headers.ts";
 import { formatHostPort } from "../../base/host_port.ts";
@@ -184,6 +185,7 @@ export class SinkLink implements AsyncDisposable {
     const withheld = sessions.withholding.active ? { [WITHHELD_HEADER]: "1" } : {};
     const fixed = {
       [STREAM_HEADER]: label,
+      [RETAINS_HEADER]: "1",
       [HEARTBEAT_HEADER]: `${Math.ceil(this.#target.heartbeat)}`,
     };
     const headers = { ...defaults, ...withheld, ...this.#target.headers, ...fixed };

@@ -10,6 +10,7 @@ import type { PushValidator } from "../../ingest/received.ts";
 import type { SourceRegistry } from "../../ingest/registry.ts";
 import { monotonicClock } from "../../base/clock.ts";
 import { ListenError } from "../../net/listen/listener.ts";
+import type { DestinationSlot } from "../../plugin/destination.ts";
 import { Receiver } from "./receiver.ts";
 import type { ReceivedStreamInfo } from "./receiver_observer.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
@@ -28,6 +29,7 @@ import { SourceAccess, type SourceAccessOptions } from "./source_access.ts";
 export interface ReceiverListenerOptions
   extends Omit<ListenersOptions, "server">, SourceAccessOptions {
   readonly registry: SourceRegistry;
+  readonly inbound: DestinationSlot;
   readonly validate: PushValidator;
   readonly sender: Sender;
   /** The state that health checks report. */
@@ -112,7 +114,7 @@ export class ReceiverListener implements AsyncDisposable {
     const { message: maxReceive } = bounds;
     const { limited } = this.#options.hooks;
     await using opened = new AsyncDisposableStack();
-    const { registry, validate, sender, observer, state } = this.#options;
+    const { registry, inbound, validate, sender, observer, state } = this.#options;
     const access = opened.use(new SourceAccess(receive, this.#options));
     await access.configure(receive);
     const { admit } = access.authorizer;
@@ -130,6 +132,7 @@ export class ReceiverListener implements AsyncDisposable {
         naming: access,
         collections: receive.collections.length > 0 ? receive.collections : ALL_COLLECTIONS,
         registry: rejectSelf(registry, instance),
+        inbound,
         validate,
         sender,
         observer,

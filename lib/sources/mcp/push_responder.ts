@@ -2,6 +2,7 @@
 import type { McpSinkMachine } from "../../protocol/mcp/sink.ts";
 import type { PushHead } from "../../ingest/received.ts";
 import type { Clock } from "../../base/clock.ts";
+import { retainedNack } from "../../protocol/retained.ts";
 import type { Status } from "../../wire/messages.ts";
 import { DIAL_BACKOFF } from "../../base/backoff.ts";
 import { Pacer } from "../../base/pace.ts";
@@ -36,6 +37,13 @@ export class PushResponder {
     let pace = this.#nackBackoffs.get(head.type);
     if (pace === undefined) this.#nackBackoffs.set(head.type, pace = new Pacer(DIAL_BACKOFF));
     this.later(pace.delay(this.#options.clock.now()), () => this.#settle(head, status));
+  }
+
+  /** Reports a problem with a push that is kept. A source does not resend it, so no backoff applies. */
+  retain(head: PushHead, message: string): Status {
+    const status = retainedNack(message);
+    this.#settle(head, status);
+    return status;
   }
 
   /** Runs `act` after `wait` milliseconds, unless the stream has ended by then. */

@@ -6,7 +6,8 @@ import { formatHostPort } from "../../base/host_port.ts";
 import { kindByCollection } from "../../model/kind.ts";
 import type { PushValidator } from "../../ingest/received.ts";
 import type { Clock } from "../../base/clock.ts";
-import { relationOf } from "../../server/session/duplicate_streams.ts";
+import type { Delivery, Destination, DestinationSlot } from "../../plugin/destination.ts";
+import { labelOf, relationOf } from "../../server/session/duplicate_streams.ts";
 import { type InboxLimits, InboxPool } from "../../base/inbox.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { ReceivedStreamInfo, ReceiverObserver } from "./receiver_observer.ts";
@@ -25,6 +26,8 @@ export interface ReceiverOptions {
   /** The MCP collections to request. */
   readonly collections: readonly string[];
   readonly registry: SourceRegistry;
+  /** Has the destination that a replica delivers each stream to. */
+  readonly inbound?: DestinationSlot;
   readonly validate: PushValidator;
   readonly sender: Sender;
   readonly observer: ReceiverObserver;
@@ -53,6 +56,7 @@ export class Receiver implements AsyncDisposable {
   readonly #permissions = new WeakMap<PushStream, string>();
   readonly #running = new Set<Promise<void>>();
   readonly #histories = new Map<string, SourceHistory>();
+  readonly #modeChanges: Disposable | undefined;
   #keys = 0;
   #disposed = false;
 
@@ -64,6 +68,9 @@ export class Receiver implements AsyncDisposable {
       ...options.inbox,
     };
     this.#limiter = new InboxPool(options.maxQueuedBytes ?? 4 * this.#inbox.bytes);
+    this.#modeChanges = options.inbound?.onModeChange(() =>
+      this.#endAll("the receiver's sinks have changed; reconnect")
+    );
   }
 
   /** Adds ResourceSink to a server. */
@@ -85,47 +92,91 @@ export class Receiver implements AsyncDisposable {
     }
     const naming = nameSource(stream, this.#options.naming);
     if (naming.kind === "denied") return this.#deny(stream, naming.code, naming.message);
-    const { name, by } = naming;
+    const { name } = naming;
     if (this.#collectionsOf(naming.kinds).length === 0) {
       const message = `none of the kinds that ${name} may push is in receive.collections`;
       return this.#deny(stream, "PERMISSION_DENIED", message);
     }
     const history = this.#histories.get(name) ?? new SourceHistory();
     if (!this.#claim(stream, naming, history)) return;
+    const destination = this.#options.inbound?.destination;
+    if (destination === undefined) return this.#accept(stream, naming, history);
+    const claiming = this.#acceptOnReplica(stream, naming, history, destination)
+      .finally(() => this.#running.delete(claiming));
+    this.#running.add(claiming);
+  }
+
+  /** Accepts a stream once it has the right to write its source's resources. */
+  async #acceptOnReplica(
+    stream: PushStream,
+    naming: NamedSource,
+    history: SourceHistory,
+    destination: Destination,
+  ): Promise<void> {
+    const claimant = { name: naming.name, namedBy: naming.by, label: labelOf(stream) };
+    const result = await destination.claim(claimant, stream.signal);
+    if ("code" in result) {
+      const isDenial = result.code !== "ALREADY_EXISTS" && !stream.signal.aborted;
+      if (isDenial) this.#options.observer.denied(addressOf(stream), result.message);
+      return stream.end(result);
+    }
+    if (this.#disposed || stream.signal.aborted) {
+      result[Symbol.dispose]();
+      return stream.end({ code: "UNAVAILABLE", message: "shutting down" });
+    }
+    this.#accept(stream, naming, history, result);
+    this.#recheck(stream); // its permissions may have changed meanwhile
+  }
+
+  #accept(
+    stream: PushStream,
+    naming: NamedSource,
+    history: SourceHistory,
+    delivery?: Delivery,
+  ): void {
+    const { name, by } = naming;
     const connection = this.#connect(stream, naming);
     if (!isConnection(connection)) {
+      delivery?.[Symbol.dispose]();
       return this.#deny(stream, "PERMISSION_DENIED", connection.refused);
     }
     this.#storeHistory(name, history);
     history.authenticated ||= isAuthenticated(by);
     history.opened(addressOf(stream), this.#options.clock.now());
     this.#permissions.set(stream, scopeKey(naming));
-    this.#start(stream, naming, { connection, history });
+    this.#start(stream, naming, { connection, history, delivery });
   }
 
   /** Closes streams whose identity or permissions changed. Call it when tokens or rules change. */
   recheck(): void {
-    for (const [stream, handler] of this.#live) {
-      const naming = nameSource(stream, this.#options.naming);
-      if (naming.kind === "denied" && naming.code === "PERMISSION_DENIED") handler.end(naming);
-      else if (naming.kind === "denied" || naming.name !== handler.source) {
-        const message = `the token of ${handler.source} was replaced or revoked`;
-        handler.end({ code: "UNAUTHENTICATED", message });
-      } else if (scopeKey(naming) !== this.#permissions.get(stream)) {
-        handler.end({
-          code: "UNAVAILABLE",
-          message: "the permissions of this source have changed; reconnect",
-        });
-      }
+    for (const stream of this.#live.keys()) this.#recheck(stream);
+  }
+
+  #recheck(stream: PushStream): void {
+    const handler = this.#live.get(stream);
+    if (handler === undefined) return;
+    const naming = nameSource(stream, this.#options.naming);
+    if (naming.kind === "denied" && naming.code === "PERMISSION_DENIED") handler.end(naming);
+    else if (naming.kind === "denied" || naming.name !== handler.source) {
+      const message = `the token of ${handler.source} was replaced or revoked`;
+      handler.end({ code: "UNAUTHENTICATED", message });
+    } else if (scopeKey(naming) !== this.#permissions.get(stream)) {
+      handler.end({
+        code: "UNAVAILABLE",
+        message: "the permissions of this source have changed; reconnect",
+      });
     }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#disposed = true;
-    for (const handler of this.#live.values()) {
-      handler.end({ code: "UNAVAILABLE", message: "shutting down" });
-    }
+    this.#modeChanges?.[Symbol.dispose]();
+    this.#endAll("shutting down");
     await Promise.all(this.#running);
+  }
+
+  #endAll(message: string): void {
+    for (const handler of this.#live.values()) handler.end({ code: "UNAVAILABLE", message });
   }
 
   #deny(stream: PushStream, code: "UNAUTHENTICATED" | "PERMISSION_DENIED", message: string): void {
@@ -184,13 +235,13 @@ export class Receiver implements AsyncDisposable {
   ): void {
     const { instance: nodeId, validate, sender, observer, clock } = this.#options;
     const collections = this.#collectionsOf(kinds);
-    const { connection, history } = session;
+    const { connection, history, delivery } = session;
     const { skip } = history;
     const cautious = connection.cautious || history.cautious;
     const key = ++this.#keys;
     const handler = new ReceiverStream({
       ...{ key, stream, connection, skip, cautious, namedBy: by, instance, resumes, nodeId },
-      ...{ collections, answered: (collection) => history.answered(collection) },
+      ...{ collections, delivery, answered: (collection) => history.answered(collection) },
       ...{ validate, sender, observer, clock, unsaved: history.unsaved },
       inbox: (onEvicted) => this.#limiter.open(this.#inbox, onEvicted),
     });
@@ -225,6 +276,7 @@ type NamedSource = Extract<SourceNaming, { readonly kind: "named" }>;
 interface SourceSession {
   readonly connection: SourceConnection;
   readonly history: SourceHistory;
+  readonly delivery: Delivery | undefined;
 }
 
 function addressOf({ peer: { address, port } }: PushStream): string {

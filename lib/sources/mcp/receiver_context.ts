@@ -7,6 +7,7 @@ import type { RetryBackoff } from "../../base/pace.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { ReceiverObserver } from "./receiver_observer.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
+import type { Delivery } from "../../plugin/destination.ts";
 import type { NamedBy } from "./source_name.ts";
 import type { SourceConnection } from "../../ingest/registry.ts";
 
@@ -14,6 +15,8 @@ export interface ReceiverStreamContext {
   readonly key: number;
   readonly stream: PushStream;
   readonly connection: SourceConnection;
+  /** Set on a replica. */
+  readonly delivery?: Delivery | undefined;
   /** Collections to skip, each with its retry time in milliseconds since the epoch. */
   readonly skip: ReadonlyMap<string, number>;
   /** Whether to request one collection at a time. */

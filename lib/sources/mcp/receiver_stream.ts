@@ -1,5 +1,5 @@
 /** Handles one inbound ResourceSink stream. Each push is validated and saved before its ACK. */
-import { WITHHELD_HEADER } from "../../model/stream_headers.ts";
+import { RETAINS_HEADER, WITHHELD_HEADER } from "../../model/stream_headers.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import type { McpSinkMachine } from "../../protocol/mcp/sink.ts";
@@ -13,6 +13,7 @@ import type {
 import { requestResourcesCodec, resourcesCodec } from "../../wire/messages.ts";
 import { readResourcesHead, type ResourcesHead } from "../../wire/resources_head.ts";
 import { CollectionRequester } from "./collection_requester.ts";
+import { DeliveryAnswers } from "./delivery_answers.ts";
 import type { Inbox } from "../../base/inbox.ts";
 import { Pacer } from "../../base/pace.ts";
 import { PushResponder } from "./push_responder.ts";
@@ -54,6 +55,7 @@ export class ReceiverStream implements ReceivedStreamInfo {
   readonly #responder: PushResponder;
   readonly #unsolicitedBackoff = new Pacer(UNSOLICITED_BACKOFF);
   readonly #unsaved: UnsavedPushes;
+  readonly #delivered: DeliveryAnswers | undefined;
   readonly #reports = new UploadReports();
   #bytesReceived = 0;
   #lastSent: number;
@@ -85,6 +87,7 @@ export class ReceiverStream implements ReceivedStreamInfo {
       signal: stream.signal,
       end: (message) => this.end({ code: "UNAVAILABLE", message }),
     });
+    this.#delivered = this.#answerAfterDelivery();
     this.#attachment = sender.attach(stream, () => this.#next(), {
       onCut: (reason) => this.#reason ??= reason,
     });
@@ -151,6 +154,29 @@ export class ReceiverStream implements ReceivedStreamInfo {
 
   get #signal(): AbortSignal {
     return this.#context.stream.signal;
+  }
+
+  #answerAfterDelivery(): DeliveryAnswers | undefined {
+    const { delivery, collections, clock, stream: { signal, metadata }, observer } = this.#context;
+    if (delivery === undefined) return undefined;
+    void delivery.lost.then((message) => this.end({ code: "UNAVAILABLE", message }));
+    // Other sources would base their next diff on the state before a rejected push.
+    const mayNack = RETAINS_HEADER in metadata;
+    return new DeliveryAnswers({
+      ...{ delivery, collections, clock, signal },
+      answer: (head, failure) => {
+        if (failure === undefined || !mayNack) return this.#ack(head);
+        observer.nacked(
+          this,
+          head,
+          this.#responder.retain(head, failure.slice(0, MAX_NACK_LENGTH)),
+        );
+      },
+      refresh: (collection) => {
+        if (mayNack) this.#machine.refresh(collection);
+        this.#attachment.wake();
+      },
+    });
   }
 
   async #run(): Promise<void> {
@@ -287,6 +313,11 @@ export class ReceiverStream implements ReceivedStreamInfo {
       return this.#unsaved.add(head.type, result.message);
     }
     this.#unsaved.delete(head.type);
+    if (this.#delivered === undefined) this.#ack(head);
+    else this.#delivered.add(head, this.#context.connection.collections);
+  }
+
+  #ack(head: PushHead): void {
     this.#context.observer.acked(this, head);
     this.#responder.ack(head);
   }
@@ -307,6 +338,7 @@ export class ReceiverStream implements ReceivedStreamInfo {
       connection.refused(oversized);
     }
     connection[Symbol.dispose]();
+    this.#context.delivery?.[Symbol.dispose]();
     observer.closed(this, this.#reason ?? stream.failure);
   }
 }

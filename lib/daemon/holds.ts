@@ -1,0 +1,35 @@
+/** Presents the deletions that sinks hold like those that the publisher holds. */
+import type { SinkHold } from "../plugin/sink_host.ts";
+import type { Alert, Publisher } from "../publish/publisher.ts";
+
+/** The publisher, as the admin API and the alerts see it. */
+export type Publishing = Pick<Publisher, "status" | "confirm" | "flushed">;
+
+export function withSinkHolds(publisher: Publisher, holds: () => readonly SinkHold[]): Publishing {
+  return {
+    flushed: () => publisher.flushed(),
+    status() {
+      const status = publisher.status();
+      const all = holds();
+      const held = status.held ?? all.find(({ part }) => part === undefined);
+      return {
+        ...status,
+        ...(held && { held }),
+        heldParts: [...status.heldParts ?? [], ...all.filter(({ part }) => part !== undefined)],
+        alerts: [...status.alerts, ...all.map(alertOf)],
+      };
+    },
+    confirm(id) {
+      const hold = holds().find((one) => one.id === id);
+      hold?.confirm();
+      const result = hold ? { ok: true } as const : publisher.confirm(id);
+      if (result.ok || holds().length === 0) return result;
+      const ids = holds().map((one) => one.id).join(", ");
+      return { ok: false, message: `${id} is not held; sinks wait for confirmation of: ${ids}` };
+    },
+  };
+}
+
+function alertOf({ id, part = id, since, message }: SinkHold): Alert {
+  return { kind: "held", subject: part, since, message };
+}

@@ -1,0 +1,95 @@
+/**
+ * The interface between the receiver of a replica and its sink. A replica has only some sources, so
+ * each stream is delivered on its own, past the union and the rollout.
+ */
+import type { EndStatus } from "../net/grpc/push_stream.ts";
+import type { Collections } from "../publish/source_states.ts";
+import type { StreamLabel } from "../server/session/duplicate_streams.ts";
+
+/** A source that has opened a stream. */
+export interface Claimant {
+  readonly name: string;
+  readonly namedBy: string;
+  /** Set if the source is a Pinnace. */
+  readonly label: StreamLabel | undefined;
+}
+
+/** The state of the destination for one call of {@link Delivery.update}. */
+export interface DeliveryReport {
+  /** Why the destination lacks some resources of a kind. */
+  readonly failures: ReadonlyMap<string, string>;
+  /** The kinds whose result is not known yet. */
+  readonly pending: ReadonlySet<string>;
+}
+
+/** The exclusive right to write one source's resources. Disposing it gives up that right. */
+export interface Delivery extends Disposable {
+  /** Resolves with the reason if the right is lost. The stream must then end. */
+  readonly lost: Promise<string>;
+  /**
+   * Replaces the resources. Kinds that are missing are left alone. `report` is called with the
+   * result, and again whenever that may have changed. It may be skipped for a superseded update.
+   */
+  update(collections: Collections, report: (report: DeliveryReport) => void): void;
+}
+
+export interface Destination {
+  /**
+   * Returns a delivery, or the status with which to end the stream. Never rejects. The source's
+   * resources must be requested afterwards: only then are they newer than any earlier replica's.
+   */
+  claim(claimant: Claimant, signal: AbortSignal): Promise<Delivery | EndStatus>;
+}
+
+const CONNECTING = "it is still connecting";
+
+/** Holds the destination of a replica, or the reason why it has none at the moment. */
+export class DestinationSlot {
+  readonly #listeners = new Set<() => void>();
+  #isRequired = false;
+  #current: Destination | undefined;
+  #reason = CONNECTING;
+
+  /** Undefined unless this process is a replica. */
+  get destination(): Destination | undefined {
+    if (!this.#isRequired) return undefined;
+    if (this.#current !== undefined) return this.#current;
+    const status = { code: "UNAVAILABLE", message: this.problem! } as const;
+    return { claim: () => Promise.resolve(status) };
+  }
+
+  /** Why a replica cannot accept sources now. */
+  get problem(): string | undefined {
+    if (!this.#isRequired || this.#current !== undefined) return undefined;
+    return `the receiver cannot write to its cluster: ${this.#reason}`;
+  }
+
+  /** Sets whether this process is a replica. */
+  require(isRequired: boolean): void {
+    if (isRequired === this.#isRequired) return;
+    this.#isRequired = isRequired;
+    for (const listener of this.#listeners) listener();
+  }
+
+  /** Sets the destination until the result is disposed. */
+  offer(destination: Destination): Disposable {
+    this.#current = destination;
+    this.#reason = CONNECTING;
+    return {
+      [Symbol.dispose]: () => {
+        if (this.#current === destination) this.#current = undefined;
+      },
+    };
+  }
+
+  /** Records why there is no destination. */
+  failed(reason: string): void {
+    this.#reason = reason;
+  }
+
+  /** Calls `listener` when the process becomes a replica or stops being one, until disposed. */
+  onModeChange(listener: () => void): Disposable {
+    this.#listeners.add(listener);
+    return { [Symbol.dispose]: () => void this.#listeners.delete(listener) };
+  }
+}

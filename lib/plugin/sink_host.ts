@@ -1,0 +1,47 @@
+/** The services for sinks whose destination keeps its state while Pinnace is stopped. */
+import type { Finding } from "../model/finding.ts";
+import type { Settings } from "../model/settings.ts";
+import type { HeldCandidate } from "../publish/types.ts";
+import type { DestinationSlot } from "./destination.ts";
+
+/** Remembers the namespaces written to, for an account that cannot search all namespaces. */
+export interface NamespaceRecord {
+  /** Undefined if nothing has been written yet, as far as the record knows. */
+  readonly known: readonly string[] | undefined;
+  /** Call it before writing to these namespaces. */
+  add(namespaces: readonly string[]): Promise<void>;
+}
+
+/** Keeps the records small. The namespaces that were added first are dropped. */
+const MAX_RECORDED = 500;
+
+/** Returns the new content of a {@link NamespaceRecord}, or undefined if it has them all. */
+export function withNamespaces(
+  known: readonly string[] | undefined,
+  added: readonly string[],
+): string[] | undefined {
+  if (new Set(added.slice(0, MAX_RECORDED)).isSubsetOf(new Set(known))) return undefined;
+  return [...new Set([...added, ...known ?? []])].slice(0, MAX_RECORDED);
+}
+
+/** A deletion that a sink's own guard holds. `part` names the source, if it concerns only one. */
+export interface SinkHold extends HeldCandidate {
+  confirm(): void;
+}
+
+/** What a sink reports besides its answers. */
+export interface SinkProblems {
+  readonly findings: readonly Finding[];
+  readonly holds: readonly SinkHold[];
+}
+
+export interface StatefulSinkServices {
+  /** The settings in effect. */
+  readonly settings: () => Settings;
+  /** Returns why resources that exist may be missing from the published state, if they may. */
+  readonly incomplete: () => string | undefined;
+  /** Kept in the store, and shared by all sinks. */
+  readonly namespaces: NamespaceRecord;
+  /** Where the sink of a receiver replica registers to get each source's resources. */
+  readonly inbound: DestinationSlot;
+}

@@ -1,0 +1,21 @@
+/** The two ways in which a call to the API server fails. */
+
+/** The server answered with an error that concerns this request. */
+export class ApiError extends Error {
+  override readonly name = "ApiError";
+
+  /** `message` is the server's own. */
+  constructor(readonly status: number, message: string) {
+    super(message);
+  }
+}
+
+/** The server cannot be used at all: no connection, no answer, or rejected credentials. */
+export class OutageError extends Error {
+  override readonly name = "OutageError";
+}
+
+/** Whether `error` is a response with one of these HTTP statuses. */
+export function hasStatus(error: unknown, ...statuses: readonly number[]): error is ApiError {
+  return error instanceof ApiError && statuses.includes(error.status);
+}

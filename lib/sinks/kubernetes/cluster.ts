@@ -1,0 +1,185 @@
+/**
+ * A connection to one cluster, with a live index of its objects. A kind is watched from its first
+ * use: in all namespaces if the account may, and otherwise namespace by namespace.
+ */
+import type { Clock } from "../../base/clock.ts";
+import { forEachConcurrently } from "../../base/semaphore.ts";
+import { namespaceOf } from "../../model/resource.ts";
+import { type ApiClient, MAX_IN_FLIGHT } from "./api/client.ts";
+import { ApiError, hasStatus } from "./api/errors.ts";
+import { type ApiObject, Resources, type Scope, SERVICE } from "./api/resources.ts";
+import { ObjectIndex, type ObjectListener } from "./object_index.ts";
+import { type LiveObject, OWNER_KEY, summarizeLive } from "./objects.ts";
+
+/** Why a scope cannot be watched. */
+export type ScopeFailure = ApiError | "excluded" | "too many";
+
+/** A watch that is starting, running, or has failed with `result`. */
+interface Watch {
+  readonly result: Promise<ApiError | undefined>;
+  isRunning: boolean;
+}
+
+/** Each watch takes a connection. */
+export const MAX_WATCHES = 2000;
+
+/** The time before a failed watch is tried again, in milliseconds. Services are optional. */
+const RETRY_AFTER = { istio: 2000, service: 300_000 };
+
+/** The interval of the check that notices an outage while there is nothing to write. */
+const PROBE_INTERVAL = 10_000;
+
+export class Cluster implements Disposable {
+  readonly resources: Resources;
+  readonly objects: ObjectIndex = new ObjectIndex((object) => this.#notify(object));
+  readonly clock: Clock;
+  /** The value of `kubernetes.namespaces`. */
+  readonly namespaces: readonly string[] | undefined;
+  /** Aborted on disposal, and with the error as its reason on an outage. */
+  readonly signal: AbortSignal;
+  readonly #abort = new AbortController();
+  readonly #watches = new Map<string, Watch>();
+  readonly #listeners = new Set<ObjectListener>();
+
+  constructor(
+    client: ApiClient,
+    namespaces: readonly string[] | undefined,
+    clock: Clock,
+    signal: AbortSignal,
+  ) {
+    this.resources = new Resources(client);
+    this.namespaces = namespaces;
+    this.clock = clock;
+    this.signal = AbortSignal.any([signal, this.#abort.signal]);
+  }
+
+  /** Ends all use of the connection. The sink then reports `error` and starts again. */
+  fail(error: unknown): void {
+    this.#abort.abort(error);
+  }
+
+  /** Resolves once `check` has succeeded, and repeats it from then on. */
+  async monitor(check: () => Promise<void>): Promise<void> {
+    await check();
+    const repeat = async () => {
+      while (true) await this.clock.sleep(PROBE_INTERVAL, this.signal).then(check);
+    };
+    repeat().catch((error) => this.fail(error));
+  }
+
+  subscribe(listener: ObjectListener): Disposable {
+    this.#listeners.add(listener);
+    return { [Symbol.dispose]: () => void this.#listeners.delete(listener) };
+  }
+
+  /** Whether the index has the objects of this scope. */
+  isWatched({ kind, namespace }: Scope): boolean {
+    return ["", namespace].some((one) => this.#watches.get(`${kind}/${one}`)?.isRunning);
+  }
+
+  /** Resolves once the scope is watched, or with the reason why it cannot be. */
+  async watch(scope: Scope): Promise<ScopeFailure | undefined> {
+    if (this.isWatched(scope)) return undefined;
+    if (this.namespaces?.includes(scope.namespace) === false) return "excluded";
+    if (this.namespaces === undefined) {
+      const failure = await this.#start({ kind: scope.kind, namespace: "" });
+      if (!hasStatus(failure, 403)) return failure;
+    }
+    return await this.#start(scope);
+  }
+
+  /**
+   * Finds the scopes in which an owner has objects. Looks in `candidates` if the account cannot
+   * list all namespaces. Skips kinds that are not installed or not allowed.
+   */
+  async findScopes(
+    label: string,
+    kinds: readonly string[],
+    candidates: readonly string[],
+    signal: AbortSignal,
+  ): Promise<Scope[]> {
+    const found: Scope[] = [];
+    /** Resolves with false if the list is forbidden. */
+    const search = async (scope: Scope) => {
+      const query = { labelSelector: `${OWNER_KEY}=${label}` };
+      try {
+        const namespaces = this.isWatched(scope)
+          ? [...this.objects.ownedBy(label)].filter(({ kind }) => kind === scope.kind)
+            .map(({ name }) => namespaceOf(name))
+          : (await this.resources.list(scope, query, (one) => one.metadata.namespace, signal))
+            .objects;
+        for (const namespace of new Set(namespaces)) found.push({ kind: scope.kind, namespace });
+      } catch (error) {
+        if (!hasStatus(error, 403, 404)) throw error;
+        return error.status !== 403;
+      }
+      return true;
+    };
+    await forEachConcurrently(kinds, MAX_IN_FLIGHT, async (kind) => {
+      if (this.namespaces === undefined && await search({ kind, namespace: "" })) return;
+      for (const namespace of candidates) await search({ kind, namespace });
+    });
+    return found;
+  }
+
+  /** Reads one object again, after a write has shown that the index is outdated. */
+  async refresh(kind: string, name: string, signal: AbortSignal): Promise<void> {
+    const before = this.objects.get(kind, name);
+    const [namespace, shortName] = name.split("/") as [string, string];
+    const query = { fieldSelector: `metadata.name=${shortName}` }; // needs no `get` permission
+    const read = (object: ApiObject) => summarizeLive(kind, object);
+    const [found] = (await this.resources.list({ kind, namespace }, query, read, signal)).objects;
+    if (found !== undefined) this.objects.observe(found);
+    else if (before !== undefined) this.objects.deleted(before);
+  }
+
+  [Symbol.dispose](): void {
+    this.#abort.abort();
+  }
+
+  #start(scope: Scope): Promise<ScopeFailure | undefined> {
+    const key = `${scope.kind}/${scope.namespace}`;
+    const known = this.#watches.get(key);
+    if (known !== undefined) return known.result;
+    if (this.#watches.size >= MAX_WATCHES) return Promise.resolve("too many");
+    const { promise: result, resolve, reject } = Promise.withResolvers<ApiError | undefined>();
+    const watch = { result, isRunning: false };
+    this.#watches.set(key, watch);
+    this.#follow(scope, () => {
+      watch.isRunning = true;
+      resolve(undefined);
+    }).catch(async (error) => {
+      const isOptional = scope.kind === SERVICE && error instanceof ApiError;
+      if (!isOptional && !hasStatus(error, 403, 404)) {
+        this.fail(error);
+        return reject(error);
+      }
+      resolve(error);
+      if (watch.isRunning) {
+        watch.isRunning = false;
+        this.#watches.set(key, { result: Promise.resolve(error), isRunning: false });
+        this.objects.listed(scope, [], false);
+      }
+      await this.clock.sleep(isOptional ? RETRY_AFTER.service : RETRY_AFTER.istio, this.signal);
+      this.#watches.delete(key);
+    });
+    return result;
+  }
+
+  async #follow(scope: Scope, onListed: () => void): Promise<void> {
+    const read = (object: ApiObject) => summarizeLive(scope.kind, object);
+    let isFirst = true;
+    for await (const event of this.resources.follow(scope, read, this.clock, this.signal)) {
+      if (event.type === "listed") {
+        this.objects.listed(scope, event.objects, isFirst);
+        isFirst = false;
+        onListed();
+      } else if (event.type === "deleted") this.objects.deleted(event.object);
+      else this.objects.observe(event.object);
+    }
+  }
+
+  #notify(object: LiveObject): void {
+    for (const listener of this.#listeners) listener(object);
+  }
+}

@@ -1,0 +1,93 @@
+/** Mass-deletion protection with the cluster's objects as the baseline. Does no I/O. */
+import { MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";
+import { Guard, type Verdict } from "../../publish/guard.ts";
+import type { Collections } from "../../publish/source_states.ts";
+import { Collection } from "../../snapshot/collection.ts";
+import { contentHash } from "../../wire/hash.ts";
+import { keyOf, type LiveObject, summarizeDesired } from "./objects.ts";
+import type { Plan } from "./plan.ts";
+
+/** A loss that needs confirmation. Nothing of its owner is written meanwhile. */
+export interface Hold {
+  /** The same for the same lost objects, in every process. */
+  readonly id: string;
+  readonly verdict: Verdict;
+  readonly since: number;
+}
+
+export interface GuardInput {
+  readonly plan: Pick<Plan, "writes" | "orphans">;
+  /** All live objects of the owner. */
+  readonly owned: Iterable<LiveObject>;
+  /** Whether another guard has already passed the loss of this object. */
+  readonly isVetted: (object: LiveObject) => boolean;
+  /** The value of `push.guard`. */
+  readonly limit: number;
+  /** Holds a loss of any size. */
+  readonly strict: boolean;
+  readonly now: number;
+}
+
+const NO_BYTES = new Uint8Array(0);
+
+/** Guards the objects of one owner. */
+export class DeletionGuard {
+  readonly #scope: string;
+  readonly #guard = new Guard();
+  /** The UIDs of losses that have passed but are not carried out yet. */
+  #approved: ReadonlySet<string> = new Set();
+  #hold: Hold | undefined;
+  #confirmed: string | undefined;
+
+  /** `scope` makes the IDs of holds unique. */
+  constructor(scope: string) {
+    this.#scope = scope;
+  }
+
+  isApproved({ uid }: LiveObject): boolean {
+    return this.#approved.has(uid);
+  }
+
+  /** Lets the held loss with this ID pass the next check. Returns false if it is not held. */
+  confirm(id: string): boolean {
+    if (this.#hold?.id === id) this.#confirmed = id;
+    return this.#hold?.id === id;
+  }
+
+  /** Returns the hold if the plan must not be carried out. */
+  check(input: GuardInput): Hold | undefined {
+    const { writes, orphans } = input.plan;
+    const emptied = writes.flatMap(({ live, resource }) =>
+      live?.hasEndpoints && !summarizeDesired(resource).hasEndpoints ? [live] : []
+    );
+    const losses = [...orphans, ...emptied];
+    const unchecked = losses.filter((one) => !this.isApproved(one) && !input.isVetted(one));
+    if (unchecked.length > 0 || this.#hold !== undefined) {
+      this.#hold = this.#checkLosses(new Set(losses), new Set(unchecked), input);
+    }
+    this.#confirmed = undefined;
+    if (this.#hold === undefined) this.#approved = new Set(losses.map(({ uid }) => uid));
+    return this.#hold;
+  }
+
+  #checkLosses(
+    losses: ReadonlySet<LiveObject>,
+    unchecked: ReadonlySet<LiveObject>,
+    { owned, limit, strict, now }: GuardInput,
+  ): Hold | undefined {
+    const id = contentHash([this.#scope, ...Array.from(unchecked, keyOf).sort()]);
+    if (id === this.#confirmed) return void this.#guard.reset();
+    const kept = [...owned].filter((one) => !one.isTerminating && !losses.has(one));
+    const [before, after] = [namesOf([...kept, ...unchecked]), namesOf(kept)];
+    const verdict = this.#guard.check(before, after, { limit, strict, now });
+    return verdict.pass ? undefined : { id, verdict, since: this.#hold?.since ?? now };
+  }
+}
+
+/** Returns collections that have only the names of the objects. */
+function namesOf(objects: readonly LiveObject[]): Collections {
+  return new Map(Array.from(Map.groupBy(objects, ({ kind }) => kind), ([kind, all]) => {
+    const names = all.map(({ name }) => ({ name, version: "live", bytes: NO_BYTES }));
+    return [kind, Collection.of(MCP_RESOURCE_TYPE_URL, names)];
+  }));
+}

@@ -1,0 +1,131 @@
+/** The findings of the Kubernetes sink, each with its remedy. */
+import type { RuleInfo } from "../../convert/rules/rule.ts";
+import { listFirst, plural } from "../../base/text.ts";
+import type { Finding } from "../../model/finding.ts";
+import { kindByName } from "../../model/kind.ts";
+import { pluralOf, type Scope } from "./api/resources.ts";
+import type { ScopeFailure } from "./cluster.ts";
+import { keyOf, type LiveObject, OWNER_KEY, ownerLabel, ownerNameOf } from "./objects.ts";
+
+export const RULES = {
+  nameConflict: { id: "kubernetes/name-conflict", severity: "error" },
+  hostConflict: { id: "kubernetes/host-conflict", severity: "error" },
+  rejected: { id: "kubernetes/rejected", severity: "error" },
+  blocked: { id: "kubernetes/blocked", severity: "error" },
+  serviceHost: { id: "kubernetes/service-host", severity: "warning" },
+  otherWriter: { id: "kubernetes/other-writer", severity: "warning" },
+  removalDeferred: { id: "kubernetes/removal-deferred", severity: "warning" },
+} as const satisfies Record<string, RuleInfo>;
+
+export const KUBERNETES_RULES: readonly RuleInfo[] = Object.values(RULES);
+
+/** A finding about one object, or about all objects of a kind in a namespace. */
+export interface Problem extends Finding {
+  readonly kind: string;
+}
+
+type Named = Pick<LiveObject, "kind" | "name">;
+
+/** The problems that a NACK or the status quotes. The rest are counted. */
+const MAX_QUOTED = 3;
+
+export function problem(rule: RuleInfo, about: Named, message: string, hint: string): Problem {
+  const { kind, name: subject } = about;
+  return { kind, subject, rule: rule.id, severity: rule.severity, message, hint };
+}
+
+/** Joins problems into one message. */
+export function describeProblems(problems: readonly Problem[]): string {
+  const lines = problems.slice(0, MAX_QUOTED).map(({ subject, message, hint }) =>
+    `${subject === undefined ? "" : `${subject}: `}${message}; ${hint}`
+  );
+  const more = problems.length - lines.length;
+  return [...lines, ...(more > 0 ? [`and ${more} more`] : [])].join(" | ");
+}
+
+export function nameConflict(live: LiveObject, owner: string): Problem {
+  const [namespace, name] = live.name.split("/");
+  const resource = `${pluralOf(live.kind)}.${kindByName(live.kind)!.group}`;
+  return problem(
+    RULES.nameConflict,
+    live,
+    `the ${live.kind} is not written, because the cluster has one of that name ${whose(live)}`,
+    "rename or delete one of them, or hand it over: " +
+      `kubectl label --overwrite -n ${namespace} ${resource} ${name} ${OWNER_KEY}=${
+        ownerLabel(owner)
+      }`,
+  );
+}
+
+/** `isRefused` is false if the entry is written despite the conflict. */
+export function hostConflict(
+  entry: Named,
+  host: string,
+  holder: LiveObject,
+  isRefused: boolean,
+): Problem {
+  const cause = `its host ${host} is also a host of ${holder.name} ${whose(holder)}`;
+  const hint = "change the host of one entry, or delete one";
+  if (!isRefused) {
+    return { ...problem(RULES.hostConflict, entry, cause, hint), severity: "warning" };
+  }
+  return problem(RULES.hostConflict, entry, `the ServiceEntry is not written: ${cause}`, hint);
+}
+
+export function serviceHost(entry: Named, host: string, service: string): Problem {
+  return problem(
+    RULES.serviceHost,
+    entry,
+    `its host ${host} is that of the Kubernetes Service ${service}, so Istio may ignore the ` +
+      "entry or send the Service's traffic to its endpoints",
+    "give the entry another host, or delete the Service",
+  );
+}
+
+export function removalDeferred(objects: readonly Named[], reason: string): Problem[] {
+  return Array.from(Map.groupBy(objects, ({ kind }) => kind), ([kind, all]) => ({
+    kind,
+    rule: RULES.removalDeferred.id,
+    severity: RULES.removalDeferred.severity,
+    message: `the deletion of ${plural(all.length, "object")} (${listFirst(all.map(keyOf), 3)}) ` +
+      `waits, because ${reason}`,
+    hint: "it continues once that is fixed",
+  }));
+}
+
+/** Explains why nothing can be read or written in a scope. */
+export function scopeProblem({ kind, namespace }: Scope, failure: ScopeFailure): Problem {
+  const { id: rule, severity } = RULES.blocked;
+  const [cause, hint] = explainScope({ kind, namespace }, failure);
+  const message = `cannot write ${kind} objects in the namespace ${namespace}: ${cause}`;
+  return { kind, rule, severity, message, hint };
+}
+
+function explainScope({ kind, namespace }: Scope, failure: ScopeFailure): [string, string] {
+  if (failure === "excluded") return ["it is not in kubernetes.namespaces", "add it there"];
+  if (failure === "too many") {
+    return [
+      "there are too many namespaces to watch singly",
+      "grant list and watch in all namespaces",
+    ];
+  }
+  const resource = `${pluralOf(kind)}.${kindByName(kind)!.group}`;
+  if (failure.status === 404 && failure.message.startsWith("namespaces ")) {
+    return ["the namespace does not exist", `run: kubectl create namespace ${namespace}`];
+  }
+  if (failure.status === 404) {
+    return [
+      `the cluster has no CRD ${resource}`,
+      "install or upgrade Istio's CRDs (the Helm chart istio/base)",
+    ];
+  }
+  if (failure.message.includes("being terminated")) {
+    return ["the namespace is being deleted", "create it again, or remove its services"];
+  }
+  return [failure.message, `grant list, watch, create, patch and delete on ${resource} there`];
+}
+
+function whose(object: LiveObject): string {
+  const owner = ownerNameOf(object);
+  return owner === undefined ? "that Pinnace does not manage" : `that belongs to ${owner}`;
+}

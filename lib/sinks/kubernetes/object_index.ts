@@ -1,0 +1,113 @@
+/** The live objects of a cluster, indexed by name, owner and host. */
+import { namespaceOf } from "../../model/resource.ts";
+import type { Scope } from "./api/resources.ts";
+import { canonicalJson } from "../../base/canonical_json.ts";
+import { keyOf, type LiveObject } from "./objects.ts";
+
+/** Called with the old and the new state of an object that changed. Must not throw. */
+export type ObjectListener = (object: LiveObject) => void;
+
+const NO_OBJECTS: ReadonlySet<LiveObject> = new Set();
+
+export class ObjectIndex {
+  readonly #byKind = new Map<string, Map<string, LiveObject>>();
+  readonly #byOwner = new Map<string, Set<LiveObject>>();
+  readonly #byHost = new Map<string, Set<LiveObject>>();
+  readonly #onChange: ObjectListener;
+
+  constructor(onChange: ObjectListener = () => {}) {
+    this.#onChange = onChange;
+  }
+
+  get(kind: string, name: string): LiveObject | undefined {
+    return this.#byKind.get(kind)?.get(name);
+  }
+
+  /** `label` is a value of the owner label. */
+  ownedBy(label: string): ReadonlySet<LiveObject> {
+    return this.#byOwner.get(label) ?? NO_OBJECTS;
+  }
+
+  withHost(host: string): ReadonlySet<LiveObject> {
+    return this.#byHost.get(host) ?? NO_OBJECTS;
+  }
+
+  /** Records an object from a watch, unless the response to a write has brought a newer state. */
+  observe(object: LiveObject): void {
+    const known = this.get(object.kind, object.name);
+    if (known === undefined || !isAtLeast(known, object)) this.#replace(known, seen(known, object));
+  }
+
+  /** Records the result of this process's own write. */
+  written(object: LiveObject): void {
+    const known = this.get(object.kind, object.name);
+    const isOutdated = known !== undefined && !isAtLeast(object, known) && isAtLeast(known, object);
+    this.#replace(known, isOutdated ? { ...known, hasAppeared: false } : object);
+  }
+
+  /** Removes an object, unless it has been created again. */
+  deleted({ kind, name, uid }: LiveObject): void {
+    const known = this.get(kind, name);
+    if (known?.uid === uid) this.#replace(known, undefined);
+  }
+
+  /** Replaces a scope. `isFirst` is false if the scope was being watched until now. */
+  listed({ kind, namespace }: Scope, objects: readonly LiveObject[], isFirst: boolean): void {
+    const keys = new Set(objects.map(keyOf));
+    for (const known of [...this.#byKind.get(kind)?.values() ?? []]) {
+      const isInScope = namespace === "" || namespaceOf(known.name) === namespace;
+      if (isInScope && !keys.has(keyOf(known))) this.#replace(known, undefined);
+    }
+    for (const object of objects) {
+      const known = this.get(kind, object.name);
+      this.#replace(known, isFirst ? object : seen(known, object));
+    }
+  }
+
+  #replace(before: LiveObject | undefined, after: LiveObject | undefined): void {
+    if (before !== undefined) {
+      this.#byKind.get(before.kind)!.delete(before.name);
+      if (before.owner !== undefined) removeFrom(this.#byOwner, before.owner, before);
+      for (const host of before.hosts) removeFrom(this.#byHost, host, before);
+    }
+    if (after !== undefined) {
+      const named = this.#byKind.get(after.kind) ?? new Map<string, LiveObject>();
+      this.#byKind.set(after.kind, named.set(after.name, after));
+      if (after.owner !== undefined) addTo(this.#byOwner, after.owner, after);
+      for (const host of after.hosts) addTo(this.#byHost, host, after);
+    }
+    if (before !== undefined && after !== undefined && isSameState(before, after)) return;
+    for (const object of [before, after]) if (object !== undefined) this.#onChange(object);
+  }
+}
+
+function seen(known: LiveObject | undefined, object: LiveObject): LiveObject {
+  return known?.uid === object.uid && !known.hasAppeared
+    ? object
+    : { ...object, hasAppeared: true };
+}
+
+/** Whether `a` is known to be no older than `b`. False if the versions are not numbers. */
+function isAtLeast(
+  { resourceVersion: a }: LiveObject,
+  { resourceVersion: b }: LiveObject,
+): boolean {
+  if (a === b) return true;
+  return /^\d+$/.test(a + b) && (a.length === b.length ? a > b : a.length > b.length);
+}
+
+/** Ignores the version, which also changes with `status`. */
+function isSameState(a: LiveObject, b: LiveObject): boolean {
+  if (a.digest !== b.digest) return false;
+  const [one, other] = [a, b].map((object) => canonicalJson({ ...object, resourceVersion: "" }));
+  return one === other;
+}
+
+function addTo(index: Map<string, Set<LiveObject>>, key: string, object: LiveObject): void {
+  index.set(key, (index.get(key) ?? new Set<LiveObject>()).add(object));
+}
+
+function removeFrom(index: Map<string, Set<LiveObject>>, key: string, object: LiveObject): void {
+  const objects = index.get(key);
+  if (objects?.delete(object) && objects.size === 0) index.delete(key);
+}

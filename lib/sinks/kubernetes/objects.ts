@@ -1,0 +1,174 @@
+/** Ownership labels, and the summaries by which desired and live objects are compared. */
+import { canonicalJson } from "../../base/canonical_json.ts";
+import { errorMessage } from "../../base/error_message.ts";
+import { type RenderedObject, renderResource } from "../../convert/render.ts";
+import type { Resource } from "../../model/resource.ts";
+import { contentHash } from "../../wire/hash.ts";
+import { type ApiObject, SERVICE } from "./api/resources.ts";
+
+export const FIELD_MANAGER = "pinnace";
+
+/** The key of both the label that holds {@link ownerLabel} and the annotation with the full name. */
+export const OWNER_KEY = "pinnace/owner";
+
+/** The annotation with the resource's version. It reveals a label that must be removed. */
+export const VERSION_KEY = "pinnace/version";
+
+export const MANAGED_BY = { "app.kubernetes.io/managed-by": "pinnace" } as const;
+
+type StringMap = Readonly<Record<string, string>>;
+
+interface Content {
+  /** A hash of `spec`. */
+  readonly digest: string;
+  /** The hosts of a ServiceEntry, in lower case. */
+  readonly hosts: readonly string[];
+  /** Whether a ServiceEntry has endpoints or a selector. */
+  readonly hasEndpoints: boolean;
+  readonly labels: StringMap;
+  readonly annotations: StringMap;
+}
+
+/** The summary of a resource that is to be written. */
+export interface DesiredObject extends Content {
+  /** Set if the resource cannot be converted to JSON. */
+  readonly problem?: string;
+}
+
+/** The summary of an object in the cluster. */
+export interface LiveObject extends Content {
+  readonly kind: string;
+  /** `namespace/name`. */
+  readonly name: string;
+  readonly uid: string;
+  readonly resourceVersion: string;
+  readonly generation: number;
+  /** RFC 3339, in whole seconds. */
+  readonly createdAt: string;
+  /** The value of the owner label. Undefined if the object is not Pinnace's. */
+  readonly owner: string | undefined;
+  /** Whether Pinnace has written it. A copy that someone made has only the labels. */
+  readonly isWritten: boolean;
+  /** Whether a field of `spec` has another manager, in which case an apply cannot remove it. */
+  readonly isShared: boolean;
+  readonly isTerminating: boolean;
+  /** Whether someone else created it while this process was watching. */
+  readonly hasAppeared?: boolean;
+}
+
+const NONE: StringMap = {};
+const NO_HOSTS: readonly string[] = [];
+
+/** Returns the owner's name if that is a valid label value, and otherwise a unique substitute. */
+export function ownerLabel(owner: string): string {
+  return /^[A-Za-z0-9]([\w.-]{0,61}[A-Za-z0-9])?$/.test(owner) ? owner : ownerSlug(owner);
+}
+
+/** Returns a unique DNS label for an owner. It keeps the end of the name, which differs most. */
+export function ownerSlug(owner: string): string {
+  const words = owner.toLowerCase().replace(/[^a-z0-9]+/g, "-").slice(-38);
+  return `${words}-${contentHash([owner])}`.replace(/^-+/, "").replace(/-+/g, "-");
+}
+
+/** Returns the full name of an object's owner, if it has one. */
+export function ownerNameOf({ owner, annotations }: LiveObject): string | undefined {
+  const name = annotations[OWNER_KEY];
+  return name !== undefined && ownerLabel(name) === owner ? name : owner;
+}
+
+/** Returns a key that is unique across kinds. It also names the object in messages. */
+export function keyOf({ kind, name }: Pick<LiveObject, "kind" | "name">): string {
+  return `${kind} ${name}`;
+}
+
+export function summarizeLive(kind: string, { metadata, spec }: ApiObject): LiveObject {
+  const { labels = NONE, annotations = NONE, managedFields = [] } = metadata;
+  const isWritten = managedFields.some(({ manager }) => manager === FIELD_MANAGER);
+  const named = isWritten ? annotations[OWNER_KEY] : undefined; // survives removal of the label
+  const owner = kind === SERVICE ? undefined : labels[OWNER_KEY] ?? (named && ownerLabel(named));
+  return {
+    kind,
+    name: `${metadata.namespace}/${metadata.name}`,
+    uid: metadata.uid,
+    resourceVersion: metadata.resourceVersion,
+    generation: metadata.generation ?? 0,
+    createdAt: metadata.creationTimestamp ?? "",
+    owner,
+    isWritten,
+    isShared: !isWritten ||
+      managedFields.some(({ manager, operation, fieldsV1 = {} }) =>
+        "f:spec" in fieldsV1 && (manager !== FIELD_MANAGER || operation !== "Apply")
+      ),
+    isTerminating: metadata.deletionTimestamp !== undefined,
+    ...summarizeSpec(kind, spec),
+    labels: owner === undefined ? NONE : labels,
+    annotations: owner === undefined ? NONE : annotations,
+  };
+}
+
+const summaries = new WeakMap<Resource, DesiredObject>();
+
+/** Whether {@link summarizeDesired} has its result cached. */
+export function isSummarized(resource: Resource): boolean {
+  return summaries.has(resource);
+}
+
+export function summarizeDesired(resource: Resource): DesiredObject {
+  let summary = summaries.get(resource);
+  if (summary !== undefined) return summary;
+  try {
+    const { kind, spec, metadata: { labels = NONE, annotations = NONE } } = renderResource(
+      resource,
+    );
+    summary = { ...summarizeSpec(kind, spec), labels, annotations };
+  } catch (error) {
+    const problem = errorMessage(error);
+    summary = { ...summarizeSpec("", {}), labels: NONE, annotations: NONE, problem };
+  }
+  summaries.set(resource, summary);
+  return summary;
+}
+
+/** Returns the object to apply for a resource. The server assigns the creation time. */
+export function manifestOf(resource: Resource, owner: string): RenderedObject {
+  const { metadata: { creationTimestamp: _, ...metadata }, ...object } = renderResource(resource);
+  return { ...object, metadata: { ...metadata, ...metadataOf(resource, owner) } };
+}
+
+/** Whether the live object has the resource's labels and annotations. It may have others too. */
+export function hasMetadata(live: LiveObject, resource: Resource, owner: string): boolean {
+  if (!live.isWritten || live.annotations[VERSION_KEY] !== resource.version) return false;
+  const { labels, annotations } = metadataOf(resource, owner);
+  return contains(live.labels, labels) && contains(live.annotations, annotations);
+}
+
+function metadataOf(resource: Resource, owner: string): Pick<Content, "labels" | "annotations"> {
+  const { labels, annotations } = summarizeDesired(resource);
+  return {
+    labels: { ...MANAGED_BY, ...labels, [OWNER_KEY]: cachedOwnerLabel(owner) },
+    annotations: { ...annotations, [OWNER_KEY]: owner, [VERSION_KEY]: resource.version },
+  };
+}
+
+let lastOwner = { name: "", label: "" };
+
+/** A plan asks for the same owner once per object. */
+function cachedOwnerLabel(name: string): string {
+  if (lastOwner.name !== name) lastOwner = { name, label: ownerLabel(name) };
+  return lastOwner.label;
+}
+
+function contains(all: StringMap, part: StringMap): boolean {
+  for (const key in part) if (all[key] !== part[key]) return false;
+  return true;
+}
+
+function summarizeSpec(kind: string, spec: ApiObject["spec"] = {}) {
+  const { hosts, endpoints, workloadSelector } = kind === "ServiceEntry" ? spec : {} as typeof spec;
+  return {
+    digest: kind === SERVICE ? "" : contentHash([canonicalJson(spec)]),
+    hosts: Array.isArray(hosts) ? hosts.map((host) => String(host).toLowerCase()) : NO_HOSTS,
+    hasEndpoints: workloadSelector !== undefined ||
+      (Array.isArray(endpoints) && endpoints.length > 0),
+  };
+}

@@ -1,0 +1,157 @@
+/** Compares the resources of one owner with the cluster. Does no I/O. */
+import type { Resource } from "../../model/resource.ts";
+import { namespaceOf } from "../../model/resource.ts";
+import type { Collections } from "../../publish/source_states.ts";
+import { type Scope, SERVICE } from "./api/resources.ts";
+import {
+  hostConflict,
+  nameConflict,
+  type Problem,
+  problem,
+  RULES,
+  serviceHost,
+} from "./findings.ts";
+import type { ObjectIndex } from "./object_index.ts";
+import {
+  hasMetadata,
+  type LiveObject,
+  ownerLabel,
+  ownerNameOf,
+  summarizeDesired,
+} from "./objects.ts";
+
+/** Creates an object, or updates it if `live` is set. */
+export interface Write {
+  readonly kind: string;
+  readonly name: string;
+  readonly resource: Resource;
+  readonly live: LiveObject | undefined;
+}
+
+export interface Plan {
+  readonly writes: readonly Write[];
+  /** The owner's objects that are no longer desired. */
+  readonly orphans: readonly LiveObject[];
+  /** The owner's ServiceEntries whose host another owner is entitled to. They are deleted. */
+  readonly displaced: readonly LiveObject[];
+  /** The hosts of the desired entries that a conflict keeps out of the cluster. */
+  readonly unservedHosts: ReadonlySet<string>;
+  /** The hosts of all desired entries. */
+  readonly hosts: ReadonlySet<string>;
+  readonly problems: readonly Problem[];
+}
+
+export interface PlanInput {
+  readonly owner: string;
+  /** Objects of a kind that is missing here are left alone. */
+  readonly desired: Collections;
+  readonly objects: ObjectIndex;
+  /** Resources in any other scope are skipped. */
+  readonly isWatched: (scope: Scope) => boolean;
+  /** The spec digest that the server made of a resource, if a webhook or a default changed it. */
+  readonly storedAs: Pick<WeakMap<Resource, string>, "get">;
+  /** The domains of the cluster's Services, such as `svc.cluster.local`. */
+  readonly serviceDomains: readonly string[];
+  /**
+   * Whether an owner may write to a namespace. If set, a host belongs to one owner, as on a single
+   * receiver. Otherwise a shared host is only reported.
+   */
+  readonly mayWrite?: ((owner: string, namespace: string) => boolean) | undefined;
+}
+
+export function plan(input: PlanInput): Plan {
+  const { owner, desired, objects, storedAs } = input;
+  const label = ownerLabel(owner);
+  const writes: Write[] = [];
+  const displaced: LiveObject[] = [];
+  const problems: Problem[] = [];
+  const [hosts, unservedHosts] = [new Set<string>(), new Set<string>()];
+  for (const [kind, collection] of desired) {
+    for (const resource of collection) {
+      const { name } = resource;
+      if (!input.isWatched({ kind, namespace: namespaceOf(name) })) continue;
+      const wanted = summarizeDesired(resource);
+      const write = { kind, name, resource, live: objects.get(kind, name) };
+      const { live } = write;
+      for (const host of wanted.hosts) hosts.add(host);
+      if (wanted.problem !== undefined) {
+        problems.push(problem(RULES.rejected, write, wanted.problem, "upgrade Pinnace"));
+        continue;
+      }
+      const conflict = live !== undefined && live.owner !== label
+        ? { problem: nameConflict(live, owner) }
+        : findHostConflict(write, label, input);
+      if (conflict !== undefined) problems.push(conflict.problem);
+      if (conflict?.problem.severity === "error") {
+        for (const host of wanted.hosts) unservedHosts.add(host);
+        if (conflict.displaces && !live!.isTerminating) displaced.push(live!);
+        continue;
+      }
+      for (const host of wanted.hosts) {
+        const service = serviceOf(host, input.serviceDomains);
+        if (service && objects.get(SERVICE, service)) {
+          problems.push(serviceHost(write, host, service));
+        }
+      }
+      const isCurrent = live !== undefined && !live.isTerminating &&
+        live.digest === (storedAs.get(resource) ?? wanted.digest) &&
+        hasMetadata(live, resource, owner);
+      if (!isCurrent) writes.push(write);
+    }
+  }
+  const orphans = [...objects.ownedBy(label)].filter(({ kind, name, isWritten, isTerminating }) =>
+    isWritten && !isTerminating && desired.has(kind) && desired.get(kind)!.get(name) === undefined
+  );
+  return { writes, orphans, displaced, unservedHosts, hosts, problems };
+}
+
+/** Returns the `namespace/name` of the Service that would have this host. */
+export function serviceOf(host: string, domains: readonly string[]): string | undefined {
+  const [, name, namespace, domain] = /^([^.*]+)\.([^.]+)\.(svc\..+)$/.exec(host) ?? [];
+  return domain !== undefined && domains.includes(domain) ? `${namespace}/${name}` : undefined;
+}
+
+interface Conflict {
+  readonly problem: Problem;
+  /** Whether the owner's live object must go. */
+  readonly displaces?: boolean;
+}
+
+/**
+ * A host stays with the object that has it. An entry that Pinnace does not manage holds its hosts
+ * only in its own namespace, where Istio would merge the endpoints.
+ */
+function findHostConflict(
+  write: Write,
+  label: string,
+  { owner, objects, mayWrite }: PlanInput,
+): Conflict | undefined {
+  const { live } = write;
+  const namespace = namespaceOf(write.name);
+  let shared: Conflict | undefined;
+  for (const host of summarizeDesired(write.resource).hosts) {
+    for (const other of objects.withHost(host)) {
+      const [rival, theirs] = [ownerNameOf(other), namespaceOf(other.name)];
+      const isLocalOnly = rival === undefined || mayWrite === undefined;
+      if (other.owner === label || (isLocalOnly && theirs !== namespace)) continue;
+      // An owner that is kept out of the other's namespace cannot take a host from it.
+      const priority = isLocalOnly
+        ? 0
+        : Number(mayWrite(owner, theirs)) - Number(mayWrite(rival, namespace));
+      if (priority > 0) continue;
+      const hasHost = live?.hosts.includes(host) === true;
+      const displaces = hasHost && (priority < 0 || (!isLocalOnly && lostRace(live!, other)));
+      const isRefused = mayWrite !== undefined && (displaces || !hasHost);
+      const conflict = { problem: hostConflict(write, host, other, isRefused), displaces };
+      if (isRefused) return conflict;
+      shared ??= conflict;
+    }
+  }
+  return shared;
+}
+
+/** Two replicas can create entries for one host at once. Both then agree on the loser. */
+function lostRace(own: LiveObject, other: LiveObject): boolean {
+  if (own.generation !== 1 || other.generation !== 1) return false;
+  return own.createdAt + own.uid > other.createdAt + other.uid;
+}

@@ -1,0 +1,54 @@
+/** Decides which objects the sink of a single owner may delete. Does no I/O. */
+import { listFirst } from "../../base/text.ts";
+import type { Collections } from "../../publish/source_states.ts";
+import { DeletionGuard, type GuardInput } from "./deletion_guard.ts";
+import { type Problem, problem, removalDeferred, RULES } from "./findings.ts";
+import { keyOf, type LiveObject } from "./objects.ts";
+import type { Review } from "./reconciler.ts";
+
+export interface RemovalInput extends Omit<GuardInput, "isVetted"> {
+  readonly desired: Collections;
+  /** Changes when the sink's `peers` filter does. */
+  readonly filter: string;
+  /** Why resources that exist may be missing from `desired`, if they may. */
+  readonly incomplete: string | undefined;
+}
+
+/**
+ * The publisher has already guarded the removal of whatever this process wanted before. Any other
+ * orphan dates from an earlier process or an earlier filter, and is checked against the cluster.
+ */
+export class Removals {
+  readonly guard: DeletionGuard;
+  #accepted: Pick<RemovalInput, "desired" | "filter"> | undefined;
+
+  constructor(scope: string) {
+    this.guard = new DeletionGuard(scope);
+  }
+
+  review(input: RemovalInput): Review {
+    const { desired, filter, incomplete, plan: { writes, orphans } } = input;
+    const accepted = this.#accepted;
+    const wasWanted = ({ kind, name }: LiveObject) =>
+      accepted?.desired.get(kind)?.get(name) !== undefined;
+    const { removable = [], foreign = [], waiting = [] } = Object.groupBy(orphans, (one) => {
+      if (wasWanted(one) || this.guard.isApproved(one)) return "removable";
+      if (one.hasAppeared) return "foreign";
+      return incomplete === undefined ? "removable" : "waiting";
+    });
+    const isVetted = (one: LiveObject) => accepted?.filter === filter && wasWanted(one);
+    const hold = this.guard.check({ ...input, plan: { writes, orphans: removable }, isVetted });
+    if (hold === undefined) this.#accepted = { desired, filter };
+    const problems = [...otherWriter(foreign), ...removalDeferred(waiting, incomplete ?? "")];
+    return { hold, removable, problems };
+  }
+}
+
+/** Two processes with one owner name would otherwise keep deleting each other's objects. */
+function otherWriter(objects: readonly LiveObject[]): Problem[] {
+  if (objects.length === 0) return [];
+  const message = `another process has created ${listFirst(objects.map(keyOf), 3)} under this ` +
+    "sink's owner name; the next start deletes such objects";
+  const hint = "give each Pinnace its own `instance` or kubernetes.owner";
+  return [problem(RULES.otherWriter, objects[0]!, message, hint)];
+}

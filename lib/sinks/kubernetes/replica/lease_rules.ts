@@ -1,0 +1,136 @@
+/** The content of a source's Lease, and the decision whether a new stream may take it. No I/O. */
+import { isAuthenticated } from "../../../ingest/source_rules.ts";
+import type { EndStatus } from "../../../net/grpc/push_stream.ts";
+import type { Claimant } from "../../../plugin/destination.ts";
+import {
+  formatLabel,
+  parseLabel,
+  relationOfLabels,
+} from "../../../server/session/duplicate_streams.ts";
+import { MANAGED_BY, OWNER_KEY, ownerLabel, ownerSlug } from "../objects.ts";
+
+export interface LeaseObject {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly metadata: {
+    readonly name: string;
+    readonly uid?: string;
+    readonly resourceVersion?: string;
+    readonly labels?: Readonly<Record<string, string>>;
+    /** An undefined value removes the annotation. */
+    readonly annotations?: Readonly<Record<string, string | undefined>>;
+  };
+  readonly spec?: {
+    readonly holderIdentity?: string | undefined;
+    readonly leaseDurationSeconds?: number;
+    readonly acquireTime?: string;
+    readonly renewTime?: string;
+    readonly leaseTransitions?: number;
+  };
+}
+
+export const ANNOTATIONS = {
+  /** The source whose stream holds the Lease. Differs from the owner for a member of a site. */
+  source: "pinnace/source",
+  /** The label of that stream. */
+  stream: "pinnace/stream",
+  /** Present once the source has authenticated. */
+  authenticated: "pinnace/authenticated",
+  /** The namespaces written to, separated by commas. */
+  namespaces: "pinnace/namespaces",
+  /** Set by an operator to the ID of a held deletion. */
+  confirm: "pinnace/confirm",
+} as const;
+
+/** The time without renewal after which a Lease is free. */
+export const LEASE_SECONDS = 15;
+
+/** A stream that wants the Lease of an owner. */
+export interface Claim extends Claimant {
+  readonly owner: string;
+  /** Identifies the process: its `instance`, a slash and a random string. */
+  readonly replica: string;
+  /** The `holderIdentity` to set: `replica`, a slash and a number. */
+  readonly holder: string;
+}
+
+export function leasesPath(namespace: string): string {
+  return `/apis/coordination.k8s.io/v1/namespaces/${namespace}/leases`;
+}
+
+export function leaseName(owner: string): string {
+  return `pinnace-${ownerSlug(owner)}`;
+}
+
+/** Returns the holder, unless the Lease is released or expired. `now` is the server's time. */
+export function holderOf(lease: LeaseObject | undefined, now: number): string | undefined {
+  const { holderIdentity, renewTime = "", leaseDurationSeconds = LEASE_SECONDS } = lease?.spec ??
+    {};
+  const isLive = Math.abs(now - Date.parse(renewTime)) < 1000 * leaseDurationSeconds;
+  return isLive && holderIdentity ? holderIdentity : undefined;
+}
+
+/** Returns the `instance` in a holder identity. */
+export function instanceOf(holder: string): string {
+  return holder.split("/")[0]!;
+}
+
+/**
+ * Decides whether the claim takes the Lease, stands by for another member of its site, or is
+ * declined. Taking it is always safe, so this only keeps two live streams from alternating.
+ */
+export function decide(
+  lease: LeaseObject | undefined,
+  claim: Claim,
+  now: number,
+): "take" | "standby" | EndStatus {
+  const { annotations = {} } = lease?.metadata ?? {};
+  const isSameSource = annotations[ANNOTATIONS.source] === claim.name;
+  if (isSameSource && annotations[ANNOTATIONS.authenticated] && !isAuthenticated(claim.namedBy)) {
+    const message =
+      `${claim.name} has authenticated before and must present a certificate or token`;
+    return { code: "PERMISSION_DENIED", message };
+  }
+  const holder = holderOf(lease, now);
+  if (holder === undefined || holder === claim.holder) return "take";
+  if (!isSameSource && claim.owner !== claim.name) return "standby";
+  const relation = relationOfLabels(claim.label, parseLabel(annotations[ANNOTATIONS.stream]));
+  if (relation.kind === "duplicate") return relation.status;
+  if (relation.kind === "replacement" || holder.startsWith(`${claim.replica}/`)) return "take";
+  const message = `${claim.name} is connected to the replica ${instanceOf(holder)}, or was ` +
+    `until less than ${LEASE_SECONDS} s ago; if this persists, two sources share the name`;
+  return { code: "UNAVAILABLE", message };
+}
+
+/** Returns the Lease as held by the claim. */
+export function taken(lease: LeaseObject | undefined, claim: Claim, now: number): LeaseObject {
+  const { owner, name, label, namedBy, holder } = claim;
+  return {
+    apiVersion: "coordination.k8s.io/v1",
+    kind: "Lease",
+    metadata: {
+      ...lease?.metadata,
+      name: leaseName(owner),
+      labels: { ...lease?.metadata.labels, ...MANAGED_BY, [OWNER_KEY]: ownerLabel(owner) },
+      annotations: {
+        ...lease?.metadata.annotations,
+        [OWNER_KEY]: owner,
+        [ANNOTATIONS.source]: name,
+        [ANNOTATIONS.stream]: label && formatLabel({ ...label, replaces: undefined }),
+        [ANNOTATIONS.authenticated]: isAuthenticated(namedBy) ? "true" : undefined,
+      },
+    },
+    spec: {
+      holderIdentity: holder,
+      leaseDurationSeconds: LEASE_SECONDS,
+      acquireTime: microTime(now),
+      renewTime: microTime(now),
+      leaseTransitions: (lease?.spec?.leaseTransitions ?? -1) + 1,
+    },
+  };
+}
+
+/** Formats a time with the six decimals that the API requires. */
+export function microTime(time: number): string {
+  return new Date(time).toISOString().replace("Z", "000Z");
+}

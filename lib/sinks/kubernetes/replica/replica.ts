@@ -1,0 +1,91 @@
+/** Runs the sink of a receiver replica: one delivery for each connected source. */
+import { errorMessage } from "../../../base/error_message.ts";
+import { whenAborted } from "../../../base/until_aborted.ts";
+import { policyOf, siteSourceName } from "../../../ingest/source_rules.ts";
+import type { KubernetesSinkSettings } from "../../../model/settings.ts";
+import type { EndStatus } from "../../../net/grpc/push_stream.ts";
+import type { Claimant, Delivery, Destination } from "../../../plugin/destination.ts";
+import type { SinkContext } from "../../../plugin/sink.ts";
+import { ruleFor, sinkFacts } from "../../../view/peer_rules.ts";
+import type { Cluster } from "../cluster.ts";
+import { Leases } from "./lease.ts";
+import {
+  type ReplicaContext,
+  type RunningDelivery,
+  SourceDelivery,
+  StandbyDelivery,
+} from "./source_delivery.ts";
+
+/** Runs until the cluster's signal is aborted, and rejects with its reason. */
+export async function runReplica(
+  { name, kubernetes }: KubernetesSinkSettings,
+  context: SinkContext,
+  cluster: Cluster,
+): Promise<void> {
+  const { client } = cluster.resources;
+  const leases = new Leases(client, kubernetes.leaseNamespace ?? client.access.namespace);
+  await cluster.monitor(async () => void await leases.read(context.instance, cluster.signal));
+  const select = ruleFor(context.settings().peers, sinkFacts(name));
+  await using replica = new Replica(context, { cluster, leases, select });
+  using _ = context.inbound.offer(replica);
+  context.connected(client.access.server);
+  await whenAborted(cluster.signal);
+  cluster.signal.throwIfAborted();
+}
+
+class Replica implements Destination, AsyncDisposable {
+  readonly #sink: SinkContext;
+  readonly #context: ReplicaContext;
+  readonly #identity: string;
+  readonly #deliveries = new Set<RunningDelivery>();
+  #claims = 0;
+
+  constructor(sink: SinkContext, parts: Pick<ReplicaContext, "cluster" | "leases" | "select">) {
+    this.#sink = sink;
+    this.#context = { ...parts, settings: sink.settings, onProblems: () => this.#report() };
+    this.#identity = `${sink.instance}/${crypto.randomUUID().slice(0, 8)}`;
+  }
+
+  async claim(claimant: Claimant, signal: AbortSignal): Promise<Delivery | EndStatus> {
+    const { cluster, leases, settings } = this.#context;
+    const { site } = policyOf(claimant, settings()) ?? {};
+    const claim = {
+      ...claimant,
+      owner: site === undefined ? claimant.name : siteSourceName(site),
+      replica: this.#identity,
+      holder: `${this.#identity}/${++this.#claims}`,
+    };
+    try {
+      const result = await leases.take(claim, AbortSignal.any([signal, cluster.signal]));
+      if (result === "standby") return this.#add(new StandbyDelivery(this.#context, claim));
+      return "code" in result
+        ? result
+        : this.#add(new SourceDelivery(this.#context, claim, result));
+    } catch (error) {
+      const message = `the receiver cannot take the source's Lease: ${errorMessage(error)}`;
+      return { code: "UNAVAILABLE", message };
+    }
+  }
+
+  /** Waits for the deliveries, which end with the cluster's signal, to release their Leases. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(Array.from(this.#deliveries, ({ done }) => done));
+  }
+
+  #add(delivery: RunningDelivery): Delivery {
+    this.#deliveries.add(delivery);
+    void delivery.done.then(() => {
+      this.#deliveries.delete(delivery);
+      this.#report();
+    });
+    return delivery;
+  }
+
+  #report(): void {
+    const all = Array.from(this.#deliveries, ({ problems }) => problems);
+    this.#sink.problems({
+      findings: all.flatMap(({ findings }) => findings),
+      holds: all.flatMap(({ holds }) => holds),
+    });
+  }
+}

@@ -1,0 +1,193 @@
+/** Writes the resources of one stream to the cluster, for as long as it holds its source's Lease. */
+import { errorMessage } from "../../../base/error_message.ts";
+import { matchesAny } from "../../../base/pattern.ts";
+import { policyOf } from "../../../ingest/source_rules.ts";
+import type { Settings } from "../../../model/settings.ts";
+import type { Delivery, DeliveryReport } from "../../../plugin/destination.ts";
+import type { SinkProblems } from "../../../plugin/sink_host.ts";
+import { describeHold } from "../../../publish/guard.ts";
+import type { Collections } from "../../../publish/source_states.ts";
+import { emptySnapshot } from "../../../snapshot/snapshot.ts";
+import { type Select, SnapshotViews } from "../../../view/select.ts";
+import type { Cluster } from "../cluster.ts";
+import { DeletionGuard, type Hold } from "../deletion_guard.ts";
+import { describeProblems, RULES } from "../findings.ts";
+import { ownerLabel } from "../objects.ts";
+import { type Outcome, Reconciler } from "../reconciler.ts";
+import { HeldLease, type Leases } from "./lease.ts";
+import { ANNOTATIONS, type Claim, instanceOf, leaseName, type LeaseObject } from "./lease_rules.ts";
+
+/** The parts that all deliveries of a replica share. */
+export interface ReplicaContext {
+  readonly cluster: Cluster;
+  readonly leases: Leases;
+  readonly settings: () => Settings;
+  /** The sink's `peers` filter. */
+  readonly select: Select | undefined;
+  /** Called when the problems of a delivery may have changed. */
+  readonly onProblems: () => void;
+}
+
+/** A delivery, with what the replica needs to report on it and to stop. */
+export interface RunningDelivery extends Delivery {
+  readonly problems: SinkProblems;
+  /** Resolves when it has ended and released its Lease. */
+  readonly done: Promise<void>;
+}
+
+interface State {
+  readonly collections: Collections;
+  readonly report: (report: DeliveryReport) => void;
+}
+
+/** Milliseconds. */
+const RENEW_INTERVAL = 5000;
+const RELEASE_TIMEOUT = 2000;
+
+const NO_PROBLEMS: SinkProblems = { findings: [], holds: [] };
+
+export class SourceDelivery implements RunningDelivery {
+  readonly lost: Promise<string>;
+  readonly done: Promise<void>;
+  problems: SinkProblems = NO_PROBLEMS;
+  readonly #context: ReplicaContext;
+  readonly #claim: Claim;
+  readonly #abort = new AbortController();
+  readonly #lease: HeldLease;
+  readonly #guard: DeletionGuard;
+  readonly #reconciler: Reconciler<State>;
+  readonly #views = new SnapshotViews();
+
+  constructor(context: ReplicaContext, claim: Claim, taken: LeaseObject) {
+    const { cluster, leases, settings } = this.#context = context;
+    const { owner } = this.#claim = claim;
+    const signal = AbortSignal.any([cluster.signal, this.#abort.signal]);
+    const lease = this.#lease = new HeldLease(leases, claim, taken, cluster.clock, signal);
+    this.#guard = new DeletionGuard(owner);
+    this.#reconciler = new Reconciler<State>({
+      ...{ cluster, owner, settings },
+      namespaces: lease,
+      fence: () => lease.fence(),
+      mayWrite: (name, namespace) => mayWrite(settings(), name, namespace),
+      review: (plan) => ({
+        hold: this.#guard.check({
+          plan,
+          owned: cluster.objects.ownedBy(ownerLabel(owner)),
+          isVetted: () => false,
+          limit: settings().push.guard,
+          strict: false,
+          now: cluster.clock.now(),
+        }),
+        removable: plan.orphans,
+        problems: [],
+      }),
+      onOutcome: (state, outcome) => this.#report(state, outcome),
+    });
+    const tasks = [this.#reconciler.run(signal), this.#keepLease(signal)];
+    this.lost = Promise.race(tasks).catch(describeEnd);
+    this.done = this.lost.then(async () => {
+      this.#abort.abort();
+      await Promise.allSettled(tasks);
+      // If this fails, the Lease expires.
+      await lease.release(AbortSignal.timeout(RELEASE_TIMEOUT)).catch(() => {});
+    });
+  }
+
+  update(all: Collections, report: State["report"]): void {
+    const { select, settings } = this.#context;
+    const view = select &&
+      this.#views.of(select, { ...emptySnapshot(settings()), collections: all });
+    this.#reconciler.set({ collections: view?.collections ?? all, report });
+  }
+
+  [Symbol.dispose](): void {
+    this.#abort.abort();
+  }
+
+  async #keepLease(signal: AbortSignal): Promise<never> {
+    while (true) {
+      await this.#context.cluster.clock.sleep(RENEW_INTERVAL, signal);
+      await this.#lease.renew();
+      const { confirmed } = this.#lease;
+      if (confirmed === undefined) continue;
+      // Left in place, it would also confirm a later loss of the same objects.
+      await this.#lease.renew({ [ANNOTATIONS.confirm]: undefined });
+      this.#confirm(confirmed);
+    }
+  }
+
+  #confirm(id: string): void {
+    if (this.#guard.confirm(id)) this.#reconciler.wake();
+  }
+
+  #report({ report }: State, { problems, hold, pending }: Outcome): void {
+    const held = hold && { ...hold, part: this.#claim.name, message: this.#describeHold(hold) };
+    const before = this.problems;
+    this.problems = held === undefined && problems.length === 0 ? NO_PROBLEMS : {
+      findings: problems.map((one) => ({
+        ...one,
+        message: `${one.message} (source ${this.#claim.name})`,
+      })),
+      holds: held ? [{ ...held, confirm: () => this.#confirm(held.id) }] : [],
+    };
+    if (this.problems !== before) this.#context.onProblems();
+    const failing = problems.filter(({ severity, rule }) =>
+      severity === "error" || rule === RULES.removalDeferred.id || rule === RULES.otherWriter.id
+    );
+    const failures = new Map(
+      Array.from(
+        Map.groupBy(failing, ({ kind }) => kind),
+        ([kind, all]) => [kind, describeProblems(all)],
+      ),
+    );
+    if (held !== undefined) { for (const kind of pending) failures.set(kind, held.message); }
+    report({ failures, pending: held ? new Set() : pending });
+  }
+
+  #describeHold({ id, verdict }: Hold): string {
+    const { name, owner, holder } = this.#claim;
+    const annotate = `kubectl annotate -n ${this.#context.leases.namespace} lease ` +
+      `${leaseName(owner)} ${ANNOTATIONS.confirm}=${id}`;
+    return `source ${name} ${describeHold(id, verdict)} on the replica ${instanceOf(holder)}, ` +
+      `or: ${annotate}`;
+  }
+}
+
+/** The stream of a site's inactive member. It ends when the Lease is free, to reconnect and take it. */
+export class StandbyDelivery implements RunningDelivery {
+  readonly lost: Promise<string>;
+  readonly done: Promise<void>;
+  readonly problems: SinkProblems = NO_PROBLEMS;
+  readonly #abort = new AbortController();
+
+  constructor({ cluster, leases }: ReplicaContext, { owner }: Claim) {
+    const signal = AbortSignal.any([cluster.signal, this.#abort.signal]);
+    const awaitFree = async () => {
+      do await cluster.clock.sleep(RENEW_INTERVAL, signal); while (
+        !await leases.isFree(owner, signal)
+      );
+      return `the active member of ${owner} has left; reconnect to take over`;
+    };
+    this.lost = awaitFree().catch(describeEnd);
+    this.done = this.lost.then(() => {});
+  }
+
+  update(_: Collections, report: State["report"]): void {
+    report({ failures: new Map(), pending: new Set() });
+  }
+
+  [Symbol.dispose](): void {
+    this.#abort.abort();
+  }
+}
+
+/** An owner that `receive.from` does not know, such as an edge with its own sink, has no limits. */
+function mayWrite(settings: Settings, name: string, namespace: string): boolean {
+  const { namespaces = [] } = policyOf({ name }, settings) ?? {};
+  return namespaces.length === 0 || matchesAny(namespaces, namespace);
+}
+
+function describeEnd(error: unknown): string {
+  if (error instanceof DOMException) return "the receiver's sink is stopping; reconnect";
+  return `the receiver cannot write to its cluster: ${errorMessage(error)}`;
+}

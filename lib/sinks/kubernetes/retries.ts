@@ -1,0 +1,85 @@
+/** Spaces out repeated attempts at the same change, whether they fail or are undone. No I/O. */
+import { backoffDelay } from "../../base/backoff.ts";
+import { namespaceOf } from "../../model/resource.ts";
+import { type Problem, problem, RULES } from "./findings.ts";
+import { keyOf } from "./objects.ts";
+import type { Failure } from "./writer.ts";
+
+/** One write or deletion. */
+export interface Change {
+  readonly kind: string;
+  readonly name: string;
+  readonly verb: "create" | "update" | "delete";
+  /** The version to be written, or the UID to be deleted. */
+  readonly target: string;
+}
+
+interface Attempts {
+  readonly target: string;
+  readonly count: number;
+  readonly at: number;
+  readonly failure: Failure | undefined;
+}
+
+const BACKOFF = { initial: 500, max: 10_000 };
+
+/** Attempts without a failure that need no delay: drift and version conflicts are normal. */
+const FREE_ATTEMPTS = 4;
+
+/** Attempts after which a transient failure, or another writer, is reported. */
+const REPORT_AFTER = { transient: 4, undone: 7 };
+
+/** The quiet time after which attempts are forgotten, in milliseconds. */
+const FORGET_AFTER = 60_000;
+
+export class Retries {
+  /** By object, and for a failure of a whole scope by verb and scope. */
+  readonly #attempts = new Map<string, Attempts>();
+
+  /** Returns the earliest time at which the change may be tried. */
+  dueAt(change: Change): number {
+    const attempts = this.#of(change);
+    if (attempts === undefined) return -Infinity;
+    const failures = attempts.count - (attempts.failure === undefined ? FREE_ATTEMPTS - 1 : 0);
+    return failures < 1 ? -Infinity : attempts.at + backoffDelay(failures, 0, BACKOFF);
+  }
+
+  /** Returns what keeps the change from succeeding, once that is worth reporting. */
+  problemOf(change: Change): Problem | undefined {
+    const { count = 0, failure } = this.#of(change) ?? {};
+    if (failure !== undefined) {
+      const isEarly = failure.type === "transient" && count < REPORT_AFTER.transient;
+      return isEarly ? undefined : failure.problem;
+    }
+    if (count < REPORT_AFTER.undone) return undefined;
+    const message = `something keeps changing or deleting the ${change.kind}`;
+    const hint = "stop the other writer; if it is a Pinnace, give each its own `instance`";
+    return problem(RULES.otherWriter, change, message, hint);
+  }
+
+  record(change: Change, failure: Failure | undefined, now: number): void {
+    const scope = scopeKey(change);
+    const [key, target] = failure?.type === "scope" ? [scope, ""] : [keyOf(change), change.target];
+    if (key !== scope) this.#attempts.delete(scope);
+    // Requests that were in flight together count once.
+    else if (now < this.dueAt(change)) return;
+    const last = this.#attempts.get(key);
+    const count = last?.target === target ? last.count + 1 : 1;
+    this.#attempts.delete(key); // keeps the map in order of time
+    this.#attempts.set(key, { target, count, at: now, failure });
+    for (const [oldest, { at }] of this.#attempts) {
+      if (now - at < FORGET_AFTER) break;
+      this.#attempts.delete(oldest);
+    }
+  }
+
+  #of(change: Change): Attempts | undefined {
+    const own = this.#attempts.get(keyOf(change));
+    return this.#attempts.get(scopeKey(change)) ??
+      (own?.target === change.target ? own : undefined);
+  }
+}
+
+function scopeKey({ verb, kind, name }: Change): string {
+  return `${verb}:${kind}/${namespaceOf(name)}`;
+}

@@ -1,0 +1,85 @@
+/** Keeps the cluster watching every kind and namespace in which one owner has or wants objects. */
+import { forEachConcurrently } from "../../base/semaphore.ts";
+import { namespaceOf } from "../../model/resource.ts";
+import type { NamespaceRecord } from "../../plugin/sink_host.ts";
+import type { Collections } from "../../publish/source_states.ts";
+import { MAX_IN_FLIGHT } from "./api/client.ts";
+import { type Scope, SERVICE } from "./api/resources.ts";
+import type { Cluster } from "./cluster.ts";
+import { type Problem, scopeProblem } from "./findings.ts";
+import { ownerLabel } from "./objects.ts";
+import { serviceOf } from "./plan.ts";
+
+export class OwnerScopes {
+  readonly #cluster: Cluster;
+  readonly #label: string;
+  readonly #record: NamespaceRecord;
+  /** The kinds whose existing objects have been searched for. */
+  readonly #searched = new Set<string>();
+  /** The scopes that had objects of the owner, by `kind/namespace`. */
+  readonly #used = new Map<string, Scope>();
+  #recorded = "";
+
+  constructor(cluster: Cluster, owner: string, record: NamespaceRecord) {
+    this.#cluster = cluster;
+    this.#label = ownerLabel(owner);
+    this.#record = record;
+  }
+
+  /** Resolves once the index is complete for `desired`, except for the problems returned. */
+  async watch(desired: Collections, signal: AbortSignal): Promise<Problem[]> {
+    const wanted = new Map<string, Scope>();
+    for (const [kind, collection] of desired) {
+      let last: string | undefined; // names are sorted
+      for (const { name } of collection) {
+        const namespace = namespaceOf(name);
+        if (namespace !== last) wanted.set(`${kind}/${last = namespace}`, { kind, namespace });
+      }
+    }
+    const namespaces = [...new Set(wanted.values().map(({ namespace }) => namespace))].sort();
+    await this.#search(desired, namespaces, signal);
+    if (this.#recorded !== namespaces.join()) await this.#record.add(namespaces);
+    this.#recorded = namespaces.join();
+    const problems = new Map<string, Problem>();
+    await forEachConcurrently(
+      new Map([...this.#used, ...wanted]),
+      MAX_IN_FLIGHT,
+      async ([key, scope]) => {
+        signal.throwIfAborted();
+        const failure = await this.#cluster.watch(scope);
+        if (failure === undefined) this.#used.set(key, scope);
+        // Nothing is left to delete if the CRD is gone.
+        else if (!wanted.has(key) && typeof failure === "object" && failure.status === 404) {
+          this.#used.delete(key);
+        } else {
+          const problem = scopeProblem(scope, failure);
+          problems.set(key, wanted.has(key) ? problem : { ...problem, severity: "warning" });
+        }
+      },
+    );
+    return [...problems.keys()].sort().map((key) => problems.get(key)!);
+  }
+
+  /** Starts watching the Services that these hosts may collide with, where that is allowed. */
+  watchServices(hosts: Iterable<string>, domains: readonly string[]): void {
+    if (this.#cluster.isWatched({ kind: SERVICE, namespace: "" })) return;
+    const namespaces = new Set<string>();
+    for (const host of hosts) namespaces.add(namespaceOf(serviceOf(host, domains) ?? ""));
+    namespaces.delete("");
+    for (const namespace of namespaces) {
+      this.#cluster.watch({ kind: SERVICE, namespace }).catch(() => {}); // the cluster reports an outage
+    }
+  }
+
+  async #search(desired: Collections, wanted: readonly string[], signal: AbortSignal) {
+    const kinds = [...desired.keys()].filter((kind) => !this.#searched.has(kind));
+    if (kinds.length === 0) return;
+    const { namespaces, resources } = this.#cluster;
+    const known = [resources.client.access.namespace, ...wanted, ...this.#record.known ?? []];
+    const candidates = namespaces ?? [...new Set(known)];
+    for (const scope of await this.#cluster.findScopes(this.#label, kinds, candidates, signal)) {
+      this.#used.set(`${scope.kind}/${scope.namespace}`, scope);
+    }
+    for (const kind of kinds) this.#searched.add(kind);
+  }
+}

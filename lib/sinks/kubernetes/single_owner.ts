@@ -1,0 +1,112 @@
+/** Runs a sink that writes its whole view under one owner name, as a member of its wave. */
+import { listAll } from "../../base/text.ts";
+import type { KubernetesSinkSettings } from "../../model/settings.ts";
+import type { SinkContext } from "../../plugin/sink.ts";
+import { describeHold } from "../../publish/guard.ts";
+import type { Collections } from "../../publish/source_states.ts";
+import type { DesiredState } from "../../server/session/membership.ts";
+import { ruleFor, sinkFacts } from "../../view/peer_rules.ts";
+import { hasStatus } from "./api/errors.ts";
+import type { Cluster } from "./cluster.ts";
+import { describeProblems, RULES } from "./findings.ts";
+import { ownerLabel } from "./objects.ts";
+import { type Outcome, Reconciler } from "./reconciler.ts";
+import { Removals } from "./removals.ts";
+
+interface State {
+  readonly collections: Collections;
+  readonly delivered: DesiredState;
+}
+
+/** Outlives an outage, so that a deletion confirmed meanwhile needs no second confirmation. */
+const memories = new WeakMap<
+  SinkContext,
+  { readonly server: string; readonly removals: Removals }
+>();
+
+/** Runs until it rejects: on an outage, or with the reason of the cluster's signal. */
+export async function runSingleOwner(
+  { name, kubernetes }: KubernetesSinkSettings,
+  context: SinkContext,
+  cluster: Cluster,
+): Promise<void> {
+  const { signal, clock, resources: { client } } = cluster;
+  const { server } = client.access;
+  const { owner = context.instance } = kubernetes;
+  const { namespaces, settings } = context;
+  await cluster.monitor(() =>
+    client.call<void>({ path: "/version", urgent: true }, signal).catch((error) => {
+      if (!hasStatus(error, 403, 404)) throw error;
+    })
+  );
+  context.connected(server);
+  if (memories.get(context)?.server !== server) {
+    memories.set(context, { server, removals: new Removals(`${name} ${owner}`) });
+  }
+  const { removals } = memories.get(context)!;
+  const answers = new Answers(
+    context,
+    name,
+    (id) => removals.guard.confirm(id) && reconciler.wake(),
+  );
+  const reconciler: Reconciler<State> = new Reconciler<State>({
+    ...{ cluster, owner, namespaces, settings },
+    review: (plan, { collections, delivered: { view } }) =>
+      removals.review({
+        plan,
+        desired: collections,
+        filter: JSON.stringify(ruleFor(view.settings.peers, sinkFacts(name)) ?? null),
+        incomplete: context.incomplete(),
+        owned: cluster.objects.ownedBy(ownerLabel(owner)),
+        limit: settings().push.guard,
+        // No resources and a new store: more likely a missing volume than an intended removal.
+        strict: namespaces.known === undefined,
+        now: clock.now(),
+      }),
+    onOutcome: ({ delivered }, outcome) => answers.report(delivered, outcome),
+  });
+  const follow = async () => {
+    while (true) {
+      const delivered = await context.next(signal);
+      reconciler.set({ delivered, collections: delivered.view.collections });
+    }
+  };
+  await Promise.all([reconciler.run(signal), follow()]);
+}
+
+/** Turns outcomes into ACKs, NACKs and status. */
+class Answers {
+  readonly #context: SinkContext;
+  readonly #name: string;
+  readonly #confirm: (id: string) => unknown;
+  #last: { readonly state: DesiredState; readonly rejection: string } | undefined;
+
+  constructor(context: SinkContext, name: string, confirm: (id: string) => unknown) {
+    this.#context = context;
+    this.#name = name;
+    this.#confirm = confirm;
+  }
+
+  report(state: DesiredState, { problems, hold, pending }: Outcome): void {
+    const context = this.#context;
+    const held = hold &&
+      { ...hold, message: `sink ${this.#name} ${describeHold(hold.id, hold.verdict)}` };
+    const holds = held ? [{ ...held, confirm: () => void this.#confirm(held.id) }] : [];
+    context.problems({ findings: problems, holds });
+    const errorsOf = ({ id }: { readonly id: string }) =>
+      describeProblems(
+        problems.filter(({ rule, severity }) => rule === id && severity === "error"),
+      );
+    const rejection = errorsOf(RULES.rejected);
+    const obstacle = held?.message || errorsOf(RULES.blocked) ||
+      (pending.size > 0 ? `retrying changes to ${listAll([...pending])} objects` : undefined);
+    context.waitingFor(obstacle);
+    const isNews = rejection !== (this.#last?.rejection ?? "");
+    // Any answer but a new rejection would let the wave pass.
+    if (obstacle !== undefined && !(isNews && rejection !== "")) return;
+    if (!isNews && state === this.#last?.state) return;
+    this.#last = { state, rejection };
+    if (rejection === "") context.ack(state);
+    else context.nack(state, rejection, { partial: true });
+  }
+}

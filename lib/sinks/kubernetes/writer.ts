@@ -1,0 +1,168 @@
+/**
+ * Writes and deletes single objects. Every request names the version that it replaces, so it fails
+ * if anyone else has changed, created or deleted the object since the plan was made.
+ */
+import type { RenderedObject } from "../../convert/render.ts";
+import { namespaceOf } from "../../model/resource.ts";
+import { ApiError, hasStatus } from "./api/errors.ts";
+import type { ApiObject } from "./api/resources.ts";
+import type { Cluster } from "./cluster.ts";
+import { type Problem, problem, RULES, scopeProblem } from "./findings.ts";
+import {
+  FIELD_MANAGER,
+  hasMetadata,
+  type LiveObject,
+  manifestOf,
+  summarizeDesired,
+  summarizeLive,
+} from "./objects.ts";
+import type { Write } from "./plan.ts";
+
+/** A failed request. */
+export interface Failure {
+  /**
+   * - `rejected`: the server refuses this content.
+   * - `scope`: it refuses this operation on the whole kind and namespace.
+   * - `transient`: the same request may succeed soon.
+   */
+  readonly type: "rejected" | "scope" | "transient";
+  readonly problem: Problem;
+}
+
+/** An apply with this version creates a missing object, and conflicts with an existing one. */
+const CREATE_ONLY = { resourceVersion: "1" };
+
+/** Errors about the content that the server reports as a 500. */
+const REJECTED_AS_500 = /not declared in schema|typed patch|too large|larger than max/;
+
+/** RBAC's and the namespace lifecycle's 403. Admission webhooks and quotas also use that status. */
+const SCOPE_FORBIDDEN = /cannot \w+ resource|being terminated/;
+
+export class Writer {
+  readonly #cluster: Cluster;
+  readonly #owner: string;
+  readonly #signal: AbortSignal;
+  readonly #precondition: (() => Promise<void>) | undefined;
+
+  /** `precondition` is awaited before each request, and rejects if it must not be sent. */
+  constructor(
+    cluster: Cluster,
+    owner: string,
+    signal: AbortSignal,
+    precondition: (() => Promise<void>) | undefined,
+  ) {
+    this.#cluster = cluster;
+    this.#owner = owner;
+    this.#signal = signal;
+    this.#precondition = precondition;
+  }
+
+  /** Resolves with the stored object, or with undefined if the plan was outdated. */
+  async write(write: Write): Promise<LiveObject | Failure | undefined> {
+    const { kind, name, resource } = write;
+    let { live } = write;
+    const manifest = manifestOf(resource, this.#owner);
+    try {
+      if (live?.isTerminating) return await this.#awaitDeletion(live);
+      if (live?.isShared && live.digest !== summarizeDesired(resource).digest) {
+        live = await this.#replaceSpec(live, manifest);
+        if (hasMetadata(live, resource, this.#owner)) return live;
+      }
+      const version = live === undefined ? CREATE_ONLY : versionOf(live);
+      return await this.#patch(write, "&force=true", "application/apply-patch+yaml", {
+        ...manifest,
+        apiVersion: this.#cluster.resources.apiVersion(kind),
+        metadata: { ...manifest.metadata, ...version },
+      });
+    } catch (error) {
+      if (!hasStatus(error, 409)) return failureOf(error, write);
+      return void await this.#cluster.refresh(kind, name, this.#signal);
+    }
+  }
+
+  async delete(live: LiveObject): Promise<Failure | undefined> {
+    const { resources, objects } = this.#cluster;
+    try {
+      await resources.client.call({
+        method: "DELETE",
+        path: this.#pathOf(live),
+        body: { preconditions: versionOf(live) },
+        precondition: this.#precondition,
+      }, this.#signal);
+      // The entry stays until the watch reports it, so that an earlier event cannot restore it.
+      const known = objects.get(live.kind, live.name);
+      if (known?.uid === live.uid) objects.written({ ...known, isTerminating: true });
+    } catch (error) {
+      if (!hasStatus(error, 404, 409)) return failureOf(error, live);
+      await this.#cluster.refresh(live.kind, live.name, this.#signal);
+    }
+    return undefined;
+  }
+
+  async #awaitDeletion(live: LiveObject): Promise<Failure | undefined> {
+    await this.#cluster.refresh(live.kind, live.name, this.#signal);
+    if (this.#cluster.objects.get(live.kind, live.name)?.uid !== live.uid) return undefined;
+    const message = `the ${live.kind} cannot be created again while its deletion is pending`;
+    const hint = "check its finalizers";
+    return { type: "transient", problem: problem(RULES.blocked, live, message, hint) };
+  }
+
+  /** An apply would keep the fields that someone else has added. */
+  #replaceSpec(live: LiveObject, { spec }: RenderedObject): Promise<LiveObject> {
+    return this.#patch(live, "", "application/json-patch+json", [
+      { op: "replace", path: "/metadata/resourceVersion", value: live.resourceVersion },
+      { op: "add", path: "/spec", value: spec },
+    ]);
+  }
+
+  async #patch(
+    object: Pick<LiveObject, "kind" | "name">,
+    query: string,
+    contentType: string,
+    body: unknown,
+  ): Promise<LiveObject> {
+    const response = await this.#cluster.resources.client.call<ApiObject>({
+      method: "PATCH",
+      path: `${this.#pathOf(object)}?fieldManager=${FIELD_MANAGER}&fieldValidation=Strict${query}`,
+      contentType,
+      body,
+      precondition: this.#precondition,
+    }, this.#signal);
+    const stored = summarizeLive(object.kind, response);
+    this.#cluster.objects.written(stored);
+    return stored;
+  }
+
+  #pathOf({ kind, name }: Pick<LiveObject, "kind" | "name">): string {
+    const [namespace, shortName] = name.split("/") as [string, string];
+    return `${this.#cluster.resources.path({ kind, namespace })}/${encodeURIComponent(shortName)}`;
+  }
+}
+
+function versionOf({ uid, resourceVersion }: LiveObject) {
+  return { uid, resourceVersion };
+}
+
+/** Rethrows any error that is not the server's answer to this request. */
+function failureOf(error: unknown, object: Pick<LiveObject, "kind" | "name">): Failure {
+  if (!(error instanceof ApiError)) throw error;
+  const { status, message } = error;
+  const { kind, name } = object;
+  const isScopeMissing = status === 404 && !message.includes(`"${name.split("/")[1]}" not found`);
+  if (
+    isScopeMissing || message.startsWith("namespaces ") ||
+    (status === 403 && SCOPE_FORBIDDEN.test(message))
+  ) {
+    return { type: "scope", problem: scopeProblem({ kind, namespace: namespaceOf(name) }, error) };
+  }
+  if (status === 404 || (status >= 500 && !REJECTED_AS_500.test(message))) {
+    const text = `the API server cannot store the ${kind}: ${message}`;
+    const hint = "it is retried; check the cluster's admission webhooks and etcd";
+    return { type: "transient", problem: problem(RULES.blocked, object, text, hint) };
+  }
+  const hint = /not declared in schema|unknown field/.test(message)
+    ? "remove the field, or upgrade Istio's CRDs"
+    : "correct the object, or the cluster's admission policy";
+  const text = `the API server rejected the ${kind}: ${message}`;
+  return { type: "rejected", problem: problem(RULES.rejected, object, text, hint) };
+}
