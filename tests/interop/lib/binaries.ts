@@ -19,20 +19,20 @@ export function binary(name: string): string {
 export function interopTest(
   name: string,
   peers: readonly string[],
-  run: () => Promise<void>,
+  run: (t: Deno.TestContext) => Promise<void>,
 ): void {
   const missing = peers.filter((peer) => !exists(binary(peer)));
   const inCI = (Deno.env.get("CI") ?? "") !== "";
   Deno.test({
     name,
     ignore: missing.length > 0 && !inCI,
-    async fn() {
+    async fn(t) {
       if (missing.length > 0) {
         throw new Error(
           `missing peers: ${missing.join(", ")}; run \`deno task interop\` to build them`,
         );
       }
-      await run();
+      await run(t);
     },
   });
 }

@@ -1,5 +1,5 @@
 /**
- * Runs an unmodified istiod with one xDS config source and an empty Kubernetes cluster.
+ * Runs an unmodified istiod, with one xDS config source or with a real Kubernetes API.
  *
  * @module
  */
@@ -39,14 +39,14 @@ export class Istiod implements AsyncDisposable {
    * planes.
    */
   readonly xds: string;
-  readonly #kube: EmptyKube;
+  readonly #kube: EmptyKube | undefined;
   readonly #folder: string;
   readonly #http: number;
   readonly #monitoring: number;
 
   private constructor(
     process: Process,
-    parts: { kube: EmptyKube; folder: string; http: number; grpc: number; monitoring: number },
+    parts: { kube?: EmptyKube; folder: string; http: number; grpc: number; monitoring: number },
   ) {
     this.xds = `127.0.0.1:${parts.grpc}`;
     this.process = process;
@@ -61,16 +61,30 @@ export class Istiod implements AsyncDisposable {
    * answered. `more` adds keys to the source, such as `tlsSettings`, and `env` adds environment
    * variables.
    */
-  static async start(
+  static start(
     source: string,
     more: Readonly<Record<string, unknown>> = {},
     env: Readonly<Record<string, string>> = {},
   ): Promise<Istiod> {
-    const kube = new EmptyKube();
-    const folder = await Deno.makeTempDir({ prefix: "pinnace-istiod-" });
     const mesh = { configSources: [{ address: `xds://${source}`, ...more }] };
+    return Istiod.#start(new EmptyKube(), mesh, env);
+  }
+
+  /** Starts istiod in ambient mode, with the cluster of a kubeconfig file as its only source. */
+  static inCluster(kubeconfig: string): Promise<Istiod> {
+    return Istiod.#start(kubeconfig, {}, { PILOT_ENABLE_AMBIENT: "true" });
+  }
+
+  /** `cluster` is the path of a kubeconfig, or a fake that is disposed with istiod. */
+  static async #start(
+    cluster: string | EmptyKube,
+    mesh: object,
+    env: Readonly<Record<string, string>>,
+  ): Promise<Istiod> {
+    const folder = await Deno.makeTempDir({ prefix: "pinnace-istiod-" });
     await Deno.writeTextFile(`${folder}/mesh.yaml`, JSON.stringify(mesh));
-    await Deno.writeTextFile(`${folder}/kubeconfig`, kube.kubeconfig);
+    if (typeof cluster === "string") await Deno.copyFile(cluster, `${folder}/kubeconfig`);
+    else await Deno.writeTextFile(`${folder}/kubeconfig`, cluster.kubeconfig);
     const [http, grpc, monitoring] = freePorts(3) as [number, number, number];
     const process = Process.start({
       name: "istiod",
@@ -101,7 +115,8 @@ export class Istiod implements AsyncDisposable {
         ...env,
       },
     });
-    const istiod = new Istiod(process, { kube, folder, http, grpc, monitoring });
+    const owned = typeof cluster === "string" ? {} : { kube: cluster };
+    const istiod = new Istiod(process, { ...owned, folder, http, grpc, monitoring });
     try {
       await process.expect("/ready is 200", async () => {
         if (process.ended !== undefined) return undefined;
@@ -151,7 +166,7 @@ export class Istiod implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.process[Symbol.asyncDispose]();
-    await this.#kube[Symbol.asyncDispose]();
+    await this.#kube?.[Symbol.asyncDispose]();
     await Deno.remove(this.#folder, { recursive: true });
   }
 }

@@ -1,0 +1,300 @@
+/**
+ * Installs the Helm chart on a real Kubernetes API, and follows an edge's services through the
+ * chart's receiver and that API to istiod's clients.
+ */
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { dump, load, loadAll } from "js-yaml";
+import { KINDS } from "../../lib/model/kind.ts";
+import { Authority, TempFolder } from "../net/tls/certificates.ts";
+import { interopTest } from "./lib/binaries.ts";
+import { helm, type Values } from "./lib/chart.ts";
+import { Istiod } from "./lib/istiod.ts";
+import { Kube, KUBE_PEERS } from "./lib/kube.ts";
+import { Pod } from "./lib/kube_pod.ts";
+import { AUTHORIZATION_POLICIES, LEASES, SERVICE_ENTRIES } from "./lib/kube_resources.ts";
+import { MeshProxy } from "./lib/mesh_proxy.ts";
+import { Pinnace, type PinnaceConfig, type ServiceConfig } from "./lib/pinnace.ts";
+import { freePorts } from "./lib/ports.ts";
+import { until } from "./lib/wait.ts";
+
+const EDGE = "spiffe://example.org/edge/fra";
+
+/** The values that have no default. */
+const REQUIRED: Values = {
+  image: { repository: "pinnace" },
+  tls: { existingSecret: "receiver-tls" },
+  receive: { from: [EDGE] },
+};
+
+const WRITE = "create delete list patch watch";
+
+const DEFAULT_RULES = {
+  "destinationrules.networking.istio.io": WRITE,
+  "serviceentries.networking.istio.io": WRITE,
+  "virtualservices.networking.istio.io": WRITE,
+  services: "list watch",
+};
+
+const LEASE_RULES = { "leases.coordination.k8s.io": "create get update" };
+
+const DENY = {
+  apiVersion: "security.istio.io/v1",
+  kind: "AuthorizationPolicy",
+  metadata: { name: "no-lab", namespace: "shop" },
+  spec: { action: "DENY", rules: [{ from: [{ source: { namespaces: ["lab"] } }] }] },
+};
+
+function service(name: string, endpoints: string[], more: ServiceConfig = {}): ServiceConfig {
+  const hosts = [`${name}.example.com`];
+  return { name, namespace: "shop", hosts, ports: ["80/HTTP"], endpoints, ...more };
+}
+
+/** Its `split` also generates a VirtualService and a DestinationRule. */
+const BILLING = service("billing", [], {
+  addresses: ["240.0.0.10"],
+  endpoints: [{ address: "10.0.1.1", labels: { version: "v1" } }],
+  split: { v1: 100 },
+});
+
+/** Waits until `actual` returns the expected value. */
+async function eventually<T>(what: string, actual: () => T | Promise<T>, expected: T) {
+  await until(what, async () => {
+    assertEquals(await actual(), expected);
+    return true;
+  });
+}
+
+/** Returns the verbs by resource that a token has in a namespace, beyond those of every user. */
+async function permissions(kube: Kube, token: string, namespace: string) {
+  const review = {
+    apiVersion: "authorization.k8s.io/v1",
+    kind: "SelfSubjectRulesReview",
+    spec: { namespace },
+  };
+  const path = "/apis/authorization.k8s.io/v1/selfsubjectrulesreviews";
+  const args = ["--token", token, "create", "--raw", path, "-f", "-"];
+  const { status } = JSON.parse(await kube.kubectl(args, JSON.stringify(review)));
+  assertEquals(status.incomplete, false);
+  const rules: Record<"apiGroups" | "resources" | "verbs", string[]>[] = status.resourceRules;
+  const verbs: Record<string, string> = {};
+  for (const rule of rules) {
+    for (const group of rule.apiGroups) {
+      for (const resource of rule.resources.filter((one) => !one.startsWith("selfsubject"))) {
+        const key = group === "" ? resource : `${resource}.${group}`;
+        verbs[key] = [...verbs[key]?.split(" ") ?? [], ...rule.verbs].sort().join(" ");
+      }
+    }
+  }
+  return verbs;
+}
+
+/** Checks all that a release's service account may do in each of the given namespaces. */
+async function assertPermissions(
+  kube: Kube,
+  release: string,
+  expected: Readonly<Record<string, Record<string, string>>>,
+): Promise<void> {
+  const token = await kube.serviceAccountToken(release, release);
+  for (const [namespace, verbs] of Object.entries(expected)) {
+    await eventually(
+      `permissions in ${namespace}`,
+      () => permissions(kube, token, namespace),
+      verbs,
+    );
+  }
+}
+
+/** Creates a namespace that admits only pods that meet the strictest Pod Security Standard. */
+async function createRestrictedNamespace(kube: Kube, name: string): Promise<void> {
+  const labels = { "pod-security.kubernetes.io/enforce": "restricted" };
+  await kube.request("POST", "/api/v1/namespaces", { metadata: { name, labels } });
+}
+
+interopTest("chart: passes lint, and names missing or wrong values", ["helm"], async () => {
+  await helm(["lint", "--strict"], REQUIRED);
+  const cases: readonly [Values, string][] = [
+    [{ image: {} }, "image.repository is required"],
+    [{ receive: {} }, "receive.from is required"],
+    [{ tls: {} }, "TLS is required"],
+    [{ tls: { cert: "a", key: "b" } }, "TLS is required"],
+    [{ tls: { existingSecret: "a", ca: "b" } }, "not both"],
+    [{ kinds: ["Secret"] }, "/kinds/0"],
+    [{ kinds: [] }, "/kinds"],
+    [{ namespaces: ["team-*"] }, "/namespaces/0"],
+    [{ replicaCount: 3 }, "replicaCount"],
+    [{ config: { listen: [] } }, "remove config.listen"],
+    [{ config: { receive: { collections: [] } } }, "remove config.receive.collections"],
+  ];
+  for (const [values, message] of cases) {
+    await assertRejects(() => helm(["template", "a"], { ...REQUIRED, ...values }), Error, message);
+  }
+});
+
+interopTest("chart: knows the collection and the resource of every kind", ["helm"], async () => {
+  const values = { ...REQUIRED, kinds: KINDS.map(({ kind }) => kind), readServices: false };
+  const objects = loadAll(await helm(["template", "a"], values)) as {
+    kind: string;
+    data: { "pinnace.yaml": string };
+    rules: { apiGroups: string[]; resources: string[] }[];
+  }[];
+  const find = (kind: string) => objects.find((object) => object.kind === kind)!;
+  const config = load(find("ConfigMap").data["pinnace.yaml"]) as {
+    receive: { collections: string[] };
+    sinks: unknown;
+  };
+  assertEquals(config.receive.collections, KINDS.map(({ collection }) => collection));
+  assertEquals(config.sinks, [{ name: "cluster", kubernetes: {} }]);
+  assertEquals(
+    find("ClusterRole").rules.map(({ apiGroups, resources }) => `${apiGroups} ${resources}`),
+    KINDS.map(({ group, collection }) => `${group} ${collection.split("/").at(-1)}`),
+  );
+});
+
+/** The API server, and the certificates of the receiver and the edge. */
+interface Site {
+  readonly kube: Kube;
+  readonly receiverTls: { readonly cert: string; readonly key: string; readonly ca: string };
+  readonly edgeTls: string;
+}
+
+function randomPorts() {
+  const [receive, admin] = freePorts(2);
+  return { receive, admin };
+}
+
+function edgeConfig({ edgeTls }: Site, pod: Pod, services: ServiceConfig[]): PinnaceConfig {
+  const sinks = [{ name: "cluster", address: `127.0.0.1:${pod.port("receive")}`, tls: edgeTls }];
+  return { instance: "edge-fra", listen: [], sinks, services };
+}
+
+/** Asserts that the chart's permissions were enough for every write of a release's receiver. */
+async function assertNoneForbidden(kube: Kube, release: string): Promise<void> {
+  const writes = await kube.writes(`system:serviceaccount:${release}:${release}`);
+  assert(writes.some(({ resource }) => resource === "serviceentries"));
+  assertEquals(writes.filter(({ code }) => code === 403), []);
+}
+
+/** `helm template` with the default kinds, all namespaces and an existing Secret. */
+async function clusterWide(site: Site): Promise<void> {
+  const { kube, receiverTls: { cert, key, ca } } = site;
+  const release = "pinnace-wide";
+  await createRestrictedNamespace(kube, release);
+  await kube.request("POST", `/api/v1/namespaces/${release}/secrets`, {
+    metadata: { name: "receiver-tls" },
+    stringData: { "tls.crt": cert, "tls.key": key, "ca.crt": ca },
+  });
+  const values = { ...REQUIRED, ports: randomPorts() };
+  const manifests = await helm(["template", release, "--namespace", release], values);
+  await kube.kubectl(["apply", "--server-side", "--warnings-as-errors", "-f", "-"], manifests);
+  await assertPermissions(kube, release, {
+    [release]: { ...DEFAULT_RULES, ...LEASE_RULES },
+    "kube-system": DEFAULT_RULES,
+  });
+
+  await using pod = await Pod.start(kube, release, release);
+  const services = [service("wiki", ["10.0.9.1"], { namespace: "lab" })];
+  await using _edge = await Pinnace.start(edgeConfig(site, pod, services));
+  await pod.process.expect("the entry is written", () => kube.get(SERVICE_ENTRIES, "lab", "wiki"));
+  await assertNoneForbidden(kube, release);
+}
+
+/** `helm install` for one namespace, with AuthorizationPolicy and a Secret made from values. */
+async function installForShop({ kube, receiverTls }: Site, release: string): Promise<void> {
+  await createRestrictedNamespace(kube, release);
+  const args = ["install", release, "--namespace", release, "--kubeconfig", kube.kubeconfig];
+  const notes = await helm(args, {
+    ...REQUIRED,
+    tls: receiverTls,
+    ports: randomPorts(),
+    namespaces: ["shop"],
+    kinds: ["ServiceEntry", "VirtualService", "DestinationRule", "AuthorizationPolicy"],
+    service: { type: "LoadBalancer", port: 443 },
+  });
+  assertEquals(load(notes.match(/^sinks:\n(?: .*\n)+/m)![0]), {
+    sinks: [{ name: release, address: "HOST:443", tls: "tls/edge" }],
+  });
+  await assertPermissions(kube, release, {
+    [release]: LEASE_RULES,
+    shop: { ...DEFAULT_RULES, "authorizationpolicies.security.istio.io": WRITE },
+    lab: {},
+  });
+}
+
+async function reachesTheMesh(site: Site, release: string): Promise<void> {
+  const { kube } = site;
+  await using stack = new AsyncDisposableStack();
+  const istiod = stack.use(await Istiod.inCluster(kube.kubeconfig));
+  const ztunnel = stack.use(MeshProxy.ztunnel(istiod.xds));
+  const sidecar = stack.use(MeshProxy.sidecar(istiod.xds, "shop"));
+  const recorder = await kube.record(SERVICE_ENTRIES);
+  const first = stack.use(await Pod.start(kube, release, release));
+
+  const edge = stack.use(await Pinnace.prepare({ services: [] }));
+  const publish = (services: ServiceConfig[], include: string[]) =>
+    edge.write({ ...edgeConfig(site, first, services), include, push: { guard: 1 } });
+  const orders = (...endpoints: string[]) => service("orders", endpoints);
+  const stock = service("stock", ["10.0.2.1"]);
+  await Deno.writeTextFile(`${edge.folder}/policy.yaml`, dump(DENY));
+  await publish([orders("10.0.0.1"), BILLING, stock], ["policy.yaml"]);
+  await edge.run();
+
+  const ambient = (name: string) => ztunnel.services().get(`shop/${name}.example.com`);
+  const resolved = (name: string) => sidecar.names().get(`${name}.example.com`);
+  const vip = await first.process.expect("orders has a VIP", () => ambient("orders")?.addresses[0]);
+  assertMatch(vip, /^240\.240\./);
+  const ordersAt = (...endpoints: string[]) =>
+    eventually("orders in ztunnel and DNS", () => [ambient("orders"), resolved("orders")], [
+      { addresses: [vip], endpoints },
+      [vip],
+    ]);
+  await ordersAt("10.0.0.1");
+  await eventually("billing in ztunnel and DNS", () => [ambient("billing"), resolved("billing")], [
+    { addresses: ["240.0.0.10"], endpoints: ["10.0.1.1"] },
+    ["240.0.0.10"],
+  ]);
+  await eventually("the policy in ztunnel", () => ztunnel.policies().get("shop/no-lab"), "DENY");
+  await until("stock in ztunnel and DNS", () => ambient("stock") && resolved("stock"));
+  const holders = (await kube.list(LEASES, release)).map(({ spec }) => `${spec.holderIdentity}`);
+  assertEquals(holders.map((holder) => holder.startsWith(first.name)), [true], `${holders}`);
+  assertMatch(await first.exec("status"), /edge\/fra/);
+
+  await publish([orders("10.0.0.1", "10.0.0.2"), BILLING], ["policy.yaml"]);
+  await ordersAt("10.0.0.1", "10.0.0.2");
+  await until("stock is removed", () => !ambient("stock") && !resolved("stock"));
+
+  // The new pod has another name and an empty store. The edge changes while there is no receiver.
+  first.process.signal("SIGTERM");
+  assertEquals((await first.process.end()).code, 0);
+  await publish([orders("10.0.0.3"), BILLING], []);
+  stack.use(await Pod.start(kube, release, release));
+  await ordersAt("10.0.0.3");
+  await eventually("the policy is removed", () => [...ztunnel.policies().keys()], []);
+  assertEquals(await kube.list(AUTHORIZATION_POLICIES), []);
+
+  // istiod could allocate the same address again, so check that the entry never lost it.
+  const events = await recorder.sync();
+  const deleted = events.filter(({ type }) => type === "DELETED");
+  assertEquals(deleted.map(({ object }) => object.metadata.name), ["stock"]);
+  const kept = events.filter(({ object }) => object.metadata.name === "orders")
+    .map(({ object }) => JSON.stringify(object.status ?? {}).includes(`"${vip}"`));
+  assertEquals(kept.slice(kept.indexOf(true)).filter((has) => !has), []);
+  await assertNoneForbidden(kube, release);
+}
+
+interopTest(
+  "chart: an edge's services reach ztunnel and DNS through the chart's receiver",
+  [...KUBE_PEERS, "helm", "istiod"],
+  async (t) => {
+    await using kube = await Kube.start({ namespaces: ["shop", "lab", "istio-system"] });
+    await using authority = await Authority.create("edges");
+    await using edgeTls = await TempFolder.create();
+    const ca = authority.cert;
+    await edgeTls.writeTls({ ...await authority.issue({ names: `URI:${EDGE}` }), ca });
+    const receiverTls = { ...await authority.issue({ names: "IP:127.0.0.1" }), ca };
+    const site = { kube, receiverTls, edgeTls: edgeTls.path };
+
+    await t.step("with a ClusterRole", () => clusterWide(site));
+    await t.step("with a Role per namespace", () => installForShop(site, "pinnace"));
+    await t.step("edits, removals and a new pod", () => reachesTheMesh(site, "pinnace"));
+  },
+);

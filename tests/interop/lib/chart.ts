@@ -1,0 +1,25 @@
+/**
+ * Runs Helm on the receiver chart.
+ *
+ * @module
+ */
+import { TempFolder } from "../../net/tls/certificates.ts";
+import { binary } from "./binaries.ts";
+
+const CHART = new URL("../../../packaging/helm/pinnace-receiver", import.meta.url).pathname;
+
+export type Values = Readonly<Record<string, unknown>>;
+
+/** Runs `helm ARGS CHART` with the values and returns its standard output. Throws if it fails. */
+export async function helm(args: readonly string[], values: Values): Promise<string> {
+  await using home = await TempFolder.create();
+  const file = await home.write("values.json", JSON.stringify(values));
+  const { success, stdout, stderr } = await new Deno.Command(binary("helm"), {
+    args: [...args, CHART, "--values", file],
+    clearEnv: true,
+    env: { HOME: home.path },
+  }).output();
+  const [out, err] = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes));
+  if (!success) throw new Error(`helm ${args.join(" ")}: ${err}${out}`);
+  return out!;
+}

@@ -1,0 +1,162 @@
+/**
+ * Subscribes to istiod over delta xDS as a ztunnel or a sidecar's DNS proxy would.
+ *
+ * @module
+ */
+import { Buffer } from "node:buffer";
+import * as grpc from "@grpc/grpc-js";
+import protobuf from "protobufjs";
+import { AbortWaitError } from "./wait.ts";
+
+const METHOD = "/envoy.service.discovery.v3.AggregatedDiscoveryService/DeltaAggregatedResources";
+
+const ADDRESS = "type.googleapis.com/istio.workload.Address";
+const AUTHORIZATION = "type.googleapis.com/istio.security.Authorization";
+const NAME_TABLE = "type.googleapis.com/istio.networking.nds.v1.NameTable";
+
+/** The fields that tests need of discovery.proto and Istio's workload, security and NDS protos. */
+const { root: TYPES } = protobuf.parse(`
+  syntax = "proto3";
+  message Request { Node node = 1; string type_url = 2; string response_nonce = 6; }
+  message Node { string id = 1; Struct metadata = 3; }
+  message Struct { map<string, Value> fields = 1; }
+  message Value { string string_value = 3; }
+  message Response {
+    repeated Resource resources = 2;
+    string type_url = 4;
+    string nonce = 5;
+    repeated string removed_resources = 6;
+  }
+  message Resource { Any resource = 2; string name = 3; }
+  message Any { bytes value = 2; }
+
+  message Address { Workload workload = 1; Service service = 2; }
+  message Service { string hostname = 3; repeated NetworkAddress addresses = 4; }
+  message NetworkAddress { bytes address = 2; }
+  message Workload { repeated bytes addresses = 3; map<string, PortList> services = 22; }
+  message PortList {}
+
+  message Authorization { Action action = 4; }
+  enum Action { ALLOW = 0; DENY = 1; }
+
+  message NameTable { map<string, NameInfo> table = 1; }
+  message NameInfo { repeated string ips = 1; }
+`);
+
+interface Response {
+  readonly typeUrl: string;
+  readonly nonce: string;
+  readonly resources: readonly { name: string; resource: { value: Uint8Array } }[];
+  readonly removedResources: readonly string[];
+}
+
+interface Address {
+  readonly service: { addresses: { address: Uint8Array }[] } | null;
+  readonly workload: { addresses: Uint8Array[]; services: Record<string, unknown> } | null;
+}
+
+/** A service as ztunnel knows it. The addresses are IPv4 only, and sorted. */
+export interface AmbientService {
+  readonly addresses: readonly string[];
+  readonly endpoints: readonly string[];
+}
+
+/** One stream to istiod, with the resources that it has delivered. It does not reconnect. */
+export class MeshProxy implements Disposable {
+  readonly #client: grpc.Client;
+  readonly #stream: grpc.ClientDuplexStream<object, Response>;
+  readonly #held = new Map<string, Map<string, Uint8Array>>();
+  #error: Error | undefined;
+
+  private constructor(
+    address: string,
+    { id, metadata }: { id: string; metadata: Readonly<Record<string, string>> },
+    typeUrls: readonly string[],
+  ) {
+    this.#client = new grpc.Client(address, grpc.credentials.createInsecure());
+    this.#stream = this.#client.makeBidiStreamRequest(
+      METHOD,
+      (request: object) => Buffer.from(TYPES.lookupType("Request").encode(request).finish()),
+      (bytes) => decode<Response>("Response", bytes),
+    );
+    this.#stream.on("error", (error) => this.#error = error);
+    this.#stream.on("data", (response: Response) => this.#accept(response));
+    const all = { CLUSTER_ID: "Kubernetes", ISTIO_VERSION: "1.31.0", ...metadata };
+    const fields = Object.entries(all).map(([key, stringValue]) => [key, { stringValue }]);
+    const node = { id, metadata: { fields: Object.fromEntries(fields) } };
+    for (const typeUrl of typeUrls) {
+      this.#held.set(typeUrl, new Map());
+      this.#stream.write({ node, typeUrl });
+    }
+  }
+
+  /** Connects as a ztunnel. It gets {@link services} and {@link policies}. */
+  static ztunnel(address: string): MeshProxy {
+    const id = "ztunnel~10.9.9.8~ztunnel-1.istio-system~istio-system.svc.cluster.local";
+    const metadata = { NAMESPACE: "istio-system", NODE_NAME: "node-1" };
+    return new MeshProxy(address, { id, metadata }, [ADDRESS, AUTHORIZATION]);
+  }
+
+  /** Connects as a sidecar that captures DNS. It gets {@link names}. */
+  static sidecar(address: string, namespace: string): MeshProxy {
+    const id = `sidecar~10.9.9.9~client-1.${namespace}~${namespace}.svc.cluster.local`;
+    const metadata = { NAMESPACE: namespace, DNS_CAPTURE: "true" };
+    return new MeshProxy(address, { id, metadata }, [NAME_TABLE]);
+  }
+
+  /** Returns the services by `namespace/host`. */
+  services(): ReadonlyMap<string, AmbientService> {
+    const all = this.#decoded<Address>(ADDRESS);
+    const workloads = all.flatMap(([, { workload }]) => workload ?? []);
+    const services = new Map<string, AmbientService>();
+    for (const [name, { service }] of all) {
+      if (service === null) continue;
+      const members = workloads.filter((workload) => name in workload.services);
+      services.set(name, {
+        addresses: ipv4(service.addresses.map(({ address }) => address)),
+        endpoints: ipv4(members.flatMap(({ addresses }) => addresses)),
+      });
+    }
+    return services;
+  }
+
+  /** Returns the action of each authorization policy by `namespace/name`. */
+  policies(): ReadonlyMap<string, string> {
+    const actions = TYPES.lookupEnum("Action").valuesById;
+    const all = this.#decoded<{ action: number }>(AUTHORIZATION);
+    return new Map(all.map(([name, { action }]) => [name, actions[action]!]));
+  }
+
+  /** Returns the DNS table: the IP addresses by host. */
+  names(): ReadonlyMap<string, readonly string[]> {
+    const tables = this.#decoded<{ table: Record<string, { ips: string[] }> }>(NAME_TABLE);
+    const entries = tables.flatMap(([, { table }]) => Object.entries(table));
+    return new Map(entries.map(([host, { ips }]) => [host, ips]));
+  }
+
+  [Symbol.dispose](): void {
+    this.#stream.cancel();
+    this.#client.close();
+  }
+
+  #accept({ typeUrl, nonce, resources, removedResources }: Response): void {
+    const held = this.#held.get(typeUrl);
+    for (const name of removedResources) held?.delete(name);
+    for (const { name, resource } of resources) held?.set(name, resource.value);
+    this.#stream.write({ typeUrl, responseNonce: nonce });
+  }
+
+  #decoded<T>(typeUrl: string): [name: string, resource: T][] {
+    if (this.#error !== undefined) throw new AbortWaitError(`xDS stream: ${this.#error.message}`);
+    const type = typeUrl.split(".").at(-1)!;
+    return [...this.#held.get(typeUrl) ?? []].map(([name, body]) => [name, decode<T>(type, body)]);
+  }
+}
+
+function decode<T>(type: string, bytes: Uint8Array): T {
+  return TYPES.lookupType(type).decode(bytes) as T;
+}
+
+function ipv4(addresses: readonly Uint8Array[]): string[] {
+  return addresses.filter(({ length }) => length === 4).map((bytes) => bytes.join(".")).sort();
+}
