@@ -14,12 +14,14 @@ import {
   virtualServiceCodec,
 } from "../wire/messages.ts";
 import { WireError } from "../wire/wire_error.ts";
+import { CRD_LIMIT_RULE } from "./crd/limits.ts";
+import { checkServiceLimits } from "./crd/service_limits.ts";
 import { endpointsInService } from "./drain.ts";
 import { encodeResource } from "./encode_resource.ts";
 import { withFailoverLabels } from "./failover.ts";
 import { dropLabels } from "./labels.ts";
 import { completeServiceEntry } from "./messages.ts";
-import { type RuleInfo, runRules, toFinding, withoutReplaced } from "./rules/rule.ts";
+import { type RuleInfo, runRules, toFinding, toFindings, withoutReplaced } from "./rules/rule.ts";
 import { SERVICE_ENTRY_RULES } from "./rules/service_entry_rules.ts";
 import { checkTraffic } from "./rules/traffic_rules.ts";
 import { toServiceEntry } from "./service_entry.ts";
@@ -54,7 +56,10 @@ export function convertService(service: Service): Conversion {
       : toServiceEntry({ ...clean, endpoints: served });
     const resource = encodeResource(clean, serviceEntryCodec.pack(entry));
     const rules = encodeTrafficRules(clean, endpoints);
-    return { resource, resources: [{ kind: "ServiceEntry", resource }, ...rules], findings };
+    const resources = [{ kind: "ServiceEntry", resource } as const, ...rules];
+    const exceeded = checkServiceLimits(clean, { entry, endpoints, resources });
+    findings.push(...toFindings(CRD_LIMIT_RULE, resource.name, [], exceeded));
+    return { resource, resources, findings };
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     const problem = { path: [], message: error.message };

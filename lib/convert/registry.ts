@@ -1,6 +1,7 @@
 /** Lists all conversion rules. Each has a section in docs/rules.md. */
 import { CONFLICT_RULES } from "./conflicts.ts";
 import { ENCODING_RULE } from "./convert.ts";
+import { CRD_LIMIT_RULE } from "./crd/limits.ts";
 import { ANNOTATION_RULE, LABEL_RULE } from "./labels.ts";
 import { KIND_RULES } from "./rules/kind_rules.ts";
 import { ANALYSIS_RULES } from "./analysis/analyse.ts";
@@ -19,6 +20,7 @@ export const RULES: readonly RuleInfo[] = [
       ...KIND_RULES,
       ...CONFLICT_RULES,
       ENCODING_RULE,
+      CRD_LIMIT_RULE,
       LABEL_RULE,
       ANNOTATION_RULE,
       TCP_PORT_RULE,

@@ -16,19 +16,24 @@ import { type JsonProblem, readIstioJson } from "../../wire/istio_json.ts";
 import { decode, encode, WireError } from "../../wire/codec.ts";
 import type { ServiceEntry } from "../../wire/messages.ts";
 import { ENCODING_RULE } from "../convert.ts";
+import {
+  checkAnnotationSize,
+  checkObjectSize,
+  checkSpecLimits,
+  CRD_LIMIT_RULE,
+} from "../crd/limits.ts";
 import { encodeResource } from "../encode_resource.ts";
 import { rulesOf } from "../rules/kind_rules.ts";
 import { quote } from "../rules/names.ts";
 import {
-  MAX_FINDINGS_PER_RULE,
   type Metadata,
-  overflowFinding,
   type Path,
   type Problem,
   type Roots,
   type RuleInfo,
   runRules,
   toFinding,
+  toFindings,
   withoutReplaced,
 } from "../rules/rule.ts";
 import { identifyKind } from "./identify.ts";
@@ -99,7 +104,7 @@ function convertBody(spec: unknown, head: ManifestHeader): ConvertedManifest<Kin
   const findings = [
     ...head.findings,
     ...problems.map((problem) => jsonFinding(problem, spec, name)),
-    ...findingsOf(WEIGHT_RULE, name, zeroWeights(kindName, spec)),
+    ...toFindings(WEIGHT_RULE, name, ROOTS.spec, zeroWeights(kindName, spec)),
   ];
   if (message === undefined) return { ...identity, hosts: [], findings };
   const read = roundTrip(kind.message, message);
@@ -123,16 +128,18 @@ function convertBody(spec: unknown, head: ManifestHeader): ConvertedManifest<Kin
     hosts,
     ...(kindName === "ServiceEntry" ? { outline: outlineOf(metadata, read.spec) } : {}),
     resource,
-    findings: all,
+    findings: [
+      ...all,
+      ...toFindings(CRD_LIMIT_RULE, name, ROOTS.spec, checkSpecLimits(kindName, read.spec)),
+      ...toFindings(
+        CRD_LIMIT_RULE,
+        name,
+        ROOTS.metadata,
+        checkAnnotationSize(metadata.annotations),
+      ),
+      ...toFindings(CRD_LIMIT_RULE, name, ROOTS.spec, checkObjectSize(kindName, resource)),
+    ],
   };
-}
-
-/** Converts the spec's problems to findings, up to the limit. One extra finding counts the rest. */
-function findingsOf(rule: RuleInfo, name: string, problems: readonly Problem[]): Finding[] {
-  const found = problems.slice(0, MAX_FINDINGS_PER_RULE);
-  const findings = found.map((problem) => toFinding(rule, name, ROOTS.spec, problem));
-  const omitted = problems.length - found.length;
-  return omitted === 0 ? findings : [...findings, overflowFinding(rule, name, omitted)];
 }
 
 function outlineOf({ name, namespace }: Metadata, spec: object): ServiceOutline {

@@ -101,6 +101,19 @@ export function toFinding(rule: RuleInfo, subject: string, root: Path, problem: 
   return hint === undefined ? finding : { ...finding, hint };
 }
 
+/** Converts problems to findings, up to the limit. One extra finding counts the rest. */
+export function toFindings(
+  rule: RuleInfo,
+  subject: string,
+  root: Path,
+  problems: readonly Problem[],
+): Finding[] {
+  const found = problems.slice(0, MAX_FINDINGS_PER_RULE);
+  const findings = found.map((problem) => toFinding(rule, subject, root, problem));
+  const omitted = problems.length - found.length;
+  return omitted === 0 ? findings : [...findings, overflowFinding(rule, subject, omitted)];
+}
+
 /** Returns the finding that summarizes the `count` findings over the limit. */
 export function overflowFinding(rule: RuleInfo, subject: string, count: number): Finding {
   const message = `${count} more from this rule`;
