@@ -33,8 +33,11 @@ function explain(issue: Issue, root: unknown, prefix: Path): Problem[] {
   const value = valueAt(root, path);
   const name = subjectOf(path);
   switch (issue.code) {
-    case "invalid_type":
-      return [wrongType(path, value, [issue.expected])];
+    case "invalid_type": {
+      const { hint } = (issue as { readonly params?: IssueDetail }).params ?? {};
+      const found = wrongType(path, value, [issue.expected]);
+      return [hint === undefined ? found : { ...found, hint }];
+    }
     case "invalid_value":
       return [wrongEnumValue(path, value, issue.values.map(String))];
     case "invalid_union":

@@ -13,13 +13,17 @@ import type { Converter } from "./converter.ts";
 import type { FileSet } from "./files/file_set.ts";
 import { findIncluded, type Included, type Root } from "./files/files.ts";
 import { findUnreachable, INCLUDE_GONE, includeSupplied } from "./files/missing_files.ts";
+import { crdLimitErrors } from "./kubernetes/crd_limits.ts";
+import { findRefusals } from "./kubernetes/refusals.ts";
+import { replicaWarnings } from "./kubernetes/replica.ts";
 import { type Problem, toFinding } from "./problem.ts";
+import type { Environment } from "./settings/expand.ts";
 import { SETTING_KEYS, type SettingsInput } from "./settings/schema.ts";
 import { normaliseSettings } from "./settings/settings.ts";
 import { includedFiles } from "./settings/include.ts";
 import { checkPeerReferences } from "./settings/peers.ts";
 import { checkReceiveAddress } from "./settings/receive.ts";
-import { isError, type SourceFile } from "./source_file.ts";
+import { type Content, isError, type SourceFile } from "./source_file.ts";
 import type { WriteTracker } from "./watch/write_tracker.ts";
 
 export interface DecisionInput {
@@ -27,6 +31,7 @@ export interface DecisionInput {
   readonly files: FileSet;
   readonly converter: Converter;
   readonly hostName: string;
+  readonly environment: Environment;
   /** The size limit of each `--config` file, in bytes. */
   readonly mainLimit: number;
   /** The settings in effect or stored. They supply every missing key while a main file is broken. */
@@ -78,7 +83,8 @@ interface Round {
   readonly held: readonly SourceFile[];
   /** The problems of `include`. */
   readonly problems: readonly Problem[];
-  readonly writtenKeys: ReadonlySet<string>;
+  /** The settings as written in all `--config` files together. */
+  readonly written: SettingsInput;
   /** Settings that were removed but may have moved to a broken file. */
   readonly deferredKeys: ReadonlySet<string>;
 }
@@ -92,6 +98,8 @@ class Decider {
   readonly #dropped = new Set<SourceFile>();
   readonly #unfinished = new Map<SourceFile, number>();
   readonly #extraFindings = new Map<string, Finding>();
+  /** Warnings that the settings of a round made errors. They stay errors in later rounds. */
+  readonly #escalated = new Map<Finding, Finding>();
 
   constructor(input: DecisionInput) {
     this.#input = input;
@@ -107,6 +115,7 @@ class Decider {
       if (round === "again") continue;
       if (this.#revertBroken(round)) continue;
       const choices = this.#choices(round);
+      if (this.#revertRefused(round, choices)) continue;
       if (this.#revertConflicting(choices)) continue;
       return this.#decided(round, choices);
     }
@@ -147,7 +156,7 @@ class Decider {
     }
     const writtenKeys = new Set(Object.keys(input));
     const deferredKeys = fallback ? previousKeys.difference(writtenKeys) : new Set<string>();
-    return { settings, included, present, held, problems, writtenKeys, deferredKeys };
+    return { settings, included, present, held, problems, written: input, deferredKeys };
   }
 
   #lostInclude({ defaults }: Settings): boolean {
@@ -204,7 +213,7 @@ class Decider {
     let again = false;
     for (const file of present) {
       if (this.#unfinished.has(file)) continue;
-      const content = this.#reverted.has(file) ? undefined : file.body(settings.defaults).content;
+      const content = this.#reverted.has(file) ? undefined : this.#validContent(file, settings);
       const wait = writes?.remaining(file, content, lacksBaseline) ?? 0;
       if (wait > 0) this.#unfinished.set(file, wait);
       if (this.#reverted.has(file) || (content !== undefined && wait === 0)) continue;
@@ -212,6 +221,18 @@ class Decider {
       if (file.main) again = true;
     }
     return again;
+  }
+
+  /** Returns the current content of a file, unless it has an error under these settings. */
+  #validContent(file: SourceFile, settings: Settings): Content | undefined {
+    const body = file.body(settings.defaults);
+    const errors = crdLimitErrors(body, settings);
+    for (const [warning, error] of errors) this.#escalated.set(warning, error);
+    return errors.size === 0 ? body.content : undefined;
+  }
+
+  #findingsOf(file: SourceFile): Finding[] {
+    return file.findings.map((finding) => this.#escalated.get(finding) ?? finding);
   }
 
   #choices({ present, held, settings }: Round): FileChoice[] {
@@ -226,15 +247,25 @@ class Decider {
     return choices;
   }
 
+  /** Reverts the changed files behind settings that exclude each other. Returns whether any was. */
+  #revertRefused({ settings, written }: Round, choices: readonly FileChoice[]): boolean {
+    const { previous, environment, root: { folder } } = this.#input;
+    const input = { settings, written, previous, choices, environment, folder };
+    const { problems, findings, keys, files } = findRefusals(input);
+    for (const found of [...this.#findingsAbout(problems), ...findings]) this.#addFinding(found);
+    const suspects = new Set([...files, ...keys.map((key) => this.#ownerOf(key))]);
+    const newer = choices.filter((choice) => suspects.has(choice.file) && isChanged(choice));
+    for (const { file } of newer) this.#reverted.add(file);
+    return newer.length > 0;
+  }
+
   /** Reverts or drops conflicting files. Returns whether there were any. */
   #revertConflicting(choices: readonly FileChoice[]): boolean {
     const { files, findings } = findFileConflicts(choices, this.#input.converter);
     if (files.size === 0) return false;
     for (const finding of findings) this.#addFinding(finding);
     const involved = choices.filter(({ file }) => files.has(file));
-    const newer = involved.filter(({ file, content, current }) =>
-      current && !file.isEffective(content)
-    );
+    const newer = involved.filter(isChanged);
     for (const { file } of newer) this.#reverted.add(file);
     // Contents that were in effect together cannot conflict, but those from a seed can.
     if (newer.length === 0) this.#dropped.add(involved.at(-1)!.file);
@@ -242,17 +273,20 @@ class Decider {
   }
 
   #decided(round: Round, choices: readonly FileChoice[]): Decision {
-    const { settings, included, present, held, problems, writtenKeys, deferredKeys } = round;
+    const { settings, included, present, held, problems, written, deferredKeys } = round;
     const refused = present.filter((file) => this.#reverted.has(file));
     return {
       settings,
       choices,
       findings: [
         ...[...refused, ...held].flatMap(({ seedFindings }) => seedFindings),
-        ...[...present, ...held].flatMap(({ findings }) => findings),
+        ...[...present, ...held].flatMap((file) => this.#findingsOf(file)),
         ...this.#includeFindings(problems),
-        ...this.#settingFindings("peers", checkPeerReferences(settings)),
-        ...this.#settingFindings("receive", checkReceiveAddress(settings)),
+        ...this.#findingsAbout([
+          ...checkPeerReferences(settings),
+          ...checkReceiveAddress(settings),
+          ...replicaWarnings(settings, written, this.#input.environment),
+        ]),
         ...this.#extraFindings.values(),
         ...Array.from(deferredKeys, (key) => describeDeferredKey(key, refused[0]!)),
       ],
@@ -263,7 +297,7 @@ class Decider {
       includeFailed: problems.some(isError),
       include: settings.include,
       included,
-      settingKeys: writtenKeys.union(deferredKeys),
+      settingKeys: new Set(Object.keys(written)).union(deferredKeys),
     };
   }
 
@@ -271,7 +305,7 @@ class Decider {
     return {
       choices: [],
       findings: [
-        ...this.#main.flatMap(({ findings }) => findings),
+        ...this.#main.flatMap((file) => this.#findingsOf(file)),
         ...this.#extraFindings.values(),
       ],
       present: this.#main,
@@ -307,6 +341,13 @@ class Decider {
     });
   }
 
+  /** Converts problems whose paths start with a top-level key. */
+  #findingsAbout(problems: readonly Problem[]): Finding[] {
+    return problems.flatMap((found) =>
+      this.#settingFindings(found.path[0] as keyof SettingsInput, [found])
+    );
+  }
+
   /** Returns the file that sets `key`, or undefined if none does. */
   #ownerOf(key: keyof SettingsInput): SourceFile | undefined {
     return this.#main.find((file) => this.#settingsOf(file)?.[key] !== undefined);
@@ -321,6 +362,10 @@ class Decider {
     ]);
     if (!this.#extraFindings.has(key)) this.#extraFindings.set(key, finding);
   }
+}
+
+function isChanged({ file, content, current }: FileChoice): boolean {
+  return current && !file.isEffective(content);
 }
 
 function describeDeferredKey(key: string, { name, path }: SourceFile): Finding {

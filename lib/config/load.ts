@@ -75,6 +75,7 @@ export class ConfigReader {
   readonly #config: string;
   readonly #converter: Converter;
   readonly #hostName: string;
+  readonly #environment: Environment;
   readonly #files: FileSet;
   readonly #sent = new SentState();
   readonly #causes = new CauseFinder();
@@ -106,6 +107,7 @@ export class ConfigReader {
     this.#config = config;
     this.#converter = converter;
     this.#hostName = hostName;
+    this.#environment = environment;
     this.#writes = options.writes;
     this.#files = new FileSet({ converter, environment });
   }
@@ -158,6 +160,7 @@ export class ConfigReader {
       files: this.#files,
       converter: this.#converter,
       hostName: this.#hostName,
+      environment: this.#environment,
       mainLimit: MAIN_FILE_LIMIT,
       previous: this.#settings,
       previousKeys: this.#settingKeys,

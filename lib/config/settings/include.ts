@@ -26,12 +26,14 @@ const sourceKeys = {
 };
 
 /** The value of a kind's own key is its address, from which the source gets its name. */
-export const sourceKinds = new Kinds<SourceSettings>((kind, keys) =>
-  mapping({ ...keys, ...sourceKeys }).transform((entry) => {
-    const location = String((entry as Record<string, unknown>)[kind]).replace(/^\w+:\/\//, "");
+export const sourceKinds: Kinds<SourceSettings> = new Kinds({
+  builtInKey: "xds",
+  keys: () => sourceKeys,
+  toEntry: (kind, entry) => {
+    const location = String(entry[kind]).replace(/^\w+:\/\//, "");
     return { kind, url: `${kind}://${location}`, ...entry } as SourceSettings;
-  })
-);
+  },
+});
 
 /** One `xds` entry in its long form. `xds://host:port` is short for `{ xds: "host:port" }`. */
 const xdsIncludeSchema = mapping({
@@ -66,15 +68,14 @@ function xdsPath(entry: IncludeInput, path: Path): Path {
 }
 
 /** The `include` section. It is limited because every load and poll looks up each entry. */
-export const includeSchema = z.array(z.lazy(() =>
-  z.union([
+export const includeSchema = z.array(
+  sourceKinds.entrySchema([
     text(
       "A file, a folder (its *.yaml, *.yml and *.json files), a glob pattern, or xds://host:port.",
     ),
     xdsIncludeSchema,
-    ...sourceKinds.schemas as z.ZodType<SourceSettings, XdsInput>[],
-  ])
-)).max(5000, "must have at most 5000 items; use a folder or a glob pattern instead")
+  ]) as z.ZodType<string | SourceSettings, IncludeInput>,
+).max(5000, "must have at most 5000 items; use a folder or a glob pattern instead")
   .describe("Additional service files, relative to this file, and servers to pull from.")
   .optional();
 

@@ -3,6 +3,9 @@
  * it has. The plugins are in a higher layer, so they are registered before the first load.
  */
 import * as z from "zod";
+import { isMapping } from "../../base/is_mapping.ts";
+import { nearest } from "../../base/nearest.ts";
+import { listAll } from "../../base/text.ts";
 import type { SinkSettings, SourceSettings } from "../../model/settings.ts";
 import type { Path, Problem } from "../problem.ts";
 import { checkDial, dialKeys } from "./dial.ts";
@@ -26,26 +29,84 @@ export interface KindSchema<Config = object> {
   check?(config: Config, path: Path, environment: Environment, tools: SchemaTools): Problem[];
 }
 
+/** Describes the entries of one list. */
+export interface ListSchema<Entry> {
+  /** The key that marks an entry as one of the built-in kind. */
+  readonly builtInKey: string;
+  /** The keys that every registered kind has, besides its own. */
+  readonly keys: (kind: string) => z.ZodRawShape;
+  /** Converts a valid entry of a registered kind. */
+  readonly toEntry: (kind: string, value: Readonly<Record<string, unknown>>) => Entry;
+}
+
+interface Kind<Entry> {
+  readonly name: string;
+  readonly plugin: KindSchema;
+  readonly schema: z.ZodType<Entry>;
+  /** The mapping under the kind's own key, if it takes one. */
+  readonly section: z.ZodObject | undefined;
+}
+
 /** The registered kinds of one list. */
 export class Kinds<Entry extends SinkSettings | SourceSettings> {
-  readonly #build: (kind: string, keys: z.ZodRawShape) => z.ZodType<Entry>;
-  readonly #kinds = new Map<string, { plugin: KindSchema; schema: z.ZodType<Entry> }>();
+  readonly #list: ListSchema<Entry>;
+  readonly #kinds = new Map<string, Kind<Entry>>();
 
-  constructor(build: (kind: string, keys: z.ZodRawShape) => z.ZodType<Entry>) {
-    this.#build = build;
-  }
-
-  get schemas(): z.ZodType<Entry>[] {
-    return Array.from(this.#kinds.values(), ({ schema }) => schema);
+  constructor(list: ListSchema<Entry>) {
+    this.#list = list;
   }
 
   register(plugins: Readonly<Record<string, KindSchema>>): void {
-    for (const [kind, plugin] of Object.entries(plugins)) {
-      const keys = plugin.keys?.(TOOLS);
+    const { builtInKey, keys: commonKeys, toEntry } = this.#list;
+    for (const [name, plugin] of Object.entries(plugins)) {
+      const keys = plugin.keys?.(TOOLS) as z.ZodRawShape | undefined;
       if (keys === undefined) continue;
-      if (!Object.hasOwn(keys, kind)) throw new TypeError(`the kind ${kind} must declare that key`);
-      this.#kinds.set(kind, { plugin, schema: this.#build(kind, { ...keys }) });
+      if (!Object.hasOwn(keys, name)) throw new TypeError(`the kind ${name} must declare that key`);
+      const section = mappingOf(keys[name]);
+      const elsewhere = misplacedKeys(name, section, [builtInKey, ...Object.keys(dialKeys)]);
+      const schema = fields.mapping({ ...commonKeys(name), ...keys }, { elsewhere })
+        .transform((value) => toEntry(name, value));
+      this.#kinds.set(name, { name, plugin, schema, section });
     }
+  }
+
+  /** The mappings under the kinds' own keys, as `neighbours` of the built-in kind. */
+  get sections(): Readonly<Record<string, z.ZodObject>> {
+    return Object.fromEntries(
+      this.#kinds.values().flatMap(({ name, section }) =>
+        section === undefined ? [] : [[`\`${name}\``, section] as const]
+      ),
+    );
+  }
+
+  /**
+   * Returns the schema of an entry in any of the `builtIn` forms or of any registered kind. An
+   * entry that is meant for a registered kind gets only the errors of that kind.
+   */
+  entrySchema(builtIn: readonly z.ZodType[]): z.ZodType {
+    const checkAsMeant = (input: unknown, { issues }: z.RefinementCtx) => {
+      const kind = isMapping(input) ? this.#meantKind(input) : undefined;
+      for (const issue of kind?.schema.safeParse(input).error?.issues ?? []) {
+        issues.push({ ...withSectionHint(issue, kind!), input } as z.core.$ZodRawIssue);
+      }
+      return input;
+    };
+    return z.lazy(() => {
+      const schemas = Array.from(this.#kinds.values(), ({ schema }) => schema);
+      return z.preprocess(checkAsMeant, z.union([...builtIn, ...schemas]));
+    });
+  }
+
+  /** Returns the kind whose key an entry has, has misspelt, or has left out around its section. */
+  #meantKind(entry: Readonly<Record<string, unknown>>): Kind<Entry> | undefined {
+    const [keys, kinds] = [Object.keys(entry), [...this.#kinds.values()]];
+    const named = kinds.find(({ name }) => keys.includes(name));
+    if (named !== undefined) return named;
+    const { builtInKey } = this.#list;
+    if (nearest(builtInKey, keys) !== undefined) return undefined;
+    return kinds.find(({ name, section }) =>
+      nearest(name, keys) !== undefined || keys.some((key) => section?.shape[key] !== undefined)
+    );
   }
 
   /** Converts a well-formed entry. Returns undefined if it belongs to no registered kind. */
@@ -58,4 +119,37 @@ export class Kinds<Entry extends SinkSettings | SourceSettings> {
   check(entry: Entry, path: Path, environment: Environment): Problem[] {
     return this.#kinds.get(entry.kind!)!.plugin.check?.(entry, path, environment, TOOLS) ?? [];
   }
+}
+
+/** Returns the mapping that a schema reads, if it reads one. */
+function mappingOf(schema: unknown): z.ZodObject | undefined {
+  if (schema instanceof z.ZodPipe) return mappingOf(schema.in);
+  return schema instanceof z.ZodObject ? schema : undefined;
+}
+
+/** Returns the hints for keys of the kind's section, and of the built-in kind, beside its key. */
+function misplacedKeys(
+  kind: string,
+  section: z.ZodObject | undefined,
+  builtIn: readonly string[],
+): Record<string, string> {
+  const inner = Object.keys(section?.shape ?? {});
+  const takes = inner.length === 0 ? "" : `, which takes ${listAll(inner)}`;
+  const foreign = `remove it: it does not apply to \`${kind}\`${takes}`;
+  return Object.fromEntries([
+    ...builtIn.map((key) => [key, foreign]),
+    ...inner.map((key) => [key, `move it into \`${kind}\`: \`${kind}: { ${key}: … }\``]),
+  ]);
+}
+
+/** Shows how to write the kind's section if it is not a mapping. */
+function withSectionHint(
+  issue: z.core.$ZodIssue,
+  { name, section }: Pick<Kind<unknown>, "name" | "section">,
+): z.core.$ZodIssue & { readonly params?: fields.IssueDetail | undefined } {
+  const isSection = issue.path.length === 1 && issue.path[0] === name;
+  if (section === undefined || !isSection || issue.code !== "invalid_type") return issue;
+  const example = `write \`${name}: { ${Object.keys(section.shape)[0]}: … }\``;
+  const orEmpty = section.safeParse({}).success ? `, or \`${name}: {}\` for the defaults` : "";
+  return { ...issue, params: { hint: example + orEmpty } };
 }

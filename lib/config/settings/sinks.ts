@@ -24,6 +24,15 @@ const sinkName = z.string()
   )
   .max(128, "must be at most 128 characters long");
 
+export const sinkKinds: Kinds<SinkSettings> = new Kinds({
+  builtInKey: "address",
+  keys: (kind) => ({
+    name: sinkName.describe("Unique name in logs, metrics and status.").default(kind),
+    wave: wave.default(1),
+  }),
+  toEntry: (kind, entry) => ({ kind, ...entry }) as SinkSettings,
+});
+
 const longSink = mapping({
   name: sinkName.describe("Unique name in logs, metrics and status. Default: the address.")
     .optional(),
@@ -35,7 +44,10 @@ const longSink = mapping({
     .prefault("30s"),
   collections: collections("MCP collections that the sink may receive. Empty means all."),
   wave: wave.default(1),
-}).transform(({ name, ...sink }) => ({ name: name ?? sink.address, ...sink }))
+}, { neighbours: () => sinkKinds.sections }).transform(({ name, ...sink }) => ({
+  name: name ?? sink.address,
+  ...sink,
+}))
   .transform(toModel<McpSinkSettings>());
 
 const mcpSinkSchema = shorthand(
@@ -55,15 +67,7 @@ function checkMcpSink(entry: McpSinkInput, path: Path, environment: Environment)
   ];
 }
 
-export const sinkKinds = new Kinds<SinkSettings>((kind, keys) =>
-  mapping({
-    name: sinkName.describe("Unique name in logs, metrics and status.").default(kind),
-    wave: wave.default(1),
-    ...keys,
-  }).transform((entry) => ({ kind, ...entry }) as SinkSettings)
-);
-
-const entrySchema = z.lazy(() => z.union([...mcpSinkSchema.options, ...sinkKinds.schemas]));
+const entrySchema = sinkKinds.entrySchema(mcpSinkSchema.options);
 
 export const sinksSchema = orEmpty(
   z.array(entrySchema as z.ZodType<SinkSettings, McpSinkInput>)

@@ -1,4 +1,6 @@
 /** Writes the resources to a Kubernetes API server. See docs/kubernetes.md. */
+import { problem } from "../../config/problem.ts";
+import { checkPath } from "../../config/settings/checks.ts";
 import type { KubernetesSettings } from "../../model/settings.ts";
 import type { Sink } from "../../plugin/sink.ts";
 
@@ -23,6 +25,16 @@ const sink: Sink<{ readonly kubernetes: KubernetesSettings }> = {
       ).optional(),
     }).transform(toModel<KubernetesSettings>());
     return { kubernetes: kubernetes.describe("Writes Istio objects to a Kubernetes cluster.") };
+  },
+
+  check({ kubernetes: { kubeconfig, context } }, entry, environment) {
+    const path = [...entry, "kubernetes"];
+    if (kubeconfig !== undefined || context === undefined) {
+      return checkPath(kubeconfig, [...path, "kubeconfig"], environment);
+    }
+    const message = "`context` needs `kubeconfig`; without one, the pod's service account is used";
+    const hint = "set `kubeconfig` to the file that defines the context, or remove `context`";
+    return [problem("config/missing", [...path, "context"], message, hint)];
   },
 
   run: async (...args) => await (await import("./run.ts")).run(...args),
