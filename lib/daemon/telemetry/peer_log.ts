@@ -5,6 +5,7 @@ import { type Fields, type Log, type Logger, suppressedField, Throttle } from ".
 import type { Summary } from "./ack_summary.ts";
 import { DownTargets } from "../../log/down_targets.ts";
 import { LineBudget } from "./listener_log.ts";
+import { logRouteLimits } from "./route_log.ts";
 import { keptStream } from "../../server/session/duplicate_streams.ts";
 import type { SessionInfo, SessionObserver } from "../../server/session/session.ts";
 
@@ -30,12 +31,14 @@ export function logSessions(
   const endThrottle = new Throttle({ period: THROTTLE_PERIOD, keys: 10_000, now });
   const late = new Throttle({ period: THROTTLE_PERIOD, keys: 10_000, now });
   const withinBudget = lineBudget(logger, now);
+  const routeLimits = logRouteLimits(log);
   return {
     opened: (session) => logger.debug("stream opened", fieldsOf(session)),
     sent: (session, push, { bytes }) => {
       if (logger.enabled("debug")) logger.debug("pushed", { ...pushFields(session, push), bytes });
     },
     event: (session, event, latency) => {
+      routeLimits(session, event);
       if (event.kind === "opened" && !withinBudget("subscriptions", session)) return;
       if (event.kind !== "nack") return logEvent(logger, session, event, latency);
       // A peer may NACK repeatedly, on one stream or many, usually for the same reason.

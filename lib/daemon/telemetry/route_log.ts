@@ -1,0 +1,23 @@
+/** Tells the operator what an istiod cannot do with resources that it gets over `xds://`. */
+import type { Log } from "../../log/log.ts";
+import type { SessionInfo, SessionObserver } from "../../server/session/session.ts";
+
+const LIMITS = "istiod connected over xds://. On this route, ambient mode (ztunnel) gets none of " +
+  "these resources, policies included; entries without `addresses` get no virtual IP or DNS " +
+  "name; and istiod exits if Pinnace is down when it starts. A Kubernetes sink has none of " +
+  "these limits";
+
+/** Returns an observer that logs the limits once, when the first istiod subscribes. */
+export function logRouteLimits(log: Log): SessionObserver["event"] {
+  let isLogged = false;
+  return (session, { kind }) => {
+    if (isLogged || kind !== "opened" || !isIstiod(session)) return;
+    isLogged = true;
+    log.logger("peer").info(LIMITS, { node: session.peer!.id, see: "docs/routes.md" });
+  };
+}
+
+/** A Pinnace pull or probe may imitate istiod's node, but unlike istiod it has a user agent. */
+function isIstiod({ kind, peer }: SessionInfo): boolean {
+  return kind === "istio" && peer?.metadata?.GENERATOR === "api" && peer.userAgent === undefined;
+}
