@@ -3,6 +3,7 @@ import { RULES } from "../../lib/convert/registry.ts";
 import { docAnchor } from "../../lib/convert/rules/rule.ts";
 import { CONFLICT_RULES } from "../../lib/publish/merge/conflict_findings.ts";
 import { RECEIVE_RULES } from "../../lib/ingest/validate/validate_push.ts";
+import { KUBERNETES_RULES } from "../../lib/sinks/kubernetes/findings.ts";
 import { sources } from "../source_files.ts";
 
 const text = Deno.readTextFileSync(new URL("../../docs/rules.md", import.meta.url));
@@ -12,14 +13,17 @@ const sections = new Map(
   ) => [section.slice(0, section.indexOf("\n")), section]),
 );
 
+/** These folders have collection names, labels and annotations that look like rule ids. */
+const NOT_SCANNED = ["lib/protocol/", "lib/sinks/kubernetes/"];
+
 /** The rule ids that appear in the source. */
-const named = sources("lib").filter(({ path }) => !path.startsWith("lib/protocol/"))
+const named = sources("lib").filter(({ path }) => !NOT_SCANNED.some((one) => path.startsWith(one)))
   .flatMap(({ text }) =>
     [...text.matchAll(/"((?:istio|pinnace|receive|view)\/[a-z][a-z-]+)"/g)].map(([, id]) => id!)
-  );
+  ).concat(KUBERNETES_RULES.map(({ id }) => id));
 
-/** The conversion and ingest rules. Combined here because conversion does not import ingest. */
-const everyRule = [...RULES, ...RECEIVE_RULES, ...CONFLICT_RULES];
+/** The conversion, ingest and sink rules. Combined here because conversion imports neither. */
+const everyRule = [...RULES, ...RECEIVE_RULES, ...CONFLICT_RULES, ...KUBERNETES_RULES];
 
 Deno.test("rules: docs/rules.md has exactly one section per rule", () => {
   assert(RULES.length > 40, `${RULES.length}`);

@@ -13,7 +13,8 @@ export const RULE_SUMMARIES: Readonly<Record<string, string>> = {
     "The file may be partly written: it lacks the trailing newline that its last good content had",
   "config/document":
     "A YAML document is not a mapping, or the file has several documents that are not manifests",
-  "config/duplicate": "Two entries have the same name, address or header where it must be unique",
+  "config/duplicate":
+    "Two entries have the same name, address, owner or header where it must be unique",
   "config/duplicate-key": "A mapping has a duplicate key",
   "config/duplicate-setting": "A setting is defined in more than one file",
   "config/empty": "The file is empty; write services: [] to define no services",
@@ -30,6 +31,7 @@ export const RULE_SUMMARIES: Readonly<Record<string, string>> = {
   "config/read": "A file or directory is missing or unreadable",
   "config/removal-deferred":
     "A removal is deferred because the service, object or setting may have moved to a file that fails to load",
+  "config/replica": "A setting cannot work on a receiver replica, or has no effect without one",
   "config/security":
     "A setting is insecure, such as plaintext on a non-loopback address or a secret in the file",
   "config/services-gone": "The services key has disappeared from a file, which may be truncated",
@@ -315,11 +317,24 @@ export const RULE_SUMMARIES: Readonly<Record<string, string>> = {
   "istio/wasm-name-length":
     "The pluginName is longer than 256 bytes, or the imagePullSecret is longer than 253",
   "istio/wasm-url": "The Wasm module URL is missing or invalid, or has an unsupported scheme",
+  "kubernetes/blocked":
+    "An object cannot be written because a CRD, a namespace or a permission is missing, or because of a server error",
+  "kubernetes/host-conflict": "A ServiceEntry of another owner in the cluster has the same host",
+  "kubernetes/name-conflict":
+    "The cluster has an object of the same kind and name that belongs to another owner",
+  "kubernetes/other-writer":
+    "Another process writes under the same owner, or keeps changing an object that the sink owns",
+  "kubernetes/rejected": "The API server rejected an object",
+  "kubernetes/removal-deferred":
+    "Objects that are no longer wanted stay in the cluster until it is safe to delete them",
+  "kubernetes/service-host":
+    "A host of a ServiceEntry is also the host of a Service in the cluster",
   "pinnace/alias-taken": "An alias shadows a short name or an address of another service",
   "pinnace/annotation":
     "An annotation was dropped because its key is not a Kubernetes qualified name",
   "pinnace/cluster-host":
     "A host names a Kubernetes Service in another namespace, or the Kubernetes API server",
+  "pinnace/crd-limit": "An object exceeds a limit of Istio's CRDs or of the Kubernetes API server",
   "pinnace/drain-ignored":
     "Draining endpoints still receive traffic because too few others would remain",
   "pinnace/empty-subset": "A subset matches no endpoint, so every request to it would fail",
