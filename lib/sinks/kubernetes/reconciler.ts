@@ -7,30 +7,12 @@ import type { Collections } from "../../publish/source_states.ts";
 import { MAX_IN_FLIGHT } from "./api/client.ts";
 import { SERVICE } from "./api/resources.ts";
 import type { Cluster } from "./cluster.ts";
-import type { Hold } from "./deletion_guard.ts";
-import { type Problem, removalDeferred } from "./findings.ts";
-import { isSummarized, type LiveObject, ownerLabel, summarizeDesired } from "./objects.ts";
-import { type Plan, plan, type PlanInput, type Write } from "./plan.ts";
-import { type Change, Retries } from "./retries.ts";
+import { isSummarized, ownerLabel, summarizeDesired } from "./objects.ts";
+import { type Plan, plan, type PlanInput } from "./plan.ts";
+import { Retries } from "./retries.ts";
 import { OwnerScopes } from "./scopes.ts";
+import { type Outcome, type Review, type Step, Steps } from "./steps.ts";
 import { Writer } from "./writer.ts";
-
-/** The state of the cluster after everything possible has been done for one desired state. */
-export interface Outcome {
-  readonly problems: readonly Problem[];
-  readonly hold: Hold | undefined;
-  /** The kinds with changes that are held, or that wait for a retry without a known problem. */
-  readonly pending: ReadonlySet<string>;
-}
-
-/** The decision on what a plan would remove. */
-export interface Review {
-  readonly hold: Hold | undefined;
-  /** The orphans that may be deleted. */
-  readonly removable: readonly LiveObject[];
-  /** The reasons why the others stay. */
-  readonly problems: readonly Problem[];
-}
 
 export interface ReconcilerOptions<State> extends Pick<PlanInput, "owner" | "mayWrite"> {
   readonly cluster: Cluster;
@@ -42,14 +24,6 @@ export interface ReconcilerOptions<State> extends Pick<PlanInput, "owner" | "may
   /** Called again for the same state whenever the cluster has changed. */
   readonly onOutcome: (state: State, outcome: Outcome) => void;
 }
-
-/** A planned change. `write` is absent for a deletion. */
-type Step =
-  & Change
-  & ({ readonly write: Write } | { readonly write?: never; readonly live: LiveObject });
-
-/** Routes are written after the hosts and subsets that they refer to, and deleted before them. */
-const ROUTE_KIND = "VirtualService";
 
 /** How long a large sync continues after a newer state has arrived, in milliseconds. */
 const SUPERSEDE_AFTER = 1000;
@@ -109,48 +83,25 @@ export class Reconciler<State extends { readonly collections: Collections }> {
   /** Works on one state until nothing more can be done now. Returns the time to continue. */
   async #reconcile(state: State, signal: AbortSignal): Promise<number> {
     const { cluster: { clock }, review, onOutcome } = this.#options;
+    const startedAt = clock.now();
+    const isSuperseded = () => this.#state !== state && clock.now() - startedAt > SUPERSEDE_AFTER;
     await this.#summarize(state.collections, signal);
-    const deadline = clock.now() + SUPERSEDE_AFTER;
-    const isSuperseded = () => this.#state !== state && clock.now() > deadline;
     while (true) {
       const blocked = await this.#scopes.watch(state.collections, signal);
       const plan = this.#plan(state.collections);
-      const { hold, removable, problems: kept } = review(plan, state);
-      const writes = plan.writes.map(writeStep);
-      const unwritten = blocked.some(({ severity }) => severity === "error") ||
-        writes.some(({ verb }) => verb === "create");
-      // A removed object may have been renamed, so it stays until its replacement exists.
-      const { due = [], deferred = [] } = Object.groupBy(
-        removable,
-        ({ hosts }) =>
-          unwritten || hosts.some((host) => plan.unservedHosts.has(host)) ? "deferred" : "due",
-      );
-      const deletions = [...due, ...plan.displaced].map(deleteStep);
-      const batch = hold === undefined ? this.#nextBatch(writes, deletions) : [];
+      const reviewed = review(plan, state);
+      const steps = new Steps(plan, reviewed, blocked, this.#retries);
+      // A step that fails is not tried again in this call, so that the call ends with an outcome.
+      const batch = steps.due(startedAt);
       if (batch.length > 0) {
-        if (isSuperseded()) return -Infinity;
-        await this.#execute(batch, isSuperseded, signal);
-        continue;
+        if (await this.#execute(batch, startedAt, isSuperseded, signal)) continue;
+        return -Infinity;
       }
-      const steps = [...writes, ...deletions];
-      const failures = steps.map((step) => hold ? undefined : this.#retries.problemOf(step));
-      const pending = [...steps.filter((_, at) => !failures[at]), ...(hold ? plan.orphans : [])];
-      const isBrief = !hold && pending.some((one) => "verb" in one && one.verb === "create");
       signal.throwIfAborted();
-      onOutcome(state, {
-        hold,
-        pending: new Set([...pending, ...(isBrief ? deferred : [])].map(({ kind }) => kind)),
-        problems: [
-          ...blocked,
-          ...new Set(failures.filter((one) => one !== undefined)),
-          ...plan.problems,
-          ...kept,
-          ...removalDeferred(hold || isBrief ? [] : deferred, "a new object is not written"),
-        ],
-      });
-      const recheck = blocked.length + kept.length > 0 ? clock.now() + RECHECK_INTERVAL : Infinity;
-      if (hold !== undefined) return clock.now() + RECHECK_INTERVAL; // `push.guard` may change
-      return steps.reduce((next, step) => Math.min(next, this.#retries.dueAt(step)), recheck);
+      onOutcome(state, steps.outcome());
+      const isWaiting = blocked.length + reviewed.problems.length > 0 ||
+        reviewed.hold !== undefined;
+      return Math.min(steps.nextDue, isWaiting ? clock.now() + RECHECK_INTERVAL : Infinity);
     }
   }
 
@@ -178,48 +129,25 @@ export class Reconciler<State extends { readonly collections: Collections }> {
     return result;
   }
 
-  /** Returns the first phase that has steps which are due. Updates precede a backlog of creates. */
-  #nextBatch(writes: readonly Step[], deletions: readonly Step[]): readonly Step[] {
-    const now = this.#options.cluster.clock.now();
-    const due = (steps: readonly Step[], routes: boolean) =>
-      steps.filter((step) =>
-        (step.kind === ROUTE_KIND) === routes && this.#retries.dueAt(step) <= now
-      );
-    const phases = [
-      due(writes, false),
-      due(writes, true),
-      due(deletions, true),
-      due(deletions, false),
-    ];
-    const batch = phases.find(({ length }) => length > 0) ?? [];
-    return batch.sort((a, b) => Number(a.verb === "create") - Number(b.verb === "create"));
-  }
-
+  /** Resolves with false if it left steps out because the state is superseded. */
   async #execute(
     batch: readonly Step[],
+    startedAt: number,
     isSuperseded: () => boolean,
     signal: AbortSignal,
-  ): Promise<void> {
+  ): Promise<boolean> {
     const { cluster, owner, fence } = this.#options;
     const writer = new Writer(cluster, owner, signal, fence?.());
-    let started = 0;
+    let [started, isComplete] = [0, true];
     await forEachConcurrently(batch, MAX_IN_FLIGHT, async (step) => {
-      if (started++ >= MAX_IN_FLIGHT && isSuperseded()) return;
-      if (this.#retries.dueAt(step) > cluster.clock.now()) return; // its scope has just failed
+      // Small batches always finish, or constant edits on a slow link would starve the later phases.
+      isComplete &&= started++ < MAX_IN_FLIGHT || !isSuperseded();
+      if (!isComplete || this.#retries.dueAt(step) > startedAt) return; // its scope may have failed
       const result = await (step.write ? writer.write(step.write) : writer.delete(step.live));
       const isStored = result !== undefined && "uid" in result;
       if (isStored) this.#storedAs.set(step.write!.resource, result.digest);
       this.#retries.record(step, isStored ? undefined : result, cluster.clock.now());
     });
+    return isComplete;
   }
-}
-
-function writeStep(write: Write): Step {
-  const { kind, name, resource, live } = write;
-  const verb = live === undefined || live.isTerminating ? "create" : "update";
-  return { kind, name, verb, target: resource.version, write };
-}
-
-function deleteStep(live: LiveObject): Step {
-  return { kind: live.kind, name: live.name, verb: "delete", target: live.uid, live };
 }

@@ -64,7 +64,9 @@ export class Retries {
     // Requests that were in flight together count once.
     else if (now < this.dueAt(change)) return;
     const last = this.#attempts.get(key);
-    const count = last?.target === target ? last.count + 1 : 1;
+    const isRepeat = last?.target === target && last.failure?.type === failure?.type &&
+      now - last.at < FORGET_AFTER;
+    const count = isRepeat ? last.count + 1 : 1;
     this.#attempts.delete(key); // keeps the map in order of time
     this.#attempts.set(key, { target, count, at: now, failure });
     for (const [oldest, { at }] of this.#attempts) {

@@ -10,8 +10,9 @@ import { hasStatus } from "./api/errors.ts";
 import type { Cluster } from "./cluster.ts";
 import { describeProblems, RULES } from "./findings.ts";
 import { ownerLabel } from "./objects.ts";
-import { type Outcome, Reconciler } from "./reconciler.ts";
+import { Reconciler } from "./reconciler.ts";
 import { Removals } from "./removals.ts";
+import type { Outcome } from "./steps.ts";
 
 interface State {
   readonly collections: Collections;

@@ -13,7 +13,8 @@ import type { Cluster } from "../cluster.ts";
 import { DeletionGuard, type Hold } from "../deletion_guard.ts";
 import { describeProblems, RULES } from "../findings.ts";
 import { ownerLabel } from "../objects.ts";
-import { type Outcome, Reconciler } from "../reconciler.ts";
+import { Reconciler } from "../reconciler.ts";
+import type { Outcome } from "../steps.ts";
 import { HeldLease, type Leases } from "./lease.ts";
 import { ANNOTATIONS, type Claim, instanceOf, leaseName, type LeaseObject } from "./lease_rules.ts";
 
