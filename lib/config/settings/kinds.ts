@@ -133,9 +133,9 @@ function misplacedKeys(
   section: z.ZodObject | undefined,
   builtIn: readonly string[],
 ): Record<string, string> {
-  const inner = Object.keys(section?.shape ?? {});
-  const takes = inner.length === 0 ? "" : `, which takes ${listAll(inner)}`;
-  const foreign = `remove it: it does not apply to \`${kind}\`${takes}`;
+  if (section === undefined) return {}; // the usual hint already lists all of the kind's keys
+  const inner = Object.keys(section.shape);
+  const foreign = `remove it: it does not apply to \`${kind}\`, which takes ${listAll(inner)}`;
   return Object.fromEntries([
     ...builtIn.map((key) => [key, foreign]),
     ...inner.map((key) => [key, `move it into \`${kind}\`: \`${kind}: { ${key}: … }\``]),
