@@ -191,10 +191,18 @@ async function clusterWide(site: Site): Promise<void> {
     "kube-system": DEFAULT_RULES,
   });
 
+  await kube.kubectl(["create", "service", "clusterip", "wiki", "--namespace=lab", "--tcp=80"]);
   await using pod = await Pod.start(kube, release, release);
-  const services = [service("wiki", ["10.0.9.1"], { namespace: "lab" })];
-  await using _edge = await Pinnace.start(edgeConfig(site, pod, services));
+  const wiki = service("wiki", ["10.0.9.1"], {
+    namespace: "lab",
+    hosts: ["wiki.lab.svc.cluster.local"],
+  });
+  await using _edge = await Pinnace.start(edgeConfig(site, pod, [wiki]));
   await pod.process.expect("the entry is written", () => kube.get(SERVICE_ENTRIES, "lab", "wiki"));
+  await pod.process.expect(
+    "a warning about the Service with the same host",
+    () => pod.process.text.some((line) => line.includes("kubernetes/service-host")),
+  );
   await assertNoneForbidden(kube, release);
 }
 
