@@ -59,7 +59,7 @@ services:
 #       - { anyone: true, namespaces: [public] } # no authentication
 #     insecure: false              # true allows plaintext off loopback
 
-# MCP ResourceSinks that Pinnace dials, with one stream for each IP address. Default: none.
+# MCP ResourceSinks, dialled with one stream for each IP address, and clusters. Default: none.
 # sinks:
 #   - mesh-a.example:9901          # the address is also the name
 #   - name: mesh-b
@@ -76,6 +76,14 @@ services:
 #     heartbeat: 30s               # idle time before a keepalive
 #     collections: []              # MCP collections that the sink may get; [] means all
 #     wave: 1                      # a wave gets a change after earlier waves accept it
+#   - name: prod                   # writes to a Kubernetes cluster; see docs/kubernetes.md
+#     kubernetes:                  # {} means the cluster that Pinnace runs in
+#       kubeconfig: kube/prod.yaml # default: the pod's service account
+#       context: prod              # default: the kubeconfig's current-context
+#       owner: edge-1              # marks this sink's objects; default: instance
+#       namespaces: [shop]         # the only namespaces to read and write; default: all
+#       replicated: false          # with receive, the default is true: one of several replicas
+#       # leaseNamespace: pinnace  # for a replica's Leases; default: that of the pod or context
 
 # Accepts resources pushed by other sources, and serves them with the local ones. Default: disabled.
 # receive:

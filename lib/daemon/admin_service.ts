@@ -92,7 +92,9 @@ export class AdminService implements AsyncDisposable {
       notices: sources.notices,
       reload: sources.reload,
       conflicts: () =>
-        sources.findings().filter(({ rule }) => CONFLICT_RULES.some(({ id }) => id === rule)),
+        sources.findings().filter(({ rule }) =>
+          rule.startsWith("kubernetes/") || CONFLICT_RULES.some(({ id }) => id === rule)
+        ),
       withholding: () => sources.withheld().length > 0,
       streams: sources.sessions,
       sinks: sources.sinks,

@@ -3,6 +3,7 @@ import { configJsonSchema } from "../../scripts/json_schema.ts";
 import { loadOnce } from "./testdata/load_once.ts";
 import { formatFinding } from "../../lib/model/finding.ts";
 import { istioConverter } from "../../lib/daemon/config/converter.ts";
+import { registerKinds } from "../../lib/daemon/config/kinds.ts";
 import { DEFAULT_WAVES, type McpSinkSettings } from "../../lib/model/settings.ts";
 import { normalise } from "./testdata/settings_input.ts";
 import { TempFolder } from "./testdata/temp_folder.ts";
@@ -39,6 +40,7 @@ function uncommented(): string {
 const ENVIRONMENT: Readonly<Record<string, string>> = { SITE: "fra", PROXY_PASSWORD: "secret" };
 
 Deno.test("example config: commented-out settings are valid and show the defaults", () => {
+  registerKinds();
   using folder = new TempFolder();
   const config = folder.write("c.yaml", uncommented());
   const all = loadOnce(config, { ...options, environment: (name) => ENVIRONMENT[name] });
@@ -63,7 +65,7 @@ Deno.test("example config: commented-out settings are valid and show the default
   assertEquals([listen.slice(0, 1), listen.length], [plain.settings!.listen, 2]);
   assertEquals(listen[1]!.insecure, listen[0]!.insecure);
   const [short, long] = sinks as readonly McpSinkSettings[];
-  assertEquals(sinks.map(({ name }) => name), ["mesh-a.example:9901", "mesh-b"]);
+  assertEquals(sinks.map(({ name }) => name), ["mesh-a.example:9901", "mesh-b", "prod"]);
   assertEquals(long!.headers, { "x-site": "${SITE}" });
   for (const key of ["heartbeat", "collections", "wave"] as const) {
     assertEquals(long![key], short![key], key);

@@ -116,9 +116,8 @@ export class Receiver implements AsyncDisposable {
     const claimant = { name: naming.name, namedBy: naming.by, label: labelOf(stream) };
     const result = await destination.claim(claimant, stream.signal);
     if ("code" in result) {
-      const isDenial = result.code !== "ALREADY_EXISTS" && !stream.signal.aborted;
-      if (isDenial) this.#options.observer.denied(addressOf(stream), result.message);
-      return stream.end(result);
+      const { code, message } = result;
+      return code === "PERMISSION_DENIED" ? this.#deny(stream, code, message) : stream.end(result);
     }
     if (this.#disposed || stream.signal.aborted) {
       result[Symbol.dispose]();

@@ -166,11 +166,9 @@ export class ReceiverStream implements ReceivedStreamInfo {
       ...{ delivery, collections, clock, signal },
       answer: (head, failure) => {
         if (failure === undefined || !mayNack) return this.#ack(head);
-        observer.nacked(
-          this,
-          head,
-          this.#responder.retain(head, failure.slice(0, MAX_NACK_LENGTH)),
-        );
+        const message = failure.slice(0, MAX_NACK_LENGTH);
+        this.#context.connection.refused({ kind: "refused", head, findings: [], message });
+        observer.nacked(this, head, this.#responder.retain(head, message));
       },
       refresh: (collection) => {
         if (mayNack) this.#machine.refresh(collection);

@@ -2,6 +2,7 @@
 import { errorMessage } from "../../../base/error_message.ts";
 import { whenAborted } from "../../../base/until_aborted.ts";
 import { policyOf, siteSourceName } from "../../../ingest/source_rules.ts";
+import { Throttle } from "../../../log/log.ts";
 import type { KubernetesSinkSettings } from "../../../model/settings.ts";
 import type { EndStatus } from "../../../net/grpc/push_stream.ts";
 import type { Claimant, Delivery, Destination } from "../../../plugin/destination.ts";
@@ -30,7 +31,10 @@ export async function runReplica(
   using _ = context.inbound.offer(replica);
   context.connected(client.access.server);
   await whenAborted(cluster.signal);
-  cluster.signal.throwIfAborted();
+  const { reason } = cluster.signal;
+  // The Leases are released first, which takes a while during an outage.
+  if (!(reason instanceof DOMException)) context.inbound.failed(errorMessage(reason));
+  throw reason;
 }
 
 class Replica implements Destination, AsyncDisposable {
@@ -38,15 +42,29 @@ class Replica implements Destination, AsyncDisposable {
   readonly #context: ReplicaContext;
   readonly #identity: string;
   readonly #deliveries = new Set<RunningDelivery>();
+  readonly #declines = new Throttle({ period: 60_000 });
   #claims = 0;
 
   constructor(sink: SinkContext, parts: Pick<ReplicaContext, "cluster" | "leases" | "select">) {
     this.#sink = sink;
     this.#context = { ...parts, settings: sink.settings, onProblems: () => this.#report() };
     this.#identity = `${sink.instance}/${crypto.randomUUID().slice(0, 8)}`;
+    this.#report();
   }
 
   async claim(claimant: Claimant, signal: AbortSignal): Promise<Delivery | EndStatus> {
+    const result = await this.#claim(claimant, signal);
+    if ("code" in result && result.code === "UNAVAILABLE" && !signal.aborted) {
+      const fields = { source: claimant.name, reason: result.message };
+      this.#declines.run(
+        claimant.name,
+        () => this.#sink.log.warn("cannot accept a source", fields),
+      );
+    }
+    return result;
+  }
+
+  async #claim(claimant: Claimant, signal: AbortSignal): Promise<Delivery | EndStatus> {
     const { cluster, leases, settings } = this.#context;
     const { site } = policyOf(claimant, settings()) ?? {};
     const claim = {
@@ -82,6 +100,7 @@ class Replica implements Destination, AsyncDisposable {
   }
 
   #report(): void {
+    if (this.#context.cluster.signal.aborted) return; // an outage has fixed nothing
     const all = Array.from(this.#deliveries, ({ problems }) => problems);
     this.#sink.problems({
       findings: all.flatMap(({ findings }) => findings),
