@@ -113,3 +113,45 @@ Deno.test("sink: a streaming sink that cannot start is behind", async () => {
   await settle();
   assertEquals(sink.status().behind?.reason, "not connected: HOST is not set");
 });
+
+Deno.test("sink: a repeated partial NACK does not blame the later change", async () => {
+  await using bench = new Bench();
+  const { sink, states, nacks, context } = start(bench);
+  await using _ = sink;
+  for (const [at, message] of ["a", "a", "b"].entries()) {
+    await bench.publish(`${at}`);
+    context.nack(states[at]!, message, { partial: true });
+  }
+  assertEquals(nacks.map(({ refusal }) => [refusal!.count, refusal!.total]), [[0, false], [
+    0,
+    false,
+  ], [1, false]]);
+});
+
+Deno.test("sink: is behind while it reports an obstacle, even after its ACK", async () => {
+  await using bench = new Bench();
+  const { sink, states, context } = start(bench);
+  await using _ = sink;
+  await bench.publish("1");
+  context.ack(states[0]!);
+  context.waitingFor("the namespace is gone");
+  assertEquals(sink.status().behind, { since: bench.clock.now(), reason: "the namespace is gone" });
+  context.waitingFor(undefined);
+  assertEquals(sink.status().behind, undefined);
+});
+
+Deno.test("sink: lists a bounded number of findings, and logs each once", async () => {
+  await using bench = new Bench();
+  const { sink, context, lines } = start(bench);
+  await using _ = sink;
+  const findings = Array.from(
+    { length: 60 },
+    (_, at) => ({ severity: "error", rule: "r", message: `${at}` } as const),
+  );
+  for (let pass = 0; pass < 2; pass++) context.problems({ findings, holds: [] });
+  assertEquals([sink.findings.length, sink.findings.at(-1)!.message, lines.length], [
+    51,
+    "10 more like these",
+    51,
+  ]);
+});

@@ -1,0 +1,149 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import type { Clock } from "../../../../lib/base/clock.ts";
+import { whenAborted } from "../../../../lib/base/until_aborted.ts";
+import { ApiClient } from "../../../../lib/sinks/kubernetes/api/client.ts";
+import { ApiError, OutageError } from "../../../../lib/sinks/kubernetes/api/errors.ts";
+import { Resources } from "../../../../lib/sinks/kubernetes/api/resources.ts";
+import { FakeClock } from "../../../base/fake_clock.ts";
+
+const SCOPE = { kind: "ServiceEntry", namespace: "" };
+
+/**
+ * A server that gives these responses in order. Retry delays are skipped and recorded, requests
+ * never time out, and `fake` controls the idle timer of watches.
+ */
+function scripted(
+  responses: (Response | (() => Response | Promise<Response>))[],
+  tokenFile?: string,
+) {
+  const requests: string[] = [];
+  const tokens: (string | null)[] = [];
+  const waits: number[] = [];
+  const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, (request) => {
+    const { pathname, searchParams } = new URL(request.url);
+    const query = ["watch", "continue", "resourceVersion"].flatMap((key) =>
+      searchParams.get(key) ?? []
+    );
+    requests.push([pathname.split("/")[3], ...query].join(" "));
+    tokens.push(request.headers.get("authorization"));
+    const next = responses.shift()!;
+    return typeof next === "function" ? next() : next;
+  });
+  const fake = new FakeClock();
+  const clock: Clock = {
+    now: () => fake.now(),
+    sleep(ms, signal) {
+      if (ms < 10_000) return Promise.resolve(void waits.push(ms));
+      return ms < 20_000 ? whenAborted(signal) : fake.sleep(ms, signal);
+    },
+  };
+  const client = new ApiClient({
+    server: `http://127.0.0.1:${server.addr.port}`,
+    namespace: "",
+    tokenFile,
+  }, clock);
+  const abort = new AbortController();
+  const { signal } = abort;
+  return {
+    ...{ requests, tokens, waits, fake, client, signal },
+    get: () => client.call({ path: "/" }, signal),
+    follow: () =>
+      new Resources(client).follow(SCOPE, ({ metadata }) => metadata.name, clock, signal),
+    async [Symbol.asyncDispose]() {
+      abort.abort();
+      client[Symbol.dispose]();
+      await server.shutdown();
+    },
+  };
+}
+
+const status = (code: number, message = "", headers = {}) =>
+  Response.json({ message }, { status: code, headers });
+const object = (name: string, resourceVersion = "") => ({ metadata: { name, resourceVersion } });
+const page = (version: string, items: string[], next?: string) =>
+  Response.json({
+    metadata: { resourceVersion: version, continue: next },
+    items: items.map((one) => object(one)),
+  });
+const events = (...all: object[]) =>
+  new Response(all.map((one) => `${JSON.stringify(one)}\n`).join(""));
+const silent = () =>
+  new Response(new ReadableStream({ start: (body) => body.enqueue(new Uint8Array([10])) }));
+
+Deno.test("api client: waits as long as a 429 asks, and checks the precondition again", async () => {
+  await using api = scripted([status(429, "", { "retry-after": "3" }), Response.json(7)]);
+  let checks = 0;
+  const precondition = () => Promise.resolve(void checks++);
+  assertEquals(await api.client.call({ path: "/", precondition }, api.signal), 7);
+  assertEquals([api.waits, checks], [[3000], 2]);
+});
+
+Deno.test("api client: distinguishes a rejected request from an outage", async () => {
+  const redirect = () => status(302, "", { location: "/elsewhere" });
+  await using api = scripted([
+    status(422, "bad\nspec"),
+    ...Array(4).fill(() => status(503)),
+    ...Array(4).fill(redirect),
+    new Response("<html>"),
+  ]);
+  await assertRejects(api.get, ApiError, "bad spec");
+  await assertRejects(api.get, OutageError, "HTTP 503");
+  await assertRejects(api.get, OutageError, "HTTP 302");
+  await assertRejects(api.get, OutageError, "not JSON");
+});
+
+Deno.test("api client: reads a rotated token after a 401", async () => {
+  const file = await Deno.makeTempFile();
+  await Deno.writeTextFile(file, "old\n");
+  const rotate = () => Deno.writeTextFile(file, "new\n").then(() => status(401));
+  await using api = scripted([rotate, Response.json(1)], file);
+  await api.get();
+  await Deno.remove(file);
+  assertEquals(api.tokens, ["Bearer old", "Bearer new"]);
+});
+
+Deno.test("api list: finds the served version, pages, and restarts after an expired token", async () => {
+  await using api = scripted([
+    ...[status(404), page("1", ["x"], "old"), status(410)],
+    ...[page("2", ["a"], "next"), page("2", ["b"]), events()],
+  ]);
+  assertEquals((await api.follow().next()).value, { type: "listed", objects: ["a", "b"] });
+  assertEquals(api.requests, [
+    "v1",
+    "v1beta1",
+    "v1beta1 old",
+    "v1beta1",
+    "v1beta1 next",
+    "v1beta1 true 2",
+  ]);
+});
+
+Deno.test("api watch: resumes from a bookmark, and lists again after a 410", async () => {
+  await using api = scripted([
+    page("1", []),
+    events({ type: "ADDED", object: object("a", "2") }, {
+      type: "BOOKMARK",
+      object: object("", "5"),
+    }),
+    events({ type: "ERROR", object: { code: 410 } }),
+    ...[page("9", ["b"]), events()],
+  ]);
+  const watch = api.follow();
+  const seen = [await watch.next(), await watch.next(), await watch.next()];
+  assertEquals(seen.map(({ value }) => value), [
+    { type: "listed", objects: [] },
+    { type: "changed", object: "a" },
+    { type: "listed", objects: ["b"] },
+  ]);
+  assertEquals(api.requests, ["v1", "v1 true 1", "v1 true 5", "v1", "v1 true 9"]);
+});
+
+Deno.test("api watch: replaces a silent connection", async () => {
+  await using api = scripted([page("1", []), silent, page("2", ["a"]), events()]);
+  const watch = api.follow();
+  await watch.next();
+  const next = watch.next();
+  // A late first chunk restarts the timer. The wait before the next list shows that it has fired.
+  while (api.waits.length === 0) await api.fake.advance(30_000);
+  assertEquals((await next).value, { type: "listed", objects: ["a"] });
+});

@@ -1,0 +1,79 @@
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { KubeconfigError, readAccess } from "../../../../lib/sinks/kubernetes/api/kubeconfig.ts";
+
+const PEM = "-----BEGIN CERTIFICATE-----\nAA==\n-----END CERTIFICATE-----\n";
+
+function kubeconfig(cluster: object = {}, user: object = {}): string {
+  return JSON.stringify({
+    "current-context": "prod",
+    contexts: [
+      { name: "prod", context: { cluster: "c", user: "u" } },
+      { name: "lab", context: { cluster: "c", namespace: "lab" } },
+    ],
+    clusters: [{ name: "c", cluster: { server: "https://k8s.example.org/prefix/", ...cluster } }],
+    users: [{ name: "u", user: { token: "SECRET", ...user } }],
+  });
+}
+
+async function read(text: string, context?: string) {
+  const folder = await Deno.makeTempDir();
+  try {
+    await Deno.mkdir(`${folder}/kube`);
+    await Deno.writeTextFile(`${folder}/kube/config`, text);
+    await Deno.writeTextFile(`${folder}/kube/ca.crt`, PEM);
+    const access = await readAccess(
+      { kubeconfig: "kube/config", ...(context && { context }) },
+      folder,
+    );
+    return { ...access, tokenFile: access.tokenFile?.replace(folder, "") };
+  } finally {
+    await Deno.remove(folder, { recursive: true });
+  }
+}
+
+Deno.test("kubeconfig: reads embedded data, and files relative to itself", async () => {
+  const user = { "client-certificate-data": btoa(PEM), "client-key": "ca.crt", tokenFile: "token" };
+  const text = kubeconfig(
+    { "certificate-authority": "ca.crt", "insecure-skip-tls-verify": false },
+    user,
+  );
+  const { server, namespace, ca, cert, key, tokenFile } = await read(`\ufeff${text}\r\n`);
+  assertEquals([server, namespace, tokenFile], [
+    "https://k8s.example.org/prefix",
+    "default",
+    "/kube/token",
+  ]);
+  assertEquals([ca, cert, key], [PEM, PEM, PEM]);
+  const lab = await read(text, "lab");
+  assertEquals([lab.namespace, lab.token], ["lab", undefined]);
+});
+
+Deno.test("kubeconfig: explains each mistake without quoting a secret", async () => {
+  const cases: [string, string, string?][] = [
+    ["", "not a kubeconfig"],
+    ["services: []", "not a kubeconfig"],
+    ["users:\n  - token: SECRET\n x: [", "invalid YAML in line 3"],
+    [kubeconfig(), 'no context "prd"; its contexts: prod, lab', "prd"],
+    [kubeconfig().replace('"current-context":"prod",', ""), "set kubernetes.context"],
+    [kubeconfig({}, { exec: { command: "aws" } }), "uses `exec`, which is not supported"],
+    [kubeconfig({}, { as: "admin" }), "uses `as`"],
+    [kubeconfig({ "insecure-skip-tls-verify": true }), "set `certificate-authority`"],
+    [kubeconfig({ server: "http://k8s.example.org" }), "must be an https:// URL"],
+    [kubeconfig({ "certificate-authority": "none.crt" }), "none.crt does not exist"],
+    [kubeconfig({}, { "client-key-data": "SECRET!" }), "not base64-encoded PEM"],
+    [kubeconfig({}, { "client-key": "ca.crt" }), "both a client certificate and a client key"],
+    [kubeconfig({}, { token: "SECRET\nx" }), "the token of the user u"],
+  ];
+  for (const [text, expected, context] of cases) {
+    const error = await assertRejects(() => read(text, context), KubeconfigError, expected);
+    assert(!error.message.includes("SECRET"), error.message);
+  }
+});
+
+Deno.test("kubeconfig: outside a pod, the default names the key to set", async () => {
+  await assertRejects(
+    () => readAccess({}, "/", () => undefined),
+    KubeconfigError,
+    "kubernetes.kubeconfig",
+  );
+});

@@ -1,0 +1,104 @@
+import { assert, assertEquals } from "@std/assert";
+import type { Resource } from "../../../lib/model/resource.ts";
+import { DeletionGuard } from "../../../lib/sinks/kubernetes/deletion_guard.ts";
+import type { LiveObject } from "../../../lib/sinks/kubernetes/objects.ts";
+import { type RemovalInput, Removals } from "../../../lib/sinks/kubernetes/removals.ts";
+import { desiredOf, entries, entry, names, planOf, stored } from "./objects.ts";
+
+const ALL = entries(40);
+const liveOf = (resources: readonly Resource[]) => resources.map((one) => stored(one));
+
+function inputOf(
+  wanted: readonly Resource[],
+  live: readonly LiveObject[],
+  more: Partial<RemovalInput> = {},
+) {
+  return {
+    ...{ plan: planOf(wanted, live), desired: desiredOf(wanted), owned: live },
+    ...{
+      limit: 0.5,
+      strict: false,
+      now: 0,
+      filter: "",
+      incomplete: undefined,
+      isVetted: () => false,
+    },
+    ...more,
+  };
+}
+
+Deno.test("cluster guard: holds a mass deletion until that ID is confirmed", () => {
+  const guard = new DeletionGuard("edge");
+  const input = inputOf(ALL.slice(20), liveOf(ALL));
+  const { id, verdict } = guard.check(input)!;
+  assertEquals([verdict.removed, verdict.of], [20, 40]);
+  assertEquals(new DeletionGuard("edge").check(input)!.id, id, "another replica has the same ID");
+  assertEquals([guard.confirm("other"), guard.confirm(id)], [false, true]);
+  assertEquals(guard.check(input), undefined);
+  assertEquals(guard.check(input), undefined, "while the deletion is carried out");
+});
+
+Deno.test("cluster guard: a confirmation does not cover a larger loss", () => {
+  const guard = new DeletionGuard("edge");
+  guard.confirm(guard.check(inputOf(ALL.slice(20), liveOf(ALL)))!.id);
+  assertEquals(guard.check(inputOf(ALL.slice(30), liveOf(ALL)))?.verdict.removed, 30);
+});
+
+Deno.test("cluster guard: a revert ends the hold", () => {
+  const guard = new DeletionGuard("edge");
+  const { id } = guard.check(inputOf([], liveOf(ALL)))!;
+  assertEquals([guard.check(inputOf(ALL, liveOf(ALL))), guard.confirm(id)], [undefined, false]);
+});
+
+Deno.test("cluster guard: losses add up within a minute", () => {
+  for (const [now, isHeld] of [[30_000, true], [90_000, false]] as const) {
+    const guard = new DeletionGuard("edge");
+    assertEquals(guard.check(inputOf(ALL.slice(12), liveOf(ALL))), undefined);
+    const hold = guard.check(inputOf(ALL.slice(24), liveOf(ALL.slice(12)), { now }));
+    assertEquals(hold !== undefined, isHeld);
+  }
+});
+
+Deno.test("cluster guard: counts services that lose all endpoints", () => {
+  const emptied = ALL.map(({ name }) => entry(name, { endpoints: [] }));
+  assertEquals(new DeletionGuard("edge").check(inputOf(emptied, liveOf(ALL)))?.verdict.removed, 40);
+});
+
+Deno.test("removals: what this process wanted before needs no second confirmation", () => {
+  const removals = new Removals("prod");
+  removals.review(inputOf(ALL, liveOf(ALL)));
+  for (let pass = 0; pass < 2; pass++) {
+    const { hold, removable } = removals.review(inputOf([], liveOf(ALL)));
+    assertEquals([hold, removable.length], [undefined, 40]);
+  }
+});
+
+Deno.test("removals: holds a mass deletion after a lost store or a new filter", () => {
+  assert(new Removals("prod").review(inputOf(ALL.slice(30), liveOf(ALL))).hold);
+  const removals = new Removals("prod");
+  removals.review(inputOf(ALL, liveOf(ALL)));
+  assert(removals.review(inputOf(ALL.slice(30), liveOf(ALL), { filter: "narrower" })).hold);
+});
+
+Deno.test("removals: in strict mode, holds a loss of any size", () => {
+  const live = liveOf(ALL.slice(0, 2));
+  assert(new Removals("prod").review(inputOf([], live, { strict: true })).hold);
+  assertEquals(new Removals("prod").review(inputOf([], live)).hold, undefined);
+});
+
+Deno.test("removals: older objects wait while the state may be incomplete", () => {
+  const removals = new Removals("prod");
+  const [live, incomplete] = [liveOf(ALL.slice(0, 2)), "a file has errors"];
+  removals.review(inputOf(ALL.slice(0, 1), live, { incomplete }));
+  const { removable, problems } = removals.review(inputOf([], live, { incomplete }));
+  assertEquals([names(removable), problems.map(({ rule }) => rule)], [["shop/s0"], [
+    "kubernetes/removal-deferred",
+  ]]);
+  assertEquals(names(removals.review(inputOf([], live)).removable), ["shop/s0", "shop/s1"]);
+});
+
+Deno.test("removals: keeps what another process creates under the same owner", () => {
+  const { removable, problems } = new Removals("prod")
+    .review(inputOf([], [{ ...stored(ALL[0]!), hasAppeared: true }]));
+  assertEquals([removable, problems.map(({ rule }) => rule)], [[], ["kubernetes/other-writer"]]);
+});

@@ -1,0 +1,94 @@
+import { assertEquals } from "@std/assert";
+import { problem, RULES } from "../../../lib/sinks/kubernetes/findings.ts";
+import type { Plan } from "../../../lib/sinks/kubernetes/plan.ts";
+import { type Change, Retries } from "../../../lib/sinks/kubernetes/retries.ts";
+import { Steps } from "../../../lib/sinks/kubernetes/steps.ts";
+import type { Failure } from "../../../lib/sinks/kubernetes/writer.ts";
+import { entry, handMade, names, planOf, stored } from "./objects.ts";
+
+const CREATE: Change = { kind: "ServiceEntry", name: "shop/a", verb: "create", target: "v1" };
+
+function failure(type: Failure["type"]): Failure {
+  return { type, problem: problem(RULES.rejected, CREATE, type, "") };
+}
+
+function stepsOf(plan: Plan, retries = new Retries()): Steps {
+  return new Steps(plan, { hold: undefined, removable: plan.orphans, problems: [] }, [], retries);
+}
+
+Deno.test("steps: routes are written last and deleted first", () => {
+  const plan = planOf([entry("shop/a"), entry("shop/b")], []);
+  const writes = [{ ...plan.writes[0]!, kind: "VirtualService" }, plan.writes[1]!];
+  assertEquals(names(stepsOf({ ...plan, writes }).due(0)), ["shop/b"]);
+  const orphans = [stored(entry("shop/a")), { ...stored(entry("shop/b")), kind: "VirtualService" }];
+  assertEquals(names(stepsOf({ ...plan, writes: [], orphans }).due(0)), ["shop/b"]);
+});
+
+Deno.test("steps: a removed object stays while a new one is rejected", () => {
+  const plan = planOf([entry("shop/new")], [stored(entry("shop/old"))]);
+  const retries = new Retries();
+  retries.record(stepsOf(plan).due(0)[0]!, failure("rejected"), 0);
+  const steps = stepsOf(plan, retries);
+  const { problems, pending } = steps.outcome();
+  assertEquals([steps.due(0), steps.nextDue, pending.size], [[], 500, 0]);
+  assertEquals(problems.map(({ rule }) => rule), [
+    "kubernetes/rejected",
+    "kubernetes/removal-deferred",
+  ]);
+});
+
+Deno.test("steps: a name conflict keeps only the removed entry with the same host", () => {
+  const renamed = entry("shop/taken", { hosts: ["old.example.org"] });
+  const live = [
+    stored(entry("shop/old")),
+    stored(entry("shop/gone")),
+    handMade(entry("shop/taken")),
+  ];
+  assertEquals(names(stepsOf(planOf([renamed], live)).due(0)), ["shop/gone"]);
+});
+
+Deno.test("retries: the delay grows to 10 s, and new content is tried at once", () => {
+  const retries = new Retries();
+  const delays = [];
+  for (let now = 0; delays.length < 7; now += delays.at(-1)!) {
+    retries.record(CREATE, failure("rejected"), now);
+    delays.push(retries.dueAt(CREATE) - now);
+  }
+  assertEquals(delays, [500, 1000, 2000, 4000, 8000, 10_000, 10_000]);
+  assertEquals(retries.dueAt({ ...CREATE, target: "v2" }), -Infinity);
+});
+
+Deno.test("retries: a failure of a scope delays that verb for all its objects", () => {
+  const retries = new Retries();
+  for (const name of ["shop/a", "shop/b"]) retries.record({ ...CREATE, name }, failure("scope"), 0);
+  const dueAt = (change: Partial<Change>) => retries.dueAt({ ...CREATE, ...change });
+  assertEquals([dueAt({ name: "shop/c" }), dueAt({ name: "lab/a" }), dueAt({ verb: "delete" })], [
+    500,
+    -Infinity,
+    -Infinity,
+  ]);
+  retries.record(CREATE, undefined, 500);
+  assertEquals(dueAt({ name: "shop/c" }), -Infinity);
+});
+
+Deno.test("retries: a server error is reported only if it persists", () => {
+  const retries = new Retries();
+  const reported = [0, 1, 2, 3].map((second) => {
+    retries.record(CREATE, failure("transient"), 1000 * second);
+    return retries.problemOf(CREATE) !== undefined;
+  });
+  assertEquals(reported, [false, false, false, true]);
+});
+
+Deno.test("retries: constant drift is slowed and reported, but occasional drift is not", () => {
+  for (
+    const [interval, rule] of [[1000, "kubernetes/other-writer"], [60_000, undefined]] as const
+  ) {
+    const retries = new Retries();
+    for (let count = 0; count < 10; count++) retries.record(CREATE, undefined, count * interval);
+    assertEquals([retries.problemOf(CREATE)?.rule, retries.dueAt(CREATE) > 0], [
+      rule,
+      rule !== undefined,
+    ]);
+  }
+});
