@@ -35,6 +35,7 @@ class Fixture implements AsyncDisposable {
       publisher: () => this.#publisher,
       rollout: () => this.#rollout,
       withheld: () => [],
+      inbound: { destination: undefined, problem: undefined },
       forget: (name) => Promise.resolve({ ok: true, message: name }),
       alerts: () => this.#publisher.status().alerts,
       notices: () => ({}),
