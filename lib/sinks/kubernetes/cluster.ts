@@ -20,8 +20,8 @@ interface Watch {
   isRunning: boolean;
 }
 
-/** Each watch takes a connection. */
-export const MAX_WATCHES = 2000;
+/** Each watch takes a connection. Services, which are optional, cannot use up the limit. */
+const MAX_WATCHES = { istio: 2000, service: 1000 };
 
 /** The time before a failed watch is tried again, in milliseconds. Services are optional. */
 const RETRY_AFTER = { istio: 2000, service: 300_000 };
@@ -141,7 +141,8 @@ export class Cluster implements Disposable {
     const key = `${scope.kind}/${scope.namespace}`;
     const known = this.#watches.get(key);
     if (known !== undefined) return known.result;
-    if (this.#watches.size >= MAX_WATCHES) return Promise.resolve("too many");
+    const limit = scope.kind === SERVICE ? MAX_WATCHES.service : MAX_WATCHES.istio;
+    if (this.#watches.size >= limit) return Promise.resolve("too many");
     const { promise: result, resolve, reject } = Promise.withResolvers<ApiError | undefined>();
     const watch = { result, isRunning: false };
     this.#watches.set(key, watch);
