@@ -1,6 +1,6 @@
 /**
- * Validates the certificate, key and token files that a configuration refers to. They are read with
- * the same code that the daemon uses.
+ * Validates the certificate, key, token and kubeconfig files that a configuration refers to. They
+ * are read with the same code that the daemon uses.
  */
 import { parseHostPort } from "../../config/settings/address.ts";
 import { expandFile, expandTlsFiles } from "../../config/settings/expand_files.ts";
@@ -9,13 +9,21 @@ import { includedServers } from "../../config/settings/include.ts";
 import { settingsSchema } from "../../config/settings/schema.ts";
 import { type Access, type BearerSettings, expandRule } from "../../model/access.ts";
 import type { Finding } from "../../model/finding.ts";
-import type { DialSettings, ReceiveSettings, TlsFiles } from "../../model/settings.ts";
+import { kubernetesSinks } from "../../model/kubernetes_sinks.ts";
+import type {
+  DialSettings,
+  KubernetesSettings,
+  ReceiveSettings,
+  TlsFiles,
+} from "../../model/settings.ts";
 import { readClientTls } from "../../net/tls/client_tls.ts";
 import { TlsFilesError } from "../../net/tls/tls_files.ts";
 import { TlsServer, type TlsServerOptions } from "../../net/tls/tls_server.ts";
 import { readToken, TokenFileError } from "../../base/token_file.ts";
 import { Keyring } from "../../net/auth/keyring.ts";
+import { KubeconfigError } from "../../sinks/kubernetes/api/kubeconfig.ts";
 import { portOf } from "../../sources/mcp/listener.ts";
+import { checkKubeconfig } from "./kubeconfig_check.ts";
 
 type Path = NonNullable<Finding["path"]>;
 
@@ -72,10 +80,10 @@ async function checkFiles(
     ),
     ...(alerts === undefined ? [] : [[["alerts"], alerts] as const]),
   ];
-  for (const [path, { tls }] of calls) {
-    problems.push(
-      ...await checkDialFiles({ ...(tls && { tls }) }, path, folder),
-    );
+  for (const [path, call] of calls) problems.push(...await checkDialFiles(call, path, folder));
+  for (const sink of kubernetesSinks({ sinks })) {
+    const path = ["sinks", sinks.indexOf(sink), "kubernetes", "kubeconfig"];
+    problems.push(...await checkClusterFiles(sink.kubernetes, path, folder));
   }
   if (receive === undefined) return problems;
   return [...problems, ...await checkReceiveFiles(receive, folder)];
@@ -132,6 +140,20 @@ async function checkDialFiles(
   return problems;
 }
 
+/** A pod's service account is not checked, because `validate` usually runs elsewhere. */
+async function checkClusterFiles(
+  settings: KubernetesSettings,
+  path: Path,
+  folder: string,
+): Promise<FileProblem[]> {
+  const { kubeconfig } = settings;
+  if (kubeconfig === undefined || !expandFile(kubeconfig, { folder }).ok) return [];
+  return await checkKubeconfig(settings, folder).then(
+    () => [],
+    (error) => [{ path, ...describeError(error) }],
+  );
+}
+
 async function checkReceiveFiles(receive: ReceiveSettings, folder: string): Promise<FileProblem[]> {
   const { certificate } = portOf(receive);
   const problems = await checkServerFiles(receive.tls, { certificate }, ["receive", "tls"], folder);
@@ -167,7 +189,9 @@ async function checkBearerFiles(
 /** Converts a file error to a message. Rethrows any other error, because it indicates a bug. */
 function describeError(error: unknown): Omit<FileProblem, "path"> {
   if (error instanceof TlsFilesError) return { message: error.message, hint: error.hint };
-  if (error instanceof TokenFileError) return { message: error.message };
+  if (error instanceof TokenFileError || error instanceof KubeconfigError) {
+    return { message: error.message };
+  }
   if (error instanceof DOMException) return { message: "timed out reading the files" };
   throw error;
 }

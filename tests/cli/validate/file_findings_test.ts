@@ -95,3 +95,61 @@ receive: { address: "127.0.0.1:6", tls: ".", tokens: { edge: token } }
   );
   assertEquals(lines, []);
 });
+
+Deno.test("validate: warns about the token files of verify and alerts", async () => {
+  await using files = await TempFolder.create();
+  const lines = await validate(
+    files,
+    `verify: { istiod: "https://127.0.0.1:1", tokenFile: gone }
+alerts: { webhook: "https://127.0.0.1:2", tokenFile: lost }
+`,
+  );
+  assertEquals(lines, [
+    "p.yaml:1:42: warning: the token file gone does not exist [config/files]",
+    "p.yaml:2:43: warning: the token file lost does not exist [config/files]",
+  ]);
+});
+
+Deno.test("validate: warns about an unusable kubeconfig", async () => {
+  await using authority = await Authority.create("test");
+  await using files = await TempFolder.create();
+  const [pair, other] = [
+    await authority.issue({ names: "DNS:a.example" }),
+    await authority.issue({ names: "DNS:b.example" }),
+  ];
+  const cert = { "client-certificate-data": btoa(pair.cert) };
+  const users = {
+    good: { ...cert, "client-key-data": btoa(pair.key) },
+    exec: { exec: { command: "aws" } },
+    token: { tokenFile: "gone" },
+    key: { ...cert, "client-key-data": btoa(other.key) },
+  };
+  const cluster = (name: string, ca: string) => (
+    { name, cluster: { server: "https://127.0.0.1:1", "certificate-authority-data": btoa(ca) } }
+  );
+  const kubeconfig = {
+    clusters: [cluster("a", authority.cert), cluster("b", "-----BEGIN CERTIFICATE-----\n")],
+    users: Object.entries(users).map(([name, user]) => ({ name, user })),
+    contexts: [
+      ...Object.keys(users).map((user) => ({ name: user, context: { cluster: "a", user } })),
+      { name: "ca", context: { cluster: "b" } },
+    ],
+  };
+  await files.write("kube", JSON.stringify(kubeconfig));
+  const sink = (context: string) => `sinks: [{ kubernetes: { kubeconfig: kube${context} } }]\n`;
+  assertEquals(await validate(files, sink(", context: good")), []);
+  assertEquals(await validate(files, "sinks: [{ kubernetes: {} }]\n"), []);
+  const cases = [
+    ["2", /the kubeconfig kube2 does not exist/],
+    [", context: prod", /it has no context "prod"; its contexts: good, /],
+    [", context: exec", /uses `exec`, which is not supported/],
+    [", context: token", /the token file gone does not exist/],
+    [", context: key", /the key `client-key` does not match the certificate/],
+    [", context: ca", /`certificate-authority` contains (no|a malformed) certificate/],
+  ] as const;
+  for (const [more, message] of cases) {
+    const [line = ""] = await validate(files, sink(more));
+    assertMatch(line, /^p\.yaml:1:25: warning: .* \[config\/files\]$/);
+    assertMatch(line, message);
+  }
+});
