@@ -87,6 +87,15 @@ export interface StatusCertificate extends ItemOf<"certificates", "notAfter"> {
   readonly notAfter?: number | undefined;
 }
 
+/** The last load of the configuration. */
+interface StatusReload {
+  readonly at: number;
+  readonly ok: boolean;
+  readonly durationMs: number;
+  /** Those of {@link StatusSources.findings} that the load produced. Default: all. */
+  readonly findings?: readonly Finding[];
+}
+
 /** The inputs of {@link buildStatus}. Times are in milliseconds since the epoch. */
 export interface StatusSources {
   readonly instance: string;
@@ -101,9 +110,7 @@ export interface StatusSources {
   readonly withheld?: Readonly<Status["withheld"]>;
   /** The firing alerts. */
   readonly alerts: readonly Alert[];
-  readonly reload:
-    | { readonly at: number; readonly ok: boolean; readonly durationMs: number }
-    | undefined;
+  readonly reload: StatusReload | undefined;
   readonly findings: readonly Finding[];
   readonly peers: readonly StatusPeer[];
   readonly sinks: readonly StatusSink[];
@@ -114,7 +121,7 @@ export interface StatusSources {
 }
 
 export function buildStatus(sources: StatusSources): Status {
-  const { instance, version, startedAt, now, listen, publisher, findings, events } = sources;
+  const { instance, version, startedAt, now, listen, publisher, events } = sources;
   const { store } = publisher;
   return {
     instance,
@@ -127,7 +134,7 @@ export function buildStatus(sources: StatusSources): Status {
     rollout: describeRollout(sources.rollout),
     alerts: sources.alerts.map(withIsoSince),
     ...describeReload(sources),
-    findings: findings.map(describeFinding),
+    findings: describeFindings(sources),
     peers: sources.peers.map((one) => describePeer(one, now)),
     sinks: sources.sinks.map(describeSink),
     sources: sources.sources.map(describeSource),
@@ -183,8 +190,12 @@ function describeReload({ reload, findings }: StatusSources): Pick<Status, "relo
   return { reload: { at: timestampOf(at), ok, durationMs, errors, warnings } };
 }
 
-function describeFinding({ position, path: _, ...rest }: Finding): Status["findings"][number] {
-  return { ...rest, ...position };
+function describeFindings({ reload, findings }: StatusSources): Status["findings"] {
+  const loaded = new Set(reload && (reload.findings ?? findings));
+  return findings.map((finding) => {
+    const { position, path: _, ...rest } = finding;
+    return { ...rest, ...position, ...(!loaded.has(finding) && { runtime: true }) };
+  });
 }
 
 function describePeer(one: StatusPeer, now: number): Status["peers"][number] {

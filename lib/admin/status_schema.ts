@@ -189,7 +189,11 @@ export const statusSchema = z.object({
     errors: z.int(),
     warnings: z.int(),
   }).optional(),
-  findings: z.array(findingSchema),
+  findings: z.array(findingSchema.extend({
+    runtime: z.literal(true).optional().describe(
+      "Set if the finding comes from a sink, a source or the store, not from loading the files.",
+    ),
+  })),
   peers: z.array(peer),
   sinks: z.array(z.object({
     name: z.string(),

@@ -173,7 +173,7 @@ function logStartup(daemon: Daemon, store: SnapshotStore, log: Log): void {
     logger.info("snapshots are kept on disk", { store: store.place, newest: snapshot.id });
   }
   for (const { name, address } of daemon.sinks) {
-    logger.info("connecting to sink", { sink: name, address });
+    logger.info("connecting to sink", { sink: name, ...(address !== name && { address }) });
   }
   if (daemon.addresses.length > 0) {
     logger.info(

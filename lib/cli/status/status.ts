@@ -19,7 +19,7 @@ export interface StatusOptions extends AdminOptions {
   readonly format: "text" | "json";
   /** Whether to keep refreshing until interrupted. */
   readonly watch: boolean;
-  /** Whether to show one row per subscription. */
+  /** Whether to show one row per subscription, and every run-time finding. */
   readonly verbose: boolean;
 }
 

@@ -1,6 +1,7 @@
 /** Formats the status of a running instance as text. Does no I/O. */
 import type { Status } from "../../admin/status.ts";
 import { formatCauses } from "../../daemon/telemetry/causes.ts";
+import { configLine, FINDING_COLUMNS, findingRows, runtimeLine } from "./findings.ts";
 import { peerLines } from "./peers.ts";
 import { type Section, sectionLines } from "./sections.ts";
 import { summarizeNames } from "../../rollout/rollout_status.ts";
@@ -20,7 +21,7 @@ import { plural } from "../../base/text.ts";
 export interface StatusLayout extends Layout {
   /** The time that ages are measured against, in milliseconds since the epoch. */
   readonly now: number;
-  /** Whether to show one row per subscription. */
+  /** Whether to show one row per subscription, and every run-time finding. */
   readonly verbose: boolean;
   /** Number of lines available. Unlimited if absent. */
   readonly rows?: number;
@@ -34,7 +35,9 @@ const EXPIRY_WARNING_MS = 30 * 86_400_000;
 
 /** Formats the status to fit within the layout's `width` and `rows`. */
 export function statusLines(status: Status, layout: StatusLayout): string[] {
+  const findings = findingRows(status.findings, layout.verbose);
   const sections: readonly Section[] = [
+    { title: "FINDINGS", ...section(FINDING_COLUMNS, findings, layout) },
     { title: "WAVES", ...section(WAVE_COLUMNS, waveRows(status.rollout), layout) },
     { title: "PEERS", ...peerLines(status.peers, layout) },
     { title: "SINKS", ...section(SINK_COLUMNS, sinkRows(status, layout), layout) },
@@ -72,7 +75,7 @@ function section(
 }
 
 function headLines(status: Status, layout: StatusLayout): string[] {
-  const { instance, version, startedAt, listen, alerts, certificates } = status;
+  const { instance, version, startedAt, listen, reload, findings, alerts, certificates } = status;
   const lines: Cell[][] = [
     [
       cell(instance, "bold"),
@@ -83,7 +86,8 @@ function headLines(status: Status, layout: StatusLayout): string[] {
     ],
     snapshotLine(status, layout),
     ...(status.withheld ?? []).map(({ message }) => [cell("not serving", "warn"), `: ${message}`]),
-    findingsLine(status, layout),
+    configLine(findings, reload && `configuration loaded ${age(reload.at, layout)} ago`),
+    runtimeLine(findings, layout.verbose),
     ...alerts.map(({ kind, since, message }) => [
       cell(`alert: ${kind}`, "bad"),
       ` for ${age(since, layout)}: ${message}`,
@@ -116,21 +120,6 @@ function snapshotLine({ snapshot }: Status, layout: StatusLayout): Cell[] {
     `snapshot ${id}, published ${age(publishedAt, layout)} ago, `,
     saved ? "saved" : cell("not saved", "warn"),
     `: ${plural(services, "service")}${kinds.length === 0 ? "" : `; ${kinds.join(", ")}`}`,
-  ];
-}
-
-function findingsLine({ reload, findings }: Status, layout: StatusLayout): Cell[] {
-  const errors = findings.filter(({ severity }) => severity === "error").length;
-  const warnings = findings.length - errors;
-  const when = reload === undefined ? "" : `configuration loaded ${age(reload.at, layout)} ago`;
-  if (findings.length === 0) return when === "" ? [] : [when, ": ", cell("OK", "good")];
-  return [
-    when === "" ? "findings" : when,
-    ": ",
-    cell(plural(errors, "error"), errors > 0 ? "bad" : "plain"),
-    ", ",
-    cell(plural(warnings, "warning"), warnings > 0 ? "warn" : "plain"),
-    errors > 0 ? "; run `pinnace validate`" : "",
   ];
 }
 

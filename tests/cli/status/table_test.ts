@@ -1,8 +1,8 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import type { Status } from "../../../lib/admin/status.ts";
+import { buildStatus, type Status } from "../../../lib/admin/status.ts";
 import { type StatusLayout, statusLines } from "../../../lib/cli/status/table.ts";
 import { widthOf } from "../../../lib/cli/output/text_width.ts";
-import { status } from "../../admin/statuses.ts";
+import { status, statusSources } from "../../admin/statuses.ts";
 import { cpuTime } from "../../cpu_time.ts";
 
 const NOW = Date.UTC(2026, 0, 2);
@@ -206,4 +206,18 @@ Deno.test("status table: renders 10,000 peers quickly", () => {
   const began = cpuTime();
   assertEquals(lines({ peers }, { width: 100 }).length > 10_000, true);
   assert(cpuTime() - began < 5000);
+});
+
+Deno.test("status table: lists run-time findings instead of pointing to validate", () => {
+  const warning = { severity: "warning", rule: "kubernetes/service-host", message: "w" } as const;
+  const error = { severity: "error", rule: "kubernetes/name-conflict", message: "taken" } as const;
+  const { findings } = buildStatus({
+    ...statusSources(),
+    reload: { at: NOW - 10, ok: true, durationMs: 1, findings: [] },
+    findings: [...Array(12).fill(warning), { ...error, subject: "shop/a", hint: "rename it" }],
+  });
+  const text = lines({ findings }).join("\n");
+  assertStringIncludes(text, "ago: OK\nrun-time findings: 1 error, 12 warnings; --verbose lists");
+  assertMatch(text, /MESSAGE\nerror +\S+ +shop\/a +taken; rename it\n(warning .*\n){4}\nPEERS/);
+  assertMatch(lines({ findings }, { verbose: true }).join("\n"), /(warning .*\n){12}\nPEERS/);
 });
