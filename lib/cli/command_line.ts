@@ -3,13 +3,14 @@ import { Command, CommanderError, Option } from "commander";
 import { nearest } from "../base/nearest.ts";
 import type { ClientKind } from "../model/settings.ts";
 import { addAdminTlsOptions, type AdminTlsFlags } from "./admin/tls_flags.ts";
+import { addClusterCommands } from "./cluster/commands.ts";
 import { addDiffOptions, type DiffFlags, runDiff } from "./diff/flags.ts";
 import { EXIT } from "./exit.ts";
 import { addProbeOptions, type ProbeFlags } from "./probe/flags.ts";
 import { addRenderOptions, type RenderFlags, runRender } from "./render/flags.ts";
 import { addSnapshotCommands } from "./snapshots/flags.ts";
 import { VERSION } from "../base/version.ts";
-import { formatOption, optionName } from "./flags.ts";
+import { emptyFlagError, formatOption } from "./flags.ts";
 
 /** Values that the entry point passes to commands. */
 export interface CommandContext {
@@ -98,6 +99,7 @@ function buildProgram(context: CommandContext, exit: Exit): Command {
   addProbeCommand(program, exit);
   addSnapshotCommands(program, (command, action) => adminCommand(command, action, exit));
   addSourceCommands(program, exit);
+  addClusterCommands(program, exit);
   return program;
 }
 
@@ -174,7 +176,7 @@ function addStatusCommand(program: Command, exit: Exit): void {
     exit,
   ).addOption(formatOption("json"))
     .option("-w, --watch", "Watch for changes until interrupted")
-    .option("-V, --verbose", "Show one row per peer subscription")
+    .option("-V, --verbose", "Show one row per peer subscription, and every run-time finding")
     .description("Show the peers, sinks and sources of a running instance");
 }
 
@@ -255,10 +257,8 @@ async function runAction(
   if (options.config === undefined && options.admin === undefined) {
     return command.error("error: --admin host:port or --config is required");
   }
-  for (const [name, value] of Object.entries(options)) {
-    // An unset shell variable expands to "", which as a path would mean the current directory.
-    if (value === "") return command.error(`error: --${optionName(name)} must not be empty`);
-  }
+  const empty = emptyFlagError(options);
+  if (empty !== undefined) return command.error(`error: ${empty}`);
   exit(await action(options, names));
 }
 

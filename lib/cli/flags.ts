@@ -6,6 +6,12 @@ export function optionName(name: string): string {
   return name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 
+/** An unset shell variable expands to "", which as a path would mean the current directory. */
+export function emptyFlagError(flags: object): string | undefined {
+  const [name] = Object.entries(flags).find(([, value]) => value === "") ?? [];
+  return name && `--${optionName(name)} must not be empty`;
+}
+
 /** Parses a repeatable flag. */
 export function collect(value: string, before: readonly string[] = []): string[] {
   return [...before, value];

@@ -36,9 +36,20 @@ Deno.test("command line: docs/commands.md documents every option", async () => {
   const docs = await Deno.readTextFile("docs/commands.md");
   const explained = new Set(docs.match(/--[a-z][a-z-]+/g));
   for (
-    const command of [["run"], ["validate"], ["render"], ["diff"], ["explain"], ["status"], [
-      "probe",
-    ], ["snapshots", "confirm"]]
+    const command of [
+      ["run"],
+      ["validate"],
+      ["render"],
+      ["diff"],
+      ["explain"],
+      ["status"],
+      [
+        "probe",
+      ],
+      ["snapshots", "confirm"],
+      ["cluster", "list"],
+      ["cluster", "remove"],
+    ]
   ) {
     const { stdout } = await pinnace(...command, "--help");
     const options = [...stdout.matchAll(/^ {2}(?:-\w, )?(--[a-z-]+)/gm)].map(([, name]) => name!);

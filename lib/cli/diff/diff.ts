@@ -1,6 +1,6 @@
 /** `pinnace diff`: compares the resources of two configurations, snapshots or running instances. */
 import { AdminError, type AdminOptions } from "../admin/client.ts";
-import { diffReport } from "./report.ts";
+import { type DiffReport, diffReport } from "./report.ts";
 import { type DiffSide, readSide, SideError } from "./side.ts";
 import { diffLines } from "./text.ts";
 import { errorText, safeJson, type Screens } from "../output/terminal.ts";
@@ -20,14 +20,23 @@ export function diff(options: DiffOptions, screens: Screens): Promise<number> {
 }
 
 /** Like {@link diff}, but loads sides with `read`, which may throw SideError or AdminError. */
-export async function compare(
+export function compare(
   read: (side: "old" | "new") => Promise<DiffSide>,
+  format: DiffOptions["format"],
+  screens: Screens,
+): Promise<number> {
+  return printReport(async () => diffReport(await read("old"), await read("new")), format, screens);
+}
+
+/** Prints a report, or the SideError or AdminError of `make`. Returns one of {@link DIFF_EXIT}. */
+export async function printReport(
+  make: () => Promise<DiffReport>,
   format: DiffOptions["format"],
   { out, err }: Screens,
 ): Promise<number> {
   let report;
   try {
-    report = diffReport(await read("old"), await read("new"));
+    report = await make();
   } catch (error) {
     if (!(error instanceof SideError || error instanceof AdminError)) throw error;
     await err.write(errorText(error));

@@ -7,13 +7,13 @@ import { errorMessage } from "../../base/error_message.ts";
 import { type FieldChange, fieldChanges } from "../../convert/field_changes.ts";
 import { renderResource } from "../../convert/render.ts";
 import { KINDS } from "../../model/kind.ts";
-import type { Resource } from "../../model/resource.ts";
 import type { JsonObject } from "../../wire/proto_json.ts";
 import type { DiffSide, SideObject } from "./side.ts";
 
 const side = z.object({
   label: z.string().describe("The path or address that was compared."),
   snapshot: z.string().optional().describe("The snapshot ID. Absent for a configuration."),
+  owner: z.string().optional().describe("For a cluster: the owner whose objects were compared."),
 });
 
 const totals = z.object({ objects: z.int(), bytes: z.int() });
@@ -42,6 +42,8 @@ const collection = z.object({
   changed: z.array(changed),
 });
 
+const skipped = z.object({ kind: z.string(), name: z.string(), reason: z.string() });
+
 /** Schema of `pinnace diff --format json`. */
 export const diffSchema = z.object({
   old: side,
@@ -50,6 +52,10 @@ export const diffSchema = z.object({
   leftOut: z.int().describe("Objects from remote sources, ignored if a side is a configuration."),
   collections: z.array(collection).describe("The collections that have objects on either side."),
   total: z.object({ old: totals, new: totals }),
+  skipped: z.array(skipped).optional().describe(
+    "For a cluster: the objects that a conflict keeps from being written or deleted. " +
+      "They do not affect `equal`.",
+  ),
 });
 
 /** The result of a comparison. */
@@ -58,14 +64,35 @@ export type DiffReport = z.infer<typeof diffSchema>;
 /** The differences within one collection. */
 export type CollectionDiff = DiffReport["collections"][number];
 
-type ByName = ReadonlyMap<string, Resource>;
+/** An object on one side of a comparison. */
+export interface ComparedObject {
+  readonly kind: string;
+  readonly name: string;
+  /** Objects with the same version are considered equal. */
+  readonly version: string;
+  readonly bytes: number;
+  /** Returns the fields to compare. May throw. */
+  readonly toJson: () => JsonObject;
+}
 
-/** Compares two sides. Objects with the same version are considered equal. */
+type ByName = ReadonlyMap<string, ComparedObject>;
+
+/** Compares two sides. */
 export function diffReport(before: DiffSide, after: DiffSide): DiffReport {
   const localOnly = before.localOnly || after.localOnly;
   const isCompared = ({ source }: SideObject) => !localOnly || source === undefined;
-  const oldObjects = byKind(before.objects.filter(isCompared));
-  const newObjects = byKind(after.objects.filter(isCompared));
+  const compared = ({ objects }: DiffSide) => objects.filter(isCompared).map(toCompared);
+  const { equal, ...changes } = diffObjects(compared(before), compared(after));
+  const leftOut = [...before.objects, ...after.objects].filter((one) => !isCompared(one)).length;
+  return { old: sideOf(before), new: sideOf(after), equal, leftOut, ...changes };
+}
+
+/** Compares two sets of objects, kind by kind. */
+export function diffObjects(
+  before: readonly ComparedObject[],
+  after: readonly ComparedObject[],
+): Pick<DiffReport, "equal" | "collections" | "total"> {
+  const [oldObjects, newObjects] = [byKind(before), byKind(after)];
   const kinds = new Set([
     ...KINDS.map(({ kind }) => kind),
     ...oldObjects.keys(),
@@ -75,12 +102,8 @@ export function diffReport(before: DiffSide, after: DiffSide): DiffReport {
     .map((kind) =>
       diffCollection(kind, oldObjects.get(kind) ?? NONE, newObjects.get(kind) ?? NONE)
     );
-  const all = [...before.objects, ...after.objects];
   return {
-    old: sideOf(before),
-    new: sideOf(after),
     equal: collections.every(isEqual),
-    leftOut: all.filter((one) => !isCompared(one)).length,
     collections,
     total: {
       old: sum(collections.map((one) => one.old)),
@@ -100,11 +123,17 @@ function sideOf({ label, snapshot }: DiffSide): DiffReport["old"] {
   return { label, ...(snapshot === undefined ? {} : { snapshot }) };
 }
 
-function byKind(objects: readonly SideObject[]): ReadonlyMap<string, ByName> {
-  const kinds = new Map<string, Map<string, Resource>>();
-  for (const { kind, resource } of objects) {
-    const named = kinds.get(kind) ?? new Map();
-    kinds.set(kind, named.set(resource.name, resource));
+function toCompared({ kind, resource }: SideObject): ComparedObject {
+  const { name, version, bytes } = resource;
+  const toJson = () => renderResource(resource) as unknown as JsonObject;
+  return { kind, name, version, bytes: bytes.length, toJson };
+}
+
+function byKind(objects: readonly ComparedObject[]): ReadonlyMap<string, ByName> {
+  const kinds = new Map<string, Map<string, ComparedObject>>();
+  for (const object of objects) {
+    const named = kinds.get(object.kind) ?? new Map();
+    kinds.set(object.kind, named.set(object.name, object));
   }
   return kinds;
 }
@@ -125,13 +154,13 @@ function diffCollection(kind: string, oldObjects: ByName, newObjects: ByName): C
   };
 }
 
-function objectSizes(resources: readonly Resource[]) {
-  return resources.map(({ name, bytes }) => ({ name, bytes: bytes.length }))
+function objectSizes(objects: readonly ComparedObject[]) {
+  return objects.map(({ name, bytes }) => ({ name, bytes }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
 function totalsOf(resources: ByName) {
-  const bytes = [...resources.values()].reduce((sum, { bytes }) => sum + bytes.length, 0);
+  const bytes = [...resources.values()].reduce((sum, { bytes }) => sum + bytes, 0);
   return { objects: resources.size, bytes };
 }
 
@@ -142,24 +171,19 @@ function sum(amounts: readonly z.infer<typeof totals>[]) {
   );
 }
 
-function diffResource(before: Resource, after: Resource): CollectionDiff["changed"][number] {
-  const head = {
-    name: after.name,
-    oldBytes: before.bytes.length,
-    newBytes: after.bytes.length,
-  };
+function diffResource(
+  before: ComparedObject,
+  after: ComparedObject,
+): CollectionDiff["changed"][number] {
+  const head = { name: after.name, oldBytes: before.bytes, newBytes: after.bytes };
   try {
-    const fields = fieldChanges(toJson(before), toJson(after)).map(toSchemaChange);
+    const fields = fieldChanges(before.toJson(), after.toJson()).map(toSchemaChange);
     return { ...head, fields };
   } catch (error) {
     // An object from a newer release may not decode. It is still reported as changed.
     const problem = errorMessage(error);
     return { ...head, fields: [], problem };
   }
-}
-
-function toJson(resource: Resource): JsonObject {
-  return renderResource(resource) as unknown as JsonObject;
 }
 
 /** Casts to the schema's type, whose arrays are mutable. They are never modified. */

@@ -7,7 +7,7 @@ import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { isSnapshotFile, readSnapshotFile, storedFiles } from "../../store/stored_file.ts";
 import { AdminError, type AdminOptions, streamAdminLines } from "../admin/client.ts";
 import { objectsOf } from "../config_objects.ts";
-import { describeFindings, readConfig } from "../read_config.ts";
+import { describeFindings, type ReadConfig, readConfig } from "../read_config.ts";
 
 /** An Istio object and its source. */
 export interface SideObject {
@@ -71,11 +71,16 @@ export async function readSide(
 }
 
 function configSide(config: string): DiffSide {
+  return { label: config, objects: objectsOf(readValidConfig(config)), localOnly: true };
+}
+
+/** Reads a configuration. Throws a {@link SideError} if it has errors. */
+export function readValidConfig(config: string): ReadConfig {
   const read = readConfig(config);
   const errors = read.findings.filter(({ severity }) => severity === "error");
   // With errors, what is served depends on the last good state, so a diff would be misleading.
   if (errors.length > 0) throw new SideError(describeFindings(errors).trimEnd());
-  return { label: config, objects: objectsOf(read), localOnly: true };
+  return read;
 }
 
 function storedSide(path: string): DiffSide {

@@ -2,7 +2,7 @@
 import { type CollectionDiff, type DiffReport, isEqual } from "./report.ts";
 import { createStyler, escapeControls, type Styler } from "../output/terminal.ts";
 import { tableLines } from "../output/text_table.ts";
-import { truncate } from "../../base/text.ts";
+import { plural, truncate } from "../../base/text.ts";
 
 /** Values longer than this are truncated, in UTF-16 code units. */
 const MAX_VALUE_LENGTH = 160;
@@ -13,21 +13,26 @@ const MAX_FIELDS = 100;
 /** Lists each object that differs, followed by object and byte counts per collection. */
 export function diffLines(report: DiffReport, colours: boolean): readonly string[] {
   const styled = createStyler(colours);
-  const { leftOut, collections, equal } = report;
+  const { leftOut, collections, equal, skipped = [] } = report;
   return [
     styled(`--- ${headOf(report.old)}`, "bold"),
     styled(`+++ ${headOf(report.new)}`, "bold"),
     ...collections.flatMap((one) => objectLines(one, styled)),
+    ...skipped.map(({ kind, name, reason }) =>
+      styled(`! ${kind} ${name}`, "bad") + `  ${escapeControls(reason)}`
+    ),
     "",
-    ...(equal ? ["no differences"] : []),
+    ...(equal ? [skipped.length === 0 ? "no differences" : "nothing to write"] : []),
     ...tableOf(report, colours),
+    ...(skipped.length > 0 ? [`skipped ${plural(skipped.length, "object")} (!)`] : []),
     ...(leftOut > 0
       ? [`ignored ${leftOut} from remote sources: a configuration contains only local objects`]
       : []),
   ];
 }
 
-function headOf({ label, snapshot }: DiffReport["old"]): string {
+function headOf({ label, snapshot, owner }: DiffReport["old"]): string {
+  if (owner !== undefined) return `${label}  (owner ${owner})`;
   return snapshot === undefined ? label : `${label}  (snapshot ${snapshot})`;
 }
 

@@ -109,7 +109,7 @@ function inferredOwner(config: string, place: string): string | undefined {
 }
 
 /** Returns the newest readable snapshot. Ignores errors, because opening the store reports them. */
-function newestSnapshot(place: string): Snapshot | undefined {
+export function newestSnapshot(place: string): Snapshot | undefined {
   for (const path of attempt(() => storedFiles(place)) ?? []) {
     const stored = attempt(() => readSnapshotFile(path));
     if (stored !== undefined) return stored.snapshot;

@@ -1,0 +1,160 @@
+/** Describes the sink's plan for one owner as a diff. Does no I/O. */
+import { canonicalJson } from "../../base/canonical_json.ts";
+import { renderResource } from "../../convert/render.ts";
+import type { Resource } from "../../model/resource.ts";
+import type { Collections } from "../../publish/source_states.ts";
+import type { ApiObject } from "../../sinks/kubernetes/api/resources.ts";
+import { RULES } from "../../sinks/kubernetes/findings.ts";
+import { ObjectIndex } from "../../sinks/kubernetes/object_index.ts";
+import {
+  FIELD_MANAGER,
+  keyOf,
+  type LiveObject,
+  MANAGED_BY,
+  manifestOf,
+  OWNER_KEY,
+  ownerNameOf,
+  VERSION_KEY,
+} from "../../sinks/kubernetes/objects.ts";
+import { plan, type Write } from "../../sinks/kubernetes/plan.ts";
+import type { JsonObject } from "../../wire/proto_json.ts";
+import { type ComparedObject, diffObjects, type DiffReport } from "../diff/report.ts";
+
+export interface ChangesInput {
+  readonly owner: string;
+  readonly desired: Collections;
+  /** The objects of all owners and of none. */
+  readonly live: readonly LiveObject[];
+  /** Returns one of the owner's objects in full. */
+  readonly contentOf: (live: LiveObject) => ApiObject;
+  /** Whether an object that the files lack may come from a remote source. */
+  readonly isRemote: (live: LiveObject) => boolean;
+  /** Whether a receiver writes the objects. It computes their versions by itself. */
+  readonly isRelayed: boolean;
+}
+
+export type Changes = Omit<DiffReport, "old" | "new"> & {
+  /** Hosts that are shared with other objects. */
+  readonly warnings: readonly string[];
+};
+
+type StringMap = Readonly<Record<string, string>>;
+
+/** The part of an object that is compared. */
+interface Fields {
+  readonly metadata: { readonly labels: StringMap; readonly annotations: StringMap };
+  readonly spec: object;
+}
+
+const SINK_KEYS: readonly string[] = [OWNER_KEY, VERSION_KEY, ...Object.keys(MANAGED_BY)];
+
+export function changesOf(input: ChangesInput): Changes {
+  const { owner, desired, contentOf, isRemote } = input;
+  const objects = new ObjectIndex();
+  for (const live of input.live) objects.observe(live);
+  const { writes, orphans, problems, unservedHosts } = plan({
+    ...{ owner, desired, objects },
+    isWatched: () => true,
+    storedAs: new WeakMap(),
+    serviceDomains: [],
+  });
+  const { error = [], warning = [] } = Object.groupBy(problems, ({ severity }) => severity);
+  const skipped = error.map(({ kind, subject: name = "", rule, message }) => {
+    const isTaken = rule === RULES.nameConflict.id;
+    return { kind, name, reason: isTaken ? nameTaken(objects.get(kind, name)!) : message };
+  });
+  const skippedKeys = new Set(skipped.map(keyOf));
+  const writeByKey = new Map(writes.map((write) => [keyOf(write), write]));
+  const [before, after]: [ComparedObject[], ComparedObject[]] = [[], []];
+  for (const [kind, collection] of desired) {
+    for (const resource of collection) {
+      const named = { kind, name: resource.name };
+      if (skippedKeys.has(keyOf(named))) continue;
+      const write = writeByKey.get(keyOf(named));
+      const wanted = desiredFields(resource);
+      const [old, now] = write === undefined ? [wanted, wanted] : sidesOf(write, wanted, input);
+      if (old !== undefined) before.push(compared(named, old));
+      after.push(compared(named, now));
+    }
+  }
+  const local = orphans.filter((live) => !isRemote(live));
+  for (const live of local) {
+    if (live.hosts.some((host) => unservedHosts.has(host))) {
+      const reason = "not deleted: the entry that takes over its host is not written";
+      skipped.push({ kind: live.kind, name: live.name, reason });
+    } else before.push(compared(live, liveFields(contentOf(live))));
+  }
+  return {
+    ...diffObjects(before, after),
+    leftOut: orphans.length - local.length,
+    skipped,
+    warnings: warning.map(({ subject, message }) => `${subject}: ${message}`),
+  };
+}
+
+function nameTaken(live: LiveObject): string {
+  const holder = ownerNameOf(live) ?? "an object that Pinnace does not manage";
+  return `not written: the name belongs to ${holder}`;
+}
+
+/** Returns the old and the new side of a write. The old side of a creation is undefined. */
+function sidesOf(
+  { live, resource }: Write,
+  wanted: Fields,
+  { owner, contentOf, isRelayed }: ChangesInput,
+): [Fields | undefined, Fields] {
+  if (live === undefined || live.isTerminating) return [undefined, wanted];
+  const object = contentOf(live);
+  const old = liveFields(object, wanted);
+  if (canonicalJson(old) !== canonicalJson(wanted)) return [old, wanted];
+  // Only the sink's own marks need a write, so they are shown after all.
+  const { labels = {}, annotations = {} } = manifestOf(resource, owner).metadata;
+  const marks = pick(annotations, (key) => !isRelayed || key !== VERSION_KEY);
+  const marked = { ...wanted, metadata: { labels, annotations: marks } };
+  const takeover = !live.isWritten && { managedFields: [{ manager: FIELD_MANAGER }] };
+  return [liveFields(object, marked), { ...marked, metadata: { ...marked.metadata, ...takeover } }];
+}
+
+function desiredFields(resource: Resource): Fields {
+  const { metadata: { labels = {}, annotations = {} }, spec } = renderResource(resource);
+  const isUsers = (key: string) => key !== OWNER_KEY && key !== VERSION_KEY;
+  return {
+    metadata: { labels: pick(labels, isUsers), annotations: pick(annotations, isUsers) },
+    spec,
+  };
+}
+
+/** Keeps the labels and annotations that are wanted, or that an apply would remove. */
+function liveFields({ metadata, spec = {} }: ApiObject, wanted?: Fields): Fields {
+  const keep = (map: "labels" | "annotations") =>
+    pick(metadata[map], (key) =>
+      Object.hasOwn(wanted?.metadata[map] ?? {}, key) ||
+      (!SINK_KEYS.includes(key) && isOnlyApplied(metadata, map, key)));
+  return { metadata: { labels: keep("labels"), annotations: keep("annotations") }, spec };
+}
+
+/** Whether the sink is the only manager of a label or an annotation. */
+function isOnlyApplied(
+  { managedFields = [] }: ApiObject["metadata"],
+  map: "labels" | "annotations",
+  key: string,
+): boolean {
+  const managers = managedFields.filter(({ fieldsV1 }) => {
+    const fields = fieldsV1 as Record<string, Record<string, object> | undefined> | undefined;
+    return `f:${key}` in (fields?.["f:metadata"]?.[`f:${map}`] ?? {});
+  });
+  return managers.length > 0 && managers.every(({ manager }) => manager === FIELD_MANAGER);
+}
+
+function pick(map: StringMap | undefined, isKept: (key: string) => boolean): StringMap {
+  return Object.fromEntries(Object.entries(map ?? {}).filter(([key]) => isKept(key)));
+}
+
+function compared(
+  { kind, name }: Pick<LiveObject, "kind" | "name">,
+  fields: Fields,
+): ComparedObject {
+  const version = canonicalJson(fields);
+  const bytes = new TextEncoder().encode(version).length;
+  return { kind, name, version, bytes, toJson: () => fields as unknown as JsonObject };
+}

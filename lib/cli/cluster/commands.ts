@@ -1,0 +1,43 @@
+/** Subcommands of `pinnace cluster`. */
+import type { Command } from "commander";
+import { formatOption } from "../flags.ts";
+import { addClusterOptions, type ClusterCommandFlags, clusterFlagsError } from "./flags.ts";
+
+/** Adds `cluster` and its subcommands. `exit` sets the exit code. */
+export function addClusterCommands(program: Command, exit: (code: number) => void): void {
+  const cluster = program.command("cluster").helpCommand(false)
+    .description("List or remove what Pinnace has written to a Kubernetes cluster");
+  const add = (name: string, description: string) =>
+    addClusterOptions(cluster.command(name).description(description))
+      .option("-c, --config <file|dir>", "Configuration that has the sink")
+      .option("--sink <name>", "Use the cluster of this Kubernetes sink")
+      .hook("preAction", checkFlags);
+  add("list", "List the owners of objects, with their Leases")
+    .addOption(formatOption("json"))
+    .action(async (flags: ClusterCommandFlags) =>
+      exit(await (await import("./list.ts")).list(flags))
+    );
+  add("remove", "Delete the objects and the Lease of an owner")
+    .argument("<owner>", "Owner name, as shown by `pinnace cluster list`")
+    .option("--yes", "Delete them (default: only show what would be deleted)")
+    .action(async (owner: string, flags: ClusterCommandFlags) =>
+      exit(await (await import("./remove.ts")).remove(flags, owner))
+    );
+}
+
+function checkFlags(command: Command): void {
+  const problem = commandError(command.opts<ClusterCommandFlags>(), command.args);
+  if (problem !== undefined) command.error(`error: ${problem}`);
+}
+
+function commandError(flags: ClusterCommandFlags, args: readonly string[]): string | undefined {
+  const { config, sink, kubeconfig } = flags;
+  if (args.includes("")) return "the owner must not be empty";
+  if (sink !== undefined && config === undefined) return "--sink needs --config";
+  if (config !== undefined && sink === undefined) return "--config needs --sink NAME";
+  const hasCluster = (kubeconfig ?? sink) !== undefined || Deno.env.get("KUBERNETES_SERVICE_HOST");
+  return clusterFlagsError(flags) ??
+    (hasCluster
+      ? undefined
+      : "outside a pod, pass --kubeconfig FILE, or --config FILE --sink NAME");
+}

@@ -1,0 +1,176 @@
+/** `pinnace diff` with a cluster as the old side. It only lists objects. */
+import { listFirst, plural } from "../../base/text.ts";
+import { kindByName } from "../../model/kind.ts";
+import { kubernetesSinks, replicaSink } from "../../model/kubernetes_sinks.ts";
+import { namespaceOf } from "../../model/resource.ts";
+import type { Collections } from "../../publish/source_states.ts";
+import { type ApiObject, pluralOf, type Scope } from "../../sinks/kubernetes/api/resources.ts";
+import { keyOf, ownerLabel } from "../../sinks/kubernetes/objects.ts";
+import { Collection } from "../../snapshot/collection.ts";
+import type { Snapshot } from "../../snapshot/snapshot.ts";
+import { ruleFor, sinkFacts } from "../../view/peer_rules.ts";
+import { SnapshotViews } from "../../view/select.ts";
+import { snapshotOf } from "../config_snapshot.ts";
+import { printReport } from "../diff/diff.ts";
+import type { DiffReport } from "../diff/report.ts";
+import { readValidConfig, SideError } from "../diff/side.ts";
+import { escapeControls, type Screens } from "../output/terminal.ts";
+import { describeRemoteSources } from "../read_config.ts";
+import { changesOf } from "./changes.ts";
+import { ClusterError, MAX_NAMES, type Target, targetOf, warn, withCluster } from "./connection.ts";
+import type { ClusterFlags } from "./flags.ts";
+import { describeGaps, requireListed, type Search, search, writtenFor } from "./search.ts";
+import { readSinkState } from "./sink_state.ts";
+
+export interface ClusterDiffOptions extends ClusterFlags {
+  readonly config: string;
+  readonly owner?: string;
+  readonly store?: string;
+  readonly format: "text" | "json";
+}
+
+/** Prints what the sink would write and delete. Returns the exit code of `pinnace diff`. */
+export function diffCluster(options: ClusterDiffOptions, screens: Screens): Promise<number> {
+  const make = () =>
+    compare(options, screens).catch((error) => {
+      throw error instanceof ClusterError ? new SideError(error.message, { cause: error }) : error;
+    });
+  return printReport(make, options.format, screens);
+}
+
+async function compare(options: ClusterDiffOptions, screens: Screens): Promise<DiffReport> {
+  const { config, sink } = options;
+  const read = readValidConfig(config);
+  const snapshot = snapshotOf(read)!;
+  const { settings } = snapshot;
+  refuseReplica(snapshot, sink);
+  const target = targetOf(options, { path: config, settings });
+  const state = await readSinkState(config, options.store);
+  const hasInstance = read.written.some((one) => one.settings.instance !== undefined);
+  const known = options.owner ?? target.owner ?? (hasInstance ? settings.instance : state.instance);
+  const owner = known ?? settings.instance;
+  const isRelayed = !kubernetesSinks(settings).some(({ name }) => name === sink);
+  const desired = desiredOf(snapshot, sink);
+  const scopes = scopesOf(desired);
+  refuseExcluded(scopes, target, options);
+  const candidates = [...scopes.map(({ namespace }) => namespace), ...state.namespaces];
+  const { server, found, contents } = await readCluster(target, owner, candidates);
+  requireScopes(scopes, found);
+  if (known === undefined || isRelayed) requireOwner(owner, desired, found);
+  const hasRemote = describeRemoteSources(read) !== "";
+  const stored = hasRemote ? state.snapshot() : undefined;
+  const { warnings, ...changes } = changesOf({
+    ...{ owner, desired, isRelayed },
+    live: found.objects,
+    contentOf: (live) => contents.get(live.uid)!,
+    isRemote: ({ kind, name }) =>
+      hasRemote && (stored === undefined || stored.origins?.get(kind)?.get(name) !== undefined),
+  });
+  const doubts = describeDoubts(changes, snapshot, stored);
+  await warn(screens, [...describeGaps(found), ...warnings, ...doubts]);
+  await screens.err.write(describeRemoteSources(read));
+  return { old: { label: server, owner }, new: { label: config }, ...changes };
+}
+
+/** Names the ways in which remote sources may make the result differ from what the sink does. */
+function describeDoubts(
+  { leftOut, equal }: Pick<DiffReport, "leftOut" | "equal">,
+  { settings }: Snapshot,
+  stored: Snapshot | undefined,
+): string[] {
+  const doubts: string[] = [];
+  if (stored === undefined && leftOut > 0) {
+    doubts.push(
+      `assuming remote sources for ${plural(leftOut, "object")} that the files lack, so no ` +
+        "deletion is shown; pass --store to tell them from removed services",
+    );
+  }
+  if (settings.receive?.merge === "endpoints" && !equal) {
+    doubts.push("endpoints that `merge: endpoints` added show as removed, but the sink keeps them");
+  }
+  return doubts;
+}
+
+function refuseReplica({ settings }: Snapshot, sink: string | undefined): void {
+  const replica = replicaSink(settings);
+  if (replica === undefined || replica.name !== (sink ?? replica.name)) return;
+  throw new ClusterError(
+    `${replica.name} is the sink of a receiver replica, so its objects belong to the sources; ` +
+      "compare a source's configuration instead: " +
+      "pinnace diff --kubeconfig FILE --owner SOURCE CONFIG",
+  );
+}
+
+/** Returns what a sink gets. Without a sink, nothing is filtered. */
+function desiredOf(snapshot: Snapshot, sink: string | undefined): Collections {
+  if (sink === undefined) return snapshot.collections;
+  const { peers, sinks } = snapshot.settings;
+  const rule = ruleFor(peers, sinkFacts(sink));
+  const view = rule === undefined ? snapshot : new SnapshotViews().of(rule, snapshot);
+  const { collections: allowed = [] } = sinks.find(({ name }) => name === sink)!;
+  return new Map(Array.from(view.collections, ([kind, all]) => {
+    const isSent = allowed.length === 0 || allowed.includes(kindByName(kind)!.collection);
+    return [kind, isSent ? all : Collection.empty(all.anyType)];
+  }));
+}
+
+function scopesOf(desired: Collections): Scope[] {
+  return [...desired].flatMap(([kind, all]) =>
+    [...new Set(Array.from(all, ({ name }) => namespaceOf(name)))]
+      .map((namespace) => ({ kind, namespace }))
+  );
+}
+
+function readCluster(target: Target, owner: string, candidates: readonly string[]) {
+  return withCluster(target, async (connection) => {
+    const label = ownerLabel(owner);
+    const contents = new Map<string, ApiObject>();
+    const found = await search(connection, candidates, (live, object) => {
+      if (live.owner === label) contents.set(live.uid, object);
+    });
+    return { server: connection.resources.client.access.server, found, contents };
+  });
+}
+
+function refuseExcluded(scopes: readonly Scope[], target: Target, flags: ClusterFlags): void {
+  const excluded = [...new Set(scopes.map(({ namespace }) => namespace))]
+    .filter((namespace) => target.namespaces?.includes(namespace) === false);
+  if (excluded.length === 0) return;
+  const list = flags.namespace === undefined ? "kubernetes.namespaces" : "--namespace";
+  throw new ClusterError(
+    `the configuration has objects in ${listFirst(excluded, MAX_NAMES)}, outside ${list}; ` +
+      "add the namespaces there, or filter the objects with a `peers` rule for the sink",
+  );
+}
+
+/** Throws unless every scope that the configuration has objects in was listed. */
+function requireScopes(scopes: readonly Scope[], found: Search): void {
+  const listed = new Set(found.listed.map(({ kind, namespace }) => `${kind}/${namespace}`));
+  const missed = scopes.filter(({ kind, namespace }) =>
+    !listed.has(`${kind}/`) && !listed.has(`${kind}/${namespace}`)
+  );
+  const lines = Array.from(Map.groupBy(missed, ({ kind }) => kind), ([kind, all]) => {
+    const resource = `${pluralOf(kind)}.${kindByName(kind)!.group}`;
+    if (found.failed.some((one) => one.kind === kind && one.error.status === 404)) {
+      return `cannot list ${kind} objects: the cluster has no CRD ${resource}; ` +
+        "install or upgrade Istio's CRDs (the Helm chart istio/base)";
+    }
+    const namespaces = listFirst(all.map(({ namespace }) => namespace), MAX_NAMES);
+    return `cannot list ${kind} objects in ${namespaces}: no permission; ` +
+      `grant list on ${resource} there`;
+  });
+  if (lines.length > 0) throw new ClusterError(lines.join("\n"));
+  requireListed(found);
+}
+
+/** With a wrong owner name, every object would be skipped and the result would be "equal". */
+function requireOwner(owner: string, desired: Collections, { objects }: Search): void {
+  const label = ownerLabel(owner);
+  if (objects.some((one) => one.owner === label)) return;
+  const taken = objects.find((one) => writtenFor(one) && desired.get(one.kind)?.get(one.name));
+  if (taken === undefined) return;
+  throw new ClusterError(escapeControls(
+    `found no objects of the owner ${owner}, and ${keyOf(taken)} belongs to ` +
+      `${writtenFor(taken)}; pass the right --owner (\`pinnace cluster list\` shows them)`,
+  ));
+}

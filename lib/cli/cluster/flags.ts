@@ -1,0 +1,34 @@
+/** The flags that select a cluster. */
+import type { Command } from "commander";
+import { collect, emptyFlagError } from "../flags.ts";
+
+export interface ClusterFlags {
+  readonly sink?: string;
+  /** Replaces the credentials of the sink. */
+  readonly kubeconfig?: string;
+  readonly context?: string;
+  readonly namespace?: readonly string[];
+}
+
+export interface ClusterCommandFlags extends ClusterFlags {
+  readonly config?: string;
+  readonly format?: "text" | "json";
+  readonly yes?: boolean;
+}
+
+/** Adds all of {@link ClusterFlags} except `--sink`, whose meaning depends on the command. */
+export function addClusterOptions(command: Command): Command {
+  return command
+    .option("--kubeconfig <file>", "Kubeconfig of the cluster")
+    .option("--context <name>", "Context in the kubeconfig (default: its current-context)")
+    .option("--namespace <name>", "Search only this namespace; repeatable", collect);
+}
+
+/** Returns a usage error, if there is one. */
+export function clusterFlagsError(flags: ClusterFlags): string | undefined {
+  const { kubeconfig, context, namespace = [] } = flags;
+  if (context !== undefined && kubeconfig === undefined) return "--context needs --kubeconfig";
+  const invalid = namespace.find((name) => !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(name));
+  if (invalid === undefined) return emptyFlagError(flags);
+  return `invalid --namespace ${JSON.stringify(invalid)}: give one namespace name per flag`;
+}

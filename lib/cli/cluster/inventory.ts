@@ -1,0 +1,39 @@
+/** Collects what Pinnace has written to a cluster, by owner. */
+import type { LiveObject } from "../../sinks/kubernetes/objects.ts";
+import type { Connection } from "./connection.ts";
+import { describeLeaseGap, findLeases, type OwnerLease } from "./leases.ts";
+import { describeGaps, requireListed, type Search, search, writtenFor } from "./search.ts";
+
+export interface Owner {
+  readonly name: string;
+  readonly objects: readonly LiveObject[];
+  /** More than one only if receivers with different `leaseNamespace` have had the source. */
+  readonly leases: readonly OwnerLease[];
+}
+
+export interface Inventory {
+  /** Sorted by name. */
+  readonly owners: readonly Owner[];
+  readonly search: Search;
+  /** What could not be searched. */
+  readonly warnings: readonly string[];
+}
+
+/** `wanted` is an owner whose Lease is looked up even if it has no objects. */
+export async function takeInventory(connection: Connection, wanted?: string): Promise<Inventory> {
+  // A Lease names the namespaces to search, and an object names the Lease to look up.
+  const first = await findLeases(connection, wanted === undefined ? [] : [wanted]);
+  const found = await search(connection, first.leases.flatMap(({ writtenTo }) => writtenTo));
+  requireListed(found);
+  const objects = Map.groupBy(found.objects, writtenFor);
+  const writers = [...objects.keys()].filter((name) => name !== undefined);
+  const leaseSearch = wanted === undefined && first.searched !== undefined
+    ? await findLeases(connection, writers)
+    : first;
+  const leases = Map.groupBy(leaseSearch.leases, ({ owner }) => owner);
+  const owners = [...new Set([...writers, ...leases.keys()])].sort().map((name) => (
+    { name, objects: objects.get(name) ?? [], leases: leases.get(name) ?? [] }
+  ));
+  const warnings = [...describeGaps(found), ...describeLeaseGap(leaseSearch)];
+  return { owners, search: found, warnings };
+}

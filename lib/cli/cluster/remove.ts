@@ -1,0 +1,163 @@
+/** `pinnace cluster remove`: deletes the objects and the Lease of one owner. */
+import { forEachConcurrently } from "../../base/semaphore.ts";
+import { listFirst, plural } from "../../base/text.ts";
+import { MAX_IN_FLIGHT } from "../../sinks/kubernetes/api/client.ts";
+import { ApiError } from "../../sinks/kubernetes/api/errors.ts";
+import type { ApiObject } from "../../sinks/kubernetes/api/resources.ts";
+import { keyOf, type LiveObject, ownerLabel } from "../../sinks/kubernetes/objects.ts";
+import {
+  instanceOf,
+  LEASE_SECONDS,
+  leasesPath,
+} from "../../sinks/kubernetes/replica/lease_rules.ts";
+import { escapeControls, type Screens } from "../output/terminal.ts";
+import { ClusterError, type Connection, MAX_NAMES, runClusterCommand, warn } from "./connection.ts";
+import type { ClusterCommandFlags } from "./flags.ts";
+import { type Inventory, type Owner, takeInventory } from "./inventory.ts";
+import { findLeases, type OwnerLease } from "./leases.ts";
+import { writtenFor } from "./search.ts";
+
+/** An object to delete, in the state in which it was listed. */
+interface Deletion {
+  /** The kind and the name. */
+  readonly key: string;
+  readonly path: string;
+  readonly preconditions: { readonly uid: string; readonly resourceVersion: string };
+}
+
+/** The objects that are deleted between two checks that the source has not reconnected. */
+const BATCH_SIZE = 100;
+
+/** Deletes with `--yes`, and otherwise prints what it would delete. Returns the exit code. */
+export function remove(flags: ClusterCommandFlags, name: string): Promise<number> {
+  return runClusterCommand(flags, async (connection, screens) => {
+    const inventory = await takeInventory(connection, name);
+    await warn(screens, [...inventory.warnings, ...describeCopies(inventory, name)]);
+    const owner = findOwner(inventory, name);
+    refuseIfConnected(name, owner.leases);
+    const unsearched = unsearchedNamespaces(owner, inventory);
+    if (unsearched.length > 0) {
+      const names = listFirst(unsearched, MAX_NAMES);
+      await warn(screens, [
+        `the Lease is kept, because ${name} may still have objects in ${names}`,
+      ]);
+    }
+    const batches = batchesOf(owner.objects, connection);
+    const leases = unsearched.length > 0 ? [] : owner.leases.map(leaseDeletion);
+    const all = [...batches.flat(), ...leases];
+    const what = `${plural(all.length, "object")} of ${name} from ` +
+      connection.resources.client.access.server;
+    if (!flags.yes) {
+      for (const { key } of all) await say(screens, `would delete ${key}`);
+      return await say(screens, `nothing was deleted; add --yes to delete ${what}`);
+    }
+    let deleted = 0;
+    for (const batch of batches) {
+      refuseIfConnected(name, (await findLeases(connection, [name])).leases);
+      deleted += await deleteAll(batch, connection, screens);
+    }
+    // The Lease records where the objects are, so it is needed until they are gone.
+    if (deleted === owner.objects.length) deleted += await deleteAll(leases, connection, screens);
+    if (deleted < all.length) throw new ClusterError(`deleted only ${deleted} of ${what}`);
+    await say(screens, `deleted ${what}`);
+  });
+}
+
+function findOwner({ owners }: Inventory, name: string): Owner {
+  const owner = owners.find((one) => one.name === name);
+  if (owner !== undefined) return owner;
+  const known = escapeControls(listFirst(owners.map((one) => one.name), MAX_NAMES)) || "none";
+  throw new ClusterError(`found no objects of ${name}; known owners: ${known}`);
+}
+
+function refuseIfConnected(name: string, leases: readonly OwnerLease[]): void {
+  for (const { owner, holder } of leases) {
+    if (holder === undefined || owner !== name) continue;
+    throw new ClusterError(
+      `${owner} is connected to the replica ${escapeControls(instanceOf(holder))}, which would ` +
+        "write its objects again; stop the source or remove it from receive.from, and allow " +
+        `${LEASE_SECONDS} s for its Lease to expire`,
+    );
+  }
+}
+
+function describeCopies({ search }: Inventory, name: string): string[] {
+  const label = ownerLabel(name);
+  const copies = search.objects.filter((one) => one.owner === label && !writtenFor(one));
+  if (copies.length === 0) return [];
+  const keys = listFirst(copies.map(keyOf).sort(), MAX_NAMES);
+  return [`keeping ${keys}: labelled for ${name}, but not written by Pinnace for that owner`];
+}
+
+/** Returns the namespaces in the owner's Leases in which no kind could be listed. */
+function unsearchedNamespaces({ leases }: Owner, { search }: Inventory): string[] {
+  const searched = new Set(search.listed.map(({ namespace }) => namespace));
+  if (searched.has("")) return [];
+  return [...new Set(leases.flatMap(({ writtenTo }) => writtenTo)).difference(searched)].sort();
+}
+
+/** Routes go first, because they refer to the hosts and subsets of the other objects. */
+function batchesOf(objects: readonly LiveObject[], { resources }: Connection): Deletion[][] {
+  return [true, false].flatMap((routes) => {
+    const all = objects.filter(({ kind }) => (kind === "VirtualService") === routes)
+      .map(({ kind, name, uid, resourceVersion }): Deletion => {
+        const [namespace, shortName] = name.split("/") as [string, string];
+        const path = `${resources.path({ kind, namespace })}/${encodeURIComponent(shortName)}`;
+        return { key: keyOf({ kind, name }), path, preconditions: { uid, resourceVersion } };
+      }).sort((a, b) => a.key < b.key ? -1 : 1);
+    const length = Math.ceil(all.length / BATCH_SIZE);
+    return Array.from({ length }, (_, at) => all.slice(at * BATCH_SIZE, (at + 1) * BATCH_SIZE));
+  });
+}
+
+function leaseDeletion({ namespace, name, uid, resourceVersion }: OwnerLease): Deletion {
+  const path = `${leasesPath(namespace)}/${name}`;
+  return { key: `Lease ${namespace}/${name}`, path, preconditions: { uid, resourceVersion } };
+}
+
+/** Prints the result of each deletion, also on an outage. Returns how many succeeded. */
+async function deleteAll(
+  deletions: readonly Deletion[],
+  connection: Connection,
+  screens: Screens,
+): Promise<number> {
+  const results = new Map<Deletion, Result>();
+  try {
+    await forEachConcurrently(deletions, MAX_IN_FLIGHT, async (one) => {
+      results.set(one, await deleteOne(one, connection));
+    });
+  } finally {
+    for (const { ok, message } of deletions.flatMap((one) => results.get(one) ?? [])) {
+      await (ok ? screens.out : screens.err).write(`${escapeControls(message)}\n`);
+    }
+  }
+  return [...results.values()].filter(({ ok }) => ok).length;
+}
+
+interface Result {
+  readonly ok: boolean;
+  readonly message: string;
+}
+
+async function deleteOne(
+  { key, path, preconditions }: Deletion,
+  { resources: { client }, signal }: Connection,
+): Promise<Result> {
+  try {
+    const request = { method: "DELETE", path, body: { preconditions } };
+    const { metadata } = await client.call<Partial<ApiObject>>(request, signal);
+    const note = metadata?.deletionTimestamp === undefined ? "" : " (waits for its finalizers)";
+    return { ok: true, message: `deleted ${key}${note}` };
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    if (error.status === 404) return { ok: true, message: `deleted ${key} (already gone)` };
+    const reason = error.status === 409
+      ? "it has changed since it was listed; check that its owner is stopped, and try again"
+      : error.message;
+    return { ok: false, message: `error: cannot delete ${key}: ${reason}` };
+  }
+}
+
+function say({ out }: Screens, line: string): Promise<void> {
+  return out.write(`${escapeControls(line)}\n`);
+}
