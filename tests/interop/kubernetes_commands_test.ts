@@ -173,7 +173,7 @@ async function replica(kube: Kube): Promise<void> {
   });
   await until("the diff is equal", async () => !(await changes(...admin, configOf(edge))).length);
   await fails(3, /receiver replica/, "diff", "--sink", "prod", configOf(receiver));
-  await fails(3, /belongs to fra/, "diff", ...admin, "--owner", "ams", configOf(edge));
+  assertMatch((await changes(...admin, "--owner", "ams", configOf(edge)))[0]!, /belongs to fra/);
   assertMatch(
     (await pinnace("cluster", "list", ...admin)).stdout,
     /\nfra +ServiceEntry 1, VirtualService 1, DestinationRule 1 +hub-0 +\S+ ago\n/,

@@ -84,8 +84,10 @@ export function changesOf(input: ChangesInput): Changes {
       skipped.push({ kind: live.kind, name: live.name, reason });
     } else before.push(compared(live, liveFields(contentOf(live))));
   }
+  const { equal, ...differences } = diffObjects(before, after);
   return {
-    ...diffObjects(before, after),
+    equal: equal && skipped.length === 0,
+    ...differences,
     leftOut: orphans.length - local.length,
     skipped,
     warnings: warning.map(({ subject, message }) => `${subject}: ${message}`),

@@ -5,7 +5,7 @@ import { kubernetesSinks, replicaSink } from "../../model/kubernetes_sinks.ts";
 import { namespaceOf } from "../../model/resource.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import { type ApiObject, pluralOf, type Scope } from "../../sinks/kubernetes/api/resources.ts";
-import { keyOf, ownerLabel } from "../../sinks/kubernetes/objects.ts";
+import { ownerLabel } from "../../sinks/kubernetes/objects.ts";
 import { Collection } from "../../snapshot/collection.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { ruleFor, sinkFacts } from "../../view/peer_rules.ts";
@@ -14,12 +14,12 @@ import { snapshotOf } from "../config_snapshot.ts";
 import { printReport } from "../diff/diff.ts";
 import type { DiffReport } from "../diff/report.ts";
 import { readValidConfig, SideError } from "../diff/side.ts";
-import { escapeControls, type Screens } from "../output/terminal.ts";
+import type { Screens } from "../output/terminal.ts";
 import { describeRemoteSources } from "../read_config.ts";
 import { changesOf } from "./changes.ts";
 import { ClusterError, MAX_NAMES, type Target, targetOf, warn, withCluster } from "./connection.ts";
 import type { ClusterFlags } from "./flags.ts";
-import { describeGaps, requireListed, type Search, search, writtenFor } from "./search.ts";
+import { describeGaps, requireListed, type Search, search } from "./search.ts";
 import { readSinkState } from "./sink_state.ts";
 
 export interface ClusterDiffOptions extends ClusterFlags {
@@ -56,7 +56,6 @@ async function compare(options: ClusterDiffOptions, screens: Screens): Promise<D
   const candidates = [...scopes.map(({ namespace }) => namespace), ...state.namespaces];
   const { server, found, contents } = await readCluster(target, owner, candidates);
   requireScopes(scopes, found);
-  if (known === undefined || isRelayed) requireOwner(owner, desired, found);
   const hasRemote = describeRemoteSources(read) !== "";
   const stored = hasRemote ? state.snapshot() : undefined;
   const { warnings, ...changes } = changesOf({
@@ -161,16 +160,4 @@ function requireScopes(scopes: readonly Scope[], found: Search): void {
   });
   if (lines.length > 0) throw new ClusterError(lines.join("\n"));
   requireListed(found);
-}
-
-/** With a wrong owner name, every object would be skipped and the result would be "equal". */
-function requireOwner(owner: string, desired: Collections, { objects }: Search): void {
-  const label = ownerLabel(owner);
-  if (objects.some((one) => one.owner === label)) return;
-  const taken = objects.find((one) => writtenFor(one) && desired.get(one.kind)?.get(one.name));
-  if (taken === undefined) return;
-  throw new ClusterError(escapeControls(
-    `found no objects of the owner ${owner}, and ${keyOf(taken)} belongs to ` +
-      `${writtenFor(taken)}; pass the right --owner (\`pinnace cluster list\` shows them)`,
-  ));
 }

@@ -53,8 +53,7 @@ export const diffSchema = z.object({
   collections: z.array(collection).describe("The collections that have objects on either side."),
   total: z.object({ old: totals, new: totals }),
   skipped: z.array(skipped).optional().describe(
-    "For a cluster: the objects that a conflict keeps from being written or deleted. " +
-      "They do not affect `equal`.",
+    "For a cluster: the objects that a conflict keeps from being written or deleted.",
   ),
 });
 

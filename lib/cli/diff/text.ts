@@ -22,7 +22,7 @@ export function diffLines(report: DiffReport, colours: boolean): readonly string
       styled(`! ${kind} ${name}`, "bad") + `  ${escapeControls(reason)}`
     ),
     "",
-    ...(equal ? [skipped.length === 0 ? "no differences" : "nothing to write"] : []),
+    ...(equal ? ["no differences"] : []),
     ...tableOf(report, colours),
     ...(skipped.length > 0 ? [`skipped ${plural(skipped.length, "object")} (!)`] : []),
     ...(leftOut > 0

@@ -20,7 +20,8 @@ export const RULE_SUMMARIES: Readonly<Record<string, string>> = {
   "config/empty": "The file is empty; write services: [] to define no services",
   "config/encoding": "The file is not valid UTF-8",
   "config/environment": "An environment variable (${NAME}) is unset or has an invalid name",
-  "config/files": "A certificate, key or token file that a setting refers to is unusable",
+  "config/files":
+    "A certificate, key, token file or kubeconfig that a setting refers to is unusable",
   "config/include": "An include target is missing, unreadable or exceeds a limit",
   "config/include-gone":
     "The include key, which supplied services, has disappeared from the configuration",

@@ -49,7 +49,6 @@ Deno.test("cluster diff: exits 3 with the remedy if the cluster cannot be compar
   await expect("is not a readable store", "p.yaml", "--store", stub.at("none"));
   await expect("objects in shop, outside kubernetes.namespaces", "narrow.yaml");
   await expect('it has no context "other"', "context.yaml");
-  await expect("ServiceEntry shop/a belongs to fra; pass the right --owner", "p.yaml");
   stub.intercept = () => 500;
   await expect("cannot use the cluster: refused\\u{1b}", "p.yaml");
 });
@@ -82,11 +81,10 @@ Deno.test("cluster diff: shows that a conflict also keeps a renamed entry", asyn
     "! ServiceEntry shop/a  not written: the name belongs to fra",
     "! ServiceEntry shop/old  not deleted: the entry that takes over its host is not written",
     "",
-    "nothing to write",
     "skipped 2 objects (!)",
     "",
   ]);
-  assertEquals(code, 0);
+  assertEquals(code, 1);
 });
 
 Deno.test("cluster diff: applies the collections of the sink that feeds a receiver", async () => {

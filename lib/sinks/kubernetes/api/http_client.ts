@@ -14,6 +14,10 @@ const CAUSES: readonly (readonly [RegExp, string])[] = [
     "its certificate is signed by an unknown CA; correct `certificate-authority` in the kubeconfig",
   ],
   [/InvalidContentType/, "it does not speak TLS; check the port"],
+  [
+    /unsuccessful tunnel/,
+    "the proxy refused; check its user name and password, and that it allows CONNECT to this port",
+  ],
   [/proxy authentication/i, "the proxy requires a different user name or password"],
 ];
 
