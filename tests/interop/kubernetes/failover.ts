@@ -1,0 +1,147 @@
+/** Scenarios in which a source moves between replicas. */
+import { assertEquals } from "@std/assert";
+import { sourceLaunch } from "../../daemon/running.ts";
+import { SERVICE_ENTRIES } from "../lib/kube_resources.ts";
+import { Balancer } from "./balancer.ts";
+import type { Instance } from "./instance.ts";
+import {
+  holderOf,
+  leaseOf,
+  startEdge,
+  startOnlyEdge,
+  startPair,
+  startReplica,
+} from "./replicas.ts";
+import { A, B, C, type Scenario, type Scenarios } from "./scenario.ts";
+
+async function connectedSources(replica: Instance): Promise<string[]> {
+  const { sources } = await replica.status();
+  return sources.filter(({ streams }) => streams.length > 0).map(({ name }) => name);
+}
+
+/** Starts an edge behind a balancer, on a replica that is a real process, and a second replica. */
+async function balancedEdge(s: Scenario, entries: Record<string, string>) {
+  const [one, two] = await Promise.all([
+    startReplica(s, "one", {}, await sourceLaunch()),
+    startReplica(s, "two"),
+  ]);
+  const balancer = s.stack.use(await Balancer.start(one.port));
+  const edge = await startOnlyEdge(s, [{ name: "hub", address: balancer.address }], entries);
+  return { one, two, balancer, edge };
+}
+
+export const FAILOVER: Scenarios = {
+  async "an edge that restarts after its replica was killed takes over when the Lease expires"(s) {
+    const { one, two, balancer, edge } = await balancedEdge(s, { a: A, b: A });
+    await one.running.end("SIGKILL");
+    await edge.stop();
+    balancer.moveTo(two.port);
+    await edge.write({ services: s.services({ a: B }) });
+    await (await edge.start()).synced();
+    assertEquals([await s.entries(), await holderOf(s)], [{ a: B }, "two"]);
+  },
+
+  async "a site is written from one member, and from the other after that leaves"(s) {
+    const from = [{ source: `${s.name}-*`, site: s.name }];
+    const [one, two] = await startPair(s, { receive: { from } });
+    const active = await startEdge(s, "a", one, s.services({ both: A, a: A }));
+    await active.synced();
+    const standby = await startEdge(s, "b", two, s.services({ both: A, b: B }));
+    await standby.synced();
+    assertEquals(await s.entries(), { a: A, both: A });
+    const { annotations } = (await s.entry("both")).metadata;
+    assertEquals(annotations!["pinnace/owner"], `site://${s.name}`);
+
+    const writes = await s.writesDuring(async () => {
+      await active.stop();
+      await s.holds({ b: B, both: A });
+      await (await active.start()).synced();
+    });
+    assertEquals(writes, ["patch b", "delete a"], "there is no failback");
+    assertEquals((await leaseOf(s)).metadata.annotations!["pinnace/source"], `${s.name}-b`);
+  },
+
+  async "a paused replica neither overwrites nor recreates objects when it resumes"(s) {
+    const { one, two, balancer, edge } = await balancedEdge(s, { kept: A, removed: A });
+    const { process } = one.running;
+    process.signal("SIGSTOP");
+    s.stack.defer(() => process.signal("SIGCONT"));
+    // This push waits in the paused replica's socket.
+    await edge.edit({ services: s.services({ kept: B, removed: B, brief: B }) });
+    await edge.expect(
+      "the push is sent",
+      async () => (await edge.status()).peers[0]!.subscriptions.some(({ pending }) => pending),
+    );
+    await edge.edit({ services: s.services({ kept: C }) });
+    balancer.moveTo(two.port);
+    await s.holds({ kept: C });
+    await edge.synced();
+
+    const recorder = await s.kube.record(SERVICE_ENTRIES);
+    process.signal("SIGCONT");
+    await one.running.logged(/no longer holds the source's Lease: the replica two has taken over/);
+    await one.eventually("the stream ends", () => connectedSources(one), []);
+    await one.stop();
+    const events = (await recorder.sync()).filter(({ object }) =>
+      object.metadata.namespace === s.name
+    );
+    assertEquals([events, await holderOf(s)], [[], "two"]);
+  },
+
+  async "a delayed update of the previous replica cannot overwrite newer data"(s) {
+    const { proxy, sink } = await s.proxiedSink();
+    const [one, two] = await Promise.all([
+      startReplica(s, "one", { sinks: [sink] }),
+      startReplica(s, "two"),
+    ]);
+    const balancer = s.stack.use(await Balancer.start(one.port));
+    const edge = await startOnlyEdge(s, [{ name: "hub", address: balancer.address }], { a: A });
+    // It also delays the Lease requests, so that the replica does not give up its write.
+    let isWriting = false;
+    const { delayed, release } = proxy.delay(({ method }) => isWriting ||= method === "PATCH");
+    await edge.edit({ services: s.services({ a: B }) });
+    await one.expect("the write is sent", () => delayed.length > 0);
+    await edge.edit({ services: s.services({ a: C }) });
+    balancer.moveTo(two.port);
+    await s.holds({ a: C });
+    const recorder = await s.kube.record(SERVICE_ENTRIES);
+    release();
+    await one.eventually("the stream ends", () => connectedSources(one), []);
+    const events = (await recorder.sync()).filter(({ object }) =>
+      object.metadata.namespace === s.name
+    );
+    assertEquals(events, []);
+  },
+
+  async "an edge that dials two replicas feeds one, and the other after that is killed"(s) {
+    const launch = await sourceLaunch();
+    const replicas = await Promise.all(
+      ["one", "two"].map((name) => startReplica(s, name, {}, launch)),
+    );
+    const edge = await startOnlyEdge(s, replicas.map(({ sink }) => sink), { a: A, b: A });
+    const links = (await edge.status()).sinks.flatMap(({ links }) => links);
+    assertEquals(links.filter(({ standbyFor }) => standbyFor !== undefined).length, 1);
+    const [active, standby] = await holderOf(s) === "one" ? replicas : replicas.toReversed();
+    assertEquals(await connectedSources(active!), [s.name]);
+    assertEquals(await connectedSources(standby!), []);
+
+    const writes = await s.writesDuring(async () => {
+      await active!.running.end("SIGKILL");
+      const { renewTime } = (await leaseOf(s)).spec;
+      await edge.edit({ services: s.services({ a: B, b: A }) });
+      await s.holds({ a: B, b: A });
+      const { acquireTime } = (await leaseOf(s)).spec;
+      const waited = Date.parse(`${acquireTime}`) - Date.parse(`${renewTime}`);
+      assertEquals(waited < 15_000, true, `the takeover waited ${waited} ms, until expiry`);
+    });
+    assertEquals([writes, await connectedSources(standby!)], [["patch a"], [s.name]]);
+  },
+
+  async "a second edge with the same name is refused while the first is connected"(s) {
+    const [one, two] = await startPair(s);
+    await startOnlyEdge(s, [one.sink], { a: A });
+    const twin = await s.start({ services: s.services({ b: B }), sinks: [two.sink] });
+    await twin.behind(/is connected to the replica one.*two sources share the name/);
+    assertEquals(await s.entries(), { a: A });
+  },
+};

@@ -1,0 +1,329 @@
+/** Scenarios in which an edge writes objects, undoes drift and respects other owners. */
+import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { dump, loadAll } from "js-yaml";
+import { encodeResource } from "../../../lib/convert/encode_resource.ts";
+import { renderResource } from "../../../lib/convert/render.ts";
+import { type Kind, kindByName, KINDS } from "../../../lib/model/kind.ts";
+import { isKindName, specCodec } from "../../../lib/wire/istio.ts";
+import { type KubeObject, pathOf, type Resource, SERVICE_ENTRIES } from "../lib/kube_resources.ts";
+import { until } from "../lib/wait.ts";
+import { objectsOf } from "../validation/samples.ts";
+import type { Config, Instance } from "./instance.ts";
+import { A, B, C, entryRule, type Scenario, type Scenarios } from "./scenario.ts";
+
+/** The kind whose CRD the API server starts without. */
+export const LATE_KIND = "Telemetry";
+
+const EXAMPLES = new URL("../../../docs/examples/", import.meta.url);
+
+const CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
+
+interface Manifest {
+  readonly kind: string;
+  readonly metadata: { readonly name: string; readonly namespace: string };
+  readonly spec?: unknown;
+}
+
+function resourceOf({ group, versions, collection }: Kind, version = versions[0]!): Resource {
+  return { group, version, plural: collection.split("/").at(-1)! };
+}
+
+/** Returns the largest sample of a kind that has no field newer than the cluster's CRD. */
+async function sampleOf({ kube, name: namespace }: Scenario, kind: string): Promise<Manifest> {
+  if (!isKindName(kind)) throw new TypeError(kind);
+  const metadata = { name: "sample", namespace, labels: {}, annotations: {} };
+  const encoded = objectsOf(kind, "samples")
+    .map(({ spec }) => encodeResource(metadata, specCodec(kind).pack(spec)));
+  const path = pathOf(resourceOf(kindByName(kind)!), namespace);
+  for (const resource of encoded.toSorted((a, b) => b.bytes.length - a.bytes.length)) {
+    const { apiVersion, spec } = renderResource(resource);
+    const manifest = { apiVersion, kind, metadata, spec };
+    const isValid = await kube.request(
+      "POST",
+      `${path}?dryRun=All&fieldValidation=Strict`,
+      manifest,
+    )
+      .then(() => true, () => false);
+    if (isValid || kind === LATE_KIND) return manifest;
+  }
+  throw new Error(`the cluster accepts no sample of ${kind}`);
+}
+
+/** Returns the objects of an example, moved to a namespace. */
+async function exampleIn(example: string, namespace: string): Promise<Manifest[]> {
+  const text = await Deno.readTextFile(new URL(`${example}/istio.yaml`, EXAMPLES));
+  return (loadAll(text) as Manifest[])
+    .map((one) => ({ ...one, metadata: { ...one.metadata, namespace } }));
+}
+
+function writeManifests(edge: Instance, manifests: readonly Manifest[]): Promise<void> {
+  return edge.writeFile("istio.yaml", manifests.map((one) => dump(one)).join("---\n"));
+}
+
+async function startWith(s: Scenario, manifests: readonly Manifest[], config: Config = {}) {
+  const edge = await s.prepare({ include: ["istio.yaml"], ...config });
+  await writeManifests(edge, manifests);
+  return await edge.start();
+}
+
+/** Makes the cluster serve a kind in one version only. */
+async function serveOnly({ kube }: Scenario, kind: Kind, version: string): Promise<void> {
+  const crd = `${CRDS}/${resourceOf(kind).plural}.${kind.group}`;
+  const { spec } = await kube.request<{ spec: { versions: Config[] } }>("GET", crd);
+  const versions = spec.versions.map((one) => ({ ...one, served: one.name === version }));
+  await kube.request("PATCH", crd, { spec: { versions } });
+  const isServed = (one: string) => kube.list(resourceOf(kind, one)).then(() => true, () => false);
+  await until(`${kind.kind} is served only as ${version}`, async () => {
+    const served = await Promise.all(kind.versions.map(isServed));
+    return kind.versions.every((one, at) => served[at] === (one === version));
+  });
+}
+
+/** Asserts that restarts, with the store kept and lost, send no write request. */
+async function assertRestartsWriteNothing(s: Scenario, edge: Instance): Promise<void> {
+  for (const loseStore of [false, true]) {
+    await edge.stop({ loseStore });
+    assertEquals(await s.writesDuring(async () => await (await edge.start()).synced()), []);
+  }
+}
+
+/** Applies a merge patch as a person would, and waits until the entry's spec is as before. */
+async function assertUndone(s: Scenario, edge: Instance, name: string, spec: Config) {
+  const before = (await s.entry(name)).spec;
+  await s.kube.request("PATCH", s.path(name), { spec });
+  await edge.eventually("the drift is undone", async () => (await s.entry(name)).spec, before);
+}
+
+/** Runs the kubectl command at the end of a hint. */
+function followHint({ kube }: Scenario, hint = ""): Promise<string> {
+  return kube.kubectl(hint.split("kubectl ")[1]!.split(" "));
+}
+
+export const OBJECTS: Scenarios = {
+  // One scenario, because CRDs are shared by the whole cluster.
+  async "every kind is written once, in a served version, as soon as its CRD exists"(s) {
+    const manifests = await Promise.all(KINDS.map(({ kind }) => sampleOf(s, kind)));
+    const old = kindByName("Sidecar")!;
+    await serveOnly(s, old, "v1alpha3");
+    const edge = await startWith(s, manifests);
+    await edge.behind(/no CRD telemetries\.telemetry\.istio\.io; install or upgrade Istio's CRDs/);
+    assertEquals((await edge.finding("blocked")).severity, "error");
+    assertEquals(Object.keys(await s.entries()), ["sample"]);
+    assertEquals(await edge.acks(), 0);
+
+    await s.kube.installCrds([LATE_KIND]);
+    await edge.synced();
+    await edge.noFindings();
+    for (const { kind, spec } of manifests) {
+      const resource = resourceOf(kindByName(kind)!, kind === old.kind ? "v1alpha3" : undefined);
+      assertEquals((await s.kube.get(resource, s.name, "sample"))?.spec, spec, kind);
+    }
+    assertEquals((await s.writes()).map(({ code }) => code), KINDS.map(() => 201));
+    await assertRestartsWriteNothing(s, edge);
+
+    // An upgrade of Istio retires the version in use.
+    await serveOnly(s, old, "v1");
+    await writeManifests(edge, manifests.filter(({ kind }) => kind !== old.kind));
+    await edge.eventually("the Sidecar is deleted", () => s.kube.list(resourceOf(old), s.name), []);
+    await edge.synced();
+  },
+
+  async "the examples are written, and a restart sends no write request"(s) {
+    const manifests: Manifest[] = [];
+    for await (const { name, isDirectory } of Deno.readDir(EXAMPLES)) {
+      if (isDirectory) manifests.push(...await exampleIn(name, await s.namespace(name)));
+    }
+    const edge = await startWith(s, manifests);
+    await edge.synced();
+    for (const { kind, metadata: { namespace, name } } of manifests) {
+      const stored = await s.kube.get(resourceOf(kindByName(kind)!), namespace, name);
+      assertEquals(stored?.metadata.labels?.["pinnace/owner"], s.name, `${kind} ${name}`);
+    }
+    assertEquals((await s.writes()).length, manifests.length);
+    await assertRestartsWriteNothing(s, edge);
+  },
+
+  async "an edit is one write, and shows in the status and the metrics"(s) {
+    const edge = await s.edge({ a: A, b: A, c: A });
+    const { metadata } = await s.entry("a");
+    assertEquals(metadata.labels, {
+      "app.kubernetes.io/managed-by": "pinnace",
+      "pinnace/owner": s.name,
+    });
+    const writes = (entries: Record<string, string>) =>
+      s.writesDuring(() => s.publish(edge, entries));
+    assertEquals(await writes({ a: A, b: B, c: A }), ["patch b"]);
+    assertEquals(await writes({ a: A, b: B, c: A, d: A }), ["patch d"]);
+    assertEquals(await writes({ a: A, b: B, d: A }), ["delete c"]);
+
+    const [{ address, links }] = (await edge.status()).sinks as [{ address: string; links: [] }];
+    assertEquals([address, links.map(({ state }) => state)], [s.kube.url, ["up"]]);
+    const metrics = await edge.metrics();
+    assertEquals(metrics.sum("pinnace_sink_links", { sink: "cluster", state: "up" }), 1);
+    assertEquals(metrics.sum("pinnace_sink_behind_seconds"), 0);
+    assertEquals(metrics.sum("pinnace_acks_total", { protocol: "kubernetes" }), 4);
+  },
+
+  async "a removed label is removed, while status and other people's labels stay"(s) {
+    const service = (labels: Config, annotations: Config) => ({
+      services: [s.service("a", A, { labels, annotations })],
+    });
+    const edge = await s.edge({ a: A }, service({ team: "shop", tier: "1" }, { note: "x" }));
+    const status = { addresses: [{ host: s.host("a"), value: "240.240.0.1" }] };
+    const writes = await s.writesDuring(async () => {
+      await s.kube.request("PATCH", `${s.path("a")}/status`, { status });
+      const metadata = { labels: { audited: "yes" }, annotations: { ticket: "7" } };
+      await s.kube.request("PATCH", s.path("a"), { metadata });
+      await edge.edit(service({ team: "shop" }, {}));
+      await edge.expect("the label is removed", async () => !(await labels()).includes("tier"));
+      await edge.synced();
+    });
+    async function labels() {
+      return Object.keys((await s.entry("a")).metadata.labels!);
+    }
+    const stored = await s.entry("a");
+    assertEquals(await labels(), [
+      "app.kubernetes.io/managed-by",
+      "audited",
+      "pinnace/owner",
+      "team",
+    ]);
+    const { note, ticket } = stored.metadata.annotations!;
+    assertEquals([note, ticket, stored.status], [undefined, "7", status]);
+    assertEquals(new Set(writes), new Set(["patch a"]));
+    await assertRestartsWriteNothing(s, edge);
+  },
+
+  async "drift is undone, and later edits still remove fields"(s) {
+    const entries = { endpoints: A, field: A, port: A, label: A, deleted: A };
+    const extras = { subjectAltNames: ["spiffe://example.org/a"], labels: { tier: "1" } };
+    const edge = await s.edge(entries, { services: s.services(entries, extras) });
+    await assertUndone(s, edge, "endpoints", { endpoints: [{ address: B }] });
+    await assertUndone(s, edge, "field", { addresses: ["240.0.0.1"] });
+    await assertUndone(s, edge, "port", { ports: [{ number: 80, name: "x", protocol: "HTTP" }] });
+    const labelsOf = async (name: string) => (await s.entry(name)).metadata.labels;
+    const labels = await labelsOf("label");
+    await s.kube.request("PATCH", s.path("label"), {
+      metadata: { labels: { "pinnace/owner": null, tier: "2" } },
+    });
+    await edge.eventually("the labels are restored", () => labelsOf("label"), labels);
+    await s.kube.request("DELETE", s.path("deleted"));
+    await s.holds(entries);
+
+    await s.publish(edge, { endpoints: C, field: C, port: C, label: C, deleted: C });
+    for (const { metadata, spec } of await s.kube.list(SERVICE_ENTRIES, s.name)) {
+      const left = [spec.subjectAltNames, metadata.labels!.tier];
+      assertEquals(left, [undefined, undefined], metadata.name);
+    }
+    assertEquals(await edge.findings(), []);
+    await assertRestartsWriteNothing(s, edge);
+  },
+
+  async "objects of other owners stay untouched, until they are handed over by label"(s) {
+    const other = await s.edge({ theirs: B }, { instance: `${s.name}-other` });
+    await other.stop();
+    const before = [await s.createByHand("manual", B), await s.entry("theirs")];
+    const edge = await s.start({ services: s.services({ manual: A, own: A, theirs: A }) });
+    await edge.synced();
+    assertEquals(await s.entries(), { manual: B, own: A, theirs: B });
+    const findings = await edge.findings();
+    assertEquals(findings.map(({ rule, subject }) => `${rule} ${subject}`), [
+      `kubernetes/name-conflict ${s.name}/manual`,
+      `kubernetes/name-conflict ${s.name}/theirs`,
+    ]);
+    assertStringIncludes(findings[0]!.message, "that Pinnace does not manage");
+    assertStringIncludes(findings[1]!.message, `that belongs to ${s.name}-other`);
+    assertEquals((await edge.metrics()).sum("pinnace_findings", { severity: "error" }), 2);
+    await edge.running.logged(/kubernetes\/name-conflict/);
+
+    await edge.edit({ services: s.services({ own: C }) });
+    await s.holds({ manual: B, own: C, theirs: B });
+    await edge.noFindings();
+    assertEquals([await s.entry("manual"), await s.entry("theirs")], before);
+
+    await edge.edit({ services: s.services({ manual: A, own: C, theirs: A }) });
+    for (const { hint } of findings) await followHint(s, hint);
+    await s.holds({ manual: A, own: C, theirs: A });
+    await edge.noFindings();
+    assertEquals((await s.entry("manual")).spec.ports, (await s.entry("own")).spec.ports);
+    await s.publish(edge, { own: C });
+  },
+
+  async "a name conflict ends when the other object is deleted"(s) {
+    await s.createByHand("a", B);
+    const edge = await s.start({ services: s.services({ a: A }) });
+    await edge.finding("name-conflict");
+    await s.kube.request("DELETE", s.path("a"));
+    await s.holds({ a: A });
+    await edge.noFindings();
+  },
+
+  async "a hand-made copy that has the owner's labels is not pruned"(s) {
+    const edge = await s.edge({ a: A, b: A });
+    const { labels, annotations } = (await s.entry("a")).metadata;
+    await s.createByHand("copy", B, { labels, annotations });
+    await edge.stop();
+    await edge.write({ services: s.services({ a: A }) });
+    await (await edge.start()).synced();
+    assertEquals(await s.entries(), { a: A, copy: B });
+  },
+
+  async "two edges with one owner name stop deleting each other's objects, and say why"(s) {
+    const first = await s.edge({ a: A });
+    const second = await s.start({ services: s.services({ b: B }) });
+    await s.holds({ a: A, b: B });
+    for (const edge of [first, second]) {
+      assertMatch((await edge.finding("other-writer")).hint!, /its own `instance`/);
+    }
+    const writes = await s.writesDuring(async () => {
+      await first.edit({ services: s.services({ a: C }) });
+      await second.edit({ services: s.services({ b: C }) });
+      await s.holds({ a: C, b: C });
+      await Promise.all([first.synced(), second.synced()]);
+    });
+    assertEquals(writes.sort(), ["patch a", "patch b"]);
+  },
+
+  async "two edges with one owner name back off from a shared object, and say why"(s) {
+    const first = await s.edge({ a: A });
+    const second = await s.start({ services: s.services({ a: B }) });
+    await first.expect(
+      "an edge reports the other",
+      async () =>
+        [...await first.findings(), ...await second.findings()]
+          .some(({ rule }) => rule === "kubernetes/other-writer"),
+    );
+    const { length } = await s.writes();
+    assert(length < 30, `${length} writes`);
+    await second.stop();
+    await s.holds({ a: A });
+    await first.synced();
+    await first.noFindings();
+  },
+
+  async "a host of a Kubernetes Service is a warning, if the account may read Services"(s) {
+    const services = `/api/v1/namespaces/${s.name}/services`;
+    const create = (name: string) =>
+      s.kube.request<KubeObject>("POST", services, {
+        metadata: { name },
+        spec: { clusterIP: "None", ports: [{ port: 80 }] },
+      });
+    await create("a");
+    const config = { services: s.services({ a: A, b: A }, { hosts: undefined }) };
+    const blind = await s.edge({ a: A, b: A }, config);
+    assertEquals(await blind.findings(), []);
+    assertEquals(blind.running.process.text.filter((line) => /forbidden/i.test(line)), []);
+    await blind.stop();
+
+    const readServices = { apiGroups: [""], resources: ["services"], verbs: ["list", "watch"] };
+    await s.kube.grant(s.limitedUser, [entryRule(), readServices], s.name);
+    const edge = await s.edge({ a: A, b: A }, { ...config, sinks: [await s.limitedSink()] });
+    const { severity, message } = await edge.finding("service-host");
+    assertEquals(severity, "warning");
+    assertStringIncludes(message, `Kubernetes Service ${s.name}/a`);
+    await create("b");
+    await s.kube.request("DELETE", `${services}/a`);
+    const subjects = async () => (await edge.findings()).map(({ subject }) => subject);
+    await edge.eventually("the warning follows the Services", subjects, [`${s.name}/b`]);
+  },
+};

@@ -1,0 +1,13 @@
+/** Tests receivers that write to a real Kubernetes API server, alone or as replicas. */
+import { CONFLICTS } from "./kubernetes/conflicts.ts";
+import { DELIVERY } from "./kubernetes/delivery.ts";
+import { FAILOVER } from "./kubernetes/failover.ts";
+import { runScenarios } from "./kubernetes/scenario.ts";
+import { interopTest } from "./lib/binaries.ts";
+import { KUBE_PEERS } from "./lib/kube.ts";
+
+interopTest(
+  "kubernetes receiver",
+  [...KUBE_PEERS, "mcp-source"],
+  (t) => runScenarios(t, { ...FAILOVER, ...DELIVERY, ...CONFLICTS }, { crds: ["ServiceEntry"] }),
+);

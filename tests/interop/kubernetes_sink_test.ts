@@ -1,0 +1,19 @@
+/** Tests the Kubernetes sink of an edge against a real API server. */
+import { KINDS } from "../../lib/model/kind.ts";
+import { ACCESS } from "./kubernetes/access.ts";
+import { LATE_KIND, OBJECTS } from "./kubernetes/objects.ts";
+import { PRUNING } from "./kubernetes/pruning.ts";
+import { ROLLOUT } from "./kubernetes/rollout.ts";
+import { runScenarios } from "./kubernetes/scenario.ts";
+import { TRANSPORT } from "./kubernetes/transport.ts";
+import { interopTest } from "./lib/binaries.ts";
+import { KUBE_PEERS } from "./lib/kube.ts";
+
+interopTest(
+  "kubernetes sink",
+  KUBE_PEERS,
+  (t) =>
+    runScenarios(t, { ...TRANSPORT, ...ACCESS, ...OBJECTS, ...ROLLOUT, ...PRUNING }, {
+      crds: KINDS.map(({ kind }) => kind).filter((kind) => kind !== LATE_KIND),
+    }),
+);

@@ -1,0 +1,33 @@
+/**
+ * Runs Debian's tinyproxy.
+ *
+ * @module
+ */
+import type { TempFolder } from "../../net/tls/certificates.ts";
+import { freePort } from "./ports.ts";
+import { Process } from "./process.ts";
+
+/** Starts a proxy that requires `edge:secret` and allows CONNECT only to `connectPort`. */
+export async function tinyproxy(folder: TempFolder, connectPort: number) {
+  const port = freePort();
+  const log = folder.at("tinyproxy.log");
+  const lines = [
+    `Port ${port}`,
+    "Listen 127.0.0.1",
+    "Timeout 600",
+    `LogFile "${log}"`,
+    "LogLevel Connect",
+    "MaxClients 50",
+    "Allow 127.0.0.1",
+    "BasicAuth edge secret",
+    `ConnectPort ${connectPort}`,
+  ];
+  const config = await folder.write("tinyproxy.conf", `${lines.join("\n")}\n`);
+  const args = ["-d", "-c", config];
+  const process = Process.start({ name: "tinyproxy", command: "tinyproxy", args });
+  await process.expect("tinyproxy is listening", async () => {
+    (await Deno.connect({ hostname: "127.0.0.1", port })).close();
+    return true;
+  });
+  return { process, port, requests: () => Deno.readTextFile(log) };
+}
