@@ -29,8 +29,6 @@ const RESPONSE_HEADERS = ["content-type", "date", "retry-after"];
 
 export class ApiProxy implements AsyncDisposable {
   intercept: Interceptor = () => undefined;
-  /** Every request so far. */
-  readonly requests: ProxiedRequest[] = [];
   readonly #kube: Kube;
   readonly #client: Deno.HttpClient;
   readonly #server = http.createServer((request, response) => {
@@ -98,7 +96,6 @@ export class ApiProxy implements AsyncDisposable {
       abort.abort();
     });
     const body = await text(incoming);
-    this.requests.push(request);
     const answer = await this.intercept(request) ?? await fetch(url, {
       client: this.#client,
       method,

@@ -84,6 +84,9 @@ export const CONFLICTS: Scenarios = {
     await limited.edit({ services: [inLab("own"), s.service("intruder", C)] });
     await limited.behind(/receive\/namespace/);
     assertEquals(await s.entries(), { early: A, late: A });
+    await limited.edit({ services: [inLab("next")] });
+    await s.holds({ next: B }, lab);
+    await limited.synced();
   },
 
   async "a replica does not write a host that a hand-made entry has in the same namespace"(s) {
@@ -95,5 +98,16 @@ export const CONFLICTS: Scenarios = {
     await s.kube.request("DELETE", s.path("manual"));
     await edge.synced();
     assertEquals(await s.entries(), { a: A });
+  },
+
+  async "with kubernetes.namespaces, a host is contested across namespaces and replicas"(s) {
+    const lab = await s.namespace("lab");
+    const from = [{ source: `${s.name}-lab`, namespaces: [lab] }, `${s.name}-shop`];
+    const sinks = [await s.sink({}, { namespaces: [s.name, lab] })];
+    const [one, two] = await startPair(s, { receive: { from }, sinks });
+    await (await startEdge(s, "shop", one, s.services({ a: A }))).synced();
+    const limited = await startEdge(s, "lab", two, [s.service("a", B, { namespace: lab })]);
+    await limited.behind(new RegExp(`is also a host of ${s.name}/a`));
+    assertEquals(await s.entries(lab), {});
   },
 };

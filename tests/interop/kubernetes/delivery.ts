@@ -17,6 +17,19 @@ async function sourceHold(replica: Instance): Promise<string | undefined> {
 }
 
 export const DELIVERY: Scenarios = {
+  async "Istio's MCP source, which lacks most collections, can feed a replica"(s) {
+    const replica = await startReplica(s, "one");
+    await using source = Source.dialling(`127.0.0.1:${replica.port}`, { incremental: true });
+    const steps: Record<string, string>[] = [{ a: A, b: A }, { a: B, c: A }];
+    for (const entries of steps) {
+      const named = Object.entries(entries).map(([name, at]) => [`${s.name}/${name}`, at]);
+      await source.publish(Object.fromEntries(named));
+      await s.holds(entries);
+    }
+    await source.process.expect("two ACKs", () => source.answers().acks >= 2);
+    assertEquals(source.answers().nacks, 0);
+  },
+
   async "a held deletion shows at the edge until it is reverted, or confirmed either way"(s) {
     const replica = await startReplica(s, "one");
     const edge = await startOnlyEdge(s, [replica.sink], many(50));
@@ -151,19 +164,6 @@ export const DELIVERY: Scenarios = {
     assertEquals(writes, []);
   },
 
-  async "Istio's MCP source can feed a replica"(s) {
-    const replica = await startReplica(s, "one");
-    await using source = Source.dialling(`127.0.0.1:${replica.port}`, { incremental: true });
-    const steps: Record<string, string>[] = [{ a: A, b: A }, { a: B, c: A }];
-    for (const entries of steps) {
-      const named = Object.entries(entries).map(([name, at]) => [`${s.name}/${name}`, at]);
-      await source.publish(Object.fromEntries(named));
-      await s.holds(entries);
-    }
-    await source.process.expect("two ACKs", () => source.answers().acks >= 2);
-    assertEquals(source.answers().nacks, 0);
-  },
-
   async "/readyz fails with the remedy until the replica may use Leases"(s) {
     await s.kube.grant(s.limitedUser, [ISTIO_RULE]);
     const replica = await s.receiver("one", { sinks: [await s.limitedSink()] });
@@ -213,5 +213,15 @@ export const DELIVERY: Scenarios = {
     assertEquals(await s.entries(), merged);
     assertEquals(await s.writesDuring(() => b.start().then(() => receiver.synced())), []);
     assert((await s.kube.writes(s.name)).every(({ resource }) => resource !== "leases"));
+  },
+
+  async "/readyz fails while the namespace of the Leases is missing"(s) {
+    const sinks = [await s.sink({}, { leaseNamespace: `${s.name}-leases` })];
+    const replica = await s.receiver("one", { sinks });
+    const { status, text } = await replica.expect("the first check is done", async () => {
+      const response = await replica.running.get("/readyz");
+      return (response.status === 200 || response.text.includes("leaseNamespace")) && response;
+    });
+    assertEquals(status, 503, text);
   },
 };

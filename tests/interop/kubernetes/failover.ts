@@ -1,6 +1,7 @@
 /** Scenarios in which a source moves between replicas. */
 import { assertEquals } from "@std/assert";
 import { sourceLaunch } from "../../daemon/running.ts";
+import type { KubeEvent } from "../lib/kube_recorder.ts";
 import { SERVICE_ENTRIES } from "../lib/kube_resources.ts";
 import { Balancer } from "./balancer.ts";
 import type { Instance } from "./instance.ts";
@@ -12,11 +13,18 @@ import {
   startPair,
   startReplica,
 } from "./replicas.ts";
-import { A, B, C, type Scenario, type Scenarios } from "./scenario.ts";
+import { A, B, C, entryRule, LEASE_RULE, type Scenario, type Scenarios } from "./scenario.ts";
 
 async function connectedSources(replica: Instance): Promise<string[]> {
   const { sources } = await replica.status();
   return sources.filter(({ streams }) => streams.length > 0).map(({ name }) => name);
+}
+
+/** Returns a function that lists the changes to the scenario's entries from now on. */
+async function recordChanges({ kube, name }: Scenario): Promise<() => Promise<KubeEvent[]>> {
+  const recorder = await kube.record(SERVICE_ENTRIES);
+  return async () =>
+    (await recorder.sync()).filter(({ object }) => object.metadata.namespace === name);
 }
 
 /** Starts an edge behind a balancer, on a replica that is a real process, and a second replica. */
@@ -77,14 +85,12 @@ export const FAILOVER: Scenarios = {
     await s.holds({ kept: C });
     await edge.synced();
 
-    const recorder = await s.kube.record(SERVICE_ENTRIES);
+    const changes = await recordChanges(s);
     process.signal("SIGCONT");
     await one.running.logged(/no longer holds the source's Lease: the replica two has taken over/);
     await one.eventually("the stream ends", () => connectedSources(one), []);
     await one.stop();
-    const events = (await recorder.sync()).filter(({ object }) =>
-      object.metadata.namespace === s.name
-    );
+    const events = await changes();
     assertEquals([events, await holderOf(s)], [[], "two"]);
   },
 
@@ -104,12 +110,10 @@ export const FAILOVER: Scenarios = {
     await edge.edit({ services: s.services({ a: C }) });
     balancer.moveTo(two.port);
     await s.holds({ a: C });
-    const recorder = await s.kube.record(SERVICE_ENTRIES);
+    const changes = await recordChanges(s);
     release();
     await one.eventually("the stream ends", () => connectedSources(one), []);
-    const events = (await recorder.sync()).filter(({ object }) =>
-      object.metadata.namespace === s.name
-    );
+    const events = await changes();
     assertEquals(events, []);
   },
 
@@ -127,14 +131,14 @@ export const FAILOVER: Scenarios = {
 
     const writes = await s.writesDuring(async () => {
       await active!.running.end("SIGKILL");
-      const { renewTime } = (await leaseOf(s)).spec;
       await edge.edit({ services: s.services({ a: B, b: A }) });
       await s.holds({ a: B, b: A });
-      const { acquireTime } = (await leaseOf(s)).spec;
-      const waited = Date.parse(`${acquireTime}`) - Date.parse(`${renewTime}`);
-      assertEquals(waited < 15_000, true, `the takeover waited ${waited} ms, until expiry`);
     });
     assertEquals([writes, await connectedSources(standby!)], [["patch a"], [s.name]]);
+    const refusals = edge.running.process.text.filter((line) =>
+      line.includes("is connected to the replica")
+    );
+    assertEquals(refusals, [], "the takeover does not wait for the Lease to expire");
   },
 
   async "a second edge with the same name is refused while the first is connected"(s) {
@@ -143,5 +147,32 @@ export const FAILOVER: Scenarios = {
     const twin = await s.start({ services: s.services({ b: B }), sinks: [two.sink] });
     await twin.behind(/is connected to the replica one.*two sources share the name/);
     assertEquals(await s.entries(), { a: A });
+  },
+
+  async "a replica that an edge returns to restores the data, though its own copy is unchanged"(s) {
+    const [one, two] = await startPair(s);
+    const edge = await startOnlyEdge(s, [one.sink], { a: A, b: A });
+    await edge.edit({ sinks: [two.sink] });
+    await s.publish(edge, { a: B, c: A });
+    await edge.stop();
+    await edge.write({ sinks: [one.sink], services: s.services({ a: A, b: A }) });
+    await (await edge.start()).synced();
+    assertEquals(await s.entries(), { a: A, b: A });
+  },
+
+  async "with a Role per namespace, another replica prunes a namespace that the edge has left"(s) {
+    const lab = await s.namespace("lab");
+    await s.kube.grant(s.limitedUser, [entryRule(), LEASE_RULE], s.name);
+    await s.kube.grant(s.limitedUser, [entryRule()], lab);
+    const [one, two] = await startPair(s, { sinks: [await s.limitedSink()] });
+    const edge = await startEdge(s, "a", one, [
+      s.service("a"),
+      s.service("b", A, { namespace: lab }),
+    ]);
+    await edge.synced();
+    await edge.stop();
+    await edge.write({ sinks: [two.sink], services: [s.service("a")] });
+    await (await edge.start()).synced();
+    assertEquals([await s.entries(), await s.entries(lab)], [{ a: A }, {}]);
   },
 };

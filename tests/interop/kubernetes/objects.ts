@@ -156,7 +156,7 @@ export const OBJECTS: Scenarios = {
     assertEquals(await writes({ a: A, b: B, c: A, d: A }), ["patch d"]);
     assertEquals(await writes({ a: A, b: B, d: A }), ["delete c"]);
 
-    const [{ address, links }] = (await edge.status()).sinks as [{ address: string; links: [] }];
+    const { address, links } = (await edge.status()).sinks[0]!;
     assertEquals([address, links.map(({ state }) => state)], [s.kube.url, ["up"]]);
     const metrics = await edge.metrics();
     assertEquals(metrics.sum("pinnace_sink_links", { sink: "cluster", state: "up" }), 1);
@@ -325,5 +325,23 @@ export const OBJECTS: Scenarios = {
     await s.kube.request("DELETE", `${services}/a`);
     const subjects = async () => (await edge.findings()).map(({ subject }) => subject);
     await edge.eventually("the warning follows the Services", subjects, [`${s.name}/b`]);
+  },
+
+  async "an object that kubectl applied is handed over with its labels, which edits can remove"(s) {
+    const service = (labels: Config) => ({ services: [s.service("a", A, { labels })] });
+    const edge = await s.edge({ a: A }, service({ tier: "1" }));
+    await edge.stop();
+    const { apiVersion, kind, spec } = await s.entry("a");
+    await s.kube.request("DELETE", s.path("a"));
+    const metadata = { name: "a", namespace: s.name, labels: { tier: "1" } };
+    await s.kube.kubectl(
+      ["apply", "--server-side", "-f", "-"],
+      dump({ apiVersion, kind, metadata, spec }),
+    );
+    await followHint(s, (await (await edge.start()).finding("name-conflict")).hint);
+    const stored = async () => (await s.entry("a")).metadata;
+    await edge.expect("it is written", async () => (await stored()).annotations !== undefined);
+    await s.publish(edge, { a: B });
+    assertEquals((await stored()).labels!.tier, undefined);
   },
 };

@@ -1,7 +1,8 @@
 /** Scenarios in which an edge deletes objects, or must not. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { dump } from "js-yaml";
-import { A, B, entryRule, many, type Scenarios } from "./scenario.ts";
+import { SERVICE_ENTRIES } from "../lib/kube_resources.ts";
+import { A, B, entryRule, ISTIO_RULE, many, type Scenarios } from "./scenario.ts";
 
 export const PRUNING: Scenarios = {
   async "what was removed during a stop is pruned, with the store kept or lost"(s) {
@@ -176,6 +177,37 @@ export const PRUNING: Scenarios = {
 
     await edge.edit({ services: [inShop(B), s.service("c")] });
     assertMatch((await edge.finding("blocked")).message, /not in kubernetes\.namespaces/);
+  },
+
+  async "a kind that was removed during a stop is pruned when permissions arrive late"(s) {
+    const endpoints = [{ address: A, labels: { version: "v1" } }];
+    const services = [s.service("a", A, { endpoints, split: { v1: 100 } })];
+    const edge = await s.edge({ a: A }, { services });
+    await edge.stop();
+    await edge.write({ services: s.services({ a: A }), sinks: [await s.limitedSink()] });
+    await (await edge.start()).behind(/cannot list resource/);
+    await s.kube.grant(s.limitedUser, [ISTIO_RULE]);
+    await edge.synced();
+    const routes = { ...SERVICE_ENTRIES, plural: "virtualservices" };
+    await edge.eventually("the route is pruned", () => s.kube.list(routes, s.name), []);
+  },
+
+  async "a service that returns while a finalizer delays its deletion is created afterwards"(s) {
+    const edge = await s.edge({ a: A, b: A });
+    const setFinalizers = (finalizers: string[]) =>
+      s.kube.request("PATCH", s.path("b"), { metadata: { finalizers } });
+    await setFinalizers(["example.com/keep"]);
+    await edge.edit({ services: s.services({ a: A }) });
+    await edge.expect(
+      "it is deleted",
+      async () => "deletionTimestamp" in (await s.entry("b")).metadata,
+    );
+    await edge.synced();
+    await edge.edit({ services: s.services({ a: A, b: B }) });
+    await edge.behind(/its deletion is pending; check its finalizers/);
+    await setFinalizers([]);
+    await s.holds({ a: A, b: B });
+    await edge.synced();
   },
 };
 

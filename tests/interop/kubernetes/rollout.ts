@@ -135,4 +135,32 @@ export const ROLLOUT: Scenarios = {
     await edge.confirm(id);
     await s.holds({ core: A });
   },
+
+  async "the guard checks a narrower peer filter while a snapshot is pinned"(s) {
+    const edge = await s.edge(many(24));
+    const { id } = (await edge.status()).snapshot!;
+    assertEquals((await edge.post(`/api/v1/snapshots/${id}/pin`)).status, 200);
+    await edge.edit({ peers: [{ match: { sink: "cluster" }, namespaces: ["elsewhere"] }] });
+    assertEquals((await edge.held()).removes, 24);
+    assertEquals(await s.entries(), many(24));
+  },
+
+  async "wave 2 gets no deletion that waits in wave 1 for a rejected object"(s) {
+    const { edge, later } = await withSecondWave(s, [await s.sink()]);
+    await s.publish(edge, { a: A, b: A });
+    await receives(later, ["a", "b"]);
+    await s.banAddress(B);
+    await edge.edit({ services: s.services({ a: A, b: A, bad: B }) });
+    await edge.expect("parked", async () => (await firstWave(edge)).parked);
+    await edge.edit({ services: s.services({ a: A, bad: B }) });
+    await edge.expect("the deletion is done or deferred", async () =>
+      !("b" in await s.entries()) ||
+      (await edge.findings()).some(({ rule }) => rule === "kubernetes/removal-deferred"));
+    await edge.edit({ services: s.services({ a: A, bad: B, c: A }) });
+    await later.expect(
+      "a later change passes",
+      async () => (await later.published()).includes("c"),
+    );
+    assertEquals(await later.published(), Object.keys(await s.entries()));
+  },
 };

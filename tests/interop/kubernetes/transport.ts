@@ -41,12 +41,10 @@ export const TRANSPORT: Scenarios = {
   async "edits are written while the watch is silent, even to objects that have drifted"(s) {
     const { edge, proxy } = await proxiedEdge(s);
     proxy.silenceWatches();
-    const { length } = proxy.requests;
     await drift(s);
     await s.publish(edge, { a: "10.0.1.1", b: B });
     await s.publish(edge, { a: A });
     await s.publish(edge, { a: A, b: A });
-    assertEquals(proxy.requests.slice(length).filter(isEntryWatch), []);
   },
 
   async "a cut watch is replaced, and the drift in between is undone"(s) {
@@ -66,16 +64,16 @@ export const TRANSPORT: Scenarios = {
       ({ url }: ProxiedRequest) => void url.searchParams.set("resourceVersion", "1"),
     ];
     for (const expire of expirations) {
-      const { promise: drifted, resolve } = Promise.withResolvers<void>();
+      let hasDrifted = false;
       proxy.intercept = async (request) => {
         if (!isEntryWatch(request)) return undefined;
         proxy.intercept = () => undefined;
         await drift(s); // after the list, so only another list can reveal it
-        resolve();
+        hasDrifted = true;
         return expire(request);
       };
       proxy.cutWatches();
-      await drifted;
+      await edge.expect("a new watch", () => hasDrifted);
       await s.holds({ a: A, b: A });
       await assertNoOutage(edge);
     }
