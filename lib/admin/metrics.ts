@@ -1,6 +1,5 @@
 /** The exported metrics. docs/metrics.md describes each one, and a test keeps the two in sync. */
 import { BOUND_NAMES, type LimitName } from "../model/bounds.ts";
-import type { SinkSettings } from "../model/settings.ts";
 import { addGauges, type MeteredSource, type MetricSources } from "./gauges.ts";
 import { Meters, type ReadSamples } from "./meters.ts";
 import { LabeledCounter, PROTOCOL_NAMES, TypeCounters } from "./counters.ts";
@@ -101,15 +100,6 @@ export class Metrics implements AsyncDisposable {
   nacked(protocol: string, type: string, node: string): void {
     this.#types.of(protocol, type).nacks++;
     this.#nodes.add(node === "" ? "unknown" : node);
-  }
-
-  /** Records the answer of a sink without a stream. Each answer covers all types. */
-  sinkAnswered(
-    { kind = "", name }: Pick<SinkSettings, "kind" | "name">,
-    answer: "ack" | "nack",
-  ): void {
-    if (answer === "ack") this.acked(kind, "all", undefined);
-    else this.nacked(kind, "all", name);
   }
 
   opened(protocol: string): void {

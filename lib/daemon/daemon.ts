@@ -401,7 +401,7 @@ export class Daemon implements AsyncDisposable {
       clock: monotonicClock,
       random: Math.random,
       onNack: (member) => this.#rollouts.rollout.refused(member),
-      onAnswer: (sink, answer) => this.#adminService.metrics.sinkAnswered(sink, answer),
+      observe: this.#telemetry.sink,
       settings: () => this.#settings!,
       incomplete: () => this.#incompleteReason(),
       namespaces: this.#configState.namespaces,

@@ -64,12 +64,17 @@ export interface SinkStatus {
   readonly links: readonly LinkStatus[];
 }
 
+/** Records the deliveries and answers of a sink that has no stream. Disposed with the sink. */
+export interface AnswerObserver extends Disposable {
+  delivered(state: DesiredState): void;
+  answered(state: DesiredState, answer: "ack" | "nack"): void;
+}
+
 export interface SinkHost extends PluginContext, StatefulSinkServices {
   readonly streams: SinkStreams;
   /** Passes a NACK to the rollout. */
   readonly onNack: (member: Member) => void;
-  /** Counts the answers of a sink that has no stream. */
-  readonly onAnswer: (sink: SinkSettings, answer: "ack" | "nack") => void;
+  readonly observe: (sink: SinkSettings) => AnswerObserver;
 }
 
 /** Runs one configured sink. It stays in its wave while it is down, so that the wave waits. */
@@ -78,6 +83,7 @@ export class RunningSink implements AsyncDisposable {
   readonly #member: SinkMember | undefined;
   readonly #startedAt: number;
   readonly #problems: ProblemReport;
+  readonly #observer: AnswerObserver;
   #reported: (() => SinkStatus) | undefined;
 
   /** The sink of a replica takes its resources from `inbound`, so it is in no wave. */
@@ -85,6 +91,7 @@ export class RunningSink implements AsyncDisposable {
     const task = new PluginTask(config.name, config.address, host, host.streams.observer);
     this.#task = task;
     this.#startedAt = host.clock.now();
+    this.#observer = host.observe(config);
     this.#problems = new ProblemReport(host.log.with({ sink: config.name }));
     this.#member = sink.streaming || isReplica
       ? undefined
@@ -95,18 +102,22 @@ export class RunningSink implements AsyncDisposable {
     };
     const context: SinkContext = {
       ...host,
-      next: (signal) => member().next(signal),
+      next: async (signal) => {
+        const state = await member().next(signal);
+        this.#observer.delivered(state);
+        return state;
+      },
       ack: (state) => {
         if (task.isStopped) return;
         member().answer(state);
         task.up();
-        host.onAnswer(config, "ack");
+        this.#observer.answered(state, "ack");
       },
       nack: (state, message, options) => {
         if (task.isStopped) return;
         member().answer(state, message, options);
         task.up();
-        host.onAnswer(config, "nack");
+        this.#observer.answered(state, "nack");
         host.log.warn("the sink rejected a change", { sink: config.name, reason: message });
         host.onNack(member().describe());
       },
@@ -149,6 +160,7 @@ export class RunningSink implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#member?.[Symbol.dispose]();
+    this.#observer[Symbol.dispose]();
     await this.#task[Symbol.asyncDispose]();
   }
 }

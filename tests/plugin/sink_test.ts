@@ -23,7 +23,7 @@ function start(bench: Bench, plugin?: Sink) {
     random: () => 0,
     log: log.logger("sink"),
     onNack: (member) => nacks.push(member),
-    onAnswer: () => {},
+    observe: () => ({ delivered() {}, answered() {}, [Symbol.dispose]() {} }),
     streams: { sessions: bench.sessions, observer: { up() {}, down() {} } } as never,
   });
   return { sink, states, nacks, lines, context: context! };

@@ -27,6 +27,8 @@ import { logListeners } from "./listener_log.ts";
 import { logLinks, logSessions, logSummaries } from "./peer_log.ts";
 import { logPublisher } from "./publish_log.ts";
 import { logPulls, logReceiver, logSources } from "./source_log.ts";
+import { observeSink } from "./sink_answers.ts";
+import type { SinkHost } from "../../plugin/sink.ts";
 import { fanOut } from "../../base/fan_out.ts";
 
 /** The observer for each component. Disposing it cancels pending log lines. */
@@ -34,6 +36,7 @@ export interface Telemetry extends Disposable {
   readonly events: EventLog;
   readonly sessions: SessionObserver;
   readonly links: LinkObserver;
+  readonly sink: SinkHost["observe"];
   readonly listeners: ListenerHooks;
   readonly publisher: (event: PublisherEvent) => void;
   readonly receiver: ReceiverObserver;
@@ -61,6 +64,7 @@ export function createTelemetry(log: Log, metrics: Metrics, cache: SnapshotCache
       summaries,
     ),
     links: fanOut<LinkObserver>({ up: true, down: true }, [meterLinks(metrics), logLinks(log)]),
+    sink: (settings) => observeSink(settings, metrics, events),
     listeners: fanOut<ListenerHooks>(
       { refused: true, violation: true, limited: true, dead: true, revived: true },
       [meterListeners(metrics), logListeners(log)],

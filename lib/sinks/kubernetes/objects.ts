@@ -4,7 +4,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import { type RenderedObject, renderResource } from "../../convert/render.ts";
 import type { Resource } from "../../model/resource.ts";
 import { contentHash } from "../../wire/hash.ts";
-import { type ApiObject, SERVICE } from "./api/resources.ts";
+import { type ApiObject, type ManagedFields, SERVICE } from "./api/resources.ts";
 
 export const FIELD_MANAGER = "pinnace";
 
@@ -95,15 +95,17 @@ export function summarizeLive(kind: string, { metadata, spec }: ApiObject): Live
     createdAt: metadata.creationTimestamp ?? "",
     owner,
     isWritten,
-    isShared: !isWritten ||
-      managedFields.some(({ manager, operation, fieldsV1 = {} }) =>
-        "f:spec" in fieldsV1 && (manager !== FIELD_MANAGER || operation !== "Apply")
-      ),
+    isShared: !isWritten || managedFields.some(sharesSpec),
     isTerminating: metadata.deletionTimestamp !== undefined,
     ...summarizeSpec(kind, spec),
     labels: owner === undefined ? NONE : labels,
     annotations: owner === undefined ? NONE : annotations,
   };
+}
+
+/** Whether an entry of `managedFields` claims a part of `spec` for anything but our own apply. */
+export function sharesSpec({ manager, operation, fieldsV1 = {} }: ManagedFields): boolean {
+  return "f:spec" in fieldsV1 && (manager !== FIELD_MANAGER || operation !== "Apply");
 }
 
 const summaries = new WeakMap<Resource, DesiredObject>();

@@ -138,10 +138,10 @@ function findHostConflict(
       const priority = isLocalOnly
         ? 0
         : Number(mayWrite(owner, theirs)) - Number(mayWrite(rival, namespace));
-      if (priority > 0) continue;
       const hasHost = live?.hosts.includes(host) === true;
-      const displaces = hasHost && (priority < 0 || (!isLocalOnly && lostRace(live!, other)));
-      const isRefused = mayWrite !== undefined && (displaces || !hasHost);
+      const isWeaker = priority < 0 || (priority === 0 && !isLocalOnly && lostRace(live, other));
+      const displaces = hasHost && isWeaker;
+      const isRefused = mayWrite !== undefined && priority <= 0 && (displaces || !hasHost);
       const conflict = { problem: hostConflict(write, host, other, isRefused), displaces };
       if (isRefused) return conflict;
       shared ??= conflict;
@@ -151,7 +151,7 @@ function findHostConflict(
 }
 
 /** Two replicas can create entries for one host at once. Both then agree on the loser. */
-function lostRace(own: LiveObject, other: LiveObject): boolean {
-  if (own.generation !== 1 || other.generation !== 1) return false;
+function lostRace(own: LiveObject | undefined, other: LiveObject): boolean {
+  if (own?.generation !== 1 || other.generation !== 1) return false;
   return own.createdAt + own.uid > other.createdAt + other.uid;
 }

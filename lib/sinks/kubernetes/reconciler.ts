@@ -82,10 +82,11 @@ export class Reconciler<State extends { readonly collections: Collections }> {
 
   /** Works on one state until nothing more can be done now. Returns the time to continue. */
   async #reconcile(state: State, signal: AbortSignal): Promise<number> {
-    const { cluster: { clock }, review, onOutcome } = this.#options;
+    const { cluster: { clock }, review, onOutcome, mayWrite } = this.#options;
     const startedAt = clock.now();
     const isSuperseded = () => this.#state !== state && clock.now() - startedAt > SUPERSEDE_AFTER;
     await this.#summarize(state.collections, signal);
+    if (mayWrite !== undefined) await this.#scopes.watchAllHosts();
     while (true) {
       const blocked = await this.#scopes.watch(state.collections, signal);
       const plan = this.#plan(state.collections);

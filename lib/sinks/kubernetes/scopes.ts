@@ -4,6 +4,7 @@ import { namespaceOf } from "../../model/resource.ts";
 import type { NamespaceRecord } from "../../plugin/sink_host.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import { MAX_IN_FLIGHT } from "./api/client.ts";
+import { hasStatus } from "./api/errors.ts";
 import { type Scope, SERVICE } from "./api/resources.ts";
 import type { Cluster } from "./cluster.ts";
 import { type Problem, scopeProblem } from "./findings.ts";
@@ -19,6 +20,7 @@ export class OwnerScopes {
   /** The scopes that had objects of the owner, by `kind/namespace`. */
   readonly #used = new Map<string, Scope>();
   #recorded = "";
+  #wasForbidden = false;
 
   constructor(cluster: Cluster, owner: string, record: NamespaceRecord) {
     this.#cluster = cluster;
@@ -41,23 +43,37 @@ export class OwnerScopes {
     if (this.#recorded !== namespaces.join()) await this.#record.add(namespaces);
     this.#recorded = namespaces.join();
     const problems = new Map<string, Problem>();
+    let isForbidden = false;
     await forEachConcurrently(
       new Map([...this.#used, ...wanted]),
       MAX_IN_FLIGHT,
       async ([key, scope]) => {
         signal.throwIfAborted();
         const failure = await this.#cluster.watch(scope);
+        isForbidden ||= hasStatus(failure, 403);
         if (failure === undefined) this.#used.set(key, scope);
         // Nothing is left to delete if the CRD is gone.
-        else if (!wanted.has(key) && typeof failure === "object" && failure.status === 404) {
-          this.#used.delete(key);
-        } else {
+        else if (!wanted.has(key) && hasStatus(failure, 404)) this.#used.delete(key);
+        else {
           const problem = scopeProblem(scope, failure);
           problems.set(key, wanted.has(key) ? problem : { ...problem, severity: "warning" });
         }
       },
     );
+    const isGranted = this.#wasForbidden && !isForbidden;
+    this.#wasForbidden = isForbidden;
+    if (isGranted) {
+      this.#searched.clear(); // the search may have been forbidden too
+      return await this.watch(desired, signal);
+    }
     return [...problems.keys()].sort().map((key) => problems.get(key)!);
+  }
+
+  /** Watches the ServiceEntries in all of `kubernetes.namespaces`, where that is allowed. */
+  watchAllHosts(): Promise<void> {
+    return forEachConcurrently(this.#cluster.namespaces ?? [], MAX_IN_FLIGHT, async (namespace) => {
+      await this.#cluster.watch({ kind: "ServiceEntry", namespace });
+    });
   }
 
   /** Starts watching the Services that these hosts may collide with, where that is allowed. */

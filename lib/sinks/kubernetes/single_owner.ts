@@ -98,7 +98,11 @@ class Answers {
       describeProblems(
         problems.filter(({ rule, severity }) => rule === id && severity === "error"),
       );
-    const rejection = errorsOf(RULES.rejected);
+    const rejected = errorsOf(RULES.rejected);
+    // A deletion that waits for a rejected object must not pass to the next wave either.
+    const deferred = problems.filter(({ rule }) => rule === RULES.removalDeferred.id);
+    const rejection = rejected &&
+      [rejected, describeProblems(deferred)].filter(Boolean).join(" | ");
     const obstacle = held?.message || errorsOf(RULES.blocked) ||
       (pending.size > 0 ? `retrying changes to ${listAll([...pending])} objects` : undefined);
     context.waitingFor(obstacle);

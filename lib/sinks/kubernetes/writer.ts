@@ -2,7 +2,6 @@
  * Writes and deletes single objects. Every request names the version that it replaces, so it fails
  * if anyone else has changed, created or deleted the object since the plan was made.
  */
-import type { RenderedObject } from "../../convert/render.ts";
 import { namespaceOf } from "../../model/resource.ts";
 import { ApiError, hasStatus } from "./api/errors.ts";
 import type { ApiObject } from "./api/resources.ts";
@@ -10,9 +9,9 @@ import type { Cluster } from "./cluster.ts";
 import { type Problem, problem, RULES, scopeProblem } from "./findings.ts";
 import {
   FIELD_MANAGER,
-  hasMetadata,
   type LiveObject,
   manifestOf,
+  sharesSpec,
   summarizeDesired,
   summarizeLive,
 } from "./objects.ts";
@@ -65,15 +64,15 @@ export class Writer {
     try {
       if (live?.isTerminating) return await this.#awaitDeletion(live);
       if (live?.isShared && live.digest !== summarizeDesired(resource).digest) {
-        live = await this.#replaceSpec(live, manifest);
-        if (hasMetadata(live, resource, this.#owner)) return live;
+        live = summarizeLive(kind, await this.#replace(live, "/spec", manifest.spec));
       }
       const version = live === undefined ? CREATE_ONLY : versionOf(live);
-      return await this.#patch(write, "&force=true", "application/apply-patch+yaml", {
+      const applied = await this.#patch(write, "&force=true", "application/apply-patch+yaml", {
         ...manifest,
         apiVersion: this.#cluster.resources.apiVersion(kind),
         metadata: { ...manifest.metadata, ...version },
       });
+      return await this.#dropOtherManagers(kind, applied);
     } catch (error) {
       if (!hasStatus(error, 409)) return failureOf(error, write);
       return void await this.#cluster.refresh(kind, name, this.#signal);
@@ -107,11 +106,23 @@ export class Writer {
     return { type: "transient", problem: problem(RULES.blocked, live, message, hint) };
   }
 
-  /** An apply would keep the fields that someone else has added. */
-  #replaceSpec(live: LiveObject, { spec }: RenderedObject): Promise<LiveObject> {
+  /**
+   * An apply removes only the fields and labels that nobody else manages. It has just claimed all
+   * that are desired, so the claims of others to `spec` are no longer needed.
+   */
+  async #dropOtherManagers(kind: string, applied: ApiObject): Promise<LiveObject> {
+    const live = summarizeLive(kind, applied);
+    const { managedFields = [] } = applied.metadata;
+    if (!managedFields.some(sharesSpec)) return live;
+    const kept = managedFields.filter((entry) => !sharesSpec(entry));
+    return summarizeLive(kind, await this.#replace(live, "/metadata/managedFields", kept));
+  }
+
+  /** Unlike an apply, this also removes what others have added under `path`. */
+  #replace(live: LiveObject, path: string, value: unknown): Promise<ApiObject> {
     return this.#patch(live, "", "application/json-patch+json", [
       { op: "replace", path: "/metadata/resourceVersion", value: live.resourceVersion },
-      { op: "add", path: "/spec", value: spec },
+      { op: "add", path, value },
     ]);
   }
 
@@ -120,7 +131,7 @@ export class Writer {
     query: string,
     contentType: string,
     body: unknown,
-  ): Promise<LiveObject> {
+  ): Promise<ApiObject> {
     const response = await this.#cluster.resources.client.call<ApiObject>({
       method: "PATCH",
       path: `${this.#pathOf(object)}?fieldManager=${FIELD_MANAGER}&fieldValidation=Strict${query}`,
@@ -128,9 +139,8 @@ export class Writer {
       body,
       precondition: this.#precondition,
     }, this.#signal);
-    const stored = summarizeLive(object.kind, response);
-    this.#cluster.objects.written(stored);
-    return stored;
+    this.#cluster.objects.written(summarizeLive(object.kind, response));
+    return response;
   }
 
   #pathOf({ kind, name }: Pick<LiveObject, "kind" | "name">): string {

@@ -92,7 +92,9 @@ export class KubeRecorder implements AsyncDisposable {
       signal: this.#stop.signal,
     });
     let rest = "";
-    for await (const chunk of response.body!.pipeThrough(new TextDecoderStream())) {
+    // Deno drops the signal of a `fetch` once its Response is garbage-collected.
+    const text = response.body!.pipeThrough(new TextDecoderStream(), { signal: this.#stop.signal });
+    for await (const chunk of text) {
       const lines = (rest + chunk).split("\n");
       rest = lines.pop()!;
       for (const line of lines) {

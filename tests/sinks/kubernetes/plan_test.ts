@@ -96,9 +96,13 @@ Deno.test("kubernetes plan: exactly one of two simultaneous creates of a host is
 Deno.test("kubernetes plan: a source that is limited to its namespace yields a host", () => {
   const b = entry("lab/b", { hosts: ["a.example.org"] });
   const mayWrite = (owner: string, namespace: string) => owner === "edge" || namespace === "lab";
-  assertEquals(summary(planOf([a], [stored(b, "lab")], { mayWrite })), { writes: ["shop/a"] });
+  const problems = ["warning kubernetes/host-conflict"];
+  assertEquals(summary(planOf([a], [stored(b, "lab")], { mayWrite })), {
+    writes: ["shop/a"],
+    problems,
+  });
   const both = [stored(a), stored(b, "lab", { creationTimestamp: "2020-01-01T00:00:00Z" })];
-  assertEquals(summary(planOf([a], both, { mayWrite })), {});
+  assertEquals(summary(planOf([a], both, { mayWrite })), { problems });
   assertEquals(names(planOf([b], both, { mayWrite, owner: "lab" }).displaced), ["lab/b"]);
 });
 

@@ -150,12 +150,17 @@ export class ApiClient implements Disposable {
   async *#read(response: Response, deadline: Deadline, idle: number): ApiResponse["text"] {
     const silence = () => this.#outage(`the response stalled for ${idle / 1000} s`);
     const decoder = new TextDecoder();
+    const reader = response.body?.getReader();
+    // The runtime drops the signal of a `fetch` once its Response is garbage-collected.
+    deadline.signal.addEventListener("abort", () => void reader?.cancel().catch(() => {}));
     try {
-      deadline.restart(idle, silence);
-      for await (const bytes of response.body ?? []) {
+      while (reader !== undefined && !deadline.signal.aborted) {
         deadline.restart(idle, silence);
-        yield decoder.decode(bytes, { stream: true });
+        const { done, value } = await reader.read();
+        if (done) break;
+        yield decoder.decode(value, { stream: true });
       }
+      deadline.signal.throwIfAborted();
     } catch {
       deadline.signal.throwIfAborted();
       throw this.#outage("the connection closed before the response was complete");

@@ -4,6 +4,13 @@ import { kindByName } from "../../../model/kind.ts";
 import type { ApiClient, ApiResponse } from "./client.ts";
 import { ApiError, hasStatus, OutageError } from "./errors.ts";
 
+/** An entry of `metadata.managedFields`. */
+export interface ManagedFields {
+  readonly manager?: string;
+  readonly operation?: string;
+  readonly fieldsV1?: object;
+}
+
 /** The fields of a Kubernetes object that the sink reads. */
 export interface ApiObject {
   readonly metadata: {
@@ -16,11 +23,7 @@ export interface ApiObject {
     readonly deletionTimestamp?: string;
     readonly labels?: Readonly<Record<string, string>>;
     readonly annotations?: Readonly<Record<string, string>>;
-    readonly managedFields?: readonly {
-      readonly manager?: string;
-      readonly operation?: string;
-      readonly fieldsV1?: object;
-    }[];
+    readonly managedFields?: readonly ManagedFields[];
   };
   readonly spec?: Readonly<Record<string, unknown>>;
 }

@@ -9,7 +9,6 @@ import {
   ANNOTATIONS,
   type Claim,
   decide,
-  holderOf,
   instanceOf,
   leaseName,
   type LeaseObject,
@@ -62,6 +61,15 @@ export class Leases {
     );
   }
 
+  /** Rejects unless Leases can be created. Stores nothing. */
+  async checkAccess(signal: AbortSignal): Promise<void> {
+    const body = { metadata: { generateName: "pinnace-" } };
+    const path = `${leasesPath(this.namespace)}?dryRun=All`;
+    await this.client.call({ method: "POST", path, body }, signal).catch((error) =>
+      this.#explain(error)
+    );
+  }
+
   /** Takes the Lease for a claim, if {@link decide} allows it. */
   async take(claim: Claim, signal: AbortSignal): Promise<LeaseObject | "standby" | EndStatus> {
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
@@ -74,8 +82,9 @@ export class Leases {
     return { code: "UNAVAILABLE", message: `the Lease of ${claim.owner} keeps changing` };
   }
 
-  async isFree(owner: string, signal: AbortSignal): Promise<boolean> {
-    return holderOf(await this.read(owner, signal), this.client.serverTime) === undefined;
+  /** Whether a standby would now get the Lease. */
+  async isAvailable(claim: Claim, signal: AbortSignal): Promise<boolean> {
+    return decide(await this.read(claim.owner, signal), claim, this.client.serverTime) === "take";
   }
 
   #explain(error: unknown): never {

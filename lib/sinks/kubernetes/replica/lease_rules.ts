@@ -36,6 +36,8 @@ export const ANNOTATIONS = {
   stream: "pinnace/stream",
   /** Present once the source has authenticated. */
   authenticated: "pinnace/authenticated",
+  /** Present once that stream has delivered its ServiceEntries. */
+  synced: "pinnace/synced",
   /** The namespaces written to, separated by commas. */
   namespaces: "pinnace/namespaces",
   /** Set by an operator to the ID of a held deletion. */
@@ -44,6 +46,9 @@ export const ANNOTATIONS = {
 
 /** The time without renewal after which a Lease is free. */
 export const LEASE_SECONDS = 15;
+
+/** The time that a site's member has to deliver before another may replace it. Milliseconds. */
+const SYNC_TIMEOUT = 20_000;
 
 /** A stream that wants the Lease of an owner. */
 export interface Claim extends Claimant {
@@ -93,7 +98,10 @@ export function decide(
   }
   const holder = holderOf(lease, now);
   if (holder === undefined || holder === claim.holder) return "take";
-  if (!isSameSource && claim.owner !== claim.name) return "standby";
+  if (!isSameSource && claim.owner !== claim.name) {
+    const isLate = now - Date.parse(lease!.spec!.acquireTime ?? "") > SYNC_TIMEOUT;
+    return isLate && !annotations[ANNOTATIONS.synced] ? "take" : "standby";
+  }
   const relation = relationOfLabels(claim.label, parseLabel(annotations[ANNOTATIONS.stream]));
   if (relation.kind === "duplicate") return relation.status;
   if (relation.kind === "replacement" || holder.startsWith(`${claim.replica}/`)) return "take";
@@ -116,6 +124,7 @@ export function taken(lease: LeaseObject | undefined, claim: Claim, now: number)
         ...lease?.metadata.annotations,
         [OWNER_KEY]: owner,
         [ANNOTATIONS.source]: name,
+        [ANNOTATIONS.synced]: undefined,
         [ANNOTATIONS.stream]: label && formatLabel({ ...label, replaces: undefined }),
         [ANNOTATIONS.authenticated]: isAuthenticated(namedBy) ? "true" : undefined,
       },

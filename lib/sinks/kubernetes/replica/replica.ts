@@ -9,13 +9,10 @@ import type { Claimant, Delivery, Destination } from "../../../plugin/destinatio
 import type { SinkContext } from "../../../plugin/sink.ts";
 import { ruleFor, sinkFacts } from "../../../view/peer_rules.ts";
 import type { Cluster } from "../cluster.ts";
+import type { ReplicaContext, RunningDelivery } from "./delivery.ts";
 import { Leases } from "./lease.ts";
-import {
-  type ReplicaContext,
-  type RunningDelivery,
-  SourceDelivery,
-  StandbyDelivery,
-} from "./source_delivery.ts";
+import { SourceDelivery } from "./source_delivery.ts";
+import { StandbyDelivery } from "./standby_delivery.ts";
 
 /** Runs until the cluster's signal is aborted, and rejects with its reason. */
 export async function runReplica(
@@ -25,6 +22,7 @@ export async function runReplica(
 ): Promise<void> {
   const { client } = cluster.resources;
   const leases = new Leases(client, kubernetes.leaseNamespace ?? client.access.namespace);
+  await leases.checkAccess(cluster.signal);
   await cluster.monitor(async () => void await leases.read(context.instance, cluster.signal));
   const select = ruleFor(context.settings().peers, sinkFacts(name));
   await using replica = new Replica(context, { cluster, leases, select });

@@ -1,40 +1,27 @@
 /** Writes the resources of one stream to the cluster, for as long as it holds its source's Lease. */
-import { errorMessage } from "../../../base/error_message.ts";
 import { matchesAny } from "../../../base/pattern.ts";
 import { policyOf } from "../../../ingest/source_rules.ts";
 import type { Settings } from "../../../model/settings.ts";
-import type { Delivery, DeliveryReport } from "../../../plugin/destination.ts";
+import type { DeliveryReport } from "../../../plugin/destination.ts";
 import type { SinkProblems } from "../../../plugin/sink_host.ts";
 import { describeHold } from "../../../publish/guard.ts";
 import type { Collections } from "../../../publish/source_states.ts";
 import { emptySnapshot } from "../../../snapshot/snapshot.ts";
-import { type Select, SnapshotViews } from "../../../view/select.ts";
-import type { Cluster } from "../cluster.ts";
+import { SnapshotViews } from "../../../view/select.ts";
 import { DeletionGuard, type Hold } from "../deletion_guard.ts";
 import { describeProblems, RULES } from "../findings.ts";
 import { ownerLabel } from "../objects.ts";
 import { Reconciler } from "../reconciler.ts";
 import type { Outcome } from "../steps.ts";
-import { HeldLease, type Leases } from "./lease.ts";
+import {
+  describeEnd,
+  NO_PROBLEMS,
+  RENEW_INTERVAL,
+  type ReplicaContext,
+  type RunningDelivery,
+} from "./delivery.ts";
+import { HeldLease } from "./lease.ts";
 import { ANNOTATIONS, type Claim, instanceOf, leaseName, type LeaseObject } from "./lease_rules.ts";
-
-/** The parts that all deliveries of a replica share. */
-export interface ReplicaContext {
-  readonly cluster: Cluster;
-  readonly leases: Leases;
-  readonly settings: () => Settings;
-  /** The sink's `peers` filter. */
-  readonly select: Select | undefined;
-  /** Called when the problems of a delivery may have changed. */
-  readonly onProblems: () => void;
-}
-
-/** A delivery, with what the replica needs to report on it and to stop. */
-export interface RunningDelivery extends Delivery {
-  readonly problems: SinkProblems;
-  /** Resolves when it has ended and released its Lease. */
-  readonly done: Promise<void>;
-}
 
 interface State {
   readonly collections: Collections;
@@ -42,10 +29,7 @@ interface State {
 }
 
 /** Milliseconds. */
-const RENEW_INTERVAL = 5000;
 const RELEASE_TIMEOUT = 2000;
-
-const NO_PROBLEMS: SinkProblems = { findings: [], holds: [] };
 
 export class SourceDelivery implements RunningDelivery {
   readonly lost: Promise<string>;
@@ -58,6 +42,7 @@ export class SourceDelivery implements RunningDelivery {
   readonly #guard: DeletionGuard;
   readonly #reconciler: Reconciler<State>;
   readonly #views = new SnapshotViews();
+  #hasSynced = false;
 
   constructor(context: ReplicaContext, claim: Claim, taken: LeaseObject) {
     const { cluster, leases, settings } = this.#context = context;
@@ -96,6 +81,7 @@ export class SourceDelivery implements RunningDelivery {
 
   update(all: Collections, report: State["report"]): void {
     const { select, settings } = this.#context;
+    this.#hasSynced ||= all.has("ServiceEntry");
     const view = select &&
       this.#views.of(select, { ...emptySnapshot(settings()), collections: all });
     this.#reconciler.set({ collections: view?.collections ?? all, report });
@@ -108,7 +94,7 @@ export class SourceDelivery implements RunningDelivery {
   async #keepLease(signal: AbortSignal): Promise<never> {
     while (true) {
       await this.#context.cluster.clock.sleep(RENEW_INTERVAL, signal);
-      await this.#lease.renew();
+      await this.#lease.renew(this.#hasSynced ? { [ANNOTATIONS.synced]: "true" } : {});
       const { confirmed } = this.#lease;
       if (confirmed === undefined) continue;
       // Left in place, it would also confirm a later loss of the same objects.
@@ -154,41 +140,8 @@ export class SourceDelivery implements RunningDelivery {
   }
 }
 
-/** The stream of a site's inactive member. It ends when the Lease is free, to reconnect and take it. */
-export class StandbyDelivery implements RunningDelivery {
-  readonly lost: Promise<string>;
-  readonly done: Promise<void>;
-  readonly problems: SinkProblems = NO_PROBLEMS;
-  readonly #abort = new AbortController();
-
-  constructor({ cluster, leases }: ReplicaContext, { owner }: Claim) {
-    const signal = AbortSignal.any([cluster.signal, this.#abort.signal]);
-    const awaitFree = async () => {
-      do await cluster.clock.sleep(RENEW_INTERVAL, signal); while (
-        !await leases.isFree(owner, signal)
-      );
-      return `the active member of ${owner} has left; reconnect to take over`;
-    };
-    this.lost = awaitFree().catch(describeEnd);
-    this.done = this.lost.then(() => {});
-  }
-
-  update(_: Collections, report: State["report"]): void {
-    report({ failures: new Map(), pending: new Set() });
-  }
-
-  [Symbol.dispose](): void {
-    this.#abort.abort();
-  }
-}
-
 /** An owner that `receive.from` does not know, such as an edge with its own sink, has no limits. */
 function mayWrite(settings: Settings, name: string, namespace: string): boolean {
   const { namespaces = [] } = policyOf({ name }, settings) ?? {};
   return namespaces.length === 0 || matchesAny(namespaces, namespace);
-}
-
-function describeEnd(error: unknown): string {
-  if (error instanceof DOMException) return "the receiver's sink is stopping; reconnect";
-  return `the receiver cannot write to its cluster: ${errorMessage(error)}`;
 }

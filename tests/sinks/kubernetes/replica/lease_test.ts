@@ -65,6 +65,18 @@ Deno.test("lease: a second member of a site stands by, even on the same replica"
   ]);
 });
 
+Deno.test("lease: a site's member that delivers nothing is replaced after 20 s", () => {
+  const member = (name: string) =>
+    claimOf("r1", { name, owner: "site://fra", holder: `r1/${name}` });
+  const { metadata, ...lease } = taken(undefined, member("a"), 0);
+  const spec = { ...lease.spec, renewTime: new Date(20_000).toISOString() };
+  const decisions = [{}, { "pinnace/synced": "true" }].map((more) => {
+    const annotations = { ...metadata.annotations, ...more };
+    return decide({ ...lease, spec, metadata: { ...metadata, annotations } }, member("b"), 21_000);
+  });
+  assertEquals(decisions, ["take", "standby"]);
+});
+
 /** An API server with one Lease. */
 function server() {
   const clock = new FakeClock();

@@ -1,0 +1,37 @@
+/** The parts that the active and the standby delivery of a replica share. */
+import { errorMessage } from "../../../base/error_message.ts";
+import type { Settings } from "../../../model/settings.ts";
+import type { Delivery } from "../../../plugin/destination.ts";
+import type { SinkProblems } from "../../../plugin/sink_host.ts";
+import type { Select } from "../../../view/select.ts";
+import type { Cluster } from "../cluster.ts";
+import type { Leases } from "./lease.ts";
+
+/** The parts that all deliveries of a replica share. */
+export interface ReplicaContext {
+  readonly cluster: Cluster;
+  readonly leases: Leases;
+  readonly settings: () => Settings;
+  /** The sink's `peers` filter. */
+  readonly select: Select | undefined;
+  /** Called when the problems of a delivery may have changed. */
+  readonly onProblems: () => void;
+}
+
+/** A delivery, with what the replica needs to report on it and to stop. */
+export interface RunningDelivery extends Delivery {
+  readonly problems: SinkProblems;
+  /** Resolves when it has ended and released its Lease. */
+  readonly done: Promise<void>;
+}
+
+/** The interval at which a Lease is renewed, or read by a standby. Milliseconds. */
+export const RENEW_INTERVAL = 5000;
+
+export const NO_PROBLEMS: SinkProblems = { findings: [], holds: [] };
+
+/** Returns the message for the source when its delivery has ended with `error`. */
+export function describeEnd(error: unknown): string {
+  if (error instanceof DOMException) return "the receiver's sink is stopping; reconnect";
+  return `the receiver cannot write to its cluster: ${errorMessage(error)}`;
+}
