@@ -89,6 +89,20 @@ export const CONFLICTS: Scenarios = {
     await limited.synced();
   },
 
+  async "a host that is taken from a disconnected source is a warning until that returns"(s) {
+    const lab = await s.namespace("lab");
+    const from = [{ source: `${s.name}-lab`, namespaces: [lab] }, `${s.name}-shop`];
+    const replica = await startReplica(s, "one", { receive: { from } });
+    const limited = await startEdge(s, "lab", replica, [s.service("a", B, { namespace: lab })]);
+    await limited.synced();
+    await limited.stop();
+    await (await startEdge(s, "shop", replica, s.services({ a: A }))).synced();
+    const { severity, subject } = await replica.finding("host-conflict");
+    assertEquals([severity, subject], ["warning", `${s.name}/a`]);
+    await limited.start();
+    await s.holds({}, lab);
+  },
+
   async "a replica does not write a host that a hand-made entry has in the same namespace"(s) {
     const replica = await startReplica(s, "one");
     const { spec: { hosts } } = await s.createByHand("manual", B);

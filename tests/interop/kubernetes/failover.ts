@@ -49,6 +49,15 @@ export const FAILOVER: Scenarios = {
     assertEquals([await s.entries(), await holderOf(s)], [{ a: B }, "two"]);
   },
 
+  async "a site's member that delivers nothing valid yields to one that does"(s) {
+    const from = [{ source: `${s.name}-*`, site: s.name, namespaces: [s.name] }];
+    const [one, two] = await startPair(s, { receive: { from } });
+    const broken = await startEdge(s, "a", one, [s.service("a", A, { namespace: "elsewhere" })]);
+    await broken.behind(/receive\/namespace/);
+    await startEdge(s, "b", two, s.services({ b: B }));
+    await s.holds({ b: B });
+  },
+
   async "a site is written from one member, and from the other after that leaves"(s) {
     const from = [{ source: `${s.name}-*`, site: s.name }];
     const [one, two] = await startPair(s, { receive: { from } });

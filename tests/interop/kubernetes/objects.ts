@@ -123,6 +123,9 @@ export const OBJECTS: Scenarios = {
 
     // An upgrade of Istio retires the version in use.
     await serveOnly(s, old, "v1");
+    await s.kube.request("DELETE", pathOf(resourceOf(old), s.name, "sample"));
+    await edge.expect("it is restored", () => s.kube.get(resourceOf(old), s.name, "sample"));
+    assertEquals(edge.running.process.text.filter((line) => line.includes("no CRD")), []);
     await writeManifests(edge, manifests.filter(({ kind }) => kind !== old.kind));
     await edge.eventually("the Sidecar is deleted", () => s.kube.list(resourceOf(old), s.name), []);
     await edge.synced();
@@ -216,6 +219,8 @@ export const OBJECTS: Scenarios = {
       assertEquals(left, [undefined, undefined], metadata.name);
     }
     assertEquals(await edge.findings(), []);
+    const writes = await s.writesDuring(() => s.publish(edge, entries));
+    assertEquals(writes.length, Object.keys(entries).length, "an edit is one write again");
     await assertRestartsWriteNothing(s, edge);
   },
 

@@ -162,5 +162,7 @@ export const ROLLOUT: Scenarios = {
       async () => (await later.published()).includes("c"),
     );
     assertEquals(await later.published(), Object.keys(await s.entries()));
+    await s.publish(edge, { a: A, bad: C, c: A });
+    await receives(later, ["a", "bad", "c"]);
   },
 };
