@@ -121,11 +121,17 @@ export class Resources {
       const startedAt = clock.now();
       const list = version === undefined ? await this.list(scope, {}, read, signal) : undefined;
       version = list?.resourceVersion ?? version!;
-      using watch = await this.#watch(scope, version, signal);
+      using watch = await this.#watch(scope, version, signal).catch((error) => {
+        // After a 404, the list finds another version of the kind, or rejects.
+        if (hasStatus(error, 410) || (hasStatus(error, 404) && list === undefined)) {
+          return undefined;
+        }
+        throw error;
+      });
       // Only now, because the account may be allowed to list but not to watch.
       if (list !== undefined) yield { type: "listed", objects: list.objects.splice(0) };
       try {
-        if (watch === undefined) throw new ApiError(410, "the version is too old");
+        if (watch === undefined) throw new ApiError(410, "the watch cannot be resumed");
         for await (const { type, object } of eventsOf(watch)) {
           version = object.metadata.resourceVersion;
           if (type === "BOOKMARK") continue;
@@ -161,24 +167,18 @@ export class Resources {
     }
   }
 
-  /** Resolves with undefined if the version is too old. */
-  async #watch(scope: Scope, version: string, signal: AbortSignal) {
+  #watch(scope: Scope, version: string, signal: AbortSignal): Promise<ApiResponse> {
     const search = new URLSearchParams({
       watch: "true",
       allowWatchBookmarks: "true",
       resourceVersion: version,
       timeoutSeconds: `${WATCH_SECONDS}`,
     });
-    try {
-      return await this.client.open({
-        path: `${this.path(scope)}?${search}`,
-        accept: acceptOf(scope, "PartialObjectMetadata"),
-        idleTimeout: 1000 * WATCH_SECONDS + WATCH_GRACE,
-      }, signal);
-    } catch (error) {
-      if (hasStatus(error, 410)) return undefined;
-      throw error;
-    }
+    return this.client.open({
+      path: `${this.path(scope)}?${search}`,
+      accept: acceptOf(scope, "PartialObjectMetadata"),
+      idleTimeout: 1000 * WATCH_SECONDS + WATCH_GRACE,
+    }, signal);
   }
 }
 
