@@ -7,7 +7,7 @@ import { Authority, TempFolder } from "../net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import { freePorts } from "./lib/ports.ts";
-import { Process } from "./lib/process.ts";
+import { tinyproxy } from "./lib/tinyproxy.ts";
 import { simple } from "./lib/services.ts";
 import { Sink } from "./lib/sink.ts";
 
@@ -22,39 +22,6 @@ async function lastError(pinnace: Pinnace): Promise<string | undefined> {
     sinks: { links: { state: string; lastError?: string }[] }[];
   };
   return sinks[0]?.links[0]?.lastError;
-}
-
-/**
- * Starts Debian's tinyproxy, which requires a password and allows CONNECT only to `connectPort`.
- */
-async function tinyproxy(folder: TempFolder, connectPort: number) {
-  const [port] = freePorts(1);
-  const log = folder.at("tinyproxy.log");
-  const config = await folder.write(
-    "tinyproxy.conf",
-    [
-      `Port ${port}`,
-      "Listen 127.0.0.1",
-      "Timeout 600",
-      `LogFile "${log}"`,
-      "LogLevel Connect",
-      "MaxClients 20",
-      "Allow 127.0.0.1",
-      "BasicAuth edge secret",
-      `ConnectPort ${connectPort}`,
-      "",
-    ].join("\n"),
-  );
-  const process = Process.start({
-    name: "tinyproxy",
-    command: "tinyproxy",
-    args: ["-d", "-c", config],
-  });
-  await process.expect("tinyproxy is listening", async () => {
-    (await Deno.connect({ hostname: "127.0.0.1", port: port! })).close();
-    return true;
-  });
-  return { process, port, requests: () => Deno.readTextFile(log) };
 }
 
 interopTest(

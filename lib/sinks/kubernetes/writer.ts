@@ -61,6 +61,7 @@ export class Writer {
     const { kind, name, resource } = write;
     let { live } = write;
     const manifest = manifestOf(resource, this.#owner);
+    const apiVersion = this.#cluster.resources.apiVersion(kind);
     try {
       if (live?.isTerminating) return await this.#awaitDeletion(live);
       if (live?.isShared && live.digest !== summarizeDesired(resource).digest) {
@@ -69,11 +70,14 @@ export class Writer {
       const version = live === undefined ? CREATE_ONLY : versionOf(live);
       const applied = await this.#patch(write, "&force=true", "application/apply-patch+yaml", {
         ...manifest,
-        apiVersion: this.#cluster.resources.apiVersion(kind),
+        apiVersion,
         metadata: { ...manifest.metadata, ...version },
       });
       return await this.#dropOtherManagers(kind, applied);
     } catch (error) {
+      if (isUnknownPath(error) && await this.#servesOtherVersion(write, apiVersion)) {
+        return undefined;
+      }
       if (!hasStatus(error, 409)) return failureOf(error, write);
       return void await this.#cluster.refresh(kind, name, this.#signal);
     }
@@ -96,6 +100,14 @@ export class Writer {
       await this.#cluster.refresh(live.kind, live.name, this.#signal);
     }
     return undefined;
+  }
+
+  /** An upgrade of the CRDs may have retired the version. A list finds another. */
+  async #servesOtherVersion({ kind, name }: Write, apiVersion: string): Promise<boolean> {
+    await this.#cluster.refresh(kind, name, this.#signal).catch((error) => {
+      if (!hasStatus(error, 404)) throw error;
+    });
+    return this.#cluster.resources.apiVersion(kind) !== apiVersion;
   }
 
   async #awaitDeletion(live: LiveObject): Promise<Failure | undefined> {
@@ -151,6 +163,11 @@ export class Writer {
 
 function versionOf({ uid, resourceVersion }: LiveObject) {
   return { uid, resourceVersion };
+}
+
+/** Whether the server does not know the kind in that version. It then answers in plain text. */
+function isUnknownPath(error: unknown): boolean {
+  return hasStatus(error, 404) && error.message.startsWith("404 page");
 }
 
 /** Rethrows any error that is not the server's answer to this request. */
