@@ -9,10 +9,11 @@ import { resolve } from "node:path";
 import { Argument, Command, InvalidArgumentError, Option } from "commander";
 import { bundle, ENTRY, V8_FLAGS } from "../scripts/compile.ts";
 import { FIGURES, type Figures, rounded, spreadsOf } from "./figures.ts";
+import { startCluster } from "./kubernetes.ts";
 import { type BenchContext, PinnaceServer } from "./pinnace_server.ts";
 import { buildPrograms, tidyAtSignals } from "./programs.ts";
 import { growthTables, type Results, targetTable, withTables } from "./report.ts";
-import { checkTarget, committedRatios, compare, type Result } from "./verdicts.ts";
+import { checkTarget, committedVerdicts, compare, type Result } from "./verdicts.ts";
 import { PINNACE, QUICK, type Workload, WORKLOADS } from "./workloads.ts";
 
 const RESULTS = new URL("results.json", import.meta.url).pathname;
@@ -39,6 +40,7 @@ async function measure(
   context: BenchContext,
   runs: number,
 ): Promise<Result> {
+  await using kube = workload.needsKube ? await startCluster(context) : undefined;
   const all = Object.entries(workload.contenders).map(([contender, run]) => ({
     who: contender,
     run,
@@ -46,7 +48,7 @@ async function measure(
   }));
   for (let round = 0; round < runs; round++) {
     for (const { who: contender, run, got: samples } of all) {
-      samples.push(await run(context));
+      samples.push(await run({ ...context, kube }));
       const shown = Object.entries(samples[round]!).map(([key, value]) =>
         `${key} ${rounded(value)}`
       );
@@ -63,25 +65,25 @@ async function measure(
   };
 }
 
-/** Returns false if a ratio is over 1.5 times the committed one, even after retries. */
+/** Returns false if a figure is over 1.5 times the committed one, even after retries. */
 async function checkRegressions(names: readonly string[], context: BenchContext): Promise<boolean> {
   const committed: Results = JSON.parse(await Deno.readTextFile(RESULTS));
   const counts = { passed: 0, failed: 0 };
   for (const name of names) {
     // `file` includes the fixed `push.quiet` delay, so its ratio is worse on faster machines.
-    const verdicts = committedRatios(name, committed[name]).filter(({ figure }) =>
+    const verdicts = committedVerdicts(name, committed[name]).filter(({ figure }) =>
       figure !== "file"
     );
     const run = async () => (await measure(name, WORKLOADS[name]!, context, 1)).verdicts;
     const attempts = [await run()];
     if (compare(verdicts, attempts).some(({ ok }) => !ok)) {
-      print(`${name}: a ratio regressed by more than 50%; retrying with the best of three runs`);
+      print(`${name}: a figure regressed by more than 50%; retrying with the best of three runs`);
       attempts.push(await run(), await run(), await run());
     }
-    for (const { figure, ratio, committed, ok } of compare(verdicts, attempts)) {
+    for (const { figure, value, committed, ok } of compare(verdicts, attempts)) {
       counts[ok ? "passed" : "failed"]++;
       print(
-        `${ok ? "ok  " : "FAIL"} ${name}, ${FIGURES[figure][0]}: ${ratio}, committed ${committed}`,
+        `${ok ? "ok  " : "FAIL"} ${name}, ${FIGURES[figure][0]}: ${value}, committed ${committed}`,
       );
     }
   }
@@ -117,12 +119,15 @@ async function runWorkloads(
   if (!flags.alone) print(`\n${targetTable(results)}\n\n${growthTables(results)}`);
 }
 
-async function main(names: readonly string[], flags: Flags): Promise<void> {
-  await buildPrograms(!flags.quick && !flags.alone, print);
+async function main(chosen: readonly string[], flags: Flags): Promise<void> {
+  const names = chosen.length > 0 ? chosen : flags.quick ? QUICK : Object.keys(WORKLOADS);
+  const kube = names.some((name) => WORKLOADS[name]!.needsKube);
+  await buildPrograms({ all: !flags.quick && !flags.alone, kube }, print);
   await using cleanUp = new AsyncDisposableStack();
   const folder = await Deno.makeTempDir({ prefix: "pinnace-bench-" });
   cleanUp.defer(() => Deno.remove(folder, { recursive: true }));
   tidyAtSignals(folder);
+  Deno.env.set("TMPDIR", folder); // so that a signal also removes the data of the Kubernetes API
   const bundled = resolve(flags.bundle ?? `${await bundleInto(`${folder}/bundle`)}/${ENTRY}`);
   const floor = `${await bundleInto(`${folder}/floor`, "bench/deno_floor.ts")}/deno_floor.js`;
   const profiling = flags.profile === undefined
@@ -131,9 +136,8 @@ async function main(names: readonly string[], flags: Flags): Promise<void> {
   const context = { folder, program: [V8_FLAGS, ...profiling, bundled], floor: [V8_FLAGS, floor] };
   // Warm Deno's cache: the first start analyses the modules, which `deno compile` does in advance.
   await (await PinnaceServer.start(context, { services: 1 }))[Symbol.asyncDispose]();
-  if (!flags.quick) {
-    await runWorkloads(names.length > 0 ? names : Object.keys(WORKLOADS), context, flags);
-  } else if (!await checkRegressions(names.length > 0 ? names : QUICK, context)) Deno.exitCode = 1;
+  if (!flags.quick) await runWorkloads(names, context, flags);
+  else if (!await checkRegressions(names, context)) Deno.exitCode = 1;
 }
 
 async function bundleInto(folder: string, main?: string): Promise<string> {

@@ -21,6 +21,13 @@ export const FIGURES = {
   empty: ["memory of an empty program", "MB"],
   relay: ["edge publishes → receiver publishes", "ms"],
   istiod: ["receiver publishes → istiod's ACK", "ms"],
+  first: ["start → all objects stored", "ms"],
+  sync: ["publish → all objects stored", "ms"],
+  edit: ["one edit → stored", "ms"],
+  writes: ["writes for one edit", "requests"],
+  rewrites: ["writes after a restart", "requests"],
+  added: ["memory added by the sink", "MB"],
+  addedPeak: ["peak memory added by the sink", "MB"],
 } as const;
 
 export type Figure = keyof typeof FIGURES;

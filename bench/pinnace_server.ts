@@ -6,6 +6,7 @@
  */
 import type { ChangeEvent } from "../lib/admin/event_schema.ts";
 import { PERMISSIONS } from "../scripts/compile.ts";
+import type { Kube } from "../tests/interop/lib/kube.ts";
 import { freePorts } from "../tests/interop/lib/ports.ts";
 import { Process } from "../tests/interop/lib/process.ts";
 import { LONG_WAIT } from "./programs.ts";
@@ -19,7 +20,14 @@ export interface BenchContext {
   readonly program: readonly string[];
   /** The `deno run` arguments for `deno_floor.ts`. */
   readonly floor: readonly string[];
+  /** The Kubernetes API, during a workload that needs one. */
+  readonly kube?: Kube | undefined;
 }
+
+/** The namespace of the generated services. */
+export const NAMESPACE = "edge";
+
+const DENO_RUN = ["run", "--no-config", "--no-prompt", ...PERMISSIONS];
 
 /** Describes the configuration to generate. */
 export interface GeneratedConfig {
@@ -73,8 +81,17 @@ export class PinnaceServer implements Server {
 
   /** Starts the process. */
   launch(): Process {
-    const config = ["--config", `${this.#folder}/pinnace.yaml`];
-    return this.#process = denoRun([...this.#context.program, ...config]);
+    return this.#process = denoRun([...this.#context.program, ...this.#configFlag]);
+  }
+
+  /** Saves the output of `pinnace render`, and returns the file's path. */
+  async render(): Promise<string> {
+    const args = [...DENO_RUN, ...this.#context.program, "render", ...this.#configFlag];
+    const { success, stdout, stderr } = await new Deno.Command(Deno.execPath(), { args }).output();
+    if (!success) throw new Error(`render failed: ${new TextDecoder().decode(stderr)}`);
+    const path = `${this.#folder}/rendered.yaml`;
+    await Deno.writeFile(path, stdout);
+    return path;
   }
 
   /** Changes one endpoint address or, with `every`, one in each service of the first file. */
@@ -98,6 +115,10 @@ export class PinnaceServer implements Server {
     await Deno.remove(this.#folder, { recursive: true });
   }
 
+  get #configFlag(): string[] {
+    return ["--config", `${this.#folder}/pinnace.yaml`];
+  }
+
   /** Replaces a service file atomically and returns the time of the rename. */
   #write(file: number, every: boolean): number {
     const { services, files = 1, first = 0 } = this.#site;
@@ -116,8 +137,7 @@ export class PinnaceServer implements Server {
 
 /** Runs a module with the same permissions as the binary. */
 export function denoRun(args: readonly string[]): Process {
-  const all = ["run", "--no-config", "--no-prompt", ...PERMISSIONS, ...args];
-  return Process.start({ name: "pinnace", command: Deno.execPath(), args: all });
+  return Process.start({ name: "pinnace", command: Deno.execPath(), args: [...DENO_RUN, ...args] });
 }
 
 /** Returns the YAML of a service, which is about 300 bytes both as YAML and on the wire. */
@@ -126,7 +146,7 @@ function serviceYaml(number: number, revision: number): string {
   const net = `${number >> 16}.${(number >> 8) & 255}.${number & 255}`;
   return `
   - name: ${name}
-    namespace: edge
+    namespace: ${NAMESPACE}
     hosts: [${name}.edge.example]
     addresses: [240.${net}]
     location: MESH_INTERNAL

@@ -4,7 +4,7 @@
  * @module
  */
 import { binary } from "../tests/interop/lib/binaries.ts";
-import { buildPeers } from "../tests/interop/lib/build.ts";
+import { buildPeers, KUBERNETES } from "../tests/interop/lib/build.ts";
 import { MAVEN } from "../tests/interop/lib/installs.ts";
 import { PEERS } from "../tests/interop/lib/peers.ts";
 import { Process } from "../tests/interop/lib/process.ts";
@@ -13,10 +13,13 @@ import { Process } from "../tests/interop/lib/process.ts";
 export const LONG_WAIT = { deadline: 300_000, every: 20 } as const;
 
 /**
- * Builds the missing programs, including istiod and java-control-plane if `all` is set. Throws if a
- * build fails.
+ * Builds the missing programs, including istiod and java-control-plane if `all` is set, and the
+ * Kubernetes API if `kube` is. Throws if a build fails.
  */
-export async function buildPrograms(all: boolean, print: (line: string) => void): Promise<void> {
+export async function buildPrograms(
+  { all, kube }: { readonly all: boolean; readonly kube: boolean },
+  print: (line: string) => void,
+): Promise<void> {
   const what = "a benchmark program";
   const built = [
     ...["xdsload", "floor", "go-control-plane"].map((name) => (
@@ -27,9 +30,8 @@ export async function buildPrograms(all: boolean, print: (line: string) => void)
   ];
   const run = ["java", "-cp", "@/target/classes:@/lib/*", "bench.Rival"];
   const java = { ...MAVEN, binary: "bench-java", folder: "../../bench/java", what, run };
-  for (
-    const result of await buildPeers(print, { wheels: [], installs: all ? [java] : [], built })
-  ) {
+  const wanted = { ...(kube && KUBERNETES), installs: all ? [java] : [], built };
+  for (const result of await buildPeers(print, wanted)) {
     if (result.kind === "failed") throw new Error(`${result.peer.binary}: ${result.reason}`);
   }
 }

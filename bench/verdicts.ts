@@ -39,38 +39,43 @@ export function checkTarget(target: Target, measured: Measured): Verdict {
 }
 
 /**
- * Returns the verdicts of a workload that have a ratio. Throws if there are none, because the
- * regression check could then never fail.
+ * Returns the verdicts of a workload. Throws if none has a ratio, because absolute times depend on
+ * the machine.
  */
-export function committedRatios(workload: string, result: Result | undefined): Verdict[] {
-  const ratios = result?.verdicts.filter(({ best }) => best !== undefined) ?? [];
-  if (ratios.length > 0) return ratios;
+export function committedVerdicts(
+  workload: string,
+  result: Result | undefined,
+): readonly Verdict[] {
+  if (result?.verdicts.some(({ best }) => best !== undefined)) return result.verdicts;
   throw new Error(
     `bench/results.json has no ratio for ${workload}; ` +
       "--quick needs a recorded workload that is compared with another server",
   );
 }
 
-/** A measured ratio and the committed one. */
+/** A measured ratio, or an absolute figure, and the committed one. */
 export interface Comparison {
   readonly figure: Figure;
-  readonly ratio: number;
+  readonly value: number;
   readonly committed: number;
   readonly ok: boolean;
 }
 
 /**
- * Compares each committed ratio with the best of the attempts. A ratio that no attempt measured
+ * Compares each committed verdict with the best of the attempts. One that no attempt measured
  * fails.
  */
 export function compare(
   committed: readonly Verdict[],
   attempts: readonly (readonly Verdict[])[],
 ): Comparison[] {
-  return committed.flatMap(({ figure, of, best }) => {
-    if (best === undefined) return [];
+  const valueOf = ({ best, ours }: Verdict) => best?.ratio ?? ours;
+  return committed.map((verdict) => {
+    const { figure, of, most } = verdict;
     const same = attempts.flat().filter((one) => one.figure === figure && `${one.of}` === `${of}`);
-    const ratio = Math.min(...same.map((one) => one.best!.ratio));
-    return [{ figure, ratio, committed: best.ratio, ok: ratio <= MAX_REGRESSION * best.ratio }];
+    const [value, committed] = [Math.min(...same.map(valueOf)), valueOf(verdict)];
+    // These vary with the machine, so they may use up their target. `edit` includes `push.quiet`.
+    const base = of === undefined || figure === "edit" ? Math.max(committed, most) : committed;
+    return { figure, value, committed, ok: value <= MAX_REGRESSION * base };
   });
 }

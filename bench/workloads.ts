@@ -13,12 +13,15 @@ import {
   measureStartup,
 } from "./standalone.ts";
 import type { Figure, Figures } from "./figures.ts";
+import { measureKubectl, measureSink } from "./kubernetes.ts";
 import { type BenchContext, type GeneratedConfig, PinnaceServer } from "./pinnace_server.ts";
 import { measurePushes, type PushWorkload } from "./push_workload.ts";
 import { type Alternative, ALTERNATIVES, type Starter } from "./alternatives.ts";
 
 /** Pinnace's name among the contenders. */
 export const PINNACE = "Pinnace";
+
+const KUBECTL = "kubectl";
 
 /**
  * An upper bound on one of Pinnace's figures. `most` is absolute or, if `of` is set, a ratio to the
@@ -27,7 +30,7 @@ export const PINNACE = "Pinnace";
 export interface Target {
   readonly figure: Figure;
   readonly most: number;
-  readonly of?: readonly Alternative[];
+  readonly of?: readonly (Alternative | typeof KUBECTL)[];
 }
 
 type Run = (context: BenchContext) => Promise<Figures>;
@@ -37,6 +40,8 @@ export interface Workload {
   /** Functions that each run one contender once, in a new process. */
   readonly contenders: Readonly<Record<string, Run>>;
   readonly targets: readonly Target[];
+  /** Whether all its runs share a Kubernetes API. */
+  readonly needsKube?: boolean;
 }
 
 const LINEAR: readonly Alternative[] = ["go-control-plane linear"];
@@ -127,6 +132,15 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   "receiver": standalone("two edges of 5,000 entries, a receiver, istiod", measureReceiver, {
     relay: 20,
   }),
+  "kubernetes": {
+    title: "1,000 entries written to a Kubernetes API",
+    needsKube: true,
+    contenders: { [PINNACE]: measureSink, [KUBECTL]: measureKubectl },
+    targets: [
+      ...atMost({ first: 0.6, edit: 0.1 }, [KUBECTL]),
+      ...atMost({ writes: 1, rewrites: 0, added: 25 }),
+    ],
+  },
   "istiod": pushWorkload(
     "10,000 entries, 100 SotW streams",
     { ...SOTW, changes: 1 },
@@ -152,9 +166,9 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
 };
 
 /** The workloads for `--quick`. Those that take only a few milliseconds vary by more than 50%. */
-export const QUICK = ["sotw", "delta"];
+export const QUICK = ["sotw", "delta", "kubernetes"];
 
-function atMost(bounds: Figures, of?: readonly Alternative[]): Target[] {
+function atMost(bounds: Figures, of?: Target["of"]): Target[] {
   return Object.entries(bounds).map(([figure, most]) => (
     { figure: figure as Figure, most, ...(of && { of }) }
   ));
@@ -169,7 +183,7 @@ function pushWorkload(
     await using server = await start(context, workload);
     return await measurePushes(server, { ...workload, mode });
   };
-  const alternatives = targets.flatMap(({ of = [] }) => of)
+  const alternatives = targets.flatMap(({ of = [] }) => of).filter((name) => name !== KUBECTL)
     .map((name) => [name, run(ALTERNATIVES[name], name === "floor" ? "tcp" : workload.mode)]);
   return {
     title,

@@ -1,12 +1,16 @@
 import { existsSync } from "node:fs";
-import { assertAlmostEquals, assertEquals, assertThrows } from "@std/assert";
-import { exponent, spreadsOf } from "../bench/figures.ts";
+import { assert, assertAlmostEquals, assertEquals, assertThrows } from "@std/assert";
+import { exponent, type Figure, spreadsOf } from "../bench/figures.ts";
 import { withTables } from "../bench/report.ts";
-import { checkTarget, committedRatios, compare } from "../bench/verdicts.ts";
-import { PINNACE, WORKLOADS } from "../bench/workloads.ts";
+import { checkTarget, committedVerdicts, compare } from "../bench/verdicts.ts";
+import { PINNACE, type Target, WORKLOADS } from "../bench/workloads.ts";
+import { PinnaceServer } from "../bench/pinnace_server.ts";
 import { waitForEvent } from "../bench/programs.ts";
+import { bundle, ENTRY } from "../scripts/compile.ts";
 import { Process } from "./interop/lib/process.ts";
 import { until } from "./net/sockets.ts";
+import { TempFolder } from "./net/tls/certificates.ts";
+import { fullTest } from "./scale.ts";
 
 const read = (path: string) => Deno.readTextFileSync(new URL(path, import.meta.url));
 
@@ -28,6 +32,28 @@ Deno.test("bench: the check fails if a ratio regresses by over 50% in every run"
   assertEquals([passes(29), passes(31, 29), passes(31, 40), passes()], [true, true, false, false]);
 });
 
+Deno.test("bench: the check allows noise in memory and in an edit's time, but no extra write", () => {
+  const passes = (target: Target, committed: number, measured: number) => {
+    const [before, now] = [committed, measured].map((value) =>
+      checkTarget(target, {
+        [PINNACE]: spreadsOf([{ [target.figure]: value }]),
+        kubectl: spreadsOf([{ edit: 1000 }]),
+      })
+    );
+    return compare([before!], [[now!]])[0]!.ok;
+  };
+  const cases: readonly [Figure, committed: number, good: number, bad: number][] = [
+    ["writes", 1, 1, 2],
+    ["rewrites", 0, 0, 1],
+    ["added", 10, 37, 38],
+    ["edit", 40, 149, 151],
+  ];
+  for (const [figure, committed, good, bad] of cases) {
+    const target = WORKLOADS["kubernetes"]!.targets.find((one) => one.figure === figure)!;
+    assertEquals([good, bad].map((one) => passes(target, committed, one)), [true, false], figure);
+  }
+});
+
 Deno.test("bench: the fitted exponent distinguishes linear from quadratic", () => {
   assertAlmostEquals(exponent([[1, 3], [10, 30], [100, 300]]), 1);
   assertAlmostEquals(exponent([[1, 3], [10, 300]]), 2);
@@ -46,7 +72,7 @@ Deno.test("bench: every workload has a committed result, and docs/performance.md
 Deno.test("bench: the check rejects a workload without a ratio", () => {
   const verdicts = [{ figure: "file", most: 1, ours: 1, met: true }] as const;
   for (const result of [undefined, { machine: "", measured: {}, verdicts }]) {
-    assertThrows(() => committedRatios("file", result), Error, "no ratio for file");
+    assertThrows(() => committedVerdicts("file", result), Error, "no ratio for file");
   }
 });
 
@@ -72,5 +98,37 @@ Deno.test(
     const look = new Deno.Command("readlink", { args: [`/proc/${bench.objects[0]!.pid}/exe`] });
     await until(() => !look.outputSync().success, "the server has exited");
     assertEquals(existsSync(folder), false);
+  },
+);
+
+fullTest(
+  "bench: the bundle runs no code of the Kubernetes sink unless one is configured",
+  async () => {
+    await using folder = await TempFolder.create();
+    const built = await bundle(folder.at("bundle"));
+    assert(built.ok, built.output);
+    // The bundler puts a comment before each module. mod.ts holds only the sink's config keys.
+    const comment = /^\/\/ (lib\/sinks\/kubernetes\/(?!mod\.ts)\S+)$/gm;
+    for (const { name } of Deno.readDirSync(folder.at("bundle"))) {
+      const path = folder.at(`bundle/${name}`);
+      const traced = Deno.readTextFileSync(path).replace(comment, 'console.error("evaluated $1");');
+      Deno.writeTextFileSync(path, traced);
+    }
+    const context = { folder: folder.path, program: [folder.at(`bundle/${ENTRY}`)], floor: [] };
+    const evaluated = ({ process }: PinnaceServer) =>
+      process.text.filter((line) => line.startsWith("evaluated "));
+
+    await using without = await PinnaceServer.start(context, { services: 1 });
+    await without.change().publishedAt();
+    await (await fetch(`${without.admin}/api/v1/status`)).text();
+    await without.process[Symbol.asyncDispose]();
+    assertEquals(evaluated(without), []);
+
+    const sinks = [{
+      name: "cluster",
+      kubernetes: { kubeconfig: await folder.write("kubeconfig", "{}") },
+    }];
+    await using control = new PinnaceServer(context, { services: 1, settings: { sinks } });
+    await control.launch().expect("the sink is loaded", () => evaluated(control).length > 0);
   },
 );
