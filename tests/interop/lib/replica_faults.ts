@@ -143,12 +143,12 @@ export class FaultInjector {
    * paused replica rarely gets that far, because it renews its Leases as soon as it wakes up.
    */
   async #partition(member: Member, leases: readonly string[]): Promise<void> {
-    for (const link of member.links!) link.fault = "frozen";
+    for (const link of member.links!) link.isFrozen = true;
     try {
       await this.#awaitTakeover(member, leases);
       await pause(PARTITION_TAIL);
     } finally {
-      for (const link of member.links!) link.fault = undefined;
+      for (const link of member.links!) link.isFrozen = false;
     }
   }
 

@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { FaultyProxy } from "../../chaos/faulty_proxy.ts";
 import { edge, receiving } from "./edges.ts";
 import { EditHistory, NAMESPACE, ownerOf } from "./edit_history.ts";
 import { Kube } from "./kube.ts";
@@ -12,7 +11,7 @@ import { type KubeObject, LEASES, SERVICE_ENTRIES } from "./kube_resources.ts";
 import { Pinnace, type PinnaceConfig } from "./pinnace.ts";
 import { freePort } from "./ports.ts";
 import { type Random, randomFrom } from "./random_services.ts";
-import { startBalancer } from "./tcp_balancer.ts";
+import { Link, startBalancer } from "./tcp_balancer.ts";
 
 /** A replica or an edge. */
 export interface Member {
@@ -22,7 +21,7 @@ export interface Member {
   /** The value of `performance.now()` when its current process started. */
   startedAt: number;
   /** For a replica, the links that carry the load balancer's streams and its health checks. */
-  readonly links?: readonly FaultyProxy[];
+  readonly links?: readonly Link[];
 }
 
 export interface Edge extends Member {
@@ -100,7 +99,7 @@ export class ReplicaFleet implements AsyncDisposable {
       const { config, dialled } = receiving("127.0.0.1", {}, more);
       const replica = await this.#prepare(config);
       const links = [dialled, replica.pinnace.admin].map((address) =>
-        this.#stack.use(new FaultyProxy(Number(address.split(":")[1]), at))
+        this.#stack.use(new Link(Number(address.split(":")[1])))
       );
       this.replicas.push({ ...replica, links });
       backends.push({ port: links[0]!.port, adminPort: links[1]!.port });

@@ -5,6 +5,7 @@
  */
 import { TempFolder } from "../../net/tls/certificates.ts";
 import { Process } from "./process.ts";
+import { pause } from "./wait.ts";
 
 /** A server on 127.0.0.1. */
 export interface Backend {
@@ -43,4 +44,59 @@ export async function startBalancer(
     return true;
   });
   return stack.move();
+}
+
+/** The path from the balancer to one port of a backend. */
+export class Link implements Disposable {
+  /** While this is set nothing passes, not even a close. */
+  isFrozen = false;
+  readonly #listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+
+  constructor(to: number) {
+    void this.#accept(to);
+  }
+
+  get port(): number {
+    return this.#listener.addr.port;
+  }
+
+  /** Open connections end when the balancer or the backend does. */
+  [Symbol.dispose](): void {
+    this.#listener.close();
+  }
+
+  async #accept(to: number): Promise<void> {
+    while (true) {
+      try {
+        void this.#join(await this.#listener.accept(), to);
+      } catch (error) {
+        if (error instanceof Deno.errors.BadResource) return;
+        // HAProxy resets its health checks, sometimes before they are accepted.
+        if (!(error instanceof Deno.errors.NotConnected)) throw error;
+      }
+    }
+  }
+
+  async #join(accepted: Deno.TcpConn, port: number): Promise<void> {
+    using sockets = new DisposableStack();
+    const near = sockets.use(accepted);
+    try {
+      const far = sockets.use(await Deno.connect({ hostname: "127.0.0.1", port }));
+      await Promise.race([this.#forward(near, far), this.#forward(far, near)]);
+    } catch { /* one side disconnected; closing tells the other */ }
+    await this.#thaw();
+  }
+
+  async #forward(from: Deno.TcpConn, into: Deno.TcpConn): Promise<void> {
+    into.setNoDelay(true);
+    const buffer = new Uint8Array(16_384);
+    for (let length; (length = await from.read(buffer)) !== null;) {
+      await this.#thaw();
+      for (let at = 0; at < length;) at += await into.write(buffer.subarray(at, length));
+    }
+  }
+
+  async #thaw(): Promise<void> {
+    while (this.isFrozen) await pause(50);
+  }
 }
