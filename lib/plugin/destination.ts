@@ -10,7 +10,8 @@ import type { StreamLabel } from "../server/session/duplicate_streams.ts";
 export interface Claimant {
   readonly name: string;
   readonly namedBy: string;
-  /** Set if the source is a Pinnace. */
+  /** This and `label` are set if the source is a Pinnace. */
+  readonly instance?: string | undefined;
   readonly label: StreamLabel | undefined;
 }
 

@@ -81,7 +81,8 @@ export interface SinkHost extends PluginContext, StatefulSinkServices {
 export class RunningSink implements AsyncDisposable {
   readonly #task: PluginTask;
   readonly #member: SinkMember | undefined;
-  readonly #startedAt: number;
+  /** Undefined while a sink that has called `connected` is running. */
+  #downSince: number | undefined;
   readonly #problems: ProblemReport;
   readonly #observer: AnswerObserver;
   #reported: (() => SinkStatus) | undefined;
@@ -90,7 +91,7 @@ export class RunningSink implements AsyncDisposable {
   constructor(sink: Sink, config: SinkSettings, host: SinkHost, isReplica = false) {
     const task = new PluginTask(config.name, config.address, host, host.streams.observer);
     this.#task = task;
-    this.#startedAt = host.clock.now();
+    this.#downSince = host.clock.now();
     this.#observer = host.observe(config);
     this.#problems = new ProblemReport(host.log.with({ sink: config.name }));
     this.#member = sink.streaming || isReplica
@@ -124,6 +125,7 @@ export class RunningSink implements AsyncDisposable {
       waitingFor: (obstacle) => member().waitingFor(obstacle),
       connected: (address) => {
         task.address = address;
+        this.#downSince = undefined;
         if (!task.isStopped) task.up();
       },
       problems: (problems) => task.isStopped || this.#problems.set(problems),
@@ -131,7 +133,10 @@ export class RunningSink implements AsyncDisposable {
     };
     task.start((signal) => {
       this.#member?.restart();
-      return sink.run(config, context, signal).finally(() => this.#reported = undefined);
+      return sink.run(config, context, signal).finally(() => {
+        this.#reported = undefined;
+        this.#downSince ??= host.clock.now();
+      });
     });
   }
 
@@ -153,7 +158,7 @@ export class RunningSink implements AsyncDisposable {
     const { name, address, loop } = this.#task;
     const { lastError } = loop;
     const behind = this.#member === undefined && lastError !== undefined
-      ? { since: this.#startedAt, reason: `not connected: ${lastError}` }
+      ? { since: this.#downSince!, reason: `not connected: ${lastError}` }
       : this.#member?.lag(lastError);
     return { name, address, ...(behind && { behind }), links: [loop.status(address)] };
   }

@@ -335,7 +335,10 @@ export class Subscription {
     const diff = sent.diff(accepted);
     const names = diff.changed.slice(0, MAX_NACK_NAMES).map((resource) => resource.name);
     const rejected = resourcesNamedIn(error.message, diff);
-    this.#parking.reject(proposal, diff, rejected);
+    // Offering the rest of a rename would delete the service under both names.
+    const mayBeRename = this.served.xds === undefined && diff.removed.length > 0 &&
+      rejected.some(({ name }) => diff.adds(name));
+    this.#parking.reject(proposal, diff, mayBeRename ? [] : rejected);
     // An xDS client applies the resources that its NACK does not name. For wildcard types the push
     // covered everything, so the client's state can be inferred.
     const appliedRest = this.#traits.partial && this.served.xds !== undefined &&

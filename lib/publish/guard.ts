@@ -90,12 +90,19 @@ export class Guard {
   }
 }
 
-/** Describes a held change and how to confirm it. The caller prepends the sentence's subject. */
-export function describeHold(id: string, verdict: Verdict): string {
+/**
+ * Describes a held change and how to confirm it. The caller prepends the sentence's subject.
+ * `whyStrict` explains the hold of a loss below the limit.
+ */
+export function describeHold(
+  id: string,
+  verdict: Verdict,
+  whyStrict = "the resources were served before this start",
+): string {
   const { removed, of, limit } = verdict;
   const why = isExcessive(verdict)
     ? `push.guard holds a loss of ${Number((limit * 100).toFixed(2))}% or more`
-    : "the resources were served before this start";
+    : whyStrict;
   return `would remove ${removed} of ${plural(of, "resource")}, counting those left without ` +
     `endpoints; ${why}; if the removal is intended, run: pinnace snapshots confirm ${id}`;
 }

@@ -155,3 +155,20 @@ Deno.test("sink: lists a bounded number of findings, and logs each once", async 
     51,
   ]);
 });
+
+Deno.test("sink: without a wave, is behind from the end of its connection", async () => {
+  await using bench = new Bench();
+  const outage = Promise.withResolvers<void>();
+  const run: Sink["run"] = (_config, context) => {
+    context.connected("https://cluster");
+    return outage.promise;
+  };
+  await using sink = start(bench, { run, streaming: true }).sink;
+  await bench.clock.pass(90_000);
+  outage.reject(new Error("refused"));
+  await settle();
+  assertEquals(sink.status().behind, {
+    since: bench.clock.now(),
+    reason: "not connected: refused",
+  });
+});

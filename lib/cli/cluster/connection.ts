@@ -12,6 +12,7 @@ import { Resources } from "../../sinks/kubernetes/api/resources.ts";
 import { EXIT } from "../exit.ts";
 import { errorText, escapeControls, type Screens, standardScreens } from "../output/terminal.ts";
 import { describeFindings, readConfig } from "../read_config.ts";
+import { readSinkState } from "./sink_state.ts";
 import type { ClusterCommandFlags, ClusterFlags } from "./flags.ts";
 
 /** A command cannot continue. The message is shown to the user and may span several lines. */
@@ -23,6 +24,8 @@ export class ClusterError extends Error {
 export interface Target extends KubernetesSettings {
   /** The base of a relative `kubeconfig`. */
   readonly folder: string;
+  /** The namespaces that the configuration's store has recorded. */
+  readonly recorded?: readonly string[];
 }
 
 export interface Connection {
@@ -88,7 +91,9 @@ export async function runClusterCommand(
   try {
     const { config: path } = flags;
     const config = path === undefined ? undefined : { path, settings: settingsOf(path) };
-    await withCluster(targetOf(flags, config), (connection) => command(connection, screens));
+    const recorded = path === undefined ? [] : (await readSinkState(path, undefined)).namespaces;
+    const target = { ...targetOf(flags, config), recorded };
+    await withCluster(target, (connection) => command(connection, screens));
     return EXIT.ok;
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;

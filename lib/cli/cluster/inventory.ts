@@ -23,7 +23,8 @@ export interface Inventory {
 export async function takeInventory(connection: Connection, wanted?: string): Promise<Inventory> {
   // A Lease names the namespaces to search, and an object names the Lease to look up.
   const first = await findLeases(connection, wanted === undefined ? [] : [wanted]);
-  const found = await search(connection, first.leases.flatMap(({ writtenTo }) => writtenTo));
+  const written = first.leases.flatMap(({ writtenTo }) => writtenTo);
+  const found = await search(connection, [...written, ...connection.target.recorded ?? []]);
   requireListed(found);
   const objects = Map.groupBy(found.objects, writtenFor);
   const writers = [...objects.keys()].filter((name) => name !== undefined);

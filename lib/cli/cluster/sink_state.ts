@@ -2,8 +2,8 @@
 import { resolve } from "node:path";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { disk } from "../../store/file_system.ts";
+import { SideError } from "../diff/side.ts";
 import { chooseStore, newestSnapshot } from "../run/store_choice.ts";
-import { ClusterError } from "./connection.ts";
 
 export interface SinkState {
   /** The default of `instance`. Undefined without a store. */
@@ -21,7 +21,7 @@ export async function readSinkState(config: string, store: string | undefined): 
   const snapshot = () => newestSnapshot(place);
   const instance = record?.instance ?? snapshot()?.settings.instance;
   if (store !== undefined && instance === undefined) {
-    throw new ClusterError(`${store} is not a readable store; check --store and its permissions`);
+    throw new SideError(`${store} is not a readable store; check --store and its permissions`);
   }
   return { instance, namespaces: record?.namespaces ?? [], snapshot };
 }

@@ -61,10 +61,19 @@ export class Cluster implements Disposable {
   /** Resolves once `check` has succeeded, and repeats it from then on. */
   async monitor(check: () => Promise<void>): Promise<void> {
     await check();
-    const repeat = async () => {
-      while (true) await this.clock.sleep(PROBE_INTERVAL, this.signal).then(check);
+    this.repeat(check);
+  }
+
+  /** Calls `check` periodically, and fails if it rejects. */
+  repeat(check: () => Promise<void>): void {
+    const loop = async () => {
+      while (true) {
+        await this.clock.sleep(PROBE_INTERVAL, this.signal);
+        if (this.signal.aborted) return;
+        await check();
+      }
     };
-    repeat().catch((error) => this.fail(error));
+    loop().catch((error) => this.fail(error));
   }
 
   subscribe(listener: ObjectListener): Disposable {
@@ -90,15 +99,17 @@ export class Cluster implements Disposable {
 
   /**
    * Finds the scopes in which an owner has objects. Looks in `candidates` if the account cannot
-   * list all namespaces. Skips kinds that are not installed or not allowed.
+   * list all namespaces. Skips kinds that are not installed or not allowed, and resolves with
+   * undefined if every list was forbidden.
    */
   async findScopes(
     label: string,
     kinds: readonly string[],
     candidates: readonly string[],
     signal: AbortSignal,
-  ): Promise<Scope[]> {
+  ): Promise<Scope[] | undefined> {
     const found: Scope[] = [];
+    let isAllowed = false;
     /** Resolves with false if the list is forbidden. */
     const search = async (scope: Scope) => {
       const query = { labelSelector: `${OWNER_KEY}=${label}` };
@@ -111,15 +122,15 @@ export class Cluster implements Disposable {
         for (const namespace of new Set(namespaces)) found.push({ kind: scope.kind, namespace });
       } catch (error) {
         if (!hasStatus(error, 403, 404)) throw error;
-        return error.status !== 403;
+        if (error.status === 403) return false;
       }
-      return true;
+      return isAllowed = true;
     };
     await forEachConcurrently(kinds, MAX_IN_FLIGHT, async (kind) => {
       if (this.namespaces === undefined && await search({ kind, namespace: "" })) return;
       for (const namespace of candidates) await search({ kind, namespace });
     });
-    return found;
+    return isAllowed ? found : undefined;
   }
 
   /** Reads one object again, after a write has shown that the index is outdated. */

@@ -1,6 +1,6 @@
 /** Mass-deletion protection with the cluster's objects as the baseline. Does no I/O. */
 import { MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";
-import { Guard, type Verdict } from "../../publish/guard.ts";
+import { describeHold, Guard, type Verdict } from "../../publish/guard.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import { Collection } from "../../snapshot/collection.ts";
 import { contentHash } from "../../wire/hash.ts";
@@ -23,9 +23,14 @@ export interface GuardInput {
   readonly isVetted: (object: LiveObject) => boolean;
   /** The value of `push.guard`. */
   readonly limit: number;
-  /** Holds a loss of any size. */
-  readonly strict: boolean;
+  /** Whether this may be another sender with the same name. Losing all objects is then held. */
+  readonly isUnproven: boolean;
   readonly now: number;
+}
+
+/** Describes a hold and how to confirm it. The caller prepends the sentence's subject. */
+export function describeClusterHold({ id, verdict }: Hold): string {
+  return describeHold(id, verdict, "they may belong to another edge with the same name");
 }
 
 const NO_BYTES = new Uint8Array(0);
@@ -44,10 +49,6 @@ export class DeletionGuard {
     this.#scope = scope;
   }
 
-  isApproved({ uid }: LiveObject): boolean {
-    return this.#approved.has(uid);
-  }
-
   /** Lets the held loss with this ID pass the next check. Returns false if it is not held. */
   confirm(id: string): boolean {
     if (this.#hold?.id === id) this.#confirmed = id;
@@ -61,7 +62,7 @@ export class DeletionGuard {
       live?.hasEndpoints && !summarizeDesired(resource).hasEndpoints ? [live] : []
     );
     const losses = [...orphans, ...emptied];
-    const unchecked = losses.filter((one) => !this.isApproved(one) && !input.isVetted(one));
+    const unchecked = losses.filter((one) => !this.#approved.has(one.uid) && !input.isVetted(one));
     if (unchecked.length > 0 || this.#hold !== undefined) {
       this.#hold = this.#checkLosses(new Set(losses), new Set(unchecked), input);
     }
@@ -73,12 +74,13 @@ export class DeletionGuard {
   #checkLosses(
     losses: ReadonlySet<LiveObject>,
     unchecked: ReadonlySet<LiveObject>,
-    { owned, limit, strict, now }: GuardInput,
+    { owned, limit, isUnproven, now }: GuardInput,
   ): Hold | undefined {
     const id = contentHash([this.#scope, ...Array.from(unchecked, keyOf).sort()]);
     if (id === this.#confirmed) return void this.#guard.reset();
     const kept = [...owned].filter((one) => !one.isTerminating && !losses.has(one));
     const [before, after] = [namesOf([...kept, ...unchecked]), namesOf(kept)];
+    const strict = isUnproven && kept.length === 0;
     const verdict = this.#guard.check(before, after, { limit, strict, now });
     return verdict.pass ? undefined : { id, verdict, since: this.#hold?.since ?? now };
   }

@@ -26,6 +26,14 @@ export interface Problem extends Finding {
 
 type Named = Pick<LiveObject, "kind" | "name">;
 
+export const CANNOT_SEARCH: Problem = {
+  kind: "ServiceEntry",
+  rule: RULES.blocked.id,
+  severity: "warning",
+  message: "cannot look for objects to delete: no Istio kind may be listed in any known namespace",
+  hint: "list the account's namespaces in kubernetes.namespaces",
+};
+
 /** The problems that a NACK or the status quotes. The rest are counted. */
 const MAX_QUOTED = 3;
 
@@ -46,15 +54,16 @@ export function describeProblems(problems: readonly Problem[]): string {
 export function nameConflict(live: LiveObject, owner: string): Problem {
   const [namespace, name] = live.name.split("/");
   const resource = `${pluralOf(live.kind)}.${kindByName(live.kind)!.group}`;
-  return problem(
-    RULES.nameConflict,
-    live,
-    `the ${live.kind} is not written, because the cluster has one of that name ${whose(live)}`,
-    "rename or delete one of them, or hand it over: " +
-      `kubectl label --overwrite -n ${namespace} ${resource} ${name} ${OWNER_KEY}=${
-        ownerLabel(owner)
-      }`,
-  );
+  const command = `kubectl label --overwrite -n ${namespace} ${resource} ${name} ` +
+    `${OWNER_KEY}=${ownerLabel(owner)}`;
+  const message = `the ${live.kind} is not written, because the cluster has one of that name ${
+    whose(live)
+  }`;
+  const renamed = live.owner === undefined
+    ? ""
+    : `if ${owner} is the new name of that owner, see "Ownership" in docs/kubernetes.md; otherwise `;
+  const hint = `${renamed}rename or delete one of them, or hand it over: ${command}`;
+  return problem(RULES.nameConflict, live, message, hint);
 }
 
 /** `isRefused` is false if the entry is written despite the conflict. */

@@ -4,6 +4,8 @@ import { checkPath } from "../../config/settings/checks.ts";
 import type { KubernetesSettings } from "../../model/settings.ts";
 import type { Sink } from "../../plugin/sink.ts";
 
+const MOVE_UP = "move it up one level, beside `kubernetes`";
+
 const sink: Sink<{ readonly kubernetes: KubernetesSettings }> = {
   keys({ mapping, path, text, toModel, z }) {
     const namespace = z.string()
@@ -23,7 +25,7 @@ const sink: Sink<{ readonly kubernetes: KubernetesSettings }> = {
       leaseNamespace: namespace.describe(
         "Namespace of a replica's Leases. Default: that of the pod or of the context.",
       ).optional(),
-    }).transform(toModel<KubernetesSettings>());
+    }, { elsewhere: { name: MOVE_UP, wave: MOVE_UP } }).transform(toModel<KubernetesSettings>());
     return { kubernetes: kubernetes.describe("Writes Istio objects to a Kubernetes cluster.") };
   },
 

@@ -1,5 +1,7 @@
 /** Keeps the objects of one owner equal to its desired state. */
 import { forEachConcurrently } from "../../base/semaphore.ts";
+import { listFirst } from "../../base/text.ts";
+import type { Logger } from "../../log/log.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { Settings } from "../../model/settings.ts";
 import type { NamespaceRecord } from "../../plugin/sink_host.ts";
@@ -7,7 +9,7 @@ import type { Collections } from "../../publish/source_states.ts";
 import { MAX_IN_FLIGHT } from "./api/client.ts";
 import { SERVICE } from "./api/resources.ts";
 import type { Cluster } from "./cluster.ts";
-import { isSummarized, ownerLabel, summarizeDesired } from "./objects.ts";
+import { isSummarized, keyOf, ownerLabel, summarizeDesired, VERSION_KEY } from "./objects.ts";
 import { type Plan, plan, type PlanInput } from "./plan.ts";
 import { Retries } from "./retries.ts";
 import { OwnerScopes } from "./scopes.ts";
@@ -16,6 +18,7 @@ import { Writer } from "./writer.ts";
 
 export interface ReconcilerOptions<State> extends Pick<PlanInput, "owner" | "mayWrite"> {
   readonly cluster: Cluster;
+  readonly log: Logger;
   readonly namespaces: NamespaceRecord;
   readonly settings: () => Pick<Settings, "defaults">;
   readonly review: (plan: Plan, state: State) => Review;
@@ -30,6 +33,9 @@ const SUPERSEDE_AFTER = 1000;
 
 /** The interval at which problems that no event reports are checked again, in milliseconds. */
 const RECHECK_INTERVAL = 2500;
+
+/** The objects that a log line names. */
+const MAX_LOGGED = 5;
 
 /** Resources that are converted without yielding to the event loop. */
 const SLICE = 200;
@@ -91,6 +97,7 @@ export class Reconciler<State extends { readonly collections: Collections }> {
       const blocked = await this.#scopes.watch(state.collections, signal);
       const plan = this.#plan(state.collections);
       const reviewed = review(plan, state);
+      if (reviewed.hold === undefined) await this.#scopes.record();
       const steps = new Steps(plan, reviewed, blocked, this.#retries);
       // A step that fails is not tried again in this call, so that the call ends with an outcome.
       const batch = steps.due(startedAt);
@@ -140,15 +147,30 @@ export class Reconciler<State extends { readonly collections: Collections }> {
     const { cluster, owner, fence } = this.#options;
     const writer = new Writer(cluster, owner, signal, fence?.());
     let [started, isComplete] = [0, true];
+    const done: Step[] = [];
     await forEachConcurrently(batch, MAX_IN_FLIGHT, async (step) => {
       // Small batches always finish, or constant edits on a slow link would starve the later phases.
       isComplete &&= started++ < MAX_IN_FLIGHT || !isSuperseded();
       if (!isComplete || this.#retries.dueAt(step) > startedAt) return; // its scope may have failed
       const result = await (step.write ? writer.write(step.write) : writer.delete(step.live));
-      const isStored = result !== undefined && "uid" in result;
+      const isStored = typeof result === "object" && "uid" in result;
+      if (isStored || result === "deleted") done.push(step);
       if (isStored) this.#storedAs.set(step.write!.resource, result.digest);
-      this.#retries.record(step, isStored ? undefined : result, cluster.clock.now());
-    });
+      const failure = isStored || result === "deleted" ? undefined : result;
+      this.#retries.record(step, failure, cluster.clock.now());
+    }).finally(() => this.#log(done));
     return isComplete;
   }
+
+  #log(done: readonly Step[]): void {
+    for (const [action, steps] of Map.groupBy(done, describe)) {
+      const fields = { count: steps.length, objects: listFirst(steps.map(keyOf), MAX_LOGGED) };
+      this.#options.log.info(action, fields);
+    }
+  }
+}
+
+function describe({ verb, write }: Step): string {
+  const isDrift = write && write.live?.annotations[VERSION_KEY] === write.resource.version;
+  return isDrift && verb === "update" ? "undid drift in the cluster" : `${verb}d in the cluster`;
 }

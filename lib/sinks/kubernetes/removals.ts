@@ -21,6 +21,8 @@ export interface RemovalInput extends Omit<GuardInput, "isVetted"> {
 export class Removals {
   readonly guard: DeletionGuard;
   #accepted: Pick<RemovalInput, "desired" | "filter"> | undefined;
+  /** The UIDs of the orphans that this process has wanted. */
+  #own: ReadonlySet<string> = new Set();
 
   constructor(scope: string) {
     this.guard = new DeletionGuard(scope);
@@ -31,16 +33,23 @@ export class Removals {
     const accepted = this.#accepted;
     const wasWanted = ({ kind, name }: LiveObject) =>
       accepted?.desired.get(kind)?.get(name) !== undefined;
-    const { removable = [], foreign = [], waiting = [] } = Object.groupBy(orphans, (one) => {
-      if (wasWanted(one) || this.guard.isApproved(one)) return "removable";
-      if (one.hasAppeared) return "foreign";
-      return incomplete === undefined ? "removable" : "waiting";
+    const { own = [], older = [], foreign = [] } = Object.groupBy(orphans, (one) => {
+      if (wasWanted(one) || this.#own.has(one.uid)) return "own";
+      return one.hasAppeared ? "foreign" : "older";
     });
-    const isVetted = (one: LiveObject) => accepted?.filter === filter && wasWanted(one);
-    const hold = this.guard.check({ ...input, plan: { writes, orphans: removable }, isVetted });
+    this.#own = new Set(own.map(({ uid }) => uid));
+    const hold = this.guard.check({
+      ...input,
+      plan: { writes, orphans: [...own, ...older] },
+      isVetted: (one) => accepted?.filter === filter && wasWanted(one),
+      isUnproven: input.isUnproven && accepted === undefined,
+    });
     if (hold === undefined) this.#accepted = { desired, filter };
-    const problems = [...otherWriter(foreign), ...removalDeferred(waiting, incomplete ?? "")];
-    return { hold, removable, problems };
+    const problems = otherWriter(foreign);
+    if (incomplete === undefined || hold !== undefined) {
+      return { hold, removable: [...own, ...older], problems };
+    }
+    return { hold, removable: own, problems: [...problems, ...removalDeferred(older, incomplete)] };
   }
 }
 

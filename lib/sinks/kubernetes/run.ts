@@ -1,4 +1,5 @@
 /** Connects the Kubernetes sink to its cluster, and runs it as a single owner or as a replica. */
+import { canonicalJson } from "../../base/canonical_json.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { replicaSink } from "../../model/kubernetes_sinks.ts";
 import type { KubernetesSinkSettings } from "../../model/settings.ts";
@@ -9,7 +10,7 @@ import { Cluster } from "./cluster.ts";
 import { runReplica } from "./replica/replica.ts";
 import { runSingleOwner } from "./single_owner.ts";
 
-/** Implements `Sink.run`. Each call reads the kubeconfig again. */
+/** Implements `Sink.run`. */
 export async function run(
   config: KubernetesSinkSettings,
   context: SinkContext,
@@ -20,6 +21,13 @@ export async function run(
   try {
     using client = new ApiClient(await readAccess(config.kubernetes, folder), clock);
     using cluster = new Cluster(client, config.kubernetes.namespaces, clock, signal);
+    cluster.repeat(async () => {
+      // An unreadable file may be in the middle of a write. The current credentials still work.
+      const latest = await readAccess(config.kubernetes, folder).catch(() => client.access);
+      if (canonicalJson(latest) !== canonicalJson(client.access)) {
+        throw new Error("the kubeconfig has changed; connecting again");
+      }
+    });
     await (isReplica ? runReplica : runSingleOwner)(config, context, cluster);
   } catch (error) {
     if (isReplica && !signal.aborted) inbound.failed(errorMessage(error));

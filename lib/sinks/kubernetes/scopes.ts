@@ -7,7 +7,7 @@ import { MAX_IN_FLIGHT } from "./api/client.ts";
 import { hasStatus } from "./api/errors.ts";
 import { type Scope, SERVICE } from "./api/resources.ts";
 import type { Cluster } from "./cluster.ts";
-import { type Problem, scopeProblem } from "./findings.ts";
+import { CANNOT_SEARCH, type Problem, scopeProblem } from "./findings.ts";
 import { ownerLabel } from "./objects.ts";
 import { serviceOf } from "./plan.ts";
 
@@ -19,7 +19,10 @@ export class OwnerScopes {
   readonly #searched = new Set<string>();
   /** The scopes that had objects of the owner, by `kind/namespace`. */
   readonly #used = new Map<string, Scope>();
+  #wanted: readonly string[] = [];
   #recorded = "";
+  /** Whether the last search was forbidden everywhere. */
+  #isBlind = false;
   #wasForbidden = false;
 
   constructor(cluster: Cluster, owner: string, record: NamespaceRecord) {
@@ -40,8 +43,7 @@ export class OwnerScopes {
     }
     const namespaces = [...new Set(wanted.values().map(({ namespace }) => namespace))].sort();
     await this.#search(desired, namespaces, signal);
-    if (this.#recorded !== namespaces.join()) await this.#record.add(namespaces);
-    this.#recorded = namespaces.join();
+    this.#wanted = namespaces;
     const problems = new Map<string, Problem>();
     let isForbidden = false;
     await forEachConcurrently(
@@ -66,7 +68,15 @@ export class OwnerScopes {
       this.#searched.clear(); // the search may have been forbidden too
       return await this.watch(desired, signal);
     }
+    if (this.#isBlind && wanted.size === 0) return [CANNOT_SEARCH];
     return [...problems.keys()].sort().map((key) => problems.get(key)!);
+  }
+
+  /** Records the namespaces of the state last passed to {@link watch}. Call it before writing. */
+  async record(): Promise<void> {
+    const wanted = this.#wanted;
+    if (this.#recorded !== wanted.join()) await this.#record.add(wanted);
+    this.#recorded = wanted.join();
   }
 
   /** Watches the ServiceEntries in all of `kubernetes.namespaces`, where that is allowed. */
@@ -88,14 +98,15 @@ export class OwnerScopes {
   }
 
   async #search(desired: Collections, wanted: readonly string[], signal: AbortSignal) {
+    if (this.#isBlind && wanted.join() !== this.#wanted.join()) this.#searched.clear();
     const kinds = [...desired.keys()].filter((kind) => !this.#searched.has(kind));
     if (kinds.length === 0) return;
     const { namespaces, resources } = this.#cluster;
     const known = [resources.client.access.namespace, ...wanted, ...this.#record.known ?? []];
     const candidates = namespaces ?? [...new Set(known)];
-    for (const scope of await this.#cluster.findScopes(this.#label, kinds, candidates, signal)) {
-      this.#used.set(`${scope.kind}/${scope.namespace}`, scope);
-    }
+    const found = await this.#cluster.findScopes(this.#label, kinds, candidates, signal);
+    for (const scope of found ?? []) this.#used.set(`${scope.kind}/${scope.namespace}`, scope);
+    this.#isBlind = found === undefined;
     for (const kind of kinds) this.#searched.add(kind);
   }
 }

@@ -2,12 +2,12 @@
 import { listAll } from "../../base/text.ts";
 import type { KubernetesSinkSettings } from "../../model/settings.ts";
 import type { SinkContext } from "../../plugin/sink.ts";
-import { describeHold } from "../../publish/guard.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import type { DesiredState } from "../../server/session/membership.ts";
 import { ruleFor, sinkFacts } from "../../view/peer_rules.ts";
 import { hasStatus } from "./api/errors.ts";
 import type { Cluster } from "./cluster.ts";
+import { describeClusterHold } from "./deletion_guard.ts";
 import { describeProblems, RULES } from "./findings.ts";
 import { ownerLabel } from "./objects.ts";
 import { Reconciler } from "./reconciler.ts";
@@ -19,11 +19,15 @@ interface State {
   readonly delivered: DesiredState;
 }
 
-/** Outlives an outage, so that a deletion confirmed meanwhile needs no second confirmation. */
-const memories = new WeakMap<
-  SinkContext,
-  { readonly server: string; readonly removals: Removals }
->();
+/** The state that outlives an outage, so that a confirmed deletion needs no second confirmation. */
+interface Memory {
+  readonly server: string;
+  readonly removals: Removals;
+  /** Whether no sink had written with this store when this one started. */
+  readonly isNewStore: boolean;
+}
+
+const memories = new WeakMap<SinkContext, Memory>();
 
 /** Runs until it rejects: on an outage, or with the reason of the cluster's signal. */
 export async function runSingleOwner(
@@ -35,16 +39,17 @@ export async function runSingleOwner(
   const { server } = client.access;
   const { owner = context.instance } = kubernetes;
   const { namespaces, settings } = context;
+  if (memories.get(context)?.server !== server) {
+    const removals = new Removals(`${name} ${owner}`);
+    memories.set(context, { server, removals, isNewStore: namespaces.known === undefined });
+  }
+  const { removals, isNewStore } = memories.get(context)!;
   await cluster.monitor(() =>
     client.call<void>({ path: "/version", urgent: true }, signal).catch((error) => {
       if (!hasStatus(error, 403, 404)) throw error;
     })
   );
   context.connected(server);
-  if (memories.get(context)?.server !== server) {
-    memories.set(context, { server, removals: new Removals(`${name} ${owner}`) });
-  }
-  const { removals } = memories.get(context)!;
   const answers = new Answers(
     context,
     name,
@@ -52,6 +57,7 @@ export async function runSingleOwner(
   );
   const reconciler: Reconciler<State> = new Reconciler<State>({
     ...{ cluster, owner, namespaces, settings },
+    log: context.log.with({ sink: name }),
     review: (plan, { collections, delivered: { view } }) =>
       removals.review({
         plan,
@@ -60,8 +66,7 @@ export async function runSingleOwner(
         incomplete: context.incomplete(),
         owned: cluster.objects.ownedBy(ownerLabel(owner)),
         limit: settings().push.guard,
-        // No resources and a new store: more likely a missing volume than an intended removal.
-        strict: namespaces.known === undefined,
+        isUnproven: isNewStore,
         now: clock.now(),
       }),
     onOutcome: ({ delivered }, outcome) => answers.report(delivered, outcome),
@@ -91,7 +96,7 @@ class Answers {
   report(state: DesiredState, { problems, hold, pending }: Outcome): void {
     const context = this.#context;
     const held = hold &&
-      { ...hold, message: `sink ${this.#name} ${describeHold(hold.id, hold.verdict)}` };
+      { ...hold, message: `sink ${this.#name} ${describeClusterHold(hold)}` };
     const holds = held ? [{ ...held, confirm: () => void this.#confirm(held.id) }] : [];
     context.problems({ findings: problems, holds });
     const errorsOf = ({ id }: { readonly id: string }) =>
@@ -105,7 +110,9 @@ class Answers {
       [rejected, describeProblems(deferred)].filter(Boolean).join(" | ");
     const obstacle = held?.message || errorsOf(RULES.blocked) ||
       (pending.size > 0 ? `retrying changes to ${listAll([...pending])} objects` : undefined);
-    context.waitingFor(obstacle);
+    // These do not stop the wave, but the cluster differs from the state.
+    const difference = rejection ? "" : errorsOf(RULES.nameConflict) || describeProblems(deferred);
+    context.waitingFor(obstacle ?? (difference || undefined));
     const isNews = rejection !== (this.#last?.rejection ?? "");
     // Any answer but a new rejection would let the wave pass.
     if (obstacle !== undefined && !(isNews && rejection !== "")) return;

@@ -83,7 +83,8 @@ export class Writer {
     }
   }
 
-  async delete(live: LiveObject): Promise<Failure | undefined> {
+  /** Resolves with undefined if the plan was outdated. */
+  async delete(live: LiveObject): Promise<"deleted" | Failure | undefined> {
     const { resources, objects } = this.#cluster;
     try {
       await resources.client.call({
@@ -95,11 +96,11 @@ export class Writer {
       // The entry stays until the watch reports it, so that an earlier event cannot restore it.
       const known = objects.get(live.kind, live.name);
       if (known?.uid === live.uid) objects.written({ ...known, isTerminating: true });
+      return "deleted";
     } catch (error) {
       if (!hasStatus(error, 404, 409)) return failureOf(error, live);
-      await this.#cluster.refresh(live.kind, live.name, this.#signal);
+      return void await this.#cluster.refresh(live.kind, live.name, this.#signal);
     }
-    return undefined;
   }
 
   /** An upgrade of the CRDs may have retired the version. A list finds another. */

@@ -113,7 +113,8 @@ export class Receiver implements AsyncDisposable {
     history: SourceHistory,
     destination: Destination,
   ): Promise<void> {
-    const claimant = { name: naming.name, namedBy: naming.by, label: labelOf(stream) };
+    const { name, by: namedBy, instance } = naming;
+    const claimant = { name, namedBy, instance, label: labelOf(stream) };
     const result = await destination.claim(claimant, stream.signal);
     if ("code" in result) {
       const { code, message } = result;

@@ -67,6 +67,45 @@ export const DELIVERY: Scenarios = {
     assertEquals(await s.entries(), many(24));
   },
 
+  async "an edge that starts with nothing is held at any size"(s) {
+    const replica = await startReplica(s, "one");
+    const edge = await startOnlyEdge(s, [replica.sink], { a: A, b: A });
+    await edge.stop({ loseStore: true });
+    await edge.write({ services: [] });
+    await heldAt(await edge.start(), "2 of 2");
+    assertEquals(await s.entries(), { a: A, b: A });
+  },
+
+  async "another edge with the same token cannot replace all objects"(s) {
+    const folder = await Deno.makeTempDir();
+    await Deno.writeTextFile(`${folder}/token`, "a-token-that-two-edges-share\n");
+    const tokenFile = `${folder}/token`;
+    const replica = await startReplica(s, "one", { receive: { tokens: { [s.name]: tokenFile } } });
+    const shared = { sink: { ...replica.sink, tokenFile } };
+    const first = await startEdge(s, "fra", shared, s.services({ a: A, b: A }));
+    await s.holds({ a: A, b: A });
+    await first.eventually(
+      "the Lease names the edge",
+      async () => (await leaseOf(s)).metadata.annotations!["pinnace/instance"],
+      `${s.name}-fra`,
+    );
+    await first.stop();
+    await heldAt(await startEdge(s, "ams", shared, s.services({ c: A })), "2 of 2");
+    assertEquals(await s.entries(), { a: A, b: A });
+    await Deno.remove(folder, { recursive: true });
+  },
+
+  async "a service stays if its new namespace is not allowed"(s) {
+    const from = [{ source: "*", namespaces: [s.name] }];
+    const replica = await startReplica(s, "one", { receive: { from } });
+    const edge = await startOnlyEdge(s, [replica.sink], { a: A, b: A });
+    const mistyped = s.services({ a: A }).map((service) => ({ ...service, namespace: "shpo" }));
+    await edge.edit({ services: [...mistyped, ...s.services({ b: A })] });
+    await edge.behind(/receive\/namespace/);
+    await edge.edit({ services: [...mistyped, ...s.services({ b: B })] });
+    await s.holds({ a: A, b: B });
+  },
+
   async "an outage of the API shows at the edge and in /readyz, and ends on its own"(s) {
     const { proxy, sink } = await s.proxiedSink();
     const replica = await startReplica(s, "one", { sinks: [sink] });

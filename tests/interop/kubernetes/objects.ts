@@ -229,7 +229,8 @@ export const OBJECTS: Scenarios = {
     await other.stop();
     const before = [await s.createByHand("manual", B), await s.entry("theirs")];
     const edge = await s.start({ services: s.services({ manual: A, own: A, theirs: A }) });
-    await edge.synced();
+    await edge.behind(/manual: the ServiceEntry is not written/);
+    assertEquals((await edge.metrics()).sum("pinnace_acks_total", { protocol: "kubernetes" }), 1);
     assertEquals(await s.entries(), { manual: B, own: A, theirs: B });
     const findings = await edge.findings();
     assertEquals(findings.map(({ rule, subject }) => `${rule} ${subject}`), [
@@ -276,6 +277,10 @@ export const OBJECTS: Scenarios = {
   async "two edges with one owner name stop deleting each other's objects, and say why"(s) {
     const first = await s.edge({ a: A });
     const second = await s.start({ services: s.services({ b: B }) });
+    const { id, message } = await second.held();
+    assertMatch(message, /may belong to another edge with the same name/);
+    assertEquals(await s.entries(), { a: A });
+    await second.confirm(id);
     await s.holds({ a: A, b: B });
     for (const edge of [first, second]) {
       assertMatch((await edge.finding("other-writer")).hint!, /its own `instance`/);

@@ -17,7 +17,7 @@ function inputOf(
     ...{ plan: planOf(wanted, live), desired: desiredOf(wanted), owned: live },
     ...{
       limit: 0.5,
-      strict: false,
+      isUnproven: false,
       now: 0,
       filter: "",
       incomplete: undefined,
@@ -80,10 +80,12 @@ Deno.test("removals: holds a mass deletion after a lost store or a new filter", 
   assert(removals.review(inputOf(ALL.slice(30), liveOf(ALL), { filter: "narrower" })).hold);
 });
 
-Deno.test("removals: in strict mode, holds a loss of any size", () => {
+Deno.test("removals: with a new store, holds a loss of any size if no object would remain", () => {
   const live = liveOf(ALL.slice(0, 2));
-  assert(new Removals("prod").review(inputOf([], live, { strict: true })).hold);
-  assertEquals(new Removals("prod").review(inputOf([], live)).hold, undefined);
+  const isHeld = (wanted: readonly Resource[], isUnproven: boolean) =>
+    new Removals("prod").review(inputOf(wanted, live, { isUnproven })).hold !== undefined;
+  assertEquals([isHeld([], true), isHeld(ALL.slice(2, 4), true)], [true, true]);
+  assertEquals([isHeld([], false), isHeld(ALL.slice(1, 3), true)], [false, false]);
 });
 
 Deno.test("removals: older objects wait while the state may be incomplete", () => {
@@ -95,6 +97,11 @@ Deno.test("removals: older objects wait while the state may be incomplete", () =
     "kubernetes/removal-deferred",
   ]]);
   assertEquals(names(removals.review(inputOf([], live)).removable), ["shop/s0", "shop/s1"]);
+});
+
+Deno.test("removals: an incomplete state does not get past the guard", () => {
+  const input = inputOf([], liveOf(ALL.slice(0, 2)), { isUnproven: true, incomplete: "loading" });
+  assert(new Removals("prod").review(input).hold);
 });
 
 Deno.test("removals: keeps what another process creates under the same owner", () => {

@@ -123,3 +123,20 @@ transcripts:
       - server: nothing
       - state: { ServiceEntry: [shop/a@2, shop/b@2] }
       - server: { nonce: n2, full: [shop/a@2, shop/b@2] }
+
+  - title: keeps a removed resource if the NACK names the one that replaces it
+    incremental: true
+    steps:
+      - state: { ServiceEntry: [shop/a@1, shop/b@1] }
+      - client: {}
+      - server: { nonce: n1, full: [shop/a@1, shop/b@1] }
+      - client: { ack: n1 }
+      - state: { ServiceEntry: [shpo/a@1, shop/b@1] }
+      - server: { nonce: n2, changed: [shpo/a@1], removed: [shop/a] }
+      - client: { nack: n2, message: "shpo/a: the namespace is not allowed" }
+      - server: nothing
+      - state: { ServiceEntry: [shpo/a@1, shop/b@2] }
+      - server: { nonce: n3, changed: [shop/b@2] }
+      - client: { ack: n3 }
+      - state: { ServiceEntry: [web/a@1, shop/b@2] }
+      - server: { nonce: n4, changed: [web/a@1], removed: [shop/a] }

@@ -58,13 +58,18 @@ export async function readAccess(
   if (kubeconfig === undefined) return await readInCluster(environment);
   const file = expandFile(kubeconfig, { folder, environment });
   if (!file.ok) throw new KubeconfigError(`kubeconfig: ${file.message}; ${file.hint}`);
+  if (kubeconfig.startsWith("~/")) {
+    throw new KubeconfigError("kubeconfig: ~ is not expanded; write ${HOME} instead");
+  }
   const text = await readText(file.path, "the kubeconfig");
   try {
     return await readContext(parse(text), context, dirname(file.path));
   } catch (error) {
     // The parser's own message quotes the file.
     const reason = error instanceof YAMLException
-      ? `invalid YAML${error.mark ? ` in line ${error.mark.line + 1}` : ""}`
+      ? `invalid YAML${
+        error.mark ? ` in line ${error.mark.line + 1}` : ""
+      }; indent with spaces only`
       : (error as Error).message;
     throw new KubeconfigError(`${file.path}: ${reason}`);
   }

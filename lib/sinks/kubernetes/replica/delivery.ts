@@ -1,5 +1,6 @@
 /** The parts that the active and the standby delivery of a replica share. */
 import { errorMessage } from "../../../base/error_message.ts";
+import type { Logger } from "../../../log/log.ts";
 import type { Settings } from "../../../model/settings.ts";
 import type { Delivery } from "../../../plugin/destination.ts";
 import type { SinkProblems } from "../../../plugin/sink_host.ts";
@@ -11,6 +12,7 @@ import type { Leases } from "./lease.ts";
 export interface ReplicaContext {
   readonly cluster: Cluster;
   readonly leases: Leases;
+  readonly log: Logger;
   readonly settings: () => Settings;
   /** The sink's `peers` filter. */
   readonly select: Select | undefined;

@@ -114,12 +114,12 @@ export class HeldLease implements NamespaceRecord {
   }
 
   get known(): readonly string[] | undefined {
-    return this.#lease.metadata.annotations?.[ANNOTATIONS.namespaces]?.split(",");
+    return this.annotation("namespaces")?.split(",");
   }
 
-  /** The ID that an operator has confirmed, as of the last renewal. */
-  get confirmed(): string | undefined {
-    return this.#lease.metadata.annotations?.[ANNOTATIONS.confirm];
+  /** Returns an annotation as of the last renewal. */
+  annotation(name: keyof typeof ANNOTATIONS): string | undefined {
+    return this.#lease.metadata.annotations?.[ANNOTATIONS[name]];
   }
 
   async add(namespaces: readonly string[]): Promise<void> {

@@ -38,6 +38,8 @@ export const ANNOTATIONS = {
   authenticated: "pinnace/authenticated",
   /** Present once that stream has delivered its ServiceEntries. */
   synced: "pinnace/synced",
+  /** The `instance` of the last source whose resources were written. */
+  instance: "pinnace/instance",
   /** The namespaces written to, separated by commas. */
   namespaces: "pinnace/namespaces",
   /** Set by an operator to the ID of a held deletion. */

@@ -25,7 +25,8 @@ export async function runReplica(
   await leases.checkAccess(cluster.signal);
   await cluster.monitor(async () => void await leases.read(context.instance, cluster.signal));
   const select = ruleFor(context.settings().peers, sinkFacts(name));
-  await using replica = new Replica(context, { cluster, leases, select });
+  const log = context.log.with({ sink: name });
+  await using replica = new Replica(context, { cluster, leases, select, log });
   using _ = context.inbound.offer(replica);
   context.connected(client.access.server);
   await whenAborted(cluster.signal);
@@ -43,7 +44,7 @@ class Replica implements Destination, AsyncDisposable {
   readonly #declines = new Throttle({ period: 60_000 });
   #claims = 0;
 
-  constructor(sink: SinkContext, parts: Pick<ReplicaContext, "cluster" | "leases" | "select">) {
+  constructor(sink: SinkContext, parts: Omit<ReplicaContext, "settings" | "onProblems">) {
     this.#sink = sink;
     this.#context = { ...parts, settings: sink.settings, onProblems: () => this.#report() };
     this.#identity = `${sink.instance}/${crypto.randomUUID().slice(0, 8)}`;
@@ -56,7 +57,7 @@ class Replica implements Destination, AsyncDisposable {
       const fields = { source: claimant.name, reason: result.message };
       this.#declines.run(
         claimant.name,
-        () => this.#sink.log.warn("cannot accept a source", fields),
+        () => this.#context.log.warn("cannot accept a source", fields),
       );
     }
     return result;

@@ -4,15 +4,15 @@ import { policyOf } from "../../../ingest/source_rules.ts";
 import type { Settings } from "../../../model/settings.ts";
 import type { DeliveryReport } from "../../../plugin/destination.ts";
 import type { SinkProblems } from "../../../plugin/sink_host.ts";
-import { describeHold } from "../../../publish/guard.ts";
 import type { Collections } from "../../../publish/source_states.ts";
 import { emptySnapshot } from "../../../snapshot/snapshot.ts";
 import { SnapshotViews } from "../../../view/select.ts";
-import { DeletionGuard, type Hold } from "../deletion_guard.ts";
+import { DeletionGuard, describeClusterHold, type Hold } from "../deletion_guard.ts";
 import { describeProblems, RULES } from "../findings.ts";
 import { ownerLabel } from "../objects.ts";
+import type { Plan } from "../plan.ts";
 import { Reconciler } from "../reconciler.ts";
-import type { Outcome } from "../steps.ts";
+import type { Outcome, Review } from "../steps.ts";
 import {
   describeEnd,
   NO_PROBLEMS,
@@ -43,6 +43,8 @@ export class SourceDelivery implements RunningDelivery {
   readonly #reconciler: Reconciler<State>;
   readonly #views = new SnapshotViews();
   #hasSynced = false;
+  /** Whether the guard has passed a state of this stream. */
+  #hasPassed = false;
 
   constructor(context: ReplicaContext, claim: Claim, taken: LeaseObject) {
     const { cluster, leases, settings } = this.#context = context;
@@ -55,18 +57,8 @@ export class SourceDelivery implements RunningDelivery {
       namespaces: lease,
       fence: () => lease.fence(),
       mayWrite: (name, namespace) => mayWrite(settings(), name, namespace),
-      review: (plan) => ({
-        hold: this.#guard.check({
-          plan,
-          owned: cluster.objects.ownedBy(ownerLabel(owner)),
-          isVetted: () => false,
-          limit: settings().push.guard,
-          strict: false,
-          now: cluster.clock.now(),
-        }),
-        removable: plan.orphans,
-        problems: [],
-      }),
+      log: context.log.with({ source: claim.name }),
+      review: (plan, { collections }) => this.#review(plan, collections),
       onOutcome: (state, outcome) => this.#report(state, outcome),
     });
     const tasks = [this.#reconciler.run(signal), this.#keepLease(signal)];
@@ -91,11 +83,31 @@ export class SourceDelivery implements RunningDelivery {
     this.#abort.abort();
   }
 
+  #review(plan: Plan, desired: Collections): Review {
+    const { cluster, settings } = this.#context;
+    const { owner, instance } = this.#claim;
+    const isEmpty = desired.values().every(({ size }) => size === 0);
+    const isOtherInstance = (this.#lease.annotation("instance") ?? instance) !== instance;
+    const hold = this.#guard.check({
+      plan,
+      owned: cluster.objects.ownedBy(ownerLabel(owner)),
+      isVetted: () => false,
+      limit: settings().push.guard,
+      isUnproven: !this.#hasPassed && (isEmpty || isOtherInstance),
+      now: cluster.clock.now(),
+    });
+    this.#hasPassed ||= hold === undefined;
+    return { hold, removable: plan.orphans, problems: [] };
+  }
+
   async #keepLease(signal: AbortSignal): Promise<never> {
     while (true) {
       await this.#context.cluster.clock.sleep(RENEW_INTERVAL, signal);
-      await this.#lease.renew(this.#hasSynced ? { [ANNOTATIONS.synced]: "true" } : {});
-      const { confirmed } = this.#lease;
+      await this.#lease.renew({
+        ...(this.#hasSynced && { [ANNOTATIONS.synced]: "true" }),
+        ...(this.#hasPassed && { [ANNOTATIONS.instance]: this.#claim.instance }),
+      });
+      const confirmed = this.#lease.annotation("confirm");
       if (confirmed === undefined) continue;
       // Left in place, it would also confirm a later loss of the same objects.
       await this.#lease.renew({ [ANNOTATIONS.confirm]: undefined });
@@ -131,11 +143,11 @@ export class SourceDelivery implements RunningDelivery {
     report({ failures, pending: held ? new Set() : pending });
   }
 
-  #describeHold({ id, verdict }: Hold): string {
+  #describeHold(hold: Hold): string {
     const { name, owner, holder } = this.#claim;
     const annotate = `kubectl annotate -n ${this.#context.leases.namespace} lease ` +
-      `${leaseName(owner)} ${ANNOTATIONS.confirm}=${id}`;
-    return `source ${name} ${describeHold(id, verdict)} on the replica ${instanceOf(holder)}, ` +
+      `${leaseName(owner)} ${ANNOTATIONS.confirm}=${hold.id}`;
+    return `source ${name} ${describeClusterHold(hold)} on the replica ${instanceOf(holder)}, ` +
       `or: ${annotate}`;
   }
 }

@@ -132,5 +132,5 @@ Deno.test("lease: an operator's annotation survives a renewal, and namespaces a 
     metadata: { ...metadata, annotations, resourceVersion: "edited" },
   };
   await first.add(["shop"]);
-  assertEquals([first.confirmed, (await hold(successor)).known], ["abc", ["shop"]]);
+  assertEquals([first.annotation("confirm"), (await hold(successor)).known], ["abc", ["shop"]]);
 });
