@@ -179,7 +179,7 @@ export class Cluster implements Disposable {
   }
 
   async #follow(scope: Scope, onListed: () => void): Promise<void> {
-    const read = (object: ApiObject) => summarizeLive(scope.kind, object);
+    const read = (object: ApiObject) => this.objects.summarize(scope.kind, object);
     let isFirst = true;
     for await (const event of this.resources.follow(scope, read, this.clock, this.signal)) {
       if (event.type === "listed") {

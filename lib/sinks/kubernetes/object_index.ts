@@ -1,8 +1,8 @@
 /** The live objects of a cluster, indexed by name, owner and host. */
 import { namespaceOf } from "../../model/resource.ts";
-import type { Scope } from "./api/resources.ts";
+import type { ApiObject, Scope } from "./api/resources.ts";
 import { canonicalJson } from "../../base/canonical_json.ts";
-import { keyOf, type LiveObject } from "./objects.ts";
+import { keyOf, type LiveObject, summarizeLive } from "./objects.ts";
 
 /** Called with the old and the new state of an object that changed. Must not throw. */
 export type ObjectListener = (object: LiveObject) => void;
@@ -21,6 +21,14 @@ export class ObjectIndex {
 
   get(kind: string, name: string): LiveObject | undefined {
     return this.#byKind.get(kind)?.get(name);
+  }
+
+  /** Summarizes an object, unless that version is known. A write arrives as response and event. */
+  summarize(kind: string, object: ApiObject): LiveObject {
+    const { namespace, name, resourceVersion, uid } = object.metadata;
+    const known = this.get(kind, `${namespace}/${name}`);
+    const isKnown = known?.resourceVersion === resourceVersion && known.uid === uid;
+    return isKnown && !known.isTerminating ? known : summarizeLive(kind, object);
   }
 
   /** `label` is a value of the owner label. */
@@ -99,6 +107,7 @@ function isAtLeast(
 /** Ignores the version, which also changes with `status`. */
 function isSameState(a: LiveObject, b: LiveObject): boolean {
   if (a.digest !== b.digest) return false;
+  if (a.resourceVersion === b.resourceVersion) return a.isTerminating === b.isTerminating;
   const [one, other] = [a, b].map((object) => canonicalJson({ ...object, resourceVersion: "" }));
   return one === other;
 }

@@ -31,6 +31,9 @@ export interface Failure {
 /** An apply with this version creates a missing object, and conflicts with an existing one. */
 const CREATE_ONLY = { resourceVersion: "1" };
 
+/** An apply rejects unknown fields anyway, and field validation would parse the body twice. */
+const APPLY_OPTIONS = "&force=true&fieldValidation=Ignore";
+
 /** Errors about the content that the server reports as a 500. */
 const REJECTED_AS_500 = /not declared in schema|typed patch|too large|larger than max/;
 
@@ -68,7 +71,7 @@ export class Writer {
         live = summarizeLive(kind, await this.#replace(live, "/spec", manifest.spec));
       }
       const version = live === undefined ? CREATE_ONLY : versionOf(live);
-      const applied = await this.#patch(write, "&force=true", "application/apply-patch+yaml", {
+      const applied = await this.#patch(write, APPLY_OPTIONS, "application/apply-patch+yaml", {
         ...manifest,
         apiVersion,
         metadata: { ...manifest.metadata, ...version },
@@ -124,7 +127,7 @@ export class Writer {
    * that are desired, so the claims of others to `spec` are no longer needed.
    */
   async #dropOtherManagers(kind: string, applied: ApiObject): Promise<LiveObject> {
-    const live = summarizeLive(kind, applied);
+    const live = this.#cluster.objects.summarize(kind, applied);
     const { managedFields = [] } = applied.metadata;
     if (!managedFields.some(sharesSpec)) return live;
     const kept = managedFields.filter((entry) => !sharesSpec(entry));
@@ -133,7 +136,7 @@ export class Writer {
 
   /** Unlike an apply, this also removes what others have added under `path`. */
   #replace(live: LiveObject, path: string, value: unknown): Promise<ApiObject> {
-    return this.#patch(live, "", "application/json-patch+json", [
+    return this.#patch(live, "&fieldValidation=Strict", "application/json-patch+json", [
       { op: "replace", path: "/metadata/resourceVersion", value: live.resourceVersion },
       { op: "add", path, value },
     ]);
@@ -147,12 +150,14 @@ export class Writer {
   ): Promise<ApiObject> {
     const response = await this.#cluster.resources.client.call<ApiObject>({
       method: "PATCH",
-      path: `${this.#pathOf(object)}?fieldManager=${FIELD_MANAGER}&fieldValidation=Strict${query}`,
+      path: `${this.#pathOf(object)}?fieldManager=${FIELD_MANAGER}${query}`,
       contentType,
       body,
       precondition: this.#precondition,
     }, this.#signal);
-    this.#cluster.objects.written(summarizeLive(object.kind, response));
+    const { objects } = this.#cluster;
+    const { hasAppeared: _, ...stored } = objects.summarize(object.kind, response);
+    objects.written(stored);
     return response;
   }
 

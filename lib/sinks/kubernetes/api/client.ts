@@ -3,6 +3,7 @@ import { type Clock, monotonicClock } from "../../../base/clock.ts";
 import { Semaphore } from "../../../base/semaphore.ts";
 import { truncate } from "../../../base/text.ts";
 import { readToken } from "../../../base/token_file.ts";
+import { untilAborted } from "../../../base/until_aborted.ts";
 import { VERSION } from "../../../base/version.ts";
 import { ApiError, OutageError } from "./errors.ts";
 import { createHttpClient, describeFetchError } from "./http_client.ts";
@@ -48,6 +49,9 @@ const TOKEN_LIFETIME = 10_000;
 /** Maximum length of a response and of a quoted error, in UTF-16 code units. */
 const MAX_RESPONSE = 256 * 1024 * 1024;
 const MAX_MESSAGE = 1000;
+
+/** A response of up to this many bytes is read in one piece. */
+const MAX_UNSTREAMED = 16 * 1024;
 
 /** A client for one server. Every request must be safe to send twice. */
 export class ApiClient implements Disposable {
@@ -149,11 +153,15 @@ export class ApiClient implements Disposable {
 
   async *#read(response: Response, deadline: Deadline, idle: number): ApiResponse["text"] {
     const silence = () => this.#outage(`the response stalled for ${idle / 1000} s`);
-    const decoder = new TextDecoder();
-    const reader = response.body?.getReader();
-    // The runtime drops the signal of a `fetch` once its Response is garbage-collected.
-    deadline.signal.addEventListener("abort", () => void reader?.cancel().catch(() => {}));
     try {
+      // Setting up a stream costs more than the rest of a small request.
+      if (Number(response.headers.get("content-length") ?? Infinity) <= MAX_UNSTREAMED) {
+        return yield await untilAborted(response.text(), deadline.signal);
+      }
+      const decoder = new TextDecoder();
+      const reader = response.body?.getReader();
+      // The runtime drops the signal of a `fetch` once its Response is garbage-collected.
+      deadline.signal.addEventListener("abort", () => void reader?.cancel().catch(() => {}));
       while (reader !== undefined && !deadline.signal.aborted) {
         deadline.restart(idle, silence);
         const { done, value } = await reader.read();
