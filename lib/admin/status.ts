@@ -92,7 +92,7 @@ interface StatusReload {
   readonly at: number;
   readonly ok: boolean;
   readonly durationMs: number;
-  /** Those of {@link StatusSources.findings} that the load produced. Default: all. */
+  /** The findings that the load produced, a subset of {@link StatusSources.findings}. Default: all. */
   readonly findings?: readonly Finding[];
 }
 

@@ -336,7 +336,7 @@ export class Daemon implements AsyncDisposable {
       }
       this.#configState.observe(event);
       this.#telemetry.publisher(event);
-      if (event.kind === "published" && !this.#inbound.destination) this.#merge.logFindings();
+      if (event.kind === "published" && !this.#sources.isReplica) this.#merge.logFindings();
     };
     return new Publisher({
       cache: this.#cache,

@@ -4,7 +4,7 @@ import type { PeerRule, Settings, SinkSettings } from "../model/settings.ts";
 import type { Finding } from "../model/finding.ts";
 import { replicaSink } from "../model/kubernetes_sinks.ts";
 import type { SinkHold } from "../plugin/sink_host.ts";
-import { ruleFor, sinkFacts } from "../view/peer_rules.ts";
+import { ruleFor, sinkFacts } from "../model/peer_rules.ts";
 import { pluginOf } from "../plugin/plugin.ts";
 import { RunningSink, type Sink, type SinkHost, type SinkStatus } from "../plugin/sink.ts";
 import type { Alert } from "../publish/types.ts";

@@ -29,7 +29,7 @@ export interface SinkHold extends HeldCandidate {
   confirm(): void;
 }
 
-/** What a sink reports besides its answers. */
+/** The findings and held deletions of a sink. */
 export interface SinkProblems {
   readonly findings: readonly Finding[];
   readonly holds: readonly SinkHold[];
@@ -42,6 +42,6 @@ export interface StatefulSinkServices {
   readonly incomplete: () => string | undefined;
   /** Kept in the store, and shared by all sinks. */
   readonly namespaces: NamespaceRecord;
-  /** Where the sink of a receiver replica registers to get each source's resources. */
+  /** The slot in which a replica's sink registers to get each source's resources. */
   readonly inbound: DestinationSlot;
 }

@@ -1,5 +1,5 @@
 /** Reads a client's namespace and labels from its node, in the format that Istio proxies use. */
-import type { PeerFacts } from "./peer_rules.ts";
+import type { PeerFacts } from "../model/peer_rules.ts";
 
 /** The namespace and labels that a client reports. */
 export interface ClientWorkload {

@@ -7,7 +7,7 @@ import type { ClientKind, PeerRule } from "../model/settings.ts";
 import type { Collection } from "../snapshot/collection.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { mcpResourceCodec } from "../wire/messages.ts";
-import type { PeerFacts } from "./peer_rules.ts";
+import type { PeerFacts } from "../model/peer_rules.ts";
 
 /** Represents every revision that no object names. Such peers get only unlabelled objects. */
 export const NO_REVISION = "";

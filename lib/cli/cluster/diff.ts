@@ -2,13 +2,17 @@
 import { listFirst, plural } from "../../base/text.ts";
 import { kindByName } from "../../model/kind.ts";
 import { kubernetesSinks, replicaSink } from "../../model/kubernetes_sinks.ts";
-import { namespaceOf } from "../../model/resource.ts";
 import type { Collections } from "../../publish/source_states.ts";
-import { type ApiObject, pluralOf, type Scope } from "../../sinks/kubernetes/api/resources.ts";
+import {
+  type ApiObject,
+  resourceNameOf,
+  type Scope,
+} from "../../sinks/kubernetes/api/resources.ts";
 import { ownerLabel } from "../../sinks/kubernetes/objects.ts";
+import { scopesOf } from "../../sinks/kubernetes/scopes.ts";
 import { Collection } from "../../snapshot/collection.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
-import { ruleFor, sinkFacts } from "../../view/peer_rules.ts";
+import { ruleFor, sinkFacts } from "../../model/peer_rules.ts";
 import { SnapshotViews } from "../../view/select.ts";
 import { snapshotOf } from "../config_snapshot.ts";
 import { printReport } from "../diff/diff.ts";
@@ -51,7 +55,7 @@ async function compare(options: ClusterDiffOptions, screens: Screens): Promise<D
   const owner = known ?? settings.instance;
   const isRelayed = !kubernetesSinks(settings).some(({ name }) => name === sink);
   const desired = desiredOf(snapshot, sink);
-  const scopes = scopesOf(desired);
+  const scopes = [...scopesOf(desired).values()];
   refuseExcluded(scopes, target, options);
   const candidates = [...scopes.map(({ namespace }) => namespace), ...state.namespaces];
   const { server, found, contents } = await readCluster(target, owner, candidates);
@@ -113,13 +117,6 @@ function desiredOf(snapshot: Snapshot, sink: string | undefined): Collections {
   }));
 }
 
-function scopesOf(desired: Collections): Scope[] {
-  return [...desired].flatMap(([kind, all]) =>
-    [...new Set(Array.from(all, ({ name }) => namespaceOf(name)))]
-      .map((namespace) => ({ kind, namespace }))
-  );
-}
-
 function readCluster(target: Target, owner: string, candidates: readonly string[]) {
   return withCluster(target, async (connection) => {
     const label = ownerLabel(owner);
@@ -149,7 +146,7 @@ function requireScopes(scopes: readonly Scope[], found: Search): void {
     !listed.has(`${kind}/`) && !listed.has(`${kind}/${namespace}`)
   );
   const lines = Array.from(Map.groupBy(missed, ({ kind }) => kind), ([kind, all]) => {
-    const resource = `${pluralOf(kind)}.${kindByName(kind)!.group}`;
+    const resource = resourceNameOf(kind);
     if (found.failed.some((one) => one.kind === kind && one.error.status === 404)) {
       return `cannot list ${kind} objects: the cluster has no CRD ${resource}; ` +
         "install or upgrade Istio's CRDs (the Helm chart istio/base)";

@@ -15,7 +15,7 @@ export interface Inventory {
   /** Sorted by name. */
   readonly owners: readonly Owner[];
   readonly search: Search;
-  /** What could not be searched. */
+  /** Messages that name the kinds, namespaces and Leases that could not be searched. */
   readonly warnings: readonly string[];
 }
 

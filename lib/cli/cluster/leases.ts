@@ -57,7 +57,7 @@ export async function findLeases(
 }
 
 /** Reads one Lease. Resolves with undefined if it does not exist. */
-export async function readLease(
+async function readLease(
   connection: Connection,
   { namespace, owner }: Pick<OwnerLease, "namespace" | "owner">,
 ): Promise<OwnerLease | undefined> {

@@ -2,9 +2,10 @@
  * Decides which exceeded CRD limits are errors. The converter reports them all as warnings, so that
  * its results, and content that is already served, stay valid whichever sinks are configured.
  */
-import { matchesAny, matchesPattern } from "../../base/pattern.ts";
+import { matchesAny } from "../../base/pattern.ts";
 import type { Finding } from "../../model/finding.ts";
 import { kubernetesSinks } from "../../model/kubernetes_sinks.ts";
+import { ruleFor, sinkFacts } from "../../model/peer_rules.ts";
 import { namespaceOf, REVISION_LABEL } from "../../model/resource.ts";
 import type { KubernetesSinkSettings, PeerRule, Settings } from "../../model/settings.ts";
 import { mcpResourceCodec, type StringMap } from "../../wire/messages.ts";
@@ -52,10 +53,7 @@ function mayWrite(
   labels: StringMap | undefined,
 ): boolean {
   if (kubernetes.namespaces?.includes(namespace) === false) return false;
-  // The sink has a name and an empty node id, and nothing else that a rule can match.
-  const rule = peers.find(({ match: { id = "*", sink = "*", ...others } }) =>
-    matchesPattern(id, "") && matchesPattern(sink, name) && Object.keys(others).length === 0
-  );
+  const rule = ruleFor(peers, sinkFacts(name));
   if (rule === undefined) return true;
   if (rule.namespaces.length > 0 && !matchesAny(rule.namespaces, namespace)) return false;
   if (labels === undefined) return true;

@@ -4,7 +4,7 @@ import type { Endpoint, Service } from "../../model/service.ts";
 import type { Problem } from "../rules/rule.ts";
 import { checkAnnotationSize, checkObjectSize, checkSpecLimits } from "./limits.ts";
 
-/** What was generated from a service. */
+/** The objects generated from a service. */
 export interface Generated {
   /** The spec of the ServiceEntry. */
   readonly entry: object;

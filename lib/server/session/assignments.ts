@@ -2,7 +2,7 @@
 import type { ClientKind, PeerRule } from "../../model/settings.ts";
 import type { Publication } from "../../snapshot/cache.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
-import { clientKind, type PeerFacts, ruleFor } from "../../view/peer_rules.ts";
+import { clientKind, type PeerFacts, ruleFor } from "../../model/peer_rules.ts";
 import type { ClientViews, ViewKind } from "../../view/client_views.ts";
 import { type ClientWorkload, workloadOf } from "../../view/client_workload.ts";
 import { NO_REVISION, revisionOf, Revisions } from "../../view/revisions.ts";

@@ -1,6 +1,6 @@
 /** Collects the attributes of a peer that the `peers` rules match on. */
 import { bearerName, isLimited } from "../../model/access.ts";
-import type { PeerFacts } from "../../view/peer_rules.ts";
+import type { PeerFacts } from "../../model/peer_rules.ts";
 import type { Peer } from "../../net/grpc/push_stream.ts";
 import type { PeerIntroduction, ProtocolName } from "./session_info.ts";
 

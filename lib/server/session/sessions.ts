@@ -5,7 +5,7 @@ import type { ClientKind, SinkSettings } from "../../model/settings.ts";
 import type { StreamMachine } from "../../protocol/stream.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
-import { type PeerFacts, sinkFacts } from "../../view/peer_rules.ts";
+import { type PeerFacts, sinkFacts } from "../../model/peer_rules.ts";
 import type { Message } from "../../wire/compose.ts";
 import type { ClientViews } from "../../view/client_views.ts";
 import { DubboStartups } from "./dubbo_startup.ts";

@@ -4,7 +4,7 @@
  */
 import type { Publication } from "../../snapshot/cache.ts";
 import type { ClientViews } from "../../view/client_views.ts";
-import type { PeerFacts } from "../../view/peer_rules.ts";
+import type { PeerFacts } from "../../model/peer_rules.ts";
 import { SnapshotViews } from "../../view/select.ts";
 import { type Assignment, Assignments } from "./assignments.ts";
 

@@ -2,8 +2,7 @@
 import type { RuleInfo } from "../../convert/rules/rule.ts";
 import { listFirst, plural } from "../../base/text.ts";
 import type { Finding } from "../../model/finding.ts";
-import { kindByName } from "../../model/kind.ts";
-import { pluralOf, type Scope } from "./api/resources.ts";
+import { resourceNameOf, type Scope } from "./api/resources.ts";
 import type { ScopeFailure } from "./cluster.ts";
 import { keyOf, type LiveObject, OWNER_KEY, ownerLabel, ownerNameOf } from "./objects.ts";
 
@@ -53,7 +52,7 @@ export function describeProblems(problems: readonly Problem[]): string {
 
 export function nameConflict(live: LiveObject, owner: string): Problem {
   const [namespace, name] = live.name.split("/");
-  const resource = `${pluralOf(live.kind)}.${kindByName(live.kind)!.group}`;
+  const resource = resourceNameOf(live.kind);
   const command = `kubectl label --overwrite -n ${namespace} ${resource} ${name} ` +
     `${OWNER_KEY}=${ownerLabel(owner)}`;
   const message = `the ${live.kind} is not written, because the cluster has one of that name ${
@@ -118,7 +117,7 @@ function explainScope({ kind, namespace }: Scope, failure: ScopeFailure): [strin
       "grant list and watch in all namespaces",
     ];
   }
-  const resource = `${pluralOf(kind)}.${kindByName(kind)!.group}`;
+  const resource = resourceNameOf(kind);
   if (failure.status === 404 && failure.message.startsWith("namespaces ")) {
     return ["the namespace does not exist", `run: kubectl create namespace ${namespace}`];
   }

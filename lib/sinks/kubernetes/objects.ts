@@ -4,6 +4,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import { type RenderedObject, renderResource } from "../../convert/render.ts";
 import type { Resource } from "../../model/resource.ts";
 import { contentHash } from "../../wire/hash.ts";
+import type { StringMap } from "../../wire/messages.ts";
 import { type ApiObject, type ManagedFields, SERVICE } from "./api/resources.ts";
 
 export const FIELD_MANAGER = "pinnace";
@@ -15,8 +16,6 @@ export const OWNER_KEY = "pinnace/owner";
 export const VERSION_KEY = "pinnace/version";
 
 export const MANAGED_BY = { "app.kubernetes.io/managed-by": "pinnace" } as const;
-
-type StringMap = Readonly<Record<string, string>>;
 
 interface Content {
   /** A hash of `spec`. */

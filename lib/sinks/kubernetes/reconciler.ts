@@ -1,5 +1,6 @@
 /** Keeps the objects of one owner equal to its desired state. */
 import { forEachConcurrently } from "../../base/semaphore.ts";
+import { inBatches } from "../../base/slices.ts";
 import { listFirst } from "../../base/text.ts";
 import type { Logger } from "../../log/log.ts";
 import type { Resource } from "../../model/resource.ts";
@@ -114,13 +115,12 @@ export class Reconciler<State extends { readonly collections: Collections }> {
   }
 
   async #summarize(collections: Collections, signal: AbortSignal): Promise<void> {
-    let count = 0;
-    for (const resource of collections.values().flatMap((all) => all[Symbol.iterator]())) {
-      if (isSummarized(resource)) continue;
-      summarizeDesired(resource);
-      if (++count % SLICE === 0) await new Promise((resolve) => setTimeout(resolve, 0));
-      signal.throwIfAborted();
+    const all = collections.values().flatMap((collection) => collection[Symbol.iterator]());
+    const fresh = all.filter((resource) => !isSummarized(resource)).toArray();
+    for await (const batch of inBatches(fresh, SLICE, this.#options.cluster.clock, signal)) {
+      for (const resource of batch) summarizeDesired(resource);
     }
+    signal.throwIfAborted();
   }
 
   #plan(desired: Collections): Plan {

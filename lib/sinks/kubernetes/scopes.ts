@@ -11,6 +11,19 @@ import { CANNOT_SEARCH, type Problem, scopeProblem } from "./findings.ts";
 import { ownerLabel } from "./objects.ts";
 import { serviceOf } from "./plan.ts";
 
+/** Returns the scopes that have resources, by `kind/namespace`. */
+export function scopesOf(desired: Collections): ReadonlyMap<string, Scope> {
+  const scopes = new Map<string, Scope>();
+  for (const [kind, collection] of desired) {
+    let last: string | undefined; // names are sorted
+    for (const { name } of collection) {
+      const namespace = namespaceOf(name);
+      if (namespace !== last) scopes.set(`${kind}/${last = namespace}`, { kind, namespace });
+    }
+  }
+  return scopes;
+}
+
 export class OwnerScopes {
   readonly #cluster: Cluster;
   readonly #label: string;
@@ -33,14 +46,7 @@ export class OwnerScopes {
 
   /** Resolves once the index is complete for `desired`, except for the problems returned. */
   async watch(desired: Collections, signal: AbortSignal): Promise<Problem[]> {
-    const wanted = new Map<string, Scope>();
-    for (const [kind, collection] of desired) {
-      let last: string | undefined; // names are sorted
-      for (const { name } of collection) {
-        const namespace = namespaceOf(name);
-        if (namespace !== last) wanted.set(`${kind}/${last = namespace}`, { kind, namespace });
-      }
-    }
+    const wanted = scopesOf(desired);
     const namespaces = [...new Set(wanted.values().map(({ namespace }) => namespace))].sort();
     await this.#search(desired, namespaces, signal);
     this.#wanted = namespaces;

@@ -4,7 +4,7 @@ import type { KubernetesSinkSettings } from "../../model/settings.ts";
 import type { SinkContext } from "../../plugin/sink.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import type { DesiredState } from "../../server/session/membership.ts";
-import { ruleFor, sinkFacts } from "../../view/peer_rules.ts";
+import { ruleFor, sinkFacts } from "../../model/peer_rules.ts";
 import { hasStatus } from "./api/errors.ts";
 import type { Cluster } from "./cluster.ts";
 import { describeClusterHold } from "./deletion_guard.ts";

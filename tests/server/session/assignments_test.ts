@@ -6,7 +6,7 @@ import { Collection } from "../../../lib/snapshot/collection.ts";
 import type { Publication } from "../../../lib/snapshot/cache.ts";
 import { makeSnapshot, SERVICES_ANY_TYPE, type Snapshot } from "../../../lib/snapshot/snapshot.ts";
 import { Assignments } from "../../../lib/server/session/assignments.ts";
-import type { PeerFacts } from "../../../lib/view/peer_rules.ts";
+import type { PeerFacts } from "../../../lib/model/peer_rules.ts";
 import { encodeResource } from "../../../lib/convert/encode_resource.ts";
 import { SETTINGS } from "../../snapshot/snapshots.ts";
 

@@ -187,6 +187,11 @@ export function pluralOf(kind: string): string {
   return kind === SERVICE ? "services" : kindByName(kind)!.collection.split("/").at(-1)!;
 }
 
+/** Returns the name of an Istio kind in kubectl and in messages, which is also that of its CRD. */
+export function resourceNameOf(kind: string): string {
+  return `${pluralOf(kind)}.${kindByName(kind)!.group}`;
+}
+
 function apiVersions(kind: string): readonly string[] {
   if (kind === SERVICE) return ["v1"];
   const { group, versions } = kindByName(kind)!;

@@ -7,7 +7,7 @@ import type { KubernetesSinkSettings } from "../../../model/settings.ts";
 import type { EndStatus } from "../../../net/grpc/push_stream.ts";
 import type { Claimant, Delivery, Destination } from "../../../plugin/destination.ts";
 import type { SinkContext } from "../../../plugin/sink.ts";
-import { ruleFor, sinkFacts } from "../../../view/peer_rules.ts";
+import { ruleFor, sinkFacts } from "../../../model/peer_rules.ts";
 import type { Cluster } from "../cluster.ts";
 import type { ReplicaContext, RunningDelivery } from "./delivery.ts";
 import { Leases } from "./lease.ts";

@@ -1,9 +1,9 @@
 /** Matches a peer against the `peers` rules and determines its client kind. */
-import type { AccessScope } from "../model/access.ts";
-import { matchesIdentityPattern } from "../model/identity_pattern.ts";
+import type { AccessScope } from "./access.ts";
+import { matchesIdentityPattern } from "./identity_pattern.ts";
 import { matchesPattern } from "../base/pattern.ts";
-import type { ClientKind, PeerMatch, PeerRule } from "../model/settings.ts";
-import { xdsTypeByUrl } from "../model/xds_type.ts";
+import type { ClientKind, PeerMatch, PeerRule } from "./settings.ts";
+import { xdsTypeByUrl } from "./xds_type.ts";
 
 /** The attributes of a peer that rules can match. */
 export interface PeerFacts {

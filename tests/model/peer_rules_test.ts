@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import type { PeerMatch, PeerRule } from "../../lib/model/settings.ts";
 import { XDS_TYPES } from "../../lib/model/xds_type.ts";
-import { clientKind, type PeerFacts, ruleFor } from "../../lib/view/peer_rules.ts";
+import { clientKind, type PeerFacts, ruleFor } from "../../lib/model/peer_rules.ts";
 
 const PEER: PeerFacts = {
   protocol: "xds",
