@@ -128,6 +128,7 @@ services:
 # defaults:
 #   namespace: default
 #   domain: svc.cluster.local
+#   clusterDomain: cluster.local   # completes short hosts in manifests; default: `domain` does
 #   exportTo: ["*"]
 
 # The name that peers see. Default: the host name.

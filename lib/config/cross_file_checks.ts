@@ -1,4 +1,5 @@
 /** Runs the checks that span services and objects in all files. */
+import { shortHostDomain } from "../model/full_host.ts";
 import type { Finding } from "../model/finding.ts";
 import type { ServiceOutline } from "../model/service.ts";
 import type { FileChoice } from "./conflicts.ts";
@@ -70,7 +71,7 @@ function analyseObjects({ choices, settings }: Decision, converter: Converter): 
   if (settings === undefined) return [];
   if (choices.every(({ content }) => content.manifests.length === 0)) return [];
   const located = choices.flatMap(objectsOf);
-  const { domain } = settings.defaults;
+  const domain = shortHostDomain(settings.defaults);
   const found = converter.analyse(located.map(({ object }) => object), { domain });
   return found.map(({ object, finding: { path: within, ...finding } }) => {
     const { file, name, path, spec } = located[object]!;

@@ -1,10 +1,20 @@
 /** Expands short host names in traffic rules. */
+import type { DefaultSettings } from "./settings.ts";
+
+/** Returns the suffix that completes short hosts, such as `svc.cluster.local`. */
+export function shortHostDomain({ domain, clusterDomain }: DefaultSettings): string {
+  return clusterDomain === undefined ? domain : `svc.${clusterDomain}`;
+}
 
 /**
- * Returns the fully qualified host in lower case. As in Istio, a host without a dot names a service
- * in `namespace`.
+ * Whether Istio takes the host for a service in the rule's namespace: it has no dot, and is neither
+ * `*` nor an IPv6 address.
  */
+export function isShortHost(host: string): boolean {
+  return host !== "" && host !== "*" && !/[.:]/.test(host);
+}
+
+/** Returns the fully qualified host in lower case. */
 export function fullHost(host: string, namespace: string, domain: string): string {
-  const lower = host.toLowerCase();
-  return lower.includes(".") || lower === "*" ? lower : `${lower}.${namespace}.${domain}`;
+  return (isShortHost(host) ? `${host}.${namespace}.${domain}` : host).toLowerCase();
 }

@@ -202,6 +202,7 @@ export interface LogSettings {
 export interface DefaultSettings {
   readonly namespace: string;
   readonly domain: string;
+  readonly clusterDomain?: string;
   readonly exportTo: readonly string[];
 }
 

@@ -7,6 +7,7 @@
  * services declare a host, the first by key owns it.
  */
 import { isDeepStrictEqual } from "node:util";
+import { shortHostDomain } from "../model/full_host.ts";
 import { isVisibleTo } from "../model/audience.ts";
 import { canonicalJson } from "../base/canonical_json.ts";
 import type { Resource } from "../model/resource.ts";
@@ -305,7 +306,6 @@ function changedServices(snapshot: Snapshot, before: Snapshot | undefined): Set<
 
 /** Returns the view context for the settings, reusing `before` if it is equal. */
 function contextOf({ defaults, envoy }: Settings, before: ViewContext | undefined): ViewContext {
-  const { namespace, domain } = defaults;
-  const context = { namespace, domain, envoy };
+  const context = { namespace: defaults.namespace, domain: shortHostDomain(defaults), envoy };
   return canonicalJson(context) === canonicalJson(before) ? before! : context;
 }

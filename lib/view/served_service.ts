@@ -116,7 +116,7 @@ export interface Catalogue {
 export interface ViewContext {
   /** `defaults.namespace`. Services in this namespace win conflicts between short names. */
   readonly namespace: string;
-  /** `defaults.domain`. */
+  /** The suffix that completes short hosts in traffic rules. */
   readonly domain: string;
   readonly envoy: EnvoySettings;
 }

@@ -14,6 +14,11 @@ import { pushSchema } from "./push.ts";
 import { receiveSchema } from "./receive.ts";
 import { sinksSchema } from "./sinks.ts";
 
+const domainName = z.string().regex(
+  /^[a-z0-9](?:[-a-z0-9]*[a-z0-9])?(?:\.[a-z0-9](?:[-a-z0-9]*[a-z0-9])?)*$/,
+  "must be a lower-case domain name without a leading or trailing dot",
+);
+
 /** All settings. The output has defaults applied and units converted. */
 export const settingsSchema = mapping({
   instance: plainName.describe(
@@ -21,12 +26,15 @@ export const settingsSchema = mapping({
   ).optional(),
   defaults: mapping({
     namespace: namespaceName("Namespace of services that do not set one.").default("default"),
-    domain: z.string().regex(
-      /^[a-z0-9](?:[-a-z0-9]*[a-z0-9])?(?:\.[a-z0-9](?:[-a-z0-9]*[a-z0-9])?)*$/,
-      "must be a lower-case domain name without a leading or trailing dot",
-    ).describe("Domain suffix of the hosts that are generated from service names.").default(
-      "svc.cluster.local",
-    ),
+    domain: domainName.describe("Domain suffix of the hosts that are generated from service names.")
+      .default("svc.cluster.local"),
+    clusterDomain: domainName
+      .refine((domain) => !domain.startsWith("svc."), "must be written without `svc.`")
+      .describe(
+        "The cluster's DNS domain, such as cluster.local. A short host in a VirtualService or " +
+          "DestinationRule becomes <host>.<namespace>.svc.<clusterDomain>. " +
+          "Default: <host>.<namespace>.<domain>.",
+      ).optional(),
     exportTo: z.array(text("A namespace, . for the service's namespace, or * for all."))
       .describe("Namespaces in which a service is visible.").default(["*"]),
   }).describe("Default values for services.")

@@ -3,6 +3,7 @@ import { forEachConcurrently } from "../../base/semaphore.ts";
 import { inBatches } from "../../base/slices.ts";
 import { listFirst } from "../../base/text.ts";
 import type { Logger } from "../../log/log.ts";
+import { shortHostDomain } from "../../model/full_host.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { Settings } from "../../model/settings.ts";
 import type { NamespaceRecord } from "../../plugin/sink_host.ts";
@@ -125,7 +126,7 @@ export class Reconciler<State extends { readonly collections: Collections }> {
 
   #plan(desired: Collections): Plan {
     const { cluster, owner, mayWrite, settings } = this.#options;
-    const serviceDomains = ["svc.cluster.local", settings().defaults.domain];
+    const serviceDomains = ["svc.cluster.local", shortHostDomain(settings().defaults)];
     const result = plan({
       ...{ owner, desired, mayWrite, serviceDomains },
       objects: cluster.objects,

@@ -1,4 +1,5 @@
 /** Computes a client's scope from Sidecars, `exportTo` and rules on its namespace or labels. */
+import { shortHostDomain } from "../../model/full_host.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { ClientWorkload } from "../client_workload.ts";
 import { ClientRestrictions } from "../client_restrictions.ts";
@@ -11,7 +12,7 @@ export class SidecarScopes {
 
   update({ collections, settings }: Pick<Snapshot, "collections" | "settings">): void {
     this.#sidecars.update(collections.get("Sidecar"));
-    this.#restrictions.update(collections, settings.defaults.domain);
+    this.#restrictions.update(collections, shortHostDomain(settings.defaults));
   }
 
   /** Returns a client's scope, or undefined if it sees everything and no rule depends on it. */
