@@ -12,10 +12,7 @@ export interface Re2Expression {
   readonly bare: string;
   /** Upper bound on the instructions in the compiled RE2 program, in UTF-8 mode. */
   readonly size: number;
-  /**
-   * Whether the expression changes meaning or is rejected if characters are bytes. Envoy runs RE2
-   * in Latin-1 mode.
-   */
+  /** Whether RE2 may reject the expression in Latin-1 mode, which Envoy uses. */
   readonly needsUtf8: boolean;
 }
 
@@ -61,8 +58,6 @@ interface Part {
 /** A subexpression that a repetition operator may follow. */
 interface Atom extends Part {
   readonly repeatable: boolean;
-  /** Set for a multi-byte character. In Latin-1 mode, only its last byte would be repeated. */
-  readonly bytes?: boolean;
 }
 
 class Re2SyntaxError extends Error {}
@@ -134,7 +129,6 @@ class Parser {
     this.#take("?");
     if (!atom.repeatable || this.#text[this.#at] === "{") throw new Re2SyntaxError();
     if (this.#repetition() !== undefined) throw new Re2SyntaxError();
-    if (atom.bytes) this.#needsUtf8 = true;
     const [from, to] = range;
     const repeats = atom.repeats * Math.max(1, from, to ?? 0);
     if (repeats > MAX_REPEAT) throw new Re2SyntaxError();
@@ -186,8 +180,7 @@ class Parser {
     if (char === ".") return atom(2 + NON_ASCII_SIZE);
     if (char === "\\") return this.#escape();
     if (char.codePointAt(0)! < 0x80) return atom(this.#charSize(char));
-    if (this.#folds) this.#needsUtf8 = true;
-    return { ...atom(this.#folds ? WIDE_RANGE_SIZE : 4), bytes: true };
+    return atom(this.#folds ? WIDE_RANGE_SIZE : 4);
   }
 
   #group(): Atom {
@@ -216,7 +209,6 @@ class Parser {
       return { ...atom(JUMP_SIZE), repeatable: false };
     }
     const code = this.#escapedChar();
-    if (code >= 0x80) this.#needsUtf8 = true;
     return atom(code >= 0x80 ? WIDE_RANGE_SIZE : this.#charSize(String.fromCharCode(code)));
   }
 
@@ -231,10 +223,7 @@ class Parser {
    */
   #escapedClass(): number | undefined {
     const char = this.#text[this.#at] ?? "";
-    if (this.#match(UNICODE_CLASS) !== undefined) {
-      this.#needsUtf8 = true;
-      return UNICODE_CLASS_SIZE;
-    }
+    if (this.#match(UNICODE_CLASS) !== undefined) return UNICODE_CLASS_SIZE;
     if (!/[dDsSwW]/.test(char)) return undefined;
     this.#at++;
     const ranges = char.toLowerCase() === "d" ? 1 : MAX_CLASS_RANGES;
@@ -247,6 +236,7 @@ class Parser {
     if (hex !== undefined) {
       const code = parseInt(hex[1] ?? hex[2]!, 16);
       if (code > 0x10ffff || (code >= 0xd800 && code < 0xe000)) throw new Re2SyntaxError();
+      if (code > 0xff) this.#needsUtf8 = true;
       return code;
     }
     const octal = this.#match(OCTAL);
@@ -283,16 +273,18 @@ class Parser {
       if (classSize !== undefined) return classSize;
       this.#at--;
     }
+    const escaped = this.#text[this.#at] === "\\";
     const from = this.#classChar();
     let to = from;
     if (this.#text[this.#at] === "-" && this.#text[this.#at + 1] !== "]") {
       this.#at++;
       if (this.#text.startsWith("[:", this.#at)) throw new Re2SyntaxError();
+      // In Latin-1 mode the range ends at the first byte of a literal, which may be below `from`.
+      if (escaped && from > 0xc2 && this.#text[this.#at] !== "\\") this.#needsUtf8 = true;
       to = this.#classChar();
     }
     if (to < from) throw new Re2SyntaxError();
     if (to < 0x80) return 1;
-    this.#needsUtf8 = true;
     return this.#folds ? 3 * WIDE_RANGE_SIZE : WIDE_RANGE_SIZE;
   }
 

@@ -6,6 +6,8 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import fc from "../fast_check.ts";
 import type { Json, JsonObject } from "../../lib/wire/proto_json.ts";
 import { Authority, TempFolder } from "../net/tls/certificates.ts";
+import type { RegexMatcher } from "../../lib/wire/messages/matcher.ts";
+import { regexMatcher } from "../../lib/view/envoy/regex_matchers.ts";
 import { envoyPattern } from "../../lib/view/shared/pattern.ts";
 import { readCases, resourcesOf, viewOf } from "../view/envoy/envoy_world.ts";
 import { catalogues } from "../view/envoy/random_catalogue.ts";
@@ -193,12 +195,13 @@ const SERVED_PATTERNS = [
     "/a/.*/b/.*/c/.*",
     "[[.]",
   ],
+  ...["/orders/[0-9a-f-]{36}", "/\\w{1,30}/items", ".{1000}", "\\pL{32}", "[^/]{0,1000}"],
+  ...["\\p{Greek}\\PN", "[à-ü]", "[a-ü]", "[\\x80-ü]", "é*", "\\xe9", "(?i)é", "\\Qa.b\\E"],
 ];
 
 /** Regexes that Pinnace does not serve, with Envoy's error for each. */
 const REJECTED_PATTERNS: readonly (readonly [string, string])[] = [
-  ["/orders/[0-9a-f-]{36}", "program size"],
-  ["/\\w{1,30}/items", "program size"],
+  ["[\\xd0-ü]", "invalid character class range"],
   ["(a{50}){50}", "invalid repetition size"],
   ["[a-\\d]", "invalid escape sequence"],
   ["\\p{Foo}", "invalid character class"],
@@ -211,18 +214,18 @@ interopTest(
   async () => {
     const [http] = readCases().filter(({ name }) => name === "http");
     const text = JSON.stringify(inline(resourcesOf(http!.view)));
-    const withPattern = (regex: string) =>
+    const withMatcher = (matcher: RegexMatcher) =>
       validate(JSON.parse(
-        text.replace(/"prefix":"\/"/, () => `"safeRegex":{"regex":${JSON.stringify(regex)}}`),
+        text.replace(/"prefix":"\/"/, () => `"safeRegex":${JSON.stringify(matcher)}`),
       ));
     for (const pattern of SERVED_PATTERNS) {
       const served = envoyPattern(pattern);
       assert(served !== undefined, pattern);
-      assertEquals(await withPattern(served), ACCEPTED, pattern);
+      assertEquals(await withMatcher(regexMatcher(served)), ACCEPTED, pattern);
     }
     for (const [pattern, reason] of REJECTED_PATTERNS) {
       assertEquals(envoyPattern(pattern), undefined, pattern);
-      const verdict = await withPattern(pattern);
+      const verdict = await withMatcher({ regex: pattern });
       assert(verdict.kind === "refused", pattern);
       assertStringIncludes(verdict.reason, reason, pattern);
     }

@@ -12,6 +12,7 @@ import type { Any } from "../../wire/messages/common.ts";
 import type { RouteFeatures } from "../rules/route_features.ts";
 import { FAULT_FILTER, faultOf } from "../shared/faults.ts";
 import { envoyPattern } from "../shared/pattern.ts";
+import { regexMatcher } from "./regex_matchers.ts";
 
 export const CORS_FILTER = "envoy.filters.http.cors";
 
@@ -57,7 +58,7 @@ function originOf(
   if (exact !== undefined) return [exact === "*" ? ANY_ORIGIN : { exact }];
   if (prefix !== undefined) return [prefix === "" ? ANY_ORIGIN : { prefix }];
   const pattern = regex === undefined || regex === "" ? undefined : envoyPattern(regex);
-  if (pattern !== undefined) return [{ safeRegex: { regex: pattern } }];
+  if (pattern !== undefined) return [{ safeRegex: regexMatcher(pattern) }];
   onUnsupported(`the corsPolicy origin ${JSON.stringify(regex ?? "")}`);
   return [];
 }

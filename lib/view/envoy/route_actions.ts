@@ -18,6 +18,7 @@ import { hashPolicies } from "./hash_policies.ts";
 import { type HeaderChanges, headerChanges, isSafeHeaderValue } from "./header_changes.ts";
 import { fractionOf, isHttpStatus } from "../shared/faults.ts";
 import { perFilterConfig } from "./per_filter_config.ts";
+import { regexMatcher, withRegexLimits } from "./regex_matchers.ts";
 import { retryPolicy } from "./retries.ts";
 
 /** The port that a route is served on. */
@@ -36,7 +37,8 @@ const UNAVAILABLE = { directResponse: { status: 503 } };
  * requests, they fail instead.
  */
 export function routeOf(route: PortRoute, called: CalledPort): Partially<Route> {
-  const { match, features } = route;
+  const { features } = route;
+  const match = withRegexLimits(route.match);
   if (features === undefined) return { match, ...actionOf(route, called, undefined) };
   const refuse = (what: string) => called.refuse(`${what} (${features.of})`);
   const here = { ...called, refuse };
@@ -138,7 +140,7 @@ function rewriteOf(
     refuse(`the uriRegexRewrite of ${JSON.stringify(match)}: matching requests fail`);
     return undefined;
   }
-  return { ...host, path: { regexRewrite: { pattern: { regex }, substitution } } };
+  return { ...host, path: { regexRewrite: { pattern: regexMatcher(regex), substitution } } };
 }
 
 /** Whether every backslash escapes another backslash or refers to an existing capture group. */

@@ -1,5 +1,5 @@
 /** Removes match conditions that Envoy rejects. One would make it reject all the port's routes. */
-import { envoyPattern } from "../shared/pattern.ts";
+import { envoyPattern, widerPattern } from "../shared/pattern.ts";
 import type { HttpMatch, HttpRoute, Traffic, ValueMatch } from "../served_service.ts";
 
 /** Traffic rules that Envoy accepts. */
@@ -50,25 +50,24 @@ function problemOf(match: HttpMatch): string | undefined {
 }
 
 /**
- * Widens a match until Envoy accepts it. An invalid regex matches any value, and a condition with
- * an invalid name is dropped.
+ * Widens a match until Envoy accepts it. A rejected regex keeps the parts that Envoy accepts, and a
+ * condition with an invalid name is dropped.
  */
 function servable(match: HttpMatch): HttpMatch {
   const { path, method, headers, without = {}, queryParams = {}, ...rest } = match;
   const wanted = Object.entries(headers).filter(([name]) => isHeaderName(name))
-    .map(([name, text]) => [name, servableValue(text) ?? PRESENT] as const);
+    .map(([name, text]) => [name, widerValue(text)] as const);
   const unwanted = Object.entries(without).filter(([name]) => isHeaderName(name))
     .flatMap(([name, text]) => {
       const good = servableValue(text);
       return good === undefined ? [] : [[name, good] as const];
     });
   const parameters = Object.entries(queryParams).filter(([name]) => isParameterName(name))
-    .map(([name, text]) => [name, servableValue(text) ?? PRESENT] as const);
-  const [goodPath, goodMethod] = [path && servableValue(path), method && servableValue(method)];
+    .map(([name, text]) => [name, widerValue(text)] as const);
   return {
     ...rest,
-    ...(goodPath === undefined ? {} : { path: goodPath }),
-    ...(goodMethod === undefined ? {} : { method: goodMethod }),
+    ...(path === undefined ? {} : { path: widerValue(path) }),
+    ...(method === undefined ? {} : { method: widerValue(method) }),
     headers: Object.fromEntries(wanted),
     ...(unwanted.length === 0 ? {} : { without: Object.fromEntries(unwanted) }),
     ...(parameters.length === 0 ? {} : { queryParams: Object.fromEntries(parameters) }),
@@ -82,7 +81,9 @@ function isParameterName(name: string): boolean {
   return name !== "" && name.length <= MAX_PARAMETER_NAME_LENGTH;
 }
 
-const PRESENT: ValueMatch = { kind: "present" };
+function widerValue(text: ValueMatch): ValueMatch {
+  return servableValue(text) ?? { kind: "regex", value: widerPattern(textOf(text)) };
+}
 
 function servableValue(text: ValueMatch): ValueMatch | undefined {
   if (text.kind !== "regex") return text;

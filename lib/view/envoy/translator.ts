@@ -77,7 +77,7 @@ class EnvoyService {
     for (const what of refused) {
       this.#report(
         "view/match",
-        `Envoy rejects ${what} in a route match: requests that satisfy the rest of the match fail`,
+        `Envoy rejects ${what} in a route match: requests that might satisfy the match fail`,
       );
     }
   }

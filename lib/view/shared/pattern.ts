@@ -8,8 +8,8 @@ import { parseRe2 } from "../../model/re2_syntax.ts";
  */
 const MAX_GRPC_PROGRAM_SIZE = 2000;
 
-/** Envoy's default limit on RE2 program size (`re2.max_program_size.error_level`). */
-const MAX_ENVOY_PROGRAM_SIZE = 100;
+/** The largest RE2 program served to Envoy. Istio's bootstrap allows the same size. */
+const MAX_ENVOY_PROGRAM_SIZE = 32768;
 
 /** The largest program evaluated here. Only HTTP methods are matched, so it can be low. */
 const MAX_EVALUATED_PROGRAM_SIZE = 1000;
@@ -26,11 +26,63 @@ export function re2Pattern(text: string): string | undefined {
 }
 
 /**
- * Returns the expression for an Envoy with default settings, or undefined if Envoy would reject or
- * misread it. Envoy's RE2 matches bytes rather than non-ASCII characters, and limits program size.
+ * Returns the expression for Envoy, or undefined if Envoy would reject it. Envoy's RE2 matches bytes
+ * rather than non-ASCII characters.
  */
 export function envoyPattern(text: string): string | undefined {
   return validPattern(text, MAX_ENVOY_PROGRAM_SIZE, "bytes");
+}
+
+/**
+ * Returns an expression that every client accepts and that matches at least what `text` matches.
+ * Each top-level term that some client rejects is replaced by `.*`.
+ */
+export function widerPattern(text: string): string {
+  let room = MAX_GRPC_PROGRAM_SIZE / 2;
+  let wider = "";
+  let open = false;
+  for (const term of termsOf(unquoted(text))) {
+    const read = parseRe2(term);
+    const size = read === undefined || read.needsUtf8 ? Infinity : read.size - EMPTY_SIZE;
+    // Flags, and a repetition that follows them, affect other terms too.
+    if (read === undefined && /^\(\?[\w-]*\)/.test(term)) return ANYTHING;
+    // A bar is never replaced, because each alternative may start differently.
+    const kept = term === "|" || size <= room;
+    if (kept) room -= size;
+    if (kept || !open) wider += kept ? term : ANYTHING;
+    open = !kept;
+  }
+  return validPattern(wider, MAX_GRPC_PROGRAM_SIZE, "bytes") ?? ANYTHING;
+}
+
+const ANYTHING = ".*";
+const EMPTY_SIZE = parseRe2("")!.size;
+
+const ESCAPE = String.raw`\\(?:[pPx]\{[^}]*\}|[pP].|x..|\d+|.)`;
+const CLASS = String.raw`\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]\\])*\]?`;
+/** An escape, a bracketed class, a repetition count or a single character. */
+const TOKEN = new RegExp(String.raw`${ESCAPE}|${CLASS}|\{\d+,?\d*\}|.`, "gsu");
+const QUOTATION = new RegExp(String.raw`\\Q(.*?)(?:\\E|$)|${CLASS}|\\.`, "gsu");
+
+/** Splits an expression into its top-level bars and atoms, each atom with its repetitions. */
+function termsOf(text: string): string[] {
+  const terms: string[] = [];
+  let depth = 0;
+  for (const [token] of text.matchAll(TOKEN)) {
+    const repeats = /^(?:[*+?]|\{.+)$/.test(token) && (terms.at(-1) ?? "|") !== "|";
+    terms.push(depth > 0 || repeats ? terms.pop() + token : token);
+    if (token === "(") depth++;
+    else if (token === ")" && depth > 0) depth--;
+  }
+  return terms;
+}
+
+/** Replaces each `\Q...\E` with escaped characters, because not all libraries support it. */
+function unquoted(text: string): string {
+  return text.replaceAll(
+    QUOTATION,
+    (whole, quoted?: string) => quoted?.replaceAll(/[\\.+*?()|[\]{}^$]/g, "\\$&") ?? whole,
+  );
 }
 
 /**
@@ -47,7 +99,7 @@ export function matchesRe2(text: string, pattern: string): boolean {
  * Time and memory use do not depend on its repetition counts.
  */
 function validPattern(text: string, maxSize: number, encoding?: "bytes"): string | undefined {
-  const read = parseRe2(text);
+  const read = parseRe2(unquoted(text));
   if (read === undefined || read.size > maxSize || (encoding === "bytes" && read.needsUtf8)) {
     return undefined;
   }

@@ -1,5 +1,5 @@
 /** Messages of `envoy.type.matcher.v3`, limited to the fields that Pinnace sets or reads. */
-import type { NoSettings } from "./common.ts";
+import type { NoSettings, Wrapped } from "./common.ts";
 
 /** `envoy.type.matcher.v3.StringMatcher`: at most one of the patterns is set. */
 export interface StringMatcher {
@@ -14,6 +14,8 @@ export interface StringMatcher {
 /** `envoy.type.matcher.v3.RegexMatcher`: an RE2 pattern that must match the whole string. */
 export interface RegexMatcher {
   readonly regex: string;
+  /** Deprecated in Envoy. `maxProgramSize` replaces the runtime limit for this pattern. */
+  readonly googleRe2?: { readonly maxProgramSize?: Wrapped<number> };
 }
 
 /** `envoy.type.matcher.v3.NodeMatcher`: every matcher that is set must match. */

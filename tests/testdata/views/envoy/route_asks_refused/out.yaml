@@ -119,7 +119,9 @@ RDS:
               prefix: /
               queryParameters:
                 - name: b
-                  presentMatch: true
+                  stringMatch:
+                    safeRegex:
+                      regex: .*
             directResponse:
               status: 503
           - match:
@@ -130,9 +132,7 @@ RDS:
 findings:
   - key: default/orders
     rule: view/match
-    message: >-
-      Envoy rejects the regex "(?=a)" in a route match: requests that satisfy the rest of the match
-      fail
+    message: 'Envoy rejects the regex "(?=a)" in a route match: requests that might satisfy the match fail'
   - key: default/orders
     rule: view/unserved-traffic
     message: Envoys do not get the fault delay, which needs a positive fixedDelay (http route 1)

@@ -274,10 +274,13 @@ RDS:
             directResponse:
               status: 503
           - match:
-              prefix: /
+              safeRegex:
+                regex: .*
               headers:
                 - name: x-odd
-                  presentMatch: true
+                  stringMatch:
+                    safeRegex:
+                      regex: .*
                 - name: :method
                   stringMatch:
                     exact: PUT
@@ -339,10 +342,13 @@ RDS:
             directResponse:
               status: 503
           - match:
-              prefix: /
+              safeRegex:
+                regex: .*
               headers:
                 - name: x-odd
-                  presentMatch: true
+                  stringMatch:
+                    safeRegex:
+                      regex: .*
                 - name: :method
                   stringMatch:
                     exact: PUT
@@ -379,14 +385,10 @@ RDS:
 findings:
   - key: default/orders
     rule: view/match
-    message: >-
-      Envoy rejects the regex "(?=x)" in a route match: requests that satisfy the rest of the match
-      fail
+    message: 'Envoy rejects the regex "(?=x)" in a route match: requests that might satisfy the match fail'
   - key: default/orders
     rule: view/match
-    message: >-
-      Envoy rejects the header name "" in a route match: requests that satisfy the rest of the match
-      fail
+    message: 'Envoy rejects the header name "" in a route match: requests that might satisfy the match fail'
   - key: default/orders
     rule: view/missing-target
     message: >-
