@@ -1,5 +1,5 @@
 /**
- * Runs an unmodified istiod, with one xDS config source or with a real Kubernetes API.
+ * Runs an unmodified istiod, with one config source or with a real Kubernetes API.
  *
  * @module
  */
@@ -70,6 +70,15 @@ export class Istiod implements AsyncDisposable {
     return Istiod.#start(new EmptyKube(), mesh, env);
   }
 
+  /**
+   * Starts istiod with one `fs://` or `xds://` source, in a cluster with the given DNS domain. It
+   * leaves `jwksUri` to the proxies, so it connects to nothing but the source.
+   */
+  static inDomain(address: string, domain: string): Promise<Istiod> {
+    const env = { PILOT_JWT_ENABLE_REMOTE_JWKS: "envoy" };
+    return Istiod.#start(new EmptyKube(), { configSources: [{ address }] }, env, { domain });
+  }
+
   /** Starts istiod in ambient mode, with the cluster of a kubeconfig file as its only source. */
   static inCluster(kubeconfig: string): Promise<Istiod> {
     return Istiod.#start(kubeconfig, {}, { PILOT_ENABLE_AMBIENT: "true" });
@@ -80,6 +89,7 @@ export class Istiod implements AsyncDisposable {
     cluster: string | EmptyKube,
     mesh: object,
     env: Readonly<Record<string, string>>,
+    moreFlags: Readonly<Record<string, string>> = {},
   ): Promise<Istiod> {
     const folder = await Deno.makeTempDir({ prefix: "pinnace-istiod-" });
     await Deno.writeTextFile(`${folder}/mesh.yaml`, JSON.stringify(mesh));
@@ -100,6 +110,7 @@ export class Istiod implements AsyncDisposable {
         secureGRPCAddr: "",
         monitoringAddr: `127.0.0.1:${monitoring}`,
         ctrlz_port: "0",
+        ...moreFlags,
       }),
       cwd: folder,
       env: {
@@ -147,6 +158,14 @@ export class Istiod implements AsyncDisposable {
     const response = await fetch(`http://127.0.0.1:${this.#http}/debug/configz`);
     if (!response.ok) throw new Error(`configz ${response.status}: ${await response.text()}`);
     return await response.json() as IstioObject[];
+  }
+
+  /** Returns the resources that a connected proxy subscribes to, as proto3 JSON with `@type`. */
+  async proxyConfig(proxyId: string, types: readonly string[]): Promise<Record<string, unknown>[]> {
+    const query = new URLSearchParams({ proxyID: proxyId, types: types.join(",") });
+    const response = await fetch(`http://127.0.0.1:${this.#http}/debug/config_dump?${query}`);
+    if (!response.ok) throw new Error(`config_dump ${response.status}: ${await response.text()}`);
+    return (await response.json()).configs ?? [];
   }
 
   /** Returns the update and push counts since startup. */

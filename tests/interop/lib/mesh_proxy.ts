@@ -1,5 +1,5 @@
 /**
- * Subscribes to istiod over delta xDS as a ztunnel or a sidecar's DNS proxy would.
+ * Subscribes to istiod over delta xDS as a ztunnel, an Envoy or a sidecar's DNS proxy would.
  *
  * @module
  */
@@ -17,10 +17,15 @@ const NAME_TABLE = "type.googleapis.com/istio.networking.nds.v1.NameTable";
 /** The fields that tests need of discovery.proto and Istio's workload, security and NDS protos. */
 const { root: TYPES } = protobuf.parse(`
   syntax = "proto3";
-  message Request { Node node = 1; string type_url = 2; string response_nonce = 6; }
+  message Request {
+    Node node = 1;
+    string type_url = 2;
+    repeated string resource_names_subscribe = 3;
+    string response_nonce = 6;
+  }
   message Node { string id = 1; Struct metadata = 3; }
   message Struct { map<string, Value> fields = 1; }
-  message Value { string string_value = 3; }
+  message Value { string string_value = 3; Struct struct_value = 5; }
   message Response {
     repeated Resource resources = 2;
     string type_url = 4;
@@ -61,16 +66,22 @@ export interface AmbientService {
   readonly endpoints: readonly string[];
 }
 
+/** Node metadata. */
+interface Metadata {
+  readonly [key: string]: string | Metadata;
+}
+
 /** One stream to istiod, with the resources that it has delivered. It does not reconnect. */
 export class MeshProxy implements Disposable {
   readonly #client: grpc.Client;
   readonly #stream: grpc.ClientDuplexStream<object, Response>;
   readonly #held = new Map<string, Map<string, Uint8Array>>();
+  readonly #answered = new Set<string>();
   #error: Error | undefined;
 
   private constructor(
     address: string,
-    { id, metadata }: { id: string; metadata: Readonly<Record<string, string>> },
+    { id, metadata }: { id: string; metadata: Metadata },
     typeUrls: readonly string[],
   ) {
     this.#client = new grpc.Client(address, grpc.credentials.createInsecure());
@@ -82,8 +93,7 @@ export class MeshProxy implements Disposable {
     this.#stream.on("error", (error) => this.#error = error);
     this.#stream.on("data", (response: Response) => this.#accept(response));
     const all = { CLUSTER_ID: "Kubernetes", ISTIO_VERSION: "1.31.0", ...metadata };
-    const fields = Object.entries(all).map(([key, stringValue]) => [key, { stringValue }]);
-    const node = { id, metadata: { fields: Object.fromEntries(fields) } };
+    const node = { id, metadata: structOf(all) };
     for (const typeUrl of typeUrls) {
       this.#held.set(typeUrl, new Map());
       this.#stream.write({ node, typeUrl });
@@ -102,6 +112,22 @@ export class MeshProxy implements Disposable {
     const id = `sidecar~10.9.9.9~client-1.${namespace}~${namespace}.svc.cluster.local`;
     const metadata = { NAMESPACE: namespace, DNS_CAPTURE: "true" };
     return new MeshProxy(address, { id, metadata }, [NAME_TABLE]);
+  }
+
+  /** Connects as an Envoy with the given node, and subscribes to all resources of the types. */
+  static envoy(address: string, id: string, metadata: Metadata, typeUrls: string[]): MeshProxy {
+    return new MeshProxy(address, { id, metadata }, typeUrls);
+  }
+
+  /** Subscribes to resources by name. */
+  subscribe(typeUrl: string, names: readonly string[]): void {
+    this.#stream.write({ typeUrl, resourceNamesSubscribe: names });
+  }
+
+  /** Whether istiod has sent a response of this type. */
+  isAnswered(typeUrl: string): boolean {
+    this.#throwIfEnded();
+    return this.#answered.has(typeUrl);
   }
 
   /** Returns the services by `namespace/host`. */
@@ -140,17 +166,30 @@ export class MeshProxy implements Disposable {
   }
 
   #accept({ typeUrl, nonce, resources, removedResources }: Response): void {
+    this.#answered.add(typeUrl);
     const held = this.#held.get(typeUrl);
     for (const name of removedResources) held?.delete(name);
     for (const { name, resource } of resources) held?.set(name, resource.value);
     this.#stream.write({ typeUrl, responseNonce: nonce });
   }
 
-  #decoded<T>(typeUrl: string): [name: string, resource: T][] {
+  #throwIfEnded(): void {
     if (this.#error !== undefined) throw new AbortWaitError(`xDS stream: ${this.#error.message}`);
+  }
+
+  #decoded<T>(typeUrl: string): [name: string, resource: T][] {
+    this.#throwIfEnded();
     const type = typeUrl.split(".").at(-1)!;
     return [...this.#held.get(typeUrl) ?? []].map(([name, body]) => [name, decode<T>(type, body)]);
   }
+}
+
+function structOf(metadata: Metadata): object {
+  const fields = Object.entries(metadata).map(([key, value]) => [
+    key,
+    typeof value === "string" ? { stringValue: value } : { structValue: structOf(value) },
+  ]);
+  return { fields: Object.fromEntries(fields) };
 }
 
 function decode<T>(type: string, bytes: Uint8Array): T {
