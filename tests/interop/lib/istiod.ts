@@ -70,13 +70,19 @@ export class Istiod implements AsyncDisposable {
     return Istiod.#start(new EmptyKube(), mesh, env);
   }
 
-  /**
-   * Starts istiod with one `fs://` or `xds://` source, in a cluster with the given DNS domain. It
-   * leaves `jwksUri` to the proxies, so it connects to nothing but the source.
-   */
+  /** Starts istiod with a folder of manifests as its only source. `mesh` adds to its MeshConfig. */
+  static fromFiles(
+    folder: string,
+    mesh: object = {},
+    env: Readonly<Record<string, string>> = {},
+  ): Promise<Istiod> {
+    const configSources = [{ address: `fs://${folder}` }];
+    return Istiod.#start(new EmptyKube(), { configSources, ...mesh }, env);
+  }
+
+  /** Starts istiod with one `fs://` or `xds://` source, in a cluster with this DNS domain. */
   static inDomain(address: string, domain: string): Promise<Istiod> {
-    const env = { PILOT_JWT_ENABLE_REMOTE_JWKS: "envoy" };
-    return Istiod.#start(new EmptyKube(), { configSources: [{ address }] }, env, { domain });
+    return Istiod.#start(new EmptyKube(), { configSources: [{ address }] }, {}, { domain });
   }
 
   /** Starts istiod in ambient mode, with the cluster of a kubeconfig file as its only source. */
@@ -115,6 +121,7 @@ export class Istiod implements AsyncDisposable {
       cwd: folder,
       env: {
         CLOUD_PLATFORM: "none", // otherwise istiod queries cloud metadata addresses
+        PILOT_JWT_ENABLE_REMOTE_JWKS: "envoy", // otherwise istiod fetches every jwksUri
         POD_NAME: "istiod-1",
         POD_NAMESPACE: "istio-system",
         ENABLE_CA_SERVER: "false",
