@@ -8,6 +8,7 @@ import { isMapping } from "../base/is_mapping.ts";
 import { listAll } from "../base/text.ts";
 import { type Path, type Problem, problem } from "./problem.ts";
 import type { IssueDetail } from "./settings/fields.ts";
+import { adviceAt, respell } from "./settings/spellings.ts";
 
 export type Checked<T> =
   | { readonly ok: true; readonly value: T }
@@ -15,15 +16,27 @@ export type Checked<T> =
 
 /** Validates `value` and returns it with the schema's defaults and transforms applied. */
 export function check<T>(schema: z.ZodType<T>, value: unknown): Checked<T> {
-  const result = schema.safeParse(value);
-  if (result.success) return { ok: true, value: result.data };
-  return { ok: false, problems: result.error.issues.flatMap((issue) => explain(issue, value, [])) };
+  return parse(schema, respell(schema, value));
 }
 
-/** Validates like {@link check}, but returns the value as written, without defaults or conversions. */
+/** Validates like {@link check}, but returns the schema's input, without defaults or conversions. */
 export function checkInput<T>(schema: z.ZodType<unknown, T>, value: unknown): Checked<T> {
-  const checked = check(schema, value);
-  return checked.ok ? { ok: true, value: value as T } : checked;
+  const input = respell(schema, value);
+  const checked = parse(schema, input);
+  return checked.ok ? { ok: true, value: input as T } : checked;
+}
+
+function parse<T>(schema: z.ZodType<T>, input: unknown): Checked<T> {
+  const result = schema.safeParse(input);
+  if (result.success) return { ok: true, value: result.data };
+  const problems = result.error.issues.flatMap((issue) => explain(issue, input, [])).map(
+    (found) => {
+      if (found.rule !== "config/type" && found.rule !== "config/value") return found;
+      const hint = adviceAt(schema, found.path, valueAt(input, found.path));
+      return hint === undefined ? found : { ...found, hint };
+    },
+  );
+  return { ok: false, problems };
 }
 
 type Issue = z.core.$ZodIssue;

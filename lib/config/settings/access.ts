@@ -15,11 +15,12 @@ import {
   text,
   toModel,
 } from "./fields.ts";
+import { neverBlank } from "./spellings.ts";
 import { serverTls } from "./tls.ts";
 
 /** The keys that define which bearer tokens a port accepts. */
 export const bearerKeys = {
-  tokens: z.record(plainName, path("File that contains a bearer token.")).meta({
+  tokens: neverBlank(z.record(plainName, path("File that contains a bearer token."))).meta({
     description: "Bearer token files, by the name of the token's holder.",
     default: {},
   }).optional(),

@@ -1,4 +1,4 @@
-/** Expands `${NAME}` references to environment variables in configuration strings. */
+/** Expands `${NAME}` and `${NAME:-default}` references to environment variables in configuration strings. */
 
 /** Returns the value of a variable, or undefined if it is not set. */
 export type Environment = (name: string) => string | undefined;
@@ -39,24 +39,29 @@ export const processEnvironment: Environment = (name) => {
   }
 };
 
+/** `$$`, anything in `${…}`, or a lone `$`. */
+const DOLLAR = /\$(?:\$|\{([^}]*)\}|)/g;
+
+/** The inside of a valid reference. A default may contain `$` only as `$$`. */
+const REFERENCE = /^([A-Za-z_]\w*)(?::-((?:[^$]|\$\$)*))?$/;
+
 /**
- * Replaces each `${NAME}` with the variable's value and each `$$` with `$`. Values are not expanded
- * recursively. An unset variable or any other `$` is an error, so that a secret never silently
- * becomes empty.
+ * Replaces each `${NAME}` with the variable's value and each `$$` with `$`. `${NAME:-default}` gives
+ * the default if the variable is unset or empty. Values are not expanded recursively. An unset
+ * variable or any other `$` is an error, so that a secret never silently becomes empty.
  */
 export function expand(text: string, environment: Environment = processEnvironment): Expansion {
   let problem: Expansion | undefined;
-  const expanded = text.replace(/\$(?:\$|\{([^}]*)\}|)/g, (match, name: string | undefined) => {
+  const expanded = text.replace(DOLLAR, (match, inside: string | undefined) => {
     if (match === "$$") return "$";
-    if (name === undefined || !/^[A-Za-z_][A-Za-z0-9_]*$/.test(name)) {
-      problem ??= {
-        ok: false,
-        message: `invalid variable reference ${JSON.stringify(match)}`,
-        hint: "use ${NAME} for an environment variable and $$ for a dollar sign",
-      };
+    const [, name, fallback] = REFERENCE.exec(inside ?? "") ?? [];
+    if (name === undefined) {
+      const message = `invalid variable reference ${JSON.stringify(match)}`;
+      problem ??= { ok: false, message, hint: referenceHint(inside) };
       return "";
     }
     const value = environment(name);
+    if (fallback !== undefined) return value || fallback.replaceAll("$$", "$");
     if (value === undefined) {
       problem ??= {
         ok: false,
@@ -64,9 +69,38 @@ export function expand(text: string, environment: Environment = processEnvironme
         hint: `set ${name}, or use a literal value`,
         unset: name,
       };
-      return "";
     }
-    return value;
+    return value ?? "";
   });
   return problem ?? { ok: true, text: expanded };
+}
+
+/** Never quotes the reference, which may be part of a secret. */
+function referenceHint(inside = ""): string {
+  if (/^[A-Za-z_]\w*:-/.test(inside)) {
+    return "a default cannot contain another variable; use $$ for a dollar sign";
+  }
+  if (/^[A-Za-z_]\w*[-:=?+#%/^,]/.test(inside)) {
+    return "only ${NAME} and ${NAME:-default} are supported; ${NAME} is an error if NAME is unset";
+  }
+  return "use ${NAME} for an environment variable and $$ for a dollar sign";
+}
+
+/** Returns whether `text` contains a valid variable reference. */
+export function hasReference(text: string): boolean {
+  return text.includes("${") &&
+    text.matchAll(DOLLAR).some(([, inside]) => REFERENCE.test(inside ?? ""));
+}
+
+/** Replaces each reference that has a non-empty default with it, and keeps the other references. */
+export function withDefaults(text: string): string {
+  return text.replace(DOLLAR, (match, inside: string | undefined) => {
+    const [, name, fallback] = REFERENCE.exec(inside ?? "") ?? [];
+    return name === undefined ? match : fallback || `\${${name}}`;
+  });
+}
+
+/** Returns whether a reference in `text` has a non-empty default. */
+export function hasDefault(text: string): boolean {
+  return text.matchAll(DOLLAR).some(([, inside]) => Boolean(REFERENCE.exec(inside ?? "")?.[2]));
 }

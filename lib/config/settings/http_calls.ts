@@ -5,9 +5,10 @@ import { urlAddress } from "../../base/url_address.ts";
 import type { HttpSettings, VerifySettings } from "../../model/settings.ts";
 import { type Path, type Problem, problem, warning } from "../problem.ts";
 import { checkPath } from "./checks.ts";
-import type { Environment } from "./expand.ts";
+import { type Environment, withDefaults } from "./expand.ts";
 import { expandUrl } from "./expand_url.ts";
 import { duration, mapping, path, rules, text, toModel } from "./fields.ts";
+import { noDefault } from "./literal_secrets.ts";
 import { checkClientTls, clientTls } from "./tls.ts";
 
 const url = (what: string) => text(`${what} \${NAME} expands to an environment variable.`);
@@ -82,10 +83,11 @@ function checkCall(
     const rule = expanded.unset === undefined ? "config/value" : "config/environment";
     return [problem(rule, path, expanded.message, expanded.hint)];
   }
-  if (containsSecret(url)) {
+  if (containsSecret(withDefaults(url))) {
     const message =
       `${what} appears to contain a literal secret, which would be saved in stored snapshots`;
-    const hint = "put the URL or its secret part in an environment variable and use ${NAME}";
+    const hint = "put the URL or its secret part in an environment variable and use ${NAME}" +
+      noDefault(url);
     return [problem("config/security", path, message, hint)];
   }
   const isHttps = expanded.url.protocol === "https:";
@@ -105,8 +107,10 @@ function checkCall(
 
 /** Detects the keys that chat and paging services put into a URL's path or query. */
 function containsSecret(url: string): boolean {
-  const rest = url.replace(/\$\{[^}]*\}/g, "").replace(/^\w+:\/\/[^/?]*/, "");
-  return /[?&][^=&]*(token|secret|key|sig|passw)[^=&]*=[^&]/i.test(rest) ||
+  const literal = url.replace(/\$\{[^}]*\}/g, "");
+  const rest = literal.replace(/^\w+:\/\/[^/?]*/, "");
+  return /^\w+:\/\/[^/?]+@/.test(literal) ||
+    /[?&][^=&]*(token|secret|key|sig|passw)[^=&]*=[^&]/i.test(rest) ||
     /[0-9a-f]{8}(-[0-9a-f]{4}){3}-/i.test(rest) ||
     (rest.match(/[A-Za-z0-9]{20,}/g) ?? []).some((word) => /[0-9A-Z]/.test(word));
 }

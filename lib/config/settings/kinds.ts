@@ -11,8 +11,9 @@ import type { Path, Problem } from "../problem.ts";
 import { checkDial, dialKeys } from "./dial.ts";
 import type { Environment } from "./expand.ts";
 import * as fields from "./fields.ts";
+import { advised, neverBlank } from "./spellings.ts";
 
-const TOOLS = { ...fields, z, dialKeys, checkDial };
+const TOOLS = { ...fields, z, advised, neverBlank, dialKeys, checkDial };
 
 /** Passed to plugins, so that the daemon can load them without loading zod. */
 export type SchemaTools = typeof TOOLS;

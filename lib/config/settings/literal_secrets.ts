@@ -3,6 +3,7 @@
  * snapshot, so such a secret would end up in the store.
  */
 import { type Path, type Problem, problem, warning } from "../problem.ts";
+import { hasDefault, hasReference, withDefaults } from "./expand.ts";
 
 const SECRET = /^(proxy-)?authorization$|cookie|token|secret|passw|credential|key/i;
 
@@ -17,10 +18,11 @@ export function looksSecret(name: string): boolean {
 
 /** Rejects a proxy URL with a literal password. The message does not quote the URL. */
 export function checkLiteralPassword(proxy: string, path: Path): Problem[] {
-  const credentials = /^[^/]*:\/\/(.*)@/s.exec(proxy)?.[1] ?? "";
+  const credentials = /^[^/]*:\/\/(.*)@/s.exec(withDefaults(proxy))?.[1] ?? "";
   const [, password = ""] = /:(.*)/s.exec(credentials) ?? [];
   if (!isLiteral(password)) return [];
-  const hint = "put the password in an environment variable and use http://user:${NAME}@host:port";
+  const hint = "put the password in an environment variable and use http://user:${NAME}@host:port" +
+    noDefault(proxy);
   return [
     problem("config/security", path, withStoreWarning("`proxy` contains a literal password"), hint),
   ];
@@ -28,9 +30,11 @@ export function checkLiteralPassword(proxy: string, path: Path): Problem[] {
 
 /** Rejects a literal secret in a header, or warns if it may not be one. Messages omit the value. */
 export function checkLiteralHeader(name: string, value: string, path: Path): Problem[] {
-  if (!looksSecret(name) || !isLiteral(value)) return [];
+  if (!looksSecret(name) || !(isLiteral(value) || hasDefault(value))) return [];
   const file = name.toLowerCase() === "authorization" ? ", or `tokenFile` for a bearer token" : "";
-  const hint = `put the secret in an environment variable and use \${NAME}${file}`;
+  const hint = `put the secret in an environment variable and use \${NAME}${
+    noDefault(value)
+  }${file}`;
   const report = SURELY_SECRET.test(name) ? problem : warning;
   return [
     report(
@@ -42,11 +46,16 @@ export function checkLiteralHeader(name: string, value: string, path: Path): Pro
   ];
 }
 
+/** Completes a hint: a variable's default is stored like any other literal text. */
+export function noDefault(text: string): string {
+  return hasDefault(text) ? " without a default" : "";
+}
+
 function withStoreWarning(what: string): string {
   return `${what}, which would be saved in stored snapshots`;
 }
 
 /** Returns whether `text` is non-empty and has no variable references. */
 function isLiteral(text: string): boolean {
-  return text !== "" && !text.replaceAll("$$", "").includes("${");
+  return text !== "" && !hasReference(text);
 }

@@ -15,6 +15,7 @@ import {
   toModel,
   wave,
 } from "./fields.ts";
+import { neverBlank } from "./spellings.ts";
 
 function unlessEmpty(map: Record<string, string>): Record<string, string> | undefined {
   return Object.keys(map).length === 0 ? undefined : map;
@@ -22,8 +23,9 @@ function unlessEmpty(map: Record<string, string>): Record<string, string> | unde
 
 const matchSchema = mapping({
   id: text("Node ID.").optional(),
-  annotations: texts("Node annotations of an MCP sink.").transform(unlessEmpty).optional(),
-  metadata: texts("String values in an xDS node's metadata, such as ISTIO_VERSION.")
+  annotations: neverBlank(texts("Node annotations of an MCP sink.")).transform(unlessEmpty)
+    .optional(),
+  metadata: neverBlank(texts("String values in an xDS node's metadata, such as ISTIO_VERSION."))
     .transform(unlessEmpty).optional(),
   identity: text("SPIFFE URI or DNS name in the client certificate.").optional(),
   listener: text("Address of the listener that the peer connected to, as written in `listen`.")
@@ -47,7 +49,9 @@ export const peersSchema = rules(
       .describe("Client type. Default: detected from the node information that the peer sends.")
       .optional(),
     namespaces: orEmpty(namespacePatterns("Namespaces that the peer receives. Default: all.")),
-    labels: texts("Labels that a resource must have. Values must be strings, so quote numbers.")
+    labels: neverBlank(
+      texts("Labels that a resource must have. Values must be strings, so quote numbers."),
+    )
       .default({}),
     revision: revisionSchema.optional(),
     // Stays absent if omitted, so that a sink's own wave applies.

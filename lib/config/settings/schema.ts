@@ -13,6 +13,7 @@ import { peersSchema } from "./peers.ts";
 import { pushSchema } from "./push.ts";
 import { receiveSchema } from "./receive.ts";
 import { sinksSchema } from "./sinks.ts";
+import { withExtensionKeys } from "./spellings.ts";
 
 const domainName = z.string().regex(
   /^[a-z0-9](?:[-a-z0-9]*[a-z0-9])?(?:\.[a-z0-9](?:[-a-z0-9]*[a-z0-9])?)*$/,
@@ -77,22 +78,22 @@ export type SettingsInput = z.input<typeof settingsSchema>;
 export const SETTING_KEYS = Object.keys(settingsSchema.shape) as (keyof SettingsInput)[];
 
 /** A `--config` file. Its services are validated separately, and only when they change. */
-export const configFileSchema = mapping({
+export const configFileSchema = withExtensionKeys(mapping({
   ...settingsSchema.shape,
   services: z.array(z.unknown()).optional(),
-});
+}));
 
 /** An included file. Its services are validated separately. */
-export const includedFileSchema = mapping({ services: z.array(z.unknown()) }, {
+export const includedFileSchema = withExtensionKeys(mapping({ services: z.array(z.unknown()) }, {
   elsewhere: Object.fromEntries(
     SETTING_KEYS.map((
       key,
     ) => [key, "an included file may contain only `services`; move settings to the --config file"]),
   ),
-});
+}));
 
 /** A `--config` file including its services, for editors. */
-export const wholeFileSchema = mapping({
+export const wholeFileSchema = withExtensionKeys(mapping({
   ...settingsSchema.shape,
   services: z.array(serviceSchema).describe("Services to publish.").optional(),
-});
+}));

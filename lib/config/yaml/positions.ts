@@ -60,6 +60,14 @@ function addPath(root: PathTrie, path: Path, target: number): void {
   }
 }
 
+function merge(a: PathTrie | undefined, b: PathTrie | undefined): PathTrie | undefined {
+  if (a === undefined || b === undefined) return a ?? b;
+  const parts = new Set([...a.children.keys(), ...b.children.keys()]);
+  const children = parts.values()
+    .map((part) => [part, merge(a.children.get(part), b.children.get(part))!] as const);
+  return { children: new Map(children), targets: [...a.targets, ...b.targets] };
+}
+
 /** Walks the events once, following the matching branch of the trie. */
 class EventWalker {
   #next = 0;
@@ -87,16 +95,16 @@ class EventWalker {
   #node(trie: PathTrie | undefined): void {
     const event = this.events[this.#next++];
     if (event === undefined) return;
-    if (event.type === EVENT_ID.MAPPING) this.#mapping(trie);
+    // A single mapping may stand for a list of one item.
+    if (event.type === EVENT_ID.MAPPING) this.#mapping(trie, trie?.children.get(0));
     else if (event.type === EVENT_ID.SEQUENCE) this.#sequence(trie);
   }
 
-  #mapping(trie: PathTrie | undefined): void {
+  #mapping(trie: PathTrie | undefined, asItem: PathTrie | undefined): void {
     while (!this.#atEnd()) {
       const key = this.events[this.#next]!;
-      const child = key.type === EVENT_ID.SCALAR
-        ? trie?.children.get(getScalarValue(this.text, key))
-        : undefined;
+      const name = trie && key.type === EVENT_ID.SCALAR ? getScalarValue(this.text, key) : NaN;
+      const child = merge(trie?.children.get(name), asItem?.children.get(name));
       if (child !== undefined) this.#mark(child, startOf(key));
       this.#node(undefined);
       this.#node(child);

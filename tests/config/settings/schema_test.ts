@@ -103,7 +103,7 @@ Deno.test("schema: validates every port syntax", () => {
     assertEquals(ports(`[${port}]`).length, 1, port);
   }
   assertEquals(ports("[]"), ["ports: `ports` must have at least one port"]);
-  assertEquals(ports("80"), ["ports: `ports` must be a list, not the number 80"]);
+  assertEquals(ports("80"), []);
   assertEquals(ports("[[80]]"), [
     "ports.0: item 1 of `ports` must be a number, a string or a mapping, not a list",
   ]);
@@ -128,7 +128,7 @@ Deno.test("schema: suggests a valid name for an invalid one", () => {
 });
 
 Deno.test("schema: lists the values of an enum and suggests the nearest", () => {
-  assertEquals(service("resolution: dns"), [
+  assertEquals(service("resolution: dsn"), [
     "resolution: `resolution` must be one of NONE, STATIC, DNS, DNS_ROUND_ROBIN, DYNAMIC_DNS, not " +
     '"dns"; did you mean DNS?',
   ]);

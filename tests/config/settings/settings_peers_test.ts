@@ -52,8 +52,8 @@ Deno.test("peers: explains malformed values", () => {
     "peers.0.match.node: unknown key `node`; valid keys: id, annotations, metadata, identity, " +
     "listener, sink",
   ]);
-  assertEquals(malformed("peers: [{ match: {}, as: Envoy }]"), [
-    'peers.0.as: `as` must be one of istio, envoy, grpc, dubbo, not "Envoy"; did you mean envoy?',
+  assertEquals(malformed("peers: [{ match: {}, as: envoi }]"), [
+    'peers.0.as: `as` must be one of istio, envoy, grpc, dubbo, not "envoi"; did you mean envoy?',
   ]);
   const quotes = "quote the value; otherwise YAML converts it (1.10 becomes 1.1)";
   assertEquals(malformed("peers: [{ match: { metadata: { V: 1.10 } }, labels: { v: 1.10 } }]"), [
