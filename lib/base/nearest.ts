@@ -25,7 +25,13 @@ function simplify(word: string): string {
 function distanceBetween(a: string, b: string, limit: number): number {
   const [short, long] = a.length < b.length ? [a, b] : [b, a];
   if (short.length >= 4 && long.startsWith(short) && a !== b) return 1;
-  if (long.length - short.length >= limit) return limit;
+  return editDistance(a, b, limit);
+}
+
+/** Returns the Damerau-Levenshtein distance. A result of `limit` or more may be too low. */
+export function editDistance(a: string, b: string, limit: number): number {
+  if (a === b) return 0;
+  if (Math.abs(a.length - b.length) >= limit) return limit;
   // The library's own `limit` argument throws on strings longer than the limit.
   return levenshtein(a, b).steps;
 }

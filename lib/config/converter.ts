@@ -4,6 +4,7 @@ import type {
   Conflict,
   ConvertedManifest,
   GeneratedResource,
+  ManifestDefaults,
   ObjectClaims,
   ServiceFinding,
 } from "../model/conversion.ts";
@@ -24,7 +25,7 @@ export interface Converter {
   /** Converts a manifest to a resource, or to none if any finding is an error. */
   readonly convertManifest: (
     manifest: Readonly<Record<string, unknown>>,
-    defaults: { readonly namespace: string },
+    defaults: ManifestDefaults,
   ) => ConvertedManifest<KindName>;
   /** Returns the names and hosts that are claimed more than once. */
   readonly conflicts: (claimants: readonly Claimant[]) => readonly Conflict[];

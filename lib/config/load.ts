@@ -4,6 +4,7 @@
  */
 import { existsSync } from "node:fs";
 import type { Finding } from "../model/finding.ts";
+import { shortHostDomain } from "../model/full_host.ts";
 import type { Settings } from "../model/settings.ts";
 import { CauseFinder } from "./causes.ts";
 import { SentState } from "./worker/changes.ts";
@@ -119,7 +120,7 @@ export class ConfigReader {
     const records = recordsOf(seed);
     const files = new Set([...records.services, ...records.manifests].map(({ file }) => file));
     this.#stored = { files, include: seed.settings.include.join() };
-    this.#files.seed(records);
+    this.#files.seed(records, shortHostDomain(seed.settings.defaults));
     this.#causes.seed(records, seed.settings);
   }
 

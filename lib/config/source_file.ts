@@ -4,6 +4,7 @@
  */
 import { plural } from "../base/text.ts";
 import type { Finding } from "../model/finding.ts";
+import { shortHostDomain } from "../model/full_host.ts";
 import type { Service } from "../model/service.ts";
 import type { DefaultSettings } from "../model/settings.ts";
 import { checkInput } from "./check.ts";
@@ -73,9 +74,11 @@ export interface ReadContext {
 export interface FileSeed {
   readonly services: readonly Service[];
   readonly manifests: readonly Document[];
+  /** The suffix with which the short hosts of the manifests were completed. */
+  readonly domain: string;
 }
 
-const NO_SEED: FileSeed = { services: [], manifests: [] };
+const NO_SEED: FileSeed = { services: [], manifests: [], domain: "" };
 
 export class SourceFile implements ConfigFile {
   readonly path: string;
@@ -239,8 +242,12 @@ export class SourceFile implements ConfigFile {
     const nativePath = native?.path ?? [];
     const common = { file: this.name, converter: this.#context.converter };
     const services = readServices(list, { ...common, defaults, known: this.#known });
-    const { namespace } = defaults;
-    const objects = readManifests(manifests, { ...common, namespace, known: this.#knownManifests });
+    const objects = readManifests(manifests, {
+      ...common,
+      namespace: defaults.namespace,
+      domain: shortHostDomain(defaults),
+      known: this.#knownManifests,
+    });
     this.#known = services.known;
     this.#knownManifests = objects.known;
     const findings = [
@@ -321,7 +328,7 @@ export class SourceFile implements ConfigFile {
       else findings.push(...loaded.problems.map((p) => this.#seedFinding(p, loaded.about.subject)));
     }
     for (const object of this.#seed.manifests) {
-      const loaded = loadManifest(object, { ...context, namespace: "" });
+      const loaded = loadManifest(object, { ...context, namespace: "", domain: this.#seed.domain });
       if (!("problems" in loaded)) manifests.push({ path: [], value: loaded });
       else findings.push(...loaded.problems.map((p) => this.#seedFinding(p, loaded.subject)));
     }

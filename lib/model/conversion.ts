@@ -10,6 +10,14 @@ export interface GeneratedResource {
   readonly resource: Resource;
 }
 
+/** The settings that the meaning of a manifest depends on. */
+export interface ManifestDefaults {
+  /** The namespace of objects that do not specify one. */
+  readonly namespace: string;
+  /** The suffix that completes short hosts, such as `svc.cluster.local`. */
+  readonly domain: string;
+}
+
 /** The result of converting a manifest. `KindName` is the union of the supported kinds. */
 export interface ConvertedManifest<KindName> {
   /** Absent if the kind could not be determined. */

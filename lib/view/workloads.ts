@@ -1,6 +1,7 @@
 /** Indexes WorkloadEntries for services that have a workload selector. */
 import type { Resource } from "../model/resource.ts";
 import type { Endpoint } from "../model/service.ts";
+import { isMarkedUnhealthy } from "../model/workload_health.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { mcpResourceCodec, workloadEntryCodec } from "../wire/messages.ts";
 import { WireError } from "../wire/wire_error.ts";
@@ -56,11 +57,11 @@ function touchedNames(snapshot: Snapshot, before: Snapshot | undefined): Readonl
   return new Set([...entries, ...changedManifests(KIND, snapshot, before)]);
 }
 
-/** Returns undefined if the bytes are not a WorkloadEntry. */
+/** Returns undefined if the bytes are not a WorkloadEntry, or if the entry is unhealthy. */
 function endpointOf({ bytes }: Resource): Endpoint | undefined {
   try {
     const { metadata, body } = mcpResourceCodec.decode(bytes);
-    if (body === undefined) return undefined;
+    if (body === undefined || isMarkedUnhealthy(metadata?.annotations ?? {})) return undefined;
     const endpoint = toEndpoint(workloadEntryCodec.decode(body.value));
     // Metadata labels override spec labels, as in Istio's ConvertWorkloadEntry.
     return { ...endpoint, labels: { ...endpoint.labels, ...metadata?.labels } };

@@ -31,14 +31,18 @@ export class FileSet {
     this.#context = context;
   }
 
-  /** Sets the last published content of each file, for use by the next load. */
-  seed({ services, manifests }: SeedRecords): void {
+  /**
+   * Sets the last published content of each file, for use by the next load. `domain` is the suffix
+   * that completed its short hosts.
+   */
+  seed({ services, manifests }: SeedRecords, domain: string): void {
     const servicesByFile = Map.groupBy(services, ({ file }) => file);
     const objects = Map.groupBy(manifests, ({ file }) => file);
     const files = new Set([...servicesByFile.keys(), ...objects.keys()]);
     this.#seeds = new Map(Array.from(files, (file) => [file, {
       services: (servicesByFile.get(file) ?? []).map(({ service }) => service),
       manifests: (objects.get(file) ?? []).map(({ object }) => object),
+      domain,
     }]));
   }
 

@@ -1,8 +1,10 @@
 /** Validates and encodes one file's Istio manifests, reusing unchanged ones from the last load. */
+import type { ManifestDefaults } from "../../model/conversion.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { ManifestRecord } from "../../model/manifest.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { ServiceOutline } from "../../model/service.ts";
+import { isHealthyStatus } from "../../model/workload_health.ts";
 import { isMapping } from "../../base/is_mapping.ts";
 import { describe, didYouMean } from "../../model/describe.ts";
 import { contentHash } from "../../wire/hash.ts";
@@ -37,12 +39,11 @@ export interface LoadedManifest {
   readonly warnings: readonly Finding[];
 }
 
-export interface ManifestsContext {
+export interface ManifestsContext extends ManifestDefaults {
   /** The file name, as in {@link ManifestRecord}. */
   readonly file: string;
-  readonly namespace: string;
   readonly converter: Converter;
-  /** The file's objects from the previous read with the same namespace, by source key. */
+  /** The file's objects from the previous read with the same defaults, by source key. */
   readonly known: ReadonlyMap<string, LoadedManifest>;
 }
 
@@ -139,10 +140,11 @@ interface Rejected {
 /** Converts and encodes one object. */
 export function loadManifest(
   object: Document,
-  { file, namespace, converter }: Omit<ManifestsContext, "known">,
+  { file, namespace, domain, converter }: Omit<ManifestsContext, "known">,
 ): LoadedManifest | Rejected {
   const { kind, name, resource, hosts, outline, findings } = converter.convertManifest(object, {
     namespace,
+    domain,
   });
   if (resource === undefined || kind === undefined) return { problems: findings, subject: name };
   const record: ManifestRecord = { file, object: withoutClusterFields(object, name) };
@@ -163,9 +165,12 @@ export function loadManifest(
   };
 }
 
-/** Returns the object without the fields that a cluster adds, and with its namespace filled in. */
+/**
+ * Returns the object with its namespace filled in and without the fields that a cluster adds, except
+ * for its health.
+ */
 function withoutClusterFields(object: Document, fullName: string): Document {
-  const { apiVersion, kind, metadata, spec } = object;
+  const { apiVersion, kind, metadata, spec, status } = object;
   const { labels, annotations, creationTimestamp } = metadata as Document;
   const [namespace, name] = fullName.split("/");
   return {
@@ -173,6 +178,8 @@ function withoutClusterFields(object: Document, fullName: string): Document {
     kind,
     metadata: { name, namespace, labels, annotations, creationTimestamp },
     ...(spec === undefined ? {} : { spec }),
+    ...(isHealthyStatus(status) &&
+      { status: { conditions: [{ type: "Healthy", status: "True" }] } }),
   };
 }
 

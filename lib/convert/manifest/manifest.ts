@@ -4,7 +4,13 @@
  * the same bytes.
  */
 import { didYouMean } from "../../model/describe.ts";
-import type { ConvertedManifest } from "../../model/conversion.ts";
+import type { ConvertedManifest, ManifestDefaults } from "../../model/conversion.ts";
+import {
+  hasHealthChecks,
+  HEALTH_CHECKS_ANNOTATION,
+  isHealthyStatus,
+  withHealth,
+} from "../../model/workload_health.ts";
 import { hasZeroWeight } from "../../model/weight_zero.ts";
 import { isMapping } from "../../base/is_mapping.ts";
 import type { Finding } from "../../model/finding.ts";
@@ -36,6 +42,7 @@ import {
   toFindings,
   withoutReplaced,
 } from "../rules/rule.ts";
+import { completeShortHosts } from "../short_hosts.ts";
 import { identifyKind } from "./identify.ts";
 import { type ParsedMetadata, readMetadata } from "./object_metadata.ts";
 
@@ -52,6 +59,8 @@ const VALUE_RULE: RuleInfo = { id: "istio/value", severity: "error" };
 
 /** A weight is set to 0, which Istio cannot distinguish from an unset weight. */
 const WEIGHT_RULE: RuleInfo = { id: "pinnace/weight-zero", severity: "warning" };
+/** A WorkloadEntry has health checks, and its status does not say that it is healthy. */
+const UNHEALTHY_RULE: RuleInfo = { id: "pinnace/workload-unhealthy", severity: "warning" };
 
 export const MANIFEST_RULES: readonly RuleInfo[] = [
   KIND_RULE,
@@ -60,17 +69,17 @@ export const MANIFEST_RULES: readonly RuleInfo[] = [
   CONFLICT_RULE,
   VALUE_RULE,
   WEIGHT_RULE,
+  UNHEALTHY_RULE,
 ];
 
 const ROOTS: Roots = { spec: ["spec"], metadata: ["metadata"] };
 
-/** Allowed top-level keys. `status` belongs to the cluster and is ignored. */
+/** Allowed top-level keys. Of `status`, only the health of a WorkloadEntry is read. */
 const KEYS = ["apiVersion", "kind", "metadata", "spec", "status"];
 
-/** Converts a manifest. `namespace` is the default for objects that do not specify one. */
 export function convertManifest(
   manifest: Readonly<Record<string, unknown>>,
-  { namespace }: { readonly namespace: string },
+  { namespace, domain }: ManifestDefaults,
 ): ConvertedManifest<KindName> {
   const read = readMetadata(manifest["metadata"], namespace);
   const name = `${read.metadata.namespace}/${read.metadata.name}`;
@@ -86,7 +95,27 @@ export function convertManifest(
     ...unknownKeys(manifest).map((problem) => toFinding(UNKNOWN_RULE, name, [], problem)),
     ...read.problems.map((problem) => toFinding(METADATA_RULE, name, ROOTS.metadata, problem)),
   ];
-  return convertBody(manifest["spec"], { kind, kindName: kind.kind, name, read, findings });
+  const head = { kind, kindName: kind.kind, name, read, findings };
+  return convertBody(manifest["spec"], applyHealth(head, manifest["status"]), domain);
+}
+
+/** Moves the health of a WorkloadEntry from its status to its annotations. */
+function applyHealth(head: ManifestHeader, status: unknown): ManifestHeader {
+  const { kindName, name, read, read: { metadata } } = head;
+  if (kindName !== "WorkloadEntry" || !hasHealthChecks(metadata.annotations)) return head;
+  const isHealthy = isHealthyStatus(status);
+  const annotations = withHealth(metadata.annotations, isHealthy);
+  const problems = isHealthy ? [] : [{
+    path: ["annotations", HEALTH_CHECKS_ANNOTATION],
+    message: "the entry gets no traffic, because it has health checks and its `status` does not " +
+      "have the condition Healthy: True",
+    hint: "to send it traffic, remove this annotation",
+  }];
+  return {
+    ...head,
+    read: { ...read, metadata: { ...metadata, annotations } },
+    findings: [...head.findings, ...toFindings(UNHEALTHY_RULE, name, ROOTS.metadata, problems)],
+  };
 }
 
 interface ManifestHeader {
@@ -97,7 +126,11 @@ interface ManifestHeader {
   readonly findings: readonly Finding[];
 }
 
-function convertBody(spec: unknown, head: ManifestHeader): ConvertedManifest<KindName> {
+function convertBody(
+  spec: unknown,
+  head: ManifestHeader,
+  domain: string,
+): ConvertedManifest<KindName> {
   const { kind, kindName, name, read: { metadata, createTime } } = head;
   const identity = { kind: kindName, name };
   const { message, problems } = readIstioJson(kind.message, spec ?? {});
@@ -121,7 +154,9 @@ function convertBody(spec: unknown, head: ManifestHeader): ConvertedManifest<Kin
   if (all.some(({ severity }) => severity === "error")) {
     return { ...identity, hosts, findings: all };
   }
-  const body = { typeUrl: specCodec(kindName).typeUrl, value: read.bytes };
+  const served = completeShortHosts(kindName, read.spec, { namespace: metadata.namespace, domain });
+  const value = served === read.spec ? read.bytes : encode(kind.message, served);
+  const body = { typeUrl: specCodec(kindName).typeUrl, value };
   const resource = encodeResource(metadata, body, createTime, { timeCounts: true });
   return {
     ...identity,
@@ -130,7 +165,7 @@ function convertBody(spec: unknown, head: ManifestHeader): ConvertedManifest<Kin
     resource,
     findings: [
       ...all,
-      ...toFindings(CRD_LIMIT_RULE, name, ROOTS.spec, checkSpecLimits(kindName, read.spec)),
+      ...toFindings(CRD_LIMIT_RULE, name, ROOTS.spec, checkSpecLimits(kindName, served)),
       ...toFindings(
         CRD_LIMIT_RULE,
         name,

@@ -5,7 +5,7 @@ import { renderResource } from "../../../lib/convert/render.ts";
 import { BOUNDARIES, entry, list, manifest } from "./boundaries.ts";
 
 const convert = (object: Readonly<Record<string, unknown>>) =>
-  convertManifest(object, { namespace: "shop" });
+  convertManifest(object, { namespace: "shop", domain: "svc.cluster.local" });
 
 /** Returns the errors and exceeded limits as `severity rule path`. */
 function found(object: Readonly<Record<string, unknown>>): string[] {

@@ -25,7 +25,7 @@ export function entry(fullName: string, spec: object = {}, labels: object = {}):
       endpoints: [{ address: "192.0.2.1" }],
       ...spec,
     },
-  }, { namespace: "default" }).resource!;
+  }, { namespace: "default", domain: "svc.cluster.local" }).resource!;
 }
 
 export function entries(count: number): Resource[] {
