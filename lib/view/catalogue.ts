@@ -3,8 +3,7 @@
  * catalogue is derived from the previous one, and unchanged services keep their object identity.
  *
  * A local service comes from its service record, with lowercase hosts and any endpoints that
- * merging added to its ServiceEntry. A remote service comes from its ServiceEntry alone. If several
- * services declare a host, the first by key owns it.
+ * merging added to its ServiceEntry. A remote service comes from its ServiceEntry alone.
  */
 import { isDeepStrictEqual } from "node:util";
 import { shortHostDomain } from "../model/full_host.ts";
@@ -15,14 +14,17 @@ import { runToCompletion } from "../base/run_to_completion.ts";
 import type { Service } from "../model/service.ts";
 import type { Settings } from "../model/settings.ts";
 import { type Snapshot } from "../snapshot/snapshot.ts";
-import { DestinationIndex, foreignHosts } from "./rules/destination_index.ts";
+import { DestinationIndex, routeHosts } from "./rules/destination_index.ts";
 import type {
   Catalogue,
   ExternalDestination,
+  HostGroup,
   ServedService,
   Traffic,
   ViewContext,
 } from "./served_service.ts";
+import { hostGroups } from "./host_groups.ts";
+import { HostOwners } from "./host_owners.ts";
 import { readService } from "./read_service.ts";
 import {
   hasDefaultHttpPort,
@@ -53,8 +55,11 @@ interface CachedService {
 /** Builds catalogues incrementally from successive snapshots. */
 export class CatalogueBuilder {
   readonly #services = new Map<string, CachedService>();
-  /** Sorted keys of the services that declare each host. The first one owns the host. */
-  readonly #owners = new Map<string, string[]>();
+  readonly #owners: HostOwners;
+  /** The groups of each service, cached until the service is stale. */
+  readonly #groups = new Map<string, readonly HostGroup[]>();
+  /** The hosts that routes lead to. Tracked only with a scope, which they extend. */
+  #destinationHosts: ReadonlySet<string> = new Set();
   readonly #traffic: TrafficRules;
   readonly #workloads = new Workloads();
   readonly #destinations = new DestinationIndex();
@@ -73,7 +78,10 @@ export class CatalogueBuilder {
   /** Without a scope, clients see every service. */
   constructor(scope?: SidecarScope) {
     this.#scope = scope;
-    this.#traffic = new TrafficRules(scope?.client);
+    this.#traffic = new TrafficRules(scope);
+    this.#owners = new HostOwners(
+      scope && { sees: scope.sees, isDestination: (host) => this.#destinationHosts.has(host) },
+    );
   }
 
   /**
@@ -84,9 +92,9 @@ export class CatalogueBuilder {
     if (this.#snapshot === snapshot) return this.#catalogue!;
     const context = contextOf(snapshot.settings, this.#catalogue?.context);
     const hosts = this.#traffic.update(snapshot.collections, context);
-    for (const host of hosts) {
-      for (const key of this.#owners.get(host) ?? [UNMATCHED_KEY]) this.#stale.add(key);
-    }
+    for (const host of hosts) this.#markHostStale(host);
+    if (hosts.length > 0) this.#stale.add(UNMATCHED_KEY);
+    if (hosts.length > 0 && this.#scope !== undefined) this.#updateDestinationHosts();
     const namespaces = this.#workloads.update(snapshot);
     for (const key of namespaces.size === 0 ? [] : this.#withSelector) {
       if (namespaces.has(this.#services.get(key)!.service.namespace)) this.#stale.add(key);
@@ -116,44 +124,20 @@ export class CatalogueBuilder {
     const before = this.#catalogue;
     const stale = this.#stale;
     if (before !== undefined && stale.size === 0 && before.context === context) return before;
-    const made: [string, ServedService][] = [];
-    const serve = (key: string) => {
-      const previous = stale.has(key) ? undefined : before?.services.get(key);
-      const served = previous ?? this.#serve(key);
-      if (served !== undefined) made.push([key, served]);
-    };
-    const unmatched = this.#unmatchedServices(context, before);
-    if (this.#scope === undefined) [...this.#services.keys()].sort().forEach(serve);
-    else this.#serveInScope(this.#scope, unmatched, serve);
-    made.push(...unmatched.map((one): [string, ServedService] => [one.key, one]));
-    if (this.#scope !== undefined || unmatched.length > 0) {
-      made.sort(([a], [b]) => (a < b ? -1 : 1));
+    for (const key of stale) this.#groups.delete(key);
+    const made = [...this.#unmatchedServices(context, before)];
+    for (const key of this.#services.keys()) {
+      const served = stale.has(key) ? this.#serve(key) : before?.services.get(key);
+      if (served !== undefined) made.push(served);
     }
-    return { services: new Map(made), context };
+    made.sort((a, b) => (a.key < b.key ? -1 : 1));
+    return { services: new Map(made.map((served) => [served.key, served])), context };
   }
 
-  /** Serves the services in scope and every service that their routes lead to. */
-  #serveInScope(
-    { sees }: SidecarScope,
-    unmatched: readonly ServedService[],
-    serve: (key: string) => void,
-  ): void {
-    const seen = [...this.#services].filter(([, { service: { namespace, hosts } }]) =>
-      hosts.some((host) => sees(namespace, host))
-    );
-    const keys = new Set(seen.map(([key]) => key));
-    const addDestinations = (key: string) => {
-      for (const host of this.#destinations.hostsOf(key)) {
-        const owner = this.#owners.get(host)?.[0];
-        if (owner !== undefined) keys.add(owner);
-      }
-    };
-    for (const { key } of unmatched) addDestinations(key);
-    // Set iteration also visits the keys added during the loop.
-    for (const key of keys) {
-      serve(key);
-      addDestinations(key);
-    }
+  #updateDestinationHosts(): void {
+    const hosts = this.#traffic.destinationHosts();
+    for (const host of hosts.symmetricDifference(this.#destinationHosts)) this.#markHostStale(host);
+    this.#destinationHosts = hosts;
   }
 
   /** Returns route-only entries for hosts that have no service. Reuses unchanged entries. */
@@ -161,75 +145,76 @@ export class CatalogueBuilder {
     context: ViewContext,
     before: Catalogue | undefined,
   ): readonly ServedService[] {
-    const { sees, client } = this.#scope ?? {};
-    const all = unmatchedVirtualServices({
+    const client = this.#scope?.client;
+    const served = unmatchedVirtualServices({
       rules: this.#traffic,
       services: {
-        hosts: () => this.#owners.keys(),
-        ownerOf: (host) => this.#ownerOf(host),
+        hosts: () => this.#owners.hosts(),
+        portsOf: (host) => {
+          const owners = this.#owners.of(host);
+          return owners.length === 0 ? undefined : owners.flatMap(({ ports }) => ports);
+        },
         hasHttpOn80: this.#withHttpOn80.size > 0,
       },
       domain: context.domain,
       ...(client?.namespace === undefined ? {} : { client: client.namespace }),
     });
-    const served = all.filter(({ service: { namespace, hosts } }) =>
-      sees === undefined || hosts.some((host) => sees(namespace, host))
-    );
     const keys = new Set(served.map(({ key }) => key));
     for (const key of this.#unmatchedKeys) if (!keys.has(key)) this.#destinations.set(key, []);
     this.#unmatchedKeys = keys;
     return served.map(({ key, service, traffic }): ServedService => {
-      const one = {
-        key,
-        service,
-        traffic: this.#linkDestinations(key, [], traffic),
-        routesOnly: true,
-      } as const;
+      const hosts = routeHosts(traffic);
+      this.#destinations.set(key, hosts);
+      const one = { key, service, traffic: this.#link(traffic, hosts), routesOnly: true } as const;
       const previous = before?.services.get(key);
       return previous !== undefined && isDeepStrictEqual(previous, one) ? previous : one;
     });
   }
 
-  #ownerOf(host: string): Service | undefined {
-    const owner = this.#owners.get(host)?.[0];
-    return owner === undefined ? undefined : this.#services.get(owner)!.service;
-  }
-
-  /** Returns undefined if other services own all of its hosts. */
+  /** Returns undefined if the service serves none of its hosts. */
   #serve(key: string): ServedService | undefined {
-    const granted = this.#withOwnedHosts(key);
-    if (granted.hosts.length === 0) return undefined;
-    const { namespace, workloadSelector } = granted;
+    const groups = this.#groupsOf(key);
+    const outside = groups.map(outsideHosts);
+    this.#destinations.set(key, [...new Set(outside.flat())]);
+    if (groups.length === 0) return undefined;
+    const { namespace, workloadSelector } = groups[0]!.service;
     const selected = workloadSelector && this.#workloads.select(namespace, workloadSelector);
-    const service = selected === undefined
-      ? granted
-      : { ...granted, endpoints: [...granted.endpoints, ...selected] };
-    return {
+    const served = groups.map(({ service, traffic, ...rest }, index): ServedService => ({
       key,
-      service,
-      traffic: this.#linkDestinations(key, service.hosts, this.#traffic.of(service)),
-    };
+      service: selected === undefined
+        ? service
+        : { ...service, endpoints: [...service.endpoints, ...selected] },
+      traffic: this.#link(traffic, outside[index]!),
+      ...rest,
+      ...(index === 0 ? {} : { secondary: true }),
+    }));
+    return served.length === 1 ? served[0]! : { ...served[0]!, otherGroups: served.slice(1) };
   }
 
-  /** Returns the service with only the hosts that it owns. */
-  #withOwnedHosts(key: string): Service {
-    const { service } = this.#services.get(key)!;
-    const hosts = service.hosts.filter((host) => this.#owners.get(host)?.[0] === key);
-    return hosts.length === service.hosts.length ? service : { ...service, hosts };
+  #groupsOf(key: string): readonly HostGroup[] {
+    const groups = this.#groups.get(key) ??
+      hostGroups(key, this.#services.get(key)!.service, this.#owners, this.#traffic);
+    this.#groups.set(key, groups);
+    return groups;
   }
 
-  #linkDestinations(key: string, own: readonly string[], traffic: Traffic): Traffic {
-    const foreign = foreignHosts(traffic, own);
-    this.#destinations.set(key, foreign);
-    if (foreign.length === 0) return traffic;
-    const elsewhere = foreign.flatMap((host): [string, ExternalDestination][] => {
-      const owner = this.#owners.get(host)?.[0];
-      if (owner === undefined) return [];
-      const other = this.#withOwnedHosts(owner);
-      const { subsets, policies } = this.#traffic.of(other);
-      return [[host, { service: other, subsets, ...(policies === undefined ? {} : { policies }) }]];
+  /** Adds the services of these destination hosts to the traffic. */
+  #link(traffic: Traffic, hosts: readonly string[]): Traffic {
+    if (hosts.length === 0) return traffic;
+    const elsewhere = hosts.flatMap((host): [string, ExternalDestination][] => {
+      const [first, ...others] = this.#owners.of(host).map(({ key }) =>
+        this.#groupsOf(key).find(({ service }) => service.hosts.includes(host))!
+      );
+      if (first === undefined) return [];
+      const { service, traffic: { subsets, policies } } = first;
+      const more = others.length === 0 ? {} : { otherPorts: others.map((one) => one.service) };
+      return [[host, { service, subsets, ...(policies && { policies }), ...more }]];
     });
     return { ...traffic, elsewhere: new Map(elsewhere) };
+  }
+
+  #markHostStale(host: string): void {
+    for (const key of this.#owners.declaring(host)) this.#stale.add(key);
   }
 
   /** Marks every service that routes to a stale service as stale too. */
@@ -263,11 +248,8 @@ export class CatalogueBuilder {
     if (service.workloadSelector !== undefined) this.#withSelector.add(key);
     if (hasDefaultHttpPort(service)) this.#withHttpOn80.add(key);
     this.#stale.add(key);
-    for (const host of new Set(service.hosts)) {
-      const owners = this.#owners.get(host) ?? [];
-      for (const other of owners) this.#stale.add(other);
-      this.#owners.set(host, [...owners, key].sort());
-    }
+    this.#owners.add(key, service);
+    for (const host of service.hosts) this.#markHostStale(host);
   }
 
   /** Services that are not exported to the clients must not take hosts from those that are. */
@@ -284,14 +266,18 @@ export class CatalogueBuilder {
     this.#withHttpOn80.delete(key);
     this.#destinations.set(key, []);
     this.#stale.add(key);
-    for (const host of new Set(previous.service.hosts)) {
-      const left = this.#owners.get(host)!.filter((owner) => owner !== key);
-      if (left.length === 0) this.#owners.delete(host);
-      else this.#owners.set(host, left);
-      for (const other of left) this.#stale.add(other);
+    this.#owners.remove(key, previous.service);
+    for (const host of previous.service.hosts) {
+      this.#markHostStale(host);
       this.#markCallersStale(host);
     }
   }
+}
+
+/** Returns the destination hosts that the group does not serve, or not on all their ports. */
+function outsideHosts({ service, traffic, allPorts }: HostGroup): string[] {
+  const hosts = routeHosts(traffic);
+  return allPorts === undefined ? hosts.filter((host) => !service.hosts.includes(host)) : hosts;
 }
 
 /** Returns the keys of services that may differ between two snapshots. */

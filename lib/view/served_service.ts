@@ -1,19 +1,32 @@
 /** The input to client views: local and remote services, each with its traffic rules. */
-import type { Service } from "../model/service.ts";
+import type { Service, ServicePort } from "../model/service.ts";
 import type { EnvoySettings } from "../model/settings.ts";
 import type { Headers } from "../wire/messages.ts";
 import type { RouteFeatures, Target } from "./rules/route_features.ts";
 import type { HostPolicies } from "./rules/traffic_policies.ts";
 
-/** A service as clients see it. Immutable, and keeps its object identity until it changes. */
-export interface ServedService {
+/**
+ * A service as clients see it. Immutable, and keeps its object identity until it changes. If its
+ * hosts differ in rules or ports, this is their first group.
+ */
+export interface ServedService extends HostGroup {
   /** `namespace/name`, or `VirtualService namespace/name` if no service has the hosts. */
   readonly key: string;
-  /** `hosts` excludes those owned by an earlier service in the catalogue. */
-  readonly service: Service;
-  readonly traffic: Traffic;
   /** Set if no service has the hosts, so that only routes are served. */
   readonly routesOnly?: true;
+  /** The groups after the first. Each is translated as a service of its own, with the same key. */
+  readonly otherGroups?: readonly ServedService[];
+  /** Set on the members of `otherGroups`. The service's addresses lead to the first group. */
+  readonly secondary?: true;
+}
+
+/** Hosts of one service that have the same rules and ports. */
+export interface HostGroup {
+  /** The service, with only these hosts and the ports on which it serves them. */
+  readonly service: Service;
+  readonly traffic: Traffic;
+  /** Set if other services add ports to these hosts. In the order of the services' keys. */
+  readonly allPorts?: readonly ServicePort[];
 }
 
 /** The traffic rules for a service, from all VirtualServices and DestinationRules that apply. */
@@ -40,17 +53,16 @@ export interface Traffic {
   readonly unserved: readonly string[];
   /** Descriptions of the rules for these hosts that lose to other rules. */
   readonly overruled?: readonly string[];
-  /** Other services routed to, by destination host. Hosts without a service are omitted. */
+  /** Destinations outside the group, by host. Hosts without a service are omitted. */
   readonly elsewhere?: ReadonlyMap<string, ExternalDestination>;
 }
 
-/** Another service that a route leads to. */
+/** A host that a route leads to. */
 export interface ExternalDestination {
-  /**
-   * `hosts` excludes those owned by an earlier service in the catalogue. `endpoints` excludes those
-   * matched by the workload selector.
-   */
+  /** The group that has the host. `endpoints` excludes those matched by the workload selector. */
   readonly service: Service;
+  /** The groups of other services that add ports to the host. */
+  readonly otherPorts?: readonly Service[];
   readonly subsets: Traffic["subsets"];
   readonly policies?: ReadonlyMap<string, HostPolicies>;
 }

@@ -114,7 +114,12 @@ class IncrementalViewBuilder<Data> implements ViewBuilder {
     context: ViewContext,
   ): CachedContribution<Data> {
     const contribution = attempt(
-      () => this.#translator.contribute(served, context, addresses),
+      () => {
+        const translate = (group: ServedService) =>
+          this.#translator.contribute(group, context, addresses);
+        const { otherGroups } = served;
+        return otherGroups ? combined([served, ...otherGroups].map(translate)) : translate(served);
+      },
       (message) => ({
         resources: {},
         parts: [],
@@ -191,6 +196,19 @@ class IncrementalViewBuilder<Data> implements ViewBuilder {
     }
     return findings;
   }
+}
+
+/** Combines the contributions of a service's host groups. A repeated finding is kept once. */
+function combined<Data>(all: readonly Contribution<Data>[]): Contribution<Data> {
+  const findings = all.flatMap((one) => one.findings);
+  return {
+    resources: Object.fromEntries(
+      XDS_TYPES.map(({ name }) => [name, all.flatMap(({ resources }) => resources[name] ?? [])]),
+    ),
+    parts: all.flatMap(({ parts }) => parts),
+    lookUps: [...new Set(all.flatMap(({ lookUps }) => lookUps))],
+    findings: [...new Map(findings.map((one) => [`${one.rule} ${one.message}`, one])).values()],
+  };
 }
 
 function resourcesOf<Data>(

@@ -114,15 +114,18 @@ Deno.test("catalogue: reads local services from records and remote ones from Ser
 });
 
 Deno.test("catalogue: compares hosts case-insensitively and keeps their spelling as aliases", () => {
-  const a = aService("s/a", { hosts: ["A.S", "b.s", "a.s"], aliases: ["Mine"] });
+  const a = aService("s/a", { hosts: ["A.S", "B.s", "a.s"], aliases: ["Mine"] });
   const c = aService("s/c", { hosts: ["c.s", "D.S"], resolution: "DNS", endpoints: [] });
   const virtual = {
     "s/v": { hosts: ["A.s"], http: [{ route: [{ destination: { host: "A.s", subset: "v1" } }] }] },
   };
   const rules = { "s/r": { host: "A.S", subsets: [{ name: "v1", labels: {} }] } };
   const { services } = new CatalogueBuilder().build(snapshotOf({ own: [a, c], virtual, rules }));
-  const { service, traffic } = services.get("s/a")!;
-  assertEquals([service.hosts, service.aliases], [["a.s", "b.s"], ["Mine", "A.S"]]);
+  const { service, traffic, otherGroups } = services.get("s/a")!;
+  assertEquals([service.hosts, service.aliases], [["a.s"], ["Mine", "A.S"]]);
+  assertEquals(otherGroups!.map(({ service }) => [service.hosts, service.aliases]), [[["b.s"], [
+    "B.s",
+  ]]]);
   assertEquals(traffic.http[0]!.to, [{ host: "a.s", subset: "v1", weight: 1 }]);
   assertEquals([...traffic.subsets.keys()], ["v1"]);
   const dnsService = services.get("s/c")!.service;
@@ -331,9 +334,9 @@ Deno.test("catalogue: tracks changes to the destination service of a route", () 
   });
   const rules = { "s/r": { host: "one.s", subsets: [{ name: "v9", labels: {} }] } };
   assertEquals(destinationIn({ own: [own, there(both)], rules }), {
-    hosts: both,
+    hosts: ["two.s"],
     ports: [80],
-    subsets: ["v9"],
+    subsets: [],
   });
   const wild = { "s/r": { host: "*.s", subsets: [{ name: "v8", labels: {} }] } };
   assertEquals(destinationIn({ own: [own, there(both)], rules: wild })!.subsets, ["v8"]);

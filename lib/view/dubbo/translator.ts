@@ -93,26 +93,34 @@ class DubboApplication {
   #serve(service: Service): void {
     const ports = servedPorts(service);
     const port = providedPort(ports);
-    this.#findings.checkService(service, port);
+    const { traffic, allPorts = service.ports } = this.#served;
+    // Of several services with the same hosts, the one with the preferred port gets those names.
+    const hasHosts = providedPort(allPorts)?.number === port?.number;
+    this.#findings.checkService(hasHosts ? { ...service, ports: allPorts } : service, port);
     if (port === undefined || service.hosts.length === 0) return;
-    const { traffic } = this.#served;
     const all = destinations({ ...service, ports });
     const others = destinationsByHost(traffic, all, servedAs);
     for (const destination of all) {
-      this.#provide({ service: destination, traffic, others }, port);
+      this.#provide({ service: destination, traffic, others }, port, hasHosts);
       for (const other of ports) this.#addExtraClusters(destination, other, port);
     }
   }
 
   /** Adds the service's virtual host and its endpoints. */
-  #provide(routed: RoutedService, port: ServicePort): void {
+  #provide(routed: RoutedService, port: ServicePort, hasHosts: boolean): void {
     const { service } = routed;
     const host = service.hosts[0]!;
     const destination = dubboDestination(routed, port);
     for (const target of destination.missing) this.#missing.add(target);
     for (const [rule, message] of destination.findings) this.#findings.add(rule, message);
-    const domains = domainsOf(service, []).filter(({ text }) => !text.includes("*"));
-    const data = { name: host, domains, cluster: destination.cluster };
+    const domains = domainsOf(service, []).filter(({ text }) =>
+      !text.includes("*") && (hasHosts || !service.hosts.includes(text.toLowerCase()))
+    );
+    const data = {
+      name: hasHosts ? host : `${host}:${port.number}`,
+      domains,
+      cluster: destination.cluster,
+    };
     this.#parts.push({ type: "RouteConfiguration", name: DUBBO_ROUTES, data });
     const groups = this.#cluster(service, port, "", destination.endpoints);
     this.#findings.checkEndpoints(groups);

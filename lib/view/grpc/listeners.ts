@@ -29,13 +29,16 @@ export interface GrpcListener {
 
 /**
  * Returns a part for each name of the service, both without a port and with each of the ports.
+ * `hostPorts` includes the ports that other services add to the hosts. A host without a port is
+ * left to the service that has the default one.
  * Wildcard hosts are skipped, because clients request the exact name that they dial.
  */
 export function listenerParts(
   service: Service,
-  ports: readonly ServicePort[],
+  hostPorts: readonly ServicePort[],
   fault: boolean,
 ): Part<GrpcListener>[] {
+  const { hosts, aliases, ports } = service;
   const fallback = defaultPort(ports);
   if (fallback === undefined) return [];
   const parts = new Map<string, GrpcListener>();
@@ -44,11 +47,11 @@ export function listenerParts(
       parts.set(name, { routes: routesName(service, port), rank, ...(fault ? { fault } : {}) });
     }
   };
-  const { hosts, aliases } = service;
+  const hasDefault = defaultPort(hostPorts)?.number === fallback.number;
   for (const [names, rank] of [[hosts, 0], [aliases, 1]] as const) {
     for (const name of names) {
       if (name.includes("*")) continue;
-      add(name, fallback.number, rank);
+      if (hasDefault || !hosts.includes(name.toLowerCase())) add(name, fallback.number, rank);
       for (const { number } of ports) add(formatHostPort(name, number), number, rank);
     }
   }

@@ -80,14 +80,14 @@ class GrpcService {
   }
 
   #serve(service: Service): void {
-    const { traffic, routesOnly } = this.#served;
+    const { traffic, routesOnly, allPorts = service.ports } = this.#served;
     const fault = anyRouteUses(traffic.http, "fault");
     const all = destinations(service);
     const own = routesOnly === undefined ? all : [];
     const others = destinationsByHost(traffic, own, (other) => destinations(dialable(other)));
     const only = routesOnly && { routesOnly };
     for (const destination of all) {
-      this.#parts.push(...listenerParts(destination, destination.ports, fault));
+      this.#parts.push(...listenerParts(destination, allPorts.filter(isDialable), fault));
       for (const port of destination.ports) {
         this.#port({ service: destination, traffic, others, ...only }, port);
       }
@@ -147,8 +147,12 @@ class GrpcService {
 /** Restricts a service to dialable hosts and supported ports. */
 function dialable(service: Service): Service {
   const hosts = service.hosts.filter((host) => !host.includes("*"));
-  const ports = service.ports.filter((port) => protocolClass(port) !== "udp");
+  const ports = service.ports.filter(isDialable);
   return { ...service, hosts, ports, ...(needsDnsFallback(service) ? { resolution: "DNS" } : {}) };
+}
+
+function isDialable(port: ServicePort): boolean {
+  return protocolClass(port) !== "udp";
 }
 
 /** Whether the endpoint's address is a DNS name. */

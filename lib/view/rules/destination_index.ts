@@ -15,11 +15,6 @@ export class DestinationIndex {
     return this.#byHost.get(host) ?? [];
   }
 
-  /** Returns the hosts that a service routes to. */
-  hostsOf(key: string): readonly string[] {
-    return this.#byKey.get(key) ?? [];
-  }
-
   /** Replaces the hosts that a service routes to. */
   set(key: string, hosts: readonly string[]): void {
     for (const host of this.#byKey.get(key) ?? []) {
@@ -38,14 +33,12 @@ export class DestinationIndex {
   }
 }
 
-/** Returns the distinct route and mirror hosts that do not belong to the service. */
-export function foreignHosts(traffic: Traffic, own: readonly string[]): string[] {
+/** Returns the distinct hosts that the routes lead or mirror to. */
+export function routeHosts({ http, streams }: Pick<Traffic, "http" | "streams">): string[] {
   const hosts = new Set<string>();
-  const add = ({ host }: Target) => {
-    if (!own.includes(host)) hosts.add(host);
-  };
-  for (const { to } of traffic.streams) to.forEach(add);
-  for (const { to, features } of traffic.http) {
+  const add = ({ host }: Target) => hosts.add(host);
+  for (const { to } of streams) to.forEach(add);
+  for (const { to, features } of http) {
     to.forEach(add);
     for (const mirror of features?.mirrors ?? []) add(mirror.to);
   }

@@ -96,6 +96,11 @@ export class HostRuleIndex<Content> {
     return this.#byHost.keys();
   }
 
+  /** Returns the objects that are exported to the clients. */
+  exported(): IteratorObject<HostRule<Content>> {
+    return this.#byName.values().filter((rule) => this.#applies(rule, namespaceOf(rule.name)));
+  }
+
   /**
    * Returns the distinct objects that apply to a service, in order of precedence. They are ranked
    * by distance and by host specificity (exact host, then longest wildcard), in the order that

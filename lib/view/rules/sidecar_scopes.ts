@@ -23,8 +23,9 @@ export class SidecarScopes {
     const { namespace, labels } = client;
     const sorted = Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1));
     return {
+      sees: () => true,
+      ...sidecar,
       key: JSON.stringify([sidecar?.key, namespace ?? null, sorted]),
-      sees: sidecar?.sees ?? (() => true),
       client,
     };
   }

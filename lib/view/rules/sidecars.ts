@@ -17,6 +17,8 @@ export interface SidecarScope {
   readonly key: string;
   /** Whether a host of a service in this namespace is visible. */
   sees(namespace: string, host: string): boolean;
+  /** Whether a VirtualService of this namespace that has the host applies. Default: `sees`. */
+  importsRoutes?(namespace: string, host: string): boolean;
   /** The clients' namespace and labels, reduced to those that some object depends on. */
   readonly client?: ClientWorkload;
 }
@@ -80,28 +82,51 @@ function sidecarOf({ name, bytes }: Resource): Sidecar | undefined {
   }
 }
 
+/** An entry of an egress listener's `hosts`. */
+interface EgressHost {
+  /** A name, or `*` for all. */
+  readonly namespace: string;
+  readonly host: string;
+  /** Whether the entry starts with `~`, which removes hosts that other entries import. */
+  readonly excludes: boolean;
+}
+
 /** Returns the union of the hosts of all egress listeners. Listener ports are ignored. */
 function scopeOf(
   egress: readonly { readonly hosts: readonly string[] }[],
   own: string,
 ): SidecarScope {
-  const texts = egress.flatMap(({ hosts }) => hosts).map((text) => {
-    const slash = text.indexOf("/");
-    const namespace = text.slice(0, Math.max(0, slash));
-    const host = text.slice(slash + 1).toLowerCase();
-    return `${namespace === "." ? own : namespace}/${host}`;
-  });
-  // `~` matches no namespace.
-  const seen = [...new Set(texts)].filter((text) => !text.startsWith("~/")).sort();
-  const pairs = seen.map((text) => {
-    const slash = text.indexOf("/");
-    return { namespace: text.slice(0, slash), host: text.slice(slash + 1) };
-  });
+  const listeners = egress.map(({ hosts }) => hosts.map((text) => egressHostOf(text, own)));
+  const imports = (matches: typeof covers) => (namespace: string, host: string) =>
+    listeners.some((entries) => {
+      const here = entries.filter((one) => one.namespace === "*" || one.namespace === namespace);
+      return here.some((one) => !one.excludes && matches(one.host, host)) &&
+        !here.some((one) => one.excludes && covers(one.host, host));
+    });
   return {
-    key: JSON.stringify(seen),
-    sees: (namespace, host) =>
-      pairs.some((one) =>
-        (one.namespace === "*" || one.namespace === namespace) && covers(one.host, host)
-      ),
+    key: keyOf(listeners),
+    sees: imports(covers),
+    importsRoutes: imports((a, b) => covers(a, b) || covers(b, a)),
   };
+}
+
+function egressHostOf(text: string, own: string): EgressHost {
+  const excludes = text.startsWith("~");
+  const slash = text.indexOf("/");
+  const namespace = text.slice(excludes ? 1 : 0, Math.max(0, slash));
+  return {
+    namespace: namespace === "." ? own : excludes && namespace === "" ? "*" : namespace,
+    host: text.slice(slash + 1).toLowerCase(),
+    excludes,
+  };
+}
+
+/** Without exclusions, it does not matter how the hosts are divided among the listeners. */
+function keyOf(listeners: readonly (readonly EgressHost[])[]): string {
+  const all = listeners.flat();
+  const lists = all.some(({ excludes }) => excludes) ? listeners : [all];
+  return JSON.stringify(lists.map((entries) => {
+    const texts = entries.map((one) => `${one.excludes ? "~" : ""}${one.namespace}/${one.host}`);
+    return [...new Set(texts)].sort();
+  }));
 }

@@ -2,7 +2,7 @@
  * Derives the traffic rules of each host from a snapshot's local and remote VirtualServices and
  * DestinationRules.
  *
- * Only the first VirtualService for a service applies. An exact host ranks before a wildcard. Next,
+ * Only the first VirtualService for a host applies. An exact host ranks before a wildcard. Next,
  * one that is private to the client's namespace ranks before one exported to it by name, and then
  * one exported to all. The oldest wins ties.
  *
@@ -20,14 +20,14 @@ import { isVisibleTo } from "../../model/audience.ts";
 import type { Service } from "../../model/service.ts";
 import type { Collection } from "../../snapshot/collection.ts";
 import type { TrafficPolicy } from "../../wire/messages.ts";
-import type { ClientWorkload } from "../client_workload.ts";
+import { routeHosts } from "./destination_index.ts";
 import {
   type DestinationRuleContent,
   parseDestinationRule,
   parseVirtualService,
 } from "./rule_objects.ts";
 import { type HostRule, HostRuleIndex, type RuleContext } from "./host_rule_index.ts";
-import { ROOT_NAMESPACE } from "./sidecars.ts";
+import { ROOT_NAMESPACE, type SidecarScope } from "./sidecars.ts";
 import type { Traffic, ViewContext } from "../served_service.ts";
 import type { HostPolicies } from "./traffic_policies.ts";
 import { covers, type VirtualRoutes } from "./virtual_routes.ts";
@@ -51,10 +51,15 @@ export class TrafficRules {
   readonly #routes: HostRuleIndex<VirtualRoutes>;
   readonly #destinations: HostRuleIndex<DestinationRuleContent>;
 
-  /** Evaluates rules for `client`, or by default for clients that report no namespace or labels. */
-  constructor(client?: ClientWorkload) {
+  /** Without a scope, evaluates rules for clients that report no namespace or labels. */
+  constructor(scope?: SidecarScope) {
+    const client = scope?.client;
+    const imports = scope?.importsRoutes ?? scope?.sees ?? (() => true);
     this.#routes = new HostRuleIndex<VirtualRoutes>({
-      parse: (resource, context) => parseVirtualService(resource, context, client),
+      parse: (resource, context) => {
+        const rule = parseVirtualService(resource, context, client);
+        return rule?.hosts.some((host) => imports(namespaceOf(rule.name), host)) ? rule : undefined;
+      },
       distance: exportDistance,
       distanceFirst: false,
     }, client?.namespace);
@@ -78,8 +83,25 @@ export class TrafficRules {
     return this.#routes.hosts();
   }
 
-  /** Returns the objects that match a service's hosts, in order of precedence. */
+  /** Returns the hosts that the clients' VirtualServices route or mirror to. */
+  destinationHosts(): Set<string> {
+    return new Set(this.#routes.exported().flatMap(({ content }) => routeHosts(content)));
+  }
+
+  /** Returns the objects that match a service's hosts. One that any host follows is `followed`. */
   statuses(service: Service): readonly RuleStatus[] {
+    const all = service.hosts.flatMap((host) => this.#statuses({ ...service, hosts: [host] }));
+    const byObject = Map.groupBy(all, ({ kind, name }) => `${kind} ${name}`);
+    const best = Array.from(
+      byObject.values(),
+      (same) => same.find(({ standing }) => standing === "followed") ?? same[0]!,
+    );
+    return ["VirtualService", "DestinationRule"].flatMap((kind) =>
+      best.filter((one) => one.kind === kind)
+    );
+  }
+
+  #statuses(service: Service): readonly RuleStatus[] {
     const [first, ...others] = this.#routes.of(service);
     const routes = first === undefined ? [] : [first, ...others].map((one): RuleStatus => ({
       kind: "VirtualService",
@@ -98,7 +120,17 @@ export class TrafficRules {
     return [...routes, ...destinations];
   }
 
-  /** Returns the traffic rules for a service. */
+  /**
+   * Returns a value that is deeply equal for hosts whose rules have the same effect. The names of
+   * DestinationRules are left out, because a service with `subsets` has one for each host.
+   */
+  effectOn(host: string, { namespace }: Pick<Service, "namespace">): unknown {
+    const { virtualService, subsets, policies } = this.of({ hosts: [host], namespace });
+    const policy = policies?.get(host);
+    return [virtualService, subsets, policy?.whole, policy?.subsets];
+  }
+
+  /** Returns the traffic rules for hosts that have the same {@link effectOn}. */
   of(service: Pick<Service, "hosts" | "namespace">): Traffic {
     const [routes, ...others] = this.#routes.of(service);
     const destinations = this.#destinations.of(service);

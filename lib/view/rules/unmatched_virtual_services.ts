@@ -7,7 +7,7 @@ import { namespaceOf } from "../../model/resource.ts";
 import type { Service, ServicePort } from "../../model/service.ts";
 import { wildcardsOf } from "./host_rule_index.ts";
 import type { Traffic } from "../served_service.ts";
-import { protocolClass } from "../shared/names.ts";
+import { detectsProtocol, mayCarryHttp } from "../shared/names.ts";
 import type { TrafficRules } from "./traffic_rules.ts";
 
 /** A VirtualService with hosts that no service has. */
@@ -23,8 +23,8 @@ export interface UnmatchedVirtualService {
 export interface ServiceLookup {
   /** Returns the hosts of all services. */
   hosts(): Iterable<string>;
-  /** Returns the service that owns the host. */
-  ownerOf(host: string): Service | undefined;
+  /** Returns the ports of a host, or undefined if no service has it. */
+  portsOf(host: string): readonly ServicePort[] | undefined;
   /** Whether any service has HTTP on port 80. */
   readonly hasHttpOn80: boolean;
 }
@@ -43,9 +43,7 @@ const DEFAULT_PORT: ServicePort = { name: "http", number: 80, protocol: "HTTP" }
 
 /** Whether the service uses HTTP on port 80. */
 export function hasDefaultHttpPort({ ports }: Service): boolean {
-  return ports.some((port) =>
-    port.number === DEFAULT_PORT.number && protocolClass(port) === "http"
-  );
+  return ports.some((port) => port.number === DEFAULT_PORT.number && mayCarryHttp(port));
 }
 
 /** Returns each VirtualService that has hosts without a service once, in no particular order. */
@@ -71,7 +69,7 @@ export function unmatchedVirtualServices(
 
 /** Whether no service has the host or, for a wildcard, any host that it matches. */
 function isUnmatched(host: string, services: ServiceLookup): boolean {
-  if (services.ownerOf(host) !== undefined) return false;
+  if (services.portsOf(host) !== undefined) return false;
   if (!host.startsWith("*")) return true;
   const end = host.slice(1);
   for (const one of services.hosts()) if (one.endsWith(end)) return false;
@@ -141,14 +139,19 @@ function portsFor(hosts: readonly string[], services: ServiceLookup): readonly S
   const ports = new Map<number, ServicePort>();
   if (services.hasHttpOn80) ports.set(DEFAULT_PORT.number, DEFAULT_PORT);
   for (const host of hosts) {
-    const wildcardService = wildcardsOf(host).map((one) => services.ownerOf(one)).find((one) =>
+    const wildcardPorts = wildcardsOf(host).map((one) => services.portsOf(one)).find((one) =>
       one !== undefined
     );
-    for (const port of wildcardService?.ports ?? []) {
-      if (protocolClass(port) === "http") ports.set(port.number, port);
+    for (const port of wildcardPorts ?? []) {
+      if (mayCarryHttp(port)) ports.set(port.number, asHttp(port));
     }
   }
   return [...ports.values()].sort((a, b) => a.number - b.number);
+}
+
+/** Only the HTTP routes of a host without a service are served, so nothing is left to detect. */
+function asHttp(port: ServicePort): ServicePort {
+  return detectsProtocol(port) ? { ...port, protocol: "HTTP" } : port;
 }
 
 /** Whether any route applies to the port. */
@@ -160,5 +163,5 @@ function hasRouteFor({ http }: Traffic, { number }: ServicePort): boolean {
 
 /** Whether any route leads to a known service. */
 function routesToKnownService({ http }: Traffic, services: ServiceLookup): boolean {
-  return http.some(({ to }) => to.some(({ host }) => services.ownerOf(host) !== undefined));
+  return http.some(({ to }) => to.some(({ host }) => services.portsOf(host) !== undefined));
 }

@@ -28,6 +28,19 @@ export function protocolClass({ protocol }: ServicePort): ProtocolClass {
   return Object.hasOwn(CLASSES, protocol) ? CLASSES[protocol]! : "tcp";
 }
 
+/**
+ * Whether a manifest or a remote entry left the protocol unset. As in Istio, such a port follows
+ * HTTP routes for connections that turn out to be HTTP, and TCP routes for the rest.
+ */
+export function detectsProtocol({ protocol }: ServicePort): boolean {
+  return protocol === "";
+}
+
+/** Whether HTTP routes apply to the port. */
+export function mayCarryHttp(port: ServicePort): boolean {
+  return protocolClass(port) === "http" || detectsProtocol(port);
+}
+
 /** Whether the port's endpoints speak HTTP/2. */
 export function speaksHttp2({ protocol }: ServicePort): boolean {
   return protocol === "HTTP2" || protocol === "GRPC" || protocol === "GRPC-WEB";

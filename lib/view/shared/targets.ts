@@ -37,10 +37,13 @@ export interface RoutedService {
   readonly routesOnly?: true;
 }
 
-/** A destination service, as it is served to one kind of client. */
+/** A destination host, as it is served to one kind of client. */
 export interface Destination {
-  /** Its clusters are named after its first host. `ports` lists only ports that have clusters. */
-  readonly service: Service;
+  /**
+   * The services that have the host, each with different ports. Their clusters are named after
+   * their first host, and `ports` lists only ports that have clusters.
+   */
+  readonly services: readonly Service[];
   readonly subsets: Traffic["subsets"];
   readonly policies?: Traffic["policies"];
   /** The port to use if a target names none. Absent means the port that was called. */
@@ -60,14 +63,15 @@ export function destinationsByHost(
   for (const service of own) {
     for (const host of service.hosts) found.set(host, ownDestination(service, traffic));
   }
-  for (const [host, { service: other, subsets, policies }] of traffic.elsewhere ?? []) {
-    if (isHidden(other)) continue;
-    const service = served(other).find(({ hosts }) => hosts.includes(host));
-    if (service === undefined) continue;
-    const [only, ...more] = other.ports;
+  for (const [host, destination] of traffic.elsewhere ?? []) {
+    const { service, otherPorts = [], subsets, policies } = destination;
+    const all = [service, ...otherPorts].filter((one) => !isHidden(one));
+    const services = all.flatMap((one) => served(one)).filter(({ hosts }) => hosts.includes(host));
+    if (services.length === 0) continue;
+    const [only, ...more] = all.flatMap(({ ports }) => ports);
     const usual = only === undefined || more.length > 0 ? {} : { defaultPort: only.number };
     found.set(host, {
-      service,
+      services,
       subsets,
       ...(policies === undefined ? {} : { policies }),
       ...usual,
@@ -77,7 +81,7 @@ export function destinationsByHost(
 }
 
 function ownDestination(service: Service, { subsets, policies }: Traffic): Destination {
-  return { service, subsets, ...(policies === undefined ? {} : { policies }) };
+  return { services: [service], subsets, ...(policies === undefined ? {} : { policies }) };
 }
 
 const MAX_WEIGHT = 2 ** 32 - 1;
@@ -135,22 +139,23 @@ export function clusterOf(
   { host, subset, port }: Target,
 ): ClusterLookup {
   const own = routesOnly === undefined && service.hosts.includes(host);
-  const destination: Destination | undefined = own
+  // A host that gets ports from other services too is both in the service and in `elsewhere`.
+  const destination: Destination | undefined = own && traffic.elsewhere?.has(host) !== true
     ? ownDestination(service, traffic)
     : others?.get(host);
-  if (destination === undefined || destination.service.ports.length === 0) {
+  if (destination === undefined || destination.services.every(({ ports }) => ports.length === 0)) {
     return { missing: `host ${host}` };
   }
   const missing = (what: string) => ({ missing: own ? `its ${what}` : `${what} of ${host}` });
   const number = port ?? destination.defaultPort ?? called.number;
-  if (!destination.service.ports.some((one) => one.number === number)) {
-    return missing(`port ${number}`);
-  }
+  const owner = destination.services.find(({ ports }) =>
+    ports.some((one) => one.number === number)
+  );
+  if (owner === undefined) return missing(`port ${number}`);
   if (subset !== undefined && !destination.subsets.has(subset)) return missing(`subset ${subset}`);
-  const name = destination.service.hosts[0]!;
-  const policy = policyFor(destination.policies?.get(name), number, subset);
+  const policy = policyFor(destination.policies?.get(host), number, subset);
   return {
-    cluster: clusterName(name, number, subset),
+    cluster: clusterName(owner.hosts[0]!, number, subset),
     ...(policy === undefined ? {} : { policy }),
   };
 }

@@ -49,7 +49,7 @@ function rulesIn(
   const destinationRules = Object.entries(rules).map(([key, body]) =>
     encodeResource(metadata(key), destinationRuleCodec.pack(body), timeOf(key))
   );
-  const known = new TrafficRules(client);
+  const known = new TrafficRules(client && { key: "", sees: () => true, client });
   known.update(
     new Map([
       ["VirtualService", collections.get("VirtualService")!.patch(virtualServices, [])],

@@ -23,8 +23,8 @@ const other = aService("a/other", {
   ports: [81, 82].map((number) => ({ name: `http-${number}`, number, protocol: "HTTP" })),
 });
 const others = new Map([
-  ["other.example", { service: other, subsets: new Map([["v7", {}]]) }],
-  ["bare.example", { service: { ...other, ports: [] }, subsets: new Map() }],
+  ["other.example", { services: [other], subsets: new Map([["v7", {}]]) }],
+  ["bare.example", { services: [{ ...other, ports: [] }], subsets: new Map() }],
 ]);
 
 function routes(...http: HttpRoute[]) {

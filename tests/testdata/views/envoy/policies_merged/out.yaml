@@ -375,6 +375,11 @@ RDS:
               cluster: outbound|81||orders.example.com
               timeout: 0s
 findings:
+  - key: default/looked-up
+    rule: view/other-rules
+    message: >-
+      several rules apply to its hosts, and some are ignored: the trafficPolicy of DestinationRule
+      default/d-wide is overridden by default/e-one
   - key: default/orders
     rule: view/unserved-traffic
     message: xDS clients do not get a rule restricted by workloadSelector (DestinationRule default/f-some)

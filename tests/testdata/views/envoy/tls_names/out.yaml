@@ -10,8 +10,30 @@ CDS:
     commonLbConfig:
       healthyPanicThreshold: {}
       updateMergeWindow: 0s
+  outbound|443|v1|other.example.com:
+    name: outbound|443|v1|other.example.com
+    type: EDS
+    edsClusterConfig:
+      edsConfig:
+        ads: {}
+        initialFetchTimeout: 0s
+        resourceApiVersion: V3
+    commonLbConfig:
+      healthyPanicThreshold: {}
+      updateMergeWindow: 0s
   outbound|443|v2|a.far.example.com:
     name: outbound|443|v2|a.far.example.com
+    type: EDS
+    edsClusterConfig:
+      edsConfig:
+        ads: {}
+        initialFetchTimeout: 0s
+        resourceApiVersion: V3
+    commonLbConfig:
+      healthyPanicThreshold: {}
+      updateMergeWindow: 0s
+  outbound|443|v2|other.example.com:
+    name: outbound|443|v2|other.example.com
     type: EDS
     edsClusterConfig:
       edsConfig:
@@ -43,6 +65,17 @@ CDS:
     commonLbConfig:
       healthyPanicThreshold: {}
       updateMergeWindow: 0s
+  outbound|443||other.example.com:
+    name: outbound|443||other.example.com
+    type: EDS
+    edsClusterConfig:
+      edsConfig:
+        ads: {}
+        initialFetchTimeout: 0s
+        resourceApiVersion: V3
+    commonLbConfig:
+      healthyPanicThreshold: {}
+      updateMergeWindow: 0s
 EDS:
   outbound|443|v1|a.far.example.com:
     clusterName: outbound|443|v1|a.far.example.com
@@ -56,8 +89,32 @@ EDS:
                   portValue: 443
             loadBalancingWeight: 1
         loadBalancingWeight: 1
+  outbound|443|v1|other.example.com:
+    clusterName: outbound|443|v1|other.example.com
+    endpoints:
+      - locality: {}
+        lbEndpoints:
+          - endpoint:
+              address:
+                socketAddress:
+                  address: 192.0.2.1
+                  portValue: 443
+            loadBalancingWeight: 1
+        loadBalancingWeight: 1
   outbound|443|v2|a.far.example.com:
     clusterName: outbound|443|v2|a.far.example.com
+    endpoints:
+      - locality: {}
+        lbEndpoints:
+          - endpoint:
+              address:
+                socketAddress:
+                  address: 192.0.2.2
+                  portValue: 443
+            loadBalancingWeight: 1
+        loadBalancingWeight: 1
+  outbound|443|v2|other.example.com:
+    clusterName: outbound|443|v2|other.example.com
     endpoints:
       - locality: {}
         lbEndpoints:
@@ -98,6 +155,24 @@ EDS:
                   portValue: 443
             loadBalancingWeight: 1
         loadBalancingWeight: 2
+  outbound|443||other.example.com:
+    clusterName: outbound|443||other.example.com
+    endpoints:
+      - locality: {}
+        lbEndpoints:
+          - endpoint:
+              address:
+                socketAddress:
+                  address: 192.0.2.1
+                  portValue: 443
+            loadBalancingWeight: 1
+          - endpoint:
+              address:
+                socketAddress:
+                  address: 192.0.2.2
+                  portValue: 443
+            loadBalancingWeight: 1
+        loadBalancingWeight: 2
 LDS:
   outbound|443:
     name: outbound|443
@@ -109,17 +184,6 @@ LDS:
       - filterChainMatch:
           transportProtocol: tls
           serverNames:
-            - other.example.com
-        filters:
-          - name: envoy.filters.network.tcp_proxy
-            typedConfig:
-              '@type': TcpProxy
-              statPrefix: outbound|443||a.far.example.com
-              cluster: outbound|443||a.far.example.com
-        name: tls outbound|443||a.far.example.com
-      - filterChainMatch:
-          transportProtocol: tls
-          serverNames:
             - a.far.example.com
         filters:
           - name: envoy.filters.network.tcp_proxy
@@ -127,7 +191,7 @@ LDS:
               '@type': TcpProxy
               statPrefix: outbound|443||a.far.example.com
               cluster: outbound|443|v1|a.far.example.com
-        name: tls outbound|443||a.far.example.com for a.far.example.com
+        name: tls outbound|443||a.far.example.com
       - filterChainMatch:
           transportProtocol: tls
           serverNames:
@@ -144,6 +208,17 @@ LDS:
                   - name: outbound|443|v2|a.far.example.com
                     weight: 75
         name: tls outbound|443||a.far.example.com for b.far.example.com
+      - filterChainMatch:
+          transportProtocol: tls
+          serverNames:
+            - other.example.com
+        filters:
+          - name: envoy.filters.network.tcp_proxy
+            typedConfig:
+              '@type': TcpProxy
+              statPrefix: outbound|443||other.example.com
+              cluster: outbound|443||other.example.com
+        name: tls outbound|443||other.example.com
       - filterChainMatch:
           transportProtocol: tls
           serverNames:
