@@ -13,7 +13,7 @@ export const HEALTH_CHECKS_ANNOTATION = "proxy.istio.io/health-checks-enabled";
  * `false` on an entry that is known to be unhealthy. Istio's annotation alone does not say so,
  * because istiod and earlier releases send it without the status for healthy entries too.
  */
-const HEALTHY_ANNOTATION = "pinnace.io/healthy";
+const HEALTHY_ANNOTATION = "pinnace/healthy";
 
 /** The values that Go's `strconv.ParseBool` reads as true. */
 const TRUE_VALUES: ReadonlySet<string> = new Set(["1", "t", "T", "true", "True", "TRUE"]);
