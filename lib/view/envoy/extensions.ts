@@ -111,7 +111,7 @@ export const HTTP_INSPECTOR: NamedExtension = {
   typedConfig: httpInspectorCodec.pack({}),
 };
 
-/** The application protocols that only {@link HTTP_INSPECTOR} reports. */
+/** The application protocols that {@link HTTP_INSPECTOR} reports. */
 export const PLAIN_HTTP: readonly string[] = ["http/1.0", "http/1.1", "h2c"];
 
 /** Returns the HTTP connection manager network filter. */

@@ -55,16 +55,23 @@ export function filterChains(
   const tcp = grantAddresses(port, ofKind<TcpPart>(parts, "tcp"));
   const names = grantNames(port, tls, namespace);
   const ranges = tcp.byAddress.flatMap(({ prefixes }) => prefixes);
-  const connections = http.length === 0 ? [] : [httpFilter(port, http.map(({ data }) => data))];
+  const plain = httpChains(port, http.map(({ data }) => data), tcp);
+  // The ALPN of a TLS client looks like detected HTTP, unless its transport has its own chain.
+  const mayMistakeTls = tls.length > 0 &&
+    plain.some(({ filterChainMatch }) => filterChainMatch!.applicationProtocols !== undefined);
+  const tcpChains = (part: Owned<TcpPart>, prefixes: readonly Prefix[]) => [
+    tcpChain("tcp", part, prefixes, {}),
+    ...(mayMistakeTls ? [tcpChain("other tls", part, prefixes, { transportProtocol: "tls" })] : []),
+  ];
   const chains = [
     ...tls.map((part, i) => tlsChain(part, names.granted[i]!, [])),
-    ...httpChains(http, connections, ranges, tcp.catchAll !== undefined),
+    ...plain,
     ...tls.map((part, i) => {
       const inside = part.data.prefixes.filter((own) => ranges.some((r) => contains(r, own)));
       return inside.length === 0 ? undefined : tlsChain(part, names.granted[i]!, inside);
     }),
-    ...tcp.byAddress.map(({ part, prefixes }) => tcpChain(part, prefixes)),
-    ...(tcp.catchAll === undefined ? [] : [tcpChain(tcp.catchAll, [])]),
+    ...tcp.byAddress.flatMap(({ part, prefixes }) => tcpChains(part, prefixes)),
+    ...(tcp.catchAll === undefined ? [] : tcpChains(tcp.catchAll, [])),
   ];
   return {
     chains: chains.filter((chain) => chain !== undefined),
@@ -93,23 +100,25 @@ interface AddressAssignment {
 function grantAddresses(port: number, parts: readonly Owned<TcpPart>[]): AddressAssignment {
   const owners = new Map<string, string>();
   const findings: ViewFinding[] = [];
-  const reportConflict = (key: string, what: string, owner: string) => {
+  const reportConflict = ({ key, data }: Owned<TcpPart>, what: string, owner: string) => {
+    const connections = data.httpRoutes === undefined ? "TCP" : "non-HTTP";
     findings.push({
       key,
       rule: "view/port-taken",
-      message: `TCP connections to ${what} go to ${owner}; give one of the two services ` +
+      message:
+        `${connections} connections to ${what} go to ${owner}; give one of the two services ` +
         "a different port or its own addresses",
     });
   };
   const [catchAll, ...others] = parts.filter(({ data }) => data.prefixes.length === 0);
-  for (const { key } of others) {
-    reportConflict(key, `port ${port} without an address`, catchAll!.key);
+  for (const part of others) {
+    reportConflict(part, `port ${port} without an address`, catchAll!.key);
   }
   const byAddress = parts.map((part) => {
     const prefixes = part.data.prefixes.filter(({ text }) => {
       const owner = owners.get(text);
       if (owner === undefined) owners.set(text, part.key);
-      else reportConflict(part.key, `${text} on port ${port}`, owner);
+      else reportConflict(part, `${text} on port ${port}`, owner);
       return owner === undefined;
     });
     return { part, prefixes };
@@ -163,34 +172,56 @@ function tlsChain(
 
 /**
  * Returns the default HTTP chain, plus chains for HTTP addresses that equal or fall within a TCP
- * service's range.
+ * service's range. As in Istio, the address of a port without a protocol selects its service
+ * whatever the `Host`, unless another service declares HTTP there.
  */
 function httpChains(
-  parts: readonly Owned<HttpPart>[],
-  filters: readonly NamedExtension[],
-  ranges: readonly Prefix[],
-  hasTcpCatchAll: boolean,
+  port: number,
+  parts: readonly HttpPart[],
+  { byAddress, catchAll }: AddressAssignment,
 ): Partially<FilterChain>[] {
   if (parts.length === 0) return [];
+  const manager = connectionManager(port, parts);
+  const filters = (routeConfigName = routesName(port)) => [
+    httpConnectionManager({ ...manager, rds: { configSource: ADS, routeConfigName } }),
+  ];
+  const plain = { applicationProtocols: PLAIN_HTTP };
+  const declared = prefixesByText(parts.filter(({ detected }) => !detected));
+  const own = prefixesByText(parts);
+  const detecting = byAddress.flatMap(({ part: { data: { name, httpRoutes } }, prefixes }) => {
+    const alone = prefixes.filter(({ text }) => !declared.has(text));
+    if (httpRoutes === undefined || alone.length === 0) return [];
+    for (const { text } of alone) own.delete(text);
+    return [chain(`http ${name}`, alone, plain, filters(httpRoutes))];
+  });
+  const ranges = byAddress.flatMap(({ prefixes }) => prefixes);
   const taken = new Set(ranges.map(({ text }) => text));
-  const own = new Map(parts.flatMap(({ data }) => data.prefixes).map((p) => [p.text, p]));
   const shared = [...own.values()].filter(({ text }) => taken.has(text));
   const within = [...own.values()].filter((prefix) =>
     !taken.has(prefix.text) && ranges.some((range) => contains(range, prefix))
   );
-  const plain = { applicationProtocols: PLAIN_HTTP };
+  // Detection at other addresses must not take HTTP away from a TCP service.
+  const hasDefault = catchAll === undefined ||
+    parts.some(({ detected, prefixes }) => !detected || prefixes.length === 0);
   return [
-    chain("http", [], hasTcpCatchAll ? plain : {}, filters),
-    ...(within.length === 0 ? [] : [chain("http by address", within, {}, filters)]),
-    ...(shared.length === 0 ? [] : [chain("http beside tcp", shared, plain, filters)]),
+    ...(hasDefault ? [chain("http", [], catchAll === undefined ? {} : plain, filters())] : []),
+    ...(within.length === 0 ? [] : [chain("http by address", within, {}, filters())]),
+    ...(shared.length === 0 ? [] : [chain("http beside tcp", shared, plain, filters())]),
+    ...detecting,
   ];
 }
 
+function prefixesByText(parts: readonly HttpPart[]): Map<string, Prefix> {
+  return new Map(parts.flatMap(({ prefixes }) => prefixes).map((one) => [one.text, one]));
+}
+
 function tcpChain(
+  label: string,
   { data: { name, shares, proxy } }: Owned<TcpPart>,
   prefixes: readonly Prefix[],
+  match: Partially<FilterChainMatch>,
 ): Partially<FilterChain> {
-  return chain(`tcp ${name}`, prefixes, {}, [proxyTo(name, shares, proxy)]);
+  return chain(`${label} ${name}`, prefixes, match, [proxyTo(name, shares, proxy)]);
 }
 
 function chain(
@@ -207,10 +238,16 @@ function chain(
   };
 }
 
-function httpFilter(port: number, parts: readonly HttpPart[]): NamedExtension {
-  const message: Partially<HttpConnectionManager> = {
+/** HTTP/1.0 would work over a TCP proxy, so detecting it must not reject it. */
+const HTTP_10 = { acceptHttp10: true, defaultHostForHttp10: "localhost" };
+
+/** Returns the connection manager of a port, without its routes. */
+function connectionManager(
+  port: number,
+  parts: readonly HttpPart[],
+): Partially<HttpConnectionManager> {
+  return {
     statPrefix: `outbound_${port}`,
-    rds: { configSource: ADS, routeConfigName: routesName(port) },
     httpFilters: [
       ...(parts.some(({ grpcWeb }) => grpcWeb) ? [GRPC_WEB] : []),
       ...(parts.some(({ cors }) => cors) ? [CORS] : []),
@@ -219,11 +256,14 @@ function httpFilter(port: number, parts: readonly HttpPart[]): NamedExtension {
       ROUTER,
     ],
     upgradeConfigs: [{ upgradeType: "websocket" }],
+    httpProtocolOptions: parts.some(({ detected }) => detected) ? HTTP_10 : undefined,
+    proxy100Continue: true,
+    // Otherwise `/a/../b` would match the routes of `/a`.
+    normalizePath: { value: true },
     // Disables Envoy's default five-minute idle timeout, so that streams may stay idle.
     streamIdleTimeout: { seconds: 0 },
     serverHeaderTransformation: "PASS_THROUGH",
   };
-  return httpConnectionManager(message);
 }
 
 function proxyTo(

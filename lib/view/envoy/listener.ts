@@ -46,17 +46,20 @@ export function assembleListener(
 /** The maximum number of other services listed in a finding. */
 const MAX_LISTED_SERVICES = 3;
 
-/** Returns findings for TCP services whose connections are delayed by protocol detection. */
+/** Returns findings for services that declare TCP and are delayed by protocol detection. */
 function sharedPortFindings(
   port: number,
   parts: readonly OwnedPart<ListenerPart>[],
 ): ViewFinding[] {
-  const others = parts.filter(({ data }) => data.kind !== "tcp").map(({ key }) => key);
+  const others = [
+    ...new Set(parts.filter(({ data }) => data.kind !== "tcp").map(({ key }) => key)),
+  ];
   const more = others.length > MAX_LISTED_SERVICES
     ? ` and ${others.length - MAX_LISTED_SERVICES} more`
     : "";
   const neighbours = others.slice(0, MAX_LISTED_SERVICES).join(", ") + more;
-  return parts.filter(({ data }) => data.kind === "tcp").map(({ key }) => ({
+  const delayed = parts.filter(({ data }) => data.kind === "tcp" && data.httpRoutes === undefined);
+  return delayed.map(({ key }) => ({
     key,
     rule: "view/shared-port",
     message:

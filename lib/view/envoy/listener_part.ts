@@ -1,7 +1,7 @@
 /** Builds a service's part of the listener for a port. */
 import type { ServicePort } from "../../model/service.ts";
 import type { ViewContext, WeightedTarget } from "../served_service.ts";
-import { protocolClass } from "../shared/names.ts";
+import { detectsProtocol, protocolClass } from "../shared/names.ts";
 import {
   type ClusterShare,
   clusterShares,
@@ -17,6 +17,7 @@ import { hashesSource } from "./hash_policies.ts";
 import { anyRouteUses } from "../rules/route_features.ts";
 import { hasPassthroughCluster } from "./cluster.ts";
 import { type Prefix, prefixesOf } from "./prefixes.ts";
+import { virtualHostName } from "./route.ts";
 
 export type ListenerPart = HttpPart | TlsPart | TcpPart;
 
@@ -31,6 +32,8 @@ interface AnyPart {
 /** An HTTP service. Its virtual host is in the port's route configuration. */
 export interface HttpPart extends AnyPart {
   readonly kind: "http";
+  /** Whether the port declares no protocol, so that it also carries TCP. */
+  readonly detected: boolean;
   /** Whether requests are forwarded to the host that they name. */
   readonly forwardProxy: boolean;
   readonly grpcWeb: boolean;
@@ -63,6 +66,8 @@ export interface TcpPart extends AnyPart {
   readonly shares: readonly ClusterShare[];
   /** The TCP proxy's timeouts and hash policy. */
   readonly proxy: Partially<TcpProxy>;
+  /** If the protocol is detected, the route configuration for HTTP to the service's addresses. */
+  readonly httpRoutes?: string;
 }
 
 export function listenerName(port: number): string {
@@ -75,7 +80,10 @@ export function boundPort(port: number, { envoy }: ViewContext): number {
 }
 
 export interface ListenerParts {
-  /** Empty if no destination is reachable. Has several entries if SNI names route differently. */
+  /**
+   * Empty if no destination is reachable. Has several entries if SNI names route differently, or if
+   * the protocol is detected.
+   */
   readonly parts: readonly ListenerPart[];
   /** Destination hosts, ports and subsets that do not exist. */
   readonly missing: readonly string[];
@@ -83,32 +91,50 @@ export interface ListenerParts {
   readonly unrouted?: readonly string[];
 }
 
-/** Returns the service's parts of the listener for a port. */
-export function listenerParts(routed: RoutedService, port: ServicePort): ListenerParts {
+/**
+ * Returns the service's parts of the listener for a port. Plain TCP names no host, so only the
+ * `primary` hosts of an entry get its connections.
+ */
+export function listenerParts(
+  routed: RoutedService,
+  port: ServicePort,
+  primary: boolean,
+): ListenerParts {
   const { service, traffic } = routed;
   const common = {
     port: port.number,
     prefixes: prefixesOf(service.addresses),
     originalDst: service.resolution === "NONE" || hasPassthroughCluster(routed, port),
   };
-  const dynamic = service.resolution === "DYNAMIC_DNS";
   const kind = protocolClass(port);
-  if (kind === "http") {
-    const grpcWeb = port.protocol === "GRPC-WEB";
-    const filters = {
-      fault: anyRouteUses(traffic.http, "fault"),
-      cors: anyRouteUses(traffic.http, "corsPolicy"),
-    };
-    return {
-      parts: [{ kind, ...common, forwardProxy: dynamic, grpcWeb, ...filters }],
-      missing: [],
-    };
-  }
+  if (kind === "http") return { parts: [httpPart(routed, port, common)], missing: [] };
   if (kind === "tls") return tlsParts(routed, port, common);
+  const detected = detectsProtocol(port);
+  const http = detected ? [httpPart(routed, port, common)] : [];
+  if (!primary) return { parts: http, missing: [] };
   const { streams, missing } = proxyFields(routed, port, streamTargets(service, traffic, port));
   // DYNAMIC_DNS needs a host name, which plain TCP does not carry.
-  const reachable = streams !== undefined && !dynamic;
-  return { parts: reachable ? [{ kind: "tcp", ...common, ...streams }] : [], missing };
+  if (streams === undefined || service.resolution === "DYNAMIC_DNS") {
+    return { parts: http, missing };
+  }
+  const routes = detected ? { httpRoutes: virtualHostName(service, port) } : {};
+  return { parts: [...http, { kind: "tcp", ...common, ...streams, ...routes }], missing };
+}
+
+function httpPart(
+  { service, traffic }: RoutedService,
+  port: ServicePort,
+  common: AnyPart,
+): HttpPart {
+  return {
+    kind: "http",
+    ...common,
+    detected: detectsProtocol(port),
+    forwardProxy: service.resolution === "DYNAMIC_DNS",
+    grpcWeb: port.protocol === "GRPC-WEB",
+    fault: anyRouteUses(traffic.http, "fault"),
+    cors: anyRouteUses(traffic.http, "corsPolicy"),
+  };
 }
 
 function tlsParts(routed: RoutedService, port: ServicePort, common: AnyPart): ListenerParts {

@@ -1,10 +1,16 @@
 /** Builds Envoy route configurations: one for each port, with a virtual host for each service. */
 import { sameStrings } from "../../base/text.ts";
 import type { Service, ServicePort } from "../../model/service.ts";
-import { type Partially, routeConfigurationCodec, type VirtualHost } from "../../wire/messages.ts";
+import {
+  type Partially,
+  type Route,
+  routeConfigurationCodec,
+  type VirtualHost,
+} from "../../wire/messages.ts";
 import type { Assembled, OwnedPart } from "../translator.ts";
 import type { ViewContext } from "../served_service.ts";
-import { type Domain, domainsOf, resolveDomains } from "../shared/domains.ts";
+import { type Domain, domainsOf, hostSpellings, RANK, resolveDomains } from "../shared/domains.ts";
+import { detectsProtocol } from "../shared/names.ts";
 import { portRoutes } from "../shared/routes.ts";
 import type { RoutedService } from "../shared/targets.ts";
 import { forwardPort } from "./extensions.ts";
@@ -15,8 +21,12 @@ import { bytesResource } from "../shared/view_resource.ts";
 /** A service's part of the route configuration of a port. */
 export interface RoutePart {
   readonly kind: "routes";
-  readonly port: number;
+  /** Without ports, which Envoy ignores in `Host`. */
   readonly domains: readonly Domain[];
+  /** Set if the port's protocol is detected. */
+  readonly detected?: true;
+  /** Set if the service claims the TCP connections of the port that match no address. */
+  readonly catchAll?: true;
   /** The virtual host without its domains. */
   readonly virtualHost: Partially<VirtualHost>;
 }
@@ -24,6 +34,21 @@ export interface RoutePart {
 export function routesName(port: number): string {
   return String(port);
 }
+
+/** The part of a TCP service without addresses. It keeps other services from taking any `Host`. */
+export const TCP_CATCH_ALL: RoutePart = {
+  kind: "routes",
+  domains: [],
+  catchAll: true,
+  virtualHost: {},
+};
+
+/** Returns the part that sends every `Host` to the same routes. */
+export function anyHostPart({ virtualHost }: RoutePart): RoutePart {
+  return { kind: "routes", domains: [{ text: ANY_HOST, rank: RANK.host }], virtualHost };
+}
+
+const ANY_HOST = "*";
 
 /** A route part and the problems found while building it. */
 export interface RoutePartResult {
@@ -40,32 +65,60 @@ export interface RoutePartResult {
 export function routePart(
   routed: RoutedService,
   port: ServicePort,
-  { envoy: { portOffset } }: ViewContext,
+  context: ViewContext,
 ): RoutePartResult {
   const { routes, missing, missingMirrors } = portRoutes(routed, port);
   const { service } = routed;
   const refused: string[] = [];
   const called = {
-    number: port.number + portOffset,
+    number: port.number + context.envoy.portOffset,
     refuse: (what: string) => void refused.push(what),
   };
+  const dynamic = service.resolution === "DYNAMIC_DNS";
   const virtualHost = {
     name: virtualHostName(service, port),
-    routes: routes.map((route) => routeOf(route, called)),
+    routes: [
+      ...(dynamic ? [otherPortsRoute([port.number, called.number])] : []),
+      ...routes.map((route) => routeOf(route, called)),
+    ],
     retryPolicy: DEFAULT_RETRIES,
-    typedPerFilterConfig: service.resolution === "DYNAMIC_DNS"
-      ? forwardPort(port.targetPort ?? port.number)
-      : undefined,
+    typedPerFilterConfig: dynamic ? forwardPort(port.targetPort ?? port.number) : undefined,
   };
-  const { number } = port;
-  const all = domainsOf(service, portOffset === 0 ? [number] : [number, number + portOffset]);
-  // A route-only entry has no service name to derive short names from.
-  const domains = routed.routesOnly === undefined ? all : all.filter(({ rank }) => rank === 0);
-  const part = { kind: "routes", port: number, domains, virtualHost } as const;
+  const part: RoutePart = {
+    kind: "routes",
+    domains: authoritiesOf(routed, context),
+    virtualHost,
+    ...(detectsProtocol(port) ? { detected: true } : {}),
+  };
   return { part, missing, missingMirrors, refused };
 }
 
-function virtualHostName({ hosts }: Service, { number }: ServicePort): string {
+/**
+ * Rejects a `Host` with any other port. A dynamic forward proxy connects to that port, so clients
+ * could otherwise reach ports that the service does not declare.
+ */
+function otherPortsRoute(ports: readonly number[]): Partially<Route> {
+  const withPort = (port: string) => ({
+    name: ":authority",
+    stringMatch: { safeRegex: { regex: `.*:(?:${port})` } },
+  });
+  const declared = withPort([...new Set(ports)].join("|"));
+  return {
+    match: { prefix: "/", headers: [withPort(".*"), { ...declared, invertMatch: true }] },
+    directResponse: { status: 404 },
+  };
+}
+
+function authoritiesOf({ service, routesOnly }: RoutedService, context: ViewContext): Domain[] {
+  const domains = domainsOf(service, []);
+  // A route-only entry has no service to derive other names from.
+  if (routesOnly !== undefined) return domains.filter(({ rank }) => rank === RANK.host);
+  const { domain, namespace } = context;
+  return [...domains, ...hostSpellings(service.hosts, domain, namespace)];
+}
+
+/** Also names the route configuration for the addresses of a port whose protocol is detected. */
+export function virtualHostName({ hosts }: Service, { number }: ServicePort): string {
   return `${hosts[0]}:${number}`;
 }
 
@@ -80,13 +133,15 @@ export class RouteAssembler {
   ): Assembled {
     const claims = parts.map(({ key, data: { domains } }) => ({ key, domains }));
     const { granted, findings } = resolveDomains(claims, namespace, `port ${name}`);
+    const fallback = fallbackOf(parts.map(({ data }) => data));
     const hosts = parts.flatMap(({ data }, index) => {
-      const domains = granted[index]!;
+      const domains = data === fallback ? [...granted[index]!, ANY_HOST] : granted[index]!;
       return domains.length === 0 ? [] : [this.#encode(data, domains)];
     });
     if (hosts.length === 0) return { findings };
     // Concatenating protobuf messages merges their fields.
-    const bytes = concat([routeConfigurationCodec.encode({ name }), ...hosts]);
+    const head = routeConfigurationCodec.encode({ name, ignorePortInHostMatching: true });
+    const bytes = concat([head, ...hosts]);
     return { resource: bytesResource(name, bytes), findings };
   }
 
@@ -105,6 +160,16 @@ export class RouteAssembler {
     this.#encoded.set(part, { domains, bytes });
     return bytes;
   }
+}
+
+/**
+ * Returns the part that takes requests for unknown hosts. If no service declares HTTP on the port,
+ * they go to the same service as its other connections.
+ */
+function fallbackOf(parts: readonly RoutePart[]): RoutePart | undefined {
+  const first = parts.find(({ catchAll }) => catchAll);
+  const undeclared = parts.every((part) => part.detected || part === TCP_CATCH_ALL);
+  return undeclared && first?.detected ? first : undefined;
 }
 
 /** Envoy's default size limit for a direct response body, in bytes. */

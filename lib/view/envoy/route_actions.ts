@@ -102,6 +102,7 @@ function forwardOf(route: PortRoute, called: CalledPort): Partially<RouteAction>
       cluster,
       runtimeFraction: { defaultValue: fractionOf(percent) },
       traceSampled: { value: false },
+      disableShadowHostSuffixAppend: true,
     })),
   };
 }

@@ -14,14 +14,22 @@ import type {
   ViewFinding,
 } from "../translator.ts";
 import type { ServedService, Traffic, ViewContext } from "../served_service.ts";
-import { protocolClass } from "../shared/names.ts";
+import { mayCarryHttp, protocolClass } from "../shared/names.ts";
 import { destinations, isHidden, unservedFindings, usesDns } from "../shared/served_parts.ts";
+import { streamTargets } from "../shared/streams.ts";
 import { destinationsByHost, missingTargets, type RoutedService } from "../shared/targets.ts";
 import { clustersOf } from "./cluster.ts";
 import { assembleListener } from "./listener.ts";
 import { boundPort, listenerName, type ListenerPart, listenerParts } from "./listener_part.ts";
 import { servableTraffic } from "./servable_traffic.ts";
-import { RouteAssembler, type RoutePart, routePart, routesName } from "./route.ts";
+import {
+  anyHostPart,
+  RouteAssembler,
+  type RoutePart,
+  routePart,
+  routesName,
+  TCP_CATCH_ALL,
+} from "./route.ts";
 
 /** A service's part of a shared listener or route configuration. */
 export type EnvoyPart = ListenerPart | RoutePart;
@@ -96,9 +104,10 @@ class EnvoyService {
           ports: service.ports.filter((port) => !unservable(service, port, this.#context)),
         })),
     );
-    for (const service of all) {
+    for (const [index, service] of all.entries()) {
       const routed = { service, traffic: this.#traffic, others, ...routesOnly };
-      for (const port of service.ports) this.#addPort(routed, port);
+      const primary = index === 0 && this.#served.secondary === undefined;
+      for (const port of service.ports) this.#addPort(routed, port, primary);
     }
   }
 
@@ -110,19 +119,44 @@ class EnvoyService {
     });
   }
 
-  #addPort(routed: RoutedService, port: ServicePort): void {
+  #addPort(routed: RoutedService, port: ServicePort, primary: boolean): void {
     if (routed.routesOnly === undefined) this.#addClusters(routed, port);
-    const { parts, missing, unrouted = [] } = listenerParts(routed, port);
+    const { parts, missing, unrouted = [] } = listenerParts(routed, port, primary);
     this.#missing.push(...missing);
     for (const host of unrouted) this.#reportUnrouted(host, port);
     for (const part of parts) this.#add("Listener", listenerName(port.number), part);
-    if (protocolClass(port) !== "http") return;
+    if (!primary && protocolClass(port) === "tcp") this.#reportSecondary(routed, port);
+    const tcp = parts.find((part) => part.kind === "tcp");
+    const catchAll = tcp?.prefixes.length === 0;
+    const routes = routesName(port.number);
+    if (!mayCarryHttp(port)) {
+      if (catchAll) this.#add("RouteConfiguration", routes, TCP_CATCH_ALL);
+      return;
+    }
     if (routed.service.resolution === "DYNAMIC_DNS") this.#reportHostPort(port);
     const routing = routePart(routed, port, this.#context);
     this.#missing.push(...routing.missing);
     this.#missingMirrors.push(...routing.missingMirrors);
     for (const what of routing.refused) this.#reportUnsupported(what);
-    this.#add("RouteConfiguration", routesName(port.number), routing.part);
+    this.#add(
+      "RouteConfiguration",
+      routes,
+      catchAll ? { ...routing.part, catchAll } : routing.part,
+    );
+    if (tcp?.httpRoutes !== undefined && !catchAll) {
+      this.#add("RouteConfiguration", tcp.httpRoutes, anyHostPart(routing.part));
+    }
+  }
+
+  /** Reports a later host of an entry whose TCP connections should go elsewhere than the first's. */
+  #reportSecondary({ service, traffic }: RoutedService, port: ServicePort): void {
+    const hasOwnEndpoint = service.endpoints !== this.#served.service.endpoints;
+    if (!hasOwnEndpoint && streamTargets(service, traffic, port) === undefined) return;
+    this.#report(
+      "view/port-taken",
+      `TCP connections for ${service.hosts[0]} on port ${port.number} are routed like those for ` +
+        "the first host, because TCP carries no host name; move it to a service with its own addresses",
+    );
   }
 
   #addClusters(routed: RoutedService, port: ServicePort): void {

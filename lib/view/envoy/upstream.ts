@@ -13,7 +13,7 @@ import {
   upstreamHttpOptionsCodec,
   upstreamTlsContextCodec,
 } from "../../wire/messages.ts";
-import { protocolClass, speaksHttp2 } from "../shared/names.ts";
+import { detectsProtocol, mayCarryHttp, protocolClass, speaksHttp2 } from "../shared/names.ts";
 import type { ClusterPolicy } from "../rules/traffic_policies.ts";
 import { http2OptionsOf, httpConnectionsOf } from "./connection_pool.ts";
 
@@ -42,12 +42,13 @@ function tlsOf({ service, port, policy }: Upstream): Partially<ClientTLSSettings
 /** Returns the cluster's HTTP protocol options, keyed by extension name. */
 export function httpOptions(upstream: Upstream): StringMap<Any> {
   const { port, policy } = upstream;
-  const isHttp = protocolClass(port) === "http";
+  const isHttp = mayCarryHttp(port);
   const pool = isHttp ? policy?.connectionPool : undefined;
   const common = pool && httpConnectionsOf(pool);
   const names = isHttp ? autoSniOptions(upstream) : undefined;
-  const useClientProtocol = pool?.http?.useClientProtocol === true;
   const http2 = usesHttp2(upstream);
+  const useClientProtocol = pool?.http?.useClientProtocol === true ||
+    (detectsProtocol(port) && !http2);
   if (!http2 && !useClientProtocol && common === undefined && names === undefined) return {};
   const http2ProtocolOptions = pool === undefined ? {} : http2OptionsOf(pool);
   const versions: Partially<HttpVersions> = http2
@@ -64,9 +65,11 @@ export function httpOptions(upstream: Upstream): StringMap<Any> {
   };
 }
 
+/** As in Istio, `useClientProtocol` overrides `h2UpgradePolicy`. */
 function usesHttp2({ port, policy }: Upstream): boolean {
-  return speaksHttp2(port) || (protocolClass(port) === "http" &&
-    policy?.connectionPool?.http?.h2UpgradePolicy === "UPGRADE");
+  const { h2UpgradePolicy, useClientProtocol } = policy?.connectionPool?.http ?? {};
+  return speaksHttp2(port) ||
+    (mayCarryHttp(port) && h2UpgradePolicy === "UPGRADE" && !useClientProtocol);
 }
 
 /**

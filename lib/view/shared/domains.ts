@@ -7,9 +7,22 @@ import type { ViewFinding } from "../translator.ts";
 /** A name by which a service can be called. */
 export interface Domain {
   readonly text: string;
-  /** Lower ranks win: 0 for full hosts and addresses, 1 for aliases, 2 for derived names. */
+  /** Lower ranks win. See {@link RANK}. */
   readonly rank: number;
 }
+
+/** The kinds of name, in order of precedence. */
+export const RANK = {
+  /** A full host or an address. */
+  host: 0,
+  alias: 1,
+  /** Another spelling of a host, which Istio accepts from this client too. */
+  spelling: 2,
+  /** Derived from the service's name and namespace. */
+  serviceName: 3,
+  /** A name that the service gets only if it is free. Losing it is not reported. */
+  spare: 4,
+} as const;
 
 /** The names that a service claims on one port. */
 export interface DomainClaim {
@@ -33,14 +46,31 @@ export function domainsOf(service: Service, ports: readonly number[]): Domain[] 
   const add = (names: readonly string[], rank: number) => {
     for (const text of names) if (!texts.has(text)) texts.set(text, rank);
   };
-  add(hosts, 0);
-  add(addresses.flatMap(singleAddress), 0);
-  add(aliases, 1);
-  add([name, `${name}.${namespace}`, `${name}.${namespace}.svc`], 2);
+  add(hosts, RANK.host);
+  add(addresses.flatMap(singleAddress), RANK.host);
+  add(aliases, RANK.alias);
+  add([name, `${name}.${namespace}`, `${name}.${namespace}.svc`], RANK.serviceName);
   return [...texts].flatMap(([text, rank]) => [
     { text: text.includes(":") ? `[${text}]` : text, rank },
     ...ports.map((port) => ({ text: formatHostPort(text, port), rank })),
   ]);
+}
+
+/**
+ * Returns the other spellings of hosts that a DNS resolver accepts: with a trailing dot, and for
+ * `NAME.NAMESPACE.DOMAIN` the short forms. `client` is the namespace in which `NAME` alone is meant.
+ */
+export function hostSpellings(hosts: readonly string[], domain: string, client: string): Domain[] {
+  return hosts.flatMap((host) => {
+    const texts = host === "*" || host.endsWith(".") ? [] : [`${host}.`];
+    const stem = host.endsWith(`.${domain}`) ? host.slice(0, -domain.length - 1) : "";
+    const [name, ...rest] = stem.split(".");
+    const isShortened = rest.length > 0 && !stem.includes("*");
+    if (isShortened) texts.push(stem, ...(domain.startsWith("svc.") ? [`${stem}.svc`] : []));
+    const spellings = texts.map((text): Domain => ({ text, rank: RANK.spelling }));
+    if (!isShortened || rest.length > 1) return spellings;
+    return [...spellings, { text: name!, rank: rest[0] === client ? RANK.spelling : RANK.spare }];
+  });
 }
 
 /** Returns the address without its prefix length, or nothing if it is a range of several. */
@@ -85,11 +115,13 @@ export function resolveDomains(
   const granted = claims.map(({ key, domains }, claim) => {
     const got = new Map<string, string>();
     const lost = new Map<string, string>();
-    for (const { text } of domains) {
+    for (const { text, rank } of domains) {
       const folded = text.toLowerCase();
       const owner = owners.get(folded)!.claim;
       if (owner === claim) got.set(folded, got.get(folded) ?? text);
-      else if (claims[owner]!.key !== key) lost.set(text, claims[owner]!.key);
+      else if (claims[owner]!.key !== key && rank !== RANK.spare) {
+        lost.set(text, claims[owner]!.key);
+      }
     }
     if (lost.size > 0) findings.push(domainTakenFinding(key, lost, where));
     return [...got.values()];

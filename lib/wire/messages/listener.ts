@@ -51,6 +51,13 @@ export interface HttpConnectionManager {
     readonly upgradeType: string;
     readonly enabled?: Wrapped<boolean>;
   }[];
+  readonly httpProtocolOptions?: {
+    readonly acceptHttp10: boolean;
+    readonly defaultHostForHttp10: string;
+  };
+  /** If set, the endpoint rather than Envoy answers `Expect: 100-continue`. */
+  readonly proxy100Continue: boolean;
+  readonly normalizePath?: Wrapped<boolean>;
   /** Defaults to 5 minutes. 0 disables the timeout. */
   readonly streamIdleTimeout?: Duration;
   readonly serverHeaderTransformation: "OVERWRITE" | "APPEND_IF_ABSENT" | "PASS_THROUGH" | number;

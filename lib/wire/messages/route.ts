@@ -136,6 +136,8 @@ export interface RequestMirrorPolicy {
   readonly cluster: string;
   readonly runtimeFraction?: RuntimeFraction;
   readonly traceSampled?: Wrapped<boolean>;
+  /** Unless set, Envoy appends `-shadow` to the `Host` of a mirrored request. */
+  readonly disableShadowHostSuffixAppend: boolean;
 }
 
 /** `envoy.config.core.v3.RuntimeFractionalPercent`. */

@@ -74,12 +74,12 @@ const PROPERTIES: Record<string, (generated: Generated) => void> = {
     const asking = Object.entries(CDS!).filter(([, { type }]) => type === "EDS").map(([n]) => n);
     assertEquals(Object.keys(EDS!).sort(), asking.sort());
   },
-  "route configurations match listener references and listener ports are unique": (
+  "every referenced route configuration exists and listener ports are unique": (
     { resources },
   ) => {
     const { LDS, RDS } = resources;
     const asked = [...having(LDS!, "routeConfigName")].map((rds) => String(rds["routeConfigName"]));
-    assertEquals(new Set(Object.keys(RDS!)), new Set(asked));
+    assertEquals(asked.filter((name) => !Object.hasOwn(RDS!, name)), []);
     const ports = Object.values(LDS!).map(({ address }) =>
       ((address as JsonObject)["socketAddress"] as JsonObject)["portValue"] as number
     );

@@ -40,7 +40,19 @@ const endpoints: fc.Arbitrary<Endpoint> = fc.record({
   anEndpoint(address, { ...rest, ...withoutUndefined({ weight, drain }) } as Partial<Endpoint>)
 );
 
-const PROTOCOLS = ["HTTP", "HTTP2", "GRPC", "GRPC-WEB", "TCP", "MONGO", "TLS", "HTTPS", "UDP"];
+const PROTOCOLS = [
+  "HTTP",
+  "HTTP2",
+  "GRPC",
+  "GRPC-WEB",
+  "TCP",
+  "MONGO",
+  "TLS",
+  "HTTPS",
+  "UDP",
+  "",
+  "",
+];
 
 const ports = someOf([80, 443, 9000, 65000], 3, 1).chain((numbers) =>
   fc.tuple(...numbers.map((number): fc.Arbitrary<ServicePort> =>

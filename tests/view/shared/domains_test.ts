@@ -1,6 +1,11 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import fc from "../../fast_check.ts";
-import { domainsOf, resolveDomains } from "../../../lib/view/shared/domains.ts";
+import {
+  domainsOf,
+  hostSpellings,
+  RANK,
+  resolveDomains,
+} from "../../../lib/view/shared/domains.ts";
 import { aService } from "../services.ts";
 
 const texts = (...args: Parameters<typeof domainsOf>) => domainsOf(...args).map(({ text }) => text);
@@ -106,4 +111,27 @@ Deno.test("domains: gives each name to one claim regardless of claim order", () 
     assertEquals(new Set(all), new Set(wanted));
     assertEquals(settle(...list.toReversed()).granted.toReversed(), forth);
   }));
+});
+
+Deno.test("domains: spells a host with a trailing dot, and a cluster host in its short forms", () => {
+  const spell = (host: string) =>
+    hostSpellings([host], "svc.corp", "shop").map(({ text, rank }) =>
+      rank === RANK.spare ? `(${text})` : text
+    );
+  assertEquals(spell("a.shop.svc.corp"), ["a.shop.svc.corp.", "a.shop", "a.shop.svc", "a"]);
+  assertEquals(spell("a.lab.svc.corp"), ["a.lab.svc.corp.", "a.lab", "a.lab.svc", "(a)"]);
+  assertEquals(spell("p.a.shop.svc.corp"), ["p.a.shop.svc.corp.", "p.a.shop", "p.a.shop.svc"]);
+  assertEquals(spell("*.shop.svc.corp"), ["*.shop.svc.corp."]);
+  assertEquals(spell("a.svc.corp"), ["a.svc.corp."]);
+  assertEquals(spell("a.example.com"), ["a.example.com."]);
+  assertEquals(spell("a.example.com."), []);
+});
+
+Deno.test("domains: gives a bare name to the host in the client's namespace, without a finding", () => {
+  const claims = ["lab", "shop"].map((home) => ({
+    key: `${home}/entry`,
+    domains: hostSpellings([`a.${home}.svc.corp`], "svc.corp", "shop"),
+  }));
+  const { granted, findings } = resolveDomains(claims, "lab", "port 80");
+  assertEquals([granted.map((names) => names.includes("a")), findings], [[false, true], []]);
 });

@@ -199,7 +199,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_80
@@ -210,17 +212,15 @@ RDS:
       - name: orders.shop.example.com:80
         domains:
           - orders.shop.example.com
-          - orders.shop.example.com:80
           - orders
-          - orders:80
           - orders.shop
-          - orders.shop:80
           - orders.shop.svc
-          - orders.shop.svc:80
+          - orders.shop.example.com.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|80|v1|orders.shop.example.com
               timeout: 0s
+    ignorePortInHostMatching: true
 findings: []

@@ -215,7 +215,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_80
@@ -244,7 +246,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_81
@@ -273,7 +277,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_82
@@ -284,13 +290,10 @@ RDS:
       - name: api.example.com:80
         domains:
           - api.example.com
-          - api.example.com:80
           - api
-          - api:80
           - api.default
-          - api.default:80
           - api.default.svc
-          - api.default.svc:80
+          - api.example.com.
         routes:
           - match:
               prefix: /
@@ -300,49 +303,46 @@ RDS:
       - name: www.example.com:80
         domains:
           - www.example.com
-          - www.example.com:80
+          - www.example.com.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|80||www.example.com
               timeout: 0s
+    ignorePortInHostMatching: true
   '81':
     name: '81'
     virtualHosts:
       - name: turn.example.com:81
         domains:
           - turn.example.com
-          - turn.example.com:81
           - turn
-          - turn:81
           - turn.default
-          - turn.default:81
           - turn.default.svc
-          - turn.default.svc:81
+          - turn.example.com.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|81||turn.example.com
               timeout: 0s
+    ignorePortInHostMatching: true
   '82':
     name: '82'
     virtualHosts:
       - name: selected.example.com:82
         domains:
           - selected.example.com
-          - selected.example.com:82
           - selected
-          - selected:82
           - selected.default
-          - selected.default:82
           - selected.default.svc
-          - selected.default.svc:82
+          - selected.example.com.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|82||selected.example.com
               timeout: 0s
+    ignorePortInHostMatching: true
 findings: []

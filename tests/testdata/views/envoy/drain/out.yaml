@@ -110,7 +110,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_80
@@ -139,7 +141,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_81
@@ -168,7 +172,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_82
@@ -179,57 +185,51 @@ RDS:
       - name: half.default.svc.cluster.local:80
         domains:
           - half.default.svc.cluster.local
-          - half.default.svc.cluster.local:80
           - half
-          - half:80
           - half.default
-          - half.default:80
           - half.default.svc
-          - half.default.svc:80
+          - half.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|80||half.default.svc.cluster.local
               timeout: 0s
+    ignorePortInHostMatching: true
   '81':
     name: '81'
     virtualHosts:
       - name: too-many.default.svc.cluster.local:81
         domains:
           - too-many.default.svc.cluster.local
-          - too-many.default.svc.cluster.local:81
           - too-many
-          - too-many:81
           - too-many.default
-          - too-many.default:81
           - too-many.default.svc
-          - too-many.default.svc:81
+          - too-many.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|81||too-many.default.svc.cluster.local
               timeout: 0s
+    ignorePortInHostMatching: true
   '82':
     name: '82'
     virtualHosts:
       - name: all.default.svc.cluster.local:82
         domains:
           - all.default.svc.cluster.local
-          - all.default.svc.cluster.local:82
           - all
-          - all:82
           - all.default
-          - all.default:82
           - all.default.svc
-          - all.default.svc:82
+          - all.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|82||all.default.svc.cluster.local
               timeout: 0s
+    ignorePortInHostMatching: true
 findings:
   - key: default/all
     rule: view/drain-ignored

@@ -113,7 +113,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_80
@@ -151,7 +153,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_81
@@ -162,14 +166,25 @@ RDS:
       - name: '*.any.example.com:80'
         domains:
           - '*.any.example.com'
-          - '*.any.example.com:80'
           - any
-          - any:80
           - any.default
-          - any.default:80
           - any.default.svc
-          - any.default.svc:80
+          - '*.any.example.com.'
         routes:
+          - match:
+              prefix: /
+              headers:
+                - name: :authority
+                  stringMatch:
+                    safeRegex:
+                      regex: .*:(?:.*)
+                - name: :authority
+                  stringMatch:
+                    safeRegex:
+                      regex: .*:(?:80)
+                  invertMatch: true
+            directResponse:
+              status: 404
           - match:
               prefix: /
             route:
@@ -186,20 +201,32 @@ RDS:
                     textFormatSource:
                       inlineString: '80'
             isOptional: true
+    ignorePortInHostMatching: true
   '81':
     name: '81'
     virtualHosts:
       - name: '*any.example.org:81'
         domains:
           - '*any.example.org'
-          - '*any.example.org:81'
           - odd
-          - odd:81
           - odd.default
-          - odd.default:81
           - odd.default.svc
-          - odd.default.svc:81
+          - '*any.example.org.'
         routes:
+          - match:
+              prefix: /
+              headers:
+                - name: :authority
+                  stringMatch:
+                    safeRegex:
+                      regex: .*:(?:.*)
+                - name: :authority
+                  stringMatch:
+                    safeRegex:
+                      regex: .*:(?:81)
+                  invertMatch: true
+            directResponse:
+              status: 404
           - match:
               prefix: /
             route:
@@ -216,6 +243,7 @@ RDS:
                     textFormatSource:
                       inlineString: '81'
             isOptional: true
+    ignorePortInHostMatching: true
 findings:
   - key: default/odd
     rule: view/server-name

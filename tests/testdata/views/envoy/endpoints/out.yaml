@@ -125,7 +125,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_80
@@ -154,7 +156,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_81
@@ -183,7 +187,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_82
@@ -212,7 +218,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_83
@@ -223,76 +231,68 @@ RDS:
       - name: orders.default.svc.cluster.local:80
         domains:
           - orders.default.svc.cluster.local
-          - orders.default.svc.cluster.local:80
           - orders
-          - orders:80
           - orders.default
-          - orders.default:80
           - orders.default.svc
-          - orders.default.svc:80
+          - orders.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|80||orders.default.svc.cluster.local
               timeout: 0s
+    ignorePortInHostMatching: true
   '81':
     name: '81'
     virtualHosts:
       - name: orders.default.svc.cluster.local:81
         domains:
           - orders.default.svc.cluster.local
-          - orders.default.svc.cluster.local:81
           - orders
-          - orders:81
           - orders.default
-          - orders.default:81
           - orders.default.svc
-          - orders.default.svc:81
+          - orders.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|81||orders.default.svc.cluster.local
               timeout: 0s
+    ignorePortInHostMatching: true
   '82':
     name: '82'
     virtualHosts:
       - name: socket.default.svc.cluster.local:82
         domains:
           - socket.default.svc.cluster.local
-          - socket.default.svc.cluster.local:82
           - socket
-          - socket:82
           - socket.default
-          - socket.default:82
           - socket.default.svc
-          - socket.default.svc:82
+          - socket.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|82||socket.default.svc.cluster.local
               timeout: 0s
+    ignorePortInHostMatching: true
   '83':
     name: '83'
     virtualHosts:
       - name: empty.default.svc.cluster.local:83
         domains:
           - empty.default.svc.cluster.local
-          - empty.default.svc.cluster.local:83
           - empty
-          - empty:83
           - empty.default
-          - empty.default:83
           - empty.default.svc
-          - empty.default.svc:83
+          - empty.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|83||empty.default.svc.cluster.local
               timeout: 0s
+    ignorePortInHostMatching: true
 findings:
   - key: default/orders
     rule: view/repeated-endpoint

@@ -100,7 +100,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_80
@@ -111,17 +113,15 @@ RDS:
       - name: orders.default.svc.cluster.local:80
         domains:
           - orders.default.svc.cluster.local
-          - orders.default.svc.cluster.local:80
           - orders
-          - orders:80
           - orders.default
-          - orders.default:80
           - orders.default.svc
-          - orders.default.svc:80
+          - orders.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|80||orders.default.svc.cluster.local
               timeout: 0s
+    ignorePortInHostMatching: true
 findings: []

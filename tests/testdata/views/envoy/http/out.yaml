@@ -152,7 +152,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_50051
@@ -181,7 +183,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_80
@@ -192,13 +196,10 @@ RDS:
       - name: '*.any.example.com:80'
         domains:
           - '*.any.example.com'
-          - '*.any.example.com:80'
           - any
-          - any:80
           - any.default
-          - any.default:80
           - any.default.svc
-          - any.default.svc:80
+          - '*.any.example.com.'
         routes:
           - match:
               prefix: /
@@ -208,13 +209,10 @@ RDS:
       - name: orders.default.svc.cluster.local:80
         domains:
           - orders.default.svc.cluster.local
-          - orders.default.svc.cluster.local:80
           - orders
-          - orders:80
           - orders.default
-          - orders.default:80
           - orders.default.svc
-          - orders.default.svc:80
+          - orders.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
@@ -224,44 +222,37 @@ RDS:
       - name: billing.shop.example.com:80
         domains:
           - billing.shop.example.com
-          - billing.shop.example.com:80
           - pay.example.com
-          - pay.example.com:80
           - 240.0.0.10
-          - 240.0.0.10:80
           - '[fd00::7]'
-          - '[fd00::7]:80'
           - billing-provider
-          - billing-provider:80
           - billing
-          - billing:80
           - billing.shop
-          - billing.shop:80
           - billing.shop.svc
-          - billing.shop.svc:80
+          - billing.shop.example.com.
+          - pay.example.com.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|80||billing.shop.example.com
               timeout: 0s
+    ignorePortInHostMatching: true
   '50051':
     name: '50051'
     virtualHosts:
       - name: orders.default.svc.cluster.local:50051
         domains:
           - orders.default.svc.cluster.local
-          - orders.default.svc.cluster.local:50051
           - orders
-          - orders:50051
           - orders.default
-          - orders.default:50051
           - orders.default.svc
-          - orders.default.svc:50051
+          - orders.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|50051||orders.default.svc.cluster.local
               timeout: 0s
+    ignorePortInHostMatching: true
 findings: []

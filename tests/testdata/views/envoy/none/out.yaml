@@ -114,7 +114,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     listenerFilters:
       - name: envoy.filters.listener.original_dst
@@ -128,17 +130,15 @@ RDS:
       - name: '*.all.example.com:80'
         domains:
           - '*.all.example.com'
-          - '*.all.example.com:80'
           - all
-          - all:80
           - all.default
-          - all.default:80
           - all.default.svc
-          - all.default.svc:80
+          - '*.all.example.com.'
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|80||*.all.example.com
               timeout: 0s
+    ignorePortInHostMatching: true
 findings: []

@@ -110,7 +110,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
       - filterChainMatch: {}
         filters:
@@ -120,6 +122,15 @@ LDS:
               statPrefix: outbound|9000||plain.default.svc.cluster.local
               cluster: outbound|9000||plain.default.svc.cluster.local
         name: tcp outbound|9000||plain.default.svc.cluster.local
+      - filterChainMatch:
+          transportProtocol: tls
+        filters:
+          - name: envoy.filters.network.tcp_proxy
+            typedConfig:
+              '@type': TcpProxy
+              statPrefix: outbound|9000||plain.default.svc.cluster.local
+              cluster: outbound|9000||plain.default.svc.cluster.local
+        name: other tls outbound|9000||plain.default.svc.cluster.local
     listenerFilters:
       - name: envoy.filters.listener.tls_inspector
         typedConfig: TlsInspector
@@ -136,19 +147,17 @@ RDS:
       - name: web.default.svc.cluster.local:9000
         domains:
           - web.default.svc.cluster.local
-          - web.default.svc.cluster.local:9000
           - web
-          - web:9000
           - web.default
-          - web.default:9000
           - web.default.svc
-          - web.default.svc:9000
+          - web.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|9000||web.default.svc.cluster.local
               timeout: 0s
+    ignorePortInHostMatching: true
 findings:
   - key: default/plain
     rule: view/shared-port

@@ -810,7 +810,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     listenerFilters:
       - name: envoy.filters.listener.original_dst
@@ -842,7 +844,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_81
@@ -870,13 +874,10 @@ RDS:
       - name: blind.default.svc.cluster.local:80
         domains:
           - blind.default.svc.cluster.local
-          - blind.default.svc.cluster.local:80
           - blind
-          - blind:80
           - blind.default
-          - blind.default:80
           - blind.default.svc
-          - blind.default.svc:80
+          - blind.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
@@ -886,13 +887,10 @@ RDS:
       - name: cookie.default.svc.cluster.local:80
         domains:
           - cookie.default.svc.cluster.local
-          - cookie.default.svc.cluster.local:80
           - cookie
-          - cookie:80
           - cookie.default
-          - cookie.default:80
           - cookie.default.svc
-          - cookie.default.svc:80
+          - cookie.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
@@ -910,13 +908,10 @@ RDS:
       - name: hashed.default.svc.cluster.local:80
         domains:
           - hashed.default.svc.cluster.local
-          - hashed.default.svc.cluster.local:80
           - hashed
-          - hashed:80
           - hashed.default
-          - hashed.default:80
           - hashed.default.svc
-          - hashed.default.svc:80
+          - hashed.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
@@ -929,13 +924,10 @@ RDS:
       - name: least.default.svc.cluster.local:80
         domains:
           - least.default.svc.cluster.local
-          - least.default.svc.cluster.local:80
           - least
-          - least:80
           - least.default
-          - least.default:80
           - least.default.svc
-          - least.default.svc:80
+          - least.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
@@ -945,13 +937,10 @@ RDS:
       - name: limits.default.svc.cluster.local:80
         domains:
           - limits.default.svc.cluster.local
-          - limits.default.svc.cluster.local:80
           - limits
-          - limits:80
           - limits.default
-          - limits.default:80
           - limits.default.svc
-          - limits.default.svc:80
+          - limits.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
@@ -961,13 +950,10 @@ RDS:
       - name: mutual.default.svc.cluster.local:80
         domains:
           - mutual.default.svc.cluster.local
-          - mutual.default.svc.cluster.local:80
           - mutual
-          - mutual:80
           - mutual.default
-          - mutual.default:80
           - mutual.default.svc
-          - mutual.default.svc:80
+          - mutual.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
@@ -977,13 +963,10 @@ RDS:
       - name: plain.default.svc.cluster.local:80
         domains:
           - plain.default.svc.cluster.local
-          - plain.default.svc.cluster.local:80
           - plain
-          - plain:80
           - plain.default
-          - plain.default:80
           - plain.default.svc
-          - plain.default.svc:80
+          - plain.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
@@ -993,13 +976,10 @@ RDS:
       - name: proxied.default.svc.cluster.local:80
         domains:
           - proxied.default.svc.cluster.local
-          - proxied.default.svc.cluster.local:80
           - proxied
-          - proxied:80
           - proxied.default
-          - proxied.default:80
           - proxied.default.svc
-          - proxied.default.svc:80
+          - proxied.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
@@ -1009,13 +989,10 @@ RDS:
       - name: query.default.svc.cluster.local:80
         domains:
           - query.default.svc.cluster.local
-          - query.default.svc.cluster.local:80
           - query
-          - query:80
           - query.default
-          - query.default:80
           - query.default.svc
-          - query.default.svc:80
+          - query.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
@@ -1028,13 +1005,10 @@ RDS:
       - name: secure.example.com:80
         domains:
           - secure.example.com
-          - secure.example.com:80
           - secure
-          - secure:80
           - secure.default
-          - secure.default:80
           - secure.default.svc
-          - secure.default.svc:80
+          - secure.example.com.
         routes:
           - match:
               prefix: /
@@ -1044,32 +1018,27 @@ RDS:
       - name: through.default.svc.cluster.local:80
         domains:
           - through.default.svc.cluster.local
-          - through.default.svc.cluster.local:80
           - through
-          - through:80
           - through.default
-          - through.default:80
           - through.default.svc
-          - through.default.svc:80
+          - through.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|80||through.default.svc.cluster.local
               timeout: 0s
+    ignorePortInHostMatching: true
   '81':
     name: '81'
     virtualHosts:
       - name: limits.default.svc.cluster.local:81
         domains:
           - limits.default.svc.cluster.local
-          - limits.default.svc.cluster.local:81
           - limits
-          - limits:81
           - limits.default
-          - limits.default:81
           - limits.default.svc
-          - limits.default.svc:81
+          - limits.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
@@ -1079,19 +1048,17 @@ RDS:
       - name: secure.example.com:81
         domains:
           - secure.example.com
-          - secure.example.com:81
           - secure
-          - secure:81
           - secure.default
-          - secure.default:81
           - secure.default.svc
-          - secure.default.svc:81
+          - secure.example.com.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|81||secure.example.com
               timeout: 0s
+    ignorePortInHostMatching: true
 findings:
   - key: default/limits
     rule: view/port-taken

@@ -276,7 +276,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_80
@@ -305,7 +307,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_81
@@ -316,13 +320,10 @@ RDS:
       - name: a.example.com:80
         domains:
           - a.example.com
-          - a.example.com:80
           - looked-up
-          - looked-up:80
           - looked-up.default
-          - looked-up.default:80
           - looked-up.default.svc
-          - looked-up.default.svc:80
+          - a.example.com.
         routes:
           - match:
               prefix: /
@@ -332,7 +333,7 @@ RDS:
       - name: b.example.com:80
         domains:
           - b.example.com
-          - b.example.com:80
+          - b.example.com.
         routes:
           - match:
               prefix: /
@@ -342,38 +343,34 @@ RDS:
       - name: orders.example.com:80
         domains:
           - orders.example.com
-          - orders.example.com:80
           - orders
-          - orders:80
           - orders.default
-          - orders.default:80
           - orders.default.svc
-          - orders.default.svc:80
+          - orders.example.com.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|80||orders.example.com
               timeout: 0s
+    ignorePortInHostMatching: true
   '81':
     name: '81'
     virtualHosts:
       - name: orders.example.com:81
         domains:
           - orders.example.com
-          - orders.example.com:81
           - orders
-          - orders:81
           - orders.default
-          - orders.default:81
           - orders.default.svc
-          - orders.default.svc:81
+          - orders.example.com.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|81||orders.example.com
               timeout: 0s
+    ignorePortInHostMatching: true
 findings:
   - key: default/looked-up
     rule: view/other-rules

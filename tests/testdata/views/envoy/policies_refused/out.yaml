@@ -162,7 +162,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     listenerFilters:
       - name: envoy.filters.listener.original_dst
@@ -176,13 +178,10 @@ RDS:
       - name: '*.example.com:80'
         domains:
           - '*.example.com'
-          - '*.example.com:80'
           - anywhere
-          - anywhere:80
           - anywhere.default
-          - anywhere.default:80
           - anywhere.default.svc
-          - anywhere.default.svc:80
+          - '*.example.com.'
         routes:
           - match:
               prefix: /
@@ -195,13 +194,10 @@ RDS:
       - name: bare.default.svc.cluster.local:80
         domains:
           - bare.default.svc.cluster.local
-          - bare.default.svc.cluster.local:80
           - bare
-          - bare:80
           - bare.default
-          - bare.default:80
           - bare.default.svc
-          - bare.default.svc:80
+          - bare.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
@@ -211,13 +207,10 @@ RDS:
       - name: meshed.default.svc.cluster.local:80
         domains:
           - meshed.default.svc.cluster.local
-          - meshed.default.svc.cluster.local:80
           - meshed
-          - meshed:80
           - meshed.default
-          - meshed.default:80
           - meshed.default.svc
-          - meshed.default.svc:80
+          - meshed.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
@@ -227,13 +220,10 @@ RDS:
       - name: near.default.svc.cluster.local:80
         domains:
           - near.default.svc.cluster.local
-          - near.default.svc.cluster.local:80
           - near
-          - near:80
           - near.default
-          - near.default:80
           - near.default.svc
-          - near.default.svc:80
+          - near.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
@@ -243,19 +233,17 @@ RDS:
       - name: secret.default.svc.cluster.local:80
         domains:
           - secret.default.svc.cluster.local
-          - secret.default.svc.cluster.local:80
           - secret
-          - secret:80
           - secret.default
-          - secret.default:80
           - secret.default.svc
-          - secret.default.svc:80
+          - secret.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|80||secret.default.svc.cluster.local
               timeout: 0s
+    ignorePortInHostMatching: true
 findings:
   - key: default/anywhere
     rule: view/unserved-traffic

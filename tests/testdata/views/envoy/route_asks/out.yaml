@@ -128,7 +128,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_80
@@ -157,7 +159,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_8080
@@ -168,13 +172,10 @@ RDS:
       - name: orders.default.svc.cluster.local:80
         domains:
           - orders.default.svc.cluster.local
-          - orders.default.svc.cluster.local:80
           - orders
-          - orders:80
           - orders.default
-          - orders.default:80
           - orders.default.svc
-          - orders.default.svc:80
+          - orders.default.svc.cluster.local.
         routes:
           - match:
               prefix: /fault
@@ -263,12 +264,14 @@ RDS:
                       numerator: 500000
                       denominator: MILLION
                   traceSampled: false
+                  disableShadowHostSuffixAppend: true
                 - cluster: outbound|80|v2|orders.default.svc.cluster.local
                   runtimeFraction:
                     defaultValue:
                       numerator: 1000000
                       denominator: MILLION
                   traceSampled: false
+                  disableShadowHostSuffixAppend: true
           - match:
               prefix: /headers
             route:
@@ -429,23 +432,22 @@ RDS:
             route:
               cluster: outbound|80||orders.default.svc.cluster.local
               timeout: 0s
+    ignorePortInHostMatching: true
   '8080':
     name: '8080'
     virtualHosts:
       - name: stock.default.svc.cluster.local:8080
         domains:
           - stock.default.svc.cluster.local
-          - stock.default.svc.cluster.local:8080
           - stock
-          - stock:8080
           - stock.default
-          - stock.default:8080
           - stock.default.svc
-          - stock.default.svc:8080
+          - stock.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|8080||stock.default.svc.cluster.local
               timeout: 0s
+    ignorePortInHostMatching: true
 findings: []

@@ -118,7 +118,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_80
@@ -129,13 +131,10 @@ RDS:
       - name: stock.a.svc.cluster.local:80
         domains:
           - stock.a.svc.cluster.local
-          - stock.a.svc.cluster.local:80
           - stock
-          - stock:80
           - stock.a
-          - stock.a:80
           - stock.a.svc
-          - stock.a.svc:80
+          - stock.a.svc.cluster.local.
         routes:
           - match:
               prefix: /
@@ -145,13 +144,10 @@ RDS:
       - name: stock.b.svc.cluster.local:80
         domains:
           - stock.b.svc.cluster.local
-          - stock.b.svc.cluster.local:80
           - orders
-          - orders:80
           - stock.b
-          - stock.b:80
           - stock.b.svc
-          - stock.b.svc:80
+          - stock.b.svc.cluster.local.
         routes:
           - match:
               prefix: /
@@ -161,11 +157,9 @@ RDS:
       - name: orders.default.svc.cluster.local:80
         domains:
           - orders.default.svc.cluster.local
-          - orders.default.svc.cluster.local:80
           - orders.default
-          - orders.default:80
           - orders.default.svc
-          - orders.default.svc:80
+          - orders.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
@@ -175,30 +169,23 @@ RDS:
       - name: orders.shop.svc.cluster.local:80
         domains:
           - orders.shop.svc.cluster.local
-          - orders.shop.svc.cluster.local:80
           - orders.shop
-          - orders.shop:80
           - orders.shop.svc
-          - orders.shop.svc:80
+          - orders.shop.svc.cluster.local.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|80||orders.shop.svc.cluster.local
               timeout: 0s
+    ignorePortInHostMatching: true
 findings:
   - key: b/stock
     rule: view/domain-taken
-    message: >-
-      on port 80, requests for stock, stock:80 go to a/stock; call this service by its full host
-      name
+    message: on port 80, requests for stock go to a/stock; call this service by its full host name
   - key: default/orders
     rule: view/domain-taken
-    message: >-
-      on port 80, requests for orders, orders:80 go to b/stock; call this service by its full host
-      name
+    message: on port 80, requests for orders go to b/stock; call this service by its full host name
   - key: shop/orders
     rule: view/domain-taken
-    message: >-
-      on port 80, requests for orders, orders:80 go to b/stock; call this service by its full host
-      name
+    message: on port 80, requests for orders go to b/stock; call this service by its full host name

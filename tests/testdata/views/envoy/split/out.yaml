@@ -427,7 +427,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_80
@@ -456,7 +458,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_81
@@ -467,13 +471,10 @@ RDS:
       - name: orders.default.svc.cluster.local:80
         domains:
           - orders.default.svc.cluster.local
-          - orders.default.svc.cluster.local:80
           - orders
-          - orders:80
           - orders.default
-          - orders.default:80
           - orders.default.svc
-          - orders.default.svc:80
+          - orders.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
@@ -485,23 +486,22 @@ RDS:
                   - name: outbound|80|v2|orders.default.svc.cluster.local
                     weight: 20
               timeout: 0s
+    ignorePortInHostMatching: true
   '81':
     name: '81'
     virtualHosts:
       - name: colors.default.svc.cluster.local:81
         domains:
           - colors.default.svc.cluster.local
-          - colors.default.svc.cluster.local:81
           - colors
-          - colors:81
           - colors.default
-          - colors.default:81
           - colors.default.svc
-          - colors.default.svc:81
+          - colors.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|81||colors.default.svc.cluster.local
               timeout: 0s
+    ignorePortInHostMatching: true
 findings: []

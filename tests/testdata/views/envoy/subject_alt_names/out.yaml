@@ -239,7 +239,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_80
@@ -268,7 +270,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_81
@@ -296,14 +300,25 @@ RDS:
       - name: '*.any.example.com:80'
         domains:
           - '*.any.example.com'
-          - '*.any.example.com:80'
           - any
-          - any:80
           - any.default
-          - any.default:80
           - any.default.svc
-          - any.default.svc:80
+          - '*.any.example.com.'
         routes:
+          - match:
+              prefix: /
+              headers:
+                - name: :authority
+                  stringMatch:
+                    safeRegex:
+                      regex: .*:(?:.*)
+                - name: :authority
+                  stringMatch:
+                    safeRegex:
+                      regex: .*:(?:80)
+                  invertMatch: true
+            directResponse:
+              status: 404
           - match:
               prefix: /
             route:
@@ -323,36 +338,32 @@ RDS:
       - name: orders.example.com:80
         domains:
           - orders.example.com
-          - orders.example.com:80
           - orders
-          - orders:80
           - orders.default
-          - orders.default:80
           - orders.default.svc
-          - orders.default.svc:80
+          - orders.example.com.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|80||orders.example.com
               timeout: 0s
+    ignorePortInHostMatching: true
   '81':
     name: '81'
     virtualHosts:
       - name: orders.example.com:81
         domains:
           - orders.example.com
-          - orders.example.com:81
           - orders
-          - orders:81
           - orders.default
-          - orders.default:81
           - orders.default.svc
-          - orders.default.svc:81
+          - orders.example.com.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|81||orders.example.com
               timeout: 0s
+    ignorePortInHostMatching: true
 findings: []

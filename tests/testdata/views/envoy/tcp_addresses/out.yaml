@@ -156,7 +156,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
       - filterChainMatch:
           prefixRanges:
@@ -179,7 +181,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http by address at 10.9.9.9/32
       - filterChainMatch:
           prefixRanges:
@@ -206,7 +210,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http beside tcp at 10.0.0.0/8
       - filterChainMatch:
           prefixRanges:
@@ -235,6 +241,18 @@ LDS:
         name: tcp outbound|443||net.default.svc.cluster.local at 10.0.0.0/8
       - filterChainMatch:
           prefixRanges:
+            - addressPrefix: 10.0.0.0
+              prefixLen: 8
+          transportProtocol: tls
+        filters:
+          - name: envoy.filters.network.tcp_proxy
+            typedConfig:
+              '@type': TcpProxy
+              statPrefix: outbound|443||net.default.svc.cluster.local
+              cluster: outbound|443||net.default.svc.cluster.local
+        name: other tls outbound|443||net.default.svc.cluster.local at 10.0.0.0/8
+      - filterChainMatch:
+          prefixRanges:
             - addressPrefix: 10.1.0.0
               prefixLen: 16
             - addressPrefix: 'fd00::'
@@ -246,6 +264,20 @@ LDS:
               statPrefix: outbound|443||net-inner.default.svc.cluster.local
               cluster: outbound|443||net-inner.default.svc.cluster.local
         name: tcp outbound|443||net-inner.default.svc.cluster.local at 10.1.0.0/16
+      - filterChainMatch:
+          prefixRanges:
+            - addressPrefix: 10.1.0.0
+              prefixLen: 16
+            - addressPrefix: 'fd00::'
+              prefixLen: 8
+          transportProtocol: tls
+        filters:
+          - name: envoy.filters.network.tcp_proxy
+            typedConfig:
+              '@type': TcpProxy
+              statPrefix: outbound|443||net-inner.default.svc.cluster.local
+              cluster: outbound|443||net-inner.default.svc.cluster.local
+        name: other tls outbound|443||net-inner.default.svc.cluster.local at 10.1.0.0/16
       - filterChainMatch: {}
         filters:
           - name: envoy.filters.network.tcp_proxy
@@ -254,6 +286,15 @@ LDS:
               statPrefix: outbound|443||rest.default.svc.cluster.local
               cluster: outbound|443||rest.default.svc.cluster.local
         name: tcp outbound|443||rest.default.svc.cluster.local
+      - filterChainMatch:
+          transportProtocol: tls
+        filters:
+          - name: envoy.filters.network.tcp_proxy
+            typedConfig:
+              '@type': TcpProxy
+              statPrefix: outbound|443||rest.default.svc.cluster.local
+              cluster: outbound|443||rest.default.svc.cluster.local
+        name: other tls outbound|443||rest.default.svc.cluster.local
     listenerFilters:
       - name: envoy.filters.listener.original_dst
         typedConfig: OriginalDst
@@ -272,23 +313,19 @@ RDS:
       - name: shop.default.svc.cluster.local:443
         domains:
           - shop.default.svc.cluster.local
-          - shop.default.svc.cluster.local:443
           - 10.9.9.9
-          - 10.9.9.9:443
           - 192.0.2.99
-          - 192.0.2.99:443
           - shop
-          - shop:443
           - shop.default
-          - shop.default:443
           - shop.default.svc
-          - shop.default.svc:443
+          - shop.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|443||shop.default.svc.cluster.local
               timeout: 0s
+    ignorePortInHostMatching: true
 findings:
   - key: default/net-inner
     rule: view/port-taken

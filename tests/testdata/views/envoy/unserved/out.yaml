@@ -49,7 +49,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_80
@@ -60,23 +62,17 @@ RDS:
       - name: own.default.svc.cluster.local:80
         domains:
           - own.default.svc.cluster.local
-          - own.default.svc.cluster.local:80
-          - own.default.svc.cluster.local:10080
           - own
-          - own:80
-          - own:10080
           - own.default
-          - own.default:80
-          - own.default:10080
           - own.default.svc
-          - own.default.svc:80
-          - own.default.svc:10080
+          - own.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|80||own.default.svc.cluster.local
               timeout: 0s
+    ignorePortInHostMatching: true
 findings:
   - key: default/own
     rule: view/udp

@@ -153,7 +153,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_80
@@ -182,7 +184,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_8080
@@ -211,7 +215,9 @@ LDS:
               upgradeConfigs:
                 - upgradeType: websocket
               streamIdleTimeout: 0s
+              normalizePath: true
               serverHeaderTransformation: PASS_THROUGH
+              proxy100Continue: true
         name: http
     trafficDirection: OUTBOUND
     statPrefix: outbound_81
@@ -222,13 +228,10 @@ RDS:
       - name: orders.default.svc.cluster.local:80
         domains:
           - orders.default.svc.cluster.local
-          - orders.default.svc.cluster.local:80
           - orders
-          - orders:80
           - orders.default
-          - orders.default:80
           - orders.default.svc
-          - orders.default.svc:80
+          - orders.default.svc.cluster.local.
         routes:
           - match:
               prefix: /v1/
@@ -295,19 +298,17 @@ RDS:
             route:
               cluster: outbound|80||orders.default.svc.cluster.local
               timeout: 0s
+    ignorePortInHostMatching: true
   '81':
     name: '81'
     virtualHosts:
       - name: orders.default.svc.cluster.local:81
         domains:
           - orders.default.svc.cluster.local
-          - orders.default.svc.cluster.local:81
           - orders
-          - orders:81
           - orders.default
-          - orders.default:81
           - orders.default.svc
-          - orders.default.svc:81
+          - orders.default.svc.cluster.local.
         routes:
           - match:
               prefix: /v1/
@@ -363,25 +364,24 @@ RDS:
             route:
               cluster: outbound|81||orders.default.svc.cluster.local
               timeout: 0s
+    ignorePortInHostMatching: true
   '8080':
     name: '8080'
     virtualHosts:
       - name: stock.default.svc.cluster.local:8080
         domains:
           - stock.default.svc.cluster.local
-          - stock.default.svc.cluster.local:8080
           - stock
-          - stock:8080
           - stock.default
-          - stock.default:8080
           - stock.default.svc
-          - stock.default.svc:8080
+          - stock.default.svc.cluster.local.
         routes:
           - match:
               prefix: /
             route:
               cluster: outbound|8080||stock.default.svc.cluster.local
               timeout: 0s
+    ignorePortInHostMatching: true
 findings:
   - key: default/orders
     rule: view/match
