@@ -241,7 +241,8 @@ export class SourceFile implements ConfigFile {
     const list = (native?.value["services"] ?? []) as readonly unknown[];
     const nativePath = native?.path ?? [];
     const common = { file: this.name, converter: this.#context.converter };
-    const services = readServices(list, { ...common, defaults, known: this.#known });
+    const { environment } = this.#context;
+    const services = readServices(list, { ...common, defaults, environment, known: this.#known });
     const objects = readManifests(manifests, {
       ...common,
       namespace: defaults.namespace,

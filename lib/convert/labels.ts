@@ -5,6 +5,7 @@
 import type { Finding } from "../model/finding.ts";
 import type { Endpoint, Service } from "../model/service.ts";
 import type { StringMap } from "../wire/messages.ts";
+import { LABEL_KEY_HINT } from "./rules/labels.ts";
 import {
   isIstioTagKey,
   isIstioTagValue,
@@ -86,7 +87,7 @@ class LabelFilter {
       if (isQualifiedName(key.toLowerCase())) return true;
       const path = ["annotations", key];
       const message = `dropping annotation with invalid key ${quote(key)}`;
-      this.#add(ANNOTATION_RULE, { path, message, hint: KEY_HINT });
+      this.#add(ANNOTATION_RULE, { path, message, hint: LABEL_KEY_HINT });
       return false;
     });
   }
@@ -106,12 +107,10 @@ class LabelFilter {
   }
 }
 
-const KEY_HINT = "use name or example.com/name; at most 63 letters, digits, '-', '_' and '.'";
-
 function labelProblem(key: string, value: string, goodKey: boolean, path: Path): Problem {
   if (!goodKey) {
     const message = `dropping label with invalid key ${quote(key)}`;
-    return { path, message, hint: KEY_HINT };
+    return { path, message, hint: LABEL_KEY_HINT };
   }
   const suggestion = suggestLabelValue(value);
   return {

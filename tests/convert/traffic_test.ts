@@ -3,6 +3,7 @@ import fc from "../fast_check.ts";
 import { checkAliases } from "../../lib/convert/aliases.ts";
 import { conflicts } from "../../lib/convert/conflicts.ts";
 import { convertService } from "../../lib/convert/convert.ts";
+import { LABEL_KEY_HINT } from "../../lib/convert/rules/labels.ts";
 import { scaledWeights } from "../../lib/convert/traffic.ts";
 import { checkWildcards } from "../../lib/convert/wildcards.ts";
 import type { Service } from "../../lib/model/service.ts";
@@ -93,7 +94,7 @@ Deno.test("traffic: rejects an invalid subset label", () => {
   );
   assertEquals(resources, []);
   assertEquals(findings.map(({ rule, path, hint }) => [rule, path!.join("."), hint]), [
-    ["pinnace/subset-label", "subsets.a.b c", undefined],
+    ["pinnace/subset-label", "subsets.a.b c", LABEL_KEY_HINT],
     ["pinnace/subset-label", "subsets.a.e", "use f-g, here and on the endpoints"],
   ]);
 });

@@ -5,9 +5,15 @@
 import ipaddr from "ipaddr.js";
 import type { Endpoint, Resolution, Service, ServicePort } from "../../model/service.ts";
 import type { DefaultSettings } from "../../model/settings.ts";
+import { type Environment, processEnvironment } from "../settings/expand.ts";
+import { readAddress } from "./endpoint_address.ts";
+import { likelyMistakes } from "./likely_mistakes.ts";
 import { normaliseTraffic, sorted } from "./normalise_traffic.ts";
 import { type Problem, warning } from "../problem.ts";
 import { type EndpointInput, type PortInput, type ServiceInput, SHORT_PORT } from "./schema.ts";
+
+/** Replaces an address that has an error, so that it neither selects DNS nor is shown again. */
+const REFUSED_ADDRESS = "";
 
 /** A normalised service and its problems. The service must not be used if any is an error. */
 export interface Normalised {
@@ -15,21 +21,37 @@ export interface Normalised {
   readonly problems: readonly Problem[];
 }
 
-export function normaliseService(input: ServiceInput, defaults: DefaultSettings): Normalised {
+/** `environment` resolves the variables in endpoint addresses. */
+export function normaliseService(
+  input: ServiceInput,
+  defaults: DefaultSettings,
+  environment: Environment = processEnvironment,
+): Normalised {
   const problems: Problem[] = [];
   const { name } = input;
   const namespace = input.namespace ?? defaults.namespace;
   const hosts = input.hosts ?? [`${name}.${namespace}.${defaults.domain}`];
-  const endpoints = input.endpoints === undefined
-    ? undefined
-    : keepWeighted(input.endpoints.map(normaliseEndpoint), problems);
+  const ports = input.ports.map(normalisePort);
+  const all = input.endpoints?.map((written, index) => {
+    const endpoint = normaliseEndpoint(written);
+    if (endpoint.weight === 0) return endpoint; // It is omitted, so its address does not matter.
+    const read = readAddress(endpoint, {
+      path: ["endpoints", index, "address"],
+      ports,
+      environment,
+    });
+    if (!("rule" in read)) return read;
+    problems.push(read);
+    return { ...endpoint, address: REFUSED_ADDRESS };
+  });
+  const endpoints = all === undefined ? undefined : keepWeighted(all, problems);
   const traffic = normaliseTraffic(input, endpoints);
   const service: Service = {
     name,
     namespace,
     hosts,
     addresses: input.addresses ?? [],
-    ports: input.ports.map(normalisePort),
+    ports,
     location: input.location ?? "MESH_EXTERNAL",
     resolution: resolutionOf(input, hosts, endpoints, problems),
     endpoints: endpoints ?? [],
@@ -43,11 +65,14 @@ export function normaliseService(input: ServiceInput, defaults: DefaultSettings)
     aliases: input.aliases ?? [],
     ...traffic.fields,
   };
-  return { service, problems: [...problems, ...traffic.problems] };
+  return {
+    service,
+    problems: [...problems, ...traffic.problems, ...likelyMistakes(input, service)],
+  };
 }
 
 /** Normalises a port written as `443`, `443:8443/GRPC` or a mapping. */
-function normalisePort(input: PortInput): ServicePort {
+export function normalisePort(input: PortInput): ServicePort {
   if (typeof input === "object") {
     return port(input.number, input.protocol, input.targetPort, input.name);
   }
@@ -59,7 +84,7 @@ function port(
   number: number,
   protocol = "TCP",
   targetPort?: number,
-  name = `${protocol.toLowerCase()}-${number}`,
+  name = `${protocol.toLowerCase().replaceAll("_", "-")}-${number}`,
 ): ServicePort {
   return {
     name,

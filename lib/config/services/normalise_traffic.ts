@@ -5,6 +5,7 @@ import type { Endpoint, Service } from "../../model/service.ts";
 import { nearest } from "../../base/nearest.ts";
 import { type Path, type Problem, problem, warning } from "../problem.ts";
 import type { ServiceInput } from "./schema.ts";
+import { splitWeights } from "./split_weights.ts";
 import { parseFraction } from "./traffic_schema.ts";
 
 type Labels = Readonly<Record<string, string>>;
@@ -24,17 +25,19 @@ export function normaliseTraffic(
   input: ServiceInput,
   endpoints: readonly Endpoint[] | undefined,
 ): NormalisedTraffic {
-  const { split, failover, minHealthy } = input;
+  const { failover, minHealthy } = input;
+  const split = input.split === undefined ? undefined : splitWeights(input.split);
   const subsets = subsetsOf(input);
   const fields = {
     ...(subsets.size === 0 ? {} : { subsets: Object.fromEntries(subsets) }),
-    ...(split === undefined ? {} : { split: sorted(split) }),
+    ...(split === undefined ? {} : { split: sorted(split.weights) }),
     ...(failover === undefined ? {} : { failover }),
     ...(minHealthy === undefined ? {} : { minHealthy: parseFraction(minHealthy) }),
   };
   return {
     fields,
     problems: [
+      ...(split?.problems ?? []),
       ...checkSubsets(input, subsets, endpoints),
       ...checkFailover(input, endpoints ?? []),
       ...checkMinHealthy(input),
@@ -84,7 +87,7 @@ function emptySubset(name: string, labels: Labels, path: Path, known: SubsetCont
   const { endpoints, isWritten, populated } = known;
   if (endpoints.length === 0) {
     const message = `subset ${name} is empty because the service has no endpoints`;
-    return problem("pinnace/empty-subset", path, message, "add `endpoints` to the service");
+    return problem("pinnace/empty-subset", path, message, "add `endpoints` that have its labels");
   }
   const labelList = Object.entries(labels).map(([key, value]) => `${key}: ${value}`).join(", ");
   const plural = Object.keys(labels).length === 1 ? "label" : "labels";

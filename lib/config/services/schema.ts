@@ -2,7 +2,19 @@
 import * as z from "zod";
 import { LOCATIONS, RESOLUTIONS } from "../../model/service.ts";
 import { mapping, portNumber, text, texts } from "../settings/fields.ts";
+import { advised } from "../settings/spellings.ts";
 import { failoverSchema, minHealthySchema, splitSchema, subsetsSchema } from "./traffic_schema.ts";
+import {
+  addressAdvice,
+  endpointsAdvice,
+  exportAdvice,
+  locationAdvice,
+  mappingAdvice,
+  portsAdvice,
+  selectorAdvice,
+  shortPortAdvice,
+  weightAdvice,
+} from "./value_advice.ts";
 
 /** A port's short form, `number[:targetPort][/PROTOCOL]`: `443`, `443/HTTP`, `443:8443/GRPC`. */
 export const SHORT_PORT = /^(\d{1,5})(?::(\d{1,5}))?(?:\/([A-Za-z0-9_-]+))?$/;
@@ -32,16 +44,20 @@ const longPort = mapping({
 
 const portSchema = z.union([
   portNumber("TCP port number. Its name is generated, such as tcp-5432."),
-  shortPort,
+  advised(shortPort, shortPortAdvice),
   longPort,
 ]);
 
-const labels = texts("Labels. Values must be strings, so quote numbers.");
+const labels = advised(
+  texts("Labels. Values must be strings, so quote numbers."),
+  mappingAdvice("{ app: web }"),
+);
+
+const ADDRESS_FORMS = "IP address or DNS name with an optional :port, or unix:///path. " +
+  "${NAME} expands to an environment variable.";
 
 const longEndpoint = mapping({
-  address: text(
-    "IP address, DNS name, or unix:///path. Required unless `network` is set.",
-  )
+  address: advised(text(`${ADDRESS_FORMS} Required unless \`network\` is set.`), addressAdvice)
     .optional(),
   ports: z.record(z.string(), portNumber("Port on this endpoint."))
     .describe("Overrides of `targetPort` for this endpoint, by service port name.")
@@ -49,7 +65,10 @@ const longEndpoint = mapping({
   labels: labels.optional(),
   network: text("Network of the endpoint.").optional(),
   locality: text("Locality in the form region/zone/subzone.").optional(),
-  weight: z.int().min(0, "must be at least 0").max(4294967295, "must be at most 4294967295")
+  weight: advised(z.int(), weightAdvice).min(0, "must be at least 0").max(
+    4294967295,
+    "must be at most 4294967295",
+  )
     .describe("Load-balancing weight relative to the other endpoints. 0 removes the endpoint.")
     .optional(),
   serviceAccount: text("Service account of the workload, without the namespace.").optional(),
@@ -60,7 +79,7 @@ const longEndpoint = mapping({
     }).optional(),
 }, { neighbours: enclosingService });
 
-const endpointSchema = z.union([text("IP address, DNS name, or unix:///path."), longEndpoint]);
+const endpointSchema = z.union([advised(text(ADDRESS_FORMS), addressAdvice), longEndpoint]);
 
 /** An RFC 1123 DNS label. */
 const NAMESPACE = /^[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?$/;
@@ -101,10 +120,10 @@ export const serviceSchema = mapping({
     .optional(),
   addresses: z.array(text("An IP address or CIDR."))
     .describe("Virtual addresses of the service.").optional(),
-  ports: z.array(portSchema).min(1, "must have at least one port").describe(
+  ports: advised(z.array(portSchema), portsAdvice).min(1, "must have at least one port").describe(
     "Ports of the service.",
   ),
-  location: z.enum(LOCATIONS)
+  location: advised(z.enum(LOCATIONS), locationAdvice)
     .describe("Whether the service is part of the mesh. Default: MESH_EXTERNAL.").optional(),
   resolution: z.enum(RESOLUTIONS)
     .describe(
@@ -112,10 +131,16 @@ export const serviceSchema = mapping({
         "list; DNS for names. Without `endpoints`: STATIC with a workloadSelector, " +
         "NONE with a wildcard host, otherwise DNS.",
     ).optional(),
-  endpoints: z.array(endpointSchema).describe("Endpoints of the service.").optional(),
-  workloadSelector: mapping({ labels: labels })
+  endpoints: advised(z.array(endpointSchema), endpointsAdvice)
+    .describe("Endpoints of the service.").optional(),
+  workloadSelector: advised(mapping({ labels: advised(labels, selectorAdvice) }), selectorAdvice)
     .describe("Selects workloads by label, as an alternative to `endpoints`.").optional(),
-  exportTo: z.array(text("A namespace, . for the service's namespace, or * for all."))
+  exportTo: advised(
+    z.array(
+      advised(text("A namespace, . for the service's namespace, or * for all."), exportAdvice),
+    ),
+    exportAdvice,
+  )
     .describe("Namespaces in which the service is visible. Default: defaults.exportTo.").optional(),
   subjectAltNames: z.array(text("A subject alternative name."))
     .describe("Subject alternative names to verify in the endpoints' certificates.").optional(),
@@ -123,8 +148,8 @@ export const serviceSchema = mapping({
   annotations: texts("Annotations. Values must be strings, so quote numbers.").optional(),
   aliases: z.array(alias).describe("Additional names for clients that connect directly over xDS.")
     .optional(),
-  subsets: subsetsSchema.optional(),
-  split: splitSchema.optional(),
+  subsets: advised(subsetsSchema, mappingAdvice("{ blue: { color: blue } }")).optional(),
+  split: advised(splitSchema, mappingAdvice("{ v1: 80%, v2: 20% }")).optional(),
   failover: failoverSchema.optional(),
   minHealthy: minHealthySchema.optional(),
 }, { neighbours: () => ({ "an endpoint": longEndpoint, "a port": longPort }) });

@@ -8,9 +8,12 @@ import type { DefaultSettings } from "../../model/settings.ts";
 import { contentHash } from "../../wire/hash.ts";
 import { check } from "../check.ts";
 import type { Converter } from "../converter.ts";
+import type { Environment } from "../settings/expand.ts";
+import { withKeyAdvice } from "./key_advice.ts";
+import { withServiceVariables } from "./literal_variables.ts";
 import { normaliseService } from "./normalise.ts";
 import { type ItemProblem, MAX_INVALID, type Problem, tooManyErrors } from "../problem.ts";
-import { serviceSchema } from "./schema.ts";
+import { type ServiceInput, serviceSchema } from "./schema.ts";
 import { ListItem } from "../yaml/service_list.ts";
 import { sourceKey } from "../yaml/source_key.ts";
 
@@ -34,6 +37,8 @@ export interface ServicesContext {
   readonly file: string;
   readonly defaults: DefaultSettings;
   readonly converter: Converter;
+  /** Resolves variables. It must not change between reads, because `known` holds the results. */
+  readonly environment: Environment;
   /** The file's services from the previous read with the same defaults, by source key. */
   readonly known: ReadonlyMap<string, LoadedService>;
 }
@@ -62,7 +67,7 @@ export function readServices(list: readonly unknown[], context: ServicesContext)
     }
     const prefix = ["services", index];
     const source = raw instanceof ListItem ? raw.text : sourceKey(raw);
-    const read = context.known.get(source) ?? readService(raw, context);
+    const read = context.known.get(source) ?? readService(raw, source, context);
     if ("problems" in read) {
       invalid++;
       for (const found of read.problems) problems.push({ ...read.about, problem: found, prefix });
@@ -82,27 +87,80 @@ interface Rejected {
   readonly about: { readonly subject?: string };
 }
 
-function readService(raw: unknown, context: ServicesContext): LoadedService | Rejected {
-  const checked = check(serviceSchema, raw instanceof ListItem ? raw.take() : raw);
+/** `source` is the service's text or source key. */
+function readService(
+  raw: unknown,
+  source: string,
+  context: ServicesContext,
+): LoadedService | Rejected {
+  const written = raw instanceof ListItem ? raw.take() : raw;
+  const read = readWritten(written, context);
+  if ("problems" in read) {
+    return {
+      ...read,
+      problems: withServiceVariables(written, withKeyAdvice(written, read.problems)),
+    };
+  }
+  if (!source.includes("$")) return read;
+  return { ...read, warnings: withServiceVariables(written, read.warnings) };
+}
+
+function readWritten(written: unknown, context: ServicesContext): LoadedService | Rejected {
+  const checked = check(serviceSchema, written);
   if (!checked.ok) return { problems: checked.problems, about: {} };
-  const { service, problems } = normaliseService(checked.value, context.defaults);
-  return loadService(service, context, problems);
+  const input = checked.value;
+  const { service, problems } = normaliseService(input, context.defaults, context.environment);
+  const { resources, findings } = context.converter.convertService(service);
+  const all = [...problems, ...atWrittenEndpoints(findings, input, problems)];
+  return toLoaded(service, context.file, resources, all);
+}
+
+/**
+ * Gives findings the index of their endpoint in the file, which also counts those with weight 0.
+ * Drops findings about an address that one of `problems` has already refused.
+ */
+function atWrittenEndpoints(
+  findings: readonly Finding[],
+  { endpoints = [] }: ServiceInput,
+  problems: readonly Problem[],
+): readonly Finding[] {
+  if (findings.length === 0 || problems.length === 0) return findings;
+  const indexes = endpoints.flatMap((one, index) =>
+    typeof one === "object" && one.weight === 0 ? [] : [index]
+  );
+  const refused = new Set(
+    problems.filter(({ path }) => path[0] === "endpoints" && path[2] === "address")
+      .map(({ path }) => path[1]),
+  );
+  return findings.flatMap((finding) => {
+    const [key, kept, ...rest] = finding.path ?? [];
+    if (key !== "endpoints" || typeof kept !== "number") return [finding];
+    const index = indexes[kept]!;
+    return refused.has(index) ? [] : [{ ...finding, path: [key, index, ...rest] }];
+  });
 }
 
 /** Converts and encodes a normalised service. */
 export function loadService(
   service: Service,
   context: { readonly file: string; readonly converter: Converter },
-  problems: readonly Problem[] = [],
+): LoadedService | Rejected {
+  const { resources, findings } = context.converter.convertService(service);
+  return toLoaded(service, context.file, resources, findings);
+}
+
+function toLoaded(
+  service: Service,
+  file: string,
+  resources: readonly GeneratedResource[],
+  problems: readonly (Problem | Finding)[],
 ): LoadedService | Rejected {
   const name = `${service.namespace}/${service.name}`;
-  const { resources, findings } = context.converter.convertService(service);
-  const all = [...problems, ...findings];
-  if (resources.length === 0 || all.some(({ severity }) => severity === "error")) {
-    return { problems: all, about: { subject: name } };
+  if (resources.length === 0 || problems.some(({ severity }) => severity === "error")) {
+    return { problems, about: { subject: name } };
   }
-  const record = new RecordResource(name, { file: context.file, service });
-  return { name, file: context.file, service: record.service, record, resources, warnings: all };
+  const record = new RecordResource(name, { file, service });
+  return { name, file, service: record.service, record, resources, warnings: problems };
 }
 
 /** Encodes its bytes on demand. They are sent only once, so caching them would waste memory. */

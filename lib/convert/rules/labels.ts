@@ -3,6 +3,10 @@ import type { StringMap } from "../../wire/messages.ts";
 import { isIstioTagKey, isIstioTagValue, quote } from "./names.ts";
 import type { Path, Report } from "./rule.ts";
 
+export const LABEL_KEY_HINT =
+  "use name or example.com/name; at most 63 letters, digits, '-', '_' and '.'";
+export const LABEL_VALUE_HINT = "use at most 63 letters, digits, '-', '_' and '.'";
+
 /** Reports label keys and values that Istio rejects. */
 export function checkLabels(path: Path, labels: StringMap, report: Report): void {
   for (const key in labels) {

@@ -54,10 +54,13 @@ const dnsHosts: Rule<ServiceEntry> = {
     if (!usesDns(spec) || spec.endpoints.length > 0) return;
     const index = spec.hosts.findIndex((host) => !isDomain(host));
     if (index < 0) return;
+    const host = spec.hosts[index]!;
     report({
       path: ["hosts", index],
-      message: `${quote(spec.hosts[index]!)} cannot be resolved by DNS`,
-      hint: "add endpoints, use resolution NONE, or use DYNAMIC_DNS if it is outside the mesh",
+      message: `${quote(host)} cannot be resolved by DNS`,
+      hint: host.startsWith("*")
+        ? "add endpoints, use resolution NONE, or use DYNAMIC_DNS if it is outside the mesh"
+        : "use a valid domain name",
     });
   },
 };

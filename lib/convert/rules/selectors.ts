@@ -23,7 +23,9 @@ export function selectorRules<Spec>(
         for (const key in selector.labels) {
           const value = selector.labels[key]!;
           const path = [...selector.path, key];
-          if (key === "") report({ path, message: "selector has a label with an empty key" });
+          if (key === "") {
+            report({ path, message: "selector has a label with an empty key", hint: "remove it" });
+          }
           if (key.includes("*") || value.includes("*")) {
             report({
               path,

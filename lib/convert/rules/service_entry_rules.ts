@@ -6,7 +6,7 @@ import type { ServiceEntry } from "../../wire/messages.ts";
 import { isAddress, isAddressOrPrefix } from "./syntax/addresses.ts";
 import { METADATA_RULES } from "./metadata_rules.ts";
 import { exportToRule } from "./export_to.ts";
-import { isEqualFold, isPartialWildcard, isWildcardDomain, quote } from "./names.ts";
+import { isDomain, isEqualFold, isPartialWildcard, isWildcardDomain, quote } from "./names.ts";
 import { checkPortName, checkPortNumber, checkProtocol } from "./ports.ts";
 import { forEachRepeated } from "./repeated.ts";
 import { RESOLUTION_RULES } from "./resolution_rules.ts";
@@ -79,7 +79,9 @@ const address: Rule<ServiceEntry> = {
       report({
         path: ["addresses", index],
         message: `${quote(address)} is neither an IP address nor a CIDR block`,
-        hint: "use a value such as 10.0.0.1, 10.0.0.0/16 or 2001:db8::/32",
+        hint: isDomain(address.replace(/:\d+$/, "")) || /^[\d.]+:\d+$/.test(address)
+          ? "`addresses` are virtual IPs; put a backend in `endpoints`, or a name in `hosts`"
+          : "use a value such as 10.0.0.1, 10.0.0.0/16 or 2001:db8::/32",
       });
     });
   },
@@ -95,7 +97,7 @@ const cidrResolution: Rule<ServiceEntry> = {
     report({
       path: ["addresses", index],
       message: "a CIDR block requires resolution NONE or STATIC",
-      hint: "list individual addresses, or change the resolution",
+      hint: "list individual addresses, or use resolution NONE without endpoints, or STATIC",
     });
   },
 };
@@ -108,7 +110,9 @@ const portNameUnique: Rule<ServiceEntry> = {
       report({
         path: ["ports", index],
         message: `duplicate port name ${quote(spec.ports[index]!.name)}`,
-        hint: `port ${spec.ports[first]!.number} has the same name; rename one`,
+        hint: spec.ports[first]!.number === spec.ports[index]!.number
+          ? "the port is listed twice; remove one"
+          : `port ${spec.ports[first]!.number} has the same name; rename one`,
       }));
   },
 };
@@ -213,8 +217,12 @@ function autoAllocatesAddress({ metadata, spec }: Subject<ServiceEntry>): boolea
 
 function hostHint(host: string): string {
   if (host === "*") return "a wildcard requires a domain, as in *.example.com";
-  if (isAddress(host)) return "put IP addresses in `addresses`";
-  if (host.includes("://")) return "remove the scheme";
+  if (isAddress(host.replace(/^([\d.]+):\d+$/, "$1"))) {
+    return "a host is a name; put a backend in `endpoints`, or a virtual IP in `addresses`";
+  }
+  if (host.includes("://")) return "write only the host name, without scheme, port and path";
   if (/^[^:]+:[0-9]+$/.test(host)) return "put the port in `ports`";
+  if (/\S[,;\s]+\S/.test(host)) return "write each host as its own list item";
+  if (host.includes("/")) return "write only the host name, without a path";
   return "use api.example.com or *.example.com; labels may contain letters, digits and '-'";
 }

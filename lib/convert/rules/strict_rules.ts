@@ -37,7 +37,8 @@ const shortHost: Rule<ServiceEntry> = {
       report({
         path: ["hosts", index],
         message: `host ${quote(host)} has no domain`,
-        hint: "use the fully qualified name that clients call; short names expand to a namespace",
+        hint: "use the fully qualified name that clients call; traffic rules cannot refer to " +
+          "this host, because their short hosts get a namespace and the cluster domain",
       });
     });
   },

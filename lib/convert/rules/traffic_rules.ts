@@ -2,6 +2,7 @@
 import type { Finding } from "../../model/finding.ts";
 import type { Service } from "../../model/service.ts";
 import { groupPortsByRouteType, scaledWeights, TOTAL_WEIGHT } from "../traffic.ts";
+import { LABEL_KEY_HINT, LABEL_VALUE_HINT } from "./labels.ts";
 import { isIstioTagKey, isIstioTagValue, quote, suggestLabelValue } from "./names.ts";
 import {
   MAX_FINDINGS_PER_RULE,
@@ -38,14 +39,14 @@ const subsetLabel: TrafficRule = {
       Object.entries(labels).flatMap(([key, value]): Problem[] => {
         const path = ["subsets", name, key];
         if (!isIstioTagKey(key)) {
-          return [{ path, message: `invalid label key ${quote(key)}` }];
+          return [{ path, message: `invalid label key ${quote(key)}`, hint: LABEL_KEY_HINT }];
         }
         if (isIstioTagValue(value)) return [];
         const suggestion = suggestLabelValue(value);
         const message = `invalid label value ${quote(value)}`;
         return [
           suggestion === undefined
-            ? { path, message }
+            ? { path, message, hint: LABEL_VALUE_HINT }
             : { path, message, hint: `use ${suggestion}, here and on the endpoints` },
         ];
       })

@@ -1,4 +1,5 @@
 /** Rules for a WorkloadEntry, either standalone or as an endpoint of a ServiceEntry. */
+import { explainAddress, mistypedIpHint } from "../../model/address_mistakes.ts";
 import { utf8Length } from "../../wire/utf8.ts";
 import type { WorkloadEntry } from "../../wire/messages.ts";
 import { isAddress } from "./syntax/addresses.ts";
@@ -58,13 +59,19 @@ const addressForm: EntryRule = {
     const { address } = entry;
     if (use !== "dns" && (address === "" || isUnix(address))) return;
     if (isAddress(address) || (use !== "static" && isDomain(address))) return;
-    report({
-      path: ["address"],
-      message: use === "static"
-        ? `${quote(address)} is not an IP address`
-        : `${quote(address)} is neither an IP address nor a domain name`,
-      hint: addressHint(address, use),
-    });
+    report({ path: ["address"], ...invalidAddress(address, use) });
+  },
+};
+
+const mistypedIp: EntryRule = {
+  id: "pinnace/mistyped-ip",
+  severity: "warning",
+  check: ({ address }, report, { use }) => {
+    if (use === "static" || isAddress(address) || !isDomain(address)) return;
+    const hint = mistypedIpHint(address);
+    if (hint === undefined) return;
+    const message = `${quote(address)} looks like a mistyped IP address, but is looked up in DNS`;
+    report({ path: ["address"], message, hint });
   },
 };
 
@@ -191,6 +198,7 @@ export const ENTRY_RULES: readonly EntryRule[] = [
   addressRequired,
   addressUnset,
   addressForm,
+  mistypedIp,
   unixSocketPath,
   unixPorts,
   unixServicePort,
@@ -217,11 +225,31 @@ function lacksAddress(entry: WorkloadEntry): boolean {
   return entry.address === "" && entry.network === "";
 }
 
-function addressHint(address: string, use: EntryContext["use"]): string {
-  if (isUnix(address)) return "a unix socket requires resolution STATIC";
-  if (/^[0-9.]+:[0-9]+$/.test(address)) return "put the port in `ports`";
-  if (use === "static" && isDomain(address)) return "a host name requires resolution DNS";
-  return use === "static"
-    ? "use an address such as 10.0.0.1, 2001:db8::1 or unix:///path"
-    : "use an address such as 10.0.0.1 or api.example.com";
+function invalidAddress(
+  address: string,
+  use: EntryContext["use"],
+): { readonly message: string; readonly hint: string } {
+  if (address === "") {
+    return {
+      message: "with resolution DNS, every endpoint needs an address",
+      hint: "set `address`, or use resolution STATIC and only IP addresses",
+    };
+  }
+  if (isUnix(address)) {
+    return {
+      message: `the unix socket ${quote(address)} requires resolution STATIC`,
+      hint: "use resolution STATIC, and move endpoints with host names to another service",
+    };
+  }
+  if (isDomain(address)) {
+    return {
+      message: `${quote(address)} is not an IP address`,
+      hint: mistypedIpHint(address) ?? "a host name requires resolution DNS",
+    };
+  }
+  const { cause, hint } = explainAddress(address);
+  const expected = use === "static"
+    ? "not an IP address"
+    : "neither an IP address nor a domain name";
+  return { message: `${quote(address)} is ${expected}: ${cause}`, hint };
 }

@@ -136,7 +136,7 @@ Deno.test("normalise: does not fall back to the host if every weight is 0", () =
 });
 
 Deno.test("normalise: keeps aliases as written", () => {
-  const { service, problems } = of("aliases: [b, a]");
+  const { service, problems } = of("aliases: [b, a], endpoints: []");
   assertEquals([service.aliases, problems], [["b", "a"], []]);
 });
 

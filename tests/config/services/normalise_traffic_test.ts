@@ -93,7 +93,7 @@ Deno.test("traffic: a subset needs endpoints unless the service has a selector",
   for (const without of ["endpoints: []", "hosts: [a.example]"]) {
     assertEquals(found(`${without}, split: { v1: 1 }`), [
       "error pinnace/empty-subset split.v1: subset v1 is empty because the service has no " +
-      "endpoints; add `endpoints` to the service",
+      "endpoints; add `endpoints` that have its labels",
     ]);
   }
   assertEquals(found("workloadSelector: { labels: { app: a } }, split: { v1: 1 }"), []);
@@ -119,7 +119,7 @@ Deno.test("traffic: validates subset names and weights", () => {
   ]);
   for (const weight of ["-1", "1000001"]) {
     assertEquals(malformed(`split: { a: ${weight}, b: 1 }`), [
-      "split.a: `a` must be an integer from 0 to 1000000",
+      "split.a: `a` must be an integer from 0 to 1000000, or a percentage from 0% to 100%",
     ]);
   }
   assertEquals(malformed("split: { a: 0.5, b: 1 }").length, 1);
@@ -134,7 +134,7 @@ Deno.test("traffic: minHealthy is a fraction or a percentage", () => {
       "100%",
     ], text);
   }
-  assertEquals(found("endpoints: [], minHealthy: 1"), [
+  assertEquals(found("endpoints: [], minHealthy: 0.5"), [
     "warning config/never minHealthy: `minHealthy` applies only to inline endpoints, but the " +
     "service has none",
   ]);
@@ -154,7 +154,7 @@ Deno.test("traffic: validates failover localities and warns about ineffective on
     "warning config/never failover.1: no endpoint has locality us; " +
     "set `locality` on an endpoint, or remove the entry",
   ]);
-  const form = "must be region, region/zone or region/zone/subzone";
+  const form = "must be region, region/zone or region/zone/subzone, without wildcards or spaces";
   for (const text of ["a/b/c/d", "a//b", "''", "/a", "a/", "'*'", "a b"]) {
     assertEquals(malformed(`failover: [${text}]`), [
       `failover.0: item 1 of \`failover\` ${form}`,

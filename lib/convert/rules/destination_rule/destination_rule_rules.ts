@@ -80,20 +80,6 @@ const selectorExportTo: Rule<DestinationRule> = {
   },
 };
 
-const shortHost: Rule<DestinationRule> = {
-  id: "pinnace/short-host",
-  severity: "warning",
-  check: ({ spec: { host }, metadata: { namespace } }, report) => {
-    if (host === "" || host.includes(".") || host.includes("*")) return;
-    report({
-      path: ["host"],
-      message: `host ${quote(host)} has no domain: Istio appends namespace ${quote(namespace)} ` +
-        "and the cluster domain",
-      hint: "use the fully qualified host of the service",
-    });
-  },
-};
-
 const gatewayCredential: Rule<DestinationRule> = {
   id: "pinnace/tls-gateway-credential",
   severity: "warning",
@@ -128,6 +114,5 @@ export const DESTINATION_RULE_RULES: readonly Rule<DestinationRule>[] = [
       labels: workloadSelector.matchLabels,
     }
   ),
-  shortHost,
   gatewayCredential,
 ];

@@ -133,7 +133,10 @@ function matchKey(match: StringMatch | undefined): string {
   return match?.prefix === undefined || match.prefix === "" ? "" : `prefix ${match.prefix}`;
 }
 
-/** Whether `one` matches every request that `other` does, by Istio's criteria. */
+/**
+ * Whether Istio's validation considers `other` covered by `one`. Istio compares the URI prefixes in
+ * one direction and the other conditions in the opposite one, and `istio/…` rules give its results.
+ */
 function covers(one: PrefixMatch, other: PrefixMatch): boolean {
   if (!other.prefix.startsWith(one.prefix) || one.port !== other.port) return false;
   if (one.conditions.size !== other.conditions.size) return false;

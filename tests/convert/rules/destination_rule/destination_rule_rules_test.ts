@@ -20,10 +20,7 @@ Deno.test("DestinationRule: the host must be a domain name or wildcard", () => {
     "error istio/destination-host host: host is required → use a fully qualified service " +
     "host, or a wildcard such as *.example.com",
   ]);
-  assertEquals(findingsFor("DestinationRule", { host: "orders" }), [
-    'warning pinnace/short-host host: host "orders" has no domain: Istio appends namespace ' +
-    '"shop" and the cluster domain → use the fully qualified host of the service',
-  ]);
+  assertEquals(findingsFor("DestinationRule", { host: "orders" }), []);
 });
 
 Deno.test("DestinationRule: subsets need unique, valid names and valid labels", () => {

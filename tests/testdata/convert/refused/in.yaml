@@ -18,7 +18,7 @@ services:
   - { name: socket-relative, ports: [80/HTTP], endpoints: ["unix://run/a"] }
   - { name: socket-long, ports: [80/HTTP], endpoints: ["unix:///run/0123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890123456789012345"] }
   - { name: name-in-static, ports: [80/HTTP], resolution: STATIC, endpoints: [a.example.com] }
-  - { name: port-in-address, ports: [80/HTTP], endpoints: ["10.0.0.1:8080"] }
+  - { name: block-as-endpoint, ports: [80/HTTP], endpoints: [10.0.0.0/24] }
   - { name: no-address, ports: [80/HTTP], endpoints: [{ locality: eu }] }
   - { name: same-ports, ports: [80/HTTP, 80/HTTP], endpoints: [10.0.0.1] }
   - { name: protocol, ports: [80/KAFKA], endpoints: [10.0.0.1] }
