@@ -19,6 +19,7 @@ import { HostIndex } from "./host_index.ts";
 import { HostRanking } from "./host_ranking.ts";
 import type { NamespaceLimits } from "./namespace_limits.ts";
 import {
+  assignFollowers,
   explainNoGroup,
   explainNotMerged,
   MERGE_BOUNDS,
@@ -59,7 +60,7 @@ export class HostConflictResolver {
   /** The names of the entries that are not served, oldest rejection first. */
   readonly #rejected = new Set<string>();
   /** Merge groups by host key. A group exists only if merging is enabled and it has a follower. */
-  readonly #groups = new Map<string, MergeGroup>();
+  readonly #groups = new Map<string, readonly MergeGroup[]>();
   /** The previous state of each name changed since the last {@link resolve}. */
   readonly #before = new Map<string, PreviousState>();
   /** The keys of the groups to recompute. */
@@ -273,31 +274,31 @@ export class HostConflictResolver {
 
   /** Merges the compatible entries with this host key and rejects the other followers. */
   #regroup(key: string, results: Map<string, Resource | undefined>): void {
-    const before = this.#groups.get(key);
+    const before = this.#groups.get(key) ?? [];
     const mergeEnabled = this.#mode === "endpoints";
-    if (!mergeEnabled && before === undefined) return;
-    let leader: HostClaim | undefined;
-    const followers: HostClaim[] = [];
-    for (const one of this.#byKey.get(key) ?? []) {
-      if (!this.#index.leads(one)) followers.push(one);
-      else if (leader === undefined || one.resource.name < leader.resource.name) leader = one;
-    }
-    const group = mergeEnabled && leader !== undefined && followers.length > 0
-      ? new MergeGroup(leader, followers, this.#limits, this.#bounds, before)
-      : undefined;
-    if (group === undefined) this.#groups.delete(key);
-    else this.#groups.set(key, group);
+    if (!mergeEnabled && before.length === 0) return;
+    const { leaders = [], followers = [] } = Object.groupBy(
+      this.#byKey.get(key) ?? [],
+      (one) => this.#index.leads(one) ? "leaders" : "followers",
+    );
+    const previous = new Map(before.map((group) => [group.leader, group]));
+    const groups = Array.from(
+      assignFollowers(mergeEnabled ? leaders : [], followers),
+      ([leader, own]) =>
+        new MergeGroup(leader, own, this.#limits, this.#bounds, previous.get(leader)),
+    );
+    if (groups.length === 0) this.#groups.delete(key);
+    else this.#groups.set(key, groups);
+    const merged = new Set(groups.flatMap(({ merged }) => [...merged]));
     for (const follower of followers) {
-      if (group?.merged.has(follower)) this.#rejected.delete(follower.resource.name);
+      if (merged.has(follower)) this.#rejected.delete(follower.resource.name);
       else this.#rejected.add(follower.resource.name);
     }
-    // Reset the previous leader to its own endpoints.
-    if (before !== undefined && this.#isCurrentLeader(before.leader)) {
-      results.set(before.leader.resource.name, before.leader.resource);
+    // Reset the previous leaders to their own endpoints.
+    for (const { leader } of before) {
+      if (this.#isCurrentLeader(leader)) results.set(leader.resource.name, leader.resource);
     }
-    if (leader !== undefined) {
-      results.set(leader.resource.name, group?.resource ?? leader.resource);
-    }
+    for (const { leader, resource } of groups) results.set(leader.resource.name, resource);
   }
 
   #isCurrentLeader(claim: HostClaim): boolean {
@@ -308,7 +309,8 @@ export class HostConflictResolver {
   #conflict(name: string): HostConflict {
     const offer = this.#claims.get(name)!;
     const { host, leader } = this.#index.findOwner(offer)!;
-    const equal = this.#groups.get(offer.key)?.leader;
+    const equal = this.#groups.get(offer.key)?.find(({ followers }) => followers.has(offer))
+      ?.leader;
     if (equal !== undefined) {
       const difference = explainNotMerged(equal, offer, this.#limits, this.#bounds);
       return { offer, host, leader: equal, difference };

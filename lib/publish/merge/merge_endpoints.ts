@@ -49,6 +49,11 @@ export function findIncompatibility(first: Resource, other: Resource): string | 
   return findResolutionIncompatibility(a, b);
 }
 
+/** Returns a string that is equal for entries whose ports allow merging. */
+export function portsKey(resource: Resource): string {
+  return traitsOf(resource)?.ports ?? "";
+}
+
 function findResolutionIncompatibility(a: Traits, b: Traits): string | undefined {
   const { resolution } = a;
   if (resolution === "STATIC" || resolution === "NONE") return undefined;

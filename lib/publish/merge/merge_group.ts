@@ -3,7 +3,7 @@ import type { Resource } from "../../model/resource.ts";
 import type { MergeMode } from "../../model/settings.ts";
 import type { HostClaim } from "./host_claim.ts";
 import type { NamespaceLimits } from "./namespace_limits.ts";
-import { findIncompatibility, mergeEndpoints } from "./merge_endpoints.ts";
+import { findIncompatibility, mergeEndpoints, portsKey } from "./merge_endpoints.ts";
 import { compareOffers, type MergeBlocker } from "./offer.ts";
 
 /** Limits on what can be merged into one entry. */
@@ -23,6 +23,8 @@ export const MERGE_BOUNDS: MergeBounds = { entries: 1000, bytes: 1_048_576 };
 /** A leader and the entries whose endpoints are merged into it. */
 export class MergeGroup {
   readonly leader: HostClaim;
+  /** The entries that were assigned to the leader, merged or not. */
+  readonly followers: ReadonlySet<HostClaim>;
   /** Sorted by source order, then by name. */
   readonly merged: ReadonlySet<HostClaim>;
   /** The resource to serve. This is the leader's own resource if nothing is merged. */
@@ -37,7 +39,8 @@ export class MergeGroup {
     before?: MergeGroup,
   ) {
     this.leader = leader;
-    this.merged = chooseMembers(leader, others, limits, bounds);
+    this.followers = new Set(others);
+    this.merged = chooseMembers(leader, this.followers, limits, bounds);
     const isSame = before?.leader === leader && sameMembers(before.merged, this.merged);
     this.resource = isSame
       ? before.resource
@@ -45,6 +48,20 @@ export class MergeGroup {
       ? leader.resource
       : mergeEndpoints(leader, [...this.merged]);
   }
+}
+
+/**
+ * Assigns followers to leaders with the same hosts, which one source may have for different ports.
+ * A follower gets the first leader by name that has its ports, or else the first of all.
+ */
+export function assignFollowers(
+  leaders: readonly HostClaim[],
+  followers: readonly HostClaim[],
+): ReadonlyMap<HostClaim, readonly HostClaim[]> {
+  if (leaders.length === 0 || followers.length === 0) return new Map();
+  const sorted = leaders.toSorted(compareOffers);
+  const byPorts = Map.groupBy(sorted, ({ resource }) => portsKey(resource));
+  return Map.groupBy(followers, ({ resource }) => (byPorts.get(portsKey(resource)) ?? sorted)[0]!);
 }
 
 function chooseMembers(

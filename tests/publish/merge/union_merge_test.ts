@@ -282,3 +282,16 @@ Deno.test("endpoint merge: converts any source name to a valid label value", () 
   assertEquals(labels.slice(0, 3), ["local", "edge-1", "spiffe-example.org-edge-fra"]);
   assert(new Set(labels).size === names.length, `labels are not unique: ${labels}`);
 });
+
+Deno.test("endpoint merge: a source's entries for one host are merged port by port", () => {
+  const on = (number: number) => ({ ports: [{ number, name: `p${number}`, protocol: "HTTP" }] });
+  const a = [shared("n/a1", ["10.0.0.1"], on(1)), shared("n/a2", ["10.0.0.2"], on(2))];
+  const b = [shared("n/b1", ["10.0.1.1"], on(1)), shared("n/b2", ["10.0.1.2"], on(2))];
+  const alone = ["n/a1 a: 10.0.0.1", "n/a2 a: 10.0.0.2"];
+  assertEquals(served(createUnion({ a, b })), alone);
+  const union = mergedUnion({ a, b });
+  assertEquals(served(union), ["n/a1 a: 10.0.0.1@a 10.0.1.1@b", "n/a2 a: 10.0.0.2@a 10.0.1.2@b"]);
+  assertEquals(union.findings(), []);
+  union.set("b", undefined);
+  assertEquals(served(union), alone);
+});

@@ -76,9 +76,11 @@ export class Model {
     this.refused = new Set();
     const byName = [...this.leaders.keys()].sort();
     for (const other of others) {
-      const target = byName.find((name) => haveEqualHosts(this.leaders.get(name)!, other));
+      const target = byName.find((name) => {
+        const leader = this.leaders.get(name)!;
+        return haveEqualHosts(leader, other) && leader.entry.port === other.entry.port;
+      });
       const isMerged = merge === "endpoints" && target !== undefined &&
-        this.leaders.get(target)!.entry.port === other.entry.port &&
         this.mayWrite(other.part, target) && members.get(target)!.length <= MERGED;
       if (isMerged) members.get(target)!.push(other);
       else this.refused.add(other.entry.name);
