@@ -13,12 +13,15 @@ import {
 } from "../../wire/messages.ts";
 import type { ProbeClient } from "./client.ts";
 import { SubscriptionTracker } from "./subscription_tracker.ts";
+import { OlderVersions } from "./older_versions.ts";
 import type { ProbeOptions } from "./options.ts";
 import { decodeLimits, fromMcp, type ProbedPush, type ProbedResource } from "./push.ts";
 import { ProbeWalk } from "./walk.ts";
 
 /** Creates an ADS client. If `walk` is set, it also subscribes to referenced resources. */
-export function adsClient({ node, types, protocol, walk: walkOptions }: ProbeOptions): ProbeClient {
+export function adsClient(options: ProbeOptions): ProbeClient {
+  const { node, types, protocol, walk: walkOptions, kinds = [], nack } = options;
+  const older = new OlderVersions(nack === undefined ? kinds : []);
   const variant = protocol === "ads" ? "sotw" : "delta";
   const machine = new AdsClientMachine({
     variant,
@@ -28,6 +31,9 @@ export function adsClient({ node, types, protocol, walk: walkOptions }: ProbeOpt
   const tracker = new SubscriptionTracker(types);
   const walk = walkOptions && new ProbeWalk(walkOptions);
   const read = variant === "sotw" ? readSotw : readDelta;
+  const requestOlderVersions = () => {
+    for (const typeUrl of older.takeRequests()) machine.subscribe({ typeUrl });
+  };
   return {
     path: ADS_PATHS[variant],
     next() {
@@ -43,18 +49,22 @@ export function adsClient({ node, types, protocol, walk: walkOptions }: ProbeOpt
         case "unasked":
           return { kind: "other", message: `received ${push.type}, which was not requested` };
         case "response":
-          return { kind: "push", push };
+          return { kind: "push", push, isRedundant: !older.record(push) };
       }
     },
     settle(push, error) {
       machine.settle(push.type, push.nonce, error);
-      tracker.record(push, error !== undefined);
+      tracker.record({ ...push, type: older.answeredType(push) }, error !== undefined);
+      // These come last, because a server may end the stream at a version that it does not know.
+      if (kinds.length > 0 && tracker.progress().missing.length === 0) requestOlderVersions();
       if (error !== undefined || walk === undefined) return;
       const wanted = walk.record(push);
       tracker.setNames(wanted);
       for (const [typeUrl, names] of wanted) machine.setNames(typeUrl, names);
     },
     progress: () => tracker.progress(),
+    requestOlderVersions,
+    awaitsOlderVersion: () => older.isWaiting,
   };
 }
 

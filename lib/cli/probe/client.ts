@@ -6,7 +6,7 @@ import type { ProbedPush } from "./push.ts";
 /** The classification of a message from the server. */
 export type ProbeReceived =
   /** A push. The caller must then call {@link ProbeClient.settle}. */
-  | { readonly kind: "push"; readonly push: ProbedPush }
+  | { readonly kind: "push"; readonly push: ProbedPush; readonly isRedundant?: boolean }
   /** An unsolicited message that needs no response. */
   | { readonly kind: "other"; readonly message: string }
   /** A protocol violation that ends the stream. */
@@ -24,4 +24,8 @@ export interface ProbeClient {
   settle(push: ProbedPush, error?: Status): void;
   /** Returns which of the requested types and resources have been received. */
   progress(): ProbeProgress;
+  /** Requests the older API versions of the kinds that have no resources so far. */
+  requestOlderVersions?(): void;
+  /** Whether it waits for an older API version of a kind. The server need not answer. */
+  awaitsOlderVersion?(): boolean;
 }

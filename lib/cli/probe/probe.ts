@@ -50,7 +50,12 @@ export async function probeUntil(
       } else await err.write(`${escapeControls(event.message)}\n`);
     });
   };
-  const end = await run(options, onEvent, AbortSignal.any([signal, out.closed]));
+  const stop = AbortSignal.any([signal, out.closed]);
+  let end = await run(options, onEvent, stop);
+  while (end.kind === "retry") {
+    onEvent({ kind: "note", message: end.message });
+    end = await run(end.options, onEvent, stop);
+  }
   await writer.idle();
   await progress.clear();
   if (out.closed.aborted) return EXIT.ok;

@@ -1,5 +1,5 @@
 /** Derives the probe's protocol and subscriptions from its flags. */
-import { kindByName, KINDS } from "../../model/kind.ts";
+import { kindByName, kindByTypeUrl, KINDS } from "../../model/kind.ts";
 import { type XdsType, xdsTypeByUrl } from "../../model/xds_type.ts";
 import type { ViewKind } from "../../view/client_views.ts";
 import type { ProbeFlags, ProbeProtocol } from "./flags.ts";
@@ -15,6 +15,8 @@ export interface ProbeQuery {
   readonly as?: ViewKind;
   /** The subscriptions in request order. Never empty. */
   readonly types: readonly ProbeSubscription[];
+  /** The type URLs that stand for a whole kind, whose older API versions may be requested too. */
+  readonly kinds?: readonly string[];
   /** If set, the probe also subscribes to referenced resources. */
   readonly walk?: WalkOptions;
   /** The type URLs to print. Defaults to all. */
@@ -54,7 +56,7 @@ export function readQuery(flags: ProbeFlags): ProbeQuery | string {
   }
   // EDS and RDS names come from clusters and listeners, so those must be requested first.
   if (wanted.every(({ wildcard }) => wildcard)) {
-    return { ...query, types: urls.map((typeUrl) => ({ typeUrl })) };
+    return { ...query, types: urls.map((typeUrl) => ({ typeUrl })), ...kindsOf(names, protocol) };
   }
   if (wanted.length < urls.length) {
     return "EDS and RDS are requested by name; add --resource NAME";
@@ -68,8 +70,19 @@ function allKindsQuery(protocol: ProbeProtocol, resource: readonly string[]): Pr
   return {
     protocol,
     types: KINDS.map(({ kind }) => ({ typeUrl: typeOf(kind, protocol) })),
+    ...kindsOf(KINDS.map(({ kind }) => kind), protocol),
     named: false,
   };
+}
+
+/** A kind is left out if another of its versions was requested by type URL. */
+function kindsOf(names: readonly string[], protocol: ProbeProtocol): Pick<ProbeQuery, "kinds"> {
+  const kinds = names.filter((name) =>
+    kindByName(name) !== undefined &&
+    !names.some((other) => kindByTypeUrl(other) === kindByName(name))
+  );
+  if (protocol === "mcp" || kinds.length === 0) return {};
+  return { kinds: kinds.map((name) => typeOf(name, protocol)) };
 }
 
 /** Returns a query for everything that the client type subscribes to. */

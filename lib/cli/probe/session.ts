@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { errorMessage } from "../../base/error_message.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { ProbeClient } from "./client.ts";
+import { fallbackFor, REJECTED_TYPE, UNKNOWN_METHOD } from "./fallback.ts";
 import type { ProbedPush } from "./push.ts";
 import type { ProbeOptions } from "./options.ts";
 import { duration } from "../output/terminal.ts";
@@ -19,7 +20,9 @@ export type ProbeEnd =
   | { readonly kind: "answered"; readonly types: number }
   /** The probe was interrupted with no responses outstanding. */
   | { readonly kind: "stopped" }
-  | { readonly kind: "failed"; readonly message: string };
+  | { readonly kind: "failed"; readonly message: string }
+  /** The server ended the stream, but may accept one with these options. */
+  | { readonly kind: "retry"; readonly message: string; readonly options: ProbeOptions };
 
 /** Time to wait for the server to resend after a NACK, in milliseconds. */
 const NACK_WAIT_MS = 2000;
@@ -29,6 +32,9 @@ const NACK_WAIT_MS = 2000;
  * was requested while a response was in flight.
  */
 const ABSENT_GRACE_MS = 1000;
+
+/** Time to wait for one API version of a kind before relying on the others, in milliseconds. */
+const OLDER_VERSION_WAIT_MS = 2000;
 
 /** `google.rpc.Code.INVALID_ARGUMENT`. */
 const INVALID_ARGUMENT = 3;
@@ -46,7 +52,7 @@ export class ProbeSession implements AsyncDisposable {
   readonly #nacked = new Map<string, string>();
   readonly #end = Promise.withResolvers<ProbeEnd>();
   #writing: Promise<void> | undefined;
-  /** Runs while the only outstanding resources are those reported as nonexistent. */
+  /** Runs while only older API versions, or resources reported as nonexistent, are outstanding. */
   #graceTimer: ReturnType<typeof setTimeout> | undefined;
   readonly #answered = Promise.withResolvers<void>();
   #closing = false;
@@ -78,6 +84,10 @@ export class ProbeSession implements AsyncDisposable {
     const stopped = () => this.#stop();
     signal.addEventListener("abort", stopped, { once: true });
     const timer = setTimeout(() => this.#onTimeout(), ms);
+    const silenceTimer = setTimeout(() => {
+      if (this.#withheld === undefined) this.#client.requestOlderVersions?.();
+      this.#pump();
+    }, OLDER_VERSION_WAIT_MS);
     try {
       await Promise.race([this.#answered.promise, this.#end.promise]);
       clearTimeout(timer);
@@ -86,6 +96,7 @@ export class ProbeSession implements AsyncDisposable {
       return await this.#end.promise;
     } finally {
       clearTimeout(timer);
+      clearTimeout(silenceTimer);
       clearTimeout(this.#graceTimer);
       signal.removeEventListener("abort", stopped);
     }
@@ -124,7 +135,7 @@ export class ProbeSession implements AsyncDisposable {
     this.#withheld = undefined;
     try {
       const received = this.#client.receive(bytes);
-      if (received.kind === "push") this.#onPush(received.push);
+      if (received.kind === "push") this.#onPush(received.push, received.isRedundant);
       else if (received.kind === "other") {
         this.#onEvent({ kind: "note", message: received.message });
       } else this.#fail(`protocol violation: ${received.message}`);
@@ -135,12 +146,13 @@ export class ProbeSession implements AsyncDisposable {
     this.#pump();
   }
 
-  #onPush(push: ProbedPush): void {
+  #onPush(push: ProbedPush, isRedundant = false): void {
     const { type, version } = push;
     const { nack } = this.#options;
     const nackedVersion = this.#nacked.get(type);
     const refused = nack !== undefined && nackedVersion === undefined ? nack : undefined;
-    if (this.#options.shown?.has(type) ?? true) this.#onEvent({ kind: "push", push, refused });
+    const isShown = !isRedundant && (this.#options.shown?.has(type) ?? true);
+    if (isShown) this.#onEvent({ kind: "push", push, refused });
     if (nackedVersion !== undefined && nackedVersion === version) {
       this.#onEvent({ kind: "note", message: `${type}: the server resent the NACKed version` });
     }
@@ -163,7 +175,11 @@ export class ProbeSession implements AsyncDisposable {
     clearTimeout(this.#graceTimer);
     const { missing, absent } = this.#client.progress();
     if (missing.length > 0) return;
-    if (absent.length === 0) return this.#answered.resolve();
+    if (absent.length === 0) {
+      if (!this.#client.awaitsOlderVersion?.()) return this.#answered.resolve();
+      this.#graceTimer = setTimeout(this.#answered.resolve, OLDER_VERSION_WAIT_MS);
+      return;
+    }
     this.#graceTimer = setTimeout(() => {
       const message = `not found on the server: ${listFirst(absent, MAX_LISTED)}`;
       if (!this.#options.follow) return this.#fail(message);
@@ -207,6 +223,7 @@ export class ProbeSession implements AsyncDisposable {
 
   #onTimeout(): void {
     const { timeout, follow } = this.#options;
+    if (this.#complete) return this.#answered.resolve();
     if (this.#withheld !== undefined) {
       if (!follow) this.#fail(`timed out after ${duration(timeout)}: ${this.#withheld}`);
       return;
@@ -221,16 +238,30 @@ export class ProbeSession implements AsyncDisposable {
 
   #onClosed(): void {
     const why = this.#stream.failure ?? "no reason given";
-    this.#fail(`the server closed the stream: ${why}${this.#hintFor(why)}`);
+    const closed = `the server closed the stream: ${why}`;
+    const state = {
+      isComplete: this.#complete,
+      awaitsOlderVersion: this.#client.awaitsOlderVersion?.() ?? false,
+    };
+    if (this.#closing) return;
+    const fallback = fallbackFor(this.#options, why, state);
+    if (fallback !== undefined) {
+      const { action, options } = fallback;
+      return this.#end.resolve({ kind: "retry", message: `${closed}; ${action}`, options });
+    }
+    if (!state.isComplete || !state.awaitsOlderVersion) {
+      return this.#fail(`${closed}${this.#hintFor(why)}`);
+    }
+    this.#onEvent({ kind: "note", message: `cannot check older API versions: ${closed}` });
+    this.#answered.resolve();
   }
 
   #hintFor(why: string): string {
     if (/larger than max/.test(why)) return "; increase --max-message";
-    if (/^UNIMPLEMENTED.*\b(method|service)\b/i.test(why)) {
+    if (UNKNOWN_METHOD.test(why)) {
       return "; check that this is not a `receive` port, or try another --protocol";
     }
-    // Some servers close the stream at the first type that they do not support.
-    const isType = /^(INVALID_ARGUMENT|UNIMPLEMENTED|NOT_FOUND|UNKNOWN)/.test(why);
+    const isType = REJECTED_TYPE.test(why);
     return isType && !this.#options.named ? "; use --collection to request specific types" : "";
   }
 

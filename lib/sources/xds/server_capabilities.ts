@@ -5,6 +5,9 @@
  * older version only if the server ends the stream on that type or returns no resources. If the
  * server rejects every version, the kind is not requested.
  *
+ * A server may answer some types over delta xDS and then fail with UNKNOWN, as Nacos does. That code
+ * can also be a passing error, so the fallback to state of the world is then provisional.
+ *
  * All of this is reset when the server is unreachable, because a different server may come back. A
  * rejected type is requested again on the first stream that opens an hour or more later.
  */
@@ -35,11 +38,22 @@ export type StreamEnd =
 /** Time before a rejected type is requested again, in milliseconds. */
 const REJECTED_TYPE_RETRY = 3_600_000;
 
+/** Two fully answered delta streams that end with UNKNOWN within this many milliseconds are a pattern. */
+const REPEATED_FAILURE_WINDOW = 600_000;
+
+/** Time before delta is tried again after a provisional fallback, in milliseconds. */
+const DELTA_RETRY = 3_600_000;
+
+/** Codes that show that state of the world is no alternative to delta. */
+const SOTW_UNUSABLE_CODES: ReadonlySet<StatusName> = new Set([
+  "UNIMPLEMENTED",
+  "RESOURCE_EXHAUSTED",
+]);
+
 /** Codes with which a server rejects delta xDS or the initial resource versions. */
 const DELTA_UNSUPPORTED_CODES: ReadonlySet<StatusName> = new Set([
   "UNIMPLEMENTED",
   "INVALID_ARGUMENT",
-  "UNKNOWN",
   "RESOURCE_EXHAUSTED",
 ]);
 
@@ -66,6 +80,10 @@ const MAX_UNANSWERED_STREAMS = 12;
 /** The capabilities learned for one server address. */
 export class ServerCapabilities {
   #variant: AdsVariant = "delta";
+  /** When a delta stream last ended with UNKNOWN. */
+  #deltaFailedAt = -Infinity;
+  /** Whether state of the world is used only because of UNKNOWN. */
+  #isProvisional = false;
   #oneByOne = false;
   /** The number of consecutive streams without a response, despite dropping types. */
   #unansweredStreams = 0;
@@ -127,6 +145,20 @@ export class ServerCapabilities {
     }
     const named = unanswered.filter((url) => mentionsType(reason, url));
     if (TYPE_UNSUPPORTED_CODES.has(code) && named.length > 0) return this.#markRejected(named, now);
+    if (this.#variant === "delta" && code === "UNKNOWN") {
+      const isRepeated = now - this.#deltaFailedAt < REPEATED_FAILURE_WINDOW;
+      this.#deltaFailedAt = now;
+      this.#isProvisional = !answered || unanswered.length > 0 || isRepeated;
+      return this.#isProvisional && this.#fallBackToSotw("ended");
+    }
+    if (
+      this.#isProvisional &&
+      (SOTW_UNUSABLE_CODES.has(code) || now - this.#deltaFailedAt >= DELTA_RETRY)
+    ) {
+      this.#variant = "delta";
+      this.#isProvisional = false;
+      return false;
+    }
     if (!answered && DELTA_UNSUPPORTED_CODES.has(code) && this.#variant === "delta") {
       return this.#fallBackToSotw("ended");
     }
@@ -146,6 +178,8 @@ export class ServerCapabilities {
   /** Forgets everything, because a different server may answer next time. */
   reset(): void {
     this.#variant = "delta";
+    this.#deltaFailedAt = -Infinity;
+    this.#isProvisional = false;
     this.#oneByOne = false;
     this.#unansweredStreams = 0;
     this.#rejected.clear();

@@ -152,3 +152,29 @@ Deno.test("server capabilities: tries the known version first, then newest to ol
     ],
   );
 });
+
+Deno.test("server capabilities: falls back if delta fails with UNKNOWN at some type", () => {
+  const capabilities = new ServerCapabilities();
+  assert(capabilities.learn(ended("UNKNOWN", { unanswered: [OLDEST] }), 0));
+  capabilities.learn(ended("UNKNOWN", { unanswered: [OLDEST] }), 1000);
+  assertEquals([capabilities.variant, entryType(capabilities)], ["sotw", NEWEST]);
+});
+
+Deno.test("server capabilities: leaves a working delta stream only after repeated UNKNOWN", () => {
+  const capabilities = new ServerCapabilities();
+  const variants = [0, HOUR, HOUR + 5000].map((now) => {
+    capabilities.learn(ended("UNKNOWN"), now);
+    return capabilities.variant;
+  });
+  assertEquals(variants, ["delta", "delta", "sotw"]);
+});
+
+Deno.test("server capabilities: a fallback after UNKNOWN is provisional", () => {
+  const ends = [["UNIMPLEMENTED", 1], ["RESOURCE_EXHAUSTED", 1], ["OK", HOUR]] as const;
+  for (const [code, now] of ends) {
+    const capabilities = new ServerCapabilities();
+    assert(capabilities.learn(ended("UNKNOWN", { answered: false }), 0));
+    assertEquals(capabilities.learn(ended(code), now), false);
+    assertEquals(capabilities.variant, "delta", code);
+  }
+});
