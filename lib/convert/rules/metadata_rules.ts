@@ -75,9 +75,11 @@ const namespace: Rule<unknown> = {
   },
 };
 
+/** Kubernetes' rules for names. They do not apply to remote sources, as istiod has no such rules. */
+export const KUBERNETES_NAME_RULES: readonly Rule<unknown>[] = [name, namespace];
+
 export const METADATA_RULES: readonly Rule<unknown>[] = [
-  name,
-  namespace,
+  ...KUBERNETES_NAME_RULES,
   dryRun,
   internalAnnotation,
 ];

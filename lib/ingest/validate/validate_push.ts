@@ -10,14 +10,15 @@ import { describeFinding, FindingCollector } from "./finding_collector.ts";
 
 /** Rules for received resources. `istio/*` errors also reject a push; `pinnace/*` rules warn. */
 export const RECEIVE_RULES: readonly RuleInfo[] = [
-  "receive/body",
-  "receive/duplicate",
-  "receive/kind",
-  "receive/label",
-  "receive/name",
-  "receive/namespace",
-  "receive/resource",
-].map((id) => ({ id, severity: "error" }));
+  { id: "receive/body", severity: "error" },
+  { id: "receive/duplicate", severity: "error" },
+  { id: "receive/kind", severity: "error" },
+  { id: "receive/label", severity: "warning" },
+  { id: "receive/name", severity: "error" },
+  { id: "receive/namespace", severity: "error" },
+  { id: "receive/resource", severity: "error" },
+  { id: "receive/unknown-health", severity: "warning" },
+];
 
 /**
  * Decodes and validates a push, and re-encodes its resources. Does not retain or modify `bytes`;

@@ -1,19 +1,21 @@
 /** Validates one resource received from a source. */
 import { CREATE_TIME, encodeResource, isExplicitTime } from "../../convert/encode_resource.ts";
+import { KUBERNETES_NAME_RULES } from "../../convert/rules/metadata_rules.ts";
 import { rulesOf } from "../../convert/rules/kind_rules.ts";
 import {
-  isKubernetesLabel,
-  isKubernetesSubdomain,
   isLabelValue,
   isQualifiedName,
   quote,
-  suggestLabel,
   suggestLabelValue,
-  suggestName,
 } from "../../convert/rules/names.ts";
 import { type Metadata, type Rule, runRules, withoutReplaced } from "../../convert/rules/rule.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { Kind } from "../../model/kind.ts";
+import {
+  hasHealthChecks,
+  HEALTH_CHECKS_ANNOTATION,
+  isMarkedUnhealthy,
+} from "../../model/workload_health.ts";
 import { matchesAny } from "../../base/pattern.ts";
 import { isKindName, type KindName, specCodec } from "../../wire/istio.ts";
 import type { Any, McpMetadata, Timestamp } from "../../wire/messages.ts";
@@ -39,6 +41,9 @@ const FINDINGS_PER_RULE = 3;
 /** The maximum length of a resource name in a finding, in characters. */
 const MAX_SUBJECT_LENGTH = 320;
 
+/** Bounds the size of `namespace/name` in indexes and messages, in characters. */
+const MAX_NAME_LENGTH = 1024;
+
 /** The last second that a `google.protobuf.Timestamp` may have: 9999-12-31T23:59:59Z. */
 const MAX_TIMESTAMP_SECONDS = 253402300799;
 
@@ -59,9 +64,12 @@ export function validateResource(item: PushItem, context: ResourceContext): Reso
   const parts = splitName(metadata.name);
   if ("problem" in parts) return rejected(subject, "receive/name", parts.problem, parts.hint);
   const problems = [
-    ...checkNameAndNamespace(item, metadata.name, parts.namespace, context.namespaces),
-    ...checkLabels(metadata),
-  ].map((problem) => findingOf(subject, problem));
+    ...checkNameAndNamespace(item, metadata.name, parts.namespace, context.namespaces)
+      .map((problem) => findingOf(subject, problem)),
+    ...[...checkLabels(metadata), ...checkHealth(metadata, context.kind)].map((problem) =>
+      findingOf(subject, problem, "warning")
+    ),
+  ];
   const { labels, annotations } = metadata;
   const body = checkBody(item.resource.body, { ...parts, labels, annotations }, context.kind);
   const findings = [
@@ -113,6 +121,7 @@ interface Problem {
   readonly hint?: string;
 }
 
+/** istiod needs only the slash. It accepts names that Kubernetes would not, as Nacos sends them. */
 function splitName(full: string): NameParts | { readonly problem: string; readonly hint: string } {
   const [namespace, name, ...more] = full.split("/", 3);
   if (namespace === "") {
@@ -129,20 +138,13 @@ function splitName(full: string): NameParts | { readonly problem: string; readon
       hint: "use namespace/name, with exactly one slash",
     };
   }
-  if (!isKubernetesLabel(namespace)) {
-    const expected = suggestLabel(namespace);
-    return {
-      problem: `invalid namespace ${quote(namespace)} in ${quote(full)}`,
-      hint: `${expected === undefined ? "" : `use ${expected}; `}allowed: a-z, 0-9 and '-', ` +
-        "at most 63 characters",
-    };
+  if (name === "") {
+    return { problem: `name ${quote(full)} ends with a slash`, hint: "use namespace/name" };
   }
-  if (!isKubernetesSubdomain(name)) {
-    const expected = suggestName(name);
+  if (full.length > MAX_NAME_LENGTH || /\p{Cc}/u.test(full)) {
     return {
-      problem: `invalid object name ${quote(name)} in ${quote(full)}`,
-      hint: `${expected === undefined ? "" : `use ${expected}; `}allowed: a-z, 0-9, '-' and '.', ` +
-        "at most 253 characters",
+      problem: `invalid name ${quote(full)}`,
+      hint: `use at most ${MAX_NAME_LENGTH} characters, and no control characters`,
     };
   }
   return { namespace, name };
@@ -166,7 +168,7 @@ function checkNameAndNamespace(
   if (allowed.length > 0 && !matchesAny(allowed, namespace)) {
     problems.push({
       rule: "receive/namespace",
-      message: `this source may not write to namespace ${namespace}`,
+      message: `this source may not write to namespace ${subjectOf(namespace)}`,
       hint: `the receiver's settings allow ${allowed.slice(0, 10).join(", ")}`,
     });
   }
@@ -189,6 +191,19 @@ function checkLabels({ labels }: McpMetadata): Problem[] {
     });
   }
   return problems;
+}
+
+function checkHealth({ annotations }: McpMetadata, { kind }: Kind): Problem[] {
+  const isUnknown = kind === "WorkloadEntry" && hasHealthChecks(annotations) &&
+    !isMarkedUnhealthy(annotations);
+  if (!isUnknown) return [];
+  return [{
+    rule: "receive/unknown-health",
+    message: "the entry has health checks, but MCP does not carry their result: " +
+      "istiod omits the entry, and directly served clients use it",
+    hint: `send only healthy entries, without the annotation ${HEALTH_CHECKS_ANNOTATION}; ` +
+      "if the source is a Pinnace, upgrade it",
+  }];
 }
 
 interface BodyResult {
@@ -246,20 +261,24 @@ function run<T>(
   subject: { readonly metadata: Metadata; readonly spec: T },
 ): readonly Finding[] {
   const found = runRules(rules, subject, { limit: FINDINGS_PER_RULE });
-  return withoutReplaced(rules, found).map((finding) =>
-    finding.rule.startsWith("istio/") ? finding : { ...finding, severity: "warning" }
-  );
+  return withoutReplaced(rules, found)
+    .filter(({ rule }) => !KUBERNETES_NAME_RULES.some(({ id }) => id === rule))
+    .map((one) => one.rule.startsWith("istio/") ? one : { ...one, severity: "warning" });
 }
 
 function rejected(subject: string, rule: string, message: string, hint?: string): ResourceResult {
   return { findings: [findingOf(subject, { rule, message, ...(hint && { hint }) })] };
 }
 
-function findingOf(subject: string, problem: Problem): Finding {
-  return { severity: "error", subject, ...problem };
+function findingOf(
+  subject: string,
+  problem: Problem,
+  severity: Finding["severity"] = "error",
+): Finding {
+  return { severity, subject, ...problem };
 }
 
-/** Returns the subject of a finding: the resource name, truncated if longer than any valid name. */
+/** Returns the subject of a finding: the resource name, truncated if longer than any in Kubernetes. */
 export function subjectOf(label: string): string {
   return label.length > MAX_SUBJECT_LENGTH ? `${label.slice(0, MAX_SUBJECT_LENGTH - 1)}…` : label;
 }

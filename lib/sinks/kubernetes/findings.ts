@@ -8,6 +8,7 @@ import { keyOf, type LiveObject, OWNER_KEY, ownerLabel, ownerNameOf } from "./ob
 
 export const RULES = {
   nameConflict: { id: "kubernetes/name-conflict", severity: "error" },
+  invalidMetadata: { id: "kubernetes/invalid-metadata", severity: "error" },
   hostConflict: { id: "kubernetes/host-conflict", severity: "error" },
   rejected: { id: "kubernetes/rejected", severity: "error" },
   blocked: { id: "kubernetes/blocked", severity: "error" },
@@ -63,6 +64,16 @@ export function nameConflict(live: LiveObject, owner: string): Problem {
     : `if ${owner} is the new name of that owner, see "Ownership" in docs/kubernetes.md; otherwise `;
   const hint = `${renamed}rename or delete one of them, or hand it over: ${command}`;
   return problem(RULES.nameConflict, live, message, hint);
+}
+
+/** `part` is the result of `findInvalidMetadata`. */
+export function invalidMetadata(object: Named, part: string): Problem {
+  return problem(
+    RULES.invalidMetadata,
+    object,
+    `the ${object.kind} is not written, because Kubernetes does not allow its ${part}`,
+    "change it at its source, exclude it with `peers`, or serve it to istiod over xds://",
+  );
 }
 
 /** `isRefused` is false if the entry is written despite the conflict. */

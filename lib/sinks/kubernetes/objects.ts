@@ -6,6 +6,7 @@ import type { Resource } from "../../model/resource.ts";
 import { contentHash } from "../../wire/hash.ts";
 import type { StringMap } from "../../wire/messages.ts";
 import { type ApiObject, type ManagedFields, SERVICE } from "./api/resources.ts";
+import { findInvalidMetadata } from "./metadata_limits.ts";
 
 export const FIELD_MANAGER = "pinnace";
 
@@ -32,6 +33,8 @@ interface Content {
 export interface DesiredObject extends Content {
   /** Set if the resource cannot be converted to JSON. */
   readonly problem?: string;
+  /** The part of the metadata that Kubernetes does not allow, if any. */
+  readonly invalid?: string | undefined;
 }
 
 /** The summary of an object in the cluster. */
@@ -121,7 +124,8 @@ export function summarizeDesired(resource: Resource): DesiredObject {
     const { kind, spec, metadata: { labels = NONE, annotations = NONE } } = renderResource(
       resource,
     );
-    summary = { ...summarizeSpec(kind, spec), labels, annotations };
+    const invalid = findInvalidMetadata(resource.name, labels, annotations);
+    summary = { ...summarizeSpec(kind, spec), labels, annotations, invalid };
   } catch (error) {
     const problem = errorMessage(error);
     summary = { ...summarizeSpec("", {}), labels: NONE, annotations: NONE, problem };

@@ -5,6 +5,7 @@ import type { Collections } from "../../publish/source_states.ts";
 import { type Scope, SERVICE } from "./api/resources.ts";
 import {
   hostConflict,
+  invalidMetadata,
   nameConflict,
   type Problem,
   problem,
@@ -34,8 +35,10 @@ export interface Plan {
   readonly orphans: readonly LiveObject[];
   /** The owner's ServiceEntries whose host another owner is entitled to. They are deleted. */
   readonly displaced: readonly LiveObject[];
-  /** The hosts of the desired entries that a conflict keeps out of the cluster. */
+  /** The hosts of the desired entries that a conflict or their metadata keeps out of the cluster. */
   readonly unservedHosts: ReadonlySet<string>;
+  /** The other kinds with a new object whose metadata keeps it out. It may replace any orphan. */
+  readonly unservedKinds: ReadonlySet<string>;
   /** The hosts of all desired entries. */
   readonly hosts: ReadonlySet<string>;
   readonly problems: readonly Problem[];
@@ -66,11 +69,18 @@ export function plan(input: PlanInput): Plan {
   const displaced: LiveObject[] = [];
   const problems: Problem[] = [];
   const [hosts, unservedHosts] = [new Set<string>(), new Set<string>()];
+  const unservedKinds = new Set<string>();
   for (const [kind, collection] of desired) {
     for (const resource of collection) {
       const { name } = resource;
-      if (!input.isWatched({ kind, namespace: namespaceOf(name) })) continue;
       const wanted = summarizeDesired(resource);
+      if (wanted.invalid !== undefined) {
+        problems.push(invalidMetadata({ kind, name }, wanted.invalid));
+        for (const host of wanted.hosts) unservedHosts.add(host);
+        if (wanted.hosts.length === 0 && !objects.get(kind, name)) unservedKinds.add(kind);
+        continue;
+      }
+      if (!input.isWatched({ kind, namespace: namespaceOf(name) })) continue;
       const write = { kind, name, resource, live: objects.get(kind, name) };
       const { live } = write;
       for (const host of wanted.hosts) hosts.add(host);
@@ -102,7 +112,7 @@ export function plan(input: PlanInput): Plan {
   const orphans = [...objects.ownedBy(label)].filter(({ kind, name, isWritten, isTerminating }) =>
     isWritten && !isTerminating && desired.has(kind) && desired.get(kind)!.get(name) === undefined
   );
-  return { writes, orphans, displaced, unservedHosts, hosts, problems };
+  return { writes, orphans, displaced, unservedHosts, unservedKinds, hosts, problems };
 }
 
 /** Returns the `namespace/name` of the Service that would have this host. */

@@ -1,5 +1,6 @@
 /** Keeps the cluster watching every kind and namespace in which one owner has or wants objects. */
 import { forEachConcurrently } from "../../base/semaphore.ts";
+import { isKubernetesLabel } from "../../convert/rules/names.ts";
 import { namespaceOf } from "../../model/resource.ts";
 import type { NamespaceRecord } from "../../plugin/sink_host.ts";
 import type { Collections } from "../../publish/source_states.ts";
@@ -11,14 +12,16 @@ import { CANNOT_SEARCH, type Problem, scopeProblem } from "./findings.ts";
 import { ownerLabel } from "./objects.ts";
 import { serviceOf } from "./plan.ts";
 
-/** Returns the scopes that have resources, by `kind/namespace`. */
+/** Returns the scopes that have resources, by `kind/namespace`. Omits impossible namespaces. */
 export function scopesOf(desired: Collections): ReadonlyMap<string, Scope> {
   const scopes = new Map<string, Scope>();
   for (const [kind, collection] of desired) {
     let last: string | undefined; // names are sorted
     for (const { name } of collection) {
       const namespace = namespaceOf(name);
-      if (namespace !== last) scopes.set(`${kind}/${last = namespace}`, { kind, namespace });
+      if (namespace === last) continue;
+      last = namespace;
+      if (isKubernetesLabel(namespace)) scopes.set(`${kind}/${namespace}`, { kind, namespace });
     }
   }
   return scopes;

@@ -111,7 +111,10 @@ class Answers {
     const obstacle = held?.message || errorsOf(RULES.blocked) ||
       (pending.size > 0 ? `retrying changes to ${listAll([...pending])} objects` : undefined);
     // These do not stop the wave, but the cluster differs from the state.
-    const difference = rejection ? "" : errorsOf(RULES.nameConflict) || describeProblems(deferred);
+    const difference = rejection
+      ? ""
+      : errorsOf(RULES.nameConflict) || errorsOf(RULES.invalidMetadata) ||
+        describeProblems(deferred);
     context.waitingFor(obstacle ?? (difference || undefined));
     const isNews = rejection !== (this.#last?.rejection ?? "");
     // Any answer but a new rejection would let the wave pass.

@@ -54,8 +54,10 @@ export class Steps {
     const lacksNew = create.length > 0 || blocked.some(({ severity }) => severity === "error");
     const { due = [], deferred = [] } = Object.groupBy(
       review.removable,
-      ({ hosts }) =>
-        lacksNew || hosts.some((one) => plan.unservedHosts.has(one)) ? "deferred" : "due",
+      ({ kind, hosts }) =>
+        lacksNew || plan.unservedKinds.has(kind) || hosts.some((one) => plan.unservedHosts.has(one))
+          ? "deferred"
+          : "due",
     );
     this.#deferred = deferred;
     const deletions = [...due, ...plan.displaced].map(deleteStep);

@@ -134,18 +134,17 @@ Deno.test("push validation: replaces a missing or invalid creation time with the
   assertEquals(timeOf({ seconds: 0, nanos: 1 }), { seconds: 0, nanos: 1 });
 });
 
-Deno.test("push validation: requires a Kubernetes namespace/name and suggests a fix", () => {
+Deno.test("push validation: requires namespace/name and suggests a fix", () => {
   const hints: Record<string, string> = {
     "/shop/orders": 'use "shop/orders"',
     "/orders": 'use "namespace/name"',
     "orders": "use namespace/name",
     "a/b/c": "exactly one slash",
-    "Shop/orders": "use shop",
-    "shop/Or_ders": "use or-ders",
-    "shop/": "at most 253",
+    "shop/": "use namespace/name",
+    "shop/a\nb": "no control characters",
+    "shop\u009b/a": "no control characters",
     "/": "use",
-    [`${"n".repeat(64)}/x`]: "at most 63",
-    [`x/${"n".repeat(300)}`]: "at most 253",
+    [`x/${"n".repeat(1023)}`]: "at most 1024",
     "": "metadata.name",
   };
   for (const [name, hint] of Object.entries(hints)) {
@@ -158,6 +157,39 @@ Deno.test("push validation: requires a Kubernetes namespace/name and suggests a 
     assert(findings[0]!.subject !== "" && findings[0]!.subject!.length <= 320);
   }
   accepted(validatePush(mcpPush([mcpResource("shop/orders.v1"), mcpResource("0/0")]), MCP));
+});
+
+Deno.test("push validation: accepts the names that istiod accepts", () => {
+  const names = [
+    "public/orders.DEFAULT-GROUP.public",
+    "Dev_1/providers:com.x.Greeter:1.0:",
+    '../a "b" 订单',
+    `${"n".repeat(64)}/${"n".repeat(300)}`,
+  ];
+  const entry = { ...ENTRY, hosts: ["orders.DEFAULT-GROUP.public.nacos"] };
+  const push = mcpPush(names.map((name) => mcpResource(name, entry)));
+  const { resources, findings } = accepted(validatePush(push, MCP));
+  assertEquals(resources.map(({ resource }) => resource.name), names);
+  assertEquals(findings.filter(({ rule }) => /\/name(space)?$/.test(rule)), []);
+});
+
+Deno.test("push validation: only warns about labels that Kubernetes does not allow", () => {
+  const push = mcpPush([mcpResource("a/b", ENTRY, { labels: { "a b": "c", d: "e f" } })]);
+  const { findings } = accepted(validatePush(push, MCP));
+  assertEquals(findings.map(({ rule }) => rule), ["receive/label", "receive/label"]);
+});
+
+Deno.test("push validation: warns about a WorkloadEntry of unknown health", () => {
+  const rules = (annotations: Record<string, string>) => {
+    const body = specCodec("WorkloadEntry").pack({ address: "10.0.0.1" });
+    const collection = "istio/networking/v1alpha3/workloadentries";
+    const push = mcpPush([{ metadata: { name: "a/b", annotations }, body }], { collection });
+    return accepted(validatePush(push, MCP)).findings.map(({ rule }) => rule);
+  };
+  const checked = { "proxy.istio.io/health-checks-enabled": "true" };
+  assertEquals(rules(checked), ["receive/unknown-health"]);
+  assertEquals(rules({ ...checked, "pinnace/healthy": "false" }), []);
+  assertEquals(rules({}), []);
 });
 
 Deno.test("push validation: rejects each defect under its own rule", () => {
@@ -177,10 +209,6 @@ Deno.test("push validation: rejects each defect under its own rule", () => {
   const removal = { incremental: true, removedResources: ["shop/orders"] };
   assertEquals(rulesOf([one], removal), ["receive/duplicate"]);
   accepted(validatePush(mcpPush([one], { ...removal, incremental: false }), MCP));
-  assertEquals(rulesOf([mcpResource("a/b", ENTRY, { labels: { "a b": "c", d: "e f" } })]), [
-    "receive/label",
-    "receive/label",
-  ]);
   assertEquals(rulesOf([mcpResource("a/b", { ...ENTRY, hosts: [] })]), ["istio/hosts-required"]);
   const annotations = { "internal.istio.io/parents": "x" };
   assertEquals(rulesOf([mcpResource("a/b", ENTRY, { annotations })]), [
@@ -383,7 +411,8 @@ Deno.test("push validation: a manifest's explicit creation time stays part of th
     const metadata = { name: "b", creationTimestamp: `${year}-01-01T00:00:00Z` };
     const spec = { hosts: ["b.example.com"] };
     const manifest = { apiVersion: "networking.istio.io/v1", kind: "ServiceEntry", metadata, spec };
-    const { bytes, version } = convertManifest(manifest, { namespace: "a" }).resource!;
+    const { bytes, version } = convertManifest(manifest, { namespace: "a", domain: "svc.test" })
+      .resource!;
     const push = mcpPush([mcpResourceCodec.decode(bytes)]);
     assertEquals(accepted(validatePush(push, MCP)).resources[0]!.resource.version, version);
     return version;

@@ -1,4 +1,5 @@
 /** Builds desired resources and live objects for the tests of the Kubernetes sink. */
+import { encodeResource } from "../../../lib/convert/encode_resource.ts";
 import { convertManifest } from "../../../lib/convert/manifest/manifest.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
 import type { Resource } from "../../../lib/model/resource.ts";
@@ -10,6 +11,7 @@ import {
 } from "../../../lib/sinks/kubernetes/objects.ts";
 import { plan, type PlanInput } from "../../../lib/sinks/kubernetes/plan.ts";
 import { Collection } from "../../../lib/snapshot/collection.ts";
+import { mcpResourceCodec } from "../../../lib/wire/messages.ts";
 
 /** A ServiceEntry named `namespace/name`. Its default host is `name.example.org`. */
 export function entry(fullName: string, spec: object = {}, labels: object = {}): Resource {
@@ -26,6 +28,13 @@ export function entry(fullName: string, spec: object = {}, labels: object = {}):
       ...spec,
     },
   }, { namespace: "default", domain: "svc.cluster.local" }).resource!;
+}
+
+/** The resource with metadata that only a remote source can send. */
+export function remote(resource: Resource, fullName: string, more: object = {}): Resource {
+  const [namespace, name] = fullName.split("/") as [string, string];
+  const metadata = { namespace, name, labels: {}, annotations: {}, ...more };
+  return encodeResource(metadata, mcpResourceCodec.decode(resource.bytes).body!);
 }
 
 export function entries(count: number): Resource[] {

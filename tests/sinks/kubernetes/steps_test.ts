@@ -2,9 +2,10 @@ import { assertEquals } from "@std/assert";
 import { problem, RULES } from "../../../lib/sinks/kubernetes/findings.ts";
 import type { Plan } from "../../../lib/sinks/kubernetes/plan.ts";
 import { type Change, Retries } from "../../../lib/sinks/kubernetes/retries.ts";
+import { scopesOf } from "../../../lib/sinks/kubernetes/scopes.ts";
 import { Steps } from "../../../lib/sinks/kubernetes/steps.ts";
 import type { Failure } from "../../../lib/sinks/kubernetes/writer.ts";
-import { entry, handMade, names, planOf, stored } from "./objects.ts";
+import { desiredOf, entry, handMade, names, planOf, remote, stored } from "./objects.ts";
 
 const CREATE: Change = { kind: "ServiceEntry", name: "shop/a", verb: "create", target: "v1" };
 
@@ -45,6 +46,34 @@ Deno.test("steps: a name conflict keeps only the removed entry with the same hos
     handMade(entry("shop/taken")),
   ];
   assertEquals(names(stepsOf(planOf([renamed], live)).due(0)), ["shop/gone"]);
+});
+
+Deno.test("steps: invalid metadata blocks nothing but the removal of the same host", () => {
+  const old = entry("shop/old");
+  for (
+    const invalid of [
+      remote(old, "shop/old.DEFAULT-GROUP.public"),
+      remote(old, "../new"),
+      remote(old, "shop/new", { labels: { methods: "a,b" } }),
+      remote(old, "shop/new", { annotations: { "a b": "" } }),
+    ]
+  ) {
+    const [other, live] = [entry("shop/other"), [stored(old), stored(entry("shop/gone"))]];
+    assertEquals([...scopesOf(desiredOf([invalid, other])).keys()], ["ServiceEntry/shop"]);
+    assertEquals(names(stepsOf(planOf([invalid, other], live)).due(0)), ["shop/other"]);
+    const steps = stepsOf(planOf([invalid, other], [...live, stored(other)]));
+    assertEquals(names(steps.due(0)), ["shop/gone"]);
+    assertEquals(steps.outcome().problems.map(({ rule }) => rule), [
+      "kubernetes/invalid-metadata",
+      "kubernetes/removal-deferred",
+    ]);
+  }
+});
+
+Deno.test("steps: a removed rule stays while a new one of its kind has an invalid name", () => {
+  const plan = { ...planOf([], []), unservedKinds: new Set(["VirtualService"]) };
+  const orphans = [stored(entry("shop/a")), { ...stored(entry("shop/b")), kind: "VirtualService" }];
+  assertEquals(names(stepsOf({ ...plan, orphans }).due(0)), ["shop/a"]);
 });
 
 Deno.test("retries: the delay grows to 10 s, and new content is tried at once", () => {
