@@ -53,7 +53,7 @@ async function compare(all: readonly Case[], domain: string, defaults?: object):
   await using pinnace = await Pinnace.prepare({ services: [], ...settings });
   await writeCases(`${pinnace.folder}/istio`, cases, (manifest) => manifest);
   await writeCases(`${pinnace.folder}/reference`, cases, withNamespace);
-  await pinnace.run();
+  await Promise.all([pinnace.run(), pinnace.renderAll()]); // only `render` fails on a bad file
   await using reference = await Istiod.inDomain(`fs://${pinnace.folder}/reference`, domain);
   await using behind = await Istiod.inDomain(`xds://${pinnace.address}`, domain);
 
@@ -93,7 +93,7 @@ function assertExpectations(cases: readonly Case[], configs: readonly ProxyConfi
         configs[0]!.get(`ClusterLoadAssignment ${cluster}`),
         "socketAddress",
       );
-      assertEquals(valuesOf(sockets, "address").sort(), addresses, `${name}: ${cluster}`);
+      assertEquals(valuesOf(sockets, "address").sort(), [...addresses], `${name}: ${cluster}`);
     }
   }
 }

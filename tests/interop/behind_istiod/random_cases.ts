@@ -75,13 +75,13 @@ class RandomCase {
   #frontEntries(): Manifest[] {
     const chance = this.#chance;
     const ports = this.#servicePorts();
-    // Istio does not complete the hosts of a ServiceEntry.
-    const hosts = [this.#full(this.#front), ...chance.once(5) ? [this.#front] : []];
+    // Istio does not complete the hosts of a ServiceEntry. A TCP port allows only one host.
+    const short = chance.once(3) ? [this.#front] : [];
     const groups = chance.once(3) ? ports.map((port) => [port]) : [ports];
     const sharedName = groups.length > 1 && chance.once(3) ? { name: "main" } : {};
     return groups.map((group) =>
       this.#object("ServiceEntry", {
-        hosts,
+        hosts: [this.#full(this.#front), ...group.includes(ports[1]!) ? [] : short],
         addresses: [`240.2.${this.#number}.1`],
         ports: group.map((port) => ({ ...port, ...sharedName })),
         resolution: "STATIC",
@@ -160,10 +160,11 @@ class RandomCase {
     }];
     const { tcp, tls } = this.#ports;
     const host = this.#spell(this.#front);
+    const address = chance.of([`10.250.${this.#number}.1`, `fd00::${this.#number}`]);
     // An SNI host must be one of the hosts as written, and Istio does not complete it.
     const tlsMatch = [{ port: tls, sniHosts: [host] }];
     const root = this.#object("VirtualService", {
-      hosts: [host, ...chance.once(6) ? [`10.250.${this.#number}.1`] : []],
+      hosts: [host, ...chance.once(5) ? [address] : []],
       ...gateway === undefined ? {} : { gateways: this.#gatewayNames(gateway) },
       http: [...delegating, this.#httpRoute()],
       ...chance.once(2) ? { tcp: [{ match: [{ port: tcp }], route: this.#route(tcp) }] } : {},
@@ -202,7 +203,7 @@ class RandomCase {
   #destination(number: number): object {
     const chance = this.#chance;
     return {
-      host: chance.once(12) ? "10.251.0.1" : this.#spell(chance.of([this.#front, this.#back])),
+      host: this.#spell(chance.of([this.#front, this.#back])),
       ...chance.once(2) ? { subset: chance.of(["v1", "v2"]) } : {},
       ...chance.once(4) ? {} : { port: { number } },
     };
