@@ -16,6 +16,7 @@ import { resourceCount, type Snapshot } from "../snapshot/snapshot.ts";
 import type { ListenerStatus } from "../net/listen/listeners.ts";
 import { Supervisor } from "../base/supervisor.ts";
 import type { Logger } from "../log/log.ts";
+import { shortHostDomain } from "../model/full_host.ts";
 import { replicaSink } from "../model/kubernetes_sinks.ts";
 import { pluginOf } from "../plugin/plugin.ts";
 import { RunningSource, type Source, type SourceStreams } from "../plugin/source.ts";
@@ -162,6 +163,7 @@ function rulesOf(settings: Settings): SourceRules {
     ...(receive && { receive: { ...receive, ...replica } }),
     pull,
     kinds: Object.keys(kinds),
+    domain: shortHostDomain(settings.defaults),
   };
 }
 

@@ -1,5 +1,6 @@
 /** The interface between source streams, inbound or pulled, and the registry of their resources. */
 import type { AcceptedPush, RejectedPush, SourceSet } from "./received.ts";
+import type { SyncProgress } from "./sync_progress.ts";
 
 /** Describes a source that has opened a stream. */
 export interface SourceStreamInfo {
@@ -23,6 +24,16 @@ export interface SourceStreamInfo {
   readonly end: (reason: string) => void;
 }
 
+/** The registry's state of a source's current stream. */
+export interface ActiveStream {
+  readonly info: SourceStreamInfo;
+  readonly since: number;
+  /** Whether the stream counts as connected. If so, the `connected` event was emitted. */
+  connected: boolean;
+  synced?: boolean;
+  progress?: SyncProgress;
+}
+
 /** The outcome of applying a valid push. */
 export type TakeResult =
   | { readonly ok: true }
@@ -34,7 +45,7 @@ export interface SourceConnection extends Disposable {
   readonly name: string;
   /** Patterns of the namespaces that the source may write to. Empty allows all. */
   readonly namespaces: readonly string[];
-  /** The source's latest resources. */
+  /** The source's latest resources, with complete hosts. */
   readonly collections: SourceSet["collections"];
   /** Whether to request collections one at a time, as an unsupported one may close the stream. */
   readonly cautious: boolean;

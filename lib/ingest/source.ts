@@ -6,8 +6,9 @@ import type {
   SourceState,
   StoredSource,
 } from "./received.ts";
-import type { SourceConnection, SourceStreamInfo, TakeResult } from "./registry.ts";
+import type { ActiveStream, SourceConnection, SourceStreamInfo, TakeResult } from "./registry.ts";
 import { Expiry } from "./expiry.ts";
+import { HostCompletion } from "./host_completion.ts";
 import type { OfferOptions } from "../publish/types.ts";
 import { countByKind, limitTo } from "./limit_set.ts";
 import type { SourceStatus } from "./source_events.ts";
@@ -17,15 +18,6 @@ import { SetSaver } from "./store/set_saver.ts";
 import { addMissing, applyPush, byteLengthOf, initialVersions, sizeProblem } from "./source_set.ts";
 import type { SourceContext } from "./source_context.ts";
 import { SyncProgress } from "./sync_progress.ts";
-
-interface ActiveStream {
-  readonly info: SourceStreamInfo;
-  readonly since: number;
-  /** Whether the stream counts as connected. If so, the `connected` event was emitted. */
-  connected: boolean;
-  synced?: boolean;
-  progress?: SyncProgress;
-}
 
 /** A registered source, connected or not. */
 export class KnownSource {
@@ -49,6 +41,7 @@ export class KnownSource {
   #retired = false;
   #site: string | undefined;
   readonly #saver: SetSaver;
+  readonly hosts = new HostCompletion();
 
   constructor(stored: StoredSource, context: SourceContext<KnownSource>) {
     this.name = stored.name;
@@ -128,7 +121,11 @@ export class KnownSource {
   offerAccepted(options: Partial<OfferOptions> = {}): void {
     const { clock, offer } = this.#context;
     const collections = this.#site === undefined ? this.#accepted.collections : undefined;
-    offer(this.name, collections, { changedAt: clock.now(), ...options, trusted: true });
+    offer(this.name, collections && this.hosts.complete(collections), {
+      changedAt: clock.now(),
+      ...options,
+      trusted: true,
+    });
   }
 
   /** Offers the held set, if any, so that it waits for confirmation again. */
@@ -214,7 +211,7 @@ export class KnownSource {
         return source.#namespaces;
       },
       get collections() {
-        return source.#set.collections;
+        return source.hosts.complete(source.#set.collections);
       },
       cautious: info.resumes !== true,
       requested: (types, isReceiving) => this.#trackSync(stream, types, isReceiving),
@@ -331,7 +328,8 @@ export class KnownSource {
   #offer(options: OfferOptions): void {
     // The set of a site member is offered, and guarded, by its site.
     this.#held = this.#site === undefined &&
-      this.#context.offer(this.name, this.#set.collections, options) === "held";
+      this.#context.offer(this.name, this.hosts.complete(this.#set.collections), options) ===
+        "held";
     if (!this.#held) this.#accepted = this.#set;
   }
 

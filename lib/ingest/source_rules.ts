@@ -8,6 +8,8 @@ export interface SourceRules {
   readonly pull: readonly SourceSettings[];
   /** The registered kinds of source, whose names are `<kind>://…`. Default: `xds`. */
   readonly kinds?: readonly string[];
+  /** The suffix that completes short hosts in traffic rules. Without it they stay short. */
+  readonly domain?: string;
 }
 
 /** A source's name, and how it was established (`uri`, `dns`, `token` and so on). */

@@ -92,8 +92,11 @@ export class Sources implements SourceRegistry, AsyncDisposable {
     } as const;
     // Offer what each source owned before offering its full set, so that no ownership changes.
     const offering = [...this.#sources.values()].filter(({ site }) => site === undefined);
-    for (const { name, accepted } of offering) {
-      const owned = limitToNames(accepted.collections, bySource.get(name) ?? new Map());
+    for (const { name, accepted, hosts } of offering) {
+      const owned = limitToNames(
+        hosts.complete(accepted.collections),
+        bySource.get(name) ?? new Map(),
+      );
       this.#options.offer(name, owned, options);
     }
     for (const source of offering) source.offerAccepted(options);
@@ -107,6 +110,7 @@ export class Sources implements SourceRegistry, AsyncDisposable {
     const replaced = new Set<KnownSource>();
     const unconfigured: KnownSource[] = [];
     for (const source of this.#sources.values()) {
+      if (source.hosts.setDomain(rules.domain)) source.offerAccepted();
       const policy = policyOf(source, rules);
       if (policy === undefined) {
         unconfigured.push(source);
@@ -254,6 +258,7 @@ export class Sources implements SourceRegistry, AsyncDisposable {
   #add(stored: StoredSource): KnownSource {
     this.#latestFirstSeen = Math.max(this.#latestFirstSeen, stored.firstSeen);
     const source = new KnownSource(stored, this.#context);
+    source.hosts.setDomain(this.#rules.domain);
     this.#sources.set(stored.name, source);
     return source;
   }
