@@ -90,7 +90,7 @@ export class CatalogueBuilder {
    */
   *buildSteps(snapshot: Snapshot): Generator<void, Catalogue> {
     if (this.#snapshot === snapshot) return this.#catalogue!;
-    const context = contextOf(snapshot.settings, this.#catalogue?.context);
+    const context = contextOf(snapshot.settings, this.#scope, this.#catalogue?.context);
     const hosts = this.#traffic.update(snapshot.collections, context);
     for (const host of hosts) this.#markHostStale(host);
     if (hosts.length > 0) this.#stale.add(UNMATCHED_KEY);
@@ -291,7 +291,17 @@ function changedServices(snapshot: Snapshot, before: Snapshot | undefined): Set<
 }
 
 /** Returns the view context for the settings, reusing `before` if it is equal. */
-function contextOf({ defaults, envoy }: Settings, before: ViewContext | undefined): ViewContext {
-  const context = { namespace: defaults.namespace, domain: shortHostDomain(defaults), envoy };
+function contextOf(
+  { defaults, envoy }: Settings,
+  scope: SidecarScope | undefined,
+  before: ViewContext | undefined,
+): ViewContext {
+  const clientNamespace = scope?.client?.namespace;
+  const context = {
+    namespace: defaults.namespace,
+    ...(clientNamespace === undefined ? {} : { clientNamespace }),
+    domain: shortHostDomain(defaults),
+    envoy,
+  };
   return canonicalJson(context) === canonicalJson(before) ? before! : context;
 }

@@ -39,11 +39,11 @@ export interface Traffic {
    */
   readonly http: readonly HttpRoute[];
   /**
-   * Routes for TCP and TLS ports. The first route for the port wins. If there is none, all
-   * connections go to the service.
+   * Routes for TCP and TLS ports. The first route for the port wins, of those with the most specific
+   * SNI name. If there is none, all connections go to the service.
    */
   readonly streams: readonly StreamRoute[];
-  /** `namespace/name` of the VirtualService that defines the routes, if any. */
+  /** `namespace/name` of the first VirtualService that applies, if any. */
   readonly virtualService?: string;
   /** The hosts that the routes apply to, possibly wildcards. Absent if there are no routes. */
   readonly ruleKey?: readonly string[];
@@ -81,13 +81,17 @@ export interface StreamRoute {
   readonly kind: "tcp" | "tls";
   /** The port that was called. Absent matches any port. */
   readonly port?: number;
-  /** SNI names of a TLS route, possibly wildcards. Absent matches all VirtualService hosts. */
+  /** SNI names of a TLS route, possibly wildcards. Absent names each host exactly. */
   readonly names?: readonly string[];
   /** If empty, matching connections must not reach the service. */
   readonly to: readonly WeightedTarget[];
 }
 
 export interface HttpRoute {
+  /** Identifies the route in findings, for example `http route 1`. */
+  readonly of?: string;
+  /** Set if the route comes from another VirtualService than that of its {@link Traffic}. */
+  readonly virtualService?: string;
   /** The route applies if any of these matches. Empty matches every request. */
   readonly matches: readonly HttpMatch[];
   /** If empty, matching requests must not reach the service and have no other destination. */
@@ -128,6 +132,8 @@ export interface Catalogue {
 export interface ViewContext {
   /** `defaults.namespace`. Services in this namespace win conflicts between short names. */
   readonly namespace: string;
+  /** The clients' namespace, or one that sees the same. Absent if it has no effect. */
+  readonly clientNamespace?: string;
   /** The suffix that completes short hosts in traffic rules. */
   readonly domain: string;
   readonly envoy: EnvoySettings;

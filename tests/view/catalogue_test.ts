@@ -221,6 +221,7 @@ Deno.test("catalogue: derives traffic from VirtualServices and DestinationRules,
   assertEquals([...traffic.subsets], [["v1", { version: "v1" }], ["v2", { version: "v2" }]]);
   assertEquals(traffic.http, [
     {
+      of: "http route 1",
       matches: [{
         path: { kind: "prefix", value: "/v2" },
         headers: { "x-tier": { kind: "exact", value: "gold" } },
@@ -229,6 +230,7 @@ Deno.test("catalogue: derives traffic from VirtualServices and DestinationRules,
       timeout: 1500,
     },
     {
+      of: "http route 2",
       matches: [],
       to: [
         { host, subset: "v1", weight: 80 },
@@ -273,7 +275,7 @@ Deno.test("catalogue: applies wildcard rules to matching hosts without their own
   assertEquals(target(after, "s/a"), "wild.to");
 });
 
-Deno.test("catalogue: reports an unsupported route and gives it no destination", () => {
+Deno.test("catalogue: reports and skips a route whose delegate is missing", () => {
   const own = [aService("s/a", { hosts: ["a.s.svc.cluster.local"] })];
   const virtual = {
     "s/odd": {
@@ -293,7 +295,7 @@ Deno.test("catalogue: reports an unsupported route and gives it no destination",
     "s/a",
   )!;
   const targets = traffic.http.map(({ to }) => to[0]?.host);
-  assertEquals(targets, [undefined, "a.s.svc.cluster.local"]);
+  assertEquals(targets, ["a.s.svc.cluster.local"]);
   assertEquals(traffic.unserved.length, 1);
   assert(traffic.unserved.every((text) => text.includes("s/odd")), traffic.unserved.join());
 });

@@ -6,8 +6,9 @@
  * keeps one cluster, and its traffic rules change which endpoints that cluster holds.
  */
 import type { Endpoint, ServicePort } from "../../model/service.ts";
-import type { HttpMatch, WeightedTarget } from "../served_service.ts";
-import { clusterName, protocolClass } from "../shared/names.ts";
+import { appliesToPort } from "../rules/combined_routes.ts";
+import type { HttpMatch, Traffic, ValueMatch, WeightedTarget } from "../served_service.ts";
+import { clusterName, detectsProtocol, protocolClass } from "../shared/names.ts";
 import { endpointsWith } from "../shared/served_parts.ts";
 import { streamTargets } from "../shared/streams.ts";
 import {
@@ -56,9 +57,18 @@ interface CatchAllRoute {
   readonly hasTimeout: boolean;
 }
 
+/**
+ * Whether calls to the port follow HTTP routes. A port without a protocol may carry `tri` or
+ * `dubbo`, so it follows its TCP routes if it has no HTTP routes.
+ */
+export function followsHttpRoutes({ http }: Traffic, port: ServicePort): boolean {
+  return protocolClass(port) === "http" ||
+    (detectsProtocol(port) && http.some((route) => appliesToPort(route, port.number)));
+}
+
 /** Returns the first catch-all route for the port. */
 function catchAllRoute({ service, traffic }: RoutedService, port: ServicePort): CatchAllRoute {
-  if (protocolClass(port) !== "http") {
+  if (!followsHttpRoutes(traffic, port)) {
     const to = streamTargets(service, traffic, port);
     return { ...(to === undefined ? {} : { to }), conditional: 0, hasTimeout: false };
   }
@@ -75,8 +85,14 @@ function catchAllRoute({ service, traffic }: RoutedService, port: ServicePort): 
 }
 
 function matchesAll({ path, method, headers, without, queryParams }: HttpMatch): boolean {
-  return path === undefined && method === undefined && Object.keys(headers).length === 0 &&
+  return matchesAnyPath(path) && method === undefined && Object.keys(headers).length === 0 &&
     without === undefined && queryParams === undefined;
+}
+
+function matchesAnyPath(path: ValueMatch | undefined): boolean {
+  if (path === undefined || path.kind === "present") return true;
+  if (path.kind === "regex") return path.value === ".*";
+  return path.kind === "prefix" && "/".startsWith(path.value);
 }
 
 /** A share that goes to the service itself. */

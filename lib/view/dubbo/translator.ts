@@ -23,7 +23,8 @@ import {
 } from "../shared/served_parts.ts";
 import { destinationsByHost, missingTargets, type RoutedService } from "../shared/targets.ts";
 import { unservedPolicies } from "../rules/unserved_policies.ts";
-import { dubboDestination } from "./destination.ts";
+import { skippedTcpRoutes } from "../shared/streams.ts";
+import { dubboDestination, followsHttpRoutes } from "./destination.ts";
 import { dubboEndpoints, withoutDraining } from "./endpoints.ts";
 import { Findings, isRpcPort } from "./findings.ts";
 import { isMetadataPort, metadataFindings } from "./metadata.ts";
@@ -64,10 +65,9 @@ class DubboApplication {
   }
 
   contribution(): Contribution<DubboHost> {
-    const { service } = this.#served;
-    // Dubbo calls applications by name, so route-only entries are not served.
-    const hidden = isHidden(service) || this.#served.routesOnly !== undefined;
-    if (!hidden && service.hosts.length > 0) this.#serve(reachable(service));
+    const { service, routesOnly } = this.#served;
+    const hidden = isHidden(service);
+    if (!hidden && !routesOnly && service.hosts.length > 0) this.#serve(reachable(service));
     return {
       resources: { ClusterLoadAssignment: this.#endpoints },
       parts: this.#parts,
@@ -86,8 +86,20 @@ class DubboApplication {
 
   /** Describes the unsupported rule features. Dubbo supports only route destinations. */
   #unserved(): string[] {
-    const { traffic } = this.#served;
-    return [...unservedRouteFeatures(traffic), ...unservedPolicies(traffic, () => false)];
+    const { service, traffic, routesOnly } = this.#served;
+    // Dubbo calls applications by name, so route-only entries are not served.
+    if (routesOnly) {
+      const hosts = service.hosts.join(", ");
+      return [
+        `the routes of VirtualService ${traffic.virtualService} for ${hosts}, which no service declares`,
+      ];
+    }
+    const ports = service.ports.filter((port) => followsHttpRoutes(traffic, port));
+    return [
+      ...unservedRouteFeatures(traffic),
+      ...unservedPolicies(traffic, () => false),
+      ...skippedTcpRoutes({ ports }, traffic),
+    ];
   }
 
   #serve(service: Service): void {

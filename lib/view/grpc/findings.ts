@@ -3,6 +3,7 @@ import type { ViewFinding } from "../translator.ts";
 import type { ServedService, Traffic } from "../served_service.ts";
 import { protocolClass } from "../shared/names.ts";
 import { unservedFindings } from "../shared/served_parts.ts";
+import { skippedTcpRoutes } from "../shared/streams.ts";
 import { missingTargets } from "../shared/targets.ts";
 import { unservedRouteFeatures } from "../rules/unserved_route_features.ts";
 import { faultOf } from "../shared/faults.ts";
@@ -49,10 +50,13 @@ export class Findings {
 
   /** Returns the collected findings, grouped by cause. */
   all(): ViewFinding[] {
-    const { key } = this.#served;
+    const { key, service, traffic } = this.#served;
     const own = [...this.#ofService(), ...this.#ofTraffic(), ...this.#ofEndpoints()];
     return [
-      ...unservedFindings(this.#served, "gRPC clients", unservedTraffic(this.#served.traffic)),
+      ...unservedFindings(this.#served, "gRPC clients", [
+        ...unservedTraffic(traffic),
+        ...skippedTcpRoutes(service, traffic),
+      ]),
       ...missingTargets(key, this.#missing),
       ...own.map(([rule, message]) => ({ key, rule, message })),
     ];
@@ -85,12 +89,9 @@ export class Findings {
   }
 
   *#ofTraffic(): Iterable<readonly [rule: string, message: string]> {
-    if (this.#unsupported.size === 0) return;
-    yield [
-      "view/grpc-match",
-      `gRPC clients cannot match calls on ${[...this.#unsupported].join("; on ")}; ` +
-      "these matches are omitted from their routes",
-    ];
+    for (const what of this.#unsupported) {
+      yield ["view/grpc-match", `gRPC clients cannot match calls on ${what}`];
+    }
   }
 
   *#ofEndpoints(): Iterable<readonly [rule: string, message: string]> {
@@ -127,8 +128,7 @@ const SUPPORTED_SETTINGS: ReadonlySet<string> = new Set([
 
 /** Describes the unsupported parts of the traffic rules, for use in findings. */
 function unservedTraffic(traffic: Traffic): string[] {
-  const { http, virtualService } = traffic;
-  const parts = http.flatMap(({ features }) => {
+  const parts = traffic.http.flatMap(({ features, virtualService = traffic.virtualService }) => {
     if (features === undefined) return [];
     const faults: string[] = [];
     if (features.fault !== undefined) faultOf(features.fault, (what) => faults.push(what));

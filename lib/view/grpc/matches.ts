@@ -3,12 +3,12 @@
  * and on metadata.
  */
 import type { HttpMatch, HttpRoute, ValueMatch } from "../served_service.ts";
-import { matchesRe2, re2Pattern } from "../shared/pattern.ts";
+import { matchesRe2, re2Pattern, widerPattern } from "../shared/pattern.ts";
 
 /** HTTP routes adapted to gRPC. */
 export interface GrpcHttpRoutes {
   readonly http: readonly HttpRoute[];
-  /** Descriptions of the conditions that gRPC clients cannot evaluate. */
+  /** Descriptions of the conditions that gRPC clients cannot evaluate, and of the outcome. */
   readonly unsupported: readonly string[];
 }
 
@@ -23,17 +23,26 @@ type AdaptedMatch =
 
 /**
  * Removes matches that no gRPC call satisfies or that clients cannot evaluate. A route never
- * receives a call that its original matches would reject.
+ * receives a call that its original matches would reject. `virtualService` is named in findings.
  */
-export function grpcHttpRoutes(http: readonly HttpRoute[]): GrpcHttpRoutes {
+export function grpcHttpRoutes(
+  http: readonly HttpRoute[],
+  virtualService?: string,
+): GrpcHttpRoutes {
   const unsupported: string[] = [];
   const routes = http.flatMap((route): HttpRoute[] => {
     if (route.matches.length === 0) return [route];
     const wider: HttpMatch[] = [];
+    const where = route.of === undefined
+      ? "a route"
+      : `${route.of} of VirtualService ${route.virtualService ?? virtualService}`;
     const matches = route.matches.flatMap((wanted): HttpMatch[] => {
       const adapted = grpcMatch(wanted);
       if (adapted.kind === "unsupported" || adapted.kind === "wider") {
-        unsupported.push(adapted.what);
+        const outcome = adapted.kind === "wider"
+          ? "calls fail if they might match"
+          : "it is skipped";
+        unsupported.push(`${adapted.what}, in ${where}: ${outcome}`);
       }
       if (adapted.kind === "wider") wider.push(adapted.match);
       return adapted.kind === "match" ? withoutHeaders(adapted.match, wanted.without ?? {}) : [];
@@ -60,29 +69,27 @@ function grpcMatch(wanted: HttpMatch): AdaptedMatch {
 }
 
 function adaptConditions({ path, anyCase, method, headers, port }: HttpMatch): AdaptedMatch {
-  if (method?.kind === "regex" && re2Pattern(method.value) === undefined) {
-    return unsupportedMatch("method", method);
-  }
-  if (method !== undefined && !isPost(method)) return { kind: "never" };
+  let widened: string | undefined;
+  const accept = (field: string, text: ValueMatch): ValueMatch => {
+    const accepted = grpcValueMatch(text);
+    if (accepted !== undefined || text.kind === "present") return accepted ?? text;
+    widened ??= `${field} regex ${JSON.stringify(text.value)}, which is invalid RE2 or too large`;
+    return { kind: "regex", value: re2Pattern(widerPattern(text.value))! };
+  };
+  if (method !== undefined && !isPost(accept("method", method))) return { kind: "never" };
   const wanted: [string, ValueMatch][] = [];
   for (const [name, text] of Object.entries(headers)) {
     const what = unsupportedHeader(name, text);
     if (what !== undefined) return { kind: "unsupported", what };
-    const accepted = grpcValueMatch(text);
-    if (accepted === undefined) return unsupportedMatch(`header ${name}`, text);
-    wanted.push([name, accepted]);
+    wanted.push([name, accept(`header ${name}`, text)]);
   }
-  const accepted = path && grpcValueMatch(path);
-  if (path !== undefined && accepted === undefined) return unsupportedMatch("path", path);
-  return {
-    kind: "match",
-    match: {
-      ...(accepted === undefined ? {} : { path: accepted }),
-      ...(anyCase === undefined ? {} : { anyCase }),
-      headers: Object.fromEntries(wanted),
-      ...(port === undefined ? {} : { port }),
-    },
+  const match = {
+    ...(path === undefined ? {} : { path: accept("path", path) }),
+    ...(anyCase === undefined ? {} : { anyCase }),
+    headers: Object.fromEntries(wanted),
+    ...(port === undefined ? {} : { port }),
   };
+  return widened === undefined ? { kind: "match", match } : { kind: "wider", match, what: widened };
 }
 
 /** The maximum number of `withoutHeaders` entries. Each one can double the number of matches. */
@@ -166,14 +173,6 @@ function unsupportedHeader(name: string, text: ValueMatch): string | undefined {
     text.value === "application/grpc";
   if (plain || !(TRANSPORT_HEADERS.has(name) || name.startsWith("grpc-"))) return undefined;
   return `header ${name}, which is set by the transport`;
-}
-
-function unsupportedMatch(field: string, text: ValueMatch): AdaptedMatch {
-  const value = text.kind === "present" ? "" : text.value;
-  return {
-    kind: "unsupported",
-    what: `${field} regex ${JSON.stringify(value)}, which is invalid RE2 or too large`,
-  };
 }
 
 /** Returns the condition in a form that every client accepts, or undefined if there is none. */

@@ -10,10 +10,11 @@ import {
   type RouteHashPolicy,
 } from "../../wire/messages.ts";
 import type { HttpRoute } from "../served_service.ts";
+import { appliesToPort } from "../rules/combined_routes.ts";
 import { FAULT_FILTER, faultOf } from "../shared/faults.ts";
 import { hashHeader } from "./clusters.ts";
 import { grpcRetries } from "./retries.ts";
-import { clusterName, protocolClass } from "../shared/names.ts";
+import { clusterName, mayCarryHttp } from "../shared/names.ts";
 import { durationOf } from "../shared/durations.ts";
 import { type PortRoute, type PortRoutes, portRoutes } from "../shared/routes.ts";
 import { streamTargets } from "../shared/streams.ts";
@@ -49,7 +50,7 @@ export function emptyClusterName({ hosts }: Service, port: number): string {
  */
 export function grpcRoutes(routed: RoutedService, port: ServicePort): GrpcRoutes {
   const name = routesName(routed.service, port.number);
-  const built = protocolClass(port) === "http"
+  const built = mayCarryHttp(port)
     ? httpRoutes(routed, port)
     : { ...tcpRoutes(routed, port), unsupported: [] };
   const routes = built.routes.map((route) => routeOf(routed.service, port, route));
@@ -65,11 +66,14 @@ function httpRoutes(
   port: ServicePort,
 ): PortRoutes & { readonly unsupported: readonly string[] } {
   const { traffic } = routed;
-  const { http, unsupported } = grpcHttpRoutes(traffic.http.map(withoutTargetHeaders));
+  const { http, unsupported } = grpcHttpRoutes(
+    traffic.http.map(withoutTargetHeaders),
+    traffic.virtualService,
+  );
   // If no route for the port can match a gRPC call, all calls must fail. An explicit route is
   // needed, because grpc-java reports an empty route list as a failure of its own policy.
-  const hadRoute = traffic.http.some((route) => appliesToPort(route, port));
-  if (hadRoute && !http.some((route) => appliesToPort(route, port))) {
+  const hadRoute = traffic.http.some((route) => appliesToPort(route, port.number));
+  if (hadRoute && !http.some((route) => appliesToPort(route, port.number))) {
     return {
       routes: [{ match: { prefix: "/" }, shares: [] }],
       missing: [],
@@ -84,14 +88,6 @@ function httpRoutes(
 function withoutTargetHeaders(route: HttpRoute): HttpRoute {
   if (route.to.every(({ headers }) => headers === undefined)) return route;
   return { ...route, to: route.to.map(({ headers: _, ...target }) => target) };
-}
-
-function appliesToPort(
-  { matches }: RoutedService["traffic"]["http"][number],
-  { number }: ServicePort,
-): boolean {
-  return matches.length === 0 ||
-    matches.some(({ port }) => port === undefined || port === number);
 }
 
 /** Routes calls to a non-HTTP port by its TCP or TLS routes. */

@@ -104,9 +104,13 @@ export class HostRuleIndex<Content> {
   /**
    * Returns the distinct objects that apply to a service, in order of precedence. They are ranked
    * by distance and by host specificity (exact host, then longest wildcard), in the order that
-   * `distanceFirst` sets. As in Istio, the oldest object wins ties.
+   * `distanceFirst` sets. As in Istio, the oldest object wins ties. With `anyHost`, specificity
+   * does not count.
    */
-  of({ hosts, namespace }: Pick<Service, "hosts" | "namespace">): readonly HostRule<Content>[] {
+  of(
+    { hosts, namespace }: Pick<Service, "hosts" | "namespace">,
+    anyHost = false,
+  ): readonly HostRule<Content>[] {
     if (this.#byHost.size === 0) return [];
     const found = new Map<HostRule<Content>, number>();
     const add = (host: string, width: number) => {
@@ -116,7 +120,9 @@ export class HostRuleIndex<Content> {
       }
     };
     for (const host of hosts) add(host, -Infinity);
-    for (const host of hosts) for (const one of wildcardsOf(host)) add(one, -one.length);
+    for (const host of hosts) {
+      for (const one of wildcardsOf(host)) add(one, anyHost ? -Infinity : -one.length);
+    }
     if (found.size < 2) return [...found.keys()];
     return this.#sorted(found, {
       service: namespace,

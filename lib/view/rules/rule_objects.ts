@@ -1,4 +1,5 @@
 /** Parses VirtualServices and DestinationRules for clients with a given namespace and labels. */
+import { completeShortHosts } from "../../convert/short_hosts.ts";
 import { fullHost } from "../../model/full_host.ts";
 import { namespaceOf, type Resource } from "../../model/resource.ts";
 import {
@@ -12,6 +13,7 @@ import {
 } from "../../wire/messages.ts";
 import { WireError } from "../../wire/wire_error.ts";
 import { type ClientWorkload, hasLabels } from "../client_workload.ts";
+import { expandDelegates } from "./delegates.ts";
 import type { HostRule } from "./host_rule_index.ts";
 import type { ViewContext } from "../served_service.ts";
 import { routesOf, type VirtualRoutes } from "./virtual_routes.ts";
@@ -26,23 +28,42 @@ export interface DestinationRuleContent {
   readonly unserved: readonly string[];
 }
 
-/** Parses a VirtualService. Returns undefined if it is invalid or applies only to gateways. */
+/**
+ * Parses a VirtualService. Returns undefined if it is invalid or applies only to gateways. `find`
+ * looks up its delegates.
+ */
 export function parseVirtualService(
   { name, bytes }: Resource,
   context: ViewContext,
   client: ClientWorkload | undefined,
+  find: (name: string) => Resource | undefined,
 ): HostRule<VirtualRoutes> | undefined {
   const found = read(virtualServiceCodec, bytes);
   if (found === undefined || !isForMesh(found.object)) return undefined;
   const { object, createTime } = found;
   const qualify = (host: string) => hostOf(host, name, context);
+  const http = expandDelegates(object.http, namespaceOf(name), (delegate) => {
+    const resource = find(delegate);
+    return resource && delegateOf(resource, context);
+  });
   return {
     name,
+    uses: http.uses,
     hosts: object.hosts.map(qualify),
     exportTo: object.exportTo,
     ...createTime,
-    content: routesOf(object, qualify, client),
+    content: routesOf(object, qualify, client, http),
   };
+}
+
+/** Short hosts in a delegate belong to its own namespace, not to that of the route that uses it. */
+function delegateOf(
+  { name, bytes }: Resource,
+  { domain }: ViewContext,
+): VirtualService | undefined {
+  const object = read(virtualServiceCodec, bytes)?.object;
+  return object &&
+    completeShortHosts("VirtualService", object, { namespace: namespaceOf(name), domain });
 }
 
 /** Parses a DestinationRule. Returns undefined if it is invalid or only for other clients. */

@@ -33,8 +33,10 @@ interface Sidecar {
   readonly name: string;
   /** If absent, the Sidecar applies to every client in its namespace. */
   readonly labels?: Readonly<Record<string, string>>;
-  /** If absent, clients see everything. */
-  readonly reach?: SidecarScope;
+  /** The hosts of each egress listener. If empty, clients see everything. */
+  readonly egress: readonly (readonly string[])[];
+  /** The scope for clients in the Sidecar's own namespace. */
+  readonly reach: SidecarScope | undefined;
 }
 
 /** Indexes the Sidecars of the latest collection. */
@@ -51,8 +53,14 @@ export class Sidecars {
     this.#byNamespace = Map.groupBy(all, ({ name }) => namespaceOf(name));
   }
 
-  /** Returns a client's scope, or undefined if it sees everything. */
-  scopeOf(client: ClientWorkload): SidecarScope | undefined {
+  /**
+   * Returns a client's scope, or undefined if it sees everything. Clients in namespaces for which
+   * `isEmpty` holds share one scope, so that invented namespaces do not each cost a view.
+   */
+  scopeOf(
+    client: ClientWorkload,
+    isEmpty?: (namespace: string) => boolean,
+  ): SidecarScope | undefined {
     const { namespace } = client;
     if (namespace === undefined) return undefined;
     const here = this.#byNamespace.get(namespace) ?? [];
@@ -60,7 +68,10 @@ export class Sidecars {
       here.find((one) => one.labels !== undefined && hasLabels(client, one.labels)) ??
         here.find((one) => one.labels === undefined);
     if (selected !== undefined) return selected.reach;
-    return this.#byNamespace.get(ROOT_NAMESPACE)?.find((one) => one.labels === undefined)?.reach;
+    const root = this.#byNamespace.get(ROOT_NAMESPACE)?.find((one) => one.labels === undefined);
+    // `.` in the root namespace's Sidecar is the namespace of each client.
+    const isRelative = root?.egress.some((hosts) => hosts.some((text) => /^~?\.\//.test(text)));
+    return isRelative ? scopeOf(root!.egress, isEmpty?.(namespace) ? "" : namespace) : root?.reach;
   }
 }
 
@@ -71,10 +82,12 @@ function sidecarOf({ name, bytes }: Resource): Sidecar | undefined {
     if (body === undefined) return undefined;
     const { egress, workloadSelector } = specCodec("Sidecar").decode(body.value);
     const labels = workloadSelector?.labels ?? {};
+    const hosts = egress.map((listener) => listener.hosts);
     return {
       name,
       ...(Object.keys(labels).length === 0 ? {} : { labels }),
-      ...(egress.length === 0 ? {} : { reach: scopeOf(egress, namespaceOf(name)) }),
+      egress: hosts,
+      reach: hosts.length === 0 ? undefined : scopeOf(hosts, namespaceOf(name)),
     };
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
@@ -93,10 +106,10 @@ interface EgressHost {
 
 /** Returns the union of the hosts of all egress listeners. Listener ports are ignored. */
 function scopeOf(
-  egress: readonly { readonly hosts: readonly string[] }[],
+  egress: Sidecar["egress"],
   own: string,
 ): SidecarScope {
-  const listeners = egress.map(({ hosts }) => hosts.map((text) => egressHostOf(text, own)));
+  const listeners = egress.map((hosts) => hosts.map((text) => egressHostOf(text, own)));
   const imports = (matches: typeof covers) => (namespace: string, host: string) =>
     listeners.some((entries) => {
       const here = entries.filter((one) => one.namespace === "*" || one.namespace === namespace);

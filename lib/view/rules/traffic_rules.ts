@@ -2,13 +2,13 @@
  * Derives the traffic rules of each host from a snapshot's local and remote VirtualServices and
  * DestinationRules.
  *
- * Only the first VirtualService for a host applies. An exact host ranks before a wildcard. Next,
+ * Among the VirtualServices of a host, an exact host ranks before a wildcard. Next,
  * one that is private to the client's namespace ranks before one exported to it by name, and then
  * one exported to all. The oldest wins ties.
  *
  * DestinationRules rank by namespace: the client's, the service's, the root namespace, then any
- * other. Next comes the most specific host, then the oldest. This matches Istio, except that Istio
- * ignores rules from other namespaces.
+ * other. Next comes the most specific host, then the oldest. Istio ignores rules from other
+ * namespaces. Here they add subsets, and policies too if the client's namespace is unknown.
  *
  * Subsets from several DestinationRules are merged, and the first of each name wins. As in Istio, a
  * host's traffic policy comes from its first DestinationRule. If that namespace has several for the
@@ -20,6 +20,8 @@ import { isVisibleTo } from "../../model/audience.ts";
 import type { Service } from "../../model/service.ts";
 import type { Collection } from "../../snapshot/collection.ts";
 import type { TrafficPolicy } from "../../wire/messages.ts";
+import { mayCarryHttp } from "../shared/names.ts";
+import { type CombinedRoutes, combineRoutes } from "./combined_routes.ts";
 import { routeHosts } from "./destination_index.ts";
 import {
   type DestinationRuleContent,
@@ -46,18 +48,23 @@ export interface RuleStatus {
   readonly standing: "followed" | "overruled" | "wider";
 }
 
+/** The hosts to find rules for. Without `ports`, HTTP is served on port 80. */
+type Subject = Pick<Service, "hosts" | "namespace"> & Partial<Pick<Service, "ports">>;
+
 /** Indexes the traffic rules of the latest snapshot. */
 export class TrafficRules {
   readonly #routes: HostRuleIndex<VirtualRoutes>;
   readonly #destinations: HostRuleIndex<DestinationRuleContent>;
+  readonly #client: string | undefined;
 
   /** Without a scope, evaluates rules for clients that report no namespace or labels. */
   constructor(scope?: SidecarScope) {
     const client = scope?.client;
+    this.#client = client?.namespace;
     const imports = scope?.importsRoutes ?? scope?.sees ?? (() => true);
     this.#routes = new HostRuleIndex<VirtualRoutes>({
-      parse: (resource, context) => {
-        const rule = parseVirtualService(resource, context, client);
+      parse: (resource, context, find) => {
+        const rule = parseVirtualService(resource, context, client, find);
         return rule?.hosts.some((host) => imports(namespaceOf(rule.name), host)) ? rule : undefined;
       },
       distance: exportDistance,
@@ -102,13 +109,14 @@ export class TrafficRules {
   }
 
   #statuses(service: Service): readonly RuleStatus[] {
-    const [first, ...others] = this.#routes.of(service);
-    const routes = first === undefined ? [] : [first, ...others].map((one): RuleStatus => ({
+    const all = this.#routes.of(service);
+    const followed = all.length === 0 ? undefined : this.#combine(all, service).followed;
+    const routes = all.map((one): RuleStatus => ({
       kind: "VirtualService",
       name: one.name,
-      standing: one === first
+      standing: followed!.has(one)
         ? "followed"
-        : one.hosts.some((host) => conflictsWith(host, first, service))
+        : conflictsWith(one, all[0]!, service)
         ? "overruled"
         : "wider",
     }));
@@ -124,36 +132,29 @@ export class TrafficRules {
    * Returns a value that is deeply equal for hosts whose rules have the same effect. The names of
    * DestinationRules are left out, because a service with `subsets` has one for each host.
    */
-  effectOn(host: string, { namespace }: Pick<Service, "namespace">): unknown {
-    const { virtualService, subsets, policies } = this.of({ hosts: [host], namespace });
+  effectOn(host: string, { namespace, ports }: Service): unknown {
+    const traffic = this.of({ hosts: [host], namespace, ports });
+    const { virtualService, http, streams, subsets, policies } = traffic;
     const policy = policies?.get(host);
-    return [virtualService, subsets, policy?.whole, policy?.subsets];
+    return [virtualService, http, streams, subsets, policy?.whole, policy?.subsets];
   }
 
   /** Returns the traffic rules for hosts that have the same {@link effectOn}. */
-  of(service: Pick<Service, "hosts" | "namespace">): Traffic {
-    const [routes, ...others] = this.#routes.of(service);
+  of(service: Subject): Traffic {
+    const routes = this.#routes.of(service);
     const destinations = this.#destinations.of(service);
-    if (routes === undefined && destinations.length === 0) return PLAIN_TRAFFIC;
+    if (routes.length === 0 && destinations.length === 0) return PLAIN_TRAFFIC;
     const { subsets, policies: ofSubsets, lost } = subsetsOf(destinations);
-    const { policies, lost: lostPolicies } = policiesOf(service, destinations, ofSubsets);
-    const { http, streams, unserved } = routes?.content ?? PLAIN_TRAFFIC;
-    const losers = others.filter(({ hosts }) =>
-      hosts.some((host) => conflictsWith(host, routes!, service))
-    );
-    const overruled = [
-      ...losers.map(({ name }) => `VirtualService ${name} is overridden by ${routes!.name}`),
-      ...lost,
-      ...lostPolicies,
-    ];
+    const near = destinations.filter((rule) => !this.#isForOtherClients(rule, service));
+    const { policies, lost: lostPolicies } = policiesOf(service, near, ofSubsets);
+    const { unserved, overruled: lostRoutes = [], ...routing } = this.#routing(routes, service);
+    const overruled = [...lostRoutes, ...lost, ...lostPolicies];
     return {
+      ...routing,
       subsets,
-      http,
-      streams,
-      ...(routes === undefined ? {} : { virtualService: routes.name, ruleKey: routes.hosts }),
       ...(policies === undefined ? {} : { policies }),
       unserved: [
-        ...unserved.map((what) => `${what} (VirtualService ${routes?.name})`),
+        ...unserved,
         ...destinations.flatMap(({ name, content }) =>
           content.unserved.map((what) => `${what} (DestinationRule ${name})`)
         ),
@@ -161,7 +162,45 @@ export class TrafficRules {
       ...(overruled.length === 0 ? {} : { overruled }),
     };
   }
+
+  /** Returns the traffic that the VirtualServices define. `all` is in order of precedence. */
+  #routing(all: readonly HostRule<VirtualRoutes>[], service: Subject): Traffic {
+    const [first] = all;
+    if (first === undefined) return PLAIN_TRAFFIC;
+    const { http, streams, followed, overridden } = this.#combine(all, service);
+    const overruled = all.flatMap((one) => {
+      const by = overridden.get(one) ?? (followed.has(one) ? undefined : first);
+      return by !== undefined && conflictsWith(one, first, service)
+        ? [`VirtualService ${one.name} is overridden by ${by.name}`]
+        : [];
+    });
+    const unserved = [...followed].flatMap(({ name, content }) =>
+      content.unserved.map((what) => `${what} (VirtualService ${name})`)
+    );
+    const named = { virtualService: first.name, ruleKey: first.hosts };
+    return { ...PLAIN_TRAFFIC, http, streams, ...named, unserved, overruled };
+  }
+
+  #combine(all: readonly HostRule<VirtualRoutes>[], service: Subject): CombinedRoutes {
+    // Of the VirtualServices that match by wildcard, only the first can give HTTP routes.
+    const http = all.filter(({ hosts }, index) =>
+      index === 0 || hosts.some((host) => !host.startsWith("*") && service.hosts.includes(host))
+    );
+    const streams = all.length === 1 ? all : this.#routes.of(service, true);
+    const ports = service.ports?.filter(mayCarryHttp).map(({ number }) => number) ?? [80];
+    return combineRoutes({ http, streams }, ports);
+  }
+
+  /** Whether the rule is in a namespace that Istio does not search for these clients. */
+  #isForOtherClients(rule: HostRule<DestinationRuleContent>, { namespace }: Subject): boolean {
+    const client = this.#client;
+    return client !== undefined &&
+      namespaceDistance(rule, { client, service: namespace }) === OTHER_NAMESPACE;
+  }
 }
+
+/** The distance of a DestinationRule outside the client's, service's and root namespaces. */
+const OTHER_NAMESPACE = 3;
 
 /** Ranks objects: private to the client's namespace, exported to it by name, exported to all. */
 function exportDistance(
@@ -185,19 +224,19 @@ function namespaceDistance(
 ): number {
   if (content.selective && client !== undefined) return -1;
   const at = [client ?? service, service, ROOT_NAMESPACE].indexOf(namespaceOf(name));
-  return at < 0 ? 3 : at;
+  return at < 0 ? OTHER_NAMESPACE : at;
 }
 
 /**
- * Whether a rule for `host` conflicts with the winning rule. A wider wildcard does not, because it
- * is meant for other services.
+ * Whether a rule conflicts with the winning rule. A wider wildcard does not, because it is meant
+ * for other services.
  */
 function conflictsWith(
-  host: string,
   { hosts }: HostRule<unknown>,
+  winner: HostRule<unknown>,
   service: Pick<Service, "hosts">,
 ): boolean {
-  return service.hosts.includes(host) || hosts.includes(host);
+  return hosts.some((host) => service.hosts.includes(host) || winner.hosts.includes(host));
 }
 
 /** Merges and sorts subsets by name. `lost` describes duplicate names with different labels. */

@@ -5,6 +5,7 @@
  */
 import { namespaceOf } from "../../model/resource.ts";
 import type { Service, ServicePort } from "../../model/service.ts";
+import { appliesToPort } from "./combined_routes.ts";
 import { wildcardsOf } from "./host_rule_index.ts";
 import type { Traffic } from "../served_service.ts";
 import { detectsProtocol, mayCarryHttp } from "../shared/names.ts";
@@ -82,9 +83,11 @@ function unmatchedServiceOf(
   options: UnmatchedOptions,
 ): UnmatchedVirtualService | undefined {
   const { rules, services, client = "" } = options;
-  const traffic = rules.of({ hosts, namespace: client });
   const wanted = portsFor(hosts, services);
-  const ports = wanted.filter((port) => hasRouteFor(traffic, port));
+  const traffic = rules.of({ hosts, namespace: client, ports: wanted });
+  const ports = wanted.filter((port) =>
+    traffic.http.some((route) => appliesToPort(route, port.number))
+  );
   // Skip VirtualServices that involve only in-cluster services.
   if (
     hosts.every((host) => host.endsWith(`.${options.domain}`)) &&
@@ -152,13 +155,6 @@ function portsFor(hosts: readonly string[], services: ServiceLookup): readonly S
 /** Only the HTTP routes of a host without a service are served, so nothing is left to detect. */
 function asHttp(port: ServicePort): ServicePort {
   return detectsProtocol(port) ? { ...port, protocol: "HTTP" } : port;
-}
-
-/** Whether any route applies to the port. */
-function hasRouteFor({ http }: Traffic, { number }: ServicePort): boolean {
-  return http.some(({ matches }) =>
-    matches.length === 0 || matches.some(({ port }) => port === undefined || port === number)
-  );
 }
 
 /** Whether any route leads to a known service. */

@@ -4,14 +4,14 @@ import { listAll } from "../../base/text.ts";
 
 /** Describes the route features that are not in `served`, for use in findings. */
 export function unservedRouteFeatures(
-  { http, virtualService }: Traffic,
+  traffic: Traffic,
   served: ReadonlySet<string> = NOTHING,
 ): string[] {
-  return http.flatMap(({ features, to }) => {
+  return traffic.http.flatMap(({ of, features, to, virtualService = traffic.virtualService }) => {
     const names = Object.keys(features ?? {}).filter((name) => name !== "of" && !served.has(name));
     if (to.some(({ headers }) => headers !== undefined)) names.push("destination headers");
     if (names.length === 0) return [];
-    const where = features === undefined ? "a route" : features.of;
+    const where = of ?? features?.of ?? "a route";
     const fails = names.includes("redirect") || names.includes("directResponse");
     const outcome = fails ? ": matching requests fail" : "";
     return [`the ${listAll(names)} of ${where} (VirtualService ${virtualService})${outcome}`];

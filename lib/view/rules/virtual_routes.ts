@@ -6,6 +6,7 @@
 import type { Destination, Duration, Headers, VirtualService } from "../../wire/messages.ts";
 import { MAX_DURATION_MS, millisecondsOf } from "../shared/durations.ts";
 import { type ClientWorkload, hasLabels } from "../client_workload.ts";
+import { expandDelegates, type ExpandedRoutes } from "./delegates.ts";
 import { featuresOf, type Target } from "./route_features.ts";
 import type {
   HttpMatch,
@@ -30,17 +31,19 @@ type TlsMatch = VirtualService["tls"][number]["match"][number];
 
 /**
  * Returns the routes of a VirtualService for a client. `fullHost` qualifies a host name. A match on
- * `sourceLabels` or `sourceNamespace` is dropped unless the client reports those values.
+ * `sourceLabels` or `sourceNamespace` is dropped unless the client reports those values. `expanded`
+ * has the HTTP routes with their delegates expanded. By default, no delegate exists.
  */
 export function routesOf(
   object: VirtualService,
   fullHost: (host: string) => string,
   client: ClientWorkload = UNKNOWN_CLIENT,
+  expanded: ExpandedRoutes = expandDelegates(object.http, "", () => undefined),
 ): VirtualRoutes {
   const reader = new RouteReader(fullHost, client);
   const hosts = object.hosts.map(fullHost);
   const applies = (match: AnyMatch) => appliesToMesh(match) && matchesSource(match, client);
-  const http = object.http.flatMap((route, index) => reader.http(route, `http route ${index + 1}`));
+  const http = expanded.routes.flatMap(({ route, of }) => reader.http(route, of));
   const streams = [
     ...object.tcp.flatMap(({ match, route }, index) => {
       const matches = match.filter(applies).map((one) => ({
@@ -63,7 +66,7 @@ export function routesOf(
         : reader.stream("tls", matches, route, `tls route ${index + 1}`);
     }),
   ];
-  return { http, streams, unserved: reader.unserved };
+  return { http, streams, unserved: [...expanded.skipped, ...reader.unserved] };
 }
 
 /** A client that reports no namespace or labels. */
@@ -76,7 +79,7 @@ type AnyMatch = Pick<IstioMatch, "gateways" | "sourceLabels" | "sourceNamespace"
 interface StreamMatch {
   readonly port: number;
   readonly odd: string | undefined;
-  /** SNI names. Absent matches all the VirtualService's hosts. */
+  /** SNI names. Absent names each of the VirtualService's hosts exactly. */
   readonly names?: readonly string[];
 }
 
@@ -92,13 +95,14 @@ class RouteReader {
   }
 
   http(route: IstioRoute, what: string): HttpRoute[] {
+    // Istio does not check the source of an HTTP match that names gateways.
     const specs = route.match.filter((one) =>
-      appliesToMesh(one) && matchesSource(one, this.#client)
+      one.gateways.length > 0 ? appliesToMesh(one) : matchesSource(one, this.#client)
     );
     if (specs.length === 0 && route.match.length > 0) return [];
     const { redirect, directResponse, delegate } = route;
     if (delegate !== undefined) {
-      this.unserved.push(`the delegate of ${what}: matching requests fail`);
+      this.unserved.push(`the nested delegate of ${what}: matching requests fail`);
     }
     const forwards = redirect === undefined && directResponse === undefined &&
       delegate === undefined;
@@ -108,6 +112,7 @@ class RouteReader {
       : undefined;
     const timeout = this.#timeout(route.timeout, what);
     return [{
+      of: what,
       matches: specs.map(matchOf),
       to,
       ...(timeout === undefined ? {} : { timeout }),
@@ -191,9 +196,9 @@ function unsupportedTlsField({ destinationSubnets }: TlsMatch): string | undefin
   return destinationSubnets.length > 0 ? "destinationSubnets" : undefined;
 }
 
-/** Returns the SNI names of a match, or nothing if they cover all the VirtualService's hosts. */
+/** Returns the SNI names of a match, or nothing if they name each host exactly. */
 function namesOf(names: readonly string[], hosts: readonly string[]): Pick<StreamMatch, "names"> {
-  const all = hosts.every((host) => names.some((name) => covers(name, host)));
+  const all = hosts.every((host) => !host.startsWith("*") && names.includes(host));
   return all || names.length === 0 ? {} : { names };
 }
 

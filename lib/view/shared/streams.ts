@@ -2,7 +2,7 @@
 import type { Service, ServicePort } from "../../model/service.ts";
 import type { StreamRoute, Traffic, WeightedTarget } from "../served_service.ts";
 import { covers } from "../rules/virtual_routes.ts";
-import { protocolClass } from "./names.ts";
+import { detectsProtocol, protocolClass } from "./names.ts";
 
 /** The SNI names of a TLS port, grouped by destination. */
 export interface GroupedNames {
@@ -30,12 +30,11 @@ export function streamTargets(
 ): readonly WeightedTarget[] | undefined {
   const routes = routesOfPort(traffic, port);
   if (protocolClass(port) !== "tls") return routes[0]?.to;
-  if (routes.length === 0 || !hasRoutes(host!, traffic)) return undefined;
-  return routes.find((route) => matchesHost(route, host!))?.to ?? [];
+  return routes.length === 0 ? undefined : routeFor(host!, routes)?.to ?? [];
 }
 
 /**
- * Groups the SNI names of a TLS port by the first route that matches them. As in Istio, once a
+ * Groups the SNI names of a TLS port by the route that they follow. As in Istio, once a
  * VirtualService has a route for the port, its hosts that match no route are not served.
  */
 export function nameGroups(
@@ -45,21 +44,25 @@ export function nameGroups(
 ): GroupedNames {
   const routes = routesOfPort(traffic, port);
   if (routes.length === 0) return { groups: [{ hosts, aliases }], unrouted: [] };
-  const whole = { hosts: hosts.filter((host) => !hasRoutes(host, traffic)), aliases: [] };
-  const ruleKey = hosts.filter((host) => hasRoutes(host, traffic));
-  const taken = new Set<string>();
-  const groups = routes.map((route): NameGroup => {
-    const names = ruleKey.flatMap((host) =>
-      matchesHost(route, host) ? [host] : route.names!.filter((name) => covers(host, name))
-    );
-    const own = names.filter((name) => !taken.has(name));
-    for (const name of own) taken.add(name);
-    return { hosts: [...new Set(own)], aliases: [], to: route.to };
+  const listed = routes.flatMap(({ names = [] }) => names);
+  const names = hosts.flatMap((host) => [host, ...listed.filter((name) => covers(host, name))]);
+  const byRoute = Map.groupBy(new Set(names), (name) => routeFor(name, routes));
+  const groups = routes.flatMap((route): NameGroup[] => {
+    const own = byRoute.get(route);
+    if (own === undefined) return [];
+    // Aliases follow the first host.
+    return [{ hosts: own, aliases: own.includes(hosts[0]!) ? aliases : [], to: route.to }];
   });
-  // Aliases follow the first host.
-  const named = [whole, ...groups].filter((group) => group.hosts.length > 0)
-    .map((group) => group.hosts.includes(hosts[0]!) ? { ...group, aliases } : group);
-  return { groups: named, unrouted: ruleKey.filter((host) => !taken.has(host)) };
+  return { groups, unrouted: byRoute.get(undefined) ?? [] };
+}
+
+/** Describes the TCP routes that a client loses by treating a port without a protocol as HTTP. */
+export function skippedTcpRoutes({ ports }: Pick<Service, "ports">, traffic: Traffic): string[] {
+  return ports.filter((port) => detectsProtocol(port) && routesOfPort(traffic, port).length > 0)
+    .map(({ number }) =>
+      `the tcp routes of VirtualService ${traffic.virtualService} on port ${number}, which has ` +
+      "no protocol and is treated as HTTP; use http routes, or set the protocol to TCP"
+    );
 }
 
 function routesOfPort({ streams }: Traffic, port: ServicePort): readonly StreamRoute[] {
@@ -70,11 +73,15 @@ function routesOfPort({ streams }: Traffic, port: ServicePort): readonly StreamR
   );
 }
 
-/** Whether the VirtualService in effect applies to the host. */
-function hasRoutes(host: string, { ruleKey }: Traffic): boolean {
-  return ruleKey === undefined || ruleKey.some((one) => covers(one, host));
-}
-
-function matchesHost({ names }: StreamRoute, host: string): boolean {
-  return names === undefined || names.some((name) => covers(name, host));
+/** Returns the first of the routes whose matching SNI name is the most specific, as Envoy does. */
+function routeFor(name: string, routes: readonly StreamRoute[]): StreamRoute | undefined {
+  let best: StreamRoute | undefined;
+  let bestLength = 0;
+  for (const route of routes) {
+    for (const one of route.names ?? [name]) {
+      const length = one === name ? Infinity : covers(one, name) ? one.length : 0;
+      if (length > bestLength) [best, bestLength] = [route, length];
+    }
+  }
+  return best;
 }

@@ -31,6 +31,11 @@ export class Servers implements AsyncDisposable {
     return new Servers({ a, b }, backends);
   }
 
+  /** Returns the port of a server. */
+  port(name: "a" | "b"): number {
+    return this.#ports[name]!;
+  }
+
   /** Returns the endpoint configuration of a server. */
   at(name: "a" | "b", more: Readonly<Record<string, unknown>> = {}): Record<string, unknown> {
     return { address: "127.0.0.1", ports: { "grpc-443": this.#ports[name] }, ...more };

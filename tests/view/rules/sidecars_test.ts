@@ -55,7 +55,13 @@ Deno.test("sidecars: uses the workload's Sidecar, then the namespace's, then the
   assertEquals(at("open"), SEEN);
   assertEquals(at("closed"), []);
   assertEquals(seen(sidecars({}).scopeOf({ namespace: "shop", labels: {} })), SEEN);
-  const key = (namespace: string) => all.scopeOf({ namespace, labels: {} })?.key;
+  const root = sidecars({ "istio-system/default": { egress: [["./*"]] } });
+  assertEquals(
+    seen(root.scopeOf({ namespace: "lab", labels: {} })),
+    ["lab a.b"],
+    "`.` is relative",
+  );
+  const key = (namespace: string) => all.scopeOf({ namespace, labels: {} }, () => true)?.key;
   assertEquals(key("other"), key("another"), "clients with equal visibility share a view");
 });
 

@@ -15,7 +15,7 @@ function routesIn(object: Partially<VirtualService>, client?: ClientWorkload) {
 const ROUTE = [{ destination: { host: "a.b" } }];
 const TO = [{ host: "a.b", weight: 1 }];
 
-Deno.test("virtual routes: follows Istio's match semantics and fails a missing delegate", () => {
+Deno.test("virtual routes: follows Istio's match semantics and skips a missing delegate", () => {
   const { http, unserved } = routesIn({
     http: [
       {
@@ -26,7 +26,8 @@ Deno.test("virtual routes: follows Istio's match semantics and fails a missing d
         route: ROUTE,
         timeout: { seconds: 1 },
       },
-      { match: [{ queryParams: { q: {} }, withoutHeaders: { X: { regex: "*" } } }], delegate: {} },
+      { match: [{ queryParams: { q: {} }, withoutHeaders: { X: { regex: "*" } } }] },
+      { delegate: { namespace: "s", name: "d" } },
       { route: ROUTE },
     ],
   });
@@ -34,6 +35,7 @@ Deno.test("virtual routes: follows Istio's match semantics and fails a missing d
   const present = { kind: "present" as const };
   assertEquals(http, [
     {
+      of: "http route 1",
       matches: [
         path("/b"),
         {
@@ -47,10 +49,14 @@ Deno.test("virtual routes: follows Istio's match semantics and fails a missing d
       to: TO,
       timeout: 1000,
     },
-    { matches: [{ headers: {}, without: { x: present }, queryParams: { q: present } }], to: [] },
-    { matches: [], to: TO },
+    {
+      of: "http route 2",
+      matches: [{ headers: {}, without: { x: present }, queryParams: { q: present } }],
+      to: [],
+    },
+    { of: "http route 4", matches: [], to: TO },
   ]);
-  assertEquals(unserved, ["the delegate of http route 2: matching requests fail"]);
+  assertEquals(unserved, ["http route 3: its delegate s/d does not exist"]);
 });
 
 Deno.test("virtual routes: applies source matches only to clients that report that source", () => {
@@ -86,6 +92,15 @@ Deno.test("virtual routes: applies source matches only to clients that report th
     ["/web,/lab", "", "/all"],
     ["tcp 1", "tcp any", "tls any"],
   ]);
+});
+
+Deno.test("virtual routes: an HTTP match that names the mesh gateway applies to every source", () => {
+  const match = [{ gateways: ["mesh"], sourceLabels: { app: "web" } }];
+  const { http, streams } = routesIn({
+    http: [{ match, route: ROUTE }],
+    tcp: [{ match, route: ROUTE }],
+  });
+  assertEquals([http.length, streams.length], [1, 0]);
 });
 
 Deno.test("virtual routes: ignores gateway-only matches", () => {
@@ -126,8 +141,8 @@ Deno.test("virtual routes: fails connections that an unsupported match might cov
     { kind: "tcp", to: TO },
     { kind: "tls", port: 3, names: ["a.b"], to: TO },
     { kind: "tls", port: 4, to: TO },
-    { kind: "tls", port: 5, to: TO },
-    { kind: "tls", to: [] },
+    { kind: "tls", port: 5, names: ["*.b"], to: TO },
+    { kind: "tls", names: ["*.b"], to: [] },
   ]);
   assertEquals(unserved.length, 2);
 });
@@ -167,7 +182,7 @@ Deno.test("virtual routes: keeps route features and drops empty ones", () => {
     { to: { host: "e.f", subset: "v1" }, percent: 100 },
   ]);
   assertEquals(withFeatures!.to[0]!.headers?.request?.remove, ["x"]);
-  assertEquals(withoutFeatures, { matches: [], to: TO });
+  assertEquals(withoutFeatures, { of: "http route 2", matches: [], to: TO });
 });
 
 Deno.test("virtual routes: clamps timeouts to the range that clients accept", () => {

@@ -106,10 +106,6 @@ RDS:
             directResponse:
               status: 503
           - match:
-              prefix: /delegate
-            directResponse:
-              status: 503
-          - match:
               prefix: /lost
             route:
               cluster: outbound|80||orders.default.svc.cluster.local
@@ -180,5 +176,5 @@ findings:
   - key: default/orders
     rule: view/unserved-traffic
     message: >-
-      xDS clients do not get the delegate of http route 7: matching requests fail (VirtualService
+      xDS clients do not get http route 7: its delegate default/other does not exist (VirtualService
       default/orders)

@@ -267,5 +267,10 @@ findings:
   - key: default/orders
     rule: view/grpc-match
     message: >-
-      gRPC clients cannot match calls on scheme; on header user-agent, which is set by the
-      transport; these matches are omitted from their routes
+      gRPC clients cannot match calls on scheme, in http route 7 of VirtualService
+      default/orders-routes: calls fail if they might match
+  - key: default/orders
+    rule: view/grpc-match
+    message: >-
+      gRPC clients cannot match calls on header user-agent, which is set by the transport, in http
+      route 7 of VirtualService default/orders-routes: calls fail if they might match

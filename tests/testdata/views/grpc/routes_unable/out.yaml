@@ -71,6 +71,20 @@ routes:
             route:
               cluster: outbound|443|v1|orders.example.com
           - match:
+              safeRegex:
+                regex: /shop.*
+            route:
+              cluster: outbound|443|(none)|orders.example.com
+          - match:
+              prefix: /
+              headers:
+                - name: x-a
+                  stringMatch:
+                    safeRegex:
+                      regex: .*
+            route:
+              cluster: outbound|443|(none)|orders.example.com
+          - match:
               prefix: /
             route:
               cluster: outbound|443|(none)|orders.example.com
@@ -202,9 +216,49 @@ findings:
     rule: view/grpc-match
     message: >-
       gRPC clients cannot match calls on path regex "/shop(?=Orders)", which is invalid RE2 or too
-      large; on header token-bin, which is binary; on header :authority, which is not metadata; on
-      header user-agent, which is set by the transport; on header content-type, which is set by the
-      transport; on header te, which is set by the transport; on header grpc-timeout, which is set
-      by the transport; on header host, which is set by the transport; on header connection, which
-      is set by the transport; on header x-a regex "a**", which is invalid RE2 or too large; these
-      matches are omitted from their routes
+      large, in http route 1 of VirtualService shop/orders-routes: calls fail if they might match
+  - key: shop/orders
+    rule: view/grpc-match
+    message: >-
+      gRPC clients cannot match calls on header token-bin, which is binary, in http route 1 of
+      VirtualService shop/orders-routes: it is skipped
+  - key: shop/orders
+    rule: view/grpc-match
+    message: >-
+      gRPC clients cannot match calls on header :authority, which is not metadata, in http route 1
+      of VirtualService shop/orders-routes: it is skipped
+  - key: shop/orders
+    rule: view/grpc-match
+    message: >-
+      gRPC clients cannot match calls on header user-agent, which is set by the transport, in http
+      route 1 of VirtualService shop/orders-routes: it is skipped
+  - key: shop/orders
+    rule: view/grpc-match
+    message: >-
+      gRPC clients cannot match calls on header content-type, which is set by the transport, in http
+      route 1 of VirtualService shop/orders-routes: it is skipped
+  - key: shop/orders
+    rule: view/grpc-match
+    message: >-
+      gRPC clients cannot match calls on header te, which is set by the transport, in http route 1
+      of VirtualService shop/orders-routes: it is skipped
+  - key: shop/orders
+    rule: view/grpc-match
+    message: >-
+      gRPC clients cannot match calls on header grpc-timeout, which is set by the transport, in http
+      route 1 of VirtualService shop/orders-routes: it is skipped
+  - key: shop/orders
+    rule: view/grpc-match
+    message: >-
+      gRPC clients cannot match calls on header host, which is set by the transport, in http route 1
+      of VirtualService shop/orders-routes: it is skipped
+  - key: shop/orders
+    rule: view/grpc-match
+    message: >-
+      gRPC clients cannot match calls on header connection, which is set by the transport, in http
+      route 1 of VirtualService shop/orders-routes: it is skipped
+  - key: shop/orders
+    rule: view/grpc-match
+    message: >-
+      gRPC clients cannot match calls on header x-a regex "a**", which is invalid RE2 or too large,
+      in http route 2 of VirtualService shop/orders-routes: calls fail if they might match
