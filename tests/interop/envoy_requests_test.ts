@@ -110,7 +110,7 @@ interopTest("envoy: matches large regexes and every spelling of a request", [ENV
   assertEquals(await who(port, "unknown.test"), 404);
 });
 
-interopTest("envoy: detects HTTP on a port without a protocol", [ENVOY], async () => {
+interopTest("envoy: selects a service by detected protocol and by address", [ENVOY], async () => {
   await using authority = await Authority.create("ours");
   const keyPair = await authority.issue({ names: "DNS:*.example.com" });
   await using one = new HttpUpstream({ name: "one" });
@@ -118,7 +118,7 @@ interopTest("envoy: detects HTTP on a port without a protocol", [ENVOY], async (
   await using greeter = new StreamUpstream({ name: "greeter" });
   await using secure = new StreamUpstream({ name: "secure" }, keyPair);
   await using encrypted = new HttpUpstream({ name: "encrypted" }, keyPair);
-  const [shared, silent, tls, vip, originated] = freePorts(5) as [number, ...number[]];
+  const [shared, silent, tls, vip, tlsVip, originated] = freePorts(6) as [number, ...number[]];
   await using _served = await serve([
     entry("a", shared, one),
     entry("b", shared, two),
@@ -129,6 +129,7 @@ interopTest("envoy: detects HTTP on a port without a protocol", [ENVOY], async (
     entry("vip", vip!, one, { addresses: ["127.0.0.1"] }),
     entry("declared", vip!, two, { protocol: "HTTP" }),
     routed("vip", [answer("routed", { uri: { exact: "/routed" } })]),
+    entry("tls-vip", tlsVip!, secure, { protocol: "TLS", addresses: ["127.0.0.1"] }),
     entry("out", originated!, encrypted),
     manifest("DestinationRule", "out", {
       host: "out.test",
@@ -153,5 +154,7 @@ interopTest("envoy: detects HTTP on a port without a protocol", [ENVOY], async (
   assertEquals(await firstLine(browser, "hello\n"), "secure");
 
   assertEquals(await who(vip!, "declared.test", "/routed"), "routed");
+  const otherName = { serverName: "a.example.com", caCerts: [authority.cert] };
+  assertEquals(await callStream({ at: `127.0.0.1:${tlsVip}`, tls: otherName }), "secure");
   assertEquals(await who(originated!, "out.test"), "encrypted");
 });

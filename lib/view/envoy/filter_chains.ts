@@ -30,7 +30,7 @@ import {
   tcpProxy,
 } from "./extensions.ts";
 import type { HttpPart, ListenerPart, TcpPart, TlsPart } from "./listener_part.ts";
-import { cidrRange, contains, type Prefix } from "./prefixes.ts";
+import { cidrRange, contains, distinct, isSingleAddress, type Prefix } from "./prefixes.ts";
 import { routesName } from "./route.ts";
 
 /** A part and the key of its service. */
@@ -55,6 +55,7 @@ export function filterChains(
   const tcp = grantAddresses(port, ofKind<TcpPart>(parts, "tcp"));
   const names = grantNames(port, tls, namespace);
   const ranges = tcp.byAddress.flatMap(({ prefixes }) => prefixes);
+  const anyName = exclusiveTlsAddresses(parts);
   const plain = httpChains(port, http.map(({ data }) => data), tcp);
   // The ALPN of a TLS client looks like detected HTTP, unless its transport has its own chain.
   const mayMistakeTls = tls.length > 0 &&
@@ -67,9 +68,18 @@ export function filterChains(
     ...tls.map((part, i) => tlsChain(part, names.granted[i]!, [])),
     ...plain,
     ...tls.map((part, i) => {
-      const inside = part.data.prefixes.filter((own) => ranges.some((r) => contains(r, own)));
+      const { prefixes = [], part: owner } = anyName.get(part.key) ?? {};
+      const inside = distinct([
+        ...part.data.prefixes.filter((own) => ranges.some((r) => contains(r, own))),
+        // The service's other hosts keep their destinations at its addresses.
+        ...(owner === part ? [] : prefixes),
+      ]);
       return inside.length === 0 ? undefined : tlsChain(part, names.granted[i]!, inside);
     }),
+    ...Array.from(
+      anyName.values(),
+      ({ part, prefixes }) => tcpChain("any name", part, prefixes, {}),
+    ),
     ...tcp.byAddress.flatMap(({ part, prefixes }) => tcpChains(part, prefixes)),
     ...(tcp.catchAll === undefined ? [] : tcpChains(tcp.catchAll, [])),
   ];
@@ -86,12 +96,15 @@ function ofKind<Part extends ListenerPart>(
   return parts.filter((part): part is Owned<Part> => part.data.kind === kind);
 }
 
+/** The addresses at which a part receives connections. */
+interface AddressGrant<Part> {
+  readonly part: Owned<Part>;
+  readonly prefixes: readonly Prefix[];
+}
+
 /** The assignment of a port's addresses to TCP services. */
 interface AddressAssignment {
-  readonly byAddress: readonly {
-    readonly part: Owned<TcpPart>;
-    readonly prefixes: readonly Prefix[];
-  }[];
+  readonly byAddress: readonly AddressGrant<TcpPart>[];
   /** Receives connections that match none of the addresses. */
   readonly catchAll?: Owned<TcpPart>;
   readonly findings: readonly ViewFinding[];
@@ -128,6 +141,27 @@ function grantAddresses(port: number, parts: readonly Owned<TcpPart>[]): Address
     ...(catchAll === undefined ? {} : { catchAll }),
     findings,
   };
+}
+
+/**
+ * Returns, by service key, the single addresses of TLS services that no other service has on the
+ * port. As in Istio, such an address selects its service whatever the SNI name.
+ */
+function exclusiveTlsAddresses(
+  parts: readonly Owned<ListenerPart>[],
+): ReadonlyMap<string, AddressGrant<TlsPart>> {
+  const claims = Map.groupBy(
+    parts.flatMap(({ key, data }) => data.prefixes.map(({ text }) => ({ key, text }))),
+    ({ text }) => text,
+  );
+  const grants = new Map<string, AddressGrant<TlsPart>>();
+  for (const part of ofKind<TlsPart>(parts, "tls").filter(({ data }) => data.anyName)) {
+    const prefixes = part.data.prefixes.filter((prefix) =>
+      isSingleAddress(prefix) && claims.get(prefix.text)!.every(({ key }) => key === part.key)
+    );
+    if (prefixes.length > 0) grants.set(part.key, { part, prefixes });
+  }
+  return grants;
 }
 
 /** Assigns a port's SNI names to TLS services. Hosts win over aliases. */
@@ -217,7 +251,7 @@ function prefixesByText(parts: readonly HttpPart[]): Map<string, Prefix> {
 
 function tcpChain(
   label: string,
-  { data: { name, shares, proxy } }: Owned<TcpPart>,
+  { data: { name, shares, proxy } }: Owned<TcpPart | TlsPart>,
   prefixes: readonly Prefix[],
   match: Partially<FilterChainMatch>,
 ): Partially<FilterChain> {

@@ -54,6 +54,8 @@ export interface TlsPart extends AnyPart {
   readonly aliases: readonly string[];
   readonly shares: readonly ClusterShare[];
   readonly proxy: Partially<TcpProxy>;
+  /** Whether connections to the service's addresses belong to this part without its SNI names. */
+  readonly anyName: boolean;
   /** If set, connections are forwarded to their SNI name on this port. */
   readonly forwardPort?: number;
 }
@@ -92,8 +94,8 @@ export interface ListenerParts {
 }
 
 /**
- * Returns the service's parts of the listener for a port. Plain TCP names no host, so only the
- * `primary` hosts of an entry get its connections.
+ * Returns the service's parts of the listener for a port. Only the `primary` hosts of an entry get
+ * the connections that name no host.
  */
 export function listenerParts(
   routed: RoutedService,
@@ -108,7 +110,7 @@ export function listenerParts(
   };
   const kind = protocolClass(port);
   if (kind === "http") return { parts: [httpPart(routed, port, common)], missing: [] };
-  if (kind === "tls") return tlsParts(routed, port, common);
+  if (kind === "tls") return tlsParts(routed, port, common, primary);
   const detected = detectsProtocol(port);
   const http = detected ? [httpPart(routed, port, common)] : [];
   if (!primary) return { parts: http, missing: [] };
@@ -137,7 +139,12 @@ function httpPart(
   };
 }
 
-function tlsParts(routed: RoutedService, port: ServicePort, common: AnyPart): ListenerParts {
+function tlsParts(
+  routed: RoutedService,
+  port: ServicePort,
+  common: AnyPart,
+  primary: boolean,
+): ListenerParts {
   const { service, traffic } = routed;
   const dynamic = service.resolution === "DYNAMIC_DNS";
   const forward = dynamic ? { forwardPort: port.targetPort ?? port.number } : {};
@@ -152,6 +159,7 @@ function tlsParts(routed: RoutedService, port: ServicePort, common: AnyPart): Li
       label,
       hosts,
       aliases,
+      anyName: primary && index === 0 && to === undefined && !dynamic,
       ...forward,
     };
     return { parts: part === undefined ? [] : [part], missing };

@@ -12,12 +12,15 @@ export interface Prefix {
 
 /** Returns the distinct ranges of the addresses, skipping invalid ones. */
 export function prefixesOf(addresses: readonly string[]): readonly Prefix[] {
-  const prefixes = new Map<string, Prefix>();
-  for (const address of addresses) {
-    const prefix = prefixOf(address);
-    if (prefix !== undefined) prefixes.set(prefix.text, prefix);
-  }
-  return [...prefixes.values()];
+  return distinct(addresses.flatMap((address) => prefixOf(address) ?? []));
+}
+
+export function distinct(prefixes: readonly Prefix[]): readonly Prefix[] {
+  return [...new Map(prefixes.map((prefix) => [prefix.text, prefix])).values()];
+}
+
+export function isSingleAddress({ address, bits }: Prefix): boolean {
+  return bits === (address.includes(":") ? 128 : 32);
 }
 
 function prefixOf(text: string): Prefix | undefined {

@@ -1,4 +1,4 @@
-/** Tests the Envoy view of ports that declare no protocol. */
+/** Tests the Envoy view where a listener must detect the protocol or go by address. */
 import { assertEquals } from "@std/assert";
 import type { Service } from "../../../lib/model/service.ts";
 import { PLAIN_TRAFFIC } from "../../../lib/view/rules/traffic_rules.ts";
@@ -73,4 +73,14 @@ Deno.test("envoy detection: only the first of several DNS hosts gets TCP connect
   const { chains, findings } = portOf(on("a", "TCP", { ...dns, addresses: ["240.0.0.1"] }));
   assertEquals(chains, ["tcp outbound|90||a.test at 240.0.0.1/32"]);
   assertEquals(findings, ["x/a view/port-taken"]);
+});
+
+Deno.test("envoy detection: an address of only one TLS service selects it whatever the SNI", () => {
+  const at = { addresses: ["240.0.0.1", "10.0.0.0/8"] };
+  const dns = { hosts: ["a.test", "b.test"], resolution: "DNS", endpoints: [] } as const;
+  assertEquals(portOf(on("a", "TLS", { ...dns, ...at })).chains.slice(2), [
+    "tls outbound|90||b.test at 240.0.0.1/32",
+    "any name outbound|90||a.test at 240.0.0.1/32",
+  ]);
+  assertEquals(portOf(on("a", "TLS", at), on("b", "TLS", at)).chains.length, 2);
 });

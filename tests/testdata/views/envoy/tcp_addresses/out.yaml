@@ -230,6 +230,17 @@ LDS:
         name: tls outbound|443||web.example.com at 10.1.0.7/32
       - filterChainMatch:
           prefixRanges:
+            - addressPrefix: 10.1.0.7
+              prefixLen: 32
+        filters:
+          - name: envoy.filters.network.tcp_proxy
+            typedConfig:
+              '@type': TcpProxy
+              statPrefix: outbound|443||web.example.com
+              cluster: outbound|443||web.example.com
+        name: any name outbound|443||web.example.com at 10.1.0.7/32
+      - filterChainMatch:
+          prefixRanges:
             - addressPrefix: 10.0.0.0
               prefixLen: 8
         filters:
