@@ -4,7 +4,7 @@
  */
 import ipaddr from "ipaddr.js";
 import { formatHostPort } from "../../base/host_port.ts";
-import { endsInNumber, explainAddress } from "../../model/address_mistakes.ts";
+import { endsInNumber, explainAddress } from "../../model/address_syntax.ts";
 import { describe } from "../../model/describe.ts";
 import type { Endpoint, ServicePort } from "../../model/service.ts";
 import { type Path, type Problem, problem } from "../problem.ts";

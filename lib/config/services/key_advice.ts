@@ -2,8 +2,8 @@
  * Hints for keys that are in the wrong place in a service. The nearest valid key is often wrong
  * advice here: `address` means a backend, but `addresses` holds virtual IPs.
  */
-import ipaddr from "ipaddr.js";
 import { isMapping } from "../../base/is_mapping.ts";
+import { isIpv4 } from "../../model/address_syntax.ts";
 import { shorten } from "../../model/describe.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { ServicePort } from "../../model/service.ts";
@@ -75,7 +75,7 @@ function serviceKey(service: Mapping, key: string): string | undefined {
 /** Whether a value cannot be a host of the service: it is an IP address, or has a port. */
 function isBackend(value: unknown): boolean {
   return typeof value === "string" &&
-    (value.includes(":") || ipaddr.IPv4.isValidFourPartDecimal(value));
+    (value.includes(":") || isIpv4(value));
 }
 
 /** The number of ports that a hint lists. */

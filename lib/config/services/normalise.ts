@@ -3,6 +3,7 @@
  * JSON, regardless of the key order of their maps.
  */
 import ipaddr from "ipaddr.js";
+import { isIpv4 } from "../../model/address_syntax.ts";
 import type { Endpoint, Resolution, Service, ServicePort } from "../../model/service.ts";
 import type { DefaultSettings } from "../../model/settings.ts";
 import { type Environment, processEnvironment } from "../settings/expand.ts";
@@ -156,5 +157,5 @@ function resolutionOf(
 /** Whether an address needs no DNS lookup: an IP, a Unix socket, or empty (a network gateway). */
 function isStaticAddress(address: string): boolean {
   return address === "" || address.startsWith("unix://") ||
-    ipaddr.IPv4.isValidFourPartDecimal(address) || ipaddr.IPv6.isValid(address);
+    isIpv4(address) || ipaddr.IPv6.isValid(address);
 }

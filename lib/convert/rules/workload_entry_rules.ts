@@ -1,5 +1,5 @@
 /** Rules for a WorkloadEntry, either standalone or as an endpoint of a ServiceEntry. */
-import { explainAddress, mistypedIpHint } from "../../model/address_mistakes.ts";
+import { explainAddress, mistypedIpHint } from "../../model/address_syntax.ts";
 import { utf8Length } from "../../wire/utf8.ts";
 import type { WorkloadEntry } from "../../wire/messages.ts";
 import { isAddress } from "./syntax/addresses.ts";
@@ -67,9 +67,8 @@ const mistypedIp: EntryRule = {
   id: "pinnace/mistyped-ip",
   severity: "warning",
   check: ({ address }, report, { use }) => {
-    if (use === "static" || isAddress(address) || !isDomain(address)) return;
-    const hint = mistypedIpHint(address);
-    if (hint === undefined) return;
+    const hint = use === "static" || isAddress(address) ? undefined : mistypedIpHint(address);
+    if (hint === undefined || !isDomain(address)) return;
     const message = `${quote(address)} looks like a mistyped IP address, but is looked up in DNS`;
     report({ path: ["address"], message, hint });
   },

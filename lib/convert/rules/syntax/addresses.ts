@@ -3,9 +3,8 @@
  * zeros, and zones only on IPv6. Ranges are computed with ipaddr.js.
  */
 import ipaddr from "ipaddr.js";
+import { isIpv4 } from "../../../model/address_syntax.ts";
 
-const OCTET = "(?:0|[1-9][0-9]?|1[0-9]{2}|2[0-4][0-9]|25[0-5])";
-const IPV4 = new RegExp(`^${OCTET}(?:\\.${OCTET}){3}$`);
 const GROUP = /^[0-9a-fA-F]{1,4}$/;
 const BITS = /^(?:0|[1-9][0-9]{0,2})$/;
 
@@ -14,11 +13,7 @@ const GROUPS = 8;
 
 /** Whether this is an IP address. An IPv6 address may have a zone (`fe80::1%eth0`). */
 export function isAddress(text: string): boolean {
-  return IPV4.test(text) || isIpv6(text, true);
-}
-
-export function isIpv4(text: string): boolean {
-  return IPV4.test(text);
+  return isIpv4(text) || isIpv6(text, true);
 }
 
 /**
@@ -30,7 +25,7 @@ export function isPrefix(text: string): boolean {
   const address = text.slice(0, slash);
   const bits = text.slice(slash + 1);
   if (!BITS.test(bits)) return false;
-  if (IPV4.test(address)) return Number(bits) <= 32;
+  if (isIpv4(address)) return Number(bits) <= 32;
   return isIpv6(address, false) && Number(bits) <= 128;
 }
 
@@ -94,7 +89,7 @@ function isIpv6(text: string, zoneAllowed: boolean): boolean {
 function countGroups(text: string, last: boolean): number {
   const groups = text.split(":");
   const tail = groups.at(-1)!;
-  const embedded = last && tail.includes(".") && IPV4.test(tail);
+  const embedded = last && tail.includes(".") && isIpv4(tail);
   const plain = embedded ? groups.slice(0, -1) : groups;
   if (!plain.every((group) => GROUP.test(group))) return NaN;
   return groups.length + (embedded ? 1 : 0);

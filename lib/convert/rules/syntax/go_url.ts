@@ -1,5 +1,6 @@
 /** Parses URLs like Go's `net/url`, which Istio uses and which accepts more than browsers do. */
-import { isAddress, isIpv4 } from "./addresses.ts";
+import { isIpv4 } from "../../../model/address_syntax.ts";
+import { isAddress } from "./addresses.ts";
 
 /** The parts of a parsed URL that the rules need. */
 export interface GoUrl {

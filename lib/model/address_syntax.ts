@@ -1,4 +1,4 @@
-/** Explains endpoint addresses that are neither an IP address nor a DNS name, or look mistyped. */
+/** Recognises IPv4 addresses, and explains endpoint addresses that are invalid or look mistyped. */
 
 /** Why an address is invalid, and what to write instead. */
 export interface AddressMistake {
@@ -15,6 +15,14 @@ const NUMERIC_END = /(?:^|\.)\d+\.?$/;
 /** The longest DNS name, with its final dot. Longer input is not analysed. */
 const MAX_NAME_LENGTH = 254;
 const MAX_LABEL_LENGTH = 63;
+
+const OCTET = "(?:0|[1-9][0-9]?|1[0-9]{2}|2[0-4][0-9]|25[0-5])";
+const IPV4 = new RegExp(`^${OCTET}(?:\\.${OCTET}){3}$`);
+
+/** Whether this is an IPv4 address as Istio reads it: four decimal numbers without leading zeros. */
+export function isIpv4(text: string): boolean {
+  return IPV4.test(text);
+}
 
 /** Whether the last label is a number, so that the text is an IPv4 address or nothing. */
 export function endsInNumber(address: string): boolean {
@@ -143,7 +151,5 @@ export function mistypedIpHint(name: string): string | undefined {
 /** Returns the IPv4 address that results from reading O as 0, and l or I as 1, if any. */
 function withoutLookAlikes(text: string): string | undefined {
   const digits = text.replace(/[Oo]/g, "0").replace(/[lI]/g, "1");
-  const parts = digits.split(".");
-  const isIp = parts.length === 4 && parts.every((part) => String(Number(part) & 255) === part);
-  return isIp ? digits : undefined;
+  return isIpv4(digits) ? digits : undefined;
 }
