@@ -7,6 +7,8 @@ export function canonicalJson(value: unknown): string {
     (_key, v) =>
       v !== null && typeof v === "object" && !Array.isArray(v)
         ? Object.fromEntries(Object.entries(v).sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0)))
+        : typeof v === "bigint"
+        ? String(v)
         : v,
   );
 }

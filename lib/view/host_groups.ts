@@ -3,17 +3,16 @@
  * service of its own. Hosts with the same rules and ports share clusters and routes here, which are
  * named after the first of them.
  */
-import { isDeepStrictEqual } from "node:util";
 import type { Service, ServicePort } from "../model/service.ts";
 import type { HostOwners } from "./host_owners.ts";
 import { PLAIN_TRAFFIC, type TrafficRules } from "./rules/traffic_rules.ts";
 import type { HostGroup } from "./served_service.ts";
 
-/** What hosts must have in common to be in one group. */
-interface HostTraits {
+/** A group while its hosts are being collected. */
+interface Members {
+  readonly hosts: string[];
   readonly ports: readonly ServicePort[];
   readonly allPorts: readonly ServicePort[] | undefined;
-  readonly rules: unknown;
 }
 
 /** Returns the groups in the order of their first hosts. Omits hosts that it does not serve. */
@@ -25,21 +24,19 @@ export function hostGroups(
 ): HostGroup[] {
   const traffic = rules.of(service);
   const mayDiffer = service.hosts.length > 1 && traffic !== PLAIN_TRAFFIC;
-  const groups: { readonly traits: HostTraits; readonly hosts: string[] }[] = [];
+  const groups = new Map<string, Members>();
   for (const host of service.hosts) {
     const all = owners.of(host);
     const ports = all.find((owner) => owner.key === key)?.ports;
     if (ports === undefined) continue;
-    const traits = {
-      ports,
-      allPorts: all.length === 1 ? undefined : all.flatMap((owner) => owner.ports),
-      rules: mayDiffer ? rules.effectOn(host, service) : undefined,
-    };
-    const group = groups.find((one) => haveSameTraits(one.traits, traits));
-    if (group === undefined) groups.push({ traits, hosts: [host] });
+    const allPorts = all.length === 1 ? undefined : all.flatMap((owner) => owner.ports);
+    const traits = (allPorts === undefined ? "" : JSON.stringify([ports, allPorts])) +
+      (mayDiffer ? rules.effectOn(host, service) : "");
+    const group = groups.get(traits);
+    if (group === undefined) groups.set(traits, { hosts: [host], ports, allPorts });
     else group.hosts.push(host);
   }
-  return groups.map(({ traits: { ports, allPorts }, hosts }, index) => {
+  return Array.from(groups.values(), ({ hosts, ports, allPorts }, index) => {
     const shared = allPorts && { allPorts };
     if (hosts.length === service.hosts.length && ports === service.ports) {
       return { service, traffic, ...shared };
@@ -47,12 +44,6 @@ export function hostGroups(
     const own = { ...service, hosts, ports, aliases: aliasesOf(service, hosts, index === 0) };
     return { service: own, traffic: rules.of(own), ...shared };
   });
-}
-
-/** Compares the rules first, because they are what usually differs. */
-function haveSameTraits(a: HostTraits, b: HostTraits): boolean {
-  return isDeepStrictEqual(a.rules, b.rules) && isDeepStrictEqual(a.ports, b.ports) &&
-    isDeepStrictEqual(a.allPorts, b.allPorts);
 }
 
 /** Aliases belong to the first group, except those that are another spelling of a host. */

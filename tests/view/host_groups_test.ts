@@ -63,7 +63,8 @@ Deno.test("host groups: a rule applies only to the hosts that it matches", () =>
 
 Deno.test("host groups: a policy applies only to its host", () => {
   for (const [host, wanted] of [["a.x", ["a.x"]], ["b.x", ["b.x"]]] as const) {
-    const trafficPolicy = { tls: { mode: "SIMPLE" as const } };
+    const loadBalancer = { consistentHash: { minimumRingSize: 2n ** 60n } };
+    const trafficPolicy = { tls: { mode: "SIMPLE" as const }, loadBalancer };
     const view = viewOf("envoy", {
       ServiceEntry,
       DestinationRule: { "s/r": { host, trafficPolicy } },

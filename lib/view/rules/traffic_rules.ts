@@ -15,6 +15,7 @@
  * same host, the first that sets a policy wins.
  */
 import { isDeepStrictEqual } from "node:util";
+import { canonicalJson } from "../../base/canonical_json.ts";
 import { namespaceOf } from "../../model/resource.ts";
 import { isVisibleTo } from "../../model/audience.ts";
 import type { Service } from "../../model/service.ts";
@@ -129,14 +130,15 @@ export class TrafficRules {
   }
 
   /**
-   * Returns a value that is deeply equal for hosts whose rules have the same effect. The names of
+   * Returns a key that is equal for hosts whose rules have the same effect. The names of
    * DestinationRules are left out, because a service with `subsets` has one for each host.
    */
-  effectOn(host: string, { namespace, ports }: Service): unknown {
+  effectOn(host: string, { namespace, ports }: Service): string {
     const traffic = this.of({ hosts: [host], namespace, ports });
     const { virtualService, http, streams, subsets, policies } = traffic;
     const policy = policies?.get(host);
-    return [virtualService, http, streams, subsets, policy?.whole, policy?.subsets];
+    const destinations = [[...subsets], policy?.whole ?? null, [...policy?.subsets ?? []]];
+    return canonicalJson([virtualService ?? null, http, streams, destinations]);
   }
 
   /** Returns the traffic rules for hosts that have the same {@link effectOn}. */
