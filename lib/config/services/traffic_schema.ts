@@ -88,9 +88,9 @@ export const minHealthySchema = z.union([
   advised(
     z.number().min(0, FRACTION_RANGE).max(1, FRACTION_RANGE),
     (value) =>
-      value === null
-        ? undefined
-        : "it is a share of the endpoints, not a count; write, for example, `50%`",
+      Number(value) > 1
+        ? "it is a share of the endpoints, not a count; write, for example, `50%`"
+        : undefined,
   ),
   z.string().regex(PERCENT, FRACTION_RANGE)
     .refine((text) => !PERCENT.test(text) || parseFraction(text) <= 1, FRACTION_RANGE),

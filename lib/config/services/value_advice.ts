@@ -21,7 +21,8 @@ export function exportAdvice(value: unknown): string | undefined {
   return value === null ? 'list namespaces, or write `"~"`, in quotes, for none' : undefined;
 }
 
-export function weightAdvice(): string {
+export function weightAdvice(value: unknown): string | undefined {
+  if (typeof value === "string" && !value.endsWith("%")) return undefined;
   return "weights are relative whole numbers: write `80` and `20` for 80% and 20%";
 }
 
