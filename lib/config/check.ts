@@ -8,7 +8,9 @@ import { isMapping } from "../base/is_mapping.ts";
 import { listAll } from "../base/text.ts";
 import { type Path, type Problem, problem } from "./problem.ts";
 import type { IssueDetail } from "./settings/fields.ts";
-import { adviceAt, respell } from "./settings/spellings.ts";
+import { adviceFor, isRequired } from "./advice.ts";
+import { respell } from "./settings/spellings.ts";
+import { type Schema, schemasAt } from "./settings/traits.ts";
 
 export type Checked<T> =
   | { readonly ok: true; readonly value: T }
@@ -29,15 +31,20 @@ export function checkInput<T>(schema: z.ZodType<unknown, T>, value: unknown): Ch
 function parse<T>(schema: z.ZodType<T>, input: unknown): Checked<T> {
   const result = schema.safeParse(input);
   if (result.success) return { ok: true, value: result.data };
-  const problems = result.error.issues.flatMap((issue) => explain(issue, input, [])).map(
-    (found) => {
-      if (found.rule !== "config/type" && found.rule !== "config/value") return found;
-      const hint = adviceAt(schema, found.path, valueAt(input, found.path));
-      return hint === undefined ? found : { ...found, hint };
-    },
-  );
-  return { ok: false, problems };
+  const problems = result.error.issues.flatMap((issue) => explain(issue, input, []));
+  return { ok: false, problems: problems.map((found) => withAdvice(found, schema, input)) };
 }
+
+/** Replaces the hint about a rejected value if its schema tells what to write instead. */
+function withAdvice(found: Problem, root: Schema, input: unknown): Problem {
+  if (found.rule !== "config/type" && found.rule !== "config/value") return found;
+  const hint = adviceFor(valueAt(input, found.path), schemasAt(root, found.path), found.path);
+  if (hint !== undefined) return { ...found, hint };
+  if (!found.hint?.endsWith(OR_REMOVE) || !isRequired(root, found.path)) return found;
+  return { ...found, hint: found.hint.slice(0, -OR_REMOVE.length) };
+}
+
+const OR_REMOVE = ", or remove the key";
 
 type Issue = z.core.$ZodIssue;
 
@@ -116,7 +123,7 @@ function wrongType(path: Path, value: unknown, expected: readonly string[]): Pro
   if (value === null) {
     const hint = path.length === 1 && path[0] === "services"
       ? "for no services, write `services: []`"
-      : `set it to ${expectedNames}, or remove ${path.length === 0 ? "it" : "the key"}`;
+      : `set it to ${expectedNames}${typeof path.at(-1) === "string" ? OR_REMOVE : ", or remove it"}`;
     return problem("config/type", path, `${name} is empty`, hint);
   }
   // A header value may be a secret, even if it is a number.

@@ -24,12 +24,13 @@ import {
 } from "./yaml/parse.ts";
 import { type Path, type Problem, problem, toFinding, type WithPath } from "./problem.ts";
 import {
+  checkBlankEnd,
+  checkFinalNewline,
+  checkPrefix,
   checkSize,
   equal,
   type FileBytes,
   type FileInfo,
-  isTruncatedPrefix,
-  lostFinalNewline,
   readBounded,
   type ReadLimits,
   stampOf,
@@ -38,6 +39,7 @@ import { configFileSchema, includedFileSchema, type SettingsInput } from "./sett
 import { parseByItems } from "./yaml/service_list.ts";
 import { type LoadedService, loadService, readServices } from "./services/services.ts";
 import { checkSettings } from "./settings/settings.ts";
+import { expandInstance } from "./settings/variables.ts";
 
 /** The content of a valid file. */
 export interface Content {
@@ -220,10 +222,12 @@ export class SourceFile implements ConfigFile {
     if (native === undefined) return { ok: true, settings: {}, findings: [] };
     const checked = checkInput<{ services?: unknown[] | undefined }>(schema, native.value);
     if (!checked.ok) return this.#brokenHead(checked.problems, native.path);
-    const { services: _, ...settings } = checked.value;
+    const { services: _, ...rest } = checked.value;
+    const settings: SettingsInput = rest;
     const found = this.main ? checkSettings(settings, this.#context.environment) : [];
     if (found.some(isError)) return this.#brokenHead(found, native.path);
-    return { ok: true, settings, findings: found.map((p) => this.#finding(p, native.path)) };
+    const findings = found.map((p) => this.#finding(p, native.path));
+    return { ok: true, settings: expandInstance(settings, this.#context.environment), findings };
   }
 
   #brokenHead(
@@ -238,7 +242,7 @@ export class SourceFile implements ConfigFile {
     const parsed = this.#parse();
     if ("problem" in parsed) return { findings: [this.#finding(parsed.problem)] };
     const { native, manifests } = parsed.documents;
-    const list = (native?.value["services"] ?? []) as readonly unknown[];
+    const list = [native?.value["services"] ?? []].flat(); // a single service may omit the list
     const nativePath = native?.path ?? [];
     const common = { file: this.name, converter: this.#context.converter };
     const { environment } = this.#context;
@@ -256,6 +260,8 @@ export class SourceFile implements ConfigFile {
       ...objects.problems,
     ].map(({ problem, prefix, subject }) => toFinding(problem, this.path, prefix, subject));
     if (services.services === undefined || objects.manifests === undefined) return { findings };
+    const cutOff = this.#bytes && checkBlankEnd(this.#bytes, this.#effective?.bytes);
+    if (cutOff !== undefined) return { findings: [...findings, this.#finding(cutOff)] };
     const settings = this.main ? { settings: this.#readHead().settings } : {};
     const bytes = this.#bytes === undefined ? {} : { bytes: this.#bytes };
     return {
@@ -275,9 +281,8 @@ export class SourceFile implements ConfigFile {
     if (this.#bytes === undefined) return { problem: this.#failure! };
     this.parses++;
     const before = this.#effective?.bytes;
-    if (isTruncatedPrefix(this.#bytes, before)) {
-      return { problem: truncatedProblem("it ends partway through its previous content") };
-    }
+    const prefix = checkPrefix(this.#bytes, before);
+    if (prefix !== undefined) return { problem: prefix };
     const decoded = decode(this.#bytes);
     if ("problem" in decoded) return decoded;
     const native = parseByItems(decoded.text, (item) => this.#known.has(item));
@@ -287,9 +292,8 @@ export class SourceFile implements ConfigFile {
     if (!parsed.ok) return parsed;
     const sorted = classifyDocuments(parsed.documents);
     if ("problem" in sorted) return sorted;
-    if (lostFinalNewline(this.#bytes, before)) {
-      return { problem: truncatedProblem("its final newline is missing") };
-    }
+    const cutOff = checkFinalNewline(this.#bytes, before);
+    if (cutOff !== undefined) return { problem: cutOff };
     this.#documents = sorted;
     return { documents: sorted };
   }
@@ -353,11 +357,6 @@ export class SourceFile implements ConfigFile {
     };
     return { ...finding, position: { file: this.path, ...lineColumn } };
   }
-}
-
-function truncatedProblem(how: string): Problem {
-  const message = `file looks truncated: ${how}`;
-  return problem("config/cut-off", [], message, "if the file is complete, add a trailing newline");
 }
 
 export function isError({ severity }: { readonly severity: string }): boolean {

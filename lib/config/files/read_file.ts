@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { describeFileError } from "./files.ts";
 import { type Problem, problem } from "../problem.ts";
 import { formatSize } from "../settings/units.ts";
+import { toUtf8 } from "../yaml/encoding.ts";
 
 /** The size limits for reading one file. */
 export interface ReadLimits {
@@ -12,7 +13,7 @@ export interface ReadLimits {
   readonly left: number;
 }
 
-/** A file's bytes, or the reason that it could not be read. */
+/** A file's bytes, with UTF-16 converted to UTF-8, or the reason that it could not be read. */
 export interface FileBytes {
   readonly bytes?: Uint8Array;
   readonly failure?: Problem;
@@ -39,7 +40,7 @@ export function readBounded(path: string, limits: ReadLimits): FileBytes {
     }
     const tooLarge = checkSize(info.size, limits);
     if (tooLarge !== undefined) return { failure: tooLarge };
-    const bytes = Deno.readFileSync(path);
+    const bytes = toUtf8(Deno.readFileSync(path));
     const grown = checkSize(bytes.length, limits) ?? checkValueCount(bytes);
     return grown === undefined ? { bytes, info: infoOf(info) } : { failure: grown };
   } catch (error) {
@@ -105,16 +106,48 @@ function checkValueCount(bytes: Uint8Array): Problem | undefined {
 
 const NEWLINE = 10;
 
-/** Whether `bytes` is a prefix of `before` that ends mid-line and lacks more than a newline. */
-export function isTruncatedPrefix(bytes: Uint8Array, before: Uint8Array | undefined): boolean {
-  if (!lacksNewline(bytes, before) || bytes.length >= before!.length - 1) return false;
-  return equal(bytes, before!.subarray(0, bytes.length));
+/** Rejects a prefix of `before` that ends mid-line and lacks more than a newline. */
+export function checkPrefix(
+  bytes: Uint8Array,
+  before: Uint8Array | undefined,
+): Problem | undefined {
+  if (!lacksNewline(bytes, before) || bytes.length >= before!.length - 1) return undefined;
+  if (!equal(bytes, before!.subarray(0, bytes.length))) return undefined;
+  return truncated("it ends partway through its previous content");
+}
+
+/** Rejects a file that parses, but lost its final newline. */
+export function checkFinalNewline(bytes: Uint8Array, before: Uint8Array | undefined): Problem | undefined {
+  return lostFinalNewline(bytes, before) ? truncated("its final newline is missing") : undefined;
+}
+
+/** Rejects a valid file that got shorter and ends with a blank key, which would count as `{}`. */
+export function checkBlankEnd(bytes: Uint8Array, before: Uint8Array | undefined): Problem | undefined {
+  if (before === undefined || bytes.length >= before.length) return undefined;
+  const key = finalBlankKey(bytes);
+  if (key === undefined || key === finalBlankKey(before)) return undefined;
+  const hint = "if the file is complete, remove the key, or write {} after it";
+  return truncated(`it got shorter and ends after \`${key}:\``, hint);
+}
+
+function truncated(how: string, hint = "if the file is complete, add a trailing newline"): Problem {
+  return problem("config/cut-off", [], `file looks truncated: ${how}`, hint);
 }
 
 /** Returns whether `bytes` lost the final newline of `before` and also differs in another way. */
-export function lostFinalNewline(bytes: Uint8Array, before: Uint8Array | undefined): boolean {
+function lostFinalNewline(bytes: Uint8Array, before: Uint8Array | undefined): boolean {
   if (!lacksNewline(bytes, before)) return false;
   return bytes.length !== before!.length - 1 || !equal(bytes, before!.subarray(0, bytes.length));
+}
+
+/** The number of bytes at the end of a file that are searched for its last key. */
+const TAIL = 4096;
+
+/** Returns the key on the last line with content, if it has no value. */
+function finalBlankKey(bytes: Uint8Array): string | undefined {
+  const lines = new TextDecoder().decode(bytes.subarray(-TAIL)).split("\n");
+  const last = lines.findLast((line) => !/^\s*(?:#|$)/.test(line));
+  return /^ *(?:- +)?["']?([\w-]+)["']?:(?:\s+#.*)?\s*$/.exec(last ?? "")?.[1];
 }
 
 /** A missing final newline suggests truncation only if the previous content had one. */

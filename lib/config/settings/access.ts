@@ -15,7 +15,7 @@ import {
   text,
   toModel,
 } from "./fields.ts";
-import { neverBlank } from "./spellings.ts";
+import { neverBlank } from "./traits.ts";
 import { serverTls } from "./tls.ts";
 
 /** The keys that define which bearer tokens a port accepts. */

@@ -16,3 +16,52 @@ export function parseHostPort(text: string): HostPort | undefined {
   const port = Number(match[3]);
   return port > 65535 ? undefined : { host: (match[1] ?? match[2])!, port };
 }
+
+/** Parses a listener's `:port`, which stands for all interfaces. The host is then empty. */
+export function parseWildcard(text: string): HostPort | undefined {
+  const parsed = text.startsWith(":") ? parseHostPort(`any${text}`) : undefined;
+  return parsed && { host: "", port: parsed.port };
+}
+
+export const ADDRESS_HINT = "use host:port, such as 127.0.0.1:15010 or [::1]:15010";
+
+/** Returns the hint for a port without a host. */
+export function portAdvice(port: number | string): string {
+  const address = `127.0.0.1:${port}`;
+  return parseHostPort(address) === undefined ? ADDRESS_HINT : `add the host: write ${address}`;
+}
+
+/** Explains why `text` is not an address. Only the hint quotes parts of it. */
+export function explainAddress(text: string): { readonly cause?: string; readonly hint: string } {
+  const [, scheme, rest = ""] = /^([a-z][a-z0-9+.-]*):\/\/\/?(.*?)\/?$/is.exec(text) ?? [];
+  if (scheme?.toLowerCase() === "unix") {
+    return { cause: "Unix sockets are not supported", hint: ADDRESS_HINT };
+  }
+  if (scheme !== undefined) {
+    const hint = parseHostPort(rest) ? `write ${quoted(rest)}` : ADDRESS_HINT;
+    const tls = /^(?:https|grpcs|tls)$/i.test(scheme) ? ", and set `tls`" : "";
+    return { cause: "it must not have a scheme", hint: hint + tls };
+  }
+  if (/^:?\d+$/.test(text)) {
+    return { cause: "it has no host", hint: portAdvice(text.replace(":", "")) };
+  }
+  if (/^(?:[\w.-]+|\[[\da-f:.]+\]):?$/i.test(text)) {
+    const example = quoted(`${text.replace(/:$/, "")}:15010`);
+    return { cause: "it has no port", hint: `add the port, as in ${example}` };
+  }
+  if (/^[\da-f]*:[\da-f]*:[\da-f:.]*$/i.test(text) && /::|(?:.*:){7}/.test(text)) {
+    const hint = 'put the host in brackets and quote the address, as in "[::1]:15010"';
+    return { cause: "an IPv6 host needs brackets", hint };
+  }
+  if (Number(/:(\d+)$/.exec(text)?.[1]) > 65535) {
+    return { cause: "the port is above 65535", hint: ADDRESS_HINT };
+  }
+  const [, address = ""] = /^([^/]*)\//.exec(text) ?? [];
+  if (parseHostPort(address) === undefined) return { hint: ADDRESS_HINT };
+  return { cause: "it must not have a path", hint: `write ${quoted(address)}` };
+}
+
+/** YAML needs quotes around an IPv6 address. */
+function quoted(address: string): string {
+  return address.startsWith("[") ? `"${address}"` : address;
+}

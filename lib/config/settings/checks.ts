@@ -1,10 +1,11 @@
 /** Checks that several sections share: addresses, paths and plaintext listeners. */
 import { isLoopback } from "../../base/loopback.ts";
 import { type Path, type Problem, problem, warning } from "../problem.ts";
+import { portAdvice } from "./address.ts";
 import { type Environment, expand } from "./expand.ts";
 import { expandAddress } from "./expand_address.ts";
 
-/** Validates an address after expanding its variables. `anyPort` allows port 0, for listeners. */
+/** Validates an address after expanding its variables. `anyPort` allows port 0 and `:port`, for listeners. */
 export function checkAddress(
   address: string,
   path: Path,
@@ -16,10 +17,13 @@ export function checkAddress(
     const rule = expanded.reason === "variable" ? "config/environment" : "config/value";
     return [problem(rule, path, expanded.message, expanded.hint)];
   }
-  if (expanded.port === 0 && !anyPort) {
+  if (anyPort) return [];
+  if (expanded.port === 0) {
     return [problem("config/value", path, `cannot connect to ${address}: the port must not be 0`)];
   }
-  return [];
+  if (expanded.host !== "") return [];
+  const message = `cannot connect to ${address}: it has no host`;
+  return [problem("config/value", path, message, portAdvice(expanded.port))];
 }
 
 /** Validates the variables in a path. Does not access the file system. */
@@ -45,8 +49,8 @@ export function checkPlaintext(
   environment: Environment,
 ): Problem[] {
   if (insecure === true || !isOffLoopback(address, environment)) return [];
-  const message =
-    `${address} is not a loopback address, so plaintext traffic can be read or modified in transit`;
+  const what = address.startsWith(":") ? "means all interfaces" : "is not a loopback address";
+  const message = `${address} ${what}, so plaintext traffic can be read or modified in transit`;
   const hint = `set \`tls\`, or allow plaintext with { address: "${address}", ` +
     "insecure: true }";
   return [problem("config/security", path, message, hint)];

@@ -6,11 +6,12 @@ import { type Path, type Problem, problem, warning } from "../problem.ts";
 import { checkPath, isOffLoopback } from "./checks.ts";
 import { type Environment, expand, withoutSecret } from "./expand.ts";
 import { expandAddress } from "./expand_address.ts";
-import { path, text } from "./fields.ts";
+import { expandable, path } from "./fields.ts";
 import { checkLiteralHeader, checkLiteralPassword, looksSecret } from "./literal_secrets.ts";
 import { reservedHeaderReason } from "./reserved_headers.ts";
 import { expandProxy, type SelectedProxy } from "./proxy.ts";
 import { checkClientTls, clientTls } from "./tls.ts";
+import { advised, withVariables } from "./traits.ts";
 
 /** The keys that configure a connection, apart from its address. */
 export const dialKeys = {
@@ -18,13 +19,15 @@ export const dialKeys = {
     .optional(),
   tokenFile: path("File with a bearer token to send. It is read on each connection attempt.")
     .optional(),
-  proxy: text(
-    "HTTP CONNECT proxy: http://[user:password@]host:port, or env to use HTTPS_PROXY and " +
-      "NO_PROXY. ${NAME} expands to an environment variable.",
+  proxy: advised(
+    expandable(
+      "HTTP CONNECT proxy: http://[user:password@]host:port, or env to use HTTPS_PROXY and NO_PROXY.",
+    ),
+    (value) => value === null ? undefined : "use http://host:port or env, or remove `proxy`",
   ).optional(),
   headers: z.record(
     z.string().regex(/^[0-9a-z_.-]+$/, "must contain only lower-case letters, digits, _, . and -"),
-    z.string().describe("Header value. ${NAME} expands to an environment variable."),
+    withVariables(z.string()).describe("Header value. ${NAME} expands to an environment variable."),
   ).describe("gRPC metadata to send with each stream, such as a token.").optional().transform((
     headers,
   ) => headers ?? {}),
@@ -67,7 +70,7 @@ function checkProxy(
 ): Problem[] {
   const expanded = proxyFor(proxy, address, environment);
   if (expanded.ok) return checkLiteralPassword(proxy, path);
-  const rule = expanded.unset === undefined && proxy !== "env"
+  const rule = expanded.unset === undefined && proxy.toLowerCase() !== "env"
     ? "config/value"
     : "config/environment";
   return [problem(rule, path, expanded.message, expanded.hint)];

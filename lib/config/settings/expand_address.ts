@@ -1,12 +1,12 @@
 /** Expands the variables in a configured address and parses it. */
-import { parseHostPort } from "./address.ts";
+import { ADDRESS_HINT, explainAddress, parseHostPort, parseWildcard } from "./address.ts";
 import { type Environment, expand, processEnvironment } from "./expand.ts";
 
 /** The parsed address, or the reason that it is invalid. */
 export type ExpandedAddress =
   | {
     readonly ok: true;
-    /** A DNS name or an IP address; IPv6 without brackets. */
+    /** A DNS name or an IP address; IPv6 without brackets. Empty for `:port`. */
     readonly host: string;
     /** May be 0, which a listener uses to pick a free port. */
     readonly port: number;
@@ -32,12 +32,16 @@ export function expandAddress(
     const { message, hint } = expansion;
     return { ok: false, reason: "variable", message, hint };
   }
-  const parsed = parseHostPort(expansion.text);
+  // An empty variable in `${HOST}:15010` must not open the port on all interfaces.
+  const mayOmitHost = /^:|^\$\{[^}]*\}$/.test(text);
+  const parsed = parseHostPort(expansion.text) ??
+    (mayOmitHost ? parseWildcard(expansion.text) : undefined);
   if (parsed !== undefined) return { ok: true, ...parsed, text: expansion.text };
+  const { cause, hint } = explainAddress(expansion.text);
   return {
     ok: false,
     reason: "form",
-    message: `invalid address ${JSON.stringify(text)}`,
-    hint: "use host:port, such as 127.0.0.1:15010 or [::1]:15010",
+    message: `invalid address ${JSON.stringify(text)}${cause === undefined ? "" : `: ${cause}`}`,
+    hint: expansion.text === text ? hint : ADDRESS_HINT,
   };
 }

@@ -4,7 +4,19 @@ import { isMapping } from "../../base/is_mapping.ts";
 import { nearest } from "../../base/nearest.ts";
 import { KINDS } from "../../model/kind.ts";
 import type { WarmupLimit } from "../../model/settings.ts";
-import { DURATION_PATTERN, parseDuration, parseSize, SIZE_PATTERN } from "./units.ts";
+import { portAdvice } from "./address.ts";
+import { anyCasePattern } from "./spellings.ts";
+import { advised, withVariables } from "./traits.ts";
+import {
+  DURATION_PATTERN,
+  durationAdvice,
+  parseDuration,
+  parsePercent,
+  parseSize,
+  PERCENT_PATTERN,
+  SIZE_PATTERN,
+  sizeAdvice,
+} from "./units.ts";
 
 /** The rule and hint of a custom issue. */
 export interface IssueDetail {
@@ -18,6 +30,8 @@ export interface IssueDetail {
 export interface MappingOptions {
   /** Keys that belong elsewhere, each with its hint. */
   readonly elsewhere?: Readonly<Record<string, string>>;
+  /** Follows the list of valid keys. */
+  readonly otherwise?: string;
   /** Enclosing or nested mappings, by name, that an unknown key may be meant for. */
   readonly neighbours?: () => Readonly<Record<string, z.ZodObject>>;
 }
@@ -58,7 +72,8 @@ function unknownKey(
       isTypo: closest !== undefined,
       hint: closest !== undefined
         ? `did you mean \`${closest}\`?`
-        : hintOfNeighbour(key, options) ?? `valid keys: ${known.join(", ")}`,
+        : hintOfNeighbour(key, options) ??
+          `valid keys: ${known.join(", ")}${options.otherwise ?? ""}`,
     },
   };
 }
@@ -104,57 +119,84 @@ export function texts(description: string): z.ZodRecord<z.ZodString, z.ZodString
   return z.record(z.string(), z.string()).describe(description);
 }
 
+/** A non-empty string whose reader expands its variables. */
+export function expandable(description: string): z.ZodString {
+  return withVariables(text(`${description} \${NAME} expands to an environment variable.`));
+}
+
 /** A `host:port` string. Its syntax is checked later, after variables are expanded. */
 export function address(what: string): z.ZodString {
-  return text(
-    `${what} Format: host:port, with an IPv6 host in brackets. ` +
-      "${NAME} expands to an environment variable.",
-  )
-    .meta({ examples: ["127.0.0.1:15010", "[::1]:15010"] });
+  return advised(
+    expandable(`${what} Format: host:port, with an IPv6 host in brackets.`),
+    (value) => typeof value === "number" ? portAdvice(value) : undefined,
+  ).meta({ examples: ["127.0.0.1:15010", "[::1]:15010"] });
 }
 
 /** The path of a file or folder. */
 export function path(what: string): z.ZodString {
-  return text(
-    `${what} Relative to the --config folder. \${NAME} expands to an environment variable.`,
-  );
+  return expandable(`${what} Relative to the --config folder.`);
 }
+
+export const PLAIN_NAME = /^[A-Za-z0-9](?:[\w.-]*[A-Za-z0-9])?$/;
 
 /** A name of letters and digits, with `-`, `_` and `.` in between. */
 export const plainName = z.string()
-  .regex(
-    /^[A-Za-z0-9](?:[\w.-]*[A-Za-z0-9])?$/,
-    "must be letters and digits, with -, _ or . in between",
-  )
+  .regex(PLAIN_NAME, "must be letters and digits, with -, _ or . in between")
   .max(253, "must be at most 253 characters long");
 
+interface Unit {
+  readonly pattern: RegExp;
+  readonly parse: (text: string) => number | undefined;
+  readonly advise: typeof durationAdvice;
+  readonly invalid: string;
+}
+
 /** Returns a builder for strings with a unit, which are converted to numbers within a range. */
-function quantity(pattern: RegExp, parse: (text: string) => number | undefined, invalid: string) {
+function quantity({ pattern, parse, advise, invalid }: Unit) {
   return (description: string, min: string, max: string) => {
-    const [lowest, highest] = [parse(min)!, parse(max)!];
-    return z.string().regex(pattern, invalid)
-      .refine((value) => {
-        const number = parse(value);
-        return number === undefined || (number >= lowest && number <= highest);
-      }, `must be from ${min} to ${max}`)
-      .describe(`${description} Range: ${min} to ${max}.`)
-      .transform((value) => parse(value)!);
+    const fits = (amount: number) => amount >= parse(min)! && amount <= parse(max)!;
+    const schema = z.string().regex(pattern, invalid)
+      .refine(
+        (value) => !pattern.test(value) || fits(parse(value)!),
+        `must be from ${min} to ${max}`,
+      )
+      .describe(`${description} Range: ${min} to ${max}.`);
+    return advised(schema, (value) => {
+      const hint = advise(String(value), fits);
+      return typeof value === "number" ? hint ?? `write a value from ${min} to ${max}` : hint;
+    }).transform((value) => parse(value)!);
   };
 }
 
-/** A duration in Go's syntax, converted to milliseconds. Set its default with `.prefault`. */
-export const duration = quantity(
-  DURATION_PATTERN,
-  parseDuration,
-  "must be a duration such as 100ms, 5s or 1m30s",
-);
+/** A duration, converted to milliseconds. Set its default with `.prefault`. */
+export const duration = quantity({
+  pattern: DURATION_PATTERN,
+  parse: parseDuration,
+  advise: durationAdvice,
+  invalid: "must be a duration such as 100ms, 5s or 1m30s",
+});
 
 /** A size, converted to bytes. Set its default with `.prefault`. */
-export const size = quantity(
-  SIZE_PATTERN,
-  parseSize,
-  "must be a size such as 512KiB or 32MiB",
-);
+export const size = quantity({
+  pattern: SIZE_PATTERN,
+  parse: parseSize,
+  advise: sizeAdvice,
+  invalid: "must be a size such as 512KiB or 32MiB",
+});
+
+const SHARE_RANGE = "must be a fraction from 0 to 1, or a percentage from 0% to 100%";
+
+/** A fraction or a percentage, converted to a number from 0 to 1. */
+export function share(description: string) {
+  const percentage = advised(z.string().regex(PERCENT_PATTERN, SHARE_RANGE), (value) => {
+    const number = /^[\d.]+$/.test(String(value)) ? Number(value) : NaN;
+    if (number <= 1) return `write ${number} without quotes`;
+    return number <= 100 ? `write ${number}%` : undefined;
+  });
+  return z.union([z.number().min(0, SHARE_RANGE).max(1, SHARE_RANGE), percentage])
+    .meta({ description, examples: [0.5, "50%"] })
+    .transform((value) => typeof value === "number" ? value : parsePercent(value));
+}
 
 const PORT_RANGE = "must be a port number from 1 to 65535";
 
@@ -170,9 +212,12 @@ export const wave = z.int().min(1, WAVE_RANGE).max(1000, WAVE_RANGE)
   .describe("Rollout wave in which the peer receives changes. Wave 1 is first.");
 
 /** The `warmup` key of `receive` and of an `xds` include. */
-export const warmup = z.string().refine(
-  (value) => value === "unlimited" || parseDuration(value) !== undefined,
-  'must be a duration such as 90s or 5m, 0s for no warm-up, or "unlimited"',
+export const warmup = advised(
+  z.string().regex(
+    new RegExp(`${DURATION_PATTERN.source}|${anyCasePattern(["unlimited"])}`),
+    'must be a duration such as 90s or 5m, 0s for no warm-up, or "unlimited"',
+  ),
+  (value) => durationAdvice(String(value)),
 ).meta({
   description:
     "Maximum time to withhold responses while sources sync, after a start without stored state.",

@@ -7,11 +7,17 @@ import { type Path, type Problem, problem, warning } from "../problem.ts";
 import { checkPath } from "./checks.ts";
 import { type Environment, withDefaults } from "./expand.ts";
 import { expandUrl } from "./expand_url.ts";
-import { duration, mapping, path, rules, text, toModel } from "./fields.ts";
+import { duration, expandable, mapping, path, rules, text, toModel } from "./fields.ts";
 import { noDefault } from "./literal_secrets.ts";
 import { checkClientTls, clientTls } from "./tls.ts";
+import { advised } from "./traits.ts";
 
-const url = (what: string) => text(`${what} \${NAME} expands to an environment variable.`);
+const url = (what: string) =>
+  advised(
+    expandable(what),
+    (value) =>
+      typeof value === "number" ? `write a URL, such as http://127.0.0.1:${value}` : undefined,
+  );
 
 const callKeys = {
   tokenFile: path("File with a bearer token to send. It is read for each request.").optional(),

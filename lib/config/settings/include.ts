@@ -17,6 +17,7 @@ import {
   warmup,
 } from "./fields.ts";
 import { Kinds } from "./kinds.ts";
+import { withVariables } from "./traits.ts";
 
 const SCHEME = "xds://";
 
@@ -70,8 +71,11 @@ function xdsPath(entry: IncludeInput, path: Path): Path {
 /** The `include` section. It is limited because every load and poll looks up each entry. */
 export const includeSchema = z.array(
   sourceKinds.entrySchema([
-    text(
-      "A file, a folder (its *.yaml, *.yml and *.json files), a glob pattern, or xds://host:port.",
+    withVariables(
+      text(
+        "A file, a folder (its *.yaml, *.yml and *.json files), a glob pattern, or xds://host:port.",
+      ),
+      (entry) => !isFile(entry),
     ),
     xdsIncludeSchema,
   ]) as z.ZodType<string | SourceSettings, IncludeInput>,

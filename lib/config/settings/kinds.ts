@@ -11,9 +11,9 @@ import type { Path, Problem } from "../problem.ts";
 import { checkDial, dialKeys } from "./dial.ts";
 import type { Environment } from "./expand.ts";
 import * as fields from "./fields.ts";
-import { advised, neverBlank } from "./spellings.ts";
+import { advised, neverBlank, withVariables } from "./traits.ts";
 
-const TOOLS = { ...fields, z, advised, neverBlank, dialKeys, checkDial };
+const TOOLS = { ...fields, z, advised, neverBlank, withVariables, dialKeys, checkDial };
 
 /** Passed to plugins, so that the daemon can load them without loading zod. */
 export type SchemaTools = typeof TOOLS;
@@ -64,7 +64,10 @@ export class Kinds<Entry extends SinkSettings | SourceSettings> {
       if (keys === undefined) continue;
       if (!Object.hasOwn(keys, name)) throw new TypeError(`the kind ${name} must declare that key`);
       const section = mappingOf(keys[name]);
-      const elsewhere = misplacedKeys(name, section, [builtInKey, ...Object.keys(dialKeys)]);
+      const elsewhere = {
+        ...misplacedKeys(name, section, [builtInKey, ...Object.keys(dialKeys)]),
+        [numeronym(name)]: `did you mean \`${name}\`?`,
+      };
       const schema = fields.mapping({ ...commonKeys(name), ...keys }, { elsewhere })
         .transform((value) => toEntry(name, value));
       this.#kinds.set(name, { name, plugin, schema, section });
@@ -106,8 +109,15 @@ export class Kinds<Entry extends SinkSettings | SourceSettings> {
     const { builtInKey } = this.#list;
     if (nearest(builtInKey, keys) !== undefined) return undefined;
     return kinds.find(({ name, section }) =>
-      nearest(name, keys) !== undefined || keys.some((key) => section?.shape[key] !== undefined)
+      keys.some((key) => resembles(key, name) || section?.shape[key] !== undefined)
     );
+  }
+
+  /** Returns how to write the entry of the kind that `word` names, if it names one. */
+  formOf(word: string): string | undefined {
+    const kind = this.#kinds.values().find(({ name }) => resembles(word, name));
+    if (kind === undefined) return undefined;
+    return `{ ${kind.name}: ${kind.section?.safeParse({}).success ? "{}" : "…"} }`;
   }
 
   /** Converts a well-formed entry. Returns undefined if it belongs to no registered kind. */
@@ -120,6 +130,15 @@ export class Kinds<Entry extends SinkSettings | SourceSettings> {
   check(entry: Entry, path: Path, environment: Environment): Problem[] {
     return this.#kinds.get(entry.kind!)!.plugin.check?.(entry, path, environment, TOOLS) ?? [];
   }
+}
+
+/** Returns the usual abbreviation of a long name: k8s for kubernetes. */
+function numeronym(name: string): string {
+  return `${name[0]}${name.length - 2}${name.at(-1)}`;
+}
+
+function resembles(word: string, name: string): boolean {
+  return word.toLowerCase() === numeronym(name) || nearest(word, [name]) !== undefined;
 }
 
 /** Returns the mapping that a schema reads, if it reads one. */

@@ -15,7 +15,7 @@ import {
   toModel,
   wave,
 } from "./fields.ts";
-import { neverBlank } from "./spellings.ts";
+import { neverBlank, withVariables } from "./traits.ts";
 
 function unlessEmpty(map: Record<string, string>): Record<string, string> | undefined {
   return Object.keys(map).length === 0 ? undefined : map;
@@ -28,7 +28,9 @@ const matchSchema = mapping({
   metadata: neverBlank(texts("String values in an xDS node's metadata, such as ISTIO_VERSION."))
     .transform(unlessEmpty).optional(),
   identity: text("SPIFFE URI or DNS name in the client certificate.").optional(),
-  listener: text("Address of the listener that the peer connected to, as written in `listen`.")
+  listener: withVariables(
+    text("Address of the listener that the peer connected to, as written in `listen`."),
+  )
     .optional(),
   sink: text("Name of the sink, for outbound connections.").optional(),
 }).describe("Conditions that must all match, with * as a wildcard. {} matches every peer.")

@@ -38,7 +38,7 @@ export function selectProxy(
   target: HostPort,
   environment: Environment = processEnvironment,
 ): SelectedProxy {
-  return text === "env" ? streamProxy(target, environment) : parseProxy(text);
+  return text.toLowerCase() === "env" ? streamProxy(target, environment) : parseProxy(text);
 }
 
 const FORMAT_HINT = "use http://host:port or http://user:password@host:port";

@@ -1,9 +1,10 @@
 /** The `push` section: debouncing, mass-deletion protection and rollouts. */
 import * as z from "zod";
 import { DEFAULT_WAVES, type PushSettings, type WaveSettings } from "../../model/settings.ts";
-import { type Problem, problem } from "../problem.ts";
-import { duration, mapping, toModel } from "./fields.ts";
+import { type Problem, problem, warning } from "../problem.ts";
+import { duration, mapping, share, toModel } from "./fields.ts";
 
+const DEFAULT_QUIET = "100ms";
 const DEFAULT_MAX = "1s";
 
 export const pushSchema = mapping({
@@ -12,16 +13,14 @@ export const pushSchema = mapping({
     "0",
     "1m",
   )
-    .prefault("100ms"),
+    .prefault(DEFAULT_QUIET),
   max: duration("Maximum time that debouncing may delay a change.", "1ms", "10m").prefault(
     DEFAULT_MAX,
   ),
-  guard: z.number().min(0, "must be from 0 to 1").max(1, "must be from 0 to 1")
-    .describe(
-      "Fraction of the published resources at which a removal needs confirmation. " +
-        "1 disables the guard.",
-    )
-    .default(0.5),
+  guard: share(
+    "Share of the published resources at which a removal needs confirmation. " +
+      "1 or 100% disables the guard.",
+  ).prefault(0.5),
   waves: mapping({
     advance: z.enum(["auto", "manual"])
       .describe(
@@ -43,11 +42,18 @@ export const pushSchema = mapping({
     .default("off").transform((mode) => mode === "auto" ? mode : undefined),
 }).describe("Controls when changes are pushed.").transform(toModel<PushSettings>()).prefault({});
 
-/** Rejects an explicit `quiet` that exceeds `max`. The default `quiet` may exceed it. */
+/** Rejects an explicit `quiet` that exceeds `max`, and warns if the default `quiet` does. */
 export function checkPush(input: z.input<typeof pushSchema>): Problem[] {
   const { quiet, max } = pushSchema.parse(input);
-  if (input?.quiet === undefined || quiet <= max) return [];
-  const message = `\`quiet\` (${input.quiet}) must not be longer than ` +
-    `\`max\` (${input.max ?? DEFAULT_MAX})`;
-  return [problem("config/value", ["push", "quiet"], message)];
+  if (quiet <= max) return [];
+  const written = input?.max ?? DEFAULT_MAX;
+  if (input?.quiet === undefined) {
+    const message = `\`max\` (${written}) is shorter than the default \`quiet\` ` +
+      `(${DEFAULT_QUIET}), so changes are pushed before the files are quiet`;
+    const hint = `set \`quiet: ${written}\`, or raise \`max\``;
+    return [warning("config/value", ["push", "max"], message, hint)];
+  }
+  const message = `\`quiet\` (${input.quiet}) must not be longer than \`max\` (${written})`;
+  const hint = `set \`max: ${input.quiet}\`, or lower \`quiet\``;
+  return [problem("config/value", ["push", "quiet"], message, hint)];
 }

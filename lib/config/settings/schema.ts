@@ -4,7 +4,7 @@ import type { DefaultSettings, LogSettings, WatchSettings } from "../../model/se
 import { namespaceName, serviceSchema } from "../services/schema.ts";
 import { adminSchema } from "./admin.ts";
 import { envoySchema } from "./envoy.ts";
-import { duration, mapping, plainName, text, toModel } from "./fields.ts";
+import { duration, mapping, PLAIN_NAME, plainName, text, toModel } from "./fields.ts";
 import { alertsSchema, verifySchema } from "./http_calls.ts";
 import { includeSchema } from "./include.ts";
 import { limitsSchema } from "./limits.ts";
@@ -13,17 +13,26 @@ import { peersSchema } from "./peers.ts";
 import { pushSchema } from "./push.ts";
 import { receiveSchema } from "./receive.ts";
 import { sinksSchema } from "./sinks.ts";
-import { withExtensionKeys } from "./spellings.ts";
+import { withExtensionKeys, withVariables } from "./traits.ts";
 
 const domainName = z.string().regex(
   /^[a-z0-9](?:[-a-z0-9]*[a-z0-9])?(?:\.[a-z0-9](?:[-a-z0-9]*[a-z0-9])?)*$/,
   "must be a lower-case domain name without a leading or trailing dot",
 );
 
+/** A name with variables is validated after they are expanded. */
+const instanceName = withVariables(z.string()).superRefine((name, context) => {
+  if (name.includes("$")) return;
+  for (const { message } of plainName.safeParse(name).error?.issues ?? []) {
+    context.addIssue({ code: "custom", message });
+  }
+}).meta({ pattern: `${PLAIN_NAME.source}|\\$\\{` });
+
 /** All settings. The output has defaults applied and units converted. */
 export const settingsSchema = mapping({
-  instance: plainName.describe(
-    "Name that identifies this instance to peers. Default: the host name.",
+  instance: instanceName.describe(
+    "Name that identifies this instance to peers. ${NAME} expands to an environment variable. " +
+      "Default: the host name.",
   ).optional(),
   defaults: mapping({
     namespace: namespaceName("Namespace of services that do not set one.").default("default"),
@@ -77,19 +86,25 @@ export type SettingsInput = z.input<typeof settingsSchema>;
 /** The top-level keys of a `--config` file other than `services`. */
 export const SETTING_KEYS = Object.keys(settingsSchema.shape) as (keyof SettingsInput)[];
 
+const ANCHORS = "; a key for anchors must start with x-";
+const NO_VERSION = { version: "remove it; the format has no versions" };
+
 /** A `--config` file. Its services are validated separately, and only when they change. */
 export const configFileSchema = withExtensionKeys(mapping({
   ...settingsSchema.shape,
   services: z.array(z.unknown()).optional(),
-}));
+}, { elsewhere: NO_VERSION, otherwise: ANCHORS }));
+
+const ONLY_SERVICES =
+  "an included file may contain only `services`; move settings to the --config file";
 
 /** An included file. Its services are validated separately. */
 export const includedFileSchema = withExtensionKeys(mapping({ services: z.array(z.unknown()) }, {
-  elsewhere: Object.fromEntries(
-    SETTING_KEYS.map((
-      key,
-    ) => [key, "an included file may contain only `services`; move settings to the --config file"]),
-  ),
+  elsewhere: {
+    ...Object.fromEntries(SETTING_KEYS.map((key) => [key, ONLY_SERVICES])),
+    ...NO_VERSION,
+  },
+  otherwise: ANCHORS,
 }));
 
 /** A `--config` file including its services, for editors. */

@@ -13,6 +13,7 @@ import { checkPush } from "./push.ts";
 import { checkReceive } from "./receive.ts";
 import { type SettingsInput, settingsSchema } from "./schema.ts";
 import { checkSinks } from "./sinks.ts";
+import { checkInstance, checkUnexpanded } from "./variables.ts";
 
 /** Supplies the values of settings that are not written. */
 export interface SettingsContext {
@@ -73,6 +74,7 @@ export function normaliseSettings(
 /** Runs the checks that involve several keys or the environment. The input must match the schema. */
 export function checkSettings(input: SettingsInput, environment: Environment): readonly Problem[] {
   return [
+    ...checkInstance(input.instance, environment),
     ...checkInclude(input.include ?? [], environment),
     ...checkListen(input.listen ?? [], environment),
     ...checkAdmin(input.admin, environment),
@@ -83,5 +85,6 @@ export function checkSettings(input: SettingsInput, environment: Environment): r
     ...checkSinks(input.sinks ?? [], environment),
     ...checkReceive(input.receive, environment),
     ...checkPeers(input.peers),
+    ...checkUnexpanded(settingsSchema, input),
   ];
 }

@@ -60,6 +60,11 @@ type McpSinkInput = z.input<typeof mcpSinkSchema>;
 
 /** Validates the MCP sink entry at `path`. */
 function checkMcpSink(entry: McpSinkInput, path: Path, environment: Environment): Problem[] {
+  const form = typeof entry === "string" && !entry.includes(":") && sinkKinds.formOf(entry);
+  if (form) {
+    const message = `${entry} is read as an address, but it has no port`;
+    return [problem("config/value", path, message, `write ${form}`)];
+  }
   const sink = mcpSinkSchema.parse(entry);
   return [
     ...checkAddress(sink.address, addressPath(entry, path), environment, { anyPort: false }),

@@ -6,77 +6,14 @@
  */
 import * as z from "zod";
 import { isMapping } from "../../base/is_mapping.ts";
-import type { Path } from "../problem.ts";
+import { EXTENSION_KEY, formsOf, type Schema, traitsOf } from "./traits.ts";
 
-type Schema = z.core.$ZodType;
-
-/** What a schema declares beyond zod. Schemas that are derived from it inherit these. */
-interface Traits {
-  readonly neverBlank?: true;
-  readonly hasExtensionKeys?: true;
-  readonly advice?: Advice;
-}
-
-/** Returns the hint for a rejected value, or undefined for the usual one. */
-export type Advice = (value: unknown) => string | undefined;
-
-const TRAITS = z.registry<Traits>();
-
-function withTraits<T extends z.ZodType>(schema: T, traits: Traits): T {
-  const copy = schema.clone();
-  TRAITS.add(copy, traits);
-  return copy;
-}
-
-/** Rejects a blank value for a mapping whose entries restrict access. `{}` stays valid. */
-export function neverBlank<T extends z.ZodType>(schema: T): T {
-  return withTraits<T>(schema, { neverBlank: true });
-}
-
-/** The keys that a file may use to hold YAML anchors. */
-export const EXTENSION_KEY = /^x-/;
-
-/** Makes a mapping ignore every {@link EXTENSION_KEY}. */
-export function withExtensionKeys<T extends z.ZodObject>(schema: T): T {
-  return withTraits(schema, { hasExtensionKeys: true });
-}
-
-export function hasExtensionKeys(schema: Schema): boolean {
-  return TRAITS.get(schema)?.hasExtensionKeys === true;
-}
-
-/** Sets the hint for the values that a scalar rejects. Call it before `.transform`. */
-export function advised<T extends z.ZodType>(schema: T, advice: Advice): T {
-  return withTraits(schema, { advice });
-}
-
-/** Returns the hint for the rejected `value` at `path`, if a schema there is {@link advised}. */
-export function adviceAt(schema: Schema, path: Path, value: unknown): string | undefined {
-  let forms = formsOf(schema);
-  for (const part of path) forms = forms.flatMap((form) => childOf(form, part)).flatMap(formsOf);
-  return forms.map((form) => TRAITS.get(form)?.advice?.(value)).find((hint) => hint !== undefined);
-}
-
-function childOf(schema: Schema, part: string | number): Schema[] {
-  if (schema instanceof z.ZodArray) return [schema.element];
-  if (schema instanceof z.ZodRecord) return [schema.valueType];
-  const isKnown = schema instanceof z.ZodObject && Object.hasOwn(schema.shape, part);
-  return isKnown ? [schema.shape[part]] : [];
-}
-
-/** Returns the schemas that read the input, without wrappers: one per alternative of a union. */
-function formsOf(schema: Schema): Schema[] {
-  const { def } = (schema as z.core.$ZodTypes)._zod;
-  if (def.type === "union") return def.options.flatMap(formsOf);
-  if (def.type === "pipe") return formsOf(def.in instanceof z.ZodTransform ? def.out : def.in);
-  if (schema instanceof z.ZodLazy) return formsOf(schema._zod.innerType);
-  return "innerType" in def ? formsOf(def.innerType) : [schema];
-}
+export { type Advice, advised } from "./traits.ts";
 
 /** Returns whether a key with this schema may be left blank, which then means `{}`. */
 export function mayBeBlank(schema: Schema): boolean {
   const [form, ...others] = formsOf(schema);
-  if (others.length > 0 || !isMappingSchema(form!) || TRAITS.get(form)?.neverBlank) return false;
+  if (others.length > 0 || !isMappingSchema(form!) || traitsOf(form).neverBlank) return false;
   return z.safeParse(schema, undefined).success && z.safeParse(schema, {}).success;
 }
 
@@ -119,9 +56,19 @@ function compile(forms: readonly Schema[]): Rewriter {
   };
 }
 
-function choicesOf(schema: Schema): string[] {
+/** Returns the values of an enum, or of a string that lists its values for editors. */
+export function choicesOf(schema: Schema): string[] {
   const choices = schema instanceof z.ZodEnum ? schema.options : z.globalRegistry.get(schema)?.enum;
   return Array.isArray(choices) ? choices.map(String) : [];
+}
+
+/** Returns a pattern for `words` in any case. JSON Schema has no flag for that. */
+export function anyCasePattern(words: readonly string[]): string {
+  const anyCase = (letter: string) => `[${letter.toUpperCase()}${letter.toLowerCase()}]`;
+  const patterns = words.map((word) =>
+    word.replace(/[^\w/-]/g, "\\$&").replace(/[a-z]/gi, anyCase)
+  );
+  return `^(?:${patterns.join("|")})$`;
 }
 
 /** Excludes what may have been meant as an empty list: nothing, `false`, `""` and `{}`. */
@@ -155,7 +102,7 @@ function compileMapping(schema: z.ZodObject | z.ZodRecord): Entries {
       return [key, (value) => value === null && mayBeBlank(field) ? {} : rewrite(value)];
     }),
   );
-  if (!hasExtensionKeys(schema)) return (key) => fields.get(key);
+  if (!traitsOf(schema).hasExtensionKeys) return (key) => fields.get(key);
   return (key) => EXTENSION_KEY.test(key) ? DROP : fields.get(key);
 }
 

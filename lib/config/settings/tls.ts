@@ -5,6 +5,7 @@ import { type Path, type Problem, problem } from "../problem.ts";
 import { checkPath } from "./checks.ts";
 import type { Environment } from "./expand.ts";
 import { mapping, path } from "./fields.ts";
+import { advised } from "./traits.ts";
 
 type FilePaths = { readonly [K in "cert" | "key" | "ca"]?: string | undefined };
 
@@ -14,9 +15,15 @@ function toFiles(input: string | FilePaths): TlsFiles {
   return { kind: "files", ...(cert && { cert }), ...(key && { key }), ...(ca && { ca }) };
 }
 
+const NEEDS_CERTIFICATE =
+  "name a folder with tls.crt and tls.key, or write { cert: FILE, key: FILE }";
+
 /** The `tls` key of a listener. */
 export const serverTls = z.union([
-  path("Folder with tls.crt, tls.key and, to verify client certificates, ca.crt."),
+  advised(
+    path("Folder with tls.crt, tls.key and, to verify client certificates, ca.crt."),
+    (value) => value === true ? NEEDS_CERTIFICATE : undefined,
+  ),
   mapping({
     cert: path("PEM file with the certificate chain."),
     key: path("PEM file with the private key."),

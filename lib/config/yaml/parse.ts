@@ -1,4 +1,4 @@
-/** Decodes and parses a file as YAML 1.2 with merge keys, which also covers JSON. */
+/** Parses a file as YAML 1.2 with merge keys, which also covers JSON. */
 import {
   constructFromEvents,
   CORE_SCHEMA,
@@ -13,8 +13,12 @@ import {
 import { errorMessage } from "../../base/error_message.ts";
 import { describe } from "../../model/describe.ts";
 import { isMapping } from "../../base/is_mapping.ts";
+import { withoutForeignContent } from "./foreign_objects.ts";
 import { isUnambiguousKey, meaningInYaml11, plainScalars } from "./plain_scalars.ts";
 import { type Problem, problem, type WithPath } from "../problem.ts";
+import { findCause, hintForReason } from "./syntax_causes.ts";
+
+export { decode } from "./encoding.ts";
 
 /** A problem with a line and column, both from 1, for errors that have no path. */
 export interface SyntaxProblem extends Problem {
@@ -72,34 +76,10 @@ function nonStringKeyMessage(key: string): string {
   return `key ${key} must be a string; quote it`;
 }
 
-/** Decodes a file as UTF-8 and strips its byte order mark. */
-export function decode(
-  bytes: Uint8Array,
-): { readonly text: string } | { readonly problem: SyntaxProblem } {
-  if ((bytes[0] === 0xff && bytes[1] === 0xfe) || (bytes[0] === 0xfe && bytes[1] === 0xff)) {
-    const hint = "save it as UTF-8";
-    return { problem: problem("config/encoding", [], "file is UTF-16, not UTF-8", hint) };
-  }
-  // The parser rejects NUL too, but takes seconds to render the error snippet.
-  const nul = bytes.indexOf(0);
-  if (nul >= 0) {
-    const message = "file contains a NUL byte; it is binary or only partly written";
-    return { problem: { ...problem("config/encoding", [], message), line: lineAt(bytes, nul) } };
-  }
-  try {
-    return { text: new TextDecoder("utf-8", { fatal: true }).decode(bytes) };
-  } catch (error) {
-    if (!(error instanceof TypeError)) throw error;
-    const line = lineOfBadByte(bytes);
-    const found = problem("config/encoding", [], "file is not valid UTF-8", "save it as UTF-8");
-    return { problem: { ...found, line } };
-  }
-}
-
 /** Parses a text that must have at least one document. `aliases` allows YAML aliases. */
 export function parse(text: string, { aliases = true } = {}): Parsed {
   try {
-    const events = parseEvents(text, PARSER_OPTIONS);
+    const events = withoutForeignContent(text, parseEvents(text, PARSER_OPTIONS));
     const hasAliases = events.some(({ type }) => type === EVENT_ID.ALIAS);
     if (hasAliases && !aliases) throw new AliasError("aliases are not allowed here");
     let numbersAsKeys = false;
@@ -110,7 +90,12 @@ export function parse(text: string, { aliases = true } = {}): Parsed {
     });
     if (hasAliases) checkAliases(documents);
     const parsed = checkDocuments(documents);
-    if (!parsed.ok) return parsed;
+    if (!parsed.ok) {
+      // A mistake in the only entry turns the whole file into one string.
+      const isString = documents.length === 1 && typeof documents[0] === "string";
+      const cause = isString ? knownCause(text, parsed.problem.message) : undefined;
+      return { ok: false, problem: cause ?? parsed.problem };
+    }
     const isManifests = parsed.documents.values().some(isManifest);
     const ambiguous = numbersAsKeys || isManifests
       ? findAmbiguousScalar(text, events, parsed.documents)
@@ -118,7 +103,7 @@ export function parse(text: string, { aliases = true } = {}): Parsed {
     return ambiguous === undefined ? parsed : { ok: false, problem: ambiguous };
   } catch (error) {
     // The parser may throw anything, including a RangeError for a deeply nested document.
-    return { ok: false, problem: templateProblem(text, error) ?? syntaxProblem(error) };
+    return { ok: false, problem: syntaxProblem(text, error) };
   }
 }
 
@@ -188,22 +173,7 @@ function notMapping(document: unknown, index: number | undefined): Parsed {
 /** The hint for declaring an empty service list. */
 export const EMPTY_SERVICES_HINT = "for no services, write `services: []`";
 
-/** Locates `name: {{ .Values.name }}`, which parses as a mapping in a key and has no position. */
-function templateProblem(text: string, error: unknown): SyntaxProblem | undefined {
-  if (!(error instanceof YAMLException) || error.reason !== nonStringKeyMessage(describe({}))) {
-    return undefined;
-  }
-  const found = /^[^#"'\r\n\u2028\u2029]*?(?=\{\{)/m.exec(text);
-  if (found === null) return undefined;
-  const message = "`{{` starts an unrendered template";
-  const hint = "use the output of `helm template`, or quote the value if it is a string";
-  return {
-    ...problem("config/syntax", [], message, hint),
-    ...positionAt(text, found.index + found[0].length),
-  };
-}
-
-function syntaxProblem(error: unknown): SyntaxProblem {
+function syntaxProblem(text: string, error: unknown): SyntaxProblem {
   if (error instanceof AliasError) return problem("config/aliases", [], error.message);
   if (!(error instanceof YAMLException)) {
     const message = errorMessage(error);
@@ -213,8 +183,20 @@ function syntaxProblem(error: unknown): SyntaxProblem {
   const duplicate = error.reason === "duplicated mapping key";
   const reason = duplicate ? "duplicate key in mapping" : error.reason;
   const rule = duplicate ? "config/duplicate-key" : "config/syntax";
-  const found = problem(rule, [], reason);
+  // The parser has no position for a key that is a list or mapping, as in `name: {{ .Name }}`.
+  const isLocated = ![[], {}].some((key) => reason === nonStringKeyMessage(describe(key)));
+  const offset = isLocated ? mark?.position : undefined;
+  const cause = duplicate ? undefined : knownCause(text, reason, offset);
+  if (cause !== undefined) return cause;
+  const found = problem(rule, [], reason, hintForReason(reason));
   return mark === undefined ? found : { ...found, line: mark.line + 1, column: mark.column + 1 };
+}
+
+function knownCause(text: string, reason: string, offset?: number): SyntaxProblem | undefined {
+  const cause = findCause(text, reason, offset);
+  if (cause === undefined) return undefined;
+  const found = problem("config/syntax", [], cause.message, cause.hint);
+  return { ...found, ...positionAt(text, cause.offset) };
 }
 
 class AliasError extends Error {}
@@ -239,27 +221,6 @@ function checkAliases(document: unknown): void {
     return total;
   };
   sizeOf(document);
-}
-
-function lineAt(bytes: Uint8Array, offset: number): number {
-  let line = 1;
-  for (let at = bytes.indexOf(10); at >= 0 && at < offset; at = bytes.indexOf(10, at + 1)) line++;
-  return line;
-}
-
-function lineOfBadByte(bytes: Uint8Array): number {
-  let line = 1;
-  for (let start = 0; start < bytes.length; line++) {
-    const newline = bytes.indexOf(10, start);
-    const end = newline < 0 ? bytes.length : newline + 1;
-    try {
-      new TextDecoder("utf-8", { fatal: true }).decode(bytes.subarray(start, end));
-    } catch {
-      return line;
-    }
-    start = end;
-  }
-  return line;
 }
 
 export interface Documents {

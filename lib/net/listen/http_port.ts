@@ -5,6 +5,7 @@
 import http from "node:http";
 import net from "node:net";
 import { getRequestListener } from "@hono/node-server";
+import { bindHost } from "./bind_host.ts";
 import type { ListenerHooks, SecuredSocket } from "./listen_options.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import { systemClock } from "../../base/clock.ts";
@@ -56,7 +57,8 @@ export class HttpPort implements AsyncDisposable {
   }
 
   /** Starts listening. Rejects with a ListenError that explains the failure. */
-  static async open({ host, port }: ListenAddress, options: HttpPortOptions): Promise<HttpPort> {
+  static async open(address: ListenAddress, options: HttpPortOptions): Promise<HttpPort> {
+    const [host, port] = [bindHost(address.host), address.port];
     const opened = new HttpPort(options);
     await new Promise<void>((resolve, reject) => {
       opened.#server.on("error", (cause) => reject(listenError(host, port, cause)));

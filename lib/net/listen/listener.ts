@@ -5,6 +5,7 @@
 import net from "node:net";
 import type { Bounds } from "../../model/bounds.ts";
 import { formatHostPort } from "../../base/host_port.ts";
+import { bindHost } from "./bind_host.ts";
 import { ConnectionAcceptor } from "./connection_acceptor.ts";
 import { frameLimitsOf } from "../http2/frame_rules.ts";
 import type { ConnectionHandler, ListenOptions } from "./listen_options.ts";
@@ -83,7 +84,7 @@ class TcpListener implements Listener {
   }
 
   async open(host: string, port: number): Promise<void> {
-    this.#bound = await this.#listen(host, port);
+    this.#bound = await this.#listen(bindHost(host), port);
     const { hooks, watchEvery = WATCH_INTERVAL } = this.#options;
     this.#watch = new PortWatch({
       address: this.address,

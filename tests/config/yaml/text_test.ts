@@ -4,33 +4,42 @@ import { expand } from "../../../lib/config/settings/expand.ts";
 import { nearest } from "../../../lib/base/nearest.ts";
 import { formatSize, parseDuration, parseSize } from "../../../lib/config/settings/units.ts";
 
-Deno.test("duration: parses Go syntax", () => {
+Deno.test("duration: parses Go syntax and days", () => {
   const good = {
     "0": 0,
     "100ms": 100,
     "1.5s": 1500,
     "1m30s": 90_000,
     "1h": 3_600_000,
+    "1d12h": 129_600_000,
     "2us": 0.002,
     "2µs": 0.002,
     "500000ns": 0.5,
   };
   for (const [text, ms] of Object.entries(good)) assertEquals(parseDuration(text), ms, text);
-  for (const text of ["", "5", "s", "1d", "-1s", "1 s", "1s ", ".5s", "1e3s"]) {
+  for (const text of ["", "5", "s", "1w", "-1s", "1 s", "1s ", ".5s", "1e3s"]) {
     assertEquals(parseDuration(text), undefined, text);
   }
 });
 
-Deno.test("size: parses and formats binary units", () => {
+Deno.test("size: parses decimal and binary units, and formats binary ones", () => {
   const good = {
     "0B": 0,
     "512KiB": 524_288,
     "32MiB": 33_554_432,
     "1.5KiB": 1536,
     "1GiB": 1_073_741_824,
+    "1.5GiB": 1_610_612_736,
+    "16Mi": 16_777_216,
+    "16 mib": 16_777_216,
+    "32MB": 32_000_000,
+    "32mb": 32_000_000,
+    "2G": 2_000_000_000,
+    "64k": 64_000,
+    "1.001KB": 1001,
   };
   for (const [text, bytes] of Object.entries(good)) assertEquals(parseSize(text), bytes, text);
-  for (const text of ["", "5", "5MB", "5 MiB", "-1KiB", "MiB"]) {
+  for (const text of ["", "5", "16m", "1g", "8Mb", "5b", "1e3B", "-1KiB", "MiB"]) {
     assertEquals(parseSize(text), undefined, text);
   }
   assertEquals([formatSize(12), formatSize(1536), formatSize(33_554_432)], [
