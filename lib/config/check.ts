@@ -38,12 +38,16 @@ function parse<T>(schema: z.ZodType<T>, input: unknown): Checked<T> {
 /** Replaces the hint about a rejected value if its schema tells what to write instead. */
 function withAdvice(found: Problem, root: Schema, input: unknown): Problem {
   if (found.rule !== "config/type" && found.rule !== "config/value") return found;
-  const hint = adviceFor(valueAt(input, found.path), schemasAt(root, found.path), found.path);
+  const value = valueAt(input, found.path);
+  const hasOwnHint = found.rule === "config/type" && ![undefined, QUOTE_HINT].includes(found.hint);
+  if (hasOwnHint && value !== null) return found;
+  const hint = adviceFor(value, schemasAt(root, found.path), found.path);
   if (hint !== undefined) return { ...found, hint };
   if (!found.hint?.endsWith(OR_REMOVE) || !isRequired(root, found.path)) return found;
   return { ...found, hint: found.hint.slice(0, -OR_REMOVE.length) };
 }
 
+const QUOTE_HINT = "quote the value; otherwise YAML converts it (1.10 becomes 1.1)";
 const OR_REMOVE = ", or remove the key";
 
 type Issue = z.core.$ZodIssue;
@@ -123,7 +127,9 @@ function wrongType(path: Path, value: unknown, expected: readonly string[]): Pro
   if (value === null) {
     const hint = path.length === 1 && path[0] === "services"
       ? "for no services, write `services: []`"
-      : `set it to ${expectedNames}${typeof path.at(-1) === "string" ? OR_REMOVE : ", or remove it"}`;
+      : `set it to ${expectedNames}${
+        typeof path.at(-1) === "string" ? OR_REMOVE : ", or remove it"
+      }`;
     return problem("config/type", path, `${name} is empty`, hint);
   }
   // A header value may be a secret, even if it is a number.
@@ -131,9 +137,7 @@ function wrongType(path: Path, value: unknown, expected: readonly string[]): Pro
   // If other types are accepted too, a boolean was probably not meant as a string.
   const quotable = typeof value === "number" ||
     (typeof value === "boolean" && expected.length === 1);
-  const hint = expected.includes("string") && quotable
-    ? "quote the value; otherwise YAML converts it (1.10 becomes 1.1)"
-    : undefined;
+  const hint = expected.includes("string") && quotable ? QUOTE_HINT : undefined;
   return problem("config/type", path, `${name} must be ${expectedNames}, not ${shown}`, hint);
 }
 

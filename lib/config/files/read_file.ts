@@ -117,12 +117,18 @@ export function checkPrefix(
 }
 
 /** Rejects a file that parses, but lost its final newline. */
-export function checkFinalNewline(bytes: Uint8Array, before: Uint8Array | undefined): Problem | undefined {
+export function checkFinalNewline(
+  bytes: Uint8Array,
+  before: Uint8Array | undefined,
+): Problem | undefined {
   return lostFinalNewline(bytes, before) ? truncated("its final newline is missing") : undefined;
 }
 
 /** Rejects a valid file that got shorter and ends with a blank key, which would count as `{}`. */
-export function checkBlankEnd(bytes: Uint8Array, before: Uint8Array | undefined): Problem | undefined {
+export function checkBlankEnd(
+  bytes: Uint8Array,
+  before: Uint8Array | undefined,
+): Problem | undefined {
   if (before === undefined || bytes.length >= before.length) return undefined;
   const key = finalBlankKey(bytes);
   if (key === undefined || key === finalBlankKey(before)) return undefined;

@@ -7,12 +7,12 @@ import {
   EVENT_ID,
   mapTag,
   mergeTag,
-  parseEvents,
   YAMLException,
 } from "js-yaml";
 import { errorMessage } from "../../base/error_message.ts";
 import { describe } from "../../model/describe.ts";
 import { isMapping } from "../../base/is_mapping.ts";
+import { readEvents } from "./events.ts";
 import { withoutForeignContent } from "./foreign_objects.ts";
 import { isUnambiguousKey, meaningInYaml11, plainScalars } from "./plain_scalars.ts";
 import { type Problem, problem, type WithPath } from "../problem.ts";
@@ -33,9 +33,6 @@ export type Document = Readonly<Record<string, unknown>>;
 export type Parsed =
   | { readonly ok: true; readonly documents: ReadonlyMap<number, Document> }
   | { readonly ok: false; readonly problem: SyntaxProblem };
-
-/** Parser options, shared with the position lookup. */
-export const PARSER_OPTIONS = { maxDepth: 64 } as const;
 
 /** A line break. In YAML, a lone CR is one too. */
 export const LINE_END = /\r\n?|\n/g;
@@ -79,7 +76,7 @@ function nonStringKeyMessage(key: string): string {
 /** Parses a text that must have at least one document. `aliases` allows YAML aliases. */
 export function parse(text: string, { aliases = true } = {}): Parsed {
   try {
-    const events = withoutForeignContent(text, parseEvents(text, PARSER_OPTIONS));
+    const events = withoutForeignContent(text, readEvents(text));
     const hasAliases = events.some(({ type }) => type === EVENT_ID.ALIAS);
     if (hasAliases && !aliases) throw new AliasError("aliases are not allowed here");
     let numbersAsKeys = false;
@@ -189,7 +186,7 @@ function syntaxProblem(text: string, error: unknown): SyntaxProblem {
   const cause = duplicate ? undefined : knownCause(text, reason, offset);
   if (cause !== undefined) return cause;
   const found = problem(rule, [], reason, hintForReason(reason));
-  return mark === undefined ? found : { ...found, line: mark.line + 1, column: mark.column + 1 };
+  return mark === undefined ? found : { ...found, ...positionAt(text, mark.position) };
 }
 
 function knownCause(text: string, reason: string, offset?: number): SyntaxProblem | undefined {

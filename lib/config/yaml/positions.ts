@@ -2,15 +2,9 @@
  * Finds the line and column of paths in a YAML text. It uses the offsets in the parser's events, so
  * it needs no second parser and costs one more pass over the file.
  */
-import {
-  type Event,
-  EVENT_ID,
-  getScalarValue,
-  parseEvents,
-  SCALAR_STYLE,
-  type ScalarEvent,
-} from "js-yaml";
-import { LINE_END, PARSER_OPTIONS } from "./parse.ts";
+import { type Event, EVENT_ID, getScalarValue, SCALAR_STYLE, type ScalarEvent } from "js-yaml";
+import { readEvents } from "./events.ts";
+import { LINE_END } from "./parse.ts";
 import type { Path } from "../problem.ts";
 
 /** A line and a column, both from 1. Columns count UTF-16 code units. */
@@ -28,7 +22,7 @@ export interface LineColumn {
 export function locate(text: string, paths: readonly Path[]): readonly (LineColumn | undefined)[] {
   let events: readonly Event[];
   try {
-    events = parseEvents(text, PARSER_OPTIONS);
+    events = readEvents(text);
   } catch {
     return paths.map(() => undefined);
   }

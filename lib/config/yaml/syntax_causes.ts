@@ -204,7 +204,10 @@ const HINTS: readonly (readonly [reason: RegExp, hint: string])[] = [
     /^bad indentation/,
     "align it with the entries of its level, and quote a value that contains `: `",
   ],
-  [/^deficient indentation|^unexpected end/, "close the quote or bracket that was opened before"],
+  [
+    /^deficient indentation|^unexpected end/,
+    "close the quote or bracket that was opened before, or indent this line further",
+  ],
 ];
 
 /** Returns the general hint for one of the parser's messages. */

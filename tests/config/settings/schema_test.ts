@@ -130,7 +130,7 @@ Deno.test("schema: suggests a valid name for an invalid one", () => {
 Deno.test("schema: lists the values of an enum and suggests the nearest", () => {
   assertEquals(service("resolution: dsn"), [
     "resolution: `resolution` must be one of NONE, STATIC, DNS, DNS_ROUND_ROBIN, DYNAMIC_DNS, not " +
-    '"dns"; did you mean DNS?',
+    '"dsn"; did you mean DNS?',
   ]);
   assertEquals(settings("log: { level: warning }"), [
     'log.level: `level` must be one of debug, info, warn, error, not "warning"; did you mean warn?',
@@ -150,16 +150,15 @@ Deno.test("schema: durations and sizes need a unit and must be in range", () => 
     ],
   );
   assertEquals(settings("watch: { poll: 5 }"), [
-    "watch.poll: `poll` must be a string, not the number 5; quote the value; otherwise YAML " +
-    "converts it (1.10 becomes 1.1)",
+    "watch.poll: `poll` must be a string, not the number 5; add a unit: write 5s or 5m",
   ]);
-  assertEquals(settings("watch: { poll: 1d }"), [
+  assertEquals(settings("watch: { poll: 1y }"), [
     "watch.poll: `poll` must be a duration such as 100ms, 5s or 1m30s",
   ]);
-  assertEquals(settings("limits: { file: 32MB }"), [
-    "limits.file: `file` must be a size such as 512KiB or 32MiB",
+  assertEquals(settings("limits: { file: 32m }"), [
+    "limits.file: `file` must be a size such as 512KiB or 32MiB; the unit is ambiguous; " + "write 32MiB or 32MB",
   ]);
-  assertEquals(settings("push: { guard: 2 }"), ["push.guard: `guard` must be from 0 to 1"]);
+  assertEquals(settings("push: { guard: 2 }"), ["push.guard: `guard` must be a fraction from 0 to 1, or a percentage from 0% to 100%; " + "write 2%"]);
 });
 
 Deno.test("schema: the whole-file schema for editors also validates services", () => {

@@ -94,7 +94,8 @@ Deno.test("sinks: rejects inconsistent TLS files", () => {
 
 Deno.test("sinks: explains a malformed tls value", () => {
   assertEquals(malformed(sink("tls: false")), [
-    "sinks.0.tls: `tls` must be a string, true or a mapping, not false",
+    "sinks.0.tls: `tls` must be a string, true or a mapping, not false; to use the default, " +
+    "remove the key",
   ]);
   assertEquals(malformed(sink('tls: ""')), ["sinks.0.tls: `tls` must not be empty"]);
   assertEquals(malformed(sink("tls: { servername: a }")), [

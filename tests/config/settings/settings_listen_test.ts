@@ -99,7 +99,8 @@ Deno.test("listen: explains malformed values", () => {
     "listen.0.tls.caa: unknown key `caa`; did you mean `ca`?",
   ]);
   assertEquals(item("tls: true"), [
-    "listen.0.tls: `tls` must be a string or a mapping, not true",
+    "listen.0.tls: `tls` must be a string or a mapping, not true; name a folder with tls.crt " +
+    "and tls.key, or write { cert: FILE, key: FILE }",
   ]);
   assertEquals(item("tls: x, allow: []"), [
     "listen.0.allow: `allow` must not be empty, which could mean allow all or deny all; omit " +
@@ -113,6 +114,6 @@ Deno.test("listen: explains malformed values", () => {
     assertEquals(item(`allow: ["${good}"]`), [], good);
   }
   assertEquals(item("insecure: yes"), [
-    'listen.0.insecure: `insecure` must be true or false, not "yes"',
+    'listen.0.insecure: `insecure` must be true or false, not "yes"; write true',
   ]);
 });

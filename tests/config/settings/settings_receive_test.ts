@@ -54,7 +54,9 @@ Deno.test("receive: plaintext beyond loopback requires insecure", () => {
   assertEquals(wrong(at("insecure: true")), []);
   assertEquals(wrong('receive: "[::1]:9901"'), []);
   assertEquals(wrong('receive: "${AT}"', { AT: "localhost:0" }), []);
-  assertEquals(wrong("receive: 'localhost'"), ['error receive: invalid address "localhost": it has no port']);
+  assertEquals(wrong("receive: 'localhost'"), [
+    'error receive: invalid address "localhost": it has no port',
+  ]);
 });
 
 Deno.test("receive: TLS without source authentication requires insecure", () => {
@@ -137,8 +139,8 @@ Deno.test("receive: explains malformed values", () => {
   ]);
   assertEquals(malformed("receive: {}"), ["receive: `address` is required"]);
   assertEquals(malformed("receive: 9901"), [
-    "receive: `receive` must be a string or a mapping, not the number 9901; quote the value; " +
-    "otherwise YAML converts it (1.10 becomes 1.1)",
+    "receive: `receive` must be a string or a mapping, not the number 9901; add the host: " +
+    "write 127.0.0.1:9901",
   ]);
 });
 

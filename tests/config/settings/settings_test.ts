@@ -152,9 +152,21 @@ Deno.test("settings: validates envoy keys and warns about a non-loopback bind", 
 });
 
 Deno.test("settings: an address must be host:port", () => {
-  const bad = ["localhost", "127.0.0.1:", ":80", "a:99999", "http://a:80", "::1:80", "a b:1"];
-  for (const address of bad) {
-    assertEquals(wrong(`listen: ["${address}"]`), [`error listen.0: invalid address "${address}"`]);
+  const causes = {
+    "localhost": ": it has no port",
+    "127.0.0.1:": ": it has no port",
+    "15010": ": it has no host",
+    "a:99999": ": the port is above 65535",
+    "http://a:80": ": it must not have a scheme",
+    "a:80/x": ": it must not have a path",
+    "unix:///a": ": Unix sockets are not supported",
+    "::1:80": ": an IPv6 host needs brackets",
+    "a b:1": "",
+  };
+  for (const [address, cause] of Object.entries(causes)) {
+    assertEquals(wrong(`listen: ["${address}"]`), [
+      `error listen.0: invalid address "${address}"${cause}`,
+    ]);
   }
   for (const address of ["localhost:80", "127.0.0.1:0", "[::1]:80", "[fe80::1%eth0]:80"]) {
     const yaml = `listen: [{ address: "${address}", insecure: true }]`;
@@ -163,7 +175,9 @@ Deno.test("settings: an address must be host:port", () => {
   assertEquals(wrong("sinks: ['a:0']"), [
     "error sinks.0: cannot connect to a:0: the port must not be 0",
   ]);
-  assertEquals(wrong("admin: { address: x }"), ['error admin.address: invalid address "x"']);
+  assertEquals(wrong("admin: { address: x }"), [
+    'error admin.address: invalid address "x": it has no port',
+  ]);
 });
 
 Deno.test("settings: expands variables without echoing their values", () => {
@@ -174,7 +188,7 @@ Deno.test("settings: expands variables without echoing their values", () => {
     "error sinks.0.headers.x: environment variable TOKEN is not set",
   ]);
   assertEquals(wrong(yaml, { HOST: "secret", TOKEN: "secret\n" }), [
-    'error sinks.0.address: invalid address "${HOST}"',
+    'error sinks.0.address: invalid address "${HOST}": it has no port',
     "error sinks.0.headers.x: header x must be printable ASCII",
   ]);
 });
@@ -196,7 +210,10 @@ Deno.test("settings: rejects a duplicate listener and push.quiet above push.max"
     "error listen.1.address: duplicate listener address localhost:1",
   ]);
   assertEquals(wrong("listen: ['[::1]:0', '[::1]:0']"), []);
-  assertEquals(wrong("push: { max: 10ms }"), []);
+  assertEquals(wrong("push: { max: 10ms }"), [
+    "warning push.max: `max` (10ms) is shorter than the default `quiet` (100ms), so changes are " +
+    "pushed before the files are quiet",
+  ]);
   assertEquals(wrong("push: { quiet: 2s }"), [
     "error push.quiet: `quiet` (2s) must not be longer than `max` (1s)",
   ]);
