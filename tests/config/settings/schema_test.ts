@@ -98,7 +98,7 @@ Deno.test("schema: validates every port syntax", () => {
   const form =
     "must be a port in the form number[:targetPort][/PROTOCOL], such as 443:8443/GRPC or " +
     "80/HTTP";
-  assertEquals(ports('["GRPC/443"]'), [`ports.0: item 1 of \`ports\` ${form}`]);
+  assertEquals(ports('["GRPC/443"]'), [`ports.0: item 1 of \`ports\` ${form}; write \`443/GRPC\``]);
   for (const port of ["0", '"0"', "65536", '"65536/TCP"', '"80:0"', "{ number: 70000 }", "1.5"]) {
     assertEquals(ports(`[${port}]`).length, 1, port);
   }
@@ -156,9 +156,13 @@ Deno.test("schema: durations and sizes need a unit and must be in range", () => 
     "watch.poll: `poll` must be a duration such as 100ms, 5s or 1m30s",
   ]);
   assertEquals(settings("limits: { file: 32m }"), [
-    "limits.file: `file` must be a size such as 512KiB or 32MiB; the unit is ambiguous; " + "write 32MiB or 32MB",
+    "limits.file: `file` must be a size such as 512KiB or 32MiB; the unit is ambiguous; " +
+    "write 32MiB or 32MB",
   ]);
-  assertEquals(settings("push: { guard: 2 }"), ["push.guard: `guard` must be a fraction from 0 to 1, or a percentage from 0% to 100%; " + "write 2%"]);
+  assertEquals(settings("push: { guard: 2 }"), [
+    "push.guard: `guard` must be a fraction from 0 to 1, or a percentage from 0% to 100%; " +
+    "write 2%",
+  ]);
 });
 
 Deno.test("schema: the whole-file schema for editors also validates services", () => {
