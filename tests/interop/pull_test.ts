@@ -1,6 +1,8 @@
 /** Tests pulling from another Pinnace and from istiod, which also serves MCP over xDS. */
 import { assert, assertEquals } from "@std/assert";
+import { readConfig, valuesOf } from "./behind_istiod/proxy_config.ts";
 import { interopTest } from "./lib/binaries.ts";
+import { fakeNacos } from "./lib/fake_nacos.ts";
 import { Istiod } from "./lib/istiod.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import { SERVICE_ENTRIES, simple } from "./lib/services.ts";
@@ -54,6 +56,32 @@ interopTest(
     assertEquals((await source(downstream))?.via, "pull");
   },
 );
+
+interopTest("pull: Nacos's names reach istiod over two hops and a restart", PEERS, async () => {
+  const services = [
+    { name: "public/orders.DEFAULT-GROUP.public", host: "orders.DEFAULT-GROUP.public.nacos" },
+    { name: 'Dev_1/providers:a.B: "订单"', host: "b.nacos", labels: { methods: "a,b" } },
+  ];
+  await using first = await Pinnace.prepare({ services: [] });
+  {
+    await using nacos = await fakeNacos(services);
+    await first.write({ services: [], include: [nacos.url] });
+    await first.run();
+    await using sink = Sink.dialling(first.address);
+    await sink.holds(services.map(({ name }) => name).sort());
+    await first.stop();
+  }
+  await first.run();
+  await using second = await Pinnace.start(puller(first.address));
+  await using istiod = await Istiod.start(second.address);
+  await istiod.process.expect("a sidecar gets the endpoints", async () => {
+    const sidecar = { type: "sidecar", namespace: "shop", labels: {} } as const;
+    const config = await readConfig(istiod, sidecar, "cluster.local");
+    return services.every(({ host }) =>
+      valuesOf(config.get(`ClusterLoadAssignment outbound|8080||${host}`), "portValue").length === 1
+    );
+  });
+});
 
 /** Starts the chain `upstream` → istiod → a pulling Pinnace → Istio's MCP sink. */
 async function pulledThrough(upstream: Pinnace) {

@@ -5,6 +5,7 @@ import { encodeResource } from "../../../lib/convert/encode_resource.ts";
 import { renderResource } from "../../../lib/convert/render.ts";
 import { type Kind, kindByName, KINDS } from "../../../lib/model/kind.ts";
 import { isKindName, specCodec } from "../../../lib/wire/istio.ts";
+import { fakeNacos } from "../lib/fake_nacos.ts";
 import { type KubeObject, pathOf, type Resource, SERVICE_ENTRIES } from "../lib/kube_resources.ts";
 import { until } from "../lib/wait.ts";
 import { objectsOf } from "../validation/samples.ts";
@@ -100,6 +101,25 @@ function followHint({ kube }: Scenario, hint = ""): Promise<string> {
 }
 
 export const OBJECTS: Scenarios = {
+  async "a pulled object with invalid metadata blocks no other change"(s) {
+    const nacos = s.stack.use(
+      await fakeNacos([
+        { name: `${s.name}/orders.DEFAULT-GROUP.public`, host: s.host("orders") },
+        { name: "Dev_1/stock", host: s.host("stock") },
+        { name: `${s.name}/labelled`, host: s.host("labelled"), labels: { methods: "a,b" } },
+        { name: `${s.name}/plain`, host: s.host("plain") },
+      ]),
+    );
+    const edge = await s.start({ services: s.services({ a: A, b: B }), include: [nacos.url] });
+    await s.holds({ a: A, b: B, plain: A });
+    await edge.behind(/Kubernetes does not allow its namespace "Dev_1"/);
+    const rules = (await edge.findings()).map(({ rule }) => rule);
+    assertEquals(rules.filter((rule) => rule === "kubernetes/invalid-metadata").length, 3);
+
+    await edge.edit({ services: s.services({ a: C, c: C }) });
+    await s.holds({ a: C, c: C, plain: A });
+  },
+
   // One scenario, because CRDs are shared by the whole cluster.
   async "every kind is written once, in a served version, as soon as its CRD exists"(s) {
     const manifests = await Promise.all(KINDS.map(({ kind }) => sampleOf(s, kind)));

@@ -1,0 +1,74 @@
+/**
+ * An xDS server with the habits of Nacos's Istio module: it has ServiceEntries only under v1alpha3,
+ * ends a delta stream with UNKNOWN at that type, and uses names that Kubernetes does not allow.
+ *
+ * @module
+ */
+import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
+import type { PushStream } from "../../../lib/net/grpc/push_stream.ts";
+import { PushServer } from "../../../lib/net/grpc/server.ts";
+import { listen } from "../../../lib/net/listen/listener.ts";
+import { ADS_PATHS } from "../../../lib/server/services/method_paths.ts";
+import {
+  deltaDiscoveryRequestCodec,
+  deltaDiscoveryResponseCodec,
+  discoveryRequestCodec,
+  discoveryResponseCodec,
+  mcpResourceCodec,
+  serviceEntryCodec,
+} from "../../../lib/wire/messages.ts";
+
+const SERVED_TYPE = "networking.istio.io/v1alpha3/ServiceEntry";
+
+export interface NacosService {
+  /** `namespace/name`. */
+  readonly name: string;
+  readonly host: string;
+  readonly labels?: Readonly<Record<string, string>>;
+}
+
+/** Serves each service on port 8080 with the endpoint 10.0.0.1. */
+export async function fakeNacos(
+  services: readonly NacosService[],
+): Promise<AsyncDisposable & { readonly url: string }> {
+  const now = () => performance.now();
+  const server = new PushServer({ now });
+  server.addStream(ADS_PATHS.sotw, (stream) =>
+    stream.onRequest((bytes) => {
+      const { typeUrl, responseNonce } = discoveryRequestCodec.decode(bytes);
+      if (responseNonce !== "") return;
+      const resources = typeUrl === SERVED_TYPE ? services.map(resourceOf) : [];
+      send(stream, discoveryResponseCodec.encode({ typeUrl, nonce: typeUrl, resources }));
+    }));
+  server.addStream(ADS_PATHS.delta, (stream) =>
+    stream.onRequest((bytes) => {
+      const { typeUrl, responseNonce } = deltaDiscoveryRequestCodec.decode(bytes);
+      if (responseNonce !== "") return;
+      if (typeUrl === SERVED_TYPE) stream.end({ code: "UNKNOWN", message: "application error" });
+      else send(stream, deltaDiscoveryResponseCodec.encode({ typeUrl, nonce: typeUrl }));
+    }));
+  const listener = await listen({ host: "127.0.0.1", port: 0 }, server, { now });
+  return {
+    url: `xds://127.0.0.1:${listener.address.port}`,
+    async [Symbol.asyncDispose]() {
+      await listener[Symbol.asyncDispose]();
+      await server[Symbol.asyncDispose]();
+    },
+  };
+}
+
+function resourceOf({ name, host, labels = { registryType: "nacos" } }: NacosService) {
+  const body = serviceEntryCodec.pack({
+    hosts: [host],
+    ports: [{ number: 8080, name: "http", protocol: "HTTP" }],
+    location: "MESH_INTERNAL",
+    resolution: "STATIC",
+    endpoints: [{ address: "10.0.0.1", ports: { http: 8080 }, labels: { cluster: "DEFAULT" } }],
+  });
+  const metadata = { name, version: "1", labels, annotations: { virtual: "1" } };
+  return { typeUrl: MCP_RESOURCE_TYPE_URL, value: mcpResourceCodec.encode({ metadata, body }) };
+}
+
+function send(stream: PushStream, bytes: Uint8Array): void {
+  stream.write({ pieces: [bytes], length: bytes.length }).catch(() => {}); // the client has left
+}
