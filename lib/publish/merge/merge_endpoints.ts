@@ -89,7 +89,7 @@ function portsText(ports: readonly ServiceEntryPort[]): string {
 
 /**
  * Returns the first entry with the endpoints of the others appended in order. If endpoints have the
- * same address and ports, the first is kept. Each endpoint gets a {@link SOURCE_LABEL} unless it
+ * same address and target ports, the first is kept. Each endpoint gets a {@link SOURCE_LABEL} unless it
  * already has one. The entries must have passed {@link findIncompatibility}.
  */
 export function mergeEndpoints(first: Offer, others: readonly Offer[]): Resource {
@@ -102,7 +102,8 @@ export function mergeEndpoints(first: Offer, others: readonly Offer[]): Resource
     if (entry === undefined) throw new TypeError(`cannot merge ${resource.name}: decoding failed`);
     for (const endpoint of entry.endpoints) {
       const moved = withTargets(endpoint, entry.ports, base.entry.ports);
-      const key = JSON.stringify([moved.address, Object.entries(moved.ports).sort()]);
+      const targets = base.entry.ports.map((port) => moved.ports[port.name] ?? targetOf(port));
+      const key = JSON.stringify([moved.address, targets]);
       if (!endpoints.has(key)) endpoints.set(key, withSource(moved, source.name));
     }
   }
@@ -121,14 +122,17 @@ function withTargets(
 ): WorkloadEntry {
   // A Unix domain socket has no ports.
   if (original === first || endpoint.address.startsWith("unix://")) return endpoint;
-  const target = ({ number, targetPort }: ServiceEntryPort) => targetPort || number;
-  const others = new Map(first.map((port) => [port.name, target(port)]));
+  const others = new Map(first.map((port) => [port.name, targetOf(port)]));
   const moved = original.filter((port) =>
-    endpoint.ports[port.name] === undefined && others.get(port.name) !== target(port)
+    endpoint.ports[port.name] === undefined && others.get(port.name) !== targetOf(port)
   );
   if (moved.length === 0) return endpoint;
-  const ports = Object.fromEntries(moved.map((port) => [port.name, target(port)]));
+  const ports = Object.fromEntries(moved.map((port) => [port.name, targetOf(port)]));
   return { ...endpoint, ports: { ...ports, ...endpoint.ports } };
+}
+
+function targetOf({ number, targetPort }: ServiceEntryPort): number {
+  return targetPort || number;
 }
 
 function withSource(endpoint: WorkloadEntry, source: string): WorkloadEntry {

@@ -295,3 +295,13 @@ Deno.test("endpoint merge: a source's entries for one host are merged port by po
   union.set("b", undefined);
   assertEquals(served(union), alone);
 });
+
+Deno.test("endpoint merge: an endpoint that spells out the default port is no other endpoint", () => {
+  const ports = [{ number: 80, name: "http", protocol: "HTTP" }];
+  const endpoints = [{ address: "10.0.0.1", ports: { http: 80 } }];
+  const union = mergedUnion({
+    a: [shared("n/x", ["10.0.0.1"], { ports })],
+    b: [shared("n/y", [], { ports, endpoints })],
+  });
+  assertEquals(served(union), ["n/x a: 10.0.0.1@a"]);
+});
