@@ -69,7 +69,8 @@ function secured(common_tls_context: JsonObject): JsonObject {
   return { connect_timeout: "10s", transport_socket: { name: "tls", typed_config } };
 }
 
-function controlPlane(address: string): JsonObject {
+/** Returns the static cluster `pinnace`, for a gRPC server at `host:port`. */
+export function controlPlane(address: string): JsonObject {
   const { hostname, port } = new URL(`http://${address}`);
   const socket_address = { address: hostname, port_value: Number(port) };
   return {

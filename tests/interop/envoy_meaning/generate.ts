@@ -1,0 +1,105 @@
+/**
+ * Generates the manifests of a small mesh, reproducibly for a seed.
+ *
+ * @module
+ */
+import { Dice } from "./dice.ts";
+import { destinationRule, type Service, virtualServices } from "./generate_rules.ts";
+import type { Case, Manifest, Port } from "./manifest.ts";
+
+const NAMES = ["a", "b", "c", "d"];
+
+/** The protocols that each port number takes. Undefined leaves it to be detected. */
+const PROTOCOLS: Readonly<Record<number, readonly (string | undefined)[]>> = {
+  80: ["HTTP"],
+  8080: ["HTTP", "HTTP", "HTTP2", "GRPC", undefined],
+  443: ["TLS", "HTTPS"],
+  5432: ["TCP"],
+  9000: ["HTTP", "TCP", "TLS", undefined],
+};
+
+export function generate(seed: number): Case {
+  const dice = new Dice(seed);
+  const manifests: Manifest[] = [];
+  const services: Service[] = [];
+  const add = (kind: string, name: string, namespace: string, spec: object, more = {}) => {
+    const metadata = { name, namespace };
+    const manifest = { apiVersion: "networking.istio.io/v1", kind, metadata, spec, ...more };
+    manifests.push(JSON.parse(JSON.stringify(manifest))); // drops undefined fields
+  };
+  for (const [index, name] of NAMES.slice(0, dice.pick([2, 3, 3, 4])).entries()) {
+    const namespace = dice.pick(["shop", "shop", "lab"]);
+    const hosts = dice.some([
+      `${name}.shop.test`,
+      `${name}2.example.com`,
+      `${name}.${namespace}.svc.cluster.local`,
+      `*.${name}.test`,
+    ], 2);
+    const ports = dice.some(["80", "80", "8080", "443", "5432", "9000"], 3).map((number): Port => {
+      const protocol = dice.pick(PROTOCOLS[Number(number)]!);
+      const target = dice.maybe(0.4, () => ({ targetPort: 7000 + index }));
+      return {
+        name: `p${number}`,
+        number: Number(number),
+        ...(protocol && { protocol }),
+        ...target,
+      };
+    });
+    const opaque = ports.some(({ protocol }) => protocol === "TCP" || protocol === undefined);
+    const addresses = dice.maybe(opaque ? 0.8 : 0.3, () => [`198.51.100.${index + 1}`]);
+    const exportTo = dice.maybe(0.15, () => dice.pick([["."], ["*"], ["shop"], ["lab"]]));
+    const workloads = ["v1", "v2", "v2"].slice(0, dice.pick([2, 2, 3])).map((version, i) => ({
+      address: `192.0.2.${10 * (index + 1) + i}`,
+      labels: { app: name, version },
+      ports: dice.maybe(0.2, () => ({ [ports[0]!.name]: 7100 })),
+    }));
+    const source = dice.pick(["inline", "inline", "inline", "selected", "selected", "dns", "none"]);
+    const backing = {
+      inline: { resolution: "STATIC", endpoints: workloads },
+      selected: { resolution: "STATIC", workloadSelector: { labels: { app: name } } },
+      dns: {
+        resolution: "DNS",
+        endpoints: dice.maybe(hosts.some((host) => host.startsWith("*")) ? 1 : 0.5, () => {
+          return workloads.map((one, i) => ({ ...one, address: `${name}${i}.backend.test` }));
+        }),
+      },
+      none: { resolution: "NONE" },
+    }[source];
+    const location = dice.maybe(0.5, () => "MESH_INTERNAL");
+    const split = ports.length > 1 && dice.chance(0.2);
+    for (const [i, own] of (split ? [ports.slice(0, 1), ports.slice(1)] : [ports]).entries()) {
+      const spec = { hosts, addresses, ports: own, location, exportTo, ...backing };
+      add("ServiceEntry", `${name}${i}`, namespace, spec);
+    }
+    for (const [i, workload] of (source === "selected" ? workloads : []).entries()) {
+      const entry = `${name}-vm${i}`;
+      const health = dice.maybe(0.4, () => ({
+        metadata: {
+          name: entry,
+          namespace,
+          annotations: { "proxy.istio.io/health-checks-enabled": "true" },
+        },
+        status: { conditions: [{ type: "Healthy", status: dice.pick(["True", "False"]) }] },
+      }));
+      add("WorkloadEntry", entry, namespace, workload, health);
+    }
+    for (const host of hosts) services.push({ host, namespace, ports, subsets: dice.chance(0.5) });
+  }
+  for (const [i, service] of services.entries()) {
+    const namespace = dice.pick([service.namespace, service.namespace, "shop"]);
+    if (service.subsets || dice.chance(0.2)) {
+      add("DestinationRule", `rule${i}`, namespace, destinationRule(dice, service, namespace));
+    }
+    if (!dice.chance(0.6)) continue;
+    for (const [name, spec] of virtualServices(dice, `routes${i}`, service, services, namespace)) {
+      add("VirtualService", name, namespace, spec);
+    }
+  }
+  if (dice.chance(0.25)) {
+    const some = dice.pick(services);
+    const hosts = dice.some(["./*", "lab/*", `*/${some.host}`, "*/*.test"], 2);
+    const workloadSelector = dice.maybe(0.3, () => ({ labels: { app: dice.pick(["web", "x"]) } }));
+    add("Sidecar", "scope", "shop", { workloadSelector, egress: [{ hosts }] });
+  }
+  return { name: `generated ${seed}`, manifests, namespace: dice.pick(["shop", "shop", "lab"]) };
+}
