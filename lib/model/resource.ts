@@ -8,6 +8,8 @@ export interface Resource {
   readonly version: string;
   /** The encoded message; for Istio kinds an `istio.mcp.v1alpha1.Resource` (metadata and body). */
   readonly bytes: Uint8Array;
+  /** For a cluster or its endpoints, the number of hosts that share it, if several do. */
+  readonly hostCount?: number;
 }
 
 /** The label that assigns an object to an Istio revision. */

@@ -11,6 +11,7 @@ import { XDS_TYPES, type XdsTypeName } from "../model/xds_type.ts";
 import { Collection } from "../snapshot/collection.ts";
 import { attempt, failureFinding } from "./attempt.ts";
 import { ResourceClaims } from "./claims.ts";
+import { combined, withHostCount } from "./contributions.ts";
 import type { Contribution, Translator, ViewFinding } from "./translator.ts";
 import { ResourceGroups } from "./groups.ts";
 import type { Catalogue, ServedService, ViewContext } from "./served_service.ts";
@@ -116,7 +117,7 @@ class IncrementalViewBuilder<Data> implements ViewBuilder {
     const contribution = attempt(
       () => {
         const translate = (group: ServedService) =>
-          this.#translator.contribute(group, context, addresses);
+          withHostCount(this.#translator.contribute(group, context, addresses), group);
         const { otherGroups } = served;
         return otherGroups ? combined([served, ...otherGroups].map(translate)) : translate(served);
       },
@@ -196,19 +197,6 @@ class IncrementalViewBuilder<Data> implements ViewBuilder {
     }
     return findings;
   }
-}
-
-/** Combines the contributions of a service's host groups. A repeated finding is kept once. */
-function combined<Data>(all: readonly Contribution<Data>[]): Contribution<Data> {
-  const findings = all.flatMap((one) => one.findings);
-  return {
-    resources: Object.fromEntries(
-      XDS_TYPES.map(({ name }) => [name, all.flatMap(({ resources }) => resources[name] ?? [])]),
-    ),
-    parts: all.flatMap(({ parts }) => parts),
-    lookUps: [...new Set(all.flatMap(({ lookUps }) => lookUps))],
-    findings: [...new Map(findings.map((one) => [`${one.rule} ${one.message}`, one])).values()],
-  };
 }
 
 function resourcesOf<Data>(
