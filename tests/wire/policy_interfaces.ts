@@ -45,6 +45,7 @@ export const POLICY_INTERFACES: Readonly<Record<string, Fields>> = {
     cluster: true,
     runtimeFraction: true,
     traceSampled: true,
+    disableShadowHostSuffixAppend: true,
   }),
   [`${ROUTE}.RouteAction.HashPolicy`]: keys<messages.RouteHashPolicy>({
     header: true,

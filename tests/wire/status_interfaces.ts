@@ -23,7 +23,10 @@ export const STATUS_INTERFACES: Readonly<Record<string, Fields>> = {
     contains: true,
     ignoreCase: true,
   }),
-  "envoy.type.matcher.v3.RegexMatcher": keys<messages.RegexMatcher>({ regex: true }),
+  "envoy.type.matcher.v3.RegexMatcher": keys<messages.RegexMatcher>({
+    regex: true,
+    googleRe2: true,
+  }),
   "envoy.type.matcher.v3.NodeMatcher": keys<messages.NodeMatcher>({
     nodeId: true,
     nodeMetadatas: true,

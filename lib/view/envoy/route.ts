@@ -113,8 +113,8 @@ function authoritiesOf({ service, routesOnly }: RoutedService, context: ViewCont
   const domains = domainsOf(service, []);
   // A route-only entry has no service to derive other names from.
   if (routesOnly !== undefined) return domains.filter(({ rank }) => rank === RANK.host);
-  const { domain, namespace } = context;
-  return [...domains, ...hostSpellings(service.hosts, domain, namespace)];
+  const { domain, namespace, clientNamespace = namespace } = context;
+  return [...domains, ...hostSpellings(service.hosts, domain, clientNamespace)];
 }
 
 /** Also names the route configuration for the addresses of a port whose protocol is detected. */

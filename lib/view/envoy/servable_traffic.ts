@@ -15,7 +15,11 @@ export interface ServableTraffic {
  */
 export function servableTraffic(traffic: Traffic): ServableTraffic {
   const refused: string[] = [];
-  const http = traffic.http.flatMap((route): HttpRoute[] => {
+  const http = traffic.http.flatMap((given): HttpRoute[] => {
+    const of = describeRoute(given, traffic);
+    const route = given.features === undefined
+      ? given
+      : { ...given, features: { ...given.features, of } };
     const good: HttpMatch[] = [];
     const wider: HttpMatch[] = [];
     for (const match of route.matches) {
@@ -23,7 +27,7 @@ export function servableTraffic(traffic: Traffic): ServableTraffic {
       if (problem === undefined) good.push(servable(match));
       else {
         wider.push(servable(match));
-        refused.push(problem);
+        refused.push(`${problem} in a match of ${of}`);
       }
     }
     if (wider.length === 0) return [{ ...route, matches: good }];
@@ -31,6 +35,13 @@ export function servableTraffic(traffic: Traffic): ServableTraffic {
     return good.length === 0 ? [error] : [{ ...route, matches: good }, error];
   });
   return { traffic: { ...traffic, http }, refused };
+}
+
+/** Names a route and its VirtualService for findings. */
+function describeRoute({ of, features, virtualService }: HttpRoute, traffic: Traffic): string {
+  const route = of ?? features?.of ?? "a route";
+  const owner = virtualService ?? traffic.virtualService;
+  return owner === undefined ? route : `${route} of VirtualService ${owner}`;
 }
 
 function problemOf(match: HttpMatch): string | undefined {

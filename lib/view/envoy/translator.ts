@@ -85,7 +85,7 @@ class EnvoyService {
     for (const what of refused) {
       this.#report(
         "view/match",
-        `Envoy rejects ${what} in a route match: requests that might satisfy the match fail`,
+        `Envoy rejects ${what}: requests that might satisfy the match fail`,
       );
     }
   }

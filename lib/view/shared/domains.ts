@@ -49,7 +49,9 @@ export function domainsOf(service: Service, ports: readonly number[]): Domain[] 
   add(hosts, RANK.host);
   add(addresses.flatMap(singleAddress), RANK.host);
   add(aliases, RANK.alias);
-  add([name, `${name}.${namespace}`, `${name}.${namespace}.svc`], RANK.serviceName);
+  const derived = [name, `${name}.${namespace}`, `${name}.${namespace}.svc`];
+  // A remote source may name an object anything, such as `*`.
+  add(derived.filter((text) => /^[\w-]+(\.[\w-]+)*$/.test(text)), RANK.serviceName);
   return [...texts].flatMap(([text, rank]) => [
     { text: text.includes(":") ? `[${text}]` : text, rank },
     ...ports.map((port) => ({ text: formatHostPort(text, port), rank })),
@@ -63,14 +65,43 @@ export function domainsOf(service: Service, ports: readonly number[]): Domain[] 
 export function hostSpellings(hosts: readonly string[], domain: string, client: string): Domain[] {
   return hosts.flatMap((host) => {
     const texts = host === "*" || host.endsWith(".") ? [] : [`${host}.`];
-    const stem = host.endsWith(`.${domain}`) ? host.slice(0, -domain.length - 1) : "";
-    const [name, ...rest] = stem.split(".");
-    const isShortened = rest.length > 0 && !stem.includes("*");
+    const [name, ...rest] = labelsBefore(domain, host);
+    const stem = [name, ...rest].join(".");
+    const isShortened = rest.length > 0;
     if (isShortened) texts.push(stem, ...(domain.startsWith("svc.") ? [`${stem}.svc`] : []));
     const spellings = texts.map((text): Domain => ({ text, rank: RANK.spelling }));
     if (!isShortened || rest.length > 1) return spellings;
     return [...spellings, { text: name!, rank: rest[0] === client ? RANK.spelling : RANK.spare }];
   });
+}
+
+/** Returns the labels of a host in front of the domain. A wildcard or a host outside it has none. */
+function labelsBefore(domain: string, host: string): string[] {
+  const inside = host.endsWith(`.${domain}`) && !host.includes("*");
+  return inside ? host.slice(0, -domain.length - 1).split(".") : [];
+}
+
+/**
+ * Returns the namespaces whose clients need their own view, because a bare name means their own
+ * host to them and is also claimed by another service. `services` are keyed by `namespace/name`.
+ */
+export function namespacesWithOwnNames(
+  services: Iterable<readonly [string, { readonly hosts?: readonly string[] }]>,
+  domain: string,
+): ReadonlySet<string> {
+  const claims: { key: string; name: string; home?: string }[] = [];
+  for (const [key, { hosts = [] }] of services) {
+    claims.push({ key, name: key.slice(key.indexOf("/") + 1) });
+    for (const host of hosts) {
+      const labels = labelsBefore(domain, host);
+      if (labels.length === 2) claims.push({ key, name: labels[0]!, home: labels[1]! });
+    }
+  }
+  const contested = Map.groupBy(claims, ({ name }) => name).values().filter((same) =>
+    same.some(({ key }) => key !== same[0]!.key) ||
+    same.filter(({ home }) => home !== undefined).length > 1
+  );
+  return new Set(contested.flatMap((same) => same.flatMap(({ home }) => home ?? [])));
 }
 
 /** Returns the address without its prefix length, or nothing if it is a range of several. */

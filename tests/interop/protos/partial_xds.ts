@@ -96,7 +96,6 @@ export const PARTIAL_XDS: readonly string[] = [
   "envoy.extensions.upstreams.http.v3.HttpProtocolOptions",
   "envoy.extensions.upstreams.http.v3.HttpProtocolOptions.ExplicitHttpConfig",
   "envoy.service.status.v3.ClientConfig",
-  "envoy.type.matcher.v3.RegexMatcher",
   "envoy.type.matcher.v3.StringMatcher",
   ...PARTIAL_POLICIES,
 ];

@@ -3,6 +3,7 @@ import fc from "../../fast_check.ts";
 import {
   domainsOf,
   hostSpellings,
+  namespacesWithOwnNames,
   RANK,
   resolveDomains,
 } from "../../../lib/view/shared/domains.ts";
@@ -134,4 +135,26 @@ Deno.test("domains: gives a bare name to the host in the client's namespace, wit
   }));
   const { granted, findings } = resolveDomains(claims, "lab", "port 80");
   assertEquals([granted.map((names) => names.includes("a")), findings], [[false, true], []]);
+});
+
+Deno.test("domains: a namespace needs its own view only if one of its bare names is contested", () => {
+  const hosts = {
+    "shop/a": ["a.shop.svc.corp"],
+    "lab/entry": ["a.lab.svc.corp"],
+    "alone/b": ["b.alone.svc.corp"],
+    "named/entry": ["c.named.svc.corp"],
+    "other/c": ["c.example.com"],
+    "both/entry": ["d.one.svc.corp", "d.two.svc.corp"],
+  };
+  const services = Object.entries(hosts).map(([key, hosts]) => [key, { hosts }] as const);
+  assertEquals(
+    namespacesWithOwnNames(services, "svc.corp"),
+    new Set(["shop", "lab", "named", "one", "two"]),
+  );
+});
+
+Deno.test("domains: derives no name that is not a host name", () => {
+  const hosts = ["a.example"];
+  assertEquals(texts(aService("shop/*", { hosts }), []), hosts);
+  assertEquals(texts(aService("a|b: c/orders", { hosts }), []), [...hosts, "orders"]);
 });

@@ -128,46 +128,70 @@ RDS:
 findings:
   - key: default/orders
     rule: view/match
-    message: 'Envoy rejects the regex "(?=a)" in a route match: requests that might satisfy the match fail'
+    message: >-
+      Envoy rejects the regex "(?=a)" in a match of http route 9 of VirtualService default/orders:
+      requests that might satisfy the match fail
   - key: default/orders
     rule: view/unserved-traffic
-    message: Envoys do not get the fault delay, which needs a positive fixedDelay (http route 1)
+    message: >-
+      Envoys do not get the fault delay, which needs a positive fixedDelay (http route 1 of
+      VirtualService default/orders)
   - key: default/orders
     rule: view/unserved-traffic
-    message: Envoys do not get the fault abort, which needs a valid HTTP or gRPC status (http route 1)
+    message: >-
+      Envoys do not get the fault abort, which needs a valid HTTP or gRPC status (http route 1 of
+      VirtualService default/orders)
   - key: default/orders
     rule: view/unserved-traffic
-    message: Envoys do not get the header "a b" with the value "1" (http route 2)
+    message: >-
+      Envoys do not get the header "a b" with the value "1" (http route 2 of VirtualService
+      default/orders)
   - key: default/orders
     rule: view/unserved-traffic
-    message: Envoys do not get the header "x-a" with the value "100%" (http route 2)
+    message: >-
+      Envoys do not get the header "x-a" with the value "100%" (http route 2 of VirtualService
+      default/orders)
   - key: default/orders
     rule: view/unserved-traffic
-    message: Envoys do not get the header "x-b" with the value "%NOBODY_KNOWS%" (http route 2)
+    message: >-
+      Envoys do not get the header "x-b" with the value "%NOBODY_KNOWS%" (http route 2 of
+      VirtualService default/orders)
   - key: default/orders
     rule: view/unserved-traffic
-    message: Envoys do not get the header "x-c" with the value "a\nb" (http route 2)
+    message: >-
+      Envoys do not get the header "x-c" with the value "a\nb" (http route 2 of VirtualService
+      default/orders)
   - key: default/orders
     rule: view/unserved-traffic
-    message: Envoys do not get the removal of the header "" (http route 2)
+    message: Envoys do not get the removal of the header "" (http route 2 of VirtualService default/orders)
   - key: default/orders
     rule: view/unserved-traffic
-    message: Envoys do not get the removal of the header "c d" (http route 2)
+    message: >-
+      Envoys do not get the removal of the header "c d" (http route 2 of VirtualService
+      default/orders)
   - key: default/orders
     rule: view/unserved-traffic
-    message: Envoys do not get the corsPolicy origin "(?=a)" (http route 3)
+    message: >-
+      Envoys do not get the corsPolicy origin "(?=a)" (http route 3 of VirtualService
+      default/orders)
   - key: default/orders
     rule: view/unserved-traffic
-    message: Envoys do not get the corsPolicy origin "" (http route 3)
+    message: Envoys do not get the corsPolicy origin "" (http route 3 of VirtualService default/orders)
   - key: default/orders
     rule: view/unserved-traffic
-    message: 'Envoys do not get the uriRegexRewrite of "/a(.*)": matching requests fail (http route 4)'
+    message: >-
+      Envoys do not get the uriRegexRewrite of "/a(.*)": matching requests fail (http route 4 of
+      VirtualService default/orders)
   - key: default/orders
     rule: view/unserved-traffic
-    message: 'Envoys do not get a redirect with code 304 to port 0: matching requests fail (http route 5)'
+    message: >-
+      Envoys do not get a redirect with code 304 to port 0: matching requests fail (http route 5 of
+      VirtualService default/orders)
   - key: default/orders
     rule: view/unserved-traffic
-    message: 'Envoys do not get a directResponse with status 100: matching requests fail (http route 6)'
+    message: >-
+      Envoys do not get a directResponse with status 100: matching requests fail (http route 6 of
+      VirtualService default/orders)
   - key: default/orders
     rule: view/missing-target
     message: >-

@@ -385,10 +385,14 @@ RDS:
 findings:
   - key: default/orders
     rule: view/match
-    message: 'Envoy rejects the regex "(?=x)" in a route match: requests that might satisfy the match fail'
+    message: >-
+      Envoy rejects the regex "(?=x)" in a match of http route 4 of VirtualService default/routes:
+      requests that might satisfy the match fail
   - key: default/orders
     rule: view/match
-    message: 'Envoy rejects the header name "" in a route match: requests that might satisfy the match fail'
+    message: >-
+      Envoy rejects the header name "" in a match of http route 4 of VirtualService default/routes:
+      requests that might satisfy the match fail
   - key: default/orders
     rule: view/missing-target
     message: >-
