@@ -1,8 +1,8 @@
 /** The structural schema of one service. The rules in `convert/` check its validity in a mesh. */
 import * as z from "zod";
 import { LOCATIONS, RESOLUTIONS } from "../../model/service.ts";
-import { mapping, portNumber, text, texts } from "../settings/fields.ts";
-import { advised } from "../settings/spellings.ts";
+import { expandable, mapping, portNumber, text, texts } from "../settings/fields.ts";
+import { advised } from "../settings/traits.ts";
 import { failoverSchema, minHealthySchema, splitSchema, subsetsSchema } from "./traffic_schema.ts";
 import {
   addressAdvice,
@@ -53,11 +53,13 @@ const labels = advised(
   mappingAdvice("{ app: web }"),
 );
 
-const ADDRESS_FORMS = "IP address or DNS name with an optional :port, or unix:///path. " +
-  "${NAME} expands to an environment variable.";
+const ADDRESS_FORMS = "IP address or DNS name with an optional :port, or unix:///path.";
 
 const longEndpoint = mapping({
-  address: advised(text(`${ADDRESS_FORMS} Required unless \`network\` is set.`), addressAdvice)
+  address: advised(
+    expandable(`${ADDRESS_FORMS} Required unless \`network\` is set.`),
+    addressAdvice,
+  )
     .optional(),
   ports: z.record(z.string(), portNumber("Port on this endpoint."))
     .describe("Overrides of `targetPort` for this endpoint, by service port name.")
@@ -79,7 +81,7 @@ const longEndpoint = mapping({
     }).optional(),
 }, { neighbours: enclosingService });
 
-const endpointSchema = z.union([advised(text(ADDRESS_FORMS), addressAdvice), longEndpoint]);
+const endpointSchema = z.union([advised(expandable(ADDRESS_FORMS), addressAdvice), longEndpoint]);
 
 /** An RFC 1123 DNS label. */
 const NAMESPACE = /^[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?$/;

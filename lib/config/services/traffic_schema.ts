@@ -2,7 +2,8 @@
 import * as z from "zod";
 import { isMapping } from "../../base/is_mapping.ts";
 import { rules } from "../settings/fields.ts";
-import { advised } from "../settings/spellings.ts";
+import { advised } from "../settings/traits.ts";
+import { parsePercent, PERCENT_PATTERN } from "../settings/units.ts";
 
 /** An RFC 1123 DNS label. */
 const SUBSET = /^[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?$/;
@@ -18,7 +19,7 @@ const MAX_WEIGHT = 1_000_000;
 const WEIGHT_RANGE = `must be an integer from 0 to ${MAX_WEIGHT}, or a percentage from 0% to 100%`;
 
 /** 0% to 100% with at most four decimals, so that the weights stay within {@link MAX_WEIGHT}. */
-const SPLIT_PERCENT = /^(?:\d{1,2}(?:\.\d{1,4})?|100(?:\.0{1,4})?)%$/;
+const SPLIT_PERCENT = /^(?:\d{1,2}(?:\.\d{1,4})?|100(?:\.0{1,4})?) ?%$/;
 
 const weight = z.union([
   z.int(WEIGHT_RANGE).min(0, WEIGHT_RANGE).max(MAX_WEIGHT, WEIGHT_RANGE),
@@ -81,9 +82,8 @@ export const failoverSchema = rules(
   );
 
 const FRACTION_RANGE = "must be a fraction from 0 to 1, or a percentage from 0% to 100%";
-const PERCENT = /^(\d{1,3}(?:\.\d+)?)%$/;
 
-/** `minHealthy`: 0.5 or 50%. */
+/** `minHealthy`: 0.5 or 50%. It is not converted here, because `1` gets a warning and `100%` none. */
 export const minHealthySchema = z.union([
   advised(
     z.number().min(0, FRACTION_RANGE).max(1, FRACTION_RANGE),
@@ -92,8 +92,7 @@ export const minHealthySchema = z.union([
         ? "it is a share of the endpoints, not a count; write, for example, `50%`"
         : undefined,
   ),
-  z.string().regex(PERCENT, FRACTION_RANGE)
-    .refine((text) => !PERCENT.test(text) || parseFraction(text) <= 1, FRACTION_RANGE),
+  z.string().regex(PERCENT_PATTERN, FRACTION_RANGE),
 ]).meta({
   description: "Minimum fraction of endpoints that are not draining. Below it, `drain` is ignored.",
   default: 0,
@@ -102,5 +101,5 @@ export const minHealthySchema = z.union([
 
 /** Converts a valid fraction or percentage to a number from 0 to 1. */
 export function parseFraction(fraction: string | number): number {
-  return typeof fraction === "number" ? fraction : Number(PERCENT.exec(fraction)![1]) / 100;
+  return typeof fraction === "number" ? fraction : parsePercent(fraction);
 }

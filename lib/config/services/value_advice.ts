@@ -2,7 +2,7 @@
 import { isMapping } from "../../base/is_mapping.ts";
 import { shorten } from "../../model/describe.ts";
 import { LOCATIONS } from "../../model/service.ts";
-import type { Advice } from "../settings/spellings.ts";
+import type { Advice } from "../settings/traits.ts";
 
 /** Without `endpoints`, traffic goes to the host itself, so removing the key is no remedy. */
 export function endpointsAdvice(value: unknown): string | undefined {

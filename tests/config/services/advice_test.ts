@@ -115,6 +115,9 @@ const VALUES: readonly Row[] = [
   [`${IP}exportTo: [«~»]`, "in quotes"],
   [`${IP}labels: «[app=web]»`, "a mapping"],
   [`${IP}labels: { version: «1.10» }`, "quote", '"1.10"'],
+  [`${IP}minHealthy: «"0.5"»`, "remove the quotes", "0.5"],
+  ['endpoints: { address: a, weight: «"2"» }', "remove the quotes", "2"],
+  ["endpoints: «10.0.0.1, 10.0.0.2»", "brackets", "[10.0.0.1, 10.0.0.2]"],
   [`${IP}minHealthy: «2»`, "not a count"],
   [`${VERSIONS}subsets: { v1: «» }`, "is empty"],
   [`${VERSIONS}split: «80%»`, "a mapping"],
@@ -123,7 +126,7 @@ const VALUES: readonly Row[] = [
   [`${VERSIONS}split: «{ v1: 80% }»`, "total 80%"],
   [`${VERSIONS}split: «{ v1: 80%, v2: 20 }»`, "mixes"],
   [`${VERSIONS}split: { v1: «0.8», v2: 20% }`, "80%"],
-  [`${VERSIONS}split: { v1: «80 %», v2: 20% }`, "80%"],
+  [`${VERSIONS}split: { v1: «79.99999%», v2: 20% }`, "80%"],
   [`${VERSIONS}split: { v1: «», v2: 20 }`, "is empty"],
   [`${VERSIONS}split: { «v3»: 1 }`, "did you mean v1", "v1"],
 ];

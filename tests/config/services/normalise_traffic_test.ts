@@ -128,7 +128,7 @@ Deno.test("traffic: validates subset names and weights", () => {
 Deno.test("traffic: minHealthy is a fraction or a percentage", () => {
   const share = (text: string) => of(`${ENDPOINTS}, minHealthy: ${text}`).service.minHealthy;
   assertEquals(["0.5", "50%", "0", "100%", "12.5%"].map(share), [0.5, 0.5, 0, 1, 0.125]);
-  for (const text of ["1.5", "-0.1", "101%", "50", "half", "'50 %'"]) {
+  for (const text of ["1.5", "-0.1", "101%", "50", "half"]) {
     assertEquals(malformed(`minHealthy: ${text}`), [
       "minHealthy: `minHealthy` must be a fraction from 0 to 1, or a percentage from 0% to " +
       "100%",

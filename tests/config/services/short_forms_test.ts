@@ -1,7 +1,10 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { Ajv } from "ajv";
+import { parse } from "../../../lib/config/yaml/parse.ts";
 import { istioConverter } from "../../../lib/daemon/config/converter.ts";
+import { configJsonSchema } from "../../../scripts/json_schema.ts";
 import { Case, seedOf } from "../testdata/load_case.ts";
-import { loadKeys } from "./load_service.ts";
+import { loadKeys, serviceText } from "./load_service.ts";
 
 const at = (address: string, port: number): string =>
   `endpoints: [{ address: "${address}", ports: { http-80: ${port} } }]`;
@@ -65,6 +68,37 @@ Deno.test("short forms: give the record, resources and findings of the long form
     assertEquals(actual.loaded.resources, expected.loaded?.resources, short);
     assertEquals(actual.places, expected.places, short);
   }
+});
+
+/** Refused, although each resembles a short form. */
+const NEAR_MISSES: readonly string[] = [
+  "endpoints:",
+  'endpoints: ""',
+  "endpoints: {}",
+  "endpoints: 8080",
+  "endpoints: 10.0.0.1, 10.0.0.2",
+  "workloadSelector:",
+  "workloadSelector: { labels: }",
+  `${IP}hosts:`,
+  `${IP}exportTo:`,
+  `${IP}labels: { version: 1 }`,
+  `${IP}resolution: statik`,
+  `${IP}minHealthy: 101%`,
+  `${VERSIONS}split:`,
+  `${VERSIONS}split: { v1: 101% }`,
+  `${VERSIONS}split: { v1: 0.8, v2: 0.2 }`,
+  `${VERSIONS}subsets: { v1: }`,
+];
+
+Deno.test("short forms: the editor schema accepts them, and rejects near misses", () => {
+  const validate = new Ajv({ strict: false }).compile(configJsonSchema());
+  const isAccepted = (keys: string): boolean => {
+    const parsed = parse(serviceText(keys));
+    assert(parsed.ok);
+    return validate({ services: [parsed.documents.get(0)] });
+  };
+  assertEquals(SAME.flat().filter((keys) => !isAccepted(keys)), []);
+  assertEquals(NEAR_MISSES.filter((keys) => isAccepted(keys) || loadKeys(keys).loaded), []);
 });
 
 Deno.test("short forms: one address may have several ports", () => {
