@@ -45,7 +45,7 @@ export async function serveSecrets({ cert, key }: Deno.TlsCertifiedKeyPem): Prom
       });
     },
     (response: object) => Buffer.from(TYPES.lookupType("Response").encode(response).finish()),
-    (bytes) => TYPES.lookupType("Request").decode(bytes),
+    (bytes) => TYPES.lookupType("Request").decode(bytes) as unknown as Request,
     "bidi",
   );
   await new Promise((resolve, reject) => {

@@ -34,5 +34,5 @@ export function allowanceFor(difference: Difference): string | undefined {
 
 /** Whether the proxy knew no destination. */
 function isRefusal(facts: readonly string[]): boolean {
-  return facts.every((fact) => /^(closed|(400|404|426|502) \{\})$/.test(fact));
+  return facts.every((fact) => /^(closed|(400|403|404|426|502) \{\})$/.test(fact));
 }
