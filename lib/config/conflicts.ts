@@ -101,7 +101,7 @@ function describe(
     severity: "error",
     rule: conflict.rule,
     message: `${conflict.message}; conflicts with ${shown}`,
-    hint: "remove one, or use distinct names and hosts",
+    hint: conflict.hint,
     subject: "kind" in claimant ? claimant.name : `${claimant.namespace}/${claimant.name}`,
     position: { file: file.path },
     ...(current ? { path: [...path, ...pathIn(claimant, conflict.what)] } : {}),

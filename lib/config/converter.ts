@@ -3,6 +3,7 @@ import type {
   AnalysisFinding,
   Conflict,
   ConvertedManifest,
+  EntryOutline,
   GeneratedResource,
   ManifestDefaults,
   ObjectClaims,
@@ -10,7 +11,7 @@ import type {
 } from "../model/conversion.ts";
 import type { Finding } from "../model/finding.ts";
 import type { Resource } from "../model/resource.ts";
-import type { Service, ServiceOutline } from "../model/service.ts";
+import type { Service } from "../model/service.ts";
 import type { KindName } from "../wire/istio.ts";
 
 /** Converts services and manifests to resources. All functions must be pure. */
@@ -31,7 +32,7 @@ export interface Converter {
   readonly conflicts: (claimants: readonly Claimant[]) => readonly Conflict[];
   /** Returns warnings about services and ServiceEntries that interfere with each other. */
   readonly checkAcrossServices: (
-    services: readonly ServiceOutline[],
+    services: readonly EntryOutline[],
   ) => readonly ServiceFinding[];
   /** Returns warnings about dangling references and conflicting objects. */
   readonly analyse: (

@@ -1,7 +1,7 @@
 /** Runs the checks that span services and objects in all files. */
 import { shortHostDomain } from "../model/full_host.ts";
 import type { Finding } from "../model/finding.ts";
-import type { ServiceOutline } from "../model/service.ts";
+import type { EntryOutline } from "../model/conversion.ts";
 import type { FileChoice } from "./conflicts.ts";
 import type { AnyObject, Converter } from "./converter.ts";
 import type { Decision } from "./decide.ts";
@@ -17,7 +17,7 @@ export function checkAcrossFiles(decision: Decision, converter: Converter): Find
   return [...checkServices(decision, converter), ...analyseObjects(decision, converter)];
 }
 
-const servicesOf = cachedConcat<ServiceOutline>(({ services }) =>
+const servicesOf = cachedConcat<EntryOutline>(({ services }) =>
   services.map(({ service }) => service)
 );
 

@@ -26,6 +26,8 @@ import type { LoadResult, Seed } from "./worker/messages.ts";
 import { checkAcrossFiles, pathsOf } from "./cross_file_checks.ts";
 import type { LoadedManifest } from "./services/manifests.ts";
 import { hasVanished } from "./files/missing_files.ts";
+import { unreadSubfolders } from "./files/subfolders.ts";
+import { describeSkipped } from "./skipped.ts";
 import { decode } from "./yaml/parse.ts";
 import type { Path } from "./problem.ts";
 import { recordsOf } from "./worker/seed.ts";
@@ -187,6 +189,8 @@ export class ConfigReader {
       ...decision.findings,
       ...deferred.filter(({ waitsFor }) => waitsFor !== undefined).map(describeDeferred),
       ...checkAcrossFiles(decision, this.#converter),
+      ...describeSkipped(decision.choices),
+      ...unreadSubfolders(root, included),
     ];
     const isEmpty = decision.choices.every(({ content: { services, manifests } }) =>
       services.length + manifests.length === 0

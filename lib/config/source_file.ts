@@ -4,6 +4,7 @@
  */
 import { plural } from "../base/text.ts";
 import type { Finding } from "../model/finding.ts";
+import { isForeignObject } from "../model/foreign_kinds.ts";
 import { shortHostDomain } from "../model/full_host.ts";
 import type { Service } from "../model/service.ts";
 import type { DefaultSettings } from "../model/settings.ts";
@@ -11,7 +12,12 @@ import { checkInput } from "./check.ts";
 import type { Converter } from "./converter.ts";
 import type { Environment } from "./settings/expand.ts";
 import type { ConfigFile } from "./files/files.ts";
-import { type LoadedManifest, loadManifest, readManifests } from "./services/manifests.ts";
+import {
+  type LoadedManifest,
+  loadManifest,
+  readManifests,
+  withKustomizationType,
+} from "./services/manifests.ts";
 import {
   classifyDocuments,
   decode,
@@ -48,6 +54,8 @@ export interface Content {
   readonly servicesPath: Path;
   /** Istio objects, each with its path in the file. */
   readonly manifests: readonly WithPath<LoadedManifest>[];
+  /** The kinds of the file's other Kubernetes objects. */
+  readonly skipped: readonly WithPath<string>[];
   /** The settings of a `--config` file; absent if the content came from a seed. */
   readonly settings?: SettingsInput;
   /** The bytes that it was parsed from; absent if the content came from a seed. */
@@ -217,7 +225,8 @@ export class SourceFile implements ConfigFile {
     if ("problem" in parsed) return this.#brokenHead([parsed.problem]);
     const { documents: { native, manifests } } = parsed;
     const schema = this.main ? configFileSchema : includedFileSchema;
-    const gone = this.#checkMissingSections(native?.value ?? {}, manifests.length);
+    const hasManifests = manifests.some(({ value }) => !isForeignObject(value));
+    const gone = this.#checkMissingSections(native?.value ?? {}, hasManifests);
     if (gone.length > 0) return this.#brokenHead(gone);
     if (native === undefined) return { ok: true, settings: {}, findings: [] };
     const checked = checkInput<{ services?: unknown[] | undefined }>(schema, native.value);
@@ -269,6 +278,7 @@ export class SourceFile implements ConfigFile {
         services: services.services,
         servicesPath: [...nativePath, "services"],
         manifests: objects.manifests,
+        skipped: objects.skipped,
         ...settings,
         ...bytes,
       },
@@ -290,7 +300,7 @@ export class SourceFile implements ConfigFile {
       ? { ok: true, documents: new Map([[0, native]]) }
       : parse(decoded.text);
     if (!parsed.ok) return parsed;
-    const sorted = classifyDocuments(parsed.documents);
+    const sorted = classifyDocuments(withKustomizationType(this.name, parsed.documents));
     if ("problem" in sorted) return sorted;
     const cutOff = checkFinalNewline(this.#bytes, before);
     if (cutOff !== undefined) return { problem: cutOff };
@@ -299,7 +309,7 @@ export class SourceFile implements ConfigFile {
   }
 
   /** Rejects a file that drops its services or manifests without an explicit empty list. */
-  #checkMissingSections(native: Document, manifests: number): Problem[] {
+  #checkMissingSections(native: Document, hasManifests: boolean): Problem[] {
     const previous = this.#effective ?? this.#seed;
     const [services, objects] = [previous.services.length, previous.manifests.length];
     const gone: Problem[] = [];
@@ -309,12 +319,12 @@ export class SourceFile implements ConfigFile {
       }`;
       gone.push(problem("config/services-gone", [], message, EMPTY_SERVICES_HINT));
     }
-    if (objects > 0 && manifests === 0) {
-      const message = `manifests are missing, but the file previously had ${
+    if (objects > 0 && !hasManifests) {
+      const message = `Istio manifests are missing, but the file previously had ${
         plural(objects, "object")
       }`;
       const hint =
-        "for no manifests, write `{ apiVersion: v1, kind: List, items: [] }` or remove the file";
+        "for none, add the document `{ apiVersion: v1, kind: List, items: [] }` or remove the file";
       gone.push(problem("config/manifests-gone", [], message, hint));
     }
     return gone;
@@ -339,7 +349,7 @@ export class SourceFile implements ConfigFile {
     }
     this.#seedFindings = findings;
     this.#seed = NO_SEED;
-    this.#effective = { services, servicesPath: ["services"], manifests };
+    this.#effective = { services, servicesPath: ["services"], manifests, skipped: [] };
   }
 
   #seedFinding(found: Problem | Finding, subject: string | undefined): Finding {

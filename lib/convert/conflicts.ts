@@ -1,6 +1,6 @@
 /**
- * Finds services and manifest objects that share a name, an alias, or a host within one namespace.
- * Duplicates are never merged; the config loader reports them with their file positions.
+ * Finds services and manifest objects that share a name, an alias, or a host and port within one
+ * namespace. Duplicates are never merged; the config loader reports them with their file positions.
  */
 import type { Conflict, ObjectClaims } from "../model/conversion.ts";
 import { GENERATED_KINDS, generatedNames } from "../model/generated_names.ts";
@@ -16,7 +16,7 @@ export const CONFLICT_RULES = [
 /** The fields of a service that can conflict with other services. */
 export type ServiceClaims = Pick<
   Service,
-  "name" | "namespace" | "hosts" | "aliases" | "subsets" | "split" | "failover"
+  "name" | "namespace" | "hosts" | "ports" | "aliases" | "subsets" | "split" | "failover"
 >;
 
 export type Claims = ServiceClaims | ObjectClaims;
@@ -52,22 +52,63 @@ export function conflicts(claimants: readonly Claims[]): Conflict[] {
       const message = named
         ? `${subjects} are named ${what}`
         : `${subjects} produce a ${kind} named ${what}`;
-      return { rule: "pinnace/same-name", what: what!, claimants: indexes, message };
+      return {
+        rule: "pinnace/same-name",
+        what: what!,
+        claimants: indexes,
+        message,
+        hint: "remove or rename one",
+      };
     }),
-    ...hosts.shared().map(([key, indexes]): Conflict => {
+    ...hosts.shared().flatMap(([key, indexes]) => {
       const [namespace, host] = key.split(" ");
-      const message = `${
-        describeClaimants(indexes)
-      } in namespace ${namespace} have the host ${host}`;
-      return { rule: "pinnace/same-host", what: host!, claimants: indexes, message };
+      return hostOverlaps(claimants, indexes).map(({ among, detail, hint }): Conflict => {
+        const subjects = `${describeClaimants(among)} in namespace ${namespace}`;
+        const message = `${subjects} have the host ${host}${detail}`;
+        return { rule: "pinnace/same-host", what: host!, claimants: among, message, hint };
+      });
     }),
     ...aliases.shared().map(([what, indexes]): Conflict => ({
       rule: "pinnace/same-alias",
       what,
       claimants: indexes,
       message: `${describeClaimants(indexes)} use the name ${what}`,
+      hint: "remove or change the alias",
     })),
   ];
+}
+
+interface HostOverlap {
+  readonly among: readonly number[];
+  /** Continues the message after the host. */
+  readonly detail: string;
+  readonly hint: string;
+}
+
+/** Returns the groups among the claimants of one host that cannot share it. */
+function hostOverlaps(claimants: readonly Claims[], indexes: readonly number[]): HostOverlap[] {
+  const ports = new ClaimMap();
+  for (const index of indexes) {
+    for (const { number } of portsOf(claimants[index]!)) ports.claim(String(number), index);
+  }
+  const overlaps = ports.shared().map(([port, among]): HostOverlap => ({
+    among,
+    detail: ` with port ${port}`,
+    hint: "list the endpoints of both in one, or give each its own host or port",
+  }));
+  if (overlaps.length > 0 || !indexes.some((index) => hasTrafficRules(claimants[index]!))) {
+    return overlaps;
+  }
+  const detail = ", and `subsets`, `split` and `failover` apply to all ports of a host";
+  return [{ among: indexes, detail, hint: "remove those keys, or give each its own host" }];
+}
+
+function portsOf(claims: Claims): Service["ports"] {
+  return "kind" in claims ? claims.outline?.ports ?? [] : claims.ports;
+}
+
+function hasTrafficRules(claims: Claims): boolean {
+  return !("kind" in claims) && (claims.subsets ?? claims.split ?? claims.failover) !== undefined;
 }
 
 function addServiceClaims(

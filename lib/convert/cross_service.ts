@@ -1,14 +1,15 @@
 /**
  * Checks that span several services: plain TCP ports that a sidecar cannot distinguish, aliases
- * that shadow other services, and wildcard hosts that cover other services.
+ * that shadow other services, wildcard hosts that cover other services, and shared hosts.
  */
-import type { ServiceFinding } from "../model/conversion.ts";
+import type { EntryOutline, ServiceFinding } from "../model/conversion.ts";
 import type { ServiceOutline, ServicePort } from "../model/service.ts";
 import { checkAliases } from "./aliases.ts";
 import { audienceOf } from "../model/audience.ts";
 import { type AddressRange, toRange } from "./rules/syntax/addresses.ts";
 import { isTcp, isTls, parseProtocol } from "./rules/protocols.ts";
 import { type RuleInfo, toFinding } from "./rules/rule.ts";
+import { checkSharedHosts } from "./shared_hosts.ts";
 import { checkWildcards } from "./wildcards.ts";
 
 /** Two services use the same plain TCP port, with overlapping addresses or both without any. */
@@ -18,14 +19,19 @@ export const TCP_PORT_RULE: RuleInfo = { id: "pinnace/tcp-port-taken", severity:
 export const FINDINGS_PER_PORT = 10;
 
 /**
- * Returns warnings about ports, aliases and wildcards across services. Runs in O(n log n).
+ * Returns warnings about ports, aliases and hosts across services. Runs in O(n log n).
  *
  * A sidecar listens for a plain TCP port on the service's addresses, or on 0.0.0.0 if it has none.
  * If two services map to the same listener, one gets no traffic. Two services are compared only if
  * some namespace can see both.
  */
-export function checkAcrossServices(services: readonly ServiceOutline[]): ServiceFinding[] {
-  return [...checkPorts(services), ...checkAliases(services), ...checkWildcards(services)];
+export function checkAcrossServices(services: readonly EntryOutline[]): ServiceFinding[] {
+  return [
+    ...checkPorts(services),
+    ...checkAliases(services),
+    ...checkWildcards(services),
+    ...checkSharedHosts(services),
+  ];
 }
 
 function checkPorts(services: readonly ServiceOutline[]): ServiceFinding[] {

@@ -11,6 +11,7 @@ import { ALIAS_RULE } from "./aliases.ts";
 import { DRAIN_RULE } from "./drain.ts";
 import { TRAFFIC_RULES } from "./rules/traffic_rules.ts";
 import { TCP_PORT_RULE } from "./cross_service.ts";
+import { SHARED_HOST_RULE } from "./shared_hosts.ts";
 import { WILDCARD_RULE } from "./wildcards.ts";
 
 /** All rules, deduplicated and sorted by id. */
@@ -24,6 +25,7 @@ export const RULES: readonly RuleInfo[] = [
       LABEL_RULE,
       ANNOTATION_RULE,
       TCP_PORT_RULE,
+      SHARED_HOST_RULE,
       ALIAS_RULE,
       DRAIN_RULE,
       WILDCARD_RULE,

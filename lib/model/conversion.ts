@@ -2,13 +2,19 @@
 import type { Finding } from "./finding.ts";
 import type { GeneratedKind } from "./generated_names.ts";
 import type { Resource } from "./resource.ts";
-import type { ServiceOutline } from "./service.ts";
+import type { Service, ServiceOutline } from "./service.ts";
 
 /** An Istio object generated from a service. */
 export interface GeneratedResource {
   readonly kind: GeneratedKind;
   readonly resource: Resource;
 }
+
+/** The fields of a service or ServiceEntry that cross-service checks read. */
+export type EntryOutline =
+  & ServiceOutline
+  & Pick<Service, "labels" | "workloadSelector">
+  & { readonly resolution: string };
 
 /** The settings that the meaning of a manifest depends on. */
 export interface ManifestDefaults {
@@ -29,7 +35,7 @@ export interface ConvertedManifest<KindName> {
   /** Empty unless the object is a ServiceEntry. */
   readonly hosts: readonly string[];
   /** The fields that cross-service checks need. Set only for a ServiceEntry. */
-  readonly outline?: ServiceOutline;
+  readonly outline?: EntryOutline;
   /** Paths are relative to the manifest. */
   readonly findings: readonly Finding[];
 }
@@ -41,6 +47,8 @@ export interface ObjectClaims {
   readonly name: string;
   /** Empty unless the object is a ServiceEntry. */
   readonly hosts: readonly string[];
+  /** Set only for a ServiceEntry. */
+  readonly outline?: Pick<ServiceOutline, "ports">;
 }
 
 /** A name, host or alias that has more than one claimant. */
@@ -52,6 +60,7 @@ export interface Conflict {
   readonly claimants: readonly number[];
   /** Worded so that it can be reported against any of the claimants. */
   readonly message: string;
+  readonly hint: string;
 }
 
 export interface ServiceFinding {

@@ -31,9 +31,9 @@ export function isForeignObject(object: Readonly<Record<string, unknown>>): bool
 }
 
 /** Returns `Kind` for the core group and `Kind.group` for others, as kubectl writes them. */
-export function qualifiedKind(apiVersion: string, kind: string): string {
-  const group = groupOf(apiVersion);
-  return group === "" ? kind : `${kind}.${group}`;
+export function qualifiedKind({ apiVersion, kind }: Readonly<Record<string, unknown>>): string {
+  const group = groupOf(String(apiVersion));
+  return group === "" ? String(kind) : `${kind}.${group}`;
 }
 
 /** A value such as `networking.istio.io` is a group without its version. */

@@ -17,12 +17,16 @@ export interface Root {
   readonly folder: string;
   readonly files: readonly ConfigFile[];
   readonly watch: readonly string[];
+  /** The absolute paths of the folders in a `--config` folder. */
+  readonly subfolders: readonly string[];
 }
 
 /** The files that `include` refers to. */
 export interface Included {
   readonly files: readonly ConfigFile[];
   readonly watch: readonly string[];
+  /** The absolute paths of the folders in the entries that name a folder. */
+  readonly subfolders: readonly string[];
   readonly problems: readonly Problem[];
   /** Whether a missing file may be unreachable because of an error, rather than deleted. */
   readonly mayBeUnreachable: (name: string) => boolean;
@@ -59,24 +63,29 @@ export function findRoot(config: string): Root {
   }
   if (!info.isDirectory) {
     const folder = dirname(config);
-    return { folder, files: [{ path: config, name: basename(config) }], watch: [config] };
+    const files = [{ path: config, name: basename(config) }];
+    return { folder, files, watch: [config], subfolders: [] };
   }
-  let names: string[];
+  let listing: Listing;
   try {
-    names = listFolder(config);
+    listing = listFolder(config);
   } catch (error) {
     throw new RootError(`folder ${config} ${describeFileError(error)}`, undefined, {
       cause: error,
     });
   }
+  const { names, subfolders } = listing;
   if (names.length === 0) {
+    const patterns = JSON.stringify(subfolders.slice(0, 5).map((one) => `${basename(one)}/**`));
     throw new RootError(
       `folder ${config} contains no configuration files`,
-      "add a *.yaml, *.yml or *.json file",
+      subfolders.length === 0
+        ? "add a *.yaml, *.yml or *.json file"
+        : `its subfolders are not read; to read them, add a *.yaml file with \`include: ${patterns}\``,
     );
   }
   const files = names.map((name) => ({ path: join(config, name), name }));
-  return { folder: config, files, watch: [config] };
+  return { folder: config, files, watch: [config], subfolders };
 }
 
 /** Thrown if `--config` is missing, unreadable or an empty folder. */
@@ -95,6 +104,7 @@ export function findIncluded(include: readonly string[], root: Root): Included {
   const found = new Map<string, ConfigFile>();
   const mainPaths = new Set(root.files.map(({ path }) => path));
   const watch: string[] = [];
+  const subfolders: string[] = [];
   const problems: Problem[] = [];
   const unreachable: ((name: string) => boolean)[] = [];
   const empty: EmptyEntry[] = [];
@@ -106,6 +116,7 @@ export function findIncluded(include: readonly string[], root: Root): Included {
       const expansion = expandEntry(resolve(root.folder, entry), entry, path);
       watch.push(...expansion.watch);
       problems.push(...expansion.problems);
+      for (const folder of expansion.subfolders ?? []) subfolders.push(folder);
       if (expansion.files.length === 0) empty.push({ entry, index, covers: scopes[index]! });
       for (const file of expansion.files) {
         if (!mainPaths.has(file)) found.set(file, { path: file, name: nameIn(root.folder, file) });
@@ -128,6 +139,7 @@ export function findIncluded(include: readonly string[], root: Root): Included {
   return {
     files: files.slice(0, MAX_FILES),
     watch,
+    subfolders,
     problems,
     mayBeUnreachable: (name) => unreachable.some((covers) => covers(name)),
     covers: (name) => scopes.some((covers) => covers(name)),
@@ -139,6 +151,7 @@ interface Expansion {
   readonly files: readonly string[];
   readonly watch: readonly string[];
   readonly problems: readonly Problem[];
+  readonly subfolders?: readonly string[];
 }
 
 /** Expands one pattern, folder or file entry. File system errors propagate. */
@@ -153,8 +166,9 @@ function expandEntry(absolute: string, entry: string, path: Path): Expansion {
   const info = Deno.statSync(absolute);
   if (!info.isDirectory) return { files: [absolute], watch: [absolute], problems: [] };
   const within = join(absolute, "/");
-  const files = listFolder(absolute).map((name) => within + name);
-  return { files, watch: [absolute], problems: warnIfEmpty(files, entry, path) };
+  const { names, subfolders } = listFolder(absolute);
+  const files = names.map((name) => within + name);
+  return { files, subfolders, watch: [absolute], problems: warnIfEmpty(files, entry, path) };
 }
 
 function warnIfEmpty(files: readonly string[], entry: string, path: Path): Problem[] {
@@ -165,13 +179,23 @@ function warnIfEmpty(files: readonly string[], entry: string, path: Path): Probl
   }];
 }
 
-/** Returns the names of the configuration files in a folder, skipping dotfiles. */
-function listFolder(folder: string): string[] {
+interface Listing {
+  /** The names of the configuration files. */
+  readonly names: readonly string[];
+  /** Absolute paths. */
+  readonly subfolders: readonly string[];
+}
+
+/** Lists a folder, skipping names that start with a dot. File system errors propagate. */
+export function listFolder(folder: string): Listing {
   const names: string[] = [];
+  const subfolders: string[] = [];
   for (const entry of Deno.readDirSync(folder)) {
-    if (isConfigName(entry.name) && !isFolder(folder, entry)) names.push(entry.name);
+    if (entry.name.startsWith(".")) continue;
+    if (isFolder(folder, entry)) subfolders.push(join(folder, entry.name));
+    else if (isConfigName(entry.name)) names.push(entry.name);
   }
-  return names.sort();
+  return { names: names.sort(), subfolders: subfolders.sort() };
 }
 
 function isConfigName(name: string): boolean {
@@ -255,7 +279,8 @@ function nearestExisting(path: string): string {
   }
 }
 
-function nameIn(folder: string, path: string): string {
+/** Returns the path relative to the folder, with `/`. */
+export function nameIn(folder: string, path: string): string {
   const isInside = path.startsWith(folder) && path[folder.length] === "/";
   const name = (isInside ? path.slice(folder.length + 1) : relative(folder, path)).replaceAll(
     "\\",

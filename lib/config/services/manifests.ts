@@ -1,9 +1,9 @@
 /** Validates and encodes one file's Istio manifests, reusing unchanged ones from the last load. */
-import type { ManifestDefaults } from "../../model/conversion.ts";
+import type { EntryOutline, ManifestDefaults } from "../../model/conversion.ts";
 import type { Finding } from "../../model/finding.ts";
+import { isForeignObject, qualifiedKind } from "../../model/foreign_kinds.ts";
 import type { ManifestRecord } from "../../model/manifest.ts";
 import type { Resource } from "../../model/resource.ts";
-import type { ServiceOutline } from "../../model/service.ts";
 import { isHealthyStatus } from "../../model/workload_health.ts";
 import { isMapping } from "../../base/is_mapping.ts";
 import { describe, didYouMean } from "../../model/describe.ts";
@@ -19,6 +19,7 @@ import {
   tooManyErrors,
   type WithPath,
 } from "../problem.ts";
+import { SETTING_KEYS } from "../settings/schema.ts";
 import { sourceKey } from "../yaml/source_key.ts";
 
 /** A valid object, ready to publish. */
@@ -34,7 +35,7 @@ export interface LoadedManifest {
   /** The hosts of a ServiceEntry; empty for other kinds. */
   readonly hosts: readonly string[];
   /** The fields of a ServiceEntry that cross-service checks need. */
-  readonly outline?: ServiceOutline;
+  readonly outline?: EntryOutline;
   /** Their paths are relative to the object. */
   readonly warnings: readonly Finding[];
 }
@@ -51,6 +52,8 @@ export interface ManifestsContext extends ManifestDefaults {
 export interface ReadManifests {
   readonly manifests?: readonly WithPath<LoadedManifest>[];
   readonly problems: readonly ItemProblem[];
+  /** The kinds of the objects that are not for Istio, such as `Deployment.apps`. */
+  readonly skipped: readonly WithPath<string>[];
   /** Every valid object, by source key. */
   readonly known: ReadonlyMap<string, LoadedManifest>;
 }
@@ -67,7 +70,11 @@ export function readManifests(
   const manifests: WithPath<LoadedManifest>[] = [];
   const problems: ItemProblem[] = [];
   const known = new Map<string, LoadedManifest>();
-  const objects = documents.flatMap((document) => itemsOf(document, problems));
+  const { objects = [], foreign = [] } = Object.groupBy(
+    documents.flatMap((document) => itemsOf(document, problems)),
+    ({ value }) => isForeignObject(value) ? "foreign" : "objects",
+  );
+  const skipped = foreign.map(({ path, value }) => ({ path, value: qualifiedKind(value) }));
   let invalid = problems.length;
   const broken = invalid > 0;
   for (const [index, { path, value }] of objects.entries()) {
@@ -90,7 +97,7 @@ export function readManifests(
     }
   }
   const isValid = !broken && manifests.length === objects.length;
-  return { ...(isValid ? { manifests } : {}), problems, known };
+  return { ...(isValid ? { manifests } : {}), problems, skipped, known };
 }
 
 /** Flattens a list, including nested lists. Returns any other document as it is. */
@@ -102,8 +109,10 @@ function itemsOf(
   const { path, value } = document;
   const { kind, apiVersion, items } = value;
   if (typeof kind !== "string" || !kind.endsWith("List")) return [document];
-  // A foreign kind such as AllowList is not a list. It is rejected later as an unsupported kind.
-  if (kind !== "List" && items === undefined && "spec" in value) return [document];
+  // A kind such as AllowList is not a list.
+  if (kind !== "List" && items === undefined && ("spec" in value || isForeignObject(value))) {
+    return [document];
+  }
   const report = (rule: string, at: Path, message: string, hint?: string) => {
     problems.push({ problem: problem(rule, at, message, hint), prefix: path });
     return [];
@@ -130,6 +139,26 @@ function itemsOf(
     const entry = { path: [...path, ...at], value: { ...common, ...item } };
     return itemsOf(entry, problems, depth + 1);
   });
+}
+
+/**
+ * Returns a `kustomization.yaml` with its `apiVersion` and `kind`, which are optional there, so that
+ * it is skipped like other objects. A file of that name with Pinnace's keys is left as it is.
+ */
+export function withKustomizationType(
+  name: string,
+  documents: ReadonlyMap<number, Document>,
+): ReadonlyMap<number, Document> {
+  if (!/(?:^|\/)kustomization\.ya?ml$/i.test(name)) return documents;
+  const type = { apiVersion: "kustomize.config.k8s.io/v1beta1", kind: "Kustomization" };
+  return new Map(
+    Array.from(documents, ([index, document]) => [
+      index,
+      ["services", ...SETTING_KEYS].some((key) => key in document)
+        ? document
+        : { ...type, ...document },
+    ]),
+  );
 }
 
 interface Rejected {

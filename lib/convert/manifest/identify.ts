@@ -1,4 +1,4 @@
-/** Determines the kind of a manifest. */
+/** Determines the kind of a manifest. The loader has already skipped other projects' objects. */
 import { describe, didYouMean } from "../../model/describe.ts";
 import { type Kind, kindByName, KINDS } from "../../model/kind.ts";
 import { quote } from "../rules/names.ts";
@@ -8,21 +8,6 @@ import type { Problem } from "../rules/rule.ts";
 export type KindResult =
   | { readonly kind: Kind }
   | { readonly problem: Problem };
-
-/** Hints for unsupported kinds that are often kept in the same directories as Istio manifests. */
-const UNSUPPORTED_KIND_HINTS: ReadonlyMap<string, string> = new Map([
-  ["Service", "define it under `services:`, with its endpoints"],
-  ["Endpoints", "define them as the `endpoints` of an item under `services:`"],
-  ["EndpointSlice", "define them as the `endpoints` of an item under `services:`"],
-  ["Pod", "use a WorkloadEntry"],
-  ["IstioOperator", "it installs Istio; apply it with istioctl"],
-  ["MeshConfig", "configure mesh settings in istiod"],
-  ["HTTPRoute", "the Gateway API is not supported; use a VirtualService"],
-  ["GRPCRoute", "the Gateway API is not supported; use a VirtualService"],
-  ["TCPRoute", "the Gateway API is not supported; use a VirtualService with `tcp`"],
-  ["TLSRoute", "the Gateway API is not supported; use a VirtualService with `tls`"],
-  ["GatewayClass", "the Gateway API is not supported; use a networking.istio.io Gateway"],
-]);
 
 /** Resolves a manifest's `apiVersion` and `kind` to a supported kind. */
 export function identifyKind(apiVersion: unknown, kind: unknown): KindResult {
@@ -48,7 +33,7 @@ export function identifyKind(apiVersion: unknown, kind: unknown): KindResult {
   const group = slash < 0 ? "" : apiVersion.slice(0, slash);
   const known = kindByName(kind);
   if (known === undefined) return unknownKind(kind, group);
-  if (group !== known.group) return wrongGroup(apiVersion, group, known);
+  if (group !== known.group) return wrongGroup(apiVersion, known);
   const version = apiVersion.slice(slash + 1);
   if (known.versions.includes(version)) return { kind: known };
   const message = `${kind} has no version ${quote(version)}`;
@@ -59,20 +44,12 @@ export function identifyKind(apiVersion: unknown, kind: unknown): KindResult {
 function unknownKind(kind: string, group: string): KindResult {
   const name = group === "" ? kind : `${kind}.${group}`;
   const message = `unsupported kind ${quote(name)}`;
-  // Skip name-based hints for third-party groups, where a similar name means something else.
-  const isKubernetes = !group.includes(".") || /\.(?:k8s|istio)\.io$/.test(group);
-  if (!isKubernetes) return failure("kind", message, supportedKindsHint());
-  const hint = UNSUPPORTED_KIND_HINTS.get(kind) ?? didYouMean(kind, KINDS.map((one) => one.kind)) ??
-    supportedKindsHint();
+  const hint = didYouMean(kind, KINDS.map((one) => one.kind)) ?? supportedKindsHint();
   return failure("kind", message, hint);
 }
 
-function wrongGroup(apiVersion: string, group: string, known: Kind): KindResult {
+function wrongGroup(apiVersion: string, known: Kind): KindResult {
   const { kind } = known;
-  if (group === "gateway.networking.k8s.io") {
-    const message = `this ${kind} belongs to the Gateway API (${group}), which is not supported`;
-    return failure("apiVersion", message, `rewrite it for ${newestApiVersion(known)}`);
-  }
   if (apiVersion === known.group) {
     const message = `${quote(apiVersion)} has no version`;
     return failure("apiVersion", message, `use ${newestApiVersion(known)}`);

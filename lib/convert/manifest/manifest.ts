@@ -4,7 +4,7 @@
  * the same bytes.
  */
 import { didYouMean } from "../../model/describe.ts";
-import type { ConvertedManifest, ManifestDefaults } from "../../model/conversion.ts";
+import type { ConvertedManifest, EntryOutline, ManifestDefaults } from "../../model/conversion.ts";
 import {
   hasHealthChecks,
   HEALTH_CHECKS_ANNOTATION,
@@ -16,7 +16,6 @@ import { isMapping } from "../../base/is_mapping.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { Kind } from "../../model/kind.ts";
 import { nearest } from "../../base/nearest.ts";
-import type { ServiceOutline } from "../../model/service.ts";
 import { isKindName, type KindName, type SpecByKind, specCodec } from "../../wire/istio.ts";
 import { type JsonProblem, readIstioJson } from "../../wire/istio_json.ts";
 import { decode, encode, WireError } from "../../wire/codec.ts";
@@ -177,8 +176,8 @@ function convertBody(
   };
 }
 
-function outlineOf({ name, namespace }: Metadata, spec: object): ServiceOutline {
-  const { hosts, addresses, ports, exportTo } = spec as ServiceEntry;
+function outlineOf({ name, namespace, labels }: Metadata, spec: object): EntryOutline {
+  const { hosts, addresses, ports, exportTo, resolution, workloadSelector } = spec as ServiceEntry;
   return {
     name,
     namespace,
@@ -191,6 +190,9 @@ function outlineOf({ name, namespace }: Metadata, spec: object): ServiceOutline 
     })),
     exportTo,
     aliases: [],
+    labels,
+    resolution: String(resolution),
+    ...(workloadSelector && { workloadSelector: workloadSelector.labels }),
   };
 }
 
