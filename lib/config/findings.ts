@@ -1,6 +1,7 @@
 /** Limits the number and length of findings, and adds their line and column. */
 import type { Finding } from "../model/finding.ts";
 import { locate } from "./yaml/positions.ts";
+import { strayTextHinter } from "./yaml/syntax_causes.ts";
 
 /** The maximum number of findings listed per rule and file. The rest are only counted. */
 const FINDINGS_PER_RULE = 50;
@@ -57,10 +58,11 @@ export function locateFindings(
     const text = textOf(file);
     if (text === undefined) continue;
     const positions = locate(text, indexes.map((index) => findings[index]!.path!));
+    const withHint = strayTextHinter(text);
     indexes.forEach((index, at) => {
       const lineColumn = positions[at];
       if (lineColumn !== undefined) {
-        located[index] = { ...findings[index]!, position: { file, ...lineColumn } };
+        located[index] = withHint({ ...findings[index]!, position: { file, ...lineColumn } });
       }
     });
   }

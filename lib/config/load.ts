@@ -28,7 +28,7 @@ import type { LoadedManifest } from "./services/manifests.ts";
 import { hasVanished } from "./files/missing_files.ts";
 import { unreadSubfolders } from "./files/subfolders.ts";
 import { describeSkipped } from "./skipped.ts";
-import { decode } from "./yaml/parse.ts";
+import { decode } from "./yaml/encoding.ts";
 import type { Path } from "./problem.ts";
 import { recordsOf } from "./worker/seed.ts";
 import type { SettingsInput } from "./settings/schema.ts";

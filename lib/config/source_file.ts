@@ -20,7 +20,6 @@ import {
 } from "./services/manifests.ts";
 import {
   classifyDocuments,
-  decode,
   type Document,
   type Documents,
   EMPTY_SERVICES_HINT,
@@ -28,6 +27,7 @@ import {
   type Parsed,
   type SyntaxProblem,
 } from "./yaml/parse.ts";
+import { decode } from "./yaml/encoding.ts";
 import { type Path, type Problem, problem, toFinding, type WithPath } from "./problem.ts";
 import {
   checkBlankEnd,

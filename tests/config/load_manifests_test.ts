@@ -120,11 +120,11 @@ Deno.test("manifests: duplicate names and hosts conflict, including with service
     [entry("a", "b.example.com")]:
       "2 objects produce a ServiceEntry named default/a; conflicts with ServiceEntry default/a in istio/a.yaml",
     [entry("b", "A.example.com")]:
-      "2 objects in namespace default have the host a.example.com; conflicts with ServiceEntry default/a in istio/a.yaml",
+      "2 objects in namespace default have the host a.example.com with port 80; conflicts with ServiceEntry default/a in istio/a.yaml",
     [entry("ours", "b.example.com")]:
       "2 objects produce a ServiceEntry named default/ours; conflicts with item 1 in c.yaml",
     [entry("b", "ours.default.svc.cluster.local")]:
-      "2 objects in namespace default have the host ours.default.svc.cluster.local; conflicts with item 1 in c.yaml",
+      "2 objects in namespace default have the host ours.default.svc.cluster.local with port 80; conflicts with item 1 in c.yaml",
   };
   for (const [text, message] of Object.entries(cases)) {
     conf.load({ "istio/b.yaml": text });
@@ -221,7 +221,7 @@ spec:
 
 Deno.test("manifests: accepts ambiguous scalars in quotes and in service files", () => {
   using conf = new Case({
-    "c.yaml": "include: [istio/]\nservices: [{ name: no, ports: ['80/HTTP'] }]\n",
+    "c.yaml": "include: [istio/]\nservices: [{ name: no, ports: ['80/HTTP'], endpoints: [] }]\n",
     "istio/a.yaml": GATEWAY.replace("{ name: g,", '{ name: g, labels: { a: "yes" },'),
   });
   assertEquals(conf.load().findings, []);
@@ -269,7 +269,7 @@ Deno.test("manifests: does not treat a foreign kind ending in List as a list", (
   using conf = new Case({
     "istio/a.yaml": "{ apiVersion: example.com/v1, kind: AllowList, spec: {} }\n",
   });
-  assertEquals(conf.load().findings.map(({ rule }) => rule), ["pinnace/manifest-kind"]);
+  assertEquals(conf.load().findings.map(({ rule }) => rule), ["config/skipped-kinds"]);
 });
 
 Deno.test("manifests: locates an unrendered template", () => {

@@ -32,7 +32,7 @@ Deno.test("load: reads a folder's yaml, yml and json files, but no subfolders or
     "conf/f.txt": services("f"),
   }, "conf");
   assertEquals(conf.names(), ["a", "b", "c"]);
-  assertEquals(conf.findings(), []);
+  assertEquals(conf.last!.findings.map(({ rule }) => rule), ["config/subfolders"]);
   assertEquals(conf.reader.services.map(({ file }) => file), ["a.yaml", "b.yml", "c.json"]);
 });
 
@@ -100,7 +100,10 @@ const BROKEN: Readonly<Record<string, { content: string | Uint8Array; says: RegE
     content: new Uint8Array([...new TextEncoder().encode("services: []\n# "), 0xff, 10]),
     says: /^b\.yaml:2: error: file is not valid UTF-8; save it as UTF-8/,
   },
-  "is UTF-16": { content: new Uint8Array([0xff, 0xfe, 0x61, 0]), says: /is UTF-16, not UTF-8/ },
+  "is truncated UTF-16": {
+    content: new Uint8Array([0xff, 0xfe, 0x61]),
+    says: /is not valid UTF-16/,
+  },
   "contains a NUL": {
     content: "services: []\0\n",
     says: /^b\.yaml:1: error: file contains a NUL byte/,
@@ -176,10 +179,10 @@ Deno.test("load: says where a misplaced key belongs", () => {
   conf.load();
   assertEquals(conf.findings(), [
     "c.yaml:3:31: error: unknown key `endpoints`; `endpoints` belongs to the service [config/unknown-key]",
-    "c.yaml:5:38: error: unknown key `addresses`; did you mean `address`? [config/unknown-key]",
+    "c.yaml:5:38: error: unknown key `addresses`; remove it; an endpoint has one `address` [config/unknown-key]",
     "c.yaml:5:61: error: unknown key `failover`; `failover` belongs to the service [config/unknown-key]",
     "c.yaml:4:5: error: unknown key `drain`; `drain` belongs to an endpoint [config/unknown-key]",
-    "c.yaml:6:5: error: unknown key `targetPort`; `targetPort` belongs to a port [config/unknown-key]",
+    "c.yaml:6:5: error: unknown key `targetPort`; it is part of each port: write `ports: [80:81/TCP]` [config/unknown-key]",
   ]);
 });
 
@@ -220,7 +223,8 @@ Deno.test("load: a file truncated mid-line keeps its last good content even if i
 
 Deno.test("load: rejects a changed file that lost its trailing newline", () => {
   const text = (port: number, more = "\n") =>
-    `services:\n  - name: a\n    ports: [${port}]\n  - name: b\n    ports: [80]${more}`;
+    `services:\n  - name: a\n    endpoints: []\n    ports: [${port}]\n` +
+    `  - name: b\n    endpoints: []\n    ports: [80]${more}`;
   using conf = new Case({ "c.yaml": text(80) });
   assertEquals(conf.names(), ["a", "b"]);
   const unended = [

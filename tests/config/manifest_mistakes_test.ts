@@ -30,12 +30,12 @@ Deno.test("manifests: suggests a fix for a missing, misspelled or unsupported ki
       '"networking.istio.io" has no version; use networking.istio.io/v1',
     ],
     [
-      `apiVersion: serving.knative.dev/v1\nkind: Service\n${BODY}`,
-      `unsupported kind "Service.serving.knative.dev"; ${KINDS}`,
+      `${api}kind: VirtualServce\n${BODY}`,
+      'unsupported kind "VirtualServce.networking.istio.io"; did you mean VirtualService?',
     ],
     [
-      `apiVersion: v1\nkind: ConfigMap\n${BODY}`,
-      `unsupported kind "ConfigMap"; ${KINDS}`,
+      `${api}kind: ConfigMap\n${BODY}`,
+      `unsupported kind "ConfigMap.networking.istio.io"; ${KINDS}`,
     ],
   ];
   for (const [text, expected] of cases) assertEquals(messagesFor(text), [expected]);
@@ -47,7 +47,7 @@ Deno.test("manifests: suggests a fix for a missing, misspelled or unsupported ki
 
 Deno.test("manifests: treats a file with a services key as a service file", () => {
   assertEquals(messagesFor("kind: x\nservices: []\n"), [
-    "unknown key `kind`; valid keys: services",
+    "unknown key `kind`; valid keys: services; a key for anchors must start with x-",
   ]);
 });
 

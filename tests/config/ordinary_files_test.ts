@@ -142,3 +142,8 @@ Deno.test("shared host: a service whose traffic settings cover the host cannot s
   const text = `services:\n${onPort("a", 1)}${onPort("b", 2, ", failover: [eu]")}`;
   assertEquals(rulesOf(text).includes("pinnace/same-host"), true);
 });
+
+Deno.test("variables: a reference that a manifest would publish literally is reported", () => {
+  const text = A.replace("{ name: a }", '{ name: a, annotations: { site: "${SITE}" } }');
+  assertEquals(rulesOf(text), ["pinnace/literal-variable"]);
+});

@@ -100,7 +100,7 @@ export class RootError extends Error {
 }
 
 /** Returns the included files sorted by name, without duplicates or `--config` files. */
-export function findIncluded(include: readonly string[], root: Root): Included {
+export function findIncluded(include: readonly string[], root: Omit<Root, "subfolders">): Included {
   const found = new Map<string, ConfigFile>();
   const mainPaths = new Set(root.files.map(({ path }) => path));
   const watch: string[] = [];

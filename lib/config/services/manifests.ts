@@ -21,6 +21,7 @@ import {
 } from "../problem.ts";
 import { SETTING_KEYS } from "../settings/schema.ts";
 import { sourceKey } from "../yaml/source_key.ts";
+import { withManifestVariables } from "./literal_variables.ts";
 
 /** A valid object, ready to publish. */
 export interface LoadedManifest {
@@ -84,16 +85,16 @@ export function readManifests(
     }
     const source = sourceKey(value);
     const read = context.known.get(source) ?? loadManifest(value, context);
-    if ("problems" in read) {
-      invalid++;
-      const { subject } = read;
-      for (const found of read.problems) problems.push({ subject, problem: found, prefix: path });
-      continue;
+    const [subject, found] = "problems" in read
+      ? [read.subject, read.problems]
+      : [read.name, read.warnings];
+    for (const one of source.includes("$") ? withManifestVariables(value, found) : found) {
+      problems.push({ subject, problem: one, prefix: path });
     }
-    known.set(source, read);
-    manifests.push({ path, value: read });
-    for (const found of read.warnings) {
-      problems.push({ problem: found, prefix: path, subject: read.name });
+    if ("problems" in read) invalid++;
+    else {
+      known.set(source, read);
+      manifests.push({ path, value: read });
     }
   }
   const isValid = !broken && manifests.length === objects.length;
