@@ -21,7 +21,7 @@ export function readService(
   if (decoded === undefined) return undefined;
   if (record === undefined) {
     const service = serviceOfEntry(entry.name, decoded);
-    return service && withoutZeroWeighted(service, manifest);
+    return service && withoutZeroWeighted(inLowerCase(service), manifest);
   }
   // Records come from the store or the loader, which have already validated them.
   const service = inLowerCase(

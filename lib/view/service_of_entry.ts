@@ -24,7 +24,7 @@ export function serviceOfEntry(
   return {
     name: name.slice(slash + 1),
     namespace: name.slice(0, slash),
-    hosts: hosts.map((host) => host.toLowerCase()),
+    hosts,
     addresses,
     ports: entry.ports.map(toPort),
     location: location as Location,

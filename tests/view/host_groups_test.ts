@@ -76,6 +76,19 @@ Deno.test("host groups: a policy applies only to its host", () => {
   }
 });
 
+Deno.test("host groups: a gRPC client can dial each host as its entry spells it", () => {
+  const view = grpcViewOf({
+    ServiceEntry: { "s/e": anEntry(["a.GROUP.x", "b.GROUP.x"]) },
+    VirtualService: { "s/v": { hosts: ["b.GROUP.x"], http: [{ route: to("b.GROUP.x", "v2") }] } },
+    DestinationRule: { "s/r": { host: "b.GROUP.x", subsets: SUBSETS } },
+  });
+  assertEquals(["a.GROUP.x:80", "b.GROUP.x:80", "b.group.x"].map((name) => reached(view, name)), [
+    BOTH,
+    "10.0.0.2:80",
+    "10.0.0.2:80",
+  ]);
+});
+
 Deno.test("host groups: hosts with equal rules stay together", () => {
   const { services } = catalogueOf({
     services: [{
