@@ -1,6 +1,7 @@
 /** Decodes a file's bytes: UTF-8, or UTF-16 with a byte order mark. */
-import { problem } from "../problem.ts";
-import type { SyntaxProblem } from "./parse.ts";
+import { type Problem, problem } from "../problem.ts";
+
+type EncodingProblem = Problem & { readonly line?: number };
 
 const SAVE_AS_UTF8 = "save it as UTF-8";
 
@@ -14,7 +15,7 @@ export function toUtf8(bytes: Uint8Array): Uint8Array {
 /** Decodes a file and strips its byte order mark. */
 export function decode(
   content: Uint8Array,
-): { readonly text: string } | { readonly problem: SyntaxProblem } {
+): { readonly text: string } | { readonly problem: EncodingProblem } {
   const bytes = toUtf8(content);
   if (isUtf32(bytes)) return refusal("file is UTF-32", SAVE_AS_UTF8);
   if (utf16Of(bytes) !== undefined) {
@@ -40,7 +41,7 @@ export function decode(
   return refusal("file is not valid UTF-8", hint, lineOfBadByte(bytes));
 }
 
-function refusal(message: string, hint?: string, line?: number): { problem: SyntaxProblem } {
+function refusal(message: string, hint?: string, line?: number): { problem: EncodingProblem } {
   return { problem: { ...problem("config/encoding", [], message, hint), ...(line && { line }) } };
 }
 

@@ -102,7 +102,9 @@ Deno.test("schema: validates every port syntax", () => {
   for (const port of ["0", '"0"', "65536", '"65536/TCP"', '"80:0"', "{ number: 70000 }", "1.5"]) {
     assertEquals(ports(`[${port}]`).length, 1, port);
   }
-  assertEquals(ports("[]"), ["ports: `ports` must have at least one port"]);
+  assertEquals(ports("[]"), [
+    "ports: `ports` must have at least one port; list the ports, as in `[80/HTTP, 5432]`",
+  ]);
   assertEquals(ports("80"), []);
   assertEquals(ports("[[80]]"), [
     "ports.0: item 1 of `ports` must be a number, a string or a mapping, not a list",
