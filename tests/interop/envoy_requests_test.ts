@@ -138,12 +138,12 @@ interopTest("envoy: selects a service by detected protocol and by address", [ENV
   ]);
   assertEquals(await who(shared, "a.test", "/routed"), "routed");
   assertEquals(await who(shared, "b.test", "/routed"), "two");
-  assertEquals(await who(shared, "unknown.test"), "one");
+  assertEquals(await who(shared, "unknown.test", "/routed"), "one");
   const old = await firstLine(await Deno.connect({ port: shared }), "GET / HTTP/1.0\r\n\r\n");
   assertEquals(old, "HTTP/1.0 200 OK");
   using h2c = Deno.createHttpClient({ http1: false, http2: true });
   const response = await fetch(`http://127.0.0.1:${shared}/routed`, { client: h2c });
-  assertEquals(await response.text(), "routed");
+  assertEquals((await response.json()).who, "one");
 
   assertEquals(await callStream({ at: `127.0.0.1:${silent}` }), "greeter");
   const browser = await Deno.startTls(await Deno.connect({ port: tls! }), {

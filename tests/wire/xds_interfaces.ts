@@ -316,7 +316,6 @@ const LISTENERS: Readonly<Record<string, Fields>> = {
     routeConfig: true,
     httpFilters: true,
     upgradeConfigs: true,
-    httpProtocolOptions: true,
     proxy100Continue: true,
     normalizePath: true,
     streamIdleTimeout: true,

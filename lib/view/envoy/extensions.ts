@@ -111,8 +111,8 @@ export const HTTP_INSPECTOR: NamedExtension = {
   typedConfig: httpInspectorCodec.pack({}),
 };
 
-/** The application protocols that {@link HTTP_INSPECTOR} reports. */
-export const PLAIN_HTTP: readonly string[] = ["http/1.0", "http/1.1", "h2c"];
+/** What {@link HTTP_INSPECTOR} reports, except HTTP/1.0: that works only through a TCP proxy. */
+export const PLAIN_HTTP: readonly string[] = ["http/1.1", "h2c"];
 
 /** Returns the HTTP connection manager network filter. */
 export function httpConnectionManager(message: Partially<HttpConnectionManager>): NamedExtension {

@@ -272,9 +272,6 @@ function chain(
   };
 }
 
-/** HTTP/1.0 would work over a TCP proxy, so detecting it must not reject it. */
-const HTTP_10 = { acceptHttp10: true, defaultHostForHttp10: "localhost" };
-
 /** Returns the connection manager of a port, without its routes. */
 function connectionManager(
   port: number,
@@ -290,7 +287,6 @@ function connectionManager(
       ROUTER,
     ],
     upgradeConfigs: [{ upgradeType: "websocket" }],
-    httpProtocolOptions: parts.some(({ detected }) => detected) ? HTTP_10 : undefined,
     proxy100Continue: true,
     // Otherwise `/a/../b` would match the routes of `/a`.
     normalizePath: { value: true },

@@ -12,6 +12,7 @@ import type { ViewContext } from "../served_service.ts";
 import { type Domain, domainsOf, hostSpellings, RANK, resolveDomains } from "../shared/domains.ts";
 import { detectsProtocol } from "../shared/names.ts";
 import { portRoutes } from "../shared/routes.ts";
+import { streamTargets } from "../shared/streams.ts";
 import type { RoutedService } from "../shared/targets.ts";
 import { forwardPort } from "./extensions.ts";
 import { DEFAULT_RETRIES } from "./retries.ts";
@@ -25,7 +26,7 @@ export interface RoutePart {
   readonly domains: readonly Domain[];
   /** Set if the port's protocol is detected. */
   readonly detected?: true;
-  /** Set if the service claims the TCP connections of the port that match no address. */
+  /** Set on a part without domains, whose service claims connections that match no address. */
   readonly catchAll?: true;
   /** The virtual host without its domains. */
   readonly virtualHost: Partially<VirtualHost>;
@@ -42,6 +43,19 @@ export const TCP_CATCH_ALL: RoutePart = {
   catchAll: true,
   virtualHost: {},
 };
+
+/** Returns the part that sends requests for unknown hosts where the port's TCP connections go. */
+export function otherHostsPart(
+  routed: RoutedService,
+  port: ServicePort,
+  context: ViewContext,
+): RoutePart {
+  const to = streamTargets(routed.service, routed.traffic, port);
+  const traffic = { ...routed.traffic, http: to === undefined ? [] : [{ matches: [], to }] };
+  const { part } = routePart({ ...routed, traffic }, port, context);
+  const virtualHost = { ...part.virtualHost, name: `other hosts as ${part.virtualHost.name}` };
+  return { ...part, domains: [], catchAll: true, virtualHost };
+}
 
 /** Returns the part that sends every `Host` to the same routes. */
 export function anyHostPart({ virtualHost }: RoutePart): RoutePart {
@@ -135,7 +149,7 @@ export class RouteAssembler {
     const { granted, findings } = resolveDomains(claims, namespace, `port ${name}`);
     const fallback = fallbackOf(parts.map(({ data }) => data));
     const hosts = parts.flatMap(({ data }, index) => {
-      const domains = data === fallback ? [...granted[index]!, ANY_HOST] : granted[index]!;
+      const domains = data === fallback ? [ANY_HOST] : granted[index]!;
       return domains.length === 0 ? [] : [this.#encode(data, domains)];
     });
     if (hosts.length === 0) return { findings };

@@ -24,6 +24,7 @@ import { boundPort, listenerName, type ListenerPart, listenerParts } from "./lis
 import { servableTraffic } from "./servable_traffic.ts";
 import {
   anyHostPart,
+  otherHostsPart,
   RouteAssembler,
   type RoutePart,
   routePart,
@@ -138,12 +139,10 @@ class EnvoyService {
     this.#missing.push(...routing.missing);
     this.#missingMirrors.push(...routing.missingMirrors);
     for (const what of routing.refused) this.#reportUnsupported(what);
-    this.#add(
-      "RouteConfiguration",
-      routes,
-      catchAll ? { ...routing.part, catchAll } : routing.part,
-    );
-    if (tcp?.httpRoutes !== undefined && !catchAll) {
+    this.#add("RouteConfiguration", routes, routing.part);
+    if (catchAll) {
+      this.#add("RouteConfiguration", routes, otherHostsPart(routed, port, this.#context));
+    } else if (tcp?.httpRoutes !== undefined) {
       this.#add("RouteConfiguration", tcp.httpRoutes, anyHostPart(routing.part));
     }
   }

@@ -51,10 +51,6 @@ export interface HttpConnectionManager {
     readonly upgradeType: string;
     readonly enabled?: Wrapped<boolean>;
   }[];
-  readonly httpProtocolOptions?: {
-    readonly acceptHttp10: boolean;
-    readonly defaultHostForHttp10: string;
-  };
   /** If set, the endpoint rather than Envoy answers `Expect: 100-continue`. */
   readonly proxy100Continue: boolean;
   readonly normalizePath?: Wrapped<boolean>;

@@ -37,7 +37,7 @@ function portOf(...services: Service[]) {
 Deno.test("envoy detection: serves HTTP and TCP, and does not wait long for a silent client", () => {
   const { listener, clusters, chains, anyHost, findings } = portOf(on("a", ""));
   assertEquals(chains, ["http", "tcp outbound|90||a.x"]);
-  assertEquals([anyHost, findings], [["90 to a.x:90"], []]);
+  assertEquals([anyHost, findings], [["90 to other hosts as a.x:90"], []]);
   assertEquals(listener["listenerFiltersTimeout"], "1s");
   assertEquals(listener["continueOnListenerFiltersTimeout"], true);
   const [options] = Object.values(clusters["outbound|90||a.x"]!["typedExtensionProtocolOptions"]!);
@@ -46,10 +46,12 @@ Deno.test("envoy detection: serves HTTP and TCP, and does not wait long for a si
 
 Deno.test("envoy detection: unknown hosts follow the other connections unless HTTP is declared", () => {
   const two = portOf(on("a", ""), on("b", ""));
-  assertEquals([two.anyHost, two.findings], [["90 to a.x:90"], ["x/b view/port-taken"]]);
+  assertEquals([two.anyHost, two.findings], [["90 to other hosts as a.x:90"], [
+    "x/b view/port-taken",
+  ]]);
   assertEquals(portOf(on("a", ""), on("b", "HTTP")).anyHost, []);
   assertEquals(portOf(on("a", "TCP"), on("b", "")).anyHost, []);
-  assertEquals(portOf(on("a", ""), on("b", "TCP")).anyHost, ["90 to a.x:90"]);
+  assertEquals(portOf(on("a", ""), on("b", "TCP")).anyHost, ["90 to other hosts as a.x:90"]);
 });
 
 Deno.test("envoy detection: an address selects its service unless HTTP is declared there", () => {
