@@ -58,6 +58,11 @@ export interface ServedType {
    */
   fallback?(name: string): Resource;
   /**
+   * Returns the empty resource that ends a state-of-the-world client's wait for a name that does
+   * not exist. Unlike a fallback it is sent once, and never in place of a deleted resource.
+   */
+  standIn?(name: string): Resource;
+  /**
    * Returns the resource to send when the type is opened for the `opening`th time. Called from the
    * second opening on. If absent, the resource is sent unchanged.
    */

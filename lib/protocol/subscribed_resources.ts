@@ -12,7 +12,11 @@ export interface SubscriptionChange {
   readonly grown: boolean;
   /** Whether the set lost resources. */
   readonly shrunk: boolean;
+  /** The names that were not subscribed before. */
+  readonly added: readonly string[];
 }
+
+const UNCHANGED: SubscriptionChange = { grown: false, shrunk: false, added: [] };
 
 /** Selections cached by name list and collection. Streams given the same list object share them. */
 const selections = new WeakMap<readonly string[], WeakMap<Collection, Collection>>();
@@ -71,21 +75,21 @@ export class SubscribedResources implements NameFilter {
 
   /** Replaces the set with the names of a state-of-the-world request. */
   replace(list: readonly string[]): SubscriptionChange {
-    if (sameList(list, this.#listed)) return { grown: false, shrunk: false };
+    if (sameList(list, this.#listed)) return UNCHANGED;
     if (list.length > 0) this.#explicit = true;
     const wildcard = list.length === 0 ? !this.#explicit : list.includes(WILDCARD);
     const wanted = new Set(list);
     const before = this.#wildcard;
-    let grown = this.#setWildcard(wildcard) && this.#wildcard;
+    const widened = this.#setWildcard(wildcard) && this.#wildcard;
     let shrunk = before && !this.#wildcard;
     for (const name of [...this.#names]) {
       if (!wanted.has(name)) shrunk = this.remove(name) || shrunk;
     }
-    for (const name of wanted) {
-      if (name !== WILDCARD) grown = this.add(name) || grown;
-    }
+    const added: string[] = [];
+    for (const name of wanted) if (name !== WILDCARD && this.add(name)) added.push(name);
     this.#listed = list;
-    return { grown: grown && !(before && this.#wildcard), shrunk: shrunk && !this.#wildcard };
+    const grown = (widened || added.length > 0) && !(before && this.#wildcard);
+    return { grown, shrunk: shrunk && !this.#wildcard, added };
   }
 
   /** Records that the set consists of exactly this list, so that its selection can be shared. */

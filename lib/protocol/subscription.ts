@@ -5,11 +5,14 @@
  */
 import type { Status } from "../wire/messages.ts";
 import type { Collection } from "../snapshot/collection.ts";
-import { collectionFromVersions, invalidateVersions, isUnconfirmed } from "./initial_versions.ts";
+import { AbsentNames } from "./absent_names.ts";
+import { collectionFromVersions, isUnconfirmed } from "./initial_versions.ts";
 import { SubscribedResources } from "./subscribed_resources.ts";
 import { resourcesNamedIn } from "./nack_names.ts";
 import { Parking, type Proposal } from "./parking.ts";
 import { Renewals } from "./renewals.ts";
+import { ReplyTally } from "./reply_tally.ts";
+import { Resends } from "./resends.ts";
 import { isRetained } from "./retained.ts";
 import type { ServedType } from "./resolve.ts";
 import { adaptSelection } from "./adapt_selection.ts";
@@ -17,9 +20,6 @@ import type { Content, Event, Push, SubscriptionStatus } from "./stream.ts";
 
 /** Maximum number of names in a `nack` event. */
 const MAX_NACK_NAMES = 20;
-
-/** A peer's NACK message is truncated to this many characters. */
-const MAX_MESSAGE_LENGTH = 2000;
 
 /**
  * The collection size from which a sparse type omits unchanged resources. Smaller collections fit
@@ -52,16 +52,13 @@ export class Subscription {
   readonly type: string;
   readonly served: ServedType;
   readonly subscribed: SubscribedResources;
+  readonly absent = new AbsentNames();
   /** Whether pushes contain only changes. Set by the latest request. */
   incremental = false;
   readonly #traits: PeerTraits;
   readonly #parking = new Parking();
-  /** Names to send even if they are unchanged. */
-  readonly #resend = new Set<string>();
-  /** Names to send, or to report as removed, even if they are unchanged. */
-  readonly #confirm = new Set<string>();
-  /** Names unsubscribed during a push of them. A resubscribing peer may or may not have them. */
-  readonly #unsubscribedInFlight = new Set<string>();
+  readonly #resends = new Resends();
+  readonly #replies = new ReplyTally();
   readonly #renewals = new Renewals();
   #all: Collection | undefined;
   #initialVersions: Readonly<Record<string, string>> | undefined;
@@ -78,12 +75,6 @@ export class Subscription {
   #lastNonce: string | undefined;
   #sentVersion: string | undefined;
   #ackedVersion: string | undefined;
-  #lastNack: string | undefined;
-  /** The message of the last answer, if that was a NACK of a push that the peer retains. */
-  #retainedNack: string | undefined;
-  #acks = 0;
-  #nacks = 0;
-  #nacksSinceFirstAck = 0;
 
   constructor(type: string, served: ServedType, traits: PeerTraits) {
     this.type = type;
@@ -148,23 +139,24 @@ export class Subscription {
 
   /** Whether the peer has answered every push but is out of date because of a NACK. */
   get isRejecting(): boolean {
-    if (this.#retainedNack !== undefined) return true;
-    return this.#nacks > 0 && this.#pending === undefined && !this.isInSync(this.#all!);
+    const { retainedNack, nacks } = this.#replies;
+    if (retainedNack !== undefined) return true;
+    return nacks > 0 && this.#pending === undefined && !this.isInSync(this.#all!);
   }
 
   /** Whether the peer has taken no push at all. */
   get hasTakenNothing(): boolean {
-    return this.#acks === 0 && this.#retainedNack === undefined;
+    return this.#replies.hasTakenNothing;
   }
 
   /** The number of NACKs since the first ACK. */
   get nacksSinceFirstAck(): number {
-    return this.#nacksSinceFirstAck;
+    return this.#replies.nacksSinceFirstAck;
   }
 
   /** The number of names passed to {@link confirm} and not yet sent. */
   get pendingConfirmations(): number {
-    return this.#confirm.size;
+    return this.#resends.unsure;
   }
 
   /** Restarts the subscription with the peer's state unknown, so that the next push is full. */
@@ -181,11 +173,12 @@ export class Subscription {
   }
 
   /**
-   * Records that a stale request was ignored. In it, the peer may have dropped a name that it has
-   * since resubscribed to.
+   * Stops waiting for the reply to the pending push. A client that has unsubscribed from every name
+   * may discard the push without answering it or noting its nonce.
    */
-  markStale(): void {
-    this.#mayLackResources = true;
+  abandon(): void {
+    this.#pending = undefined;
+    this.#resends.settle(this.subscribed);
   }
 
   /** Forces a response, even an empty one. */
@@ -200,14 +193,14 @@ export class Subscription {
     this.#resumed = true;
   }
 
-  /** Sends the resource, if it exists, even if the peer already has it. */
+  /** Sends a subscribed resource or reports it as removed, even if the peer is up to date. */
   resend(name: string): void {
-    this.#resend.add(name);
+    this.#resends.addRequested(name);
   }
 
-  /** Sends the resource or reports it as removed, even if the peer is up to date. */
+  /** Like {@link resend}, for a name that only the wildcard still covers. */
   confirm(name: string): void {
-    this.#confirm.add(name);
+    this.#resends.addUnsure(name);
   }
 
   /** Resends these names because their parent resources changed. */
@@ -237,14 +230,13 @@ export class Subscription {
       );
       this.#initialVersions = Object.fromEntries(initialVersions);
     }
-    for (const names of [this.#resend, this.#confirm]) {
-      for (const name of names) if (!this.subscribed.has(name)) names.delete(name);
-    }
+    this.#resends.restrict(this.subscribed);
+    this.absent.restrict(this.subscribed);
     if (this.#pending !== undefined) {
       const { target, collection } = this.#pending.proposal;
       const rest = restrict(target);
       const offered = collection === target ? rest : restrict(collection);
-      for (const name of offered.diff(collection).removed) this.#unsubscribedInFlight.add(name);
+      for (const name of offered.diff(collection).removed) this.#resends.addDroppedInFlight(name);
       const proposal = { target: rest, collection: offered };
       this.#pending = { ...this.#pending, proposal };
     }
@@ -265,17 +257,14 @@ export class Subscription {
   settle(error: Status | undefined): Event {
     const pending = this.#pending!;
     this.#pending = undefined;
-    for (const name of this.#unsubscribedInFlight) {
-      if (!this.subscribed.has(name)) this.#unsubscribedInFlight.delete(name);
-    }
+    this.#resends.settle(this.subscribed);
     if (error !== undefined && !isRetained(error)) return this.#handleNack(error, pending);
     const { nonce, proposal, sent: { version } } = pending;
     this.#parking.accept(proposal);
     this.#renewals.accepted(nonce);
     this.#stateUnknown = false;
     if (error !== undefined) return this.#handleRetainedNack(error, pending);
-    this.#retainedNack = undefined;
-    this.#acks++;
+    this.#replies.ack();
     this.#ackedVersion = version;
     return { kind: "ack", type: this.type, nonce, version, collection: proposal.collection };
   }
@@ -292,12 +281,13 @@ export class Subscription {
     // A diff requires a base that the peer is known to have.
     const base = this.incremental && !this.#stateUnknown ? this.#parking.accepted : undefined;
     const proposal = this.#parking.propose(target, base === undefined);
-    if (proposal === undefined) return undefined;
-    const content = base === undefined ? this.#full(proposal) : this.#delta(proposal, base);
-    // Clearing a set allocates, even if the set is empty.
-    if (this.#hasResends) {
-      [this.#resend, this.#confirm, this.#unsubscribedInFlight].forEach((one) => one.clear());
+    this.absent.cover(target, this.subscribed.names);
+    if (proposal === undefined) {
+      this.absent.takeDue(); // the peer rejects this type, so it has stopped waiting
+      return undefined;
     }
+    const content = base === undefined ? this.#full(proposal) : this.#delta(proposal, base);
+    this.#resends.clear();
     if (content === undefined) return undefined;
     this.#responseDue = this.#mayLackResources = false;
     const { collection: sent, collection: { version } } = proposal;
@@ -310,15 +300,16 @@ export class Subscription {
   }
 
   status(): SubscriptionStatus {
+    const { acks, nacks, lastNack } = this.#replies;
     return {
       type: this.type,
       ...(this.subscribed.wildcard ? {} : { names: this.subscribed.names.size }),
       ...(this.#sentVersion === undefined ? {} : { sentVersion: this.#sentVersion }),
       ...(this.#ackedVersion === undefined ? {} : { ackedVersion: this.#ackedVersion }),
       pending: this.#pending !== undefined,
-      acks: this.#acks,
-      nacks: this.#nacks,
-      ...(this.#lastNack === undefined ? {} : { lastNack: this.#lastNack }),
+      acks,
+      nacks,
+      ...(lastNack === undefined ? {} : { lastNack }),
       parked: this.#parking.size,
     };
   }
@@ -331,7 +322,7 @@ export class Subscription {
 
   #handleNack(error: Status, { nonce, proposal, sent, accepted }: PendingPush): Event {
     const { type } = this;
-    const message = error.message.slice(0, MAX_MESSAGE_LENGTH);
+    const message = this.#replies.nack(error.message);
     const diff = sent.diff(accepted);
     const names = diff.changed.slice(0, MAX_NACK_NAMES).map((resource) => resource.name);
     const rejected = resourcesNamedIn(error.message, diff);
@@ -348,18 +339,11 @@ export class Subscription {
       this.#stateUnknown = false;
     }
     this.#mayLackResources = true;
-    this.#nacks++;
-    if (this.#acks > 0) this.#nacksSinceFirstAck++;
-    this.#lastNack = message;
     return { kind: "nack", type, nonce, version: sent.version, code: error.code, message, names };
   }
 
-  /** The same message means the same rejection, which this push has not caused. */
   #handleRetainedNack({ code, message: text }: Status, { nonce, sent }: PendingPush): Event {
-    const message = text.slice(0, MAX_MESSAGE_LENGTH);
-    if (!this.hasTakenNothing && message !== this.#retainedNack) this.#nacksSinceFirstAck++;
-    this.#nacks++;
-    this.#lastNack = this.#retainedNack = message;
+    const message = this.#replies.nackRetained(text);
     const { type } = this;
     return { kind: "nack", type, nonce, version: sent.version, code, message, names: [] };
   }
@@ -377,6 +361,9 @@ export class Subscription {
 
   #full(proposal: Proposal): Content | undefined {
     const { collection, retried } = proposal;
+    // Stand-ins are not part of the peer's recorded state, so a real resource always replaces them.
+    const standIns = this.absent.takeDue().map((name) => this.served.standIn!(name));
+    if (standIns.length > 0) return { kind: "full", collection: collection.patch(standIns, []) };
     const content: Content = { kind: "full", collection };
     const uncertain = retried !== undefined && this.#traits.partial;
     const { accepted } = this.#parking;
@@ -388,39 +375,21 @@ export class Subscription {
     const only = collection.diff(accepted);
     const isSparse = this.served.sparse && collection.size >= SPARSE_MIN_SIZE &&
       !this.#mayLackResources &&
-      !this.#renewals.any && this.#unsubscribedInFlight.size === 0;
+      !this.#renewals.any && !this.#resends.anyDroppedInFlight;
     if (only.changed.length > 0) return isSparse ? { ...content, only } : content;
     // Only removals remain. This type cannot express them, and the peer might not ACK the push.
     this.#parking.accept(proposal);
     return undefined;
   }
 
-  #delta({ collection, retried }: Proposal, accepted: Collection): Content | undefined {
-    const base = this.#invalidateResends(accepted, collection, retried);
+  #delta(proposal: Proposal, accepted: Collection): Content | undefined {
+    const { collection } = proposal;
+    const base = this.#resends.invalidate(accepted, proposal, this.#traits.partial);
     if (base === accepted && base.version === collection.version && !this.#responseDue) {
       return undefined;
     }
     const diff = collection.diff(base);
     const empty = diff.changed.length === 0 && diff.removed.length === 0;
     return empty && !this.#responseDue ? undefined : { kind: "delta", diff };
-  }
-
-  get #hasResends(): boolean {
-    return this.#resend.size + this.#confirm.size + this.#unsubscribedInFlight.size > 0;
-  }
-
-  /** Returns `accepted` with the versions of resends cleared, so that the diff includes them. */
-  #invalidateResends(
-    accepted: Collection,
-    collection: Collection,
-    retried: Proposal["retried"],
-  ): Collection {
-    if (!this.#hasResends && retried === undefined) return accepted;
-    const names = [...this.#confirm, ...this.#unsubscribedInFlight];
-    for (const name of this.#resend) if (accepted.get(name) !== undefined) names.push(name);
-    if (retried !== undefined && this.#traits.partial) {
-      names.push(...retried.changed.map((r) => r.name), ...retried.removed);
-    }
-    return invalidateVersions(accepted, names, collection);
   }
 }

@@ -1,5 +1,6 @@
 /** Manages the subscriptions of one stream and schedules their pushes. */
 import type { XdsTypeName } from "../model/xds_type.ts";
+import type { Collection } from "../snapshot/collection.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { STREAM_LIMITS, type StreamLimits } from "./limits.ts";
 import { quote } from "./quote.ts";
@@ -12,8 +13,10 @@ import type {
   SubscriptionStatus,
   TransitionStatus,
 } from "./stream.ts";
+import { releaseStandIns } from "./stand_ins.ts";
 import { type PeerTraits, Subscription } from "./subscription.ts";
 import { Transition } from "./transition.ts";
+import { unionOf } from "./union.ts";
 
 /** Options shared by all server-side state machines. */
 export interface MachineOptions {
@@ -48,6 +51,11 @@ export class Subscriptions {
   /** The number of the current or last transition. Each leg gets its own number. */
   #transitions = 0;
   #nonces = 0;
+  /**
+   * The endpoints that belong to the CDS push in flight. Envoy ACKs clusters only once they are
+   * warm, so their endpoints are served until then, even if they are deleted.
+   */
+  #warming: Collection | undefined;
 
   constructor(options: MachineOptions, traits: PeerTraits) {
     this.#options = options;
@@ -112,6 +120,9 @@ export class Subscriptions {
   /** Queues a subscription that a request has changed, since it may have something to send. */
   wake(subscription: Subscription): void {
     this.#waiting.add(subscription);
+    if (subscription.served.xds === "Cluster" && subscription.pendingNonce === undefined) {
+      this.#endWarming();
+    }
     const hasInitialVersions = subscription.served.xds === "Cluster" &&
       subscription.initialVersions !== undefined;
     if (hasInitialVersions && this.#transition === undefined && this.#snapshot !== undefined) {
@@ -150,12 +161,20 @@ export class Subscriptions {
         this.#advance();
         subscription = this.#first();
       }
+      subscription ??= this.#withLateStandIns(this.#snapshot);
       if (subscription === undefined) return undefined;
       this.#waiting.delete(subscription);
+      if (subscription.served.xds === "ClusterLoadAssignment" || subscription.served.alone) {
+        subscription.absent.releaseLacking();
+      }
       // If a push is pending, its ACK or NACK queues the subscription again.
       const push = subscription.push(this.#nonce(subscription));
       if (push === undefined) continue;
       this.#nonces++;
+      if (subscription === this.#xds.get("Cluster") && subscription.subscribed.wildcard) {
+        this.#warming = this.#transition?.target("ClusterLoadAssignment") ??
+          this.#snapshot.collections.get("ClusterLoadAssignment");
+      }
       this.#renew(subscription, push);
       return push;
     }
@@ -224,7 +243,22 @@ export class Subscriptions {
     const all = this.#transition === undefined || xds === undefined
       ? subscription.served.collection(snapshot)
       : this.#transition.target(xds);
-    if (subscription.retarget(all)) this.#waiting.add(subscription);
+    const warming = xds === "ClusterLoadAssignment" ? this.#warming : undefined;
+    const served = all && warming && warming !== all ? unionOf(warming, all) : all;
+    if (subscription.retarget(served)) this.#waiting.add(subscription);
+  }
+
+  #endWarming(): void {
+    if (this.#warming === undefined) return;
+    this.#warming = undefined;
+    const endpoints = this.#xds.get("ClusterLoadAssignment");
+    if (endpoints !== undefined) this.#updateTarget(endpoints, this.#snapshot!);
+  }
+
+  /** Returns a subscription whose stand-ins had to wait until the stream was at rest. */
+  #withLateStandIns(snapshot: Snapshot): Subscription | undefined {
+    if (this.#transition !== undefined) return undefined;
+    return releaseStandIns(this.#xds, this.#isIdle, snapshot);
   }
 
   #nonce({ type }: Subscription): string {

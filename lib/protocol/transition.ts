@@ -208,7 +208,8 @@ export class Transition {
   retarget(snapshot: Snapshot): void {
     const newest = partsOf(snapshot);
     if (newest === undefined || sameParts(newest, this.#newest)) return;
-    if (this.#goal === this.#newest) this.#keep(this.#goal);
+    // A reported cluster has no content, so one that has since been sent must not revert to it.
+    if (this.#goal === this.#newest || this.#reconnected) this.#keep(this.#newest);
     this.#newest = newest;
   }
 

@@ -33,7 +33,7 @@ function client(kind: ClientKind) {
     send(push.nonce, refuse);
     return discoveryResponseCodec.decode(flatten(codec.compose(push))).resources.length;
   };
-  return { machine, first: first.content, say: send, change };
+  return { machine, first: first.content, change };
 }
 
 Deno.test("sparse: sends only changed endpoints to Envoy and gRPC, and all to Dubbo", () => {
@@ -41,11 +41,10 @@ Deno.test("sparse: sends only changed endpoints to Envoy and gRPC, and all to Du
   assertEquals(kinds.map((kind) => client(kind).change()), [1, 1, SPARSE_MIN_SIZE]);
 });
 
-Deno.test("sparse: sends all endpoints once after a stale request, NACK or cluster change", () => {
+Deno.test("sparse: sends all endpoints once after a NACK or cluster change", () => {
   const { machine, say: send, change } = client("envoy");
   for (
     const invalidate of [
-      () => send("old"),
       () => change(true),
       () => machine.renew(EDS, [NAMES[1]!]),
     ]

@@ -81,13 +81,13 @@ Deno.test("subscribed resources: selects nothing for a wildcard if wildcards are
 
 Deno.test("subscribed resources: reports growing and shrinking separately", () => {
   const subscription = createSubscription();
-  assertEquals(subscription.replace(["a", "b"]), { grown: true, shrunk: false });
-  assertEquals(subscription.replace(["b", "a"]), { grown: false, shrunk: false });
-  assertEquals(subscription.replace(["b", "c"]), { grown: true, shrunk: true });
-  assertEquals(subscription.replace(["*"]), { grown: true, shrunk: false });
-  assertEquals(subscription.replace(["*", "b"]), { grown: false, shrunk: false });
-  assertEquals(subscription.replace(["b"]), { grown: false, shrunk: true });
-  assertEquals(subscription.replace([]), { grown: false, shrunk: true });
+  assertEquals(subscription.replace(["a", "b"]), { grown: true, shrunk: false, added: ["a", "b"] });
+  assertEquals(subscription.replace(["b", "a"]), { grown: false, shrunk: false, added: [] });
+  assertEquals(subscription.replace(["b", "c"]), { grown: true, shrunk: true, added: ["c"] });
+  assertEquals(subscription.replace(["*"]), { grown: true, shrunk: false, added: [] });
+  assertEquals(subscription.replace(["*", "b"]), { grown: false, shrunk: false, added: ["b"] });
+  assertEquals(subscription.replace(["b"]), { grown: false, shrunk: true, added: [] });
+  assertEquals(subscription.replace([]), { grown: false, shrunk: true, added: [] });
 });
 
 Deno.test("subscribed resources: naming every resource selects the collection itself", () => {

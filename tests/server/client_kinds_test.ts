@@ -169,7 +169,7 @@ Deno.test("client kinds: resolves the kind before answering the first request", 
   const client = await bench.client({ id: "x", userAgent: "envoy" }).ask(LDS);
   assertEquals([client.session.kind, client.stream.written.length], ["grpc", 0]);
   const dubbo = await bench.client({ id: SIDECAR }).ask(EDS, ["a"]);
-  assertEquals([dubbo.session.kind, dubbo.last(EDS)], ["grpc", []]);
+  assertEquals([dubbo.session.kind, dubbo.last(EDS)], ["grpc", ["a@empty"]]);
 });
 
 Deno.test("client kinds: ends the stream when a rule changes the client's kind", async () => {

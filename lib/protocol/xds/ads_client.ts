@@ -8,6 +8,7 @@
 import type { DeltaDiscoveryRequest, DiscoveryRequest } from "../../wire/messages/discovery.ts";
 import type { Status } from "../../wire/messages/common.ts";
 import type { Node } from "../../wire/messages/node.ts";
+import { xdsTypeByUrl } from "../../model/xds_type.ts";
 import { quote } from "../quote.ts";
 
 /** The ADS variant: state of the world or delta. */
@@ -243,7 +244,10 @@ export class AdsClientMachine {
     subscription.sentNames = names;
     const node = this.#node(!this.#nodeSent);
     if (variant === "sotw") {
-      return { variant, message: { ...node, typeUrl, resourceNames: names } };
+      // Pinnace sends empty stand-ins for missing names to a client that reports no version, and
+      // they would look like real resources.
+      const version = xdsTypeByUrl(typeUrl)?.wildcard === false ? { versionInfo: "unknown" } : {};
+      return { variant, message: { ...node, ...version, typeUrl, resourceNames: names } };
     }
     const initialResourceVersions = initial?.(typeUrl) ?? {};
     return {

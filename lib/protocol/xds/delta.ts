@@ -80,7 +80,7 @@ function subscribe(request: DeltaDiscoveryRequest, subscription: Subscription): 
     if (name === WILDCARD && subscribed.wildcard) {
       if (grown) subscription.forceResponse();
     } else {
-      subscription.resend(name); // even if the client already has it
+      subscription.resend(name); // even if the client already has it, or it does not exist
     }
   }
   let shrunk = false;

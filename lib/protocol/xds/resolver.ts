@@ -19,9 +19,9 @@ import { type Resolution, type Resolver, type ServedType, typeUrlResolver } from
 /** The client kinds that are served a view. */
 type ViewKind = Exclude<ClientKind, "istio">;
 
-/** Workarounds for Dubbo's xDS client. */
+/** Resources that a view does not contain. Most are workarounds for Dubbo's xDS client. */
 export interface DubboWorkarounds {
-  /** Returns an empty resource for an unknown name. Without one, the client retries forever. */
+  /** Returns an empty resource for an unknown name. Without one, Dubbo retries forever. */
   empty(type: XdsTypeName, name: string): Resource;
   /**
    * Returns the route configuration to send for the `opening`th subscription (2 or more, counting
@@ -94,6 +94,7 @@ function served(
   empty: Collection,
   dubbo: DubboWorkarounds,
 ): ServedType {
+  const emptyOf = (wanted: string) => dubbo.empty(name, wanted);
   return {
     xds: name,
     // Undefined in a view built for another client kind.
@@ -104,9 +105,7 @@ function served(
     sparse: name === "ClusterLoadAssignment" && kind !== "dubbo",
     priority: XDS_TYPES.findIndex((type) => type.typeUrl === typeUrl),
     ...(name === "Cluster" ? { renews: xdsType("ClusterLoadAssignment").typeUrl } : {}),
-    ...(kind === "dubbo" && !wildcard
-      ? { fallback: (wanted: string) => dubbo.empty(name, wanted) }
-      : {}),
+    ...(wildcard ? {} : kind === "dubbo" ? { fallback: emptyOf } : { standIn: emptyOf }),
     ...(kind === "dubbo" && name === "RouteConfiguration"
       ? { variant: (routes: Resource, opening: number) => dubbo.variant(routes, opening) }
       : {}),

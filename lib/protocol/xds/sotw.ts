@@ -11,8 +11,9 @@ import type { Subscription } from "../subscription.ts";
 import { dynamicParametersError, type MachineOptions } from "../subscriptions.ts";
 
 /**
- * The state machine of one state-of-the-world ADS stream. Stale requests can be ignored because
- * every request lists all names of its type: the client's reply to the newer push repeats them.
+ * The state machine of one state-of-the-world ADS stream. The names of a request apply whatever its
+ * nonce: a client may drop a name and add it again while a push is in flight, and its reply to that
+ * push would show neither. The answer to a stale request waits for that reply.
  */
 export class SotwMachine extends Machine<DiscoveryRequest> {
   readonly #node = new NodeCheck();
@@ -42,13 +43,17 @@ export class SotwMachine extends Machine<DiscoveryRequest> {
       subscription.reopen();
       if (created || nonce === "") events.push({ kind: "opened", type });
     } else if (nonce !== subscription.lastNonce) {
-      subscription.markStale();
-      return [{ kind: "stale", type, nonce }];
+      events.push({ kind: "stale", type, nonce });
     } else if (subscription.pendingNonce === nonce) {
       events.push(subscription.settle(request.errorDetail));
     }
-    const { grown, shrunk } = subscription.subscribed.replace(request.resourceNames);
+    const { grown, shrunk, added } = subscription.subscribed.replace(request.resourceNames);
     if (shrunk) subscription.restrict();
+    if (subscription.subscribed.empty) subscription.abandon();
+    if (subscription.served.standIn !== undefined) {
+      // A client that reports a version has resources from an earlier stream.
+      subscription.absent.add(added, created && request.versionInfo !== "");
+    }
     // The client needs a response to learn that a newly subscribed resource does not exist.
     if (grown && subscription.served.complete) subscription.forceResponse();
     this.subscriptions.wake(subscription);

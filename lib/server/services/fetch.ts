@@ -81,8 +81,9 @@ function decodeRequest(
   codec: SessionCodec<DiscoveryRequest>,
 ): DiscoveryRequest | { readonly refused: EndStatus } {
   try {
-    // A fetch has no earlier state, so the client's version and nonce are ignored.
-    return { ...codec.decode(bytes), versionInfo: "", responseNonce: "" };
+    // A fetch has no earlier state, so the client's version and nonce are ignored. The client may
+    // have resources all the same, which an empty version would deny.
+    return { ...codec.decode(bytes), versionInfo: "unknown", responseNonce: "" };
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     return { refused: refused("INVALID_ARGUMENT", `invalid request: ${error.message}`) };

@@ -140,16 +140,18 @@ export class EnvoyWorld {
   }
 
   #connect(): StreamMachine<EnvoyRequest> {
-    // A client without clusters has no versions to report.
-    this.#reportedVersions = this.#reportsVersions && this.#client.versions("Cluster").size > 0;
-    if (!this.#reportedVersions && !this.#client.isAt(this.#config)) this.#excused = true;
+    const isCurrent = this.#client.isAt(this.#config);
+    this.#toServer = this.#client.connect();
+    // A client without clusters has no versions to report, and a warming one reports them too late.
+    this.#reportedVersions = this.#reportsVersions && this.#client.versions("Cluster").size > 0 &&
+      this.#toServer.some(({ typeUrl }) => xdsTypeByUrl(typeUrl)!.name === "Cluster");
+    if (!this.#reportedVersions && !isCurrent) this.#excused = true;
     const machine = this.#make(`s${++this.#streams}-`);
     machine.retarget(this.#snapshot);
     this.#toClient = [];
     this.#refuses = this.#refusesRoutes = false;
     this.#refused = new Set();
     this.#refusedBefore = new Set();
-    this.#toServer = this.#client.connect();
     this.#initialRequests = new Set(this.#toServer);
     return machine;
   }

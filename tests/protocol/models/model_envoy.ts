@@ -16,6 +16,7 @@ import { applied } from "./model_peers.ts";
 export type EnvoyRequest = DiscoveryRequest | DeltaDiscoveryRequest;
 
 const NODE = { id: "model", userAgentName: "envoy" } as never;
+const STAND_IN = "empty";
 const REFUSAL = { errorDetail: { code: 13, message: "refused by the model", details: [] } };
 
 /** Returns the content that a version encodes. */
@@ -32,6 +33,8 @@ interface TypeState {
   /** The names requested on this stream; undefined before the first request. */
   asked: readonly string[] | undefined;
   nonce: string;
+  /** The `version_info` of the last accepted push, on any stream. */
+  version: string;
 }
 
 export class ModelEnvoy {
@@ -45,6 +48,10 @@ export class ModelEnvoy {
   readonly warming = new Set<string>();
   /** Route configuration names of the listeners that accept connections, by listener name. */
   readonly serving = new Map<string, string>();
+  /** Active clusters whose endpoints were replaced by nothing. */
+  readonly #emptied = new Set<string>();
+  /** CDS requests, ACKs included. Once started, Envoy withholds them while a cluster is warming. */
+  #withheld: EnvoyRequest[] = [];
   #listening = false;
 
   constructor(variant: "sotw" | "delta") {
@@ -55,6 +62,7 @@ export class ModelEnvoy {
       versions: new Map(),
       asked: undefined,
       nonce: "",
+      version: "",
     }])) as never;
   }
 
@@ -70,7 +78,9 @@ export class ModelEnvoy {
       held.nonce = "";
     }
     const types: XdsTypeName[] = this.#listening ? ["Cluster", "Listener"] : ["Cluster"];
-    return [...types.map((type) => this.#subscribe(this.#types[type], [])), ...this.#names()];
+    this.#withheld = [];
+    const wildcards = types.map((type) => this.#subscribe(this.#types[type], []));
+    return this.#release([...wildcards, ...this.#names()]);
   }
 
   /** Accepts or rejects a whole push and returns the resulting requests. */
@@ -80,12 +90,13 @@ export class ModelEnvoy {
     held.nonce = push.nonce;
     if (accept) {
       const before = held.versions;
+      held.version = push.version;
       // Envoy keeps removed endpoints and routes while they are still referenced.
       const kept = held.complete ? [] : [...before];
       held.versions = new Map([...kept, ...applied(push, before, held.complete)]);
       this.#apply(type, before, push);
     }
-    const answers = [this.#answer(held, accept), ...this.#names()];
+    const answers = this.#release([this.#answer(held, accept), ...this.#names()]);
     if (!this.#listening && this.warming.size === 0) {
       this.#listening = true;
       answers.push(this.#subscribe(this.#types.Listener, []));
@@ -102,7 +113,11 @@ export class ModelEnvoy {
       if (version === undefined) {
         return `${listener} accepts connections without its routes ${routes}`;
       }
+      if (version === STAND_IN) return `${listener} accepts connections with empty routes`;
       for (const cluster of contentOf(version).split("+")) {
+        if (this.#emptied.has(cluster) && !excused.has(cluster)) {
+          return `${listener} routes to ${cluster}, which has lost its endpoints`;
+        }
         if (!this.active.has(cluster) && !excused.has(cluster)) {
           const why = this.warming.has(cluster) ? "has no endpoints yet" : "does not exist";
           return `${listener} routes to ${cluster}, which ${why}`;
@@ -131,6 +146,15 @@ export class ModelEnvoy {
     assertEquals([...this.serving].sort(), listeners.sort());
   }
 
+  /** Returns the requests that can be sent now. */
+  #release(requests: readonly EnvoyRequest[]): EnvoyRequest[] {
+    const all = [...this.#withheld.splice(0), ...requests];
+    if (!this.#listening || this.warming.size === 0) return all;
+    const isCds = ({ typeUrl }: EnvoyRequest) => typeUrl === this.#types.Cluster.url;
+    this.#withheld = all.filter(isCds);
+    return all.filter((request) => !isCds(request));
+  }
+
   #apply(type: XdsTypeName, before: ReadonlyMap<string, string>, push: Push): void {
     switch (type) {
       case "Cluster":
@@ -151,6 +175,7 @@ export class ModelEnvoy {
     for (const name of [...this.active.keys(), ...this.warming]) {
       if (versions.has(name)) continue;
       this.active.delete(name);
+      this.#emptied.delete(name);
       this.warming.delete(name);
     }
     for (const [name, version] of versions) {
@@ -158,6 +183,7 @@ export class ModelEnvoy {
       if (contentOf(version) === "eds") this.warming.add(name);
       else {
         this.warming.delete(name);
+        this.#emptied.delete(name);
         this.active.set(name, version);
       }
     }
@@ -165,8 +191,18 @@ export class ModelEnvoy {
 
   #assign({ content }: Push): void {
     const sent = content.kind === "full" ? content.collection : content.diff.changed;
-    for (const { name } of sent) {
-      if (this.warming.delete(name)) this.active.set(name, this.versions("Cluster").get(name)!);
+    const answer = (name: string, empty: boolean) => {
+      const cluster = this.versions("Cluster").get(name);
+      if (cluster === undefined || contentOf(cluster) !== "eds") return;
+      this.warming.delete(name);
+      this.active.set(name, cluster);
+      if (empty) this.#emptied.add(name);
+      else this.#emptied.delete(name);
+    };
+    for (const { name, version } of sent) answer(name, version === STAND_IN);
+    // A removal leaves an active cluster alone, and ends a warming without endpoints.
+    for (const name of content.kind === "delta" ? content.diff.removed : []) {
+      if (this.warming.has(name)) answer(name, true);
     }
   }
 
@@ -218,9 +254,13 @@ export class ModelEnvoy {
     return this.#delta(held, { responseNonce: held.nonce, ...(accept ? {} : REFUSAL) });
   }
 
-  #sotw({ url, asked }: TypeState, responseNonce: string, accept: boolean): DiscoveryRequest {
+  #sotw(
+    { url, asked, version }: TypeState,
+    responseNonce: string,
+    accept: boolean,
+  ): DiscoveryRequest {
     return {
-      versionInfo: "",
+      versionInfo: version,
       node: NODE,
       resourceNames: asked ?? [],
       typeUrl: url,

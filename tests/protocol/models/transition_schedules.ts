@@ -115,7 +115,9 @@ export function transitionsHold(name: ClientName, trouble: FailureMode, change?:
   const make = (prefix: string) =>
     new Machine({ prefix, resolver }) as StreamMachine<unknown> as StreamMachine<EnvoyRequest>;
   return fc.property(schedules(kind === "grpc" ? grpcConfig : config, trouble), (actions) => {
-    const world = new EnvoyWorld(client(), make, { says: trouble === "lost streams" });
+    const world = new EnvoyWorld(client(), make, {
+      says: trouble === "lost streams" && Machine === DeltaMachine,
+    });
     for (const happening of actions) world.step(happening);
   });
 }
@@ -162,5 +164,9 @@ export const TRANSITION_SCHEDULES: readonly Schedules[] = [
   {
     title: "transitions, Envoy, delta: routes stay usable across reconnects with initial versions",
     property: transitionsHold("Envoy, delta", "lost streams"),
+  },
+  {
+    title: "transitions, Envoy, sotw: nothing waits for a timeout after a reconnect",
+    property: transitionsHold("Envoy, sotw", "lost streams"),
   },
 ];

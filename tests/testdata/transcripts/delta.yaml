@@ -50,18 +50,20 @@ transcripts:
       - client: { subscribe: [shop/a], versions: { shop/a: "1" } }
       - server: { nonce: n1, changed: [shop/a@1] }
 
-  - title: watches a missing name without removing it and sends it when it appears
+  - title: reports a missing name as removed once and sends it when it appears
     type: EDS
     kind: envoy
     steps:
       - state: { EDS: [a@1] }
       - client: { subscribe: [a, x] }
-      - server: { nonce: n1, changed: [a@1] }
+      - server: { nonce: n1, changed: [a@1], removed: [x] }
       - client: { ack: n1 }
       - client: { subscribe: [y] }
+      - server: { nonce: n2, changed: [], removed: [y] }
+      - client: { ack: n2 }
       - server: nothing
       - state: { EDS: [a@1, x@1] }
-      - server: { nonce: n2, changed: [x@1] }
+      - server: { nonce: n3, changed: [x@1] }
 
   - title: does not list other names as removed when one changes
     type: EDS
@@ -198,7 +200,7 @@ transcripts:
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: { subscribe: ["*", shop/a, shop/x] }
-      - server: { nonce: n1, changed: [shop/a@1] }
+      - server: { nonce: n1, changed: [shop/a@1], removed: [shop/x] }
       - client: { ack: n1, unsubscribe: [shop/a, shop/x] }
       - server: { nonce: n2, changed: [shop/a@1], removed: [shop/x] }
       - client: { ack: n2 }
@@ -208,7 +210,7 @@ transcripts:
     steps:
       - state: { ServiceEntry: [shop/y@1] }
       - client: { subscribe: ["*", shop/x] }
-      - server: { nonce: n1, changed: [shop/y@1] }
+      - server: { nonce: n1, changed: [shop/y@1], removed: [shop/x] }
       - client: { ack: n1, unsubscribe: [shop/x] }
       - client: { unsubscribe: ["*"] }
       - server: nothing
@@ -231,9 +233,9 @@ transcripts:
       - client: {}
       - server: nothing
       - client: { subscribe: ["*"] }
-      - server: nothing
-      - client: { subscribe: [a] }
-      - server: { nonce: n1, changed: [a@1] }
+      - server: { nonce: n1, changed: [], removed: ["*"] }
+      - client: { ack: n1, subscribe: [a] }
+      - server: { nonce: n2, changed: [a@1] }
 
   - title: parks a NACKed resource until it changes and keeps sending others
     steps:
@@ -389,7 +391,7 @@ transcripts:
       - client: { subscribe: [shop/a] }
       - server: nothing
       - state: { ServiceEntry: [] }
-      - server: { nonce: n1, changed: [] }
+      - server: { nonce: n1, changed: [], removed: [shop/a] }
 
   - title: rejects dynamic parameters
     steps:
@@ -404,7 +406,7 @@ transcripts:
       - state: { ServiceEntry: [] }
       - client: { subscribe: [a, b] }
       - client: { subscribe: [c] }
-      - server: nothing
+      - server: { nonce: n1, changed: [], removed: [a, b, c] }
       - client: { subscribe: [d], ends: { code: RESOURCE_EXHAUSTED, message: limit of 3 } }
       - client: { unsubscribe: [a] }
       - client: { subscribe: [d] }

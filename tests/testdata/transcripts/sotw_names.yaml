@@ -124,17 +124,19 @@ transcripts:
       - state: { EDS: [a@2, b@2] }
       - server: nothing
 
-  - title: sends existing EDS resources and the rest when they appear
+  - title: sends a missing EDS resource empty once, and again when it appears
     type: EDS
     kind: envoy
     steps:
       - state: { EDS: [a@1] }
       - client: { names: [a, b] }
-      - server: { nonce: n1, full: [a@1] }
+      - server: { nonce: n1, full: [a@1, b@empty] }
       - client: { ack: n1, names: [a, b, c] }
+      - server: { nonce: n2, full: [a@1, c@empty] }
+      - client: { ack: n2 }
       - server: nothing
       - state: { EDS: [a@1, b@1] }
-      - server: { nonce: n2, full: [a@1, b@1] }
+      - server: { nonce: n3, full: [a@1, b@1] }
 
   - title: sends no push for removed endpoints until the next change or their return
     type: EDS

@@ -43,7 +43,7 @@ transcripts:
   - title: repeats names in every request of their type
     types: [{ type: EDS, names: [a, b] }]
     steps:
-      - request: { type: EDS, names: [a, b], node: true }
+      - request: { type: EDS, version: unknown, names: [a, b], node: true }
       - response: { type: EDS, version: "1", nonce: n }
       - accept: n
       - request: { type: EDS, version: "1", nonce: n, names: [a, b], node: true }
@@ -155,7 +155,7 @@ transcripts:
   - title: sends changed names with the last accepted version and last answered nonce
     types: [{ type: EDS, names: [a] }]
     steps:
-      - request: { type: EDS, names: [a], node: true }
+      - request: { type: EDS, version: unknown, names: [a], node: true }
       - response: { type: EDS, version: "1", nonce: m }
       - accept: m
       - request: { type: EDS, version: "1", nonce: m, names: [a], node: true }
@@ -172,7 +172,7 @@ transcripts:
   - title: sends changed names with the next ACK while a response is pending
     types: [{ type: EDS, names: [a] }]
     steps:
-      - request: { type: EDS, names: [a], node: true }
+      - request: { type: EDS, version: unknown, names: [a], node: true }
       - response: { type: EDS, version: "1", nonce: m }
       - rename: { EDS: [b] }
       - request: nothing
@@ -184,14 +184,14 @@ transcripts:
     types: [{ type: EDS, names: [a] }]
     steps:
       - rename: { EDS: [b] }
-      - request: { type: EDS, names: [b], node: true }
+      - request: { type: EDS, version: unknown, names: [b], node: true }
       - rename: { EDS: [b, c] }
       - request: { type: EDS, names: [b, c] }
 
   - title: sends no request if names are unchanged
     types: [{ type: EDS, names: [a, b] }]
     steps:
-      - request: { type: EDS, names: [a, b], node: true }
+      - request: { type: EDS, version: unknown, names: [a, b], node: true }
       - rename: { EDS: [a, b] }
       - request: nothing
 
@@ -202,5 +202,5 @@ transcripts:
       - request: nothing
       - response: { type: EDS, version: "1", nonce: m, means: unasked }
       - rename: { EDS: [a] }
-      - request: { type: EDS, names: [a] }
+      - request: { type: EDS, version: unknown, names: [a] }
       - request: nothing
