@@ -5,7 +5,8 @@
  *
  * 1. Send the union of the old and new clusters and endpoints.
  * 2. Send routes and listeners once the client has the new clusters.
- * 3. Remove the old clusters once the client has the new routes and listeners.
+ * 3. Remove the old clusters once the client has the new routes and listeners, and update
+ *    those that some of their hosts have left.
  *
  * This module has no clock. The caller signals a timeout with {@link Transition.expire}.
  */
@@ -30,7 +31,7 @@ import {
 } from "./client_state.ts";
 import type { TransitionPhase } from "./stream.ts";
 import type { Subscription } from "./subscription.ts";
-import { nameChange, unionOf } from "./union.ts";
+import { keepingShared, nameChange, unionOf } from "./union.ts";
 import {
   has,
   type IsIdle,
@@ -107,7 +108,8 @@ export class Transition {
     if (old === undefined || target === undefined) return undefined;
     // New routes are tracked as well, because the next snapshot may remove what the old ones use.
     const isAffected = affectsClusters(subscriptions, old, target) ||
-      addsRoutes(subscriptions, old, target);
+      addsRoutes(subscriptions, old, target) ||
+      keepingShared(old.Cluster, target.Cluster) !== target.Cluster;
     if (!isAffected || !hasRoutes(subscriptions)) return undefined;
     // A client that subscribes to clusters by name may use one until it unsubscribes, whatever its
     // routes are.
@@ -197,7 +199,7 @@ export class Transition {
     switch (type) {
       case "Cluster":
       case "ClusterLoadAssignment":
-        return unionOf(this.#kept[type], this.#newest[type]);
+        return keepingShared(this.#base[type], unionOf(this.#kept[type], this.#newest[type]));
       case "Listener":
       case "RouteConfiguration":
         return this.blocks(type) ? undefined : this.#routed[type];

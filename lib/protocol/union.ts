@@ -30,6 +30,19 @@ export const nameChange: (older: Collection, newer: Collection) => NameChange = 
   },
 );
 
+/**
+ * Returns `newer` with the old version of each resource that fewer hosts share. The hosts that leave
+ * it use it until they have their new routes, and must not get the settings of those that stay.
+ */
+export const keepingShared: (older: Collection, newer: Collection) => Collection = memoizePair(
+  (older, newer) => {
+    const left = newer.diff(older).changed.filter(({ name, hostCount = 1 }) =>
+      hostCount < (older.get(name)?.hostCount ?? 1)
+    );
+    return newer.revert(left.map(({ name }) => name), older);
+  },
+);
+
 /** Memoizes a function of two collections for as long as both are reachable. */
 function memoizePair<Made>(
   compute: (older: Collection, newer: Collection) => Made,

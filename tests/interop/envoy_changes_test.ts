@@ -1,5 +1,6 @@
 /** Tests that requests through Envoy succeed while endpoints and clusters change. */
 import { assertEquals } from "@std/assert";
+import { TempFolder } from "../config/testdata/temp_folder.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";
 import { Fleet } from "./lib/fleet.ts";
@@ -105,6 +106,50 @@ for (const mode of MODES) {
       const tally = await load.stop();
       assertNoneFailed(tally, 2 * replacements.length);
       assertEquals([...tally.answers.keys()].sort(), ["first", "second"]);
+    },
+  );
+
+  interopTest(
+    `envoy ${mode}: loses no request when another host of the service gets a TLS policy`,
+    [ENVOY],
+    async () => {
+      await using fleet = new Fleet(["a"]);
+      fleet.start("a");
+      const [port] = freePorts(1) as [number];
+      using folder = new TempFolder();
+      const secure = (hosts: readonly string[]) => {
+        const rules = ["unused.test", ...hosts].map((host) =>
+          JSON.stringify({
+            apiVersion: "networking.istio.io/v1",
+            kind: "DestinationRule",
+            metadata: { name: host, namespace: "default" },
+            spec: { host, trafficPolicy: { tls: { mode: "SIMPLE", insecureSkipVerify: true } } },
+          })
+        );
+        folder.replace("rules.yaml", `${rules.join("\n---\n")}\n`);
+      };
+      secure([]);
+      const hosts = ["one.test", "two.test"];
+      await using served = await ServedEnvoy.start(mode, {
+        include: [folder.at("rules.yaml")],
+        services: [{
+          name: "echo",
+          hosts,
+          ports: [`${port}:${fleet.port}/HTTP`],
+          endpoints: [fleet.address("a")],
+        }],
+      });
+      await using load = new Load(through(port, "two.test"));
+      const own = [cluster(port, "two.test")];
+      for (let round = 0; round < 4; round++) {
+        secure(["one.test"]);
+        await served.clusters(own, []);
+        await served.settled();
+        secure([]);
+        await served.clusters([], own);
+        await served.settled();
+      }
+      assertNoneFailed(await load.stop(), 8);
     },
   );
 }
