@@ -16,6 +16,7 @@ import {
 import { WireError } from "../wire/wire_error.ts";
 import { type ClientWorkload, hasLabels } from "./client_workload.ts";
 import { wildcardsOf } from "./rules/host_rule_index.ts";
+import { namespacesWithOwnNames } from "./shared/domains.ts";
 
 type Labels = ClientWorkload["labels"];
 
@@ -77,6 +78,26 @@ export class ClientRestrictions {
     return { ...(place === undefined ? {} : { namespace: place }), labels: relevantLabels };
   }
 
+  /**
+   * Lists a client for each label selector and for each class of namespaces. Together they see every
+   * rule, though not every combination of rules. Some may have the same view.
+   */
+  *sampleClients(): Iterable<ClientWorkload> {
+    this.#update();
+    for (const objects of this.#objects.values()) {
+      for (const [name, { audience, sources, labels }] of objects) {
+        const exported = audience === "*" ? [namespaceOf(name)] : audience.slice(0, 1);
+        for (const namespace of sources) yield { namespace, labels: {} };
+        for (const one of labels) {
+          for (const namespace of [...exported, ...sources]) yield { namespace, labels: one };
+        }
+      }
+    }
+    for (const namespace of new Set(this.#representatives.values())) {
+      yield { namespace, labels: {} };
+    }
+  }
+
   #update(): void {
     let touched = false;
     for (const [kind, read] of Object.entries(KINDS)) {
@@ -117,6 +138,10 @@ export class ClientRestrictions {
           add(own, `${kind} ${name} own`);
         }
       }
+    }
+    const entries = this.#objects.get("ServiceEntry") ?? [];
+    for (const namespace of namespacesWithOwnNames(entries, this.#domain)) {
+      add(namespace, `clients of ${namespace}`);
     }
     this.#representatives = representatives(seen);
     this.#labels = [...labels].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, one]) => one);
