@@ -10,7 +10,9 @@ import {
 import { Collection } from "../../lib/snapshot/collection.ts";
 import { emptySnapshot, makeSnapshot } from "../../lib/snapshot/snapshot.ts";
 import { ProbedServer } from "../cli/probe/probed_server.ts";
+import { TempFolder } from "../config/testdata/temp_folder.ts";
 import { SETTINGS } from "../snapshot/snapshots.ts";
+import { anEntry, type Objects, SUBSETS } from "../view/istio_objects.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { GRPC_CLIENTS, GrpcClient } from "./lib/grpc_client.ts";
 import { HOST, orders, Servers, TARGET } from "./lib/grpc_world.ts";
@@ -113,3 +115,71 @@ for (const name of GRPC_CLIENTS) {
     },
   );
 }
+
+/** Returns manifests as YAML documents. */
+function manifestsOf(objects: Objects): string {
+  return Object.entries(objects).flatMap(([kind, specs]) =>
+    Object.entries(specs).map(([key, spec]) => {
+      const [namespace, name] = key.split("/");
+      const metadata = { namespace, name };
+      return JSON.stringify({ apiVersion: "networking.istio.io/v1", kind, metadata, spec });
+    })
+  ).join("\n---\n") + "\n";
+}
+
+interopTest(
+  "grpc-go: rules apply per host, across entries and on ports without a protocol",
+  ["grpc-go", "grpc-backend"],
+  async () => {
+    await using servers = await Servers.start();
+    const entry = (hosts: string[], number: number, protocol: string) => ({
+      ...anEntry(hosts, { [number]: protocol }),
+      endpoints: (["a", "b"] as const).map((name, at) => ({
+        address: "127.0.0.1",
+        ports: { [`p${number}`]: servers.port(name) },
+        labels: { version: `v${at + 1}` },
+      })),
+    });
+    const routes = (hosts: string[], subset: string) => ({
+      hosts,
+      http: [{ route: [{ destination: { host: hosts[0]!, subset } }] }],
+    });
+    using folder = new TempFolder();
+    const write = (VirtualService: NonNullable<Objects["VirtualService"]>) => {
+      const text = manifestsOf({
+        ServiceEntry: {
+          "s/first": entry(["one.test", "two.test"], 443, "GRPC"),
+          "s/second": entry(["one.test"], 444, ""),
+        },
+        DestinationRule: { "s/all": { host: "*.test", subsets: SUBSETS } },
+        VirtualService,
+      });
+      folder.replace("objects.yaml", text);
+    };
+    const shared = { "s/shared": routes(["two.test"], "v1") };
+    write(shared);
+    await using pinnace = await Pinnace.start({
+      services: [],
+      include: [folder.at("objects.yaml")],
+    });
+    await using client = await GrpcClient.start("grpc-go", { server: pinnace.address });
+    const answers = (target: string, server: string) =>
+      client.process.expect(`${target} reaches only ${server}`, async () => {
+        const { answers } = await client.call(`xds:///${target}`, 10);
+        return answers[server] === 10;
+      });
+    await client.start("xds:///two.test:443", { every: 2 });
+    await client.settlesOn(["a"]);
+    // The first host joins the second one's group, leaves it, and joins it again.
+    const together = { "s/shared": routes(["two.test", "one.test"], "v1") };
+    const apart = { ...shared, "s/one": routes(["one.test"], "v2") };
+    for (const [rules, server] of [[together, "a"], [apart, "b"], [together, "a"]] as const) {
+      write(rules);
+      for (const target of ["one.test:443", "one.test"]) await answers(target, server);
+      if (rules === apart) await answers("one.test:444", server);
+    }
+    const { answers: seen, failures } = await client.stop();
+    assertEquals(Object.keys(seen), ["a"], "the second host never follows the first one's route");
+    assertEquals(failures.filter((failure) => !GO_RACE.test(failure)), []);
+  },
+);
