@@ -80,7 +80,11 @@ export class CatalogueBuilder {
     this.#scope = scope;
     this.#traffic = new TrafficRules(scope);
     this.#owners = new HostOwners(
-      scope && { sees: scope.sees, isDestination: (host) => this.#destinationHosts.has(host) },
+      scope && {
+        namespace: scope.client?.namespace,
+        sees: scope.sees,
+        isDestination: (host) => this.#destinationHosts.has(host),
+      },
     );
   }
 

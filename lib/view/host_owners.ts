@@ -1,6 +1,7 @@
 /**
- * Decides which service serves a host that several declare. The first by key owns the host. As in
- * Istio, other services in its namespace add the port numbers that it lacks.
+ * Decides which service serves a host that several declare. As in Istio, the clients' own namespace
+ * is preferred. The first service by key then owns the host, and others in its namespace add the
+ * port numbers that it lacks.
  */
 import type { Service, ServicePort } from "../model/service.ts";
 import { isHidden } from "./shared/served_parts.ts";
@@ -16,6 +17,8 @@ export interface HostOwner {
 
 /** Which hosts the clients see. */
 export interface HostVisibility {
+  /** The clients' namespace, if it matters. */
+  readonly namespace: string | undefined;
   /** Whether the clients import the host from this namespace. */
   sees(namespace: string, host: string): boolean;
   /** Whether one of their routes leads to the host, which makes it visible in any namespace. */
@@ -64,7 +67,10 @@ export class HostOwners {
     const visible = this.#visibleClaims(host);
     if (visible.length < 2) return visible;
     const exported = visible.filter(({ service }) => !isHidden(service));
-    const [first = visible[0]!, ...others] = exported;
+    const near = exported.filter(({ service }) =>
+      service.namespace === this.#visibility?.namespace
+    );
+    const [first = visible[0]!, ...others] = near.length > 0 ? near : exported;
     const owners = [first];
     const taken = new Set(first.ports.map(({ number }) => number));
     for (const claim of others) {

@@ -152,6 +152,13 @@ Deno.test("host groups: entries of a namespace add ports to a host", () => {
   assertEquals([dubbo["a.x"], dubbo["one"]], [["10.0.2.2:81"], ["10.0.1.2:80"]]);
 });
 
+Deno.test("host groups: a client prefers the entry in its own namespace", () => {
+  const ServiceEntry = { ...TWO_ENTRIES, "t/far": { ...TWO_ENTRIES["t/far"], exportTo: ["."] } };
+  const at = (namespace: string) =>
+    reached(grpcViewOf({ ServiceEntry }, { namespace, labels: {} }), "a.x");
+  assertEquals([at("t"), at("u")], ["10.0.3.1:82 10.0.3.2:82", "10.0.2.1:81 10.0.2.2:81"]);
+});
+
 Deno.test("host groups: a destination with ports in two entries has no default port", () => {
   const view = grpcViewOf({
     ServiceEntry: { ...TWO_ENTRIES, "s/caller": anEntry(["b.x"], { 81: "HTTP", 83: "HTTP" }) },
