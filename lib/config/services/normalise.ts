@@ -8,7 +8,6 @@ import type { Endpoint, Resolution, Service, ServicePort } from "../../model/ser
 import type { DefaultSettings } from "../../model/settings.ts";
 import { type Environment, processEnvironment } from "../settings/expand.ts";
 import { readAddress } from "./endpoint_address.ts";
-import { likelyMistakes } from "./likely_mistakes.ts";
 import { normaliseTraffic, sorted } from "./normalise_traffic.ts";
 import { type Problem, warning } from "../problem.ts";
 import { type EndpointInput, type PortInput, type ServiceInput, SHORT_PORT } from "./schema.ts";
@@ -66,10 +65,7 @@ export function normaliseService(
     aliases: input.aliases ?? [],
     ...traffic.fields,
   };
-  return {
-    service,
-    problems: [...problems, ...traffic.problems, ...likelyMistakes(input, service)],
-  };
+  return { service, problems: [...problems, ...traffic.problems] };
 }
 
 /** Normalises a port written as `443`, `443:8443/GRPC` or a mapping. */

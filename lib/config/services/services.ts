@@ -10,6 +10,7 @@ import { check } from "../check.ts";
 import type { Converter } from "../converter.ts";
 import type { Environment } from "../settings/expand.ts";
 import { withKeyAdvice } from "./key_advice.ts";
+import { likelyMistakes } from "./likely_mistakes.ts";
 import { withServiceVariables } from "./literal_variables.ts";
 import { normaliseService } from "./normalise.ts";
 import { type ItemProblem, MAX_INVALID, type Problem, tooManyErrors } from "../problem.ts";
@@ -112,6 +113,10 @@ function readWritten(written: unknown, context: ServicesContext): LoadedService 
   const { service, problems } = normaliseService(input, context.defaults, context.environment);
   const { resources, findings } = context.converter.convertService(service);
   const all = [...problems, ...atWrittenEndpoints(findings, input, problems)];
+  // These warnings describe what clients get, so they apply only to a service that is published.
+  if (all.every(({ severity }) => severity !== "error")) {
+    all.push(...likelyMistakes(input, service));
+  }
   return toLoaded(service, context.file, resources, all);
 }
 

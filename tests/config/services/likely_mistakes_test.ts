@@ -48,6 +48,10 @@ Deno.test("likely mistakes: each gets one warning, and the service loads", () =>
   }
 });
 
+Deno.test("likely mistakes: a refused service gets only its error", () => {
+  assertEquals(loadKeys("ports: 80/HTPT").places, ["error istio/port-protocol ports.0.protocol"]);
+});
+
 const QUIET: readonly string[] = [
   "hosts: api.example.com",
   "hosts: api.example.com\naddresses: 240.0.0.1",
