@@ -32,6 +32,9 @@ export type Probe =
 /** The answer if the connection stays open and nothing arrives. */
 export const NO_ANSWER = "no answer";
 
+/** Ends the answer to a request whose route names a cluster that does not exist. */
+export const NO_CLUSTER = "no cluster";
+
 /** Milliseconds. A sidecar that waits for the client's first bytes does so forever. */
 const PATIENCE = { silent: 2000, other: 20_000 };
 
@@ -107,7 +110,8 @@ function answerOf(text: string): string | undefined {
 }
 
 function showResponse(status: string, headers: HttpProbe["headers"], body: string): string {
-  const shown = ERRORS.test(status) ? "" : body;
+  const reason = status === "503" && body === "" ? NO_CLUSTER : "";
+  const shown = ERRORS.test(status) ? reason : body;
   return `${status} ${showHeaders(headers, IGNORED_HEADERS)} ${shown}`.trim();
 }
 

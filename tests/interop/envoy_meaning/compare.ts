@@ -6,13 +6,13 @@
  */
 import { dump } from "js-yaml";
 import { serveSecrets } from "./agent.ts";
-import { allowanceFor, type Outcomes } from "./allowances.ts";
+import { allowanceFor, type Outcomes, type Setting } from "./allowances.ts";
 import { Backends } from "./backends.ts";
 import { selectedCases } from "./cases.ts";
 import { NO_ANSWER, type Probe, send, showProbe } from "./client.ts";
 import { type Case, portsOf } from "./manifest.ts";
 import { prepareNetwork, redirect, type Side, SOURCE } from "./network.ts";
-import { Planes } from "./planes.ts";
+import { danglingPorts, Planes } from "./planes.ts";
 import { probesOf } from "./probes.ts";
 
 export type Report = {
@@ -66,11 +66,12 @@ async function compareCase(planes: Planes, one: Case): Promise<Report> {
       await keep(one, `${side}.json`, async () => {
         return JSON.stringify(Object.fromEntries(await envoy.configDump()), null, 1);
       });
+      return envoy;
     };
     await start("pinnace");
     const changes = await planes.istiodChanges();
-    await start("istiod");
-    const report = await probeCase(one);
+    const sidecar = await start("istiod");
+    const report = await probeCase({ case: one, danglingPorts: await danglingPorts(sidecar) });
     if (report.problems.length === 0 || await planes.istiodChanges() === changes) return report;
   }
 }
@@ -83,7 +84,8 @@ async function keep(one: Case, suffix: string, text: () => string | Promise<stri
   await Deno.writeTextFile(`${kept}/${one.name.replaceAll(/\W+/g, "-")}.${suffix}`, await text());
 }
 
-async function probeCase(one: Case): Promise<Report> {
+async function probeCase(setting: Setting): Promise<Report> {
+  const one = setting.case;
   backends.forget();
   const allowed: Record<string, number> = {};
   const problems: string[] = [];
@@ -92,7 +94,7 @@ async function probeCase(one: Case): Promise<Report> {
   await Promise.all(Array.from({ length: CONCURRENCY }, async () => {
     for (const probe of queue) {
       if (problems.length >= MAX_PROBLEMS) return;
-      const { istiod, pinnace, verdict } = await compareProbe(one, probe);
+      const { istiod, pinnace, verdict } = await compareProbe(setting, probe);
       probes++;
       if (verdict === "same") reached += Number(istiod.some((fact) => fact.startsWith("backend")));
       else if (verdict !== undefined) allowed[verdict] = (allowed[verdict] ?? 0) + 1;
@@ -106,7 +108,10 @@ async function probeCase(one: Case): Promise<Report> {
 }
 
 /** The verdict is `same`, the name of an allowance, or undefined. */
-async function compareProbe(one: Case, probe: Probe): Promise<Outcomes & { verdict?: string }> {
+async function compareProbe(
+  setting: Setting,
+  probe: Probe,
+): Promise<Outcomes & { verdict?: string }> {
   const id = ++lastId;
   const answers = { istiod: new Set<string>(), pinnace: new Set<string>() };
   const factsOf = (side: Side) => [...answers[side], ...backends.arrivals(`${side}${id}`)].sort();
@@ -118,7 +123,7 @@ async function compareProbe(one: Case, probe: Probe): Promise<Outcomes & { verdi
     if (String(outcomes.istiod) === String(outcomes.pinnace)) {
       return { ...outcomes, verdict: "same" };
     }
-    const verdict = allowanceFor({ ...outcomes, probe, case: one });
+    const verdict = allowanceFor({ ...outcomes, ...setting, probe });
     if (verdict !== undefined) return { ...outcomes, verdict };
     if (tries >= triesFor(outcomes)) return outcomes;
   }

@@ -29,12 +29,6 @@ export function generate(seed: number): Case {
   };
   for (const [index, name] of NAMES.slice(0, dice.pick([2, 3, 3, 4])).entries()) {
     const namespace = dice.pick(["shop", "shop", "lab"]);
-    const hosts = dice.some([
-      `${name}.shop.test`,
-      `${name}2.example.com`,
-      `${name}.${namespace}.svc.cluster.local`,
-      `*.${name}.test`,
-    ], 2);
     const ports = dice.some(["80", "80", "8080", "443", "5432", "9000"], 3).map((number): Port => {
       const protocol = dice.pick(PROTOCOLS[Number(number)]!);
       const target = dice.maybe(0.4, () => ({ targetPort: 7000 + index }));
@@ -46,12 +40,19 @@ export function generate(seed: number): Case {
       };
     });
     const opaque = ports.some(({ protocol }) => protocol === "TCP" || protocol === undefined);
+    const hosts = dice.some([
+      `${name}.shop.test`,
+      `${name}2.example.com`,
+      `${name}.${namespace}.svc.cluster.local`,
+      `*.${name}.test`,
+    ], opaque ? 1 : 2);
     const addresses = dice.maybe(opaque ? 0.8 : 0.3, () => [`198.51.100.${index + 1}`]);
     const exportTo = dice.maybe(0.15, () => dice.pick([["."], ["*"], ["shop"], ["lab"]]));
+    const split = ports.length > 1 && dice.chance(0.2);
     const workloads = ["v1", "v2", "v2"].slice(0, dice.pick([2, 2, 3])).map((version, i) => ({
       address: `192.0.2.${10 * (index + 1) + i}`,
       labels: { app: name, version },
-      ports: dice.maybe(0.2, () => ({ [ports[0]!.name]: 7100 })),
+      ports: dice.maybe(split ? 0 : 0.2, () => ({ [ports[0]!.name]: 7100 })),
     }));
     const source = dice.pick(["inline", "inline", "inline", "selected", "selected", "dns", "none"]);
     const backing = {
@@ -66,7 +67,6 @@ export function generate(seed: number): Case {
       none: { resolution: "NONE" },
     }[source];
     const location = dice.maybe(0.5, () => "MESH_INTERNAL");
-    const split = ports.length > 1 && dice.chance(0.2);
     for (const [i, own] of (split ? [ports.slice(0, 1), ports.slice(1)] : [ports]).entries()) {
       const spec = { hosts, addresses, ports: own, location, exportTo, ...backing };
       add("ServiceEntry", `${name}${i}`, namespace, spec);

@@ -117,3 +117,13 @@ export class Planes implements AsyncDisposable {
     await Promise.all([this.#istiod[Symbol.asyncDispose](), this.#pinnace[Symbol.asyncDispose]()]);
   }
 }
+
+/** Returns the ports on which a sidecar proxies TCP to a cluster that it does not have. */
+export async function danglingPorts(sidecar: Envoy): Promise<number[]> {
+  const [dump, clusters] = await Promise.all([sidecar.configDump(), sidecar.hosts()]);
+  const listeners = dump.get("ListenersConfigDump")!.dynamic_listeners as { name: string }[];
+  return listeners.filter((listener) =>
+    JSON.stringify(listener).matchAll(/"(?:cluster|name)":"(outbound\|.*?)"/g)
+      .some(([, name]) => !clusters.has(name!))
+  ).map(({ name }) => Number(name.split("_").at(-1)));
+}
