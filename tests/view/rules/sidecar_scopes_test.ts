@@ -46,7 +46,7 @@ Deno.test("sidecar scopes: shows a service only where exported and hides no host
   - { name: "0", namespace: shop, hosts: [b.example.com, c.example.com], ports: [80/HTTP], exportTo: [.], endpoints: [192.0.2.3] }
   - { name: d, namespace: lab, hosts: [b.example.com], ports: [80/HTTP], exportTo: [far, near], endpoints: [192.0.2.4] }
 `);
-  assertEquals(at("shop").seen, ["lab/b", "shop/0", "shop/a"]);
+  assertEquals(at("shop").seen, ["shop/0", "shop/a"], "its own entry has the host");
   assertEquals(at("lab").seen, ["lab/b", "shop/a"]);
   assertEquals(at("far").seen, ["lab/b", "shop/a"]);
   assertEquals(at().seen, ["lab/b", "shop/0", "shop/a"]);
