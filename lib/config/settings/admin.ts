@@ -40,8 +40,10 @@ export function checkAdmin(
   const long = longForm(admin);
   const { address, tls, tokens, jwt, allow } = long;
   const at = addressPath(admin, ["admin"]);
+  const isOff = typeof admin === "string" && /^(?:off|no|none|false|disabled?)$/i.test(admin);
   const problems = [
-    ...checkAddress(address, at, environment, { anyPort: true }),
+    ...checkAddress(address, at, environment, { anyPort: true })
+      .map((found) => isOff ? { ...found, hint: "to disable the listener, write false" } : found),
     ...checkAccess(long, ["admin"], environment),
     ...checkTlsFiles(tls, ["admin", "tls"], environment),
   ];

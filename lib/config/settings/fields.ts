@@ -4,7 +4,7 @@ import { isMapping } from "../../base/is_mapping.ts";
 import { nearest } from "../../base/nearest.ts";
 import { KINDS } from "../../model/kind.ts";
 import type { WarmupLimit } from "../../model/settings.ts";
-import { portAdvice } from "./address.ts";
+import { ADDRESS_HINT, portAdvice } from "./address.ts";
 import { anyCasePattern } from "./spellings.ts";
 import { advised, withVariables } from "./traits.ts";
 import {
@@ -128,7 +128,8 @@ export function expandable(description: string): z.ZodString {
 export function address(what: string): z.ZodString {
   return advised(
     expandable(`${what} Format: host:port, with an IPv6 host in brackets.`),
-    (value) => typeof value === "number" ? portAdvice(value) : undefined,
+    (value) =>
+      typeof value === "number" ? portAdvice(value) : value === true ? ADDRESS_HINT : undefined,
   ).meta({ examples: ["127.0.0.1:15010", "[::1]:15010"] });
 }
 

@@ -2,6 +2,7 @@
 import * as z from "zod";
 import type { SourceSettings, XdsSourceSettings } from "../../model/settings.ts";
 import { type Path, type Problem, problem } from "../problem.ts";
+import { parseHostPort } from "./address.ts";
 import { checkAddress } from "./checks.ts";
 import { checkDial, dialKeys } from "./dial.ts";
 import type { Environment } from "./expand.ts";
@@ -133,6 +134,9 @@ function checkScheme(pattern: string, path: Path): Problem[] {
   const scheme = /^([A-Za-z][A-Za-z0-9+.-]*):\/\//.exec(pattern)?.[1];
   if (scheme === undefined) return [];
   const message = `unsupported scheme ${scheme}:// in \`include\``;
-  const hint = "use xds://host:port for an MCP-over-xDS server, or a path for files";
+  const server = pattern.slice(`${scheme}://`.length).replace(/\/$/, "");
+  const hint = /^(?:grpc|tcp|mcp|ads|xds)$/i.test(scheme) && parseHostPort(server) !== undefined
+    ? `to pull from an MCP-over-xDS server, write ${SCHEME}${server}`
+    : "use xds://host:port for an MCP-over-xDS server, or a path for files";
   return [problem("config/value", path, message, hint)];
 }

@@ -18,7 +18,7 @@ export class TempFolder implements Disposable {
   }
 
   /** Replaces a file atomically. */
-  replace(name: string, content: string): void {
+  replace(name: string, content: string | Uint8Array): void {
     this.write(".new", content);
     this.move(".new", name);
   }
