@@ -2,6 +2,7 @@
 #
 # Defines three services. The other keys are commented out and show their default or an example.
 # docs/config.md explains every key. Pinnace reloads this file when you save it.
+# A list of one item needs no brackets. Top-level keys that start with x- can hold YAML anchors.
 
 services:
   # Short form. A port is number:targetPort/PROTOCOL.
@@ -9,7 +10,7 @@ services:
   - name: orders
     ports: ["443:8443/GRPC"]
     endpoints:
-      - 192.0.2.10
+      - 192.0.2.10 # or with its own port: 192.0.2.10:9443
       - { address: 192.0.2.11, weight: 3, labels: { version: v2 } }
 
   # Long form, with the field names of Istio's ServiceEntry.
@@ -48,7 +49,7 @@ services:
 # Ports for istiod and other clients. An address off loopback needs `tls` or `insecure: true`.
 # listen:
 #   - 127.0.0.1:15010              # the default
-#   - address: "0.0.0.0:15012"
+#   - address: ":15012"            # all interfaces
 #     tls: tls/server              # folder with tls.crt, tls.key, ca.crt; or { cert, key, ca }; default: plaintext
 #     tokens: { ci: tokens/ci }    # bearer token files by holder name; default: {}
 #     jwt: { jwks: jwks.json, issuer: "https://issuer.example", audience: pinnace } # default: none
@@ -99,7 +100,7 @@ services:
 #   jwt: { jwks: jwks.json, issuer: "https://issuer.example", audience: pinnace } # names a source jwt:SUBJECT; default: none
 #   tokens: { edge-lab: tokens/edge-lab } # bearer token files by source name; default: {}
 #   merge: refuse                  # on a host conflict the first source wins; endpoints merges them
-#   keep: 720h                     # how long a disconnected source is served; default: forever
+#   keep: 30d                      # how long a disconnected source is served; default: forever
 #   collections: []                # MCP collections to request; [] means all
 
 # Filters for clients and sinks. The first matching rule applies. Default: none.
@@ -132,12 +133,12 @@ services:
 #   exportTo: ["*"]
 
 # The name that peers see. Default: the host name.
-# instance: edge-1
+# instance: edge-${NUMBER:-1}      # an environment variable with a default
 
 # push:
 #   quiet: 100ms                   # debounce: how long the files must be unchanged before a push
 #   max: 1s                        # longest debounce delay
-#   guard: 0.5                     # losing this share of the resources, or more, needs confirmation
+#   guard: 50%                     # losing this share of the resources, or more, needs confirmation
 #   waves:                         # used if `peers` or `sinks` define several waves
 #     advance: auto                # or manual: advance with `pinnace snapshots promote`
 #     hold: 30s                    # bake time between a wave's last ACK and the next wave

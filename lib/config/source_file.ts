@@ -46,6 +46,7 @@ import { parseByItems } from "./yaml/service_list.ts";
 import { type LoadedService, loadService, readServices } from "./services/services.ts";
 import { checkSettings } from "./settings/settings.ts";
 import { expandInstance } from "./settings/variables.ts";
+import { strayFileProblem } from "./stray_files.ts";
 
 /** The content of a valid file. */
 export interface Content {
@@ -230,7 +231,10 @@ export class SourceFile implements ConfigFile {
     if (gone.length > 0) return this.#brokenHead(gone);
     if (native === undefined) return { ok: true, settings: {}, findings: [] };
     const checked = checkInput<{ services?: unknown[] | undefined }>(schema, native.value);
-    if (!checked.ok) return this.#brokenHead(checked.problems, native.path);
+    if (!checked.ok) {
+      const stray = strayFileProblem(native.value);
+      return this.#brokenHead(stray === undefined ? checked.problems : [stray], native.path);
+    }
     const { services: _, ...rest } = checked.value;
     const settings: SettingsInput = rest;
     const found = this.main ? checkSettings(settings, this.#context.environment) : [];

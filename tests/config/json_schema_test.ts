@@ -76,7 +76,11 @@ Deno.test("example config: commented-out settings are valid and show the default
   }
   assertEquals(peers.map(({ wave }) => wave), [1]);
   const { sinks: _s, instance: _i, listen: _l, peers: _p, pull: _u, ...defaults } = plain.settings!;
-  assertEquals(settings, { ...defaults, push: { ...defaults.push, waves: DEFAULT_WAVES } });
+  assertEquals(settings, {
+    ...defaults,
+    defaults: { ...defaults.defaults, clusterDomain: "cluster.local" },
+    push: { ...defaults.push, waves: DEFAULT_WAVES },
+  });
   const { url, tokenFile } = verify![0]!;
   assertEquals(verify, normalise(`verify: { istiod: "${url}", tokenFile: ${tokenFile} }`).verify);
   assertEquals(webhook?.url, "https://alerts.example/${SITE}");

@@ -8,8 +8,6 @@ import * as z from "zod";
 import { isMapping } from "../../base/is_mapping.ts";
 import { EXTENSION_KEY, formsOf, type Schema, traitsOf } from "./traits.ts";
 
-export { type Advice, advised } from "./traits.ts";
-
 /** Returns whether a key with this schema may be left blank, which then means `{}`. */
 export function mayBeBlank(schema: Schema): boolean {
   const [form, ...others] = formsOf(schema);

@@ -18,8 +18,6 @@ import { isUnambiguousKey, meaningInYaml11, plainScalars } from "./plain_scalars
 import { type Problem, problem, type WithPath } from "../problem.ts";
 import { findCause, hintForReason } from "./syntax_causes.ts";
 
-export { decode } from "./encoding.ts";
-
 /** A problem with a line and column, both from 1, for errors that have no path. */
 export interface SyntaxProblem extends Problem {
   readonly line?: number;
@@ -156,12 +154,21 @@ function checkDocuments(all: readonly unknown[]): Parsed {
   return { ok: false, problem: problem("config/empty", [], "file is empty", EMPTY_SERVICES_HINT) };
 }
 
+/** The hint for a file that belongs to another tool. */
+export const STRAY_FILE_HINT =
+  "move it out of the folder, or name only the wanted files in `include`";
+
+function listHint(items: readonly unknown[]): string {
+  const mappings = items.filter(isMapping);
+  if (mappings.some(isManifest)) {
+    return "use { apiVersion: v1, kind: List, items: […] }, or one document per manifest";
+  }
+  const isPatch = mappings.some((item) => "op" in item && "path" in item);
+  return isPatch ? `it is a JSON patch; ${STRAY_FILE_HINT}` : "add `services:` above the list";
+}
+
 function notMapping(document: unknown, index: number | undefined): Parsed {
-  const hint = Array.isArray(document)
-    ? document.some((item) => isMapping(item) && isManifest(item))
-      ? "use { apiVersion: v1, kind: List, items: […] }, or one document per manifest"
-      : "add `services:` above the list"
-    : "start it with `services:`";
+  const hint = Array.isArray(document) ? listHint(document) : "start it with `services:`";
   const [what, path] = index === undefined ? ["the file", []] : [`document ${index + 1}`, [index]];
   const message = `${what} must be a mapping, not ${describe(document)}`;
   return { ok: false, problem: problem("config/document", path, message, hint) };

@@ -124,6 +124,7 @@ const DESCRIBED: readonly (readonly [yaml: string, message: string])[] = [
   ['{ "log": {} }«,|»\n', "unexpected comma; remove it"],
   ["«{{- if .Values.on }}\n|»log: {}\n«{{- end }}\n|»", "starts an unrendered template"],
   ["admin: «{{ .Values.host }}|localhost»:1", "starts an unrendered template"],
+  ["«|services:\n  »name: a\n«|  »ports: 80", "indent it under `services:`"],
   ["«|x-a: &a {}\n»log: *a", "define its anchor earlier in the same file"],
 ];
 
@@ -133,6 +134,14 @@ Deno.test("advice: each message names the cause, and the file loads once it is f
     refusal(side("$1"), message);
     assertLoads(side("$2"));
   }
+});
+
+Deno.test("advice: another tool's file gets one error", () => {
+  for (const yaml of ["replicaCount: 1\nimage: {}\nresources: {}", "- { op: add, path: /a }"]) {
+    refusal(yaml, "move it out of the folder");
+    assertEquals(loadTyped(yaml).findings.length, 1);
+  }
+  refusal("lisen: []\nfoo: 1", "did you mean `listen`?");
 });
 
 Deno.test("advice: names the encoding of a file that cannot be read", () => {

@@ -107,7 +107,8 @@ Deno.test("schema: validates every port syntax", () => {
   ]);
   assertEquals(ports("80"), []);
   assertEquals(ports("[[80]]"), [
-    "ports.0: item 1 of `ports` must be a number, a string or a mapping, not a list",
+    "ports.0: item 1 of `ports` must be a number, a string or a mapping, not a list; " +
+    "write the value without a list",
   ]);
   assertEquals(ports("[{ number: 80, potocol: TCP }]"), [
     "ports.0.potocol: unknown key `potocol`; did you mean `protocol`?",

@@ -101,7 +101,7 @@ Deno.test("include: rejects schemes other than xds://", () => {
     "error include.1: unsupported scheme XDS:// in `include`",
   ]);
   assertEquals(hints("include: ['grpc://a:1']"), [
-    "use xds://host:port for an MCP-over-xDS server, or a path for files",
+    "to pull from an MCP-over-xDS server, write xds://a:1",
   ]);
 });
 

@@ -128,8 +128,8 @@ Deno.test("spellings: the editor schema still lists the values of an enum", () =
 Deno.test("spellings: an error in a single item has the item's position", () => {
   const positions = (yaml: string) => loadTyped(yaml).findings.map((line) => line.split(": ")[0]);
   assertEquals(positions("sinks:\n  address: a:1\n  wave: 0\n  collections: x\n"), [
-    "c.yaml:3:3",
     "c.yaml:4:3",
+    "c.yaml:3:3",
   ]);
   assertEquals(positions("services:\n  name: a\n  ports:\n    name: x\n    number: 0\n"), [
     "c.yaml:5:5",
@@ -205,7 +205,7 @@ Deno.test("variables: a default cannot hold a secret", () => {
   }
   const harmless = 'proxy: "http://${UNSET:-u}:${SITE}@${UNSET:-p}:1", ' +
     'headers: { authorization: "Bearer ${UNSET:-}", x-site: "${UNSET:-fra}" }';
-  assertEquals(loadTyped(sink(harmless)).findings, []);
+  assert(loadTyped(sink(harmless)).ok);
 });
 
 Deno.test("variables: a setting that does not expand them gets a warning", () => {

@@ -1,0 +1,33 @@
+/** Explains a file that has none of Pinnace's top-level keys in one error instead of one per key. */
+import { nearest } from "../base/nearest.ts";
+import { nameOf } from "../model/describe.ts";
+import { type Problem, problem } from "./problem.ts";
+import { SETTING_KEYS } from "./settings/schema.ts";
+import { EXTENSION_KEY } from "./settings/traits.ts";
+import { type Document, STRAY_FILE_HINT } from "./yaml/parse.ts";
+
+const TOP_LEVEL_KEYS = [...SETTING_KEYS, "services"];
+
+/** Comparing a key with the valid ones is slow, and a JSON report may have thousands. */
+const MAX_COMPARED = 100;
+
+/** Returns the error for a document whose keys do not even resemble the valid ones. */
+export function strayFileProblem(document: Document): Problem | undefined {
+  const keys = Object.keys(document).filter((key) => !EXTENSION_KEY.test(key));
+  if (keys.length < 2 || TOP_LEVEL_KEYS.some((key) => Object.hasOwn(document, key))) {
+    return undefined;
+  }
+  if (keys.includes("name") && keys.includes("ports")) {
+    const hint = "indent it under `services:`";
+    return problem(
+      "config/unknown-key",
+      ["name"],
+      "a service is not allowed at the top level",
+      hint,
+    );
+  }
+  if (keys.slice(0, MAX_COMPARED).some((key) => nearest(key, TOP_LEVEL_KEYS))) return undefined;
+  const message = "file is neither a Pinnace file nor a Kubernetes manifest: " +
+    `${nameOf([keys[0]!])} and its other keys are unknown`;
+  return problem("config/unknown-key", [keys[0]!], message, STRAY_FILE_HINT);
+}
