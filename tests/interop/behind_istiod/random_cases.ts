@@ -66,9 +66,10 @@ class RandomCase {
     return { name: `random-${this.#number}`, manifests, routed };
   }
 
-  /** Istio does not complete the hosts of a Sidecar. */
+  /** Istio rejects short hosts in a Sidecar. */
   egressHost(): string {
-    return `${this.#chance.of([".", "*", this.#namespace])}/${this.#spell(this.#front)}`;
+    const host = this.#full(this.#chance.of([this.#front, this.#front, this.#back]));
+    return `${this.#chance.of([".", "*", this.#namespace])}/${host}`;
   }
 
   /** Returns one entry, or one for each port, which istiod merges only if they are alike. */
@@ -82,7 +83,8 @@ class RandomCase {
     return groups.map((group) =>
       this.#object("ServiceEntry", {
         hosts: [this.#full(this.#front), ...group.includes(ports[1]!) ? [] : short],
-        addresses: [`240.2.${this.#number}.1`],
+        // istiod gives an address that two hosts share to either.
+        addresses: short.length > 0 ? [] : [`240.2.${this.#number}.1`],
         ports: group.map((port) => ({ ...port, ...sharedName })),
         resolution: "STATIC",
         endpoints: ["v1", "v2"].map((version) => this.#workload({ version })),
@@ -163,12 +165,15 @@ class RandomCase {
     const address = chance.of([`10.250.${this.#number}.1`, `fd00::${this.#number}`]);
     // An SNI host must be one of the hosts as written, and Istio does not complete it.
     const tlsMatch = [{ port: tls, sniHosts: [host] }];
+    const hasTls = chance.once(2);
+    // A deliberate difference: such a host is also sent short, and istiod gives it the HTTP routes.
+    const hasHttp = !hasTls || host.includes(".");
     const root = this.#object("VirtualService", {
       hosts: [host, ...chance.once(5) ? [address] : []],
       ...gateway === undefined ? {} : { gateways: this.#gatewayNames(gateway) },
-      http: [...delegating, this.#httpRoute()],
+      ...hasHttp ? { http: [...delegating, this.#httpRoute()] } : {},
       ...chance.once(2) ? { tcp: [{ match: [{ port: tcp }], route: this.#route(tcp) }] } : {},
-      ...chance.once(2) ? { tls: [{ match: tlsMatch, route: this.#route(tls) }] } : {},
+      ...hasTls ? { tls: [{ match: tlsMatch, route: this.#route(tls) }] } : {},
       ...this.#exportTo(),
     }, { namespace: this.#ruleNamespace() });
     return delegate === undefined ? [root] : [root, delegate];
