@@ -36,7 +36,7 @@ export const NO_ANSWER = "no answer";
 export const NO_CLUSTER = "no cluster";
 
 /** Milliseconds. A sidecar that waits for the client's first bytes does so forever. */
-const PATIENCE = { silent: 2000, other: 20_000 };
+const PATIENCE = { silent: 2000, other: 10_000 };
 
 /** Headers that vary, describe the proxy or only frame the body. */
 const IGNORED_HEADERS =

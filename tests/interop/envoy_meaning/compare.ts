@@ -28,16 +28,16 @@ export type Report = {
 
 const SIDES: readonly Side[] = ["istiod", "pinnace"];
 
-const CONCURRENCY = 16;
+const CONCURRENCY = 8;
 
 /**
  * How often a probe is repeated while its outcomes differ. Load balancing makes outcomes sets, and
  * 150 tries miss a backend with a tenth of the traffic once in seven million times.
  */
-const TRIES = { overlapping: 150, disjoint: 16, unanswered: 3 };
+const TRIES = { overlapping: 150, disjoint: 16, unanswered: 2 };
 
 /** A case ends early with this many problems. */
-const MAX_PROBLEMS = 60;
+const MAX_PROBLEMS = 12;
 
 const folder = Deno.args[0]!;
 const keyPair = await prepareNetwork(folder);
