@@ -48,7 +48,7 @@ export function httpOptions(upstream: Upstream): StringMap<Any> {
   const names = isHttp ? autoSniOptions(upstream) : undefined;
   const http2 = usesHttp2(upstream);
   const useClientProtocol = pool?.http?.useClientProtocol === true ||
-    (detectsProtocol(port) && !http2);
+    detectsProtocol(port);
   if (!http2 && !useClientProtocol && common === undefined && names === undefined) return {};
   const http2ProtocolOptions = pool === undefined ? {} : http2OptionsOf(pool);
   const versions: Partially<HttpVersions> = http2
@@ -65,11 +65,10 @@ export function httpOptions(upstream: Upstream): StringMap<Any> {
   };
 }
 
-/** As in Istio, `useClientProtocol` overrides `h2UpgradePolicy`. */
+/** As in Istio, `h2UpgradePolicy` has no effect on a port without a protocol. */
 function usesHttp2({ port, policy }: Upstream): boolean {
-  const { h2UpgradePolicy, useClientProtocol } = policy?.connectionPool?.http ?? {};
-  return speaksHttp2(port) ||
-    (mayCarryHttp(port) && h2UpgradePolicy === "UPGRADE" && !useClientProtocol);
+  return speaksHttp2(port) || (protocolClass(port) === "http" &&
+    policy?.connectionPool?.http?.h2UpgradePolicy === "UPGRADE");
 }
 
 /**

@@ -3,6 +3,8 @@ import { assertEquals } from "@std/assert";
 import type { Service } from "../../../lib/model/service.ts";
 import { PLAIN_TRAFFIC } from "../../../lib/view/rules/traffic_rules.ts";
 import type { JsonObject } from "../../../lib/wire/proto_json.ts";
+import { httpOptions } from "../../../lib/view/envoy/upstream.ts";
+import type { ClusterPolicy } from "../../../lib/view/rules/traffic_policies.ts";
 import { aService, CONTEXT } from "../services.ts";
 import { resourcesOf, viewOf } from "./envoy_world.ts";
 
@@ -85,4 +87,13 @@ Deno.test("envoy detection: an address of only one TLS service selects it whatev
     "any name outbound|90||a.test at 240.0.0.1/32",
   ]);
   assertEquals(portOf(on("a", "TLS", at), on("b", "TLS", at)).chains.length, 2);
+});
+
+Deno.test("envoy detection: keeps the client's HTTP version despite h2UpgradePolicy", () => {
+  const service = on("a", "");
+  const optionsWith = (h2UpgradePolicy: string) => {
+    const policy = { connectionPool: { http: { h2UpgradePolicy } } } as ClusterPolicy;
+    return httpOptions({ service, port: service.ports[0]!, policy });
+  };
+  assertEquals(optionsWith("UPGRADE"), optionsWith("DEFAULT"));
 });
