@@ -16,8 +16,16 @@ export type Checked<T> =
   | { readonly ok: true; readonly value: T }
   | { readonly ok: false; readonly problems: readonly Problem[] };
 
+/** The schemas whose input has failed as written. For the others, {@link respell} is skipped. */
+const RESPELLED = new WeakSet<Schema>();
+
 /** Validates `value` and returns it with the schema's defaults and transforms applied. */
 export function check<T>(schema: z.ZodType<T>, value: unknown): Checked<T> {
+  if (!RESPELLED.has(schema)) {
+    const result = schema.safeParse(value);
+    if (result.success) return { ok: true, value: result.data };
+    RESPELLED.add(schema);
+  }
   return parse(schema, respell(schema, value));
 }
 

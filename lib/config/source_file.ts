@@ -273,7 +273,10 @@ export class SourceFile implements ConfigFile {
       ...objects.problems,
     ].map(({ problem, prefix, subject }) => toFinding(problem, this.path, prefix, subject));
     if (services.services === undefined || objects.manifests === undefined) return { findings };
-    const cutOff = this.#bytes && checkBlankEnd(this.#bytes, this.#effective?.bytes);
+    // Generated manifests often end with a blank key, such as `status:`.
+    const endsWithNative = Number(manifests.at(-1)?.path[0] ?? 0) < Number(nativePath[0] ?? 0) ||
+      manifests.length === 0;
+    const cutOff = endsWithNative ? checkBlankEnd(this.#bytes!, this.#effective?.bytes) : undefined;
     if (cutOff !== undefined) return { findings: [...findings, this.#finding(cutOff)] };
     const settings = this.main ? { settings: this.#readHead().settings } : {};
     const bytes = this.#bytes === undefined ? {} : { bytes: this.#bytes };

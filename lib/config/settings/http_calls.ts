@@ -115,7 +115,7 @@ function checkCall(
 function containsSecret(url: string): boolean {
   const literal = url.replace(/\$\{[^}]*\}/g, "");
   const rest = literal.replace(/^\w+:\/\/[^/?]*/, "");
-  return /^\w+:\/\/[^/?]+@/.test(literal) ||
+  return /^\w+:\/\/[^/?#]+@/.test(literal) ||
     /[?&][^=&]*(token|secret|key|sig|passw)[^=&]*=[^&]/i.test(rest) ||
     /[0-9a-f]{8}(-[0-9a-f]{4}){3}-/i.test(rest) ||
     (rest.match(/[A-Za-z0-9]{20,}/g) ?? []).some((word) => /[0-9A-Z]/.test(word));

@@ -54,7 +54,7 @@ const REPLACED: readonly (readonly [yaml: string, cause: string])[] = [
 Deno.test("advice: every value that a hint says to write loads", () => {
   for (const [marked, cause] of REPLACED) {
     const message = refusal(marked.replace(/[«»]/g, ""), cause);
-    const choices = /\bwrite (.*)$/.exec(message)?.[1]!.split(" or ");
+    const choices = /\bwrite (.*)$/.exec(message)?.[1]?.split(" or ");
     assert(choices !== undefined, message);
     for (const choice of choices) assertLoads(marked.replace(/«.*»/, () => choice));
   }

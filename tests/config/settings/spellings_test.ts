@@ -3,6 +3,7 @@ import { Ajv } from "ajv";
 import { wholeFileSchema } from "../../../lib/config/settings/schema.ts";
 import { respell } from "../../../lib/config/settings/spellings.ts";
 import { parse } from "../../../lib/config/yaml/parse.ts";
+import { bindHost } from "../../../lib/net/listen/bind_host.ts";
 import { configJsonSchema } from "../../../scripts/json_schema.ts";
 import { loadTyped, typedCase, utf16 } from "../testdata/typed_config.ts";
 
@@ -157,6 +158,15 @@ Deno.test("spellings: a file that is cut off after any key keeps its last good c
   assert(config.load().ok);
 });
 
+Deno.test("spellings: a manifest may still get shorter and end with a blank key", () => {
+  const head = "log: {}\n---\napiVersion: networking.istio.io/v1\nkind: DestinationRule\n" +
+    "spec: { host: a.example }\nmetadata:\n  name: a\n  labels:\n";
+  using config = typedCase({ "c.yaml": `${head}    a: b\n` });
+  config.load();
+  config.folder.replace("c.yaml", head);
+  assert(config.load().ok, config.findings().join());
+});
+
 Deno.test("x- keys: every file may have the same one, and a changed anchor takes effect", () => {
   const file = (name: string, port: number) =>
     `x-common: &common\n  ports: ${port}\n  endpoints: 10.0.0.1\nservices:\n` +
@@ -184,6 +194,11 @@ Deno.test("addresses: :port means all interfaces, unless an empty variable produ
   }
   assertStringIncludes(loadTyped("admin: :15014").findings[0]!, "warning: `admin` is reachable");
   assert(!loadTyped('listen: { address: "${EMPTY}:15010", insecure: true }').ok);
+});
+
+Deno.test("addresses: a listener without a host binds to a wildcard address", () => {
+  assert(["::", "0.0.0.0"].includes(bindHost("")));
+  assertEquals(bindHost("127.0.0.1"), "127.0.0.1");
 });
 
 Deno.test("variables: a default cannot hold a secret", () => {
