@@ -25,6 +25,7 @@ import type {
 } from "./served_service.ts";
 import { hostGroups } from "./host_groups.ts";
 import { HostOwners } from "./host_owners.ts";
+import { onAllPorts } from "./service_of_entry.ts";
 import { readService } from "./read_service.ts";
 import {
   hasDefaultHttpPort,
@@ -185,9 +186,13 @@ export class CatalogueBuilder {
     const selected = workloadSelector && this.#workloads.select(namespace, workloadSelector);
     const served = groups.map(({ service, traffic, ...rest }, index): ServedService => ({
       key,
-      service: selected === undefined
-        ? service
-        : { ...service, endpoints: [...service.endpoints, ...selected] },
+      service: selected === undefined ? service : {
+        ...service,
+        endpoints: [
+          ...service.endpoints,
+          ...selected.map((one) => onAllPorts(one, service.ports)),
+        ],
+      },
       traffic: this.#link(traffic, outside[index]!),
       ...rest,
       ...(index === 0 ? {} : { secondary: true }),

@@ -3,7 +3,7 @@ import type { Resource } from "../model/resource.ts";
 import type { Service, ServiceRecord } from "../model/service.ts";
 import { decodeEntry } from "../wire/decode_entry.ts";
 import { withoutZeroWeighted } from "./zero_weighted.ts";
-import { serviceOfEntry, toEndpoint } from "./service_of_entry.ts";
+import { onAllPorts, serviceOfEntry, toEndpoint } from "./service_of_entry.ts";
 
 const decoder = new TextDecoder();
 
@@ -28,7 +28,8 @@ export function readService(
     (JSON.parse(decoder.decode(record.bytes)) as ServiceRecord).service,
   );
   const own = new Set(service.endpoints.map(({ address }) => address));
-  const merged = decoded.entry.endpoints.filter(({ address }) => !own.has(address)).map(toEndpoint);
+  const merged = decoded.entry.endpoints.filter(({ address }) => !own.has(address))
+    .map((one) => onAllPorts(toEndpoint(one), service.ports));
   return merged.length === 0
     ? service
     : { ...service, endpoints: [...service.endpoints, ...merged] };

@@ -21,15 +21,16 @@ export function serviceOfEntry(
   if (!RESOLUTIONS.some((known) => known === entry.resolution)) return undefined;
   const slash = name.indexOf("/");
   const { hosts, addresses, location, exportTo, subjectAltNames, workloadSelector } = entry;
+  const ports = entry.ports.map(toPort);
   return {
     name: name.slice(slash + 1),
     namespace: name.slice(0, slash),
     hosts,
     addresses,
-    ports: entry.ports.map(toPort),
+    ports,
     location: location as Location,
     resolution: entry.resolution as Resolution,
-    endpoints: entry.endpoints.map(toEndpoint),
+    endpoints: entry.endpoints.map((one) => onAllPorts(toEndpoint(one), ports)),
     ...(workloadSelector === undefined ? {} : { workloadSelector: workloadSelector.labels }),
     exportTo,
     subjectAltNames,
@@ -51,6 +52,20 @@ export function toEndpoint(entry: WorkloadEntry): Endpoint {
     ...(weight === 0 ? {} : { weight }), // Istio treats 0 as unset
     serviceAccount,
   };
+}
+
+/**
+ * Adds the ports that an endpoint's `ports` leaves out. In Istio's objects the map only overrides
+ * port numbers, whereas under `services` it also lists the ports that the endpoint serves.
+ */
+export function onAllPorts(endpoint: Endpoint, ports: readonly ServicePort[]): Endpoint {
+  const own = endpoint.ports;
+  if (Object.keys(own).length === 0) return endpoint;
+  const omitted = ports.filter(({ name }) => !Object.hasOwn(own, name));
+  const added = omitted.map(({ name, number, targetPort = number }) => [name, targetPort]);
+  return added.length === 0
+    ? endpoint
+    : { ...endpoint, ports: { ...own, ...Object.fromEntries(added) } };
 }
 
 function toPort({ name, number, protocol, targetPort }: ServiceEntryPort): ServicePort {

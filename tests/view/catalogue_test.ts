@@ -404,6 +404,26 @@ Deno.test("catalogue: tracks workloads selected by label in the service's namesp
   assertEquals(addresses(catalogues.build(snapshotOf({ own }, second))), []);
 });
 
+Deno.test("catalogue: an Istio endpoint serves the ports that its map leaves out", () => {
+  const ports = [
+    { name: "a", number: 80, protocol: "HTTP" },
+    { name: "b", number: 81, protocol: "HTTP" },
+  ];
+  const endpoints = [anEndpoint("192.0.2.1", { ports: { a: 8080 } })];
+  const { services } = new CatalogueBuilder().build(snapshotOf({
+    own: [
+      aService("s/own", { ports, endpoints }),
+      aService("s/selects", { ports, endpoints: [], workloadSelector: { app: "a" } }),
+    ],
+    foreign: [aService("s/entry", { ports, endpoints })],
+    workloads: { "s/w": { address: "192.0.2.1", labels: { app: "a" }, ports: { a: 8080 } } },
+  }));
+  assertEquals(
+    ["s/own", "s/selects", "s/entry"].map((key) => services.get(key)!.service.endpoints[0]!.ports),
+    [{ a: 8080 }, { a: 8080, b: 81 }, { a: 8080, b: 81 }],
+  );
+});
+
 Deno.test("catalogue: matches a fresh build after an interrupted build", () => {
   const catalogues = new CatalogueBuilder();
   let state = 20261130;

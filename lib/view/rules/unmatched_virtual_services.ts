@@ -1,7 +1,8 @@
 /**
  * Finds VirtualService hosts that have no service. As in Istio, their HTTP routes are served on
- * port 80 if any service uses HTTP on that port. A host that matches a wildcard service is also
- * served on that service's HTTP ports, where it takes precedence over the wildcard.
+ * port 80 if any service uses HTTP on that port, and on the HTTP ports of the VirtualService's other
+ * hosts. A host that matches a wildcard service is also served on that service's HTTP ports, where
+ * it takes precedence over the wildcard.
  */
 import { namespaceOf } from "../../model/resource.ts";
 import type { Service, ServicePort } from "../../model/service.ts";
@@ -10,6 +11,7 @@ import { wildcardsOf } from "./host_rule_index.ts";
 import type { Traffic } from "../served_service.ts";
 import { detectsProtocol, mayCarryHttp } from "../shared/names.ts";
 import type { TrafficRules } from "./traffic_rules.ts";
+import { covers } from "./virtual_routes.ts";
 
 /** A VirtualService with hosts that no service has. */
 export interface UnmatchedVirtualService {
@@ -83,7 +85,8 @@ function unmatchedServiceOf(
   options: UnmatchedOptions,
 ): UnmatchedVirtualService | undefined {
   const { rules, services, client = "" } = options;
-  const wanted = portsFor(hosts, services);
+  const { ruleKey = [] } = rules.of({ hosts, namespace: client });
+  const wanted = portsFor(hosts, ruleKey, services);
   const traffic = rules.of({ hosts, namespace: client, ports: wanted });
   const ports = wanted.filter((port) =>
     traffic.http.some((route) => appliesToPort(route, port.number))
@@ -138,14 +141,22 @@ const EMPTY_SERVICE: Omit<Service, "name" | "namespace" | "hosts" | "ports"> = {
   aliases: [],
 };
 
-function portsFor(hosts: readonly string[], services: ServiceLookup): readonly ServicePort[] {
+/** `ruleHosts` are all hosts of the VirtualService, and `hosts` those without a service. */
+function portsFor(
+  hosts: readonly string[],
+  ruleHosts: readonly string[],
+  services: ServiceLookup,
+): readonly ServicePort[] {
   const ports = new Map<number, ServicePort>();
   if (services.hasHttpOn80) ports.set(DEFAULT_PORT.number, DEFAULT_PORT);
-  for (const host of hosts) {
-    const wildcardPorts = wildcardsOf(host).map((one) => services.portsOf(one)).find((one) =>
-      one !== undefined
-    );
-    for (const port of wildcardPorts ?? []) {
+  const siblings = ruleHosts.filter((host) => !hosts.includes(host)).flatMap((host) =>
+    host.startsWith("*") ? [...services.hosts()].filter((one) => covers(host, one)).sort() : [host]
+  );
+  const wildcards = hosts.flatMap((host) =>
+    wildcardsOf(host).find((one) => services.portsOf(one) !== undefined) ?? []
+  );
+  for (const host of [...siblings, ...wildcards]) {
+    for (const port of services.portsOf(host) ?? []) {
       if (mayCarryHttp(port)) ports.set(port.number, asHttp(port));
     }
   }

@@ -112,3 +112,15 @@ Deno.test("combined routes: a regex that gRPC cannot run fails only the calls th
   assertEquals(routesFor(uuid), [`${uuid} v1`, "/ v2"]);
   assertEquals(routesFor("/items/(abc){1000}"), ["/items/.* (none)", "/ v2"]);
 });
+
+Deno.test("combined routes: a host without a service gets the ports of the rule's other hosts", () => {
+  for (const other of ["a.x", "*.x"]) {
+    const view = grpcViewOf(
+      objectsOf({ "s/1": { hosts: [other, "new.y"], http: [{ route: v2 }] } }),
+    );
+    assertEquals([81, 5432].map((port) => reached(view, `new.y:${port}`)), [
+      "10.0.0.2:81",
+      undefined,
+    ]);
+  }
+});

@@ -49,7 +49,7 @@ function scopeOf(namespace: string): SidecarScope {
 
 Deno.test("unmatched VirtualServices: serves hosts on port 80 or a matching wildcard's ports", () => {
   const all = [
-    "VirtualService shop/all *.nobody.example.com 80",
+    "VirtualService shop/all *.nobody.example.com 80,81,8080",
     "VirtualService shop/api api.example.com,more.example.com 80",
     "VirtualService shop/deep a.wild.example.com 81",
   ];
