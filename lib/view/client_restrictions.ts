@@ -134,6 +134,7 @@ export class ClientRestrictions {
         }
         for (const namespace of limit.sources) add(namespace, `clients of ${namespace}`);
         for (const one of limit.labels) labels.set(labelsKey(one), one);
+        if (limit.hosts?.some((host) => namespaces.isShared(host))) add(own, `clients of ${own}`);
         if (limit.host !== undefined && namespaces.mayBeOutside(limit.host, own)) {
           add(own, `${kind} ${name} own`);
         }
@@ -167,6 +168,11 @@ class HostNamespaces {
     const namespaces = this.#byHost.get(host);
     if (namespaces === undefined) this.#byHost.set(host, new Set([namespace]));
     else namespaces.add(namespace);
+  }
+
+  /** Whether several namespaces declare the host, so that each one's clients get their own. */
+  isShared(host: string): boolean {
+    return this.#byHost.get(host)!.size > 1;
   }
 
   /** Whether the host, or a host that it overlaps, may belong to a different namespace. */

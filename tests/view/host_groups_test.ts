@@ -153,7 +153,7 @@ Deno.test("host groups: entries of a namespace add ports to a host", () => {
 });
 
 Deno.test("host groups: a client prefers the entry in its own namespace", () => {
-  const ServiceEntry = { ...TWO_ENTRIES, "t/far": { ...TWO_ENTRIES["t/far"], exportTo: ["."] } };
+  const ServiceEntry = TWO_ENTRIES;
   const at = (namespace: string) =>
     reached(grpcViewOf({ ServiceEntry }, { namespace, labels: {} }), "a.x");
   assertEquals([at("t"), at("u")], ["10.0.3.1:82 10.0.3.2:82", "10.0.2.1:81 10.0.2.2:81"]);
