@@ -121,7 +121,8 @@ function categoryOf({ findings, kept }: LoadResult): string {
 }
 
 function linesOf(bytes: Uint8Array): readonly string[] {
-  return new TextDecoder().decode(bytes).split(/\r\n|\r|\n/);
+  const encoding = { "255,254": "utf-16le", "254,255": "utf-16be" }[bytes.subarray(0, 2).join()];
+  return new TextDecoder(encoding).decode(bytes).split(/\r\n|\r|\n/);
 }
 
 function checkFinding(finding: Finding, file: string, lines: readonly string[]): void {
