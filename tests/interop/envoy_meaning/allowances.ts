@@ -1,12 +1,12 @@
 /**
- * The differences that are deliberate. Each is named after its heading in
+ * The differences that are deliberate. Each is named after its row in
  * docs/istio-differences.md.
  *
  * @module
  */
 import { NO_ANSWER, NO_CLUSTER, type Probe } from "./client.ts";
 import { type Case, ofKind } from "./manifest.ts";
-import type { Side } from "./network.ts";
+import { LISTENERS, type Side } from "./network.ts";
 
 /** For each side, the distinct answers and backend arrivals of a probe, sorted. */
 export type Outcomes = Readonly<Record<Side, readonly string[]>>;
@@ -38,6 +38,21 @@ export const ALLOWANCES: Readonly<Record<string, (difference: Difference) => boo
   "Missing destinations": ({ istiod, probe, danglingPorts }) =>
     istiod.some((fact) => fact.endsWith(NO_CLUSTER)) ||
     istiod.includes("closed") && danglingPorts.includes(probe.port),
+  "Unmatched SNI": ({ pinnace, probe, case: one }) =>
+    probe.kind === "tls" && isRefusal(pinnace) && !declares(one, probe.sni, probe.port),
+  "Hidden destinations": ({ istiod, case: one }) =>
+    ofKind(one, "ServiceEntry").some(({ metadata, spec: { exportTo = ["*"], hosts } }) =>
+      metadata.namespace === one.namespace &&
+      !exportTo.some((to) => ["*", ".", one.namespace].includes(to)) &&
+      isDestination(one, hosts) && istiod.some((fact) => fact.startsWith("backend"))
+    ),
+  "Redirect ports": ({ istiod, pinnace, probe: { port } }) =>
+    istiod.every((fact) => fact.includes("location=")) &&
+    [`:${port}`, ""].some((own) =>
+      String(pinnace).replaceAll(`:${port + LISTENERS.portOffset}`, own) === String(istiod)
+    ),
+  "Default SNI": ({ istiod, pinnace }) =>
+    String(pinnace).replaceAll(/TLS\(.*?\)/g, "TLS()") === String(istiod),
 };
 
 /** Returns the name of the first allowance that covers a difference. */
@@ -56,13 +71,24 @@ function isDetected({ probe, case: one }: Difference): boolean {
     .some(({ number, protocol }) => number === probe.port && protocol === undefined);
 }
 
-/** Whether no entry declares the probe's authority on its port. */
 function isUnknown({ probe, case: one }: Difference): boolean {
-  return "authority" in probe &&
-    !ofKind(one, "ServiceEntry").some(({ spec }) =>
-      spec.ports?.some(({ number }) => number === probe.port) &&
-      spec.hosts.some((host) => host.replace("*", "any") === nameOf(probe))
-    );
+  return "authority" in probe && !declares(one, nameOf(probe), probe.port);
+}
+
+/** Whether an entry has a host that matches `name` on the port. */
+function declares(one: Case, name: string, port: number): boolean {
+  const lower = name.toLowerCase();
+  return ofKind(one, "ServiceEntry").some(({ spec }) =>
+    spec.ports?.some(({ number }) => number === port) &&
+    spec.hosts.some((host) => host.startsWith("*") ? lower.endsWith(host.slice(1)) : host === lower)
+  );
+}
+
+/** Whether a route names one of the hosts, in full or by its first label. */
+function isDestination(one: Case, hosts: readonly string[]): boolean {
+  const rules = JSON.stringify(ofKind(one, "VirtualService"));
+  return hosts.flatMap((host) => [host, host.split(".")[0]])
+    .some((host) => rules.includes(`"host":"${host}"`));
 }
 
 function nameOf(probe: Probe): string {

@@ -54,7 +54,8 @@ export function generate(seed: number): Case {
       labels: { app: name, version },
       ports: dice.maybe(split ? 0 : 0.2, () => ({ [ports[0]!.name]: 7100 })),
     }));
-    const source = dice.pick(["inline", "inline", "inline", "selected", "selected", "dns", "none"]);
+    // istiod forgets the target ports of a second entry with resolution NONE.
+    const source = dice.pick(["inline", "inline", "selected", "dns", split ? "selected" : "none"]);
     const backing = {
       inline: { resolution: "STATIC", endpoints: workloads },
       selected: { resolution: "STATIC", workloadSelector: { labels: { app: name } } },

@@ -162,10 +162,11 @@ export function virtualServices(
   const [tcp, tls] = [/^(TCP|)$/, /^(TLS|HTTPS)$/];
   const delegates = has(http) && dice.chance(0.15);
   const delegation = { match: [{ uri: { prefix: "/a" } }], delegate: { name: `${name}-part` } };
+  const wildcard = service.host.endsWith(".shop.test") ? "*.example.com" : "*.shop.test";
   const spec = {
     hosts: [
       has(tls) ? service.host : spelling(dice, service, namespace),
-      ...(dice.maybe(0.15, () => [dice.pick([`${name}.example.com`, "*.shop.test"])]) ?? []),
+      ...(dice.maybe(0.15, () => [dice.pick([`${name}.example.com`, wildcard])]) ?? []),
     ],
     exportTo: dice.maybe(0.1, () => ["."]),
     http: has(http) ? [...(delegates ? [delegation] : []), ...httpRoutes(CONDITIONS)] : undefined,
