@@ -6,14 +6,14 @@
  */
 import { dump } from "js-yaml";
 import { serveSecrets } from "./agent.ts";
-import { allowanceFor, type Outcomes, type Setting } from "./allowances.ts";
+import type { Setting } from "./allowances.ts";
 import { Backends } from "./backends.ts";
 import { selectedCases } from "./cases.ts";
-import { NO_ANSWER, type Probe, send, showProbe } from "./client.ts";
 import { type Case, portsOf } from "./manifest.ts";
-import { prepareNetwork, redirect, type Side, SOURCE } from "./network.ts";
+import { prepareNetwork, redirect, type Side } from "./network.ts";
 import { danglingPorts, Planes } from "./planes.ts";
 import { probesOf } from "./probes.ts";
+import { SAME, Trial } from "./trial.ts";
 
 export type Report = {
   readonly name: string;
@@ -26,24 +26,21 @@ export type Report = {
   readonly problems: readonly string[];
 };
 
-const SIDES: readonly Side[] = ["istiod", "pinnace"];
-
 const CONCURRENCY = 8;
 
 /**
- * How often a probe is repeated while its outcomes differ. Load balancing makes outcomes sets, and
- * 150 tries miss a backend with a tenth of the traffic once in seven million times.
+ * How often a probe is sent while its outcomes differ. 150 tries miss a backend with a tenth of the
+ * traffic once in seven million times.
  */
-const TRIES = { overlapping: 150, disjoint: 16, unanswered: 2 };
+const TRIES = { together: 8, alone: 150 };
 
 /** A case ends early with this many problems. */
-const MAX_PROBLEMS = 12;
+const MAX_PROBLEMS = 6;
 
 const folder = Deno.args[0]!;
 const keyPair = await prepareNetwork(folder);
 const backends = new Backends(keyPair);
 await serveSecrets(keyPair);
-let lastId = 0;
 {
   await using planes = await Planes.start(folder);
   for (const one of selectedCases()) {
@@ -85,52 +82,22 @@ async function keep(one: Case, suffix: string, text: () => string | Promise<stri
 }
 
 async function probeCase(setting: Setting): Promise<Report> {
-  const one = setting.case;
   backends.forget();
-  const allowed: Record<string, number> = {};
-  const problems: string[] = [];
-  let [probes, reached] = [0, 0];
-  const queue = probesOf(one).values();
+  const trials = probesOf(setting.case).map((probe) => new Trial(probe, setting, backends));
+  const queue = trials.values();
   await Promise.all(Array.from({ length: CONCURRENCY }, async () => {
-    for (const probe of queue) {
-      if (problems.length >= MAX_PROBLEMS) return;
-      const { istiod, pinnace, verdict } = await compareProbe(setting, probe);
-      probes++;
-      if (verdict === "same") reached += Number(istiod.some((fact) => fact.startsWith("backend")));
-      else if (verdict !== undefined) allowed[verdict] = (allowed[verdict] ?? 0) + 1;
-      else {
-        const [theirs, ours] = [istiod, pinnace].map((facts) => facts.join("\n           "));
-        problems.push(`${showProbe(probe)}\n  istiod:  ${theirs}\n  pinnace: ${ours}`);
-      }
-    }
+    for (const trial of queue) await trial.repeat(TRIES.together);
   }));
-  return { name: one.name, probes, reached, allowed, problems };
-}
-
-/** The verdict is `same`, the name of an allowance, or undefined. */
-async function compareProbe(
-  setting: Setting,
-  probe: Probe,
-): Promise<Outcomes & { verdict?: string }> {
-  const id = ++lastId;
-  const answers = { istiod: new Set<string>(), pinnace: new Set<string>() };
-  const factsOf = (side: Side) => [...answers[side], ...backends.arrivals(`${side}${id}`)].sort();
-  for (let tries = 1;; tries++) {
-    await Promise.all(SIDES.map(async (side) => {
-      answers[side].add(await send(probe, SOURCE[side], `${side}${id}`));
-    }));
-    const outcomes = { istiod: factsOf("istiod"), pinnace: factsOf("pinnace") };
-    if (String(outcomes.istiod) === String(outcomes.pinnace)) {
-      return { ...outcomes, verdict: "same" };
-    }
-    const verdict = allowanceFor({ ...outcomes, ...setting, probe });
-    if (verdict !== undefined) return { ...outcomes, verdict };
-    if (tries >= triesFor(outcomes)) return outcomes;
+  const problems: string[] = [];
+  // Concurrent probes can fall into step with round robin, so the rest take turns.
+  for (const trial of trials) {
+    await trial.repeat(TRIES.alone);
+    if (trial.verdict === undefined && problems.push(trial.describe()) >= MAX_PROBLEMS) break;
   }
-}
-
-function triesFor({ istiod, pinnace }: Outcomes): number {
-  if ([...istiod, ...pinnace].includes(NO_ANSWER)) return TRIES.unanswered;
-  const overlap = istiod.some((fact) => pinnace.includes(fact) && !fact.startsWith("200"));
-  return overlap ? TRIES.overlapping : TRIES.disjoint;
+  const allowed: Record<string, number> = {};
+  for (const { verdict = SAME } of trials) {
+    if (verdict !== SAME) allowed[verdict] = (allowed[verdict] ?? 0) + 1;
+  }
+  const reached = trials.filter((trial) => trial.reachedBackend).length;
+  return { name: setting.case.name, probes: trials.length, reached, allowed, problems };
 }

@@ -12,7 +12,7 @@ const NAMES = ["a", "b", "c", "d"];
 /** The protocols that each port number takes. Undefined leaves it to be detected. */
 const PROTOCOLS: Readonly<Record<number, readonly (string | undefined)[]>> = {
   80: ["HTTP"],
-  8080: ["HTTP", "HTTP", "HTTP2", "GRPC", undefined],
+  8080: ["HTTP", "HTTP", "HTTP2", "GRPC", "GRPC-WEB", undefined],
   443: ["TLS", "HTTPS"],
   5432: ["TCP"],
   9000: ["HTTP", "TCP", "TLS", undefined],
@@ -52,6 +52,7 @@ export function generate(seed: number): Case {
     const workloads = ["v1", "v2", "v2"].slice(0, dice.pick([2, 2, 3])).map((version, i) => ({
       address: `192.0.2.${10 * (index + 1) + i}`,
       labels: { app: name, version },
+      weight: dice.maybe(0.1, () => 2),
       ports: dice.maybe(split ? 0 : 0.2, () => ({ [ports[0]!.name]: 7100 })),
     }));
     // istiod forgets the target ports of a second entry with resolution NONE.
@@ -91,10 +92,17 @@ export function generate(seed: number): Case {
     if (service.subsets || dice.chance(0.2)) {
       add("DestinationRule", `rule${i}`, namespace, destinationRule(dice, service, namespace));
     }
-    if (!dice.chance(0.6)) continue;
-    for (const [name, spec] of virtualServices(dice, `routes${i}`, service, services, namespace)) {
-      add("VirtualService", name, namespace, spec);
+    const homes = dice.pick([[], [], [namespace], [namespace], [namespace], [namespace, "lab"]]);
+    for (const [j, home] of homes.entries()) {
+      for (const [name, spec] of virtualServices(dice, `routes${i}${j}`, service, services, home)) {
+        add("VirtualService", name, home, spec);
+      }
     }
+  }
+  if (dice.chance(0.3)) {
+    const wide = { ...dice.pick(services), host: dice.pick(["*.test", "*.local"]), subsets: false };
+    const namespace = dice.pick(["shop", "lab", "istio-system"]);
+    add("DestinationRule", "wide", namespace, destinationRule(dice, wide, namespace));
   }
   if (dice.chance(0.25)) {
     const some = dice.pick(services);

@@ -81,6 +81,11 @@ const POLICIES: readonly object[] = [
   { connectionPool: { http: { useClientProtocol: true } } },
 ];
 
+const SCOPES: readonly object[] = [
+  { exportTo: ["."] },
+  ...["web", "other"].map((app) => ({ workloadSelector: { matchLabels: { app } } })),
+];
+
 /** Returns a DestinationRule for a service, to be put in `namespace`. */
 export function destinationRule(dice: Dice, service: Service, namespace: string): object {
   const policy = () => {
@@ -97,7 +102,7 @@ export function destinationRule(dice: Dice, service: Service, namespace: string)
     host: spelling(dice, service, namespace),
     trafficPolicy: dice.maybe(service.subsets ? 0.3 : 1, policy),
     subsets: service.subsets ? ["v1", "v2"].map(subset) : undefined,
-    exportTo: dice.maybe(0.1, () => ["."]),
+    ...dice.maybe(0.2, () => dice.pick(SCOPES)),
   };
 }
 
@@ -132,11 +137,15 @@ export function virtualServices(
     if (dice.chance(0.2)) {
       return { directResponse: { status: 418, body: { string: name } }, ...headers(0.2) };
     }
+    const shares = route(http, () => headers(0.15));
+    const mirror = dice.maybe(0.25, () => destination(http));
+    // Round robin would pair each request with its copy, so they need different endpoints.
+    const apart = shares.every((share) => entryOf(share.destination) !== entryOf(mirror));
     return {
-      route: route(http, () => headers(0.15)),
+      route: shares,
       ...headers(0.3),
       rewrite: dice.maybe(0.3, () => dice.pick(REWRITES)),
-      mirror: dice.maybe(0.1, () => destination(http)),
+      mirror: apart ? mirror : undefined,
       fault: dice.maybe(0.05, () => ({ abort: { httpStatus: 429, percentage: { value: 100 } } })),
       corsPolicy: dice.maybe(0.05, () => ({
         allowOrigins: [{ prefix: "https://app" }],
@@ -169,6 +178,7 @@ export function virtualServices(
       ...(dice.maybe(0.15, () => [dice.pick([`${name}.example.com`, wildcard])]) ?? []),
     ],
     exportTo: dice.maybe(0.1, () => ["."]),
+    gateways: dice.maybe(0.15, () => dice.pick([["mesh"], ["edge", "mesh"], ["edge"]])),
     http: has(http) ? [...(delegates ? [delegation] : []), ...httpRoutes(CONDITIONS)] : undefined,
     tcp: has(tcp) && (!has(http) || dice.chance(0.6)) ? streamRoutes(tcp, {}) : undefined,
     tls: has(tls) ? streamRoutes(tls, { sniHosts: [service.host] }) : undefined,
@@ -182,4 +192,9 @@ export function virtualServices(
 /** Returns the host, or often its short form where that means the same. */
 function spelling(dice: Dice, { host }: Service, namespace: string): string {
   return dice.chance(0.6) ? host.replace(`.${namespace}.svc.cluster.local`, "") : host;
+}
+
+/** Returns the letter that all hosts of an entry start with. */
+function entryOf(destination: { host: string } | undefined): string | undefined {
+  return destination?.host.match(/[a-z]/)?.[0];
 }
