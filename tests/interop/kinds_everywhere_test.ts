@@ -6,6 +6,7 @@
 import { assertEquals, assertNotEquals } from "@std/assert";
 import { encodeResource } from "../../lib/convert/encode_resource.ts";
 import { renderResource } from "../../lib/convert/render.ts";
+import { completeShortHosts } from "../../lib/convert/short_hosts.ts";
 import { KINDS } from "../../lib/model/kind.ts";
 import { isKindName, specCodec } from "../../lib/wire/istio.ts";
 import { interopTest } from "./lib/binaries.ts";
@@ -19,12 +20,16 @@ import { XdsClient } from "./lib/xds_client.ts";
 import { askIstio, buildValidation } from "./validation/program.ts";
 import { objectsOf } from "./validation/samples.ts";
 
-/** The largest sample of each kind, each in its own namespace. */
+/** The largest sample of each kind, each in its own namespace, with full hosts. */
 const MANIFESTS: readonly Manifest[] = KINDS.map(({ kind }): Manifest => {
   if (!isKindName(kind)) throw new TypeError(kind);
   const metadata = { name: "one", namespace: kind.toLowerCase(), labels: {}, annotations: {} };
-  const encoded = objectsOf(kind, "samples")
-    .map(({ spec }) => encodeResource(metadata, specCodec(kind).pack(spec)));
+  const encoded = objectsOf(kind, "samples").map(({ spec }) => {
+    const codec = specCodec(kind);
+    const scope = { namespace: metadata.namespace, domain: "svc.cluster.local" };
+    const complete = completeShortHosts(kind, codec.decode(codec.encode(spec)), scope);
+    return encodeResource(metadata, codec.pack(complete));
+  });
   const [largest] = encoded.toSorted((a, b) => b.bytes.length - a.bytes.length);
   const { apiVersion, spec } = renderResource(largest!);
   return { apiVersion, kind, name: largest!.name, spec };
