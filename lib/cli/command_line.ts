@@ -10,7 +10,7 @@ import { addProbeOptions, type ProbeFlags } from "./probe/flags.ts";
 import { addRenderOptions, type RenderFlags, runRender } from "./render/flags.ts";
 import { addSnapshotCommands } from "./snapshots/flags.ts";
 import { VERSION } from "../base/version.ts";
-import { emptyFlagError, formatOption } from "./flags.ts";
+import { choiceOption, emptyFlagError, formatOption } from "./flags.ts";
 
 /** Values that the entry point passes to commands. */
 export interface CommandContext {
@@ -85,12 +85,21 @@ function buildProgram(context: CommandContext, exit: Exit): Command {
     .description("Serve a configuration (the default command)");
   configCommand(
     program.command("validate"),
-    async ({ config, format = "text" }) => {
+    async ({ config, format = "text", as }) => {
       const { validate } = await import("./validate/validate.ts");
-      return await validate({ config, format: format as "text" | "json" | "sarif" });
+      const kinds = as === undefined ? {} : { as: [as].flat() };
+      return await validate({ config, format: format as "text" | "json" | "sarif", ...kinds });
     },
     exit,
   ).addOption(formatOption("json", "sarif"))
+    .addOption(
+      choiceOption("--as <kind>", "Check for these client types only (repeatable)", [
+        "envoy",
+        "grpc",
+        "dubbo",
+        "istio",
+      ], { repeatable: true }),
+    )
     .description("Check a configuration for errors and warnings");
   addRenderCommand(program, exit);
   addDiffCommand(program, exit);
@@ -159,8 +168,7 @@ function addExplainCommand(program: Command, exit: Exit): void {
     },
     exit,
   ).addOption(
-    new Option("--as <kind>", "Show only this client type")
-      .choices(["istio", "envoy", "grpc", "dubbo"]),
+    choiceOption("--as <kind>", "Show only this client type", ["istio", "envoy", "grpc", "dubbo"]),
   ).addOption(formatOption("json"))
     .description("Explain what each client type receives for a service, and why");
 }

@@ -1,5 +1,5 @@
 /** Helpers for defining command-line flags. */
-import { Option } from "commander";
+import { InvalidArgumentError, Option } from "commander";
 
 /** Returns the flag name without the leading dashes: `tokenFile` → `token-file`. */
 export function optionName(name: string): string {
@@ -17,10 +17,25 @@ export function collect(value: string, before: readonly string[] = []): string[]
   return [...before, value];
 }
 
+/** Returns a flag that takes one of `choices` in any letter case. A repeatable one gives a list. */
+export function choiceOption(
+  flags: string,
+  description: string,
+  choices: readonly string[],
+  { repeatable = false } = {},
+): Option {
+  return new Option(flags, description).choices(choices).argParser<string | string[]>(
+    (text, before) => {
+      const value = text.toLowerCase();
+      if (choices.includes(value)) {
+        return repeatable ? collect(value, before as string[] | undefined) : value;
+      }
+      throw new InvalidArgumentError(`Allowed choices are ${choices.join(", ")}.`);
+    },
+  );
+}
+
 /** Returns a `--format` flag that accepts `text`, which is the default, and `others`. */
 export function formatOption(...others: string[]): Option {
-  return new Option("--format <format>", "Output format (default: text)").choices([
-    "text",
-    ...others,
-  ]);
+  return choiceOption("--format <format>", "Output format (default: text)", ["text", ...others]);
 }

@@ -9,6 +9,9 @@ import { type Finding, formatFinding, type Position } from "../model/finding.ts"
 import { istioConverter } from "../daemon/config/converter.ts";
 import { escapeControls } from "./output/terminal.ts";
 
+/** A finding of any severity, including those that only a command has. */
+type AnyFinding = Omit<Finding, "severity"> & { readonly severity: string };
+
 export interface ReadConfig {
   readonly result: LoadResult;
   /** The findings with line and column, sorted by position. */
@@ -22,7 +25,9 @@ export interface ReadConfig {
   /** The settings as written. */
   readonly written: readonly WrittenSettings[];
   /** Returns {@link ReadConfig.findings} together with `more`, located and sorted. */
-  readonly withFindings: (more: readonly Finding[]) => readonly Finding[];
+  readonly withFindings: <More extends AnyFinding>(
+    more: readonly More[],
+  ) => readonly (Finding | More)[];
   /** Returns the position of a path in a file, with line and column if they can be found. */
   readonly positionOf: (file: string, path: NonNullable<Finding["path"]>) => Position;
 }
@@ -33,8 +38,11 @@ export function readConfig(config: string): ReadConfig {
   const reader = new ConfigReader(resolve(config), { converter: istioConverter() });
   const result = reader.load({ full: true });
   const findings = reader.locate().toSorted(byPosition);
-  const withFindings = (more: readonly Finding[]) =>
-    [...findings, ...reader.addPositions(more)].toSorted(byPosition);
+  const withFindings: ReadConfig["withFindings"] = (more) => {
+    const located = reader.addPositions(more.map((one) => ({ ...one, severity: "warning" })));
+    const added = more.map((one, index) => ({ ...one, ...located[index], severity: one.severity }));
+    return [...findings, ...added].toSorted(byPosition);
+  };
   const positionOf: ReadConfig["positionOf"] = (file, path) => {
     const query = { severity: "warning", rule: "", message: "", position: { file }, path } as const;
     return reader.addPositions([query])[0]!.position!;
@@ -45,7 +53,7 @@ export function readConfig(config: string): ReadConfig {
 }
 
 /** Formats findings one per line, with shortened file paths. */
-export function describeFindings(findings: readonly Finding[]): string {
+export function describeFindings(findings: readonly AnyFinding[]): string {
   return findings.map((finding) => `${escapeControls(formatFinding(withShortPath(finding)))}\n`)
     .join("");
 }
@@ -70,7 +78,7 @@ export function describeRemoteSources({ result: { settings } }: ReadConfig): str
 }
 
 /** Returns the finding with its file path shortened by {@link shortPath}. */
-export function withShortPath(finding: Finding): Finding {
+export function withShortPath<Found extends AnyFinding>(finding: Found): Found {
   const { position } = finding;
   if (position === undefined) return finding;
   return { ...finding, position: { ...position, file: shortPath(position.file) } };
@@ -82,7 +90,7 @@ export function shortPath(path: string): string {
   return path.startsWith(cwd) ? path.slice(cwd.length) : path;
 }
 
-function byPosition({ position: a }: Finding, { position: b }: Finding): number {
+function byPosition({ position: a }: AnyFinding, { position: b }: AnyFinding): number {
   const files = (a?.file ?? "") < (b?.file ?? "") ? -1 : (a?.file ?? "") > (b?.file ?? "") ? 1 : 0;
   return files || (a?.line ?? 0) - (b?.line ?? 0) || (a?.column ?? 0) - (b?.column ?? 0);
 }

@@ -30,7 +30,9 @@ export interface Finding {
 }
 
 /** Formats a finding as `file:line:column: severity: message [rule]`, which editors can parse. */
-export function formatFinding(finding: Finding): string {
+export function formatFinding(
+  finding: Omit<Finding, "severity"> & { readonly severity: string },
+): string {
   const { position } = finding;
   const place = position === undefined
     ? ""

@@ -42,7 +42,7 @@ Deno.test("sparse: sends only changed endpoints to Envoy and gRPC, and all to Du
 });
 
 Deno.test("sparse: sends all endpoints once after a NACK or cluster change", () => {
-  const { machine, say: send, change } = client("envoy");
+  const { machine, change } = client("envoy");
   for (
     const invalidate of [
       () => change(true),

@@ -130,7 +130,8 @@ interface Target {
 
 async function targetOf(options: AdminOptions, path: string): Promise<Target> {
   const given = options.admin === undefined ? { ...configuredAdmin(options), ...options } : options;
-  const [, scheme, address = ""] = /^(?:(https?):\/\/)?(.*?)\/?$/is.exec(given.admin!)!;
+  const [, scheme, written = ""] = /^(?:(https?):\/\/)?(.*?)\/?$/is.exec(given.admin!)!;
+  const address = written.replace(/^:(?=\d+$)/, "localhost:");
   const files = (given.ca ?? given.cert ?? given.key ?? given.serverName) !== undefined;
   const secure = scheme === undefined ? files : scheme.toLowerCase() === "https";
   const url = URL.parse(`${secure ? "https" : "http"}://${address}${path}`);

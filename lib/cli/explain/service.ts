@@ -16,7 +16,7 @@ import { audiencesOf } from "./audiences.ts";
 import { clientsOf } from "./clients.ts";
 import type { KnownService } from "./find.ts";
 import type { Explanation } from "./schema.ts";
-import { findingsReport } from "../validate/findings_report.ts";
+import { findingJson } from "../validate/findings_report.ts";
 import { type ReadConfig, shortPath, withShortPath } from "../read_config.ts";
 
 export interface ExplainSources {
@@ -170,5 +170,5 @@ function visibleTo({ exportTo, namespace }: Service): string {
 
 function findingsOf(key: string, findings: readonly Finding[]): Explanation["findings"] {
   const own = findings.filter(({ subject }) => subject === key).map(withShortPath);
-  return findingsReport(own, { files: 0, services: 0, manifests: 0 }).findings;
+  return own.map(findingJson);
 }

@@ -1,8 +1,8 @@
 /** Command-line flags of `pinnace render`. */
-import { type Command, Option } from "commander";
+import type { Command } from "commander";
 import type { ClientKind } from "../../model/settings.ts";
 import type { ProbeFormat } from "../probe/flags.ts";
-import { collect } from "../flags.ts";
+import { choiceOption, collect } from "../flags.ts";
 
 export interface RenderFlags {
   readonly config: string;
@@ -24,16 +24,24 @@ export function addRenderOptions(command: Command): Command {
   return command
     .argument("[name...]", "Print only these services or objects (namespace/name)")
     .addOption(
-      new Option("--as <kind>", "Client type to render for (default: istio)")
-        .choices(["envoy", "grpc", "dubbo", "istio"]),
+      choiceOption("--as <kind>", "Client type to render for (default: istio)", [
+        "envoy",
+        "grpc",
+        "dubbo",
+        "istio",
+      ]),
     )
     .option("--kind <name>", "Print only this kind, such as VirtualService (repeatable)", collect)
     .option("--collection <name>", "Print only this MCP collection (repeatable)", collect)
     .option("--type <name>", "Print only CDS, EDS, LDS or RDS (with --as; repeatable)", collect)
     .option("--resource <name>", "Print only this xDS resource (with --as; repeatable)", collect)
     .addOption(
-      new Option("--format <format>", "Output format (default: yaml)")
-        .choices(["text", "names", "yaml", "json"]),
+      choiceOption("--format <format>", "Output format (default: yaml)", [
+        "text",
+        "names",
+        "yaml",
+        "json",
+      ]),
     )
     .option("--resolve", "Resolve DNS endpoints (with --as)")
     .description("Print the Istio or xDS resources generated from a configuration");

@@ -1,8 +1,16 @@
 /** Output of `pinnace validate --format json`. It generates docs/api/validate.schema.json. */
 import * as z from "zod";
 import { findingSchema } from "../../admin/status_schema.ts";
-import type { Finding } from "../../model/finding.ts";
+import type { Finding, Position } from "../../model/finding.ts";
+import type { ViewKind } from "../../view/client_views.ts";
 import { ruleLink } from "./rule_docs.ts";
+
+/** A finding of `validate`. A note is about clients that the configuration may not have. */
+export interface ReportedFinding extends Omit<Finding, "severity"> {
+  readonly severity: Finding["severity"] | "note";
+  /** The kinds of directly served client that it affects. */
+  readonly clients?: readonly ViewKind[];
+}
 
 /** Schema of `pinnace validate --format json`. */
 export const findingsReportSchema = z.object({
@@ -12,6 +20,12 @@ export const findingsReportSchema = z.object({
   errors: z.int(),
   warnings: z.int(),
   findings: z.array(findingSchema.extend({
+    severity: z.enum(["error", "warning", "note"]).describe(
+      "A note is about a kind of client that neither the configuration nor --as names.",
+    ),
+    clients: z.array(z.enum(["envoy", "grpc", "dubbo"])).readonly().optional().describe(
+      "The kinds of directly served client that the finding affects.",
+    ),
     docs: z.string().describe(
       "A link to the rule's documentation, relative to the Pinnace repository.",
     ),
@@ -23,24 +37,27 @@ export type FindingsReport = z.infer<typeof findingsReportSchema>;
 
 /** Builds the report, keeping the order of the findings. */
 export function findingsReport(
-  findings: readonly Finding[],
+  findings: readonly ReportedFinding[],
   { files, services, manifests }: {
     readonly files: number;
     readonly services: number;
     readonly manifests: number;
   },
 ): FindingsReport {
-  const errors = findings.filter(({ severity }) => severity === "error").length;
+  const count = (wanted: string) => findings.filter(({ severity }) => severity === wanted).length;
   return {
     files,
     services,
     manifests,
-    errors,
-    warnings: findings.length - errors,
-    findings: findings.map(({ position, path: _, ...rest }) => ({
-      ...rest,
-      ...position,
-      docs: ruleLink(rest.rule),
-    })),
+    errors: count("error"),
+    warnings: count("warning"),
+    findings: findings.map(findingJson),
   };
+}
+
+/** Flattens a finding's position and adds the link to its rule. */
+export function findingJson<Found extends ReportedFinding>(
+  { position, path: _, ...rest }: Found,
+): Omit<Found, "position" | "path"> & Partial<Position> & { readonly docs: string } {
+  return { ...rest, ...position, docs: ruleLink(rest.rule) };
 }

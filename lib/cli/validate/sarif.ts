@@ -1,7 +1,7 @@
 /** Formats findings as SARIF 2.1.0, for code scanning services and editors. */
 import { isAbsolute } from "node:path";
 import { pathToFileURL } from "node:url";
-import type { Finding } from "../../model/finding.ts";
+import type { ReportedFinding } from "./findings_report.ts";
 import { ruleLink, ruleSummary } from "./rule_docs.ts";
 import { VERSION } from "../../base/version.ts";
 
@@ -12,7 +12,7 @@ const SCHEMA =
  * Returns a SARIF log with one run, keeping the order of the findings. Relative file paths stay
  * relative, and absolute paths become `file:` URLs.
  */
-export function sarifLog(findings: readonly Finding[]): object {
+export function sarifLog(findings: readonly ReportedFinding[]): object {
   const rules = [...new Set(findings.map(({ rule }) => rule))].sort();
   return {
     $schema: SCHEMA,
@@ -38,12 +38,12 @@ function ruleDescriptor(id: string) {
   return { id, shortDescription: { text: `${text}.` }, helpUri: ruleLink(id) };
 }
 
-function textOf({ subject, message, hint }: Finding): string {
+function textOf({ subject, message, hint }: ReportedFinding): string {
   return (subject === undefined ? "" : `${subject}: `) + message +
     (hint === undefined ? "" : `; ${hint}`);
 }
 
-function locationsOf({ position, subject }: Finding) {
+function locationsOf({ position, subject }: ReportedFinding) {
   if (position === undefined) return {};
   const { file, line: startLine, column: startColumn } = position;
   const region = startLine === undefined

@@ -3,10 +3,11 @@
  * by file and line.
  */
 import { resolve } from "node:path";
-import type { Finding } from "../../model/finding.ts";
+import type { ClientKind } from "../../model/settings.ts";
 import { EXIT } from "../exit.ts";
+import { clientFindings } from "./client_findings.ts";
 import { fileFindings } from "./file_findings.ts";
-import { type FindingsReport, findingsReport } from "./findings_report.ts";
+import { type FindingsReport, findingsReport, type ReportedFinding } from "./findings_report.ts";
 import {
   describeFindings,
   describeRemoteSources,
@@ -22,13 +23,19 @@ import { print, safeJson } from "../output/terminal.ts";
 export interface ValidateOptions {
   readonly config: string;
   readonly format: "text" | "json" | "sarif";
+  /** The kinds of client to check. By default, all that the configuration can serve. */
+  readonly as?: readonly ClientKind[];
 }
 
 /** Prints the findings. Returns 1 if any is an error, otherwise 0. */
-export async function validate({ config, format }: ValidateOptions): Promise<number> {
+export async function validate({ config, format, as }: ValidateOptions): Promise<number> {
   const read = readConfig(config);
   const { result, written } = read;
-  const all = read.withFindings(await fileFindings(written, folderOf(resolve(config))));
+  const folder = folderOf(resolve(config));
+  const all = read.withFindings<ReportedFinding>([
+    ...await fileFindings(written, folder),
+    ...clientFindings(read, folder, as),
+  ]);
   const findings = all.map(withShortPath);
   const report = findingsReport(findings, result.stats);
   await print(formatReport(findings, report, format), Deno.stdout);
@@ -39,7 +46,7 @@ export async function validate({ config, format }: ValidateOptions): Promise<num
 }
 
 function formatReport(
-  findings: readonly Finding[],
+  findings: readonly ReportedFinding[],
   report: FindingsReport,
   format: ValidateOptions["format"],
 ): string {
@@ -54,16 +61,18 @@ function formatReport(
 }
 
 /** Lists the documentation link of each rule that has a finding. */
-function describeRules(findings: readonly Finding[]): string {
+function describeRules(findings: readonly ReportedFinding[]): string {
   const rules = [...new Set(findings.map(({ rule }) => rule))].sort();
   const width = Math.max(...rules.map(({ length }) => length));
   return rules.map((rule) => `[${rule}]`.padEnd(width + 4) + `${ruleLink(rule)}\n`).join("");
 }
 
 function describeCounts(report: FindingsReport): string {
-  const { files, services, manifests, errors, warnings } = report;
+  const { files, services, manifests, errors, warnings, findings } = report;
   const counts = `${plural(errors, "error")}, ${plural(warnings, "warning")}`;
   const objects = manifests === 0 ? "" : ` and ${plural(manifests, "manifest object")}`;
   const what = `${plural(services, "service")}${objects} in ${plural(files, "file")}`;
-  return `${what}: ${errors + warnings === 0 ? "OK" : counts}\n`;
+  const notes = findings.length - errors - warnings;
+  const direct = notes === 0 ? "" : `; ${plural(notes, "note")} for directly served clients`;
+  return `${what}: ${errors + warnings === 0 ? "OK" : counts}${direct}\n`;
 }

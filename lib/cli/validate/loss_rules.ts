@@ -1,0 +1,55 @@
+/** What `validate` adds to the findings of each `view/…` rule. */
+
+export interface LossRule {
+  /** The responsible field of a service or ServiceEntry, or `routes` for its VirtualService. */
+  readonly field?: string;
+  /** The field of a service that generates the responsible route or policy. */
+  readonly generatedBy?: string;
+  /** The remedy, for rules whose messages have none. */
+  readonly hint?: string;
+}
+
+const USE_ISTIOD = "remove it, or give these clients a sidecar that istiod configures";
+const USE_ENVOY = "call through an Envoy if they need it";
+
+export const LOSS_RULES: Readonly<Record<string, LossRule>> = {
+  "view/ignored-object": { hint: "only proxies that istiod configures apply it" },
+  "view/unserved-traffic": { hint: USE_ISTIOD },
+  "view/other-rules": { hint: "merge them into one object" },
+  "view/missing-target": {
+    field: "routes",
+    generatedBy: "split",
+    hint: "define the destination, or correct its name",
+  },
+  "view/match": { field: "routes", hint: "simplify the match" },
+  "view/udp": { field: "ports", hint: "use TCP if the endpoints accept it" },
+  "view/domain-taken": { field: "hosts" },
+  "view/name-taken": { field: "hosts" },
+  "view/port-taken": { field: "ports" },
+  "view/shared-port": { field: "ports" },
+  "view/port-offset": { field: "ports" },
+  "view/server-name": { field: "hosts" },
+  "view/wildcard-dns": { field: "hosts" },
+  "view/dynamic-dns-tcp": { field: "ports" },
+  "view/dynamic-dns-port": { field: "ports" },
+  "view/round-robin-endpoints": { field: "endpoints" },
+  "view/endpoint-address": { field: "endpoints" },
+  "view/repeated-endpoint": { field: "endpoints", hint: "list it once, with a weight" },
+  "view/drain-ignored": { field: "endpoints", hint: "drain fewer endpoints at a time" },
+  "view/grpc-wildcard-host": { field: "hosts" },
+  "view/grpc-subject-alt-names": { field: "subjectAltNames" },
+  "view/grpc-match": { field: "routes", hint: "match on uri or on a metadata header" },
+  "view/grpc-unix-endpoint": { field: "endpoints", hint: "use an IP address and a port" },
+  "view/dubbo-split": { field: "routes", generatedBy: "split" },
+  "view/dubbo-match": { field: "routes", hint: USE_ENVOY },
+  "view/dubbo-timeout": { field: "routes" },
+  "view/dubbo-weight": { field: "endpoints" },
+  "view/dubbo-failover": { field: "failover" },
+  "view/dubbo-port": { field: "ports" },
+  "view/dubbo-ports": { field: "ports" },
+  "view/dubbo-wildcard-host": { field: "hosts" },
+  "view/dubbo-subject-alt-names": { field: "subjectAltNames" },
+  "view/dubbo-unix-endpoint": { field: "endpoints", hint: "use an IP address and a port" },
+  "view/dubbo-loopback": { field: "endpoints" },
+  "view/dubbo-metadata": { field: "endpoints" },
+};
