@@ -32,8 +32,11 @@ export function clientFindings(
   const origins = new LossOrigins(read, folder);
   const findings: ReportedFinding[] = [];
   const listed = new Map<string, number>();
-  const unlisted: Loss[] = [];
+  const unlisted = new Set<Loss>();
+  const reported = new Set(read.findings.map(({ rule, subject }) => `${rule} ${subject}`));
   for (const loss of losses) {
+    // A loader rule of the same name has already reported it for all clients.
+    if (reported.has(`${loss.rule.replace("view/", "pinnace/")} ${loss.key}`)) continue;
     const isWarning = !loss.kinds.isDisjointFrom(declared);
     const group = loss.ignored?.kind ?? loss.rule;
     const count = listed.get(group) ?? 0;
@@ -41,22 +44,19 @@ export function clientFindings(
       if (!isWarning) listed.set(group, count + 1);
       findings.push({ ...findingOf(loss, isWarning ? "warning" : "note"), ...origins.of(loss) });
     } else {
-      unlisted.push(loss);
+      unlisted.add(loss);
     }
   }
-  const groups = VIEW_KINDS.map((kind) =>
-    [kind, unlisted.filter(({ kinds }) => kinds.has(kind))] as const
-  );
-  // A summary of one finding would be no shorter than the finding.
-  const single = new Set(groups.flatMap(([, own]) => own.length === 1 ? own : []));
-  const summaries = [
-    ...Array.from(single, (loss) => ({ ...findingOf(loss, "note"), ...origins.of(loss) })),
-    ...groups.filter(([, own]) => own.length > 1)
-      .map(([kind, own]) => ({ ...summaryOf(kind, own), ...origins.of(own[0]!) })),
-  ];
+  for (const kind of VIEW_KINDS) {
+    const [first, ...more] = [...unlisted].filter(({ kinds }) => kinds.has(kind));
+    if (first === undefined) continue;
+    // A summary of one finding would be no shorter than the finding.
+    if (more.length === 0) unlisted.delete(first);
+    const note = more.length === 0 ? findingOf(first, "note") : summaryOf(kind, [first, ...more]);
+    findings.push({ ...note, ...origins.of(first) });
+  }
   return [
     ...findings,
-    ...summaries,
     ...(sampled.length === 0 ? [] : [sampledNote(sampled)]),
     ...(unchecked === 0 ? [] : [uncheckedNote(unchecked)]),
   ];

@@ -122,7 +122,8 @@ Deno.test("validate: docs/api/validate.schema.json is up to date (run deno task 
 
 Deno.test("validate: prints each finding on one line and escapes control characters", async () => {
   await using dir = await folder({
-    "p.yaml": '{ apiVersion: v1, kind: Pod, metadata: { name: "a\\e[2J\\nb" } }\n',
+    "p.yaml":
+      '{ apiVersion: networking.istio.io/v1, kind: Gatway, metadata: { name: "a\\e[2J\\nb" } }\n',
   });
   const { stdout } = await pinnace("validate", "--config", `${dir.path}/p.yaml`);
   assertMatch(stdout, /^.*default\/a\\u\{1b\}\[2J\\nb: .*\n$/);
