@@ -26,7 +26,7 @@ import type { LoadResult, Seed } from "./worker/messages.ts";
 import { checkAcrossFiles, pathsOf } from "./cross_file_checks.ts";
 import type { LoadedManifest } from "./services/manifests.ts";
 import { hasVanished } from "./files/missing_files.ts";
-import { unreadSubfolders } from "./files/subfolders.ts";
+import { subfolderAdvice, unreadSubfolders } from "./files/subfolders.ts";
 import { describeSkipped } from "./skipped.ts";
 import { decode } from "./yaml/encoding.ts";
 import type { Path } from "./problem.ts";
@@ -190,7 +190,8 @@ export class ConfigReader {
       ...deferred.filter(({ waitsFor }) => waitsFor !== undefined).map(describeDeferred),
       ...checkAcrossFiles(decision, this.#converter),
       ...describeSkipped(decision.choices),
-      ...unreadSubfolders(root, included),
+      // A rejected main file may include the subfolders.
+      ...(decision.refused.some(({ main }) => main) ? [] : unreadSubfolders(root, included)),
     ];
     const isEmpty = decision.choices.every(({ content: { services, manifests } }) =>
       services.length + manifests.length === 0
@@ -287,12 +288,13 @@ export class ConfigReader {
       return findRoot(this.#config);
     } catch (error) {
       if (!(error instanceof RootError)) throw error;
+      const hint = subfolderAdvice(error.subfolders) ?? error.hint;
       return {
         severity: "error",
         rule: "config/read",
         message: error.message,
         position: { file: this.#config },
-        ...(error.hint === undefined ? {} : { hint: error.hint }),
+        ...(hint === undefined ? {} : { hint }),
       };
     }
   }

@@ -4,7 +4,10 @@
  */
 import { isShortHost } from "../model/full_host.ts";
 import type { Destination, DestinationRule, KindName, VirtualService } from "../wire/istio.ts";
+import type { Problem, RuleInfo } from "./rules/rule.ts";
 import { isSubsetOf } from "./rules/virtual_service/virtual_hosts.ts";
+
+export const SHORT_SNI_RULE: RuleInfo = { id: "pinnace/short-sni-host", severity: "warning" };
 
 /** The parts of a completed host: `<host>.<namespace>.<domain>`. */
 export interface HostScope {
@@ -34,6 +37,19 @@ export function completeShortHosts<Spec extends object>(
     ? { ...spec, host: complete((spec as DestinationRule).host) }
     : spec;
   return changed ? completed as Spec : spec;
+}
+
+/** Reports a short host that a completed spec kept for `sniHosts`, if it affects HTTP routes. */
+export function checkKeptHosts(kind: KindName, completed: object): Problem[] {
+  if (kind !== "VirtualService") return [];
+  const { hosts, http } = completed as VirtualService;
+  return http.length === 0 || !hosts.some(isShortHost) ? [] : [{
+    path: ["hosts"],
+    message:
+      "a short host is also in `sniHosts`, so behind istiod the `http` routes do not apply " +
+      "to requests for NAME.NAMESPACE",
+    hint: "move the `tls` routes to a VirtualService of their own",
+  }];
 }
 
 function completeVirtualService(

@@ -71,6 +71,16 @@ Deno.test("short hosts: the completed hosts of a VirtualService stay valid for I
   }
 });
 
+Deno.test("short hosts: warns if one that sniHosts needs also has HTTP routes", () => {
+  const tls = [{ match: [{ sniHosts: ["till"] }], route: to("till") }];
+  using conf = new Case({});
+  const rulesWith = (http: object[]) =>
+    conf.load({ "istio/vs.json": manifest("VirtualService", { hosts: ["till"], tls, http }) })
+      .findings.map(({ rule }) => rule);
+  assertEquals(rulesWith([]), []);
+  assertEquals(rulesWith([{ route: to("till") }]), ["pinnace/short-sni-host"]);
+});
+
 Deno.test("short hosts: follow the configured domain, also in stored content", () => {
   using conf = new Case({ "istio/dr.json": manifest("DestinationRule", { host: "till" }) });
   const hostWith = (defaults: string) => {

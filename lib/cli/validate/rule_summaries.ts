@@ -10,7 +10,7 @@ export const RULE_SUMMARIES: Readonly<Record<string, string>> = {
   "config/ambiguous":
     "An unquoted value in a manifest has a different meaning in YAML 1.1, which kubectl uses",
   "config/cut-off":
-    "The file may be partly written: it lacks the trailing newline that its last good content had",
+    "The file may be partly written: it lost its trailing newline, or got shorter and ends with a blank key",
   "config/document":
     "A YAML document is not a mapping, or the file has several documents that are not manifests",
   "config/duplicate":
@@ -18,14 +18,15 @@ export const RULE_SUMMARIES: Readonly<Record<string, string>> = {
   "config/duplicate-key": "A mapping has a duplicate key",
   "config/duplicate-setting": "A setting is defined in more than one file",
   "config/empty": "The file is empty; write services: [] to define no services",
-  "config/encoding": "The file is not valid UTF-8",
-  "config/environment": "An environment variable (${NAME}) is unset or has an invalid name",
+  "config/encoding": "The file is neither valid UTF-8 nor UTF-16 with a byte order mark",
+  "config/environment":
+    "A variable (${NAME}) is unset or invalid, or is in a setting that does not expand it (a warning)",
   "config/files":
     "A certificate, key, token file or kubeconfig that a setting refers to is unusable",
   "config/include": "An include target is missing, unreadable or exceeds a limit",
   "config/include-gone":
     "The include key, which supplied services, has disappeared from the configuration",
-  "config/manifests-gone": "All manifests have disappeared from a file",
+  "config/manifests-gone": "All Istio objects have disappeared from a file",
   "config/missing": "A required key is missing",
   "config/never": "A list entry is shadowed by an earlier one or can never match",
   "config/port-offset": "A listener port would exceed 65535 after envoy.portOffset is added",
@@ -38,6 +39,8 @@ export const RULE_SUMMARIES: Readonly<Record<string, string>> = {
   "config/services-gone": "The services key has disappeared from a file, which may be truncated",
   "config/size":
     "The file is larger than limits.file (fixed at 32 MiB for files given by --config)",
+  "config/skipped-kinds": "The files contain other Kubernetes kinds, which are skipped",
+  "config/subfolders": "A subfolder seems to hold services or Istio objects, but is not read",
   "config/syntax": "The file is not valid YAML or JSON",
   "config/too-many-errors": "So many services have errors that the rest of the file was not read",
   "config/type": "A value has the wrong type",
@@ -321,6 +324,8 @@ export const RULE_SUMMARIES: Readonly<Record<string, string>> = {
   "kubernetes/blocked":
     "An object cannot be written because a CRD, a namespace or a permission is missing, or because of a server error",
   "kubernetes/host-conflict": "A ServiceEntry of another owner in the cluster has the same host",
+  "kubernetes/invalid-metadata":
+    "An object from a remote source has a name, namespace, label or annotation key that Kubernetes does not allow",
   "kubernetes/name-conflict":
     "The cluster has an object of the same kind and name that belongs to another owner",
   "kubernetes/other-writer":
@@ -331,6 +336,8 @@ export const RULE_SUMMARIES: Readonly<Record<string, string>> = {
   "kubernetes/service-host":
     "A host of a ServiceEntry is also the host of a Service in the cluster",
   "pinnace/alias-taken": "An alias shadows a short name or an address of another service",
+  "pinnace/ambiguous-port":
+    "An endpoint is written as host:port, but the service has several ports, or the endpoint's ports gives another number",
   "pinnace/annotation":
     "An annotation was dropped because its key is not a Kubernetes qualified name",
   "pinnace/cluster-host":
@@ -361,18 +368,30 @@ export const RULE_SUMMARIES: Readonly<Record<string, string>> = {
     "A VirtualService host matches no host that the Gateway allows for its namespace",
   "pinnace/http-abort-type": "A fault abort has no status, so it has no effect",
   "pinnace/label": "An invalid label was dropped from a service or endpoint",
+  "pinnace/literal-variable":
+    "A service or manifest contains ${NAME}, $NAME or $(NAME) in a field where variables are not expanded",
   "pinnace/locality": "A locality is not of the form region, region/zone or region/zone/subzone",
-  "pinnace/manifest-kind": "The object has an unsupported kind or API version",
+  "pinnace/manifest-kind":
+    "The object seems to be meant for Istio, but has an unknown kind, group or API version",
   "pinnace/manifest-metadata": "The object has metadata that Kubernetes would reject",
+  "pinnace/min-healthy":
+    "minHealthy: 1 is a share of 100%, not a count, so drain is always ignored",
+  "pinnace/mistyped-ip":
+    "An endpoint is a valid DNS name that looks like a mistyped IPv4 address or a range",
   "pinnace/name": "The object name is not a valid Kubernetes name",
   "pinnace/namespace": "The namespace is not a DNS-1123 label",
+  "pinnace/no-endpoints": "A service has no hosts, endpoints or workloadSelector",
+  "pinnace/numeric-name":
+    "The last label of an endpoint in services is a number, but the endpoint is not an IPv4 address",
   "pinnace/partial-wildcard":
     "A host has a partial wildcard, which can prevent sidecars from starting",
   "pinnace/policy-method-case": "An HTTP method is not uppercase",
+  "pinnace/port-name-protocol":
+    "A port of a service is named after a protocol, such as http or grpc-api, but has no protocol",
   "pinnace/repeated-endpoint": "An endpoint is listed twice with the same address and ports",
   "pinnace/repeated-host": "A host is listed twice, ignoring case",
   "pinnace/same-alias": "An alias duplicates the alias or host of another service",
-  "pinnace/same-host": "Two services in one namespace have the same host",
+  "pinnace/same-host": "Two services in one namespace have the same host and port number",
   "pinnace/same-name": "Two services, or two objects of one kind, have the same namespace and name",
   "pinnace/selector-matches-nothing":
     "A ServiceEntry selector matches no WorkloadEntry or WorkloadGroup in its namespace",
@@ -380,7 +399,12 @@ export const RULE_SUMMARIES: Readonly<Record<string, string>> = {
     "Two objects of one kind select the same workloads, and Istio applies only one",
   "pinnace/service-entry-protocols":
     "Two ServiceEntries visible from one namespace declare different protocols for the same host and port",
-  "pinnace/short-host": "A host has no domain, such as rabbitmq or localhost",
+  "pinnace/shared-host":
+    "Two services in one namespace share a host on different ports, but Istio would not keep them apart",
+  "pinnace/short-host":
+    "A host of a service or ServiceEntry has no domain, such as rabbitmq or localhost",
+  "pinnace/short-sni-host":
+    "A VirtualService has http routes and a short host that is also in sniHosts",
   "pinnace/sidecar-port": "A service with a CIDR address uses port 15001 or 15006",
   "pinnace/split-port": "A service with split has a UDP port, which Istio does not route",
   "pinnace/split-sum": "The weights in split cannot be scaled exactly to a total of 100",
@@ -411,6 +435,8 @@ export const RULE_SUMMARIES: Readonly<Record<string, string>> = {
   "pinnace/warmup-ignored": "The load balancer ignores warmup",
   "pinnace/weight-zero":
     "An endpoint has weight 0, which Istio treats as unset and gives a full share of traffic",
+  "pinnace/workload-unhealthy":
+    "A WorkloadEntry gets no traffic, because it has health checks and its status does not say that it is healthy",
   "receive/body":
     "A resource body is missing, cannot be decoded, or does not have the type of its collection",
   "receive/contested-host":
@@ -419,10 +445,13 @@ export const RULE_SUMMARIES: Readonly<Record<string, string>> = {
     "Several sources have a resource with the same kind and name, and only one is served",
   "receive/duplicate": "A push contains the same name twice, or both updates and removes it",
   "receive/kind": "A push contains resources of a type that is not an Istio kind",
-  "receive/label": "A resource has an invalid Kubernetes label",
-  "receive/name": "A resource's metadata.name is not a valid Kubernetes namespace/name",
+  "receive/label":
+    "A resource has a label that Kubernetes does not allow. istiod accepts it, but the Kubernetes sink cannot write the object",
+  "receive/name": "A resource's metadata.name is not a namespace/name",
   "receive/namespace": "A resource is in a namespace that its source may not write to",
   "receive/resource": "An item in a push is empty or is not an istio.mcp.v1alpha1.Resource",
+  "receive/unknown-health":
+    "A WorkloadEntry from a remote source has health checks, but MCP does not carry the status with their result. istiod behind Pinnace omits the entry, and directly served clients use it",
   "store/damaged": "A stored file is corrupt and was moved aside",
   "store/leftover": "An obsolete file in the store cannot be deleted",
   "store/newer": "A stored file was written by a newer release and is left untouched",

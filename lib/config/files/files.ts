@@ -76,12 +76,10 @@ export function findRoot(config: string): Root {
   }
   const { names, subfolders } = listing;
   if (names.length === 0) {
-    const patterns = JSON.stringify(subfolders.slice(0, 5).map((one) => `${basename(one)}/**`));
     throw new RootError(
       `folder ${config} contains no configuration files`,
-      subfolders.length === 0
-        ? "add a *.yaml, *.yml or *.json file"
-        : `its subfolders are not read; to read them, add a *.yaml file with \`include: ${patterns}\``,
+      "add a *.yaml, *.yml or *.json file",
+      { subfolders },
     );
   }
   const files = names.map((name) => ({ path: join(config, name), name }));
@@ -92,9 +90,16 @@ export function findRoot(config: string): Root {
 export class RootError extends Error {
   override readonly name = "RootError";
   readonly hint: string | undefined;
+  /** The absolute paths of the folders in a folder without files. */
+  readonly subfolders: readonly string[];
 
-  constructor(message: string, hint?: string, options?: ErrorOptions) {
+  constructor(
+    message: string,
+    hint?: string,
+    options?: ErrorOptions & { readonly subfolders?: readonly string[] },
+  ) {
     super(message, options);
+    this.subfolders = options?.subfolders ?? [];
     this.hint = hint;
   }
 }

@@ -1,6 +1,6 @@
 /** Reports subfolders that seem to hold services or Istio objects, but are not read. */
 import { Buffer } from "node:buffer";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { listFirst } from "../../base/text.ts";
 import type { Finding } from "../../model/finding.ts";
 import { type Included, listFolder, nameIn, type Root } from "./files.ts";
@@ -27,8 +27,7 @@ export function unreadSubfolders(root: Root, included: Included): Finding[] {
   ) {
     for (let at = folder; at !== dirname(at); at = dirname(at)) candidates.delete(at);
   }
-  const budget = { left: MAX_OPENED };
-  const unread = [...candidates].filter((folder) => mayHoldConfig(folder, budget));
+  const unread = withConfig([...candidates]);
   if (unread.length === 0) return [];
   const names = unread.map((folder) => `${nameIn(root.folder, folder)}/`);
   return [{
@@ -38,6 +37,19 @@ export function unreadSubfolders(root: Root, included: Included): Finding[] {
     hint: `to read one, add ${JSON.stringify(`${names[0]}**`)} to \`include\``,
     position: { file: dirname(unread[0]!) },
   }];
+}
+
+/** Returns advice for a `--config` folder that has configuration only in its subfolders. */
+export function subfolderAdvice(subfolders: readonly string[]): string | undefined {
+  const patterns = withConfig(subfolders).slice(0, 5).map((one) => `${basename(one)}/**`);
+  if (patterns.length === 0) return undefined;
+  const include = `include: ${JSON.stringify(patterns)}`;
+  return `its subfolders are not read; to read them, add a *.yaml file with \`${include}\``;
+}
+
+function withConfig(folders: readonly string[]): string[] {
+  const budget = { left: MAX_OPENED };
+  return folders.filter((folder) => mayHoldConfig(folder, budget));
 }
 
 function mayHoldConfig(folder: string, budget: { left: number }): boolean {

@@ -41,7 +41,7 @@ import {
   toFindings,
   withoutReplaced,
 } from "../rules/rule.ts";
-import { completeShortHosts } from "../short_hosts.ts";
+import { checkKeptHosts, completeShortHosts, SHORT_SNI_RULE } from "../short_hosts.ts";
 import { identifyKind } from "./identify.ts";
 import { type ParsedMetadata, readMetadata } from "./object_metadata.ts";
 
@@ -69,6 +69,7 @@ export const MANIFEST_RULES: readonly RuleInfo[] = [
   VALUE_RULE,
   WEIGHT_RULE,
   UNHEALTHY_RULE,
+  SHORT_SNI_RULE,
 ];
 
 const ROOTS: Roots = { spec: ["spec"], metadata: ["metadata"] };
@@ -164,6 +165,7 @@ function convertBody(
     resource,
     findings: [
       ...all,
+      ...toFindings(SHORT_SNI_RULE, name, ROOTS.spec, checkKeptHosts(kindName, served)),
       ...toFindings(CRD_LIMIT_RULE, name, ROOTS.spec, checkSpecLimits(kindName, served)),
       ...toFindings(
         CRD_LIMIT_RULE,
