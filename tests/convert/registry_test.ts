@@ -13,8 +13,8 @@ const sections = new Map(
   ) => [section.slice(0, section.indexOf("\n")), section]),
 );
 
-/** These folders have collection names, labels and annotations that look like rule ids. */
-const NOT_SCANNED = ["lib/protocol/", "lib/sinks/kubernetes/"];
+/** These paths have collection names, labels and annotations that look like rule ids. */
+const NOT_SCANNED = ["lib/protocol/", "lib/sinks/kubernetes/", "lib/model/workload_health.ts"];
 
 /** The rule ids that appear in the source. */
 const named = sources("lib").filter(({ path }) => !NOT_SCANNED.some((one) => path.startsWith(one)))
