@@ -72,3 +72,8 @@ interopTest(
     );
   },
 );
+
+Deno.test("envoy: every allowed difference from istiod is documented", async () => {
+  const page = await Deno.readTextFile(new URL("../../docs/istio-differences.md", import.meta.url));
+  assertEquals(Object.keys(ALLOWANCES).filter((name) => !page.includes(`\n| ${name} `)), []);
+});

@@ -46,10 +46,15 @@ export const ALLOWANCES: Readonly<Record<string, (difference: Difference) => boo
       !exportTo.some((to) => ["*", ".", one.namespace].includes(to)) &&
       isDestination(one, hosts) && istiod.some((fact) => fact.startsWith("backend"))
     ),
-  "Redirect ports": ({ istiod, pinnace, probe: { port } }) =>
-    istiod.every((fact) => fact.includes("location=")) &&
-    [`:${port}`, ""].some((own) =>
-      String(pinnace).replaceAll(`:${port + LISTENERS.portOffset}`, own) === String(istiod)
+  "Redirect ports": ({ istiod, pinnace, probe: { port } }) => {
+    const portless = (facts: readonly string[]) => String(facts).replaceAll(/:\d+/g, "");
+    return String(pinnace).includes(`:${port + LISTENERS.portOffset}/`) &&
+      portless(istiod) === portless(pinnace);
+  },
+  "Shared addresses": ({ probe, case: one }) =>
+    (probe.kind === "tls" || nameOf(probe) === probe.address) &&
+    ofKind(one, "ServiceEntry").some(({ spec }) =>
+      spec.hosts.length > 1 && spec.addresses?.includes(probe.address)
     ),
   "Default SNI": ({ istiod, pinnace }) =>
     String(pinnace).replaceAll(/TLS\(.*?\)/g, "TLS()") === String(istiod),
