@@ -11,7 +11,7 @@ import {
 import type { ViewContext } from "../served_service.ts";
 import { clusterName } from "../shared/names.ts";
 import { endpointsWith } from "../shared/served_parts.ts";
-import type { RoutedService } from "../shared/targets.ts";
+import type { Destination, RoutedService } from "../shared/targets.ts";
 import { viewResource } from "../shared/view_resource.ts";
 import { type ClusterPolicy, policyFor } from "../rules/traffic_policies.ts";
 import { assignmentOf, type ClusterIssue, type LoadAssignment } from "./endpoint.ts";
@@ -148,16 +148,22 @@ function firstOf(assignment: LoadAssignment["assignment"]): LoadAssignment["assi
   return { ...assignment, endpoints: [{ ...group, lbEndpoints: [endpoint!] }] };
 }
 
-/** Whether a DestinationRule sets `PASSTHROUGH` for any cluster of the port. */
-export function hasPassthroughCluster(
-  { service, traffic }: RoutedService,
-  port: ServicePort,
-): boolean {
-  const policies = traffic.policies?.get(service.hosts[0]!);
-  if (policies === undefined) return false;
-  return ["", ...traffic.subsets.keys()].some((subset) =>
-    isPassthrough(policyFor(policies, port.number, subset))
+/** Whether the service, or any that its routes lead to, has an original destination cluster. */
+export function usesOriginalDst({ service, traffic, others }: RoutedService): boolean {
+  return [{ ...traffic, services: [service] }, ...others?.values() ?? []].some(
+    hasOriginalDstCluster,
   );
+}
+
+function hasOriginalDstCluster({ services, subsets, policies }: Destination): boolean {
+  return services.some(({ resolution, hosts, ports }) => {
+    if (resolution === "NONE") return true;
+    const own = policies?.get(hosts[0]!);
+    return own !== undefined &&
+      ports.some(({ number }) =>
+        ["", ...subsets.keys()].some((subset) => isPassthrough(policyFor(own, number, subset)))
+      );
+  });
 }
 
 function isPassthrough(policy: ClusterPolicy | undefined): boolean {

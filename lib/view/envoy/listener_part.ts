@@ -15,7 +15,7 @@ import { policyFor } from "../rules/traffic_policies.ts";
 import { tcpProxyTimeouts } from "./connection_pool.ts";
 import { hashesSource } from "./hash_policies.ts";
 import { anyRouteUses } from "../rules/route_features.ts";
-import { hasPassthroughCluster } from "./cluster.ts";
+import { usesOriginalDst } from "./cluster.ts";
 import { type Prefix, prefixesOf } from "./prefixes.ts";
 import { virtualHostName } from "./route.ts";
 
@@ -25,7 +25,7 @@ interface AnyPart {
   readonly port: number;
   /** The service's addresses. */
   readonly prefixes: readonly Prefix[];
-  /** Whether connections are forwarded to their original destination. */
+  /** Whether connections may be forwarded to their original destination. */
   readonly originalDst: boolean;
 }
 
@@ -106,7 +106,7 @@ export function listenerParts(
   const common = {
     port: port.number,
     prefixes: prefixesOf(service.addresses),
-    originalDst: service.resolution === "NONE" || hasPassthroughCluster(routed, port),
+    originalDst: usesOriginalDst(routed),
   };
   const kind = protocolClass(port);
   if (kind === "http") return { parts: [httpPart(routed, port, common)], missing: [] };

@@ -7,7 +7,7 @@ import { PLAIN_TRAFFIC } from "../../../lib/view/rules/traffic_rules.ts";
 import { createViewBuilder } from "../../../lib/view/view_builder.ts";
 import type { JsonObject } from "../../../lib/wire/proto_json.ts";
 import { anEndpoint, aService, CONTEXT } from "../services.ts";
-import { resourcesOf } from "./envoy_world.ts";
+import { resourcesOf, viewOfText } from "./envoy_world.ts";
 
 function served(
   key: string,
@@ -152,4 +152,23 @@ Deno.test("envoy translator: incrementally built routes equal freshly built ones
     const fresh = viewOf(...list).collections.get("RouteConfiguration")!.get("80")!;
     assertEquals(routesOf(list), fresh);
   }
+});
+
+Deno.test("envoy translator: recovers the original destination for routes to other ports", () => {
+  const { LDS } = resourcesOf(viewOfText(`
+services:
+  - { name: a, hosts: [a.test], ports: [80/HTTP], endpoints: [192.0.2.1] }
+  - { name: b, hosts: [b.test], ports: [81/TCP], endpoints: [192.0.2.1] }
+  - { name: c, hosts: [c.test], ports: [82/HTTP], endpoints: [192.0.2.1] }
+  - { name: none, hosts: [none.test], ports: [8080/HTTP], resolution: NONE }
+  - { name: pass, hosts: [pass.test], ports: [8081/TCP], endpoints: [192.0.2.1] }
+virtualServices:
+  default/a: { hosts: [a.test], http: [{ route: [{ destination: { host: none.test } }] }] }
+  default/b: { hosts: [b.test], tcp: [{ route: [{ destination: { host: pass.test } }] }] }
+destinationRules:
+  default/pass: { host: pass.test, trafficPolicy: { loadBalancer: { simple: PASSTHROUGH } } }
+`));
+  const recovers = (port: number) =>
+    JSON.stringify(LDS![`outbound|${port}`]).includes("original_dst");
+  assertEquals([80, 81, 82].map(recovers), [true, true, false]);
 });
