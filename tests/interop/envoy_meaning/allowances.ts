@@ -40,11 +40,14 @@ export const ALLOWANCES: Readonly<Record<string, (difference: Difference) => boo
     istiod.includes("closed") && danglingPorts.includes(probe.port),
   "Unmatched SNI": ({ pinnace, probe, case: one }) =>
     probe.kind === "tls" && isRefusal(pinnace) && !declares(one, probe.sni, probe.port),
-  "Hidden destinations": ({ istiod, case: one }) =>
+  "Hidden destinations": ({ istiod, pinnace, case: one }) =>
     ofKind(one, "ServiceEntry").some(({ metadata, spec: { exportTo = ["*"], hosts } }) =>
       metadata.namespace === one.namespace &&
       !exportTo.some((to) => ["*", ".", one.namespace].includes(to)) &&
-      isDestination(one, hosts) && istiod.some((fact) => fact.startsWith("backend"))
+      isDestination(one, hosts) &&
+      // Either the hidden entry got the request, or it was the route's only destination.
+      (istiod.some((fact) => fact.startsWith("backend") && !pinnace.includes(fact)) ||
+        pinnace.some((fact) => fact.endsWith(NO_CLUSTER)))
     ),
   "Redirect ports": ({ istiod, pinnace, probe: { port } }) => {
     const portless = (facts: readonly string[]) => String(facts).replaceAll(/:\d+/g, "");

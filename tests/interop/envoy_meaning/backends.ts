@@ -79,7 +79,12 @@ export class Backends {
         return await write(conn, "ok\n");
       }
       if (text.startsWith("\x16")) {
-        return await this.#relay(conn, text, this.#tls, `${place()} TLS(${serverName(text)})`);
+        return await this.#relay(
+          conn,
+          text,
+          this.#tls,
+          `${place()} TLS(${serverName(text).toLowerCase()})`,
+        );
       }
       if (text.startsWith("PRI ")) return await this.#relay(conn, text, this.#http2, place());
       await write(conn, this.#answer(text, place()));

@@ -128,7 +128,7 @@ export function virtualServices(
   const route = (protocols: RegExp, more: () => object = () => ({})) =>
     dice.pick([[undefined], [undefined], [undefined], [50, 50], [100, 0]])
       .map((weight) => ({ destination: destination(protocols), weight, ...more() }));
-  const http = /^(HTTP|HTTP2|GRPC|)$/;
+  const http = /^(HTTP|HTTP2|GRPC|GRPC-WEB|)$/;
   const headers = (probability: number) => ({
     headers: dice.maybe(probability, () => dice.pick(HEADER_CHANGES)),
   });
@@ -141,10 +141,12 @@ export function virtualServices(
     const mirror = dice.maybe(0.25, () => destination(http));
     // Round robin would pair each request with its copy, so they need different endpoints.
     const apart = shares.every((share) => entryOf(share.destination) !== entryOf(mirror));
+    const changed = { route: shares, ...headers(0.3) };
+    // Istio refuses a route that sets the authority twice.
+    const setsHost = JSON.stringify(changed).includes("set.example.com");
     return {
-      route: shares,
-      ...headers(0.3),
-      rewrite: dice.maybe(0.3, () => dice.pick(REWRITES)),
+      ...changed,
+      rewrite: dice.maybe(setsHost ? 0 : 0.3, () => dice.pick(REWRITES)),
       mirror: apart ? mirror : undefined,
       fault: dice.maybe(0.05, () => ({ abort: { httpStatus: 429, percentage: { value: 100 } } })),
       corsPolicy: dice.maybe(0.05, () => ({
