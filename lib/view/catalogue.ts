@@ -155,10 +155,11 @@ export class CatalogueBuilder {
       rules: this.#traffic,
       services: {
         hosts: () => this.#owners.hosts(),
-        portsOf: (host) => {
-          const owners = this.#owners.of(host);
-          return owners.length === 0 ? undefined : owners.flatMap(({ ports }) => ports);
-        },
+        portsOf: (host) =>
+          this.#owners.isCallable(host)
+            ? this.#owners.of(host).flatMap(({ ports }) => ports)
+            : undefined,
+        hasClusters: (host) => this.#owners.of(host).length > 0,
         hasHttpOn80: this.#withHttpOn80.size > 0,
       },
       domain: context.domain,

@@ -5,11 +5,22 @@ import { contentHash } from "../wire/hash.ts";
 import type { HostGroup } from "./served_service.ts";
 import type { Contribution } from "./translator.ts";
 
+/** Returns what a group adds to the view, given the result of translating it. */
+export function ofGroup<Data>(
+  translated: Contribution<Data>,
+  group: HostGroup,
+): Contribution<Data> {
+  const counted = withHostCount(translated, group);
+  if (group.clustersOnly === undefined) return counted;
+  const resources = { ...counted.resources, Listener: [], RouteConfiguration: [] };
+  return { ...counted, resources, parts: [] };
+}
+
 /**
  * Records how many hosts share the group's clusters, so that an update can tell when one leaves. The
  * count is part of the version, because collections keep a resource whose version is unchanged.
  */
-export function withHostCount<Data>(
+function withHostCount<Data>(
   contribution: Contribution<Data>,
   { service: { hosts: { length: hostCount } } }: HostGroup,
 ): Contribution<Data> {

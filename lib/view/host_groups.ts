@@ -13,9 +13,13 @@ interface Members {
   readonly hosts: string[];
   readonly ports: readonly ServicePort[];
   readonly allPorts: readonly ServicePort[] | undefined;
+  readonly callable: boolean;
 }
 
-/** Returns the groups in the order of their first hosts. Omits hosts that it does not serve. */
+/**
+ * Returns the groups in the order of their first hosts, with those that clients cannot call last.
+ * Omits the hosts that the service does not serve.
+ */
 export function hostGroups(
   key: string,
   service: Service,
@@ -30,19 +34,27 @@ export function hostGroups(
     const ports = all.find((owner) => owner.key === key)?.ports;
     if (ports === undefined) continue;
     const allPorts = all.length === 1 ? undefined : all.flatMap((owner) => owner.ports);
-    const traits = (allPorts === undefined ? "" : JSON.stringify([ports, allPorts])) +
+    const callable = owners.isCallable(host);
+    const traits = (callable ? "" : "-") +
+      (allPorts === undefined ? "" : JSON.stringify([ports, allPorts])) +
       (mayDiffer ? rules.effectOn(host, service) : "");
     const group = groups.get(traits);
-    if (group === undefined) groups.set(traits, { hosts: [host], ports, allPorts });
+    if (group === undefined) groups.set(traits, { hosts: [host], ports, allPorts, callable });
     else group.hosts.push(host);
   }
-  return Array.from(groups.values(), ({ hosts, ports, allPorts }, index) => {
-    const shared = allPorts && { allPorts };
-    if (hosts.length === service.hosts.length && ports === service.ports) {
-      return { service, traffic, ...shared };
-    }
-    const own = { ...service, hosts, ports, aliases: aliasesOf(service, hosts, index === 0) };
-    return { service: own, traffic: rules.of(own), ...shared };
+  const sorted = [...groups.values()].sort((a, b) => Number(b.callable) - Number(a.callable));
+  return sorted.map(({ hosts, ports, allPorts, callable }, index): HostGroup => {
+    const own = hosts.length === service.hosts.length && ports === service.ports
+      ? service
+      : { ...service, hosts, ports, aliases: aliasesOf(service, hosts, index === 0) };
+    const group = {
+      service: own,
+      traffic: own === service ? traffic : rules.of(own),
+      ...(allPorts && { allPorts }),
+    };
+    return callable
+      ? group
+      : { ...group, traffic: { ...group.traffic, http: [], streams: [] }, clustersOnly: true };
   });
 }
 

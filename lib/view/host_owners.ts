@@ -21,7 +21,7 @@ export interface HostVisibility {
   readonly namespace: string | undefined;
   /** Whether the clients import the host from this namespace. */
   sees(namespace: string, host: string): boolean;
-  /** Whether one of their routes leads to the host, which makes it visible in any namespace. */
+  /** Whether one of their routes leads to the host, which gives them its clusters. */
   isDestination(host: string): boolean;
 }
 
@@ -52,9 +52,16 @@ export class HostOwners {
     }
   }
 
-  /** Returns the hosts that have an owner. */
+  /** Returns the hosts that the clients can call. */
   hosts(): Iterable<string> {
-    return this.#byHost.keys().filter((host) => this.of(host).length > 0);
+    return this.#byHost.keys().filter((host) => this.isCallable(host));
+  }
+
+  /** Whether the clients can call the host itself, and not only reach it through a route. */
+  isCallable(host: string): boolean {
+    return (this.#byHost.get(host) ?? []).some(({ service }) =>
+      this.#visibility?.sees(service.namespace, host) ?? true
+    );
   }
 
   /** Returns the keys of all services that declare the host, whether or not they serve it. */

@@ -27,6 +27,8 @@ export interface HostGroup {
   readonly traffic: Traffic;
   /** Set if other services add ports to these hosts. In the order of the services' keys. */
   readonly allPorts?: readonly ServicePort[];
+  /** Set if the clients' Sidecar omits the hosts, so that only routes can lead to them. */
+  readonly clustersOnly?: true;
 }
 
 /** The traffic rules for a service, from all VirtualServices and DestinationRules that apply. */

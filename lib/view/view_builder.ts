@@ -11,7 +11,7 @@ import { XDS_TYPES, type XdsTypeName } from "../model/xds_type.ts";
 import { Collection } from "../snapshot/collection.ts";
 import { attempt, failureFinding } from "./attempt.ts";
 import { ResourceClaims } from "./claims.ts";
-import { combined, withHostCount } from "./contributions.ts";
+import { combined, ofGroup } from "./contributions.ts";
 import type { Contribution, Translator, ViewFinding } from "./translator.ts";
 import { ResourceGroups } from "./groups.ts";
 import type { Catalogue, ServedService, ViewContext } from "./served_service.ts";
@@ -117,7 +117,7 @@ class IncrementalViewBuilder<Data> implements ViewBuilder {
     const contribution = attempt(
       () => {
         const translate = (group: ServedService) =>
-          withHostCount(this.#translator.contribute(group, context, addresses), group);
+          ofGroup(this.#translator.contribute(group, context, addresses), group);
         const { otherGroups } = served;
         return otherGroups ? combined([served, ...otherGroups].map(translate)) : translate(served);
       },

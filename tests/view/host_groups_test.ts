@@ -103,17 +103,20 @@ Deno.test("host groups: hosts with equal rules stay together", () => {
   assertEquals([service.hosts, otherGroups], [["a.x", "b.x"], undefined]);
 });
 
-Deno.test("host groups: a Sidecar admits single hosts and the destinations of their routes", () => {
+Deno.test("host groups: a Sidecar admits single hosts, and only the clusters of their destinations", () => {
   const seen = (hosts: string[], more: Objects = {}) => {
     const objects = { ServiceEntry, Sidecar: { "s/default": { egress: [{ hosts }] } }, ...more };
     const view = grpcViewOf(objects, { namespace: "s", labels: {} });
-    return ["a.x", "b.x", "c.y"].filter((host) => reached(view, host) !== undefined);
+    return ["a.x", "b.x", "c.y"].map((host) => reached(view, host));
   };
-  assertEquals(seen(["./b.x"]), ["b.x"]);
-  assertEquals(seen(["./*", "~./b.x"]), ["a.x", "c.y"]);
-  const routes = { hosts: ["b.x"], http: [{ route: to("c.y") }] };
-  assertEquals(seen(["./b.x"], { VirtualService: { "s/v": routes } }), ["b.x", "c.y"]);
-  assertEquals(seen(["./b.x"], { VirtualService: { "t/v": routes } }), ["b.x"], "not imported");
+  assertEquals(seen(["./b.x"]), [undefined, BOTH, undefined]);
+  assertEquals(seen(["./*", "~./b.x"]), [BOTH, undefined, BOTH]);
+  const routed = (key: string) => ({
+    VirtualService: { [key]: { hosts: ["b.x"], http: [{ route: to("a.x", "v1") }] } },
+    DestinationRule: { "s/r": { host: "a.x", subsets: SUBSETS } },
+  });
+  assertEquals(seen(["./b.x"], routed("s/v")), [undefined, "10.0.0.1:80", undefined]);
+  assertEquals(seen(["./b.x"], routed("t/v")), [undefined, BOTH, undefined], "not imported");
 });
 
 const TWO_ENTRIES = {

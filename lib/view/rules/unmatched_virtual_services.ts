@@ -26,8 +26,10 @@ export interface UnmatchedVirtualService {
 export interface ServiceLookup {
   /** Returns the hosts of all services. */
   hosts(): Iterable<string>;
-  /** Returns the ports of a host, or undefined if no service has it. */
+  /** Returns the ports of a host, or undefined if the clients see no service that has it. */
   portsOf(host: string): readonly ServicePort[] | undefined;
+  /** Whether a route can lead to the host. */
+  hasClusters(host: string): boolean;
   /** Whether any service has HTTP on port 80. */
   readonly hasHttpOn80: boolean;
 }
@@ -170,5 +172,5 @@ function asHttp(port: ServicePort): ServicePort {
 
 /** Whether any route leads to a known service. */
 function routesToKnownService({ http }: Traffic, services: ServiceLookup): boolean {
-  return http.some(({ to }) => to.some(({ host }) => services.portsOf(host) !== undefined));
+  return http.some(({ to }) => to.some(({ host }) => services.hasClusters(host)));
 }
