@@ -498,13 +498,14 @@ export const RULE_SUMMARIES: Readonly<Record<string, string>> = {
     "A Unix socket endpoint is omitted for gRPC clients, which accept only IP addresses from xDS",
   "view/grpc-wildcard-host":
     "A wildcard host is unreachable for gRPC clients, which request the exact name that they dial",
+  "view/ignored-object": "Directly served clients ignore an object that only istiod applies",
   "view/match": "A route has a match that would make Envoy reject all routes of the port",
   "view/missing-target": "A route refers to a service, subset or port that does not exist",
-  "view/more": "A client type has more than 100 findings, and the rest are only counted",
+  "view/more": "Some findings for a client type are only counted, or were not looked for",
   "view/name-not-found": "Pinnace cannot resolve the DNS name of an endpoint",
   "view/name-taken": "Two services produce xDS resources with the same name",
   "view/other-rules":
-    "A VirtualService, subset or traffic policy is ignored because another takes precedence",
+    "A VirtualService's routes, a subset or a traffic policy are ignored because others take precedence",
   "view/port-offset":
     "A port exceeds 65535 after envoy.portOffset is added, so Envoy gets no listener for it",
   "view/port-taken": "Two services use the same TCP port and cannot be distinguished by address",
@@ -514,7 +515,8 @@ export const RULE_SUMMARIES: Readonly<Record<string, string>> = {
     "With resolution DNS_ROUND_ROBIN, Envoy uses only the first endpoint",
   "view/server-name":
     "TLS connections to a host are not served because it has a partial wildcard or no TLS route",
-  "view/shared-port": "A TCP port has the same number as an HTTP or TLS port of another service",
+  "view/shared-port":
+    "A TCP port has the same number as another service's HTTP or TLS port, or its port without a protocol",
   "view/too-many-names":
     "More than 10,000 endpoint names need to be resolved for clients that cannot resolve them",
   "view/udp": "A UDP port is not served",

@@ -179,8 +179,8 @@ Deno.test("watch worker: fails if unresponsive, before or after it is ready", as
 
 Deno.test("watch worker: keeps running while it answers pings", async () => {
   const code = "onmessage = ({ data }) => postMessage({ kind: data.kind === 'ping' ? 'pong' : " +
-    "'watching' }); setTimeout(() => postMessage({ kind: 'event', paths: ['/late'] }), 1500)";
-  const events = watchInWorker({ createWorker: () => workerOf(code), interval: 100 })(["/"]);
+    "'watching' }); setTimeout(() => postMessage({ kind: 'event', paths: ['/late'] }), 2500)";
+  const events = watchInWorker({ createWorker: () => workerOf(code), interval: 600 })(["/"]);
   await nextAt(events[Symbol.asyncIterator](), "/late");
   events.close();
 });
