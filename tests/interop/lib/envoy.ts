@@ -96,6 +96,7 @@ export class Envoy implements AsyncDisposable {
       const address = await process.expect("the admin interface responds", async () => {
         if (process.ended !== undefined) return undefined;
         const written = await Deno.readTextFile(`${folder}/admin`);
+        if (written === "") return undefined; // created, but not written yet
         await (await fetch(`http://${written}/server_info`)).body?.cancel();
         return written;
       });
