@@ -156,7 +156,8 @@ export class Transition {
     const empty = (type: XdsTypeName) => Collection.empty(target[type].anyType);
     const parts = {
       Cluster,
-      ClusterLoadAssignment: target.ClusterLoadAssignment,
+      // Clusters of the previous snapshot may still have to be sent, and warmed with its endpoints.
+      ClusterLoadAssignment: (initialVersions === undefined ? old! : target).ClusterLoadAssignment,
       Listener: empty("Listener"),
       RouteConfiguration: empty("RouteConfiguration"),
     };

@@ -117,7 +117,7 @@ for (const mode of ["sotw", "delta"] as const) {
     await using client = new XdsClient(pinnace.address, { mode, types: [ENTRY], names });
     assertEquals(summarize(await client.response(ENTRY, 0)), {
       resources: ["edge/a"],
-      removed: [],
+      removed: mode === "delta" ? ["edge/later"] : [],
     });
     await pinnace.write({ services: [simple("a"), simple("later"), simple("other")] });
     await client.holds(ENTRY, names);

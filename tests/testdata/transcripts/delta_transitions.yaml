@@ -166,3 +166,22 @@ transcripts:
       - server: { nonce: n2, type: CDS, changed: [a@2] }
       - client: { type: CDS, ack: n2 }
       - server: { nonce: n3, type: RDS, changed: [r@a] }
+
+  - title: keeps the endpoints of a changed and then deleted cluster on a resumed stream
+    kind: envoy
+    steps:
+      - state: { CDS: [a@1], EDS: [a@1], LDS: [l@1], RDS: [] }
+      - client: { type: CDS, versions: { a: "1" } }
+      - server: { nonce: n1, type: CDS, changed: [] }
+      - client: { type: CDS, ack: n1 }
+      - client: { type: EDS, subscribe: [a] }
+      - server: { nonce: n2, type: EDS, changed: [a@1] }
+      - client: { type: EDS, ack: n2 }
+      - client: { type: LDS }
+      - server: { nonce: n3, type: LDS, changed: [l@1] }
+      - client: { type: LDS, ack: n3 }
+      - state: { CDS: [a@2], EDS: [a@1], LDS: [], RDS: [] }
+      - state: { CDS: [], EDS: [], LDS: [], RDS: [] }
+      - server: { nonce: n4, type: CDS, changed: [a@2] }
+      - server: { nonce: n5, type: EDS, changed: [a@1] }
+      - server: { nonce: n6, type: LDS, changed: [], removed: [l] }
