@@ -59,6 +59,14 @@ export const ALLOWANCES: Readonly<Record<string, (difference: Difference) => boo
     ofKind(one, "ServiceEntry").some(({ spec }) =>
       spec.hosts.length > 1 && spec.addresses?.includes(probe.address)
     ),
+  "Undeclared ports": (difference) => {
+    const { pinnace, probe, case: one } = difference;
+    const services = ofKind(one, "ServiceEntry").flatMap(({ spec }) => spec.hosts);
+    return isRefusal(pinnace) && isUnknown(difference) &&
+      ofKind(one, "VirtualService").flatMap(({ spec }) => spec.hosts ?? []).some((host) =>
+        covers(host, nameOf(probe)) && services.some((service) => covers(host, service))
+      );
+  },
   "Default SNI": ({ istiod, pinnace }) =>
     String(pinnace).replaceAll(/TLS\(.*?\)/g, "TLS()") === String(istiod),
 };
@@ -85,11 +93,16 @@ function isUnknown({ probe, case: one }: Difference): boolean {
 
 /** Whether an entry has a host that matches `name` on the port. */
 function declares(one: Case, name: string, port: number): boolean {
-  const lower = name.toLowerCase();
   return ofKind(one, "ServiceEntry").some(({ spec }) =>
     spec.ports?.some(({ number }) => number === port) &&
-    spec.hosts.some((host) => host.startsWith("*") ? lower.endsWith(host.slice(1)) : host === lower)
+    spec.hosts.some((host) => covers(host, name.toLowerCase()))
   );
+}
+
+/** Whether a host, which may be a wildcard or short, stands for a name. */
+function covers(host: string, name: string): boolean {
+  if (host.startsWith("*")) return name.endsWith(host.slice(1));
+  return host === (host.includes(".") ? name : name.split(".")[0]);
 }
 
 /** Whether a route names one of the hosts, in full or by its first label. */

@@ -48,7 +48,8 @@ export function probesOf(one: Case): Probe[] {
     ]] as const;
     changes.push({ headers }, { headers, method: "OPTIONS" });
   }
-  const all = targetsOf(one).flatMap((target) => probesFor(target, changes));
+  const targets = targetsOf(one);
+  const all = [...targets.flatMap((target) => probesFor(target, changes)), ...crossed(targets)];
   return [...new Map(all.map((probe) => [showProbe(probe), probe])).values()];
 }
 
@@ -73,6 +74,14 @@ function targetsOf(one: Case): Target[] {
     ...target,
     host: target.host.replace("*", "any"),
   }));
+}
+
+/** Returns a request for each host on the HTTP ports of the others. */
+function crossed(targets: readonly Target[]): Probe[] {
+  const plain = { kind: "HTTP/1.1", address: ANY_ADDRESS, method: "GET", path: "/" } as const;
+  return targets.filter(({ port }) => port.protocol === "HTTP").flatMap(({ port }) =>
+    targets.map(({ host }) => ({ ...plain, port: port.number, authority: host, headers: [] }))
+  );
 }
 
 function probesFor({ host, address, port }: Target, changes: readonly Change[]): Probe[] {
