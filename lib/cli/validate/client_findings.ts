@@ -6,6 +6,7 @@ import { listAll, plural } from "../../base/text.ts";
 import type { ClientKind } from "../../model/settings.ts";
 import type { ViewKind } from "../../view/client_views.ts";
 import type { ClientWorkload } from "../../view/client_workload.ts";
+import { detectsProtocol, protocolClass } from "../../view/shared/names.ts";
 import { CLIENT_NAMES } from "../../view/view_builders.ts";
 import { snapshotOf } from "../config_snapshot.ts";
 import type { ReadConfig } from "../read_config.ts";
@@ -18,21 +19,27 @@ import { type Loss, lossesOf, NOT_SERVED, SAMPLE_SIZE } from "./losses.ts";
 /** The number of notes listed per rule, or per kind of ignored object. */
 const NOTES_PER_RULE = 10;
 
+export interface ClientFindings {
+  readonly findings: readonly ReportedFinding[];
+  /** Lines that say what was not listed or not checked. They are not findings. */
+  readonly remarks: readonly string[];
+}
+
 /** Returns the findings for the `chosen` kinds of client. `folder` is the base of file names. */
 export function clientFindings(
   read: ReadConfig,
   folder: string,
   chosen?: readonly ClientKind[],
-): ReportedFinding[] {
+): ClientFindings {
   const { settings } = read.result;
   const audiences = settings === undefined ? [] : audiencesOf(settings, read.written, chosen);
-  if (audiences.length === 0) return [];
+  if (audiences.length === 0) return { findings: [], remarks: [] };
   const declared = new Set(audiences.filter((one) => one.declared).map(({ kind }) => kind));
   const { losses, unchecked, sampled } = lossesOf(snapshotOf(read)!, audiences);
   const origins = new LossOrigins(read, folder);
   const findings: ReportedFinding[] = [];
   const listed = new Map<string, number>();
-  const unlisted = new Set<Loss>();
+  const unlisted: Loss[] = [];
   const reported = new Set(read.findings.map(({ rule, subject }) => `${rule} ${subject}`));
   for (const loss of losses) {
     // A loader rule of the same name has already reported it for all clients.
@@ -44,30 +51,31 @@ export function clientFindings(
       if (!isWarning) listed.set(group, count + 1);
       findings.push({ ...findingOf(loss, isWarning ? "warning" : "note"), ...origins.of(loss) });
     } else {
-      unlisted.add(loss);
+      unlisted.push(loss);
     }
   }
-  for (const kind of VIEW_KINDS) {
-    const [first, ...more] = [...unlisted].filter(({ kinds }) => kinds.has(kind));
-    if (first === undefined) continue;
-    // A summary of one finding would be no shorter than the finding.
-    if (more.length === 0) unlisted.delete(first);
-    const note = more.length === 0 ? findingOf(first, "note") : summaryOf(kind, [first, ...more]);
-    findings.push({ ...note, ...origins.of(first) });
+  const remarks = VIEW_KINDS.flatMap((kind) =>
+    summaryOf(kind, unlisted.filter(({ kinds }) => kinds.has(kind)))
+  );
+  if (sampled.length > 0) remarks.push(describeSample(sampled));
+  if (unchecked > 0) {
+    remarks.push(
+      `Not checked: the views of up to ${unchecked} more client namespaces or label sets; ` +
+        "validate fewer files at a time",
+    );
   }
-  return [
-    ...findings,
-    ...(sampled.length === 0 ? [] : [sampledNote(sampled)]),
-    ...(unchecked === 0 ? [] : [uncheckedNote(unchecked)]),
-  ];
+  return { findings, remarks };
 }
 
-/** Envoy can call any service. Of the others, only a gRPC port suggests its kind of client. */
-function isLikely({ kinds, served }: Loss): boolean {
-  const speaksGrpc = served?.service.ports.some(({ protocol }) =>
-    protocol.toUpperCase() === "GRPC"
-  );
-  return kinds.has("envoy") || (kinds.has("grpc") && speaksGrpc === true);
+/** Envoy can call any service. gRPC clients are likely on a gRPC port, and possible on HTTP. */
+function isLikely({ kinds, served, rule }: Loss): boolean {
+  if (kinds.has("envoy")) return true;
+  const isWrittenRule = rule === "view/unserved-traffic" || rule === "view/grpc-match";
+  return kinds.has("grpc") &&
+    (served?.service.ports ?? []).some((port) =>
+      port.protocol.toUpperCase() === "GRPC" ||
+      (isWrittenRule && (protocolClass(port) === "http" || detectsProtocol(port)))
+    );
 }
 
 function findingOf(loss: Loss, severity: "warning" | "note"): ReportedFinding {
@@ -92,35 +100,15 @@ function describeClient(client: ClientWorkload | undefined): string {
   return ` in namespace ${client.namespace}${labels === "" ? "" : ` with labels ${labels}`}`;
 }
 
-function summaryOf(kind: ViewKind, losses: readonly Loss[]): ReportedFinding {
+function summaryOf(kind: ViewKind, losses: readonly Loss[]): string[] {
+  if (losses.length === 0) return [];
   const rules = [...new Set(losses.map(({ rule }) => rule))].sort().join(", ");
-  return {
-    severity: "note",
-    rule: "view/more",
-    message: `for ${CLIENT_NAMES[kind]}: ${plural(losses.length, "finding")} not listed (${rules})`,
-    hint: `if you serve such clients, run \`pinnace validate --as ${kind}\``,
-    clients: [kind],
-  };
+  const count = plural(losses.length, "finding");
+  return [`Not listed: ${count} for ${CLIENT_NAMES[kind]} (${rules}); use --as ${kind}`];
 }
 
-function sampledNote(clients: readonly ViewKind[]): ReportedFinding {
-  const who = listAll(clients.map((kind) => CLIENT_NAMES[kind]));
-  const flags = clients.map((kind) => `--as ${kind}`).join(" ");
-  return {
-    severity: "note",
-    rule: "view/more",
-    message: `only ${SAMPLE_SIZE} services were checked for ${who}`,
-    hint: `if you serve such clients, run \`pinnace validate ${flags}\``,
-    clients,
-  };
-}
-
-function uncheckedNote(views: number): ReportedFinding {
-  return {
-    severity: "note",
-    rule: "view/more",
-    message: `the configuration is too large to check the views of ${views} more client ` +
-      "namespaces or label sets",
-    hint: "validate fewer files at a time, or see `pinnace status` once those clients connect",
-  };
+function describeSample(kinds: readonly ViewKind[]): string {
+  const who = listAll(kinds.map((kind) => CLIENT_NAMES[kind]));
+  const flags = kinds.map((kind) => `--as ${kind}`).join(" ");
+  return `Only ${SAMPLE_SIZE} services were checked for ${who}; use ${flags}`;
 }

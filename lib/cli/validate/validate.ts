@@ -32,15 +32,17 @@ export async function validate({ config, format, as }: ValidateOptions): Promise
   const read = readConfig(config);
   const { result, written } = read;
   const folder = folderOf(resolve(config));
+  const clients = clientFindings(read, folder, as);
   const all = read.withFindings<ReportedFinding>([
     ...await fileFindings(written, folder),
-    ...clientFindings(read, folder, as),
+    ...clients.findings,
   ]);
   const findings = all.map(withShortPath);
   const report = findingsReport(findings, result.stats);
   await print(formatReport(findings, report, format), Deno.stdout);
   if (format === "text") await print(describeRules(findings), Deno.stderr);
   await print(describeCounts(report), Deno.stderr);
+  await print(clients.remarks.map((line) => `${line}\n`).join(""), Deno.stderr);
   await print(describeRemoteSources(read), Deno.stderr);
   return report.errors === 0 ? EXIT.ok : EXIT.failure;
 }

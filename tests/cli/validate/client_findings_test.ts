@@ -1,4 +1,4 @@
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { readConfig } from "../../../lib/cli/read_config.ts";
 import { clientFindings } from "../../../lib/cli/validate/client_findings.ts";
 import { findingsReportSchema } from "../../../lib/cli/validate/findings_report.ts";
@@ -45,7 +45,7 @@ async function check(manifests: string, settings = "", as?: readonly ClientKind[
   await using dir = await folder(manifests === "" ? { "p.yaml": files["p.yaml"]! } : files);
   const read = readConfig(dir.path);
   assertEquals(read.findings.filter(({ severity }) => severity === "error"), []);
-  const found = clientFindings(read, dir.path, as);
+  const found = clientFindings(read, dir.path, as).findings;
   return found.map((one) => {
     const { file, line, column } = read.positionOf(one.position!.file, one.path!);
     const at = files[file.split("/").at(-1)!]!.split("\n")[line! - 1]!.slice(column! - 1);
@@ -129,11 +129,7 @@ Deno.test("client findings: notes are bounded, and --as lists everything", async
     (_, index) => `  - {name: s${index}, ports: [53/UDP], endpoints: [192.0.2.2]}\n`,
   );
   const manifests = `services:\n${many.join("")}`;
-  const notes = await check(manifests);
-  assert(notes.length < 15, `${notes.length} notes`);
-  assert(
-    notes.some(({ rule, message }) => rule === "view/more" && message.includes("20 findings")),
-  );
+  assertEquals((await check(manifests)).length, 10);
   assertEquals((await check(manifests, "", ["envoy"])).length, 30);
 });
 
@@ -143,16 +139,23 @@ Deno.test("client findings: say when a large configuration was checked only in p
     (_, index) => `  - {name: a${index}, ports: [80/HTTP], endpoints: [192.0.2.2]}\n`,
   );
   await using dir = await folder({ "p.yaml": SERVICE + many.join(""), "m.yaml": MUTUAL });
-  const found = clientFindings(readConfig(dir.path), dir.path);
-  assertEquals(found.map(({ rule, clients }) => [rule, clients]), [
+  const { findings, remarks } = clientFindings(readConfig(dir.path), dir.path);
+  assertMatch(remarks.join(), /^Only 1000 services were checked for gRPC clients and Dubbo/);
+  assertEquals(findings.map(({ rule, clients }) => [rule, clients]), [
     ["view/unserved-traffic", ["envoy"]],
     ["view/unserved-traffic", ["grpc", "dubbo"]],
-    ["view/more", ["grpc", "dubbo"]],
   ]);
 });
 
 Deno.test("client findings: every rule with a field or hint exists", () => {
   assertEquals(Object.keys(LOSS_RULES).filter((rule) => RULE_SUMMARIES[rule] === undefined), []);
+});
+
+Deno.test("validate: an unlikely loss is no finding, only a line on stderr", async () => {
+  await using dir = await folder({ "p.yaml": SERVICE.replace("192.0.2.1", "127.0.0.1") });
+  const { stdout, stderr } = await pinnace("validate", "--config", dir.path);
+  assertEquals(stdout, "");
+  assertMatch(stderr, /: OK\nNot listed: 1 finding for Dubbo applications .*--as dubbo\n$/);
 });
 
 Deno.test("validate: notes appear in every format, and are neither errors nor warnings", async () => {
