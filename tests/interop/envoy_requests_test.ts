@@ -118,7 +118,10 @@ interopTest("envoy: selects a service by detected protocol and by address", [ENV
   await using greeter = new StreamUpstream({ name: "greeter" });
   await using secure = new StreamUpstream({ name: "secure" }, keyPair);
   await using encrypted = new HttpUpstream({ name: "encrypted" }, keyPair);
-  const [shared, silent, tls, vip, tlsVip, originated] = freePorts(6) as [number, ...number[]];
+  const [shared, silent, tls, vip, tlsVip, mixed, originated] = freePorts(7) as [
+    number,
+    ...number[],
+  ];
   await using _served = await serve([
     entry("a", shared, one),
     entry("b", shared, two),
@@ -130,6 +133,8 @@ interopTest("envoy: selects a service by detected protocol and by address", [ENV
     entry("declared", vip!, two, { protocol: "HTTP" }),
     routed("vip", [answer("routed", { uri: { exact: "/routed" } })]),
     entry("tls-vip", tlsVip!, secure, { protocol: "TLS", addresses: ["127.0.0.1"] }),
+    entry("mixed-http", mixed!, one, { protocol: "HTTP" }),
+    entry("mixed-any", mixed!, two),
     entry("out", originated!, encrypted),
     manifest("DestinationRule", "out", {
       host: "out.test",
@@ -141,6 +146,9 @@ interopTest("envoy: selects a service by detected protocol and by address", [ENV
   assertEquals(await who(shared, "unknown.test", "/routed"), "one");
   const old = await firstLine(await Deno.connect({ port: shared }), "GET / HTTP/1.0\r\n\r\n");
   assertEquals(old, "HTTP/1.0 200 OK");
+  const forOther = "GET / HTTP/1.0\r\nHost: mixed-http.test\r\n\r\n";
+  const refused = await firstLine(await Deno.connect({ port: mixed! }), forOther);
+  assertEquals(refused, "HTTP/1.1 426 Upgrade Required");
   using h2c = Deno.createHttpClient({ http1: false, http2: true });
   const response = await fetch(`http://127.0.0.1:${shared}/routed`, { client: h2c });
   assertEquals((await response.json()).who, "one");

@@ -111,8 +111,11 @@ export const HTTP_INSPECTOR: NamedExtension = {
   typedConfig: httpInspectorCodec.pack({}),
 };
 
-/** What {@link HTTP_INSPECTOR} reports, except HTTP/1.0: that works only through a TCP proxy. */
-export const PLAIN_HTTP: readonly string[] = ["http/1.1", "h2c"];
+/** The protocols that {@link HTTP_INSPECTOR} reports and the connection manager accepts. */
+export const ROUTED_HTTP: readonly string[] = ["http/1.1", "h2c"];
+
+/** The application protocols that {@link HTTP_INSPECTOR} reports. */
+export const PLAIN_HTTP: readonly string[] = ["http/1.0", ...ROUTED_HTTP];
 
 /** Returns the HTTP connection manager network filter. */
 export function httpConnectionManager(message: Partially<HttpConnectionManager>): NamedExtension {

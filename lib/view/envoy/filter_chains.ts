@@ -25,6 +25,7 @@ import {
   httpConnectionManager,
   httpForwardProxy,
   PLAIN_HTTP,
+  ROUTED_HTTP,
   ROUTER,
   sniForwardProxy,
   tcpProxy,
@@ -219,14 +220,18 @@ function httpChains(
   const filters = (routeConfigName = routesName(port)) => [
     httpConnectionManager({ ...manager, rds: { configSource: ADS, routeConfigName } }),
   ];
-  const plain = { applicationProtocols: PLAIN_HTTP };
+  // HTTP/1.0 works only through a TCP proxy. If HTTP is declared, that would be another service's.
+  const routed = { applicationProtocols: ROUTED_HTTP };
+  const plain = parts.every(({ detected }) => detected)
+    ? routed
+    : { applicationProtocols: PLAIN_HTTP };
   const declared = prefixesByText(parts.filter(({ detected }) => !detected));
   const own = prefixesByText(parts);
   const detecting = byAddress.flatMap(({ part: { data: { name, httpRoutes } }, prefixes }) => {
     const alone = prefixes.filter(({ text }) => !declared.has(text));
     if (httpRoutes === undefined || alone.length === 0) return [];
     for (const { text } of alone) own.delete(text);
-    return [chain(`http ${name}`, alone, plain, filters(httpRoutes))];
+    return [chain(`http ${name}`, alone, routed, filters(httpRoutes))];
   });
   const ranges = byAddress.flatMap(({ prefixes }) => prefixes);
   const taken = new Set(ranges.map(({ text }) => text));

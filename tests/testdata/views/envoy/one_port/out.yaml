@@ -90,6 +90,7 @@ LDS:
         name: tls outbound|9000||secure.example.com
       - filterChainMatch:
           applicationProtocols:
+            - http/1.0
             - http/1.1
             - h2c
         filters:

@@ -136,6 +136,7 @@ LDS:
         name: tls outbound|443||web.example.com
       - filterChainMatch:
           applicationProtocols:
+            - http/1.0
             - http/1.1
             - h2c
         filters:
@@ -189,6 +190,7 @@ LDS:
             - addressPrefix: 10.0.0.0
               prefixLen: 8
           applicationProtocols:
+            - http/1.0
             - http/1.1
             - h2c
         filters:
