@@ -286,8 +286,9 @@ function connectionManager(
     statPrefix: `outbound_${port}`,
     httpFilters: [
       ...(parts.some(({ grpcWeb }) => grpcWeb) ? [GRPC_WEB] : []),
-      ...(parts.some(({ cors }) => cors) ? [CORS] : []),
+      // As in Istio, faults also apply to CORS preflights.
       ...(parts.some(({ fault }) => fault) ? [FAULT] : []),
+      ...(parts.some(({ cors }) => cors) ? [CORS] : []),
       ...(parts.some(({ forwardProxy }) => forwardProxy) ? [FORWARD_PORT, httpForwardProxy()] : []),
       ROUTER,
     ],

@@ -119,10 +119,10 @@ LDS:
                   resourceApiVersion: V3
                 routeConfigName: '80'
               httpFilters:
-                - name: envoy.filters.http.cors
-                  typedConfig: Cors
                 - name: envoy.filters.http.fault
                   typedConfig: HTTPFault
+                - name: envoy.filters.http.cors
+                  typedConfig: Cors
                 - name: envoy.filters.http.router
                   typedConfig: Router
               upgradeConfigs:
