@@ -260,7 +260,9 @@ function tcpChain(
   prefixes: readonly Prefix[],
   match: Partially<FilterChainMatch>,
 ): Partially<FilterChain> {
-  return chain(`${label} ${name}`, prefixes, match, [proxyTo(name, shares, proxy)]);
+  // Envoy closes a connection whose chain has no filters.
+  const filters = shares.length === 0 ? [] : [proxyTo(name, shares, proxy)];
+  return chain(`${label} ${name}`, prefixes, match, filters);
 }
 
 function chain(

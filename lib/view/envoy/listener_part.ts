@@ -65,6 +65,7 @@ export interface TcpPart extends AnyPart {
   readonly kind: "tcp";
   /** The name of the service's default cluster. */
   readonly name: string;
+  /** If empty, connections are closed. */
   readonly shares: readonly ClusterShare[];
   /** The TCP proxy's timeouts and hash policy. */
   readonly proxy: Partially<TcpProxy>;
@@ -115,12 +116,13 @@ export function listenerParts(
   const http = detected ? [httpPart(routed, port, common)] : [];
   if (!primary) return { parts: http, missing: [] };
   const { streams, missing } = proxyFields(routed, port, streamTargets(service, traffic, port));
+  // Without a destination it still holds its addresses, or another service would get them.
+  const isServed = streams !== undefined || common.prefixes.length > 0;
   // DYNAMIC_DNS needs a host name, which plain TCP does not carry.
-  if (streams === undefined || service.resolution === "DYNAMIC_DNS") {
-    return { parts: http, missing };
-  }
+  if (!isServed || service.resolution === "DYNAMIC_DNS") return { parts: http, missing };
+  const fields = streams ?? { name: defaultCluster(service, port), shares: [], proxy: {} };
   const routes = detected ? { httpRoutes: virtualHostName(service, port) } : {};
-  return { parts: [...http, { kind: "tcp", ...common, ...streams, ...routes }], missing };
+  return { parts: [...http, { kind: "tcp", ...common, ...fields, ...routes }], missing };
 }
 
 function httpPart(

@@ -172,3 +172,16 @@ destinationRules:
     JSON.stringify(LDS![`outbound|${port}`]).includes("original_dst");
   assertEquals([80, 81, 82].map(recovers), [true, true, false]);
 });
+
+Deno.test("envoy translator: a TCP service without a destination keeps its address", () => {
+  const streams = [{ kind: "tcp", to: [{ host: "gone.test", weight: 1 }] }] as const;
+  const { LDS } = resourcesOf(viewOf(
+    served("a/db", { ports: TCP, addresses: ["240.0.0.1"] }, { streams }),
+    served("a/other", { ports: TCP }),
+  ));
+  const chains = LDS!["outbound|5432"]!["filterChains"] as JsonObject[];
+  assertEquals(chains.map(({ name, filters }) => [name, filters !== undefined]), [
+    ["tcp outbound|5432||db.a at 240.0.0.1/32", false],
+    ["tcp outbound|5432||other.a", true],
+  ]);
+});
