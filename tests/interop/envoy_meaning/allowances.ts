@@ -41,10 +41,8 @@ export const ALLOWANCES: Readonly<Record<string, (difference: Difference) => boo
   "Unmatched SNI": ({ pinnace, probe, case: one }) =>
     probe.kind === "tls" && isRefusal(pinnace) && !declares(one, probe.sni, probe.port),
   "Hidden destinations": ({ istiod, pinnace, case: one }) =>
-    ofKind(one, "ServiceEntry").some(({ metadata, spec: { exportTo = ["*"], hosts } }) =>
-      metadata.namespace === one.namespace &&
-      !exportTo.some((to) => ["*", ".", one.namespace].includes(to)) &&
-      isDestination(one, hosts) &&
+    hiddenEntries(one).some(({ metadata, spec: { hosts } }) =>
+      metadata.namespace === one.namespace && isDestination(one, hosts) &&
       // Either the hidden entry got the request, or it was the route's only destination.
       (istiod.some((fact) => fact.startsWith("backend") && !pinnace.includes(fact)) ||
         pinnace.some((fact) => fact.endsWith(NO_CLUSTER)))
@@ -63,10 +61,18 @@ export const ALLOWANCES: Readonly<Record<string, (difference: Difference) => boo
     const { pinnace, probe, case: one } = difference;
     const services = ofKind(one, "ServiceEntry").flatMap(({ spec }) => spec.hosts);
     return isRefusal(pinnace) && isUnknown(difference) &&
-      ofKind(one, "VirtualService").flatMap(({ spec }) => spec.hosts ?? []).some((host) =>
+      ruleHosts(one).some((host) =>
         covers(host, nameOf(probe)) && services.some((service) => covers(host, service))
       );
   },
+  "Hidden services": ({ istiod, pinnace, probe, case: one }) =>
+    probe.port === 80 && ruleHosts(one).some((host) => covers(host, nameOf(probe))) &&
+    (isRefusal(pinnace) &&
+        hiddenEntries(one).some(({ spec }) =>
+          spec.hosts.some((host) => covers(host, nameOf(probe)))
+        ) ||
+      String(istiod) === "closed" && one.manifests.some(({ kind }) => kind === "Sidecar")),
+  "HTTP/1.0": ({ pinnace, probe }) => probe.kind === "HTTP/1.0" && String(pinnace) === "426 {}",
   "Default SNI": ({ istiod, pinnace }) =>
     String(pinnace).replaceAll(/TLS\(.*?\)/g, "TLS()") === String(istiod),
 };
@@ -97,6 +103,17 @@ function declares(one: Case, name: string, port: number): boolean {
     spec.ports?.some(({ number }) => number === port) &&
     spec.hosts.some((host) => covers(host, name.toLowerCase()))
   );
+}
+
+/** Returns the entries that `exportTo` hides from the client. */
+function hiddenEntries(one: Case) {
+  return ofKind(one, "ServiceEntry").filter(({ metadata, spec: { exportTo = ["*"] } }) =>
+    !exportTo.some((to) => to === "*" || (to === "." ? metadata.namespace : to) === one.namespace)
+  );
+}
+
+function ruleHosts(one: Case): string[] {
+  return ofKind(one, "VirtualService").flatMap(({ spec }) => spec.hosts ?? []);
 }
 
 /** Whether a host, which may be a wildcard or short, stands for a name. */

@@ -46,7 +46,8 @@ export function generate(seed: number): Case {
       `${name}.${namespace}.svc.cluster.local`,
       `*.${name}.test`,
     ], opaque ? 1 : 2);
-    const addresses = dice.maybe(opaque ? 0.8 : 0.3, () => [`198.51.100.${index + 1}`]);
+    // Entries that TCP cannot tell apart are a conflict, which the two resolve differently.
+    const addresses = dice.maybe(opaque && index > 0 ? 1 : 0.4, () => [`198.51.100.${index + 1}`]);
     const exportTo = dice.maybe(0.15, () => dice.pick([["."], ["*"], ["shop"], ["lab"]]));
     const split = ports.length > 1 && dice.chance(0.2);
     const workloads = ["v1", "v2", "v2"].slice(0, dice.pick([2, 2, 3])).map((version, i) => ({
@@ -93,13 +94,22 @@ export function generate(seed: number): Case {
       add("DestinationRule", `rule${i}`, namespace, destinationRule(dice, service, namespace));
     }
     const homes = dice.pick([[], [], [namespace], [namespace], [namespace], [namespace, "lab"]]);
+    const wildcard = service.host.endsWith(".shop.test") ? "*.example.com" : "*.shop.test";
+    // Istio's ports for a host without a service are arbitrary if VirtualServices compete.
+    const otherHosts = homes.length === 1 && dice.chance(0.3)
+      ? [i === 0 ? wildcard : `other${i}.example.net`]
+      : [];
     for (const [j, home] of homes.entries()) {
-      for (const [name, spec] of virtualServices(dice, `routes${i}${j}`, service, services, home)) {
+      const place = { namespace: home, otherHosts };
+      for (
+        const [name, spec] of virtualServices(dice, `routes${i}${j}`, service, services, place)
+      ) {
         add("VirtualService", name, home, spec);
       }
     }
   }
-  if (dice.chance(0.3)) {
+  // In Istio, a rule that selects other workloads still hides a wildcard rule.
+  if (dice.chance(0.4) && !JSON.stringify(manifests).includes("matchLabels")) {
     const wide = { ...dice.pick(services), host: dice.pick(["*.test", "*.local"]), subsets: false };
     const namespace = dice.pick(["shop", "lab", "istio-system"]);
     add("DestinationRule", "wide", namespace, destinationRule(dice, wide, namespace));

@@ -112,13 +112,13 @@ export function virtualServices(
   name: string,
   service: Service,
   services: readonly Service[],
-  namespace: string,
+  { namespace, otherHosts }: { namespace: string; otherHosts: readonly string[] },
 ): [name: string, spec: object][] {
-  const destination = (protocols: RegExp) => {
+  const destination = (protocols: RegExp, withPort = false) => {
     const fits = ({ protocol }: Port) => protocols.test(protocol ?? "");
     const others = services.filter(({ ports }) => ports.some(fits));
     const to = dice.chance(0.6) ? service : dice.pick(others);
-    const needsPort = to.ports.length > 1 && (to !== service || dice.chance(0.5));
+    const needsPort = withPort || to.ports.length > 1 && (to !== service || dice.chance(0.5));
     return {
       host: spelling(dice, to, namespace),
       subset: dice.maybe(to.subsets ? 0.7 : 0, () => dice.pick(["v1", "v2"])),
@@ -138,7 +138,7 @@ export function virtualServices(
       return { directResponse: { status: 418, body: { string: name } }, ...headers(0.2) };
     }
     const shares = route(http, () => headers(0.15));
-    const mirror = dice.maybe(0.25, () => destination(http));
+    const mirror = dice.maybe(0.25, () => destination(http, true));
     // Round robin would pair each request with its copy, so they need different endpoints.
     const apart = shares.every((share) => entryOf(share.destination) !== entryOf(mirror));
     const changed = { route: shares, ...headers(0.3) };
@@ -173,11 +173,10 @@ export function virtualServices(
   const [tcp, tls] = [/^(TCP|)$/, /^(TLS|HTTPS)$/];
   const delegates = has(http) && dice.chance(0.15);
   const delegation = { match: [{ uri: { prefix: "/a" } }], delegate: { name: `${name}-part` } };
-  const wildcard = service.host.endsWith(".shop.test") ? "*.example.com" : "*.shop.test";
   const spec = {
     hosts: [
       has(tls) ? service.host : spelling(dice, service, namespace),
-      ...(dice.maybe(0.15, () => [dice.pick([`${name}.example.com`, wildcard])]) ?? []),
+      ...otherHosts,
     ],
     exportTo: dice.maybe(0.1, () => ["."]),
     gateways: dice.maybe(0.15, () => dice.pick([["mesh"], ["edge", "mesh"], ["edge"]])),

@@ -78,9 +78,9 @@ function targetsOf(one: Case): Target[] {
 
 /** Returns a request for each host on the HTTP ports of the others. */
 function crossed(targets: readonly Target[]): Probe[] {
-  const plain = { kind: "HTTP/1.1", address: ANY_ADDRESS, method: "GET", path: "/" } as const;
+  const plain = { kind: "HTTP/1.1", method: "GET", path: "/", headers: [] } as const;
   return targets.filter(({ port }) => port.protocol === "HTTP").flatMap(({ port }) =>
-    targets.map(({ host }) => ({ ...plain, port: port.number, authority: host, headers: [] }))
+    targets.map(({ host, address }) => ({ ...plain, address, port: port.number, authority: host }))
   );
 }
 
