@@ -40,9 +40,9 @@ export const ALLOWANCES: Readonly<Record<string, (difference: Difference) => boo
     istiod.includes("closed") && danglingPorts.includes(probe.port),
   "Unmatched SNI": ({ pinnace, probe, case: one }) =>
     probe.kind === "tls" && isRefusal(pinnace) && !declares(one, probe.sni, probe.port),
-  "Hidden destinations": ({ istiod, pinnace, case: one }) =>
+  "Hidden destinations": ({ istiod, pinnace, probe, case: one }) =>
     hiddenEntries(one).some(({ metadata, spec: { hosts } }) =>
-      metadata.namespace === one.namespace && isDestination(one, hosts) &&
+      metadata.namespace === one.namespace && mayRoute(one, probe, hosts) &&
       // Either the hidden entry got the request, or it was the route's only destination.
       (istiod.some((fact) => fact.startsWith("backend") && !pinnace.includes(fact)) ||
         pinnace.some((fact) => fact.endsWith(NO_CLUSTER)))
@@ -122,10 +122,21 @@ function covers(host: string, name: string): boolean {
   return host === (host.includes(".") ? name : name.split(".")[0]);
 }
 
-/** Whether a route names one of the hosts, in full or by its first label. */
-function isDestination(one: Case, hosts: readonly string[]): boolean {
-  const rules = JSON.stringify(ofKind(one, "VirtualService"));
-  return hosts.flatMap((host) => [host, host.split(".")[0]])
+/** Whether a VirtualService that may apply to the probe has one of the hosts as a destination. */
+function mayRoute(one: Case, probe: Probe, destinations: readonly string[]): boolean {
+  const name = nameOf(probe);
+  const applies = (host: string) => covers(host, name) || host.startsWith(`${name}.`);
+  // Only on a port that every entry declares as HTTP does the name alone select the route.
+  const byAddress = name === probe.address ||
+    ofKind(one, "ServiceEntry").flatMap(({ spec }) => spec.ports ?? []).some((port) =>
+      port.number === probe.port && !/^(HTTP2?|GRPC.*)$/.test(port.protocol ?? "")
+    );
+  const rules = JSON.stringify(
+    ofKind(one, "VirtualService").filter(({ spec }) =>
+      byAddress || (spec.hosts?.some(applies) ?? true)
+    ),
+  );
+  return destinations.flatMap((host) => [host, host.split(".")[0]])
     .some((host) => rules.includes(`"host":"${host}"`));
 }
 

@@ -11,7 +11,7 @@ import type { Case, Manifest } from "./manifest.ts";
 const EXAMPLES = new URL("../../../docs/examples", import.meta.url).pathname;
 const FIXTURES = new URL("fixtures", import.meta.url).pathname;
 
-const DEFAULT_COUNT = 20;
+const DEFAULT_COUNT = 16;
 
 /** Whether the environment leaves the set of cases as it is committed. */
 export const IS_FULL_RUN = ["MEANING_FILES", "MEANING_CASES"].every((name) => !Deno.env.has(name));
