@@ -35,18 +35,14 @@ export const ALLOWANCES: Readonly<Record<string, (difference: Difference) => boo
   "Silent clients": (difference) =>
     difference.probe.kind === "silent" && isDetected(difference) &&
     difference.istiod.includes(NO_ANSWER) && difference.pinnace.every((fact) => /^hi /.test(fact)),
-  "Missing destinations": ({ istiod, probe, danglingPorts }) =>
+  "Missing destinations": ({ istiod, pinnace, probe, danglingPorts }) =>
     istiod.some((fact) => fact.endsWith(NO_CLUSTER)) ||
-    istiod.includes("closed") && danglingPorts.includes(probe.port),
+    istiod.includes("closed") && danglingPorts.includes(probe.port) ||
+    // A route without any destination also loses its CORS policy and header changes.
+    "method" in probe && probe.method === "OPTIONS" && String(pinnace).endsWith(NO_CLUSTER) &&
+      istiod.every((fact) => fact.includes("access-control-allow")),
   "Unmatched SNI": ({ pinnace, probe, case: one }) =>
     probe.kind === "tls" && isRefusal(pinnace) && !declares(one, probe.sni, probe.port),
-  "Hidden destinations": ({ istiod, pinnace, probe, case: one }) =>
-    hiddenEntries(one).some(({ metadata, spec: { hosts } }) =>
-      metadata.namespace === one.namespace && mayRoute(one, probe, hosts) &&
-      // Either the hidden entry got the request, or it was the route's only destination.
-      (istiod.some((fact) => fact.startsWith("backend") && !pinnace.includes(fact)) ||
-        pinnace.some((fact) => fact.endsWith(NO_CLUSTER)))
-    ),
   "Redirect ports": ({ istiod, pinnace, probe: { port } }) => {
     const portless = (facts: readonly string[]) => String(facts).replaceAll(/:\d+/g, "");
     return String(pinnace).includes(`:${port + LISTENERS.portOffset}/`) &&
@@ -65,16 +61,24 @@ export const ALLOWANCES: Readonly<Record<string, (difference: Difference) => boo
         covers(host, nameOf(probe)) && services.some((service) => covers(host, service))
       );
   },
-  "Hidden services": ({ istiod, pinnace, probe, case: one }) =>
-    probe.port === 80 && ruleHosts(one).some((host) => covers(host, nameOf(probe))) &&
-    (isRefusal(pinnace) &&
-        hiddenEntries(one).some(({ spec }) =>
-          spec.hosts.some((host) => covers(host, nameOf(probe)))
-        ) ||
-      String(istiod) === "closed" && one.manifests.some(({ kind }) => kind === "Sidecar")),
+  "Cluster hosts without a service": ({ pinnace, probe, case: one }) =>
+    isRefusal(pinnace) && probe.port === 80 &&
+    ruleHosts(one).some((host) => covers(host, nameOf(probe))) &&
+    nameOf(probe).endsWith(".svc.cluster.local") &&
+    (hasSidecar(one) || hiddenEntries(one).some(({ spec }) => spec.hosts.includes(nameOf(probe)))),
+  "Port 80 with a Sidecar": ({ istiod, probe, case: one }) =>
+    String(istiod) === "closed" && probe.port === 80 && hasSidecar(one) &&
+    ruleHosts(one).some((host) => covers(host, nameOf(probe))),
   "HTTP/1.0": ({ pinnace, probe }) => probe.kind === "HTTP/1.0" && String(pinnace) === "426 {}",
   "Default SNI": ({ istiod, pinnace }) =>
     String(pinnace).replaceAll(/TLS\(.*?\)/g, "TLS()") === String(istiod),
+  "Hidden destinations": ({ istiod, pinnace, probe, case: one }) =>
+    hiddenEntries(one).some(({ metadata, spec: { hosts } }) =>
+      metadata.namespace === one.namespace && mayRoute(one, probe, hosts) &&
+      // Either the hidden entry got the request, or it was the route's only destination.
+      (istiod.some((fact) => fact.startsWith("backend") && !pinnace.includes(fact)) ||
+        pinnace.some((fact) => fact.endsWith(NO_CLUSTER)))
+    ),
 };
 
 /** Returns the name of the first allowance that covers a difference. */
@@ -82,9 +86,9 @@ export function allowanceFor(difference: Difference): string | undefined {
   return Object.keys(ALLOWANCES).find((name) => ALLOWANCES[name]!(difference));
 }
 
-/** Whether the proxy knew no destination. */
+/** Whether the proxy knew no destination, or refused the upgrade or the HTTP version. */
 function isRefusal(facts: readonly string[]): boolean {
-  return facts.every((fact) => /^(closed|(400|403|404|426|502) \{\})$/.test(fact));
+  return facts.every((fact) => /^(closed|(400|404|426|502) \{\}|403 \{.*\})$/.test(fact));
 }
 
 /** Whether some entry leaves the protocol of the probe's port to be detected. */
@@ -110,6 +114,10 @@ function hiddenEntries(one: Case) {
   return ofKind(one, "ServiceEntry").filter(({ metadata, spec: { exportTo = ["*"] } }) =>
     !exportTo.some((to) => to === "*" || (to === "." ? metadata.namespace : to) === one.namespace)
   );
+}
+
+function hasSidecar({ manifests }: Case): boolean {
+  return manifests.some(({ kind }) => kind === "Sidecar");
 }
 
 function ruleHosts(one: Case): string[] {
