@@ -129,7 +129,7 @@ services:
 # defaults:
 #   namespace: default
 #   domain: svc.cluster.local
-#   clusterDomain: cluster.local   # completes short hosts in manifests; default: `domain` does
+#   clusterDomain: cluster.local   # completes short hosts in manifests, and sets the default `domain`
 #   exportTo: ["*"]
 
 # The name that peers see. Default: the host name.

@@ -232,7 +232,7 @@ export class SourceFile implements ConfigFile {
     if (native === undefined) return { ok: true, settings: {}, findings: [] };
     const checked = checkInput<{ services?: unknown[] | undefined }>(schema, native.value);
     if (!checked.ok) {
-      const stray = strayFileProblem(native.value);
+      const stray = strayFileProblem(native.value, this.main);
       return this.#brokenHead(stray === undefined ? checked.problems : [stray], native.path);
     }
     const { services: _, ...rest } = checked.value;

@@ -12,9 +12,11 @@ const TOP_LEVEL_KEYS = [...SETTING_KEYS, "services"];
 const MAX_COMPARED = 100;
 
 /** Returns the error for a document whose keys do not even resemble the valid ones. */
-export function strayFileProblem(document: Document): Problem | undefined {
+export function strayFileProblem(document: Document, isMain: boolean): Problem | undefined {
   const keys = Object.keys(document).filter((key) => !EXTENSION_KEY.test(key));
-  if (keys.length < 2 || TOP_LEVEL_KEYS.some((key) => Object.hasOwn(document, key))) {
+  if (
+    keys.length < (isMain ? 2 : 1) || TOP_LEVEL_KEYS.some((key) => Object.hasOwn(document, key))
+  ) {
     return undefined;
   }
   if (keys.includes("name") && keys.includes("ports")) {
@@ -28,6 +30,6 @@ export function strayFileProblem(document: Document): Problem | undefined {
   }
   if (keys.slice(0, MAX_COMPARED).some((key) => nearest(key, TOP_LEVEL_KEYS))) return undefined;
   const message = "file is neither a Pinnace file nor a Kubernetes manifest: " +
-    `${nameOf([keys[0]!])} and its other keys are unknown`;
+    `${nameOf([keys[0]!])} ${keys.length > 1 ? "and its other keys are" : "is"} unknown`;
   return problem("config/unknown-key", [keys[0]!], message, STRAY_FILE_HINT);
 }

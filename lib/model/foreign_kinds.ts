@@ -10,6 +10,9 @@ const OTHER_ISTIO_GROUPS: ReadonlySet<string> = new Set(
   ["install", "operator", "config", "authentication", "rbac"].map((name) => `${name}.istio.io`),
 );
 
+/** Kinds that no other project is known to use, in lower case. */
+const ISTIO_ONLY_KINDS: readonly string[] = ["serviceentry", "workloadentry", "destinationrule"];
+
 const GATEWAY_API = "gateway.networking.k8s.io";
 
 const ISTIO_GROUPS: readonly string[] = [...new Set(KINDS.map(({ group }) => group))];
@@ -24,6 +27,7 @@ export function isForeignObject(object: Readonly<Record<string, unknown>>): bool
   if (apiVersion === "" || kind === "" || kind === "List") return false;
   const group = groupOf(apiVersion).toLowerCase();
   const itemKind = kind.replace(/List$/, "").toLowerCase();
+  if (ISTIO_ONLY_KINDS.includes(itemKind)) return false;
   if (KINDS.some((one) => isTypoOf(itemKind, one.kind.toLowerCase()))) {
     return group === GATEWAY_API ? itemKind === "gateway" : isThirdParty(group);
   }

@@ -94,6 +94,40 @@ Deno.test("short hosts: follow the configured domain, also in stored content", (
   assertEquals(served(conf, "DestinationRule").spec.host, "till.shop.svc.k.test");
 });
 
+Deno.test("short hosts: match generated hosts under a custom cluster domain", () => {
+  using conf = new Case({
+    "c.yaml": "include: istio/\ndefaults: { clusterDomain: k.test }\n" + ownService("a", "80"),
+    "istio/dr.json": manifest("DestinationRule", { host: "a" }),
+  });
+  assertEquals(conf.load().findings, []);
+  assertEquals(served(conf, "ServiceEntry").spec.hosts, ["a.shop.svc.k.test"]);
+  assertEquals(served(conf, "DestinationRule").spec.host, "a.shop.svc.k.test");
+});
+
+function ownService(name: string, port: string): string {
+  return `services: { name: ${name}, namespace: shop, ports: ${port}, endpoints: 192.0.2.1 }\n`;
+}
+
+Deno.test("unused rules: reports near misses, but not other hosts of the cluster", () => {
+  const cases = [
+    ["80/HTTP", "orders", "shop", []],
+    ["80/HTTP", "reviews", "shop", []],
+    ["80/HTTP", "orders2", "shop", []],
+    ["80/HTTP", "ordres", "shop", ["pinnace/similar-host"]],
+    ["80/HTTP", "orders", "default", ["pinnace/similar-host"]],
+    ["80", "orders", "shop", ["pinnace/unused-http-routes"]],
+    ["443/HTTPS", "orders", "shop", ["pinnace/unused-http-routes"]],
+  ] as const;
+  for (const [port, host, namespace, rules] of cases) {
+    const spec = { hosts: [host], http: [{ route: to(host) }] };
+    using conf = new Case({
+      "c.yaml": "include: istio/\n" + ownService("orders", port),
+      "istio/vs.json": manifest("VirtualService", spec, { namespace }),
+    });
+    assertEquals(conf.load().findings.map(({ rule }) => rule), [...rules], `${host} ${port}`);
+  }
+});
+
 const CHECKS = "proxy.istio.io/health-checks-enabled";
 
 const workload = (checks: string, ...conditions: [string, unknown][]) =>

@@ -33,6 +33,7 @@ Deno.test("other kinds: objects of other APIs are foreign, and Istio typos are n
     ...["networking.k8s.io/v1 Gateway", "gateway.networking.k8s.io/v1 VirtualService"],
     ...["config.istio.io/v1alpha2 ServiceEntry", "Networking.Istio.io/v1 Rule"],
     ...["security.istio.io/v1 Policy", "v1 ServiceEntryList", "v1 List", "v1"],
+    "example.com/v1 ServiceEntry",
   ];
   assertEquals(foreign.filter((type) => !isForeign(type)), []);
   assertEquals(typos.filter(isForeign), []);
@@ -78,6 +79,34 @@ Deno.test("other kinds: a misspelled type, or the loss of every Istio object, re
   assertEquals(conf.objects, ["ServiceEntry default/a"]);
   assertEquals(errorsOf(documents(service, "{ apiVersion: v1, kind: List, items: [] }\n")), []);
   assertEquals(conf.objects, []);
+});
+
+Deno.test("other files: disabled manifests load, unless the file had objects", () => {
+  const disabled = A.replace(/^(?=.)/gm, "# ");
+  using conf = new Case({
+    "istio/a.yaml": A,
+    "istio/b.yaml": disabled,
+    "istio/c.yaml": "---\n# Source: chart/templates/c.yaml\n",
+  });
+  assertEquals(conf.load().findings, []);
+  const { findings } = conf.load({ "istio/a.yaml": disabled });
+  assertEquals(findings.map(({ rule }) => rule), ["config/manifests-gone"]);
+  assertEquals(conf.objects, ["ServiceEntry default/a"]);
+});
+
+Deno.test("other files: errors name a missing separator, a chart and a values file", () => {
+  const cases = [
+    [A + other("v1", "Service"), /:8:1: .*put a line with --- before each object/],
+    [other("v1", "Service") + A, /:4:1: .*put a line with --- before each object/],
+    ["apiVersion: v2\nname: shop\nversion: 1.0.0\n", /Helm chart.*`helm template`/],
+    ["replicas: 2\n", /neither a Pinnace file nor a Kubernetes manifest/],
+  ] as const;
+  for (const [text, message] of cases) {
+    using conf = new Case({ "istio/a.yaml": text });
+    assertEquals(conf.load().ok, false);
+    assertEquals(conf.findings().length, 1);
+    assertMatch(conf.findings()[0]!, message);
+  }
 });
 
 Deno.test("subfolders: unread ones with configuration are reported, and the advice reads them", () => {

@@ -38,7 +38,10 @@ export const LOSS_RULES: Readonly<Record<string, LossRule>> = {
   "view/drain-ignored": { field: "endpoints", hint: "drain fewer endpoints at a time" },
   "view/grpc-wildcard-host": { field: "hosts" },
   "view/grpc-subject-alt-names": { field: "subjectAltNames" },
-  "view/grpc-match": { field: "routes", hint: "match on uri or on a metadata header" },
+  "view/grpc-match": {
+    field: "routes",
+    hint: "match on uri or a metadata header, and replace a long {m,n} in a regex with +",
+  },
   "view/grpc-unix-endpoint": { field: "endpoints", hint: "use an IP address and a port" },
   "view/dubbo-split": { field: "routes", generatedBy: "split" },
   "view/dubbo-match": { field: "routes", hint: USE_ENVOY },

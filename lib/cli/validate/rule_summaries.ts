@@ -406,6 +406,8 @@ export const RULE_SUMMARIES: Readonly<Record<string, string>> = {
   "pinnace/short-sni-host":
     "A VirtualService has http routes and a short host that is also in sniHosts",
   "pinnace/sidecar-port": "A service with a CIDR address uses port 15001 or 15006",
+  "pinnace/similar-host":
+    "A traffic rule names a host in the cluster domain that no service here has, but one has the same name in another namespace or domain, or a name that differs by a typo",
   "pinnace/split-port": "A service with split has a UDP port, which Istio does not route",
   "pinnace/split-sum": "The weights in split cannot be scaled exactly to a total of 100",
   "pinnace/subset-label":
@@ -430,6 +432,8 @@ export const RULE_SUMMARIES: Readonly<Record<string, string>> = {
   "pinnace/unknown-port": "A destination refers to a port that its host does not have",
   "pinnace/unknown-subset":
     "A destination refers to a subset that no DestinationRule defines for its host",
+  "pinnace/unused-http-routes":
+    "A VirtualService has only http routes, but its host has no HTTP port",
   "pinnace/virtual-service-rivals":
     "Two VirtualServices route the same host for sidecars and are visible from the same namespace",
   "pinnace/warmup-ignored": "The load balancer ignores warmup",

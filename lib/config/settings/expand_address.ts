@@ -36,6 +36,7 @@ export function expandAddress(
   const mayOmitHost = /^:|^\$\{[^}]*\}$/.test(text);
   const parsed = parseHostPort(expansion.text) ??
     (mayOmitHost ? parseWildcard(expansion.text) : undefined);
+  if (parsed?.host === "*") return expandAddress(`:${parsed.port}`);
   if (parsed !== undefined) return { ok: true, ...parsed, text: expansion.text };
   const { cause, hint } = explainAddress(expansion.text);
   return {

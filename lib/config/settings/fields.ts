@@ -163,6 +163,7 @@ function quantity({ pattern, parse, advise, invalid }: Unit) {
       )
       .describe(`${description} Range: ${min} to ${max}.`);
     return advised(schema, (value) => {
+      if (/^(?:forever|default)$/i.test(String(value))) return "to use the default, remove the key";
       const hint = advise(String(value), fits);
       return typeof value === "number" ? hint ?? `write a value from ${min} to ${max}` : hint;
     }).transform((value) => parse(value)!);

@@ -36,8 +36,10 @@ export const settingsSchema = mapping({
   ).optional(),
   defaults: mapping({
     namespace: namespaceName("Namespace of services that do not set one.").default("default"),
-    domain: domainName.describe("Domain suffix of the hosts that are generated from service names.")
-      .default("svc.cluster.local"),
+    domain: domainName.describe(
+      "Domain suffix of the hosts that are generated from service names. " +
+        "Default: svc.<clusterDomain>, or svc.cluster.local.",
+    ).optional(),
     clusterDomain: domainName
       .refine((domain) => !domain.startsWith("svc."), "must be written without `svc.`")
       .describe(
@@ -48,6 +50,10 @@ export const settingsSchema = mapping({
     exportTo: z.array(text("A namespace, . for the service's namespace, or * for all."))
       .describe("Namespaces in which a service is visible.").default(["*"]),
   }).describe("Default values for services.")
+    .transform((defaults) => ({
+      ...defaults,
+      domain: defaults.domain ?? `svc.${defaults.clusterDomain ?? "cluster.local"}`,
+    }))
     .transform(toModel<DefaultSettings>()).prefault({}),
   include: includeSchema,
   listen: listenSchema,

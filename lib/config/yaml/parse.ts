@@ -71,7 +71,7 @@ function nonStringKeyMessage(key: string): string {
   return `key ${key} must be a string; quote it`;
 }
 
-/** Parses a text that must have at least one document. `aliases` allows YAML aliases. */
+/** Parses a text that must have a document or a disabled manifest. `aliases` allows YAML aliases. */
 export function parse(text: string, { aliases = true } = {}): Parsed {
   try {
     const events = withoutForeignContent(text, readEvents(text));
@@ -84,7 +84,7 @@ export function parse(text: string, { aliases = true } = {}): Parsed {
       maxTotalMergeKeys: 1_000_000,
     });
     if (hasAliases) checkAliases(documents);
-    const parsed = checkDocuments(documents);
+    const parsed = checkDocuments(documents, text);
     if (!parsed.ok) {
       // A mistake in the only entry turns the whole file into one string.
       const isString = documents.length === 1 && typeof documents[0] === "string";
@@ -142,7 +142,10 @@ function positionAt(
   return { line: lines.length, column: lines.at(-1)!.length + 1 };
 }
 
-function checkDocuments(all: readonly unknown[]): Parsed {
+/** Marks a file of comments as disabled manifests, rather than one that was cut off. */
+const DISABLED_MANIFEST = /^#+ *(?:apiVersion|Source): /m;
+
+function checkDocuments(all: readonly unknown[], text: string): Parsed {
   const documents = new Map<number, Document>();
   for (const [index, document] of all.entries()) {
     // kubectl skips empty documents too; templates often produce them.
@@ -150,7 +153,7 @@ function checkDocuments(all: readonly unknown[]): Parsed {
     if (!isMapping(document)) return notMapping(document, all.length > 1 ? index : undefined);
     documents.set(index, document);
   }
-  if (documents.size > 0) return { ok: true, documents };
+  if (documents.size > 0 || DISABLED_MANIFEST.test(text)) return { ok: true, documents };
   return { ok: false, problem: problem("config/empty", [], "file is empty", EMPTY_SERVICES_HINT) };
 }
 
@@ -192,7 +195,10 @@ function syntaxProblem(text: string, error: unknown): SyntaxProblem {
   const offset = isLocated ? mark?.position : undefined;
   const cause = duplicate ? undefined : knownCause(text, reason, offset);
   if (cause !== undefined) return cause;
-  const found = problem(rule, [], reason, hintForReason(reason));
+  const startsObject = duplicate && offset !== undefined &&
+    /^\n(?:apiVersion|kind):/.test(text.slice(offset - 1, offset + 11));
+  const hint = startsObject ? "put a line with --- before each object" : hintForReason(reason);
+  const found = problem(rule, [], reason, hint);
   return mark === undefined ? found : { ...found, ...positionAt(text, mark.position) };
 }
 

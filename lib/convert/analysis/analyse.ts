@@ -8,6 +8,7 @@ import { DESTINATION_RULES } from "./destinations.ts";
 import { type FactContext, type Facts, fullName } from "./facts.ts";
 import { factsOf } from "./read_facts.ts";
 import { REFERENCE_RULES } from "./references.ts";
+import { UNUSED_RULES } from "./unused_rules.ts";
 import { OBJECT_CONFLICT_RULES } from "./object_conflicts.ts";
 import { type AnalysedObject, type AnalysisIndex, buildAnalysisIndex } from "./analysis_index.ts";
 
@@ -20,6 +21,7 @@ const RULES: readonly AnalysisRule[] = [
   ...DESTINATION_RULES,
   ...OBJECT_CONFLICT_RULES,
   ...REFERENCE_RULES,
+  ...UNUSED_RULES,
 ];
 
 export const ANALYSIS_RULES: readonly RuleInfo[] = RULES;

@@ -27,9 +27,11 @@ export class EntryGroup implements Group<Facts> {
   readonly endpoints = new LabelIndex();
   /** Whether every ServiceEntry lists all its endpoints. */
   isListed = true;
+  mayServeHttp = false;
 
   add({ entry }: Facts): void {
     for (const { number } of entry!.ports) this.ports.add(number);
+    this.mayServeHttp ||= entry!.mayServeHttp;
     if (entry!.endpoints === undefined) this.isListed = false;
     for (const labels of entry!.endpoints ?? []) this.endpoints.add(labels);
   }

@@ -19,7 +19,7 @@ export interface SpecString {
 export interface Target {
   /** Relative to the spec. */
   readonly path: Path;
-  /** The host as written. */
+  /** The host in the spec, which keeps its letter case. */
   readonly written: string;
   /** Fully qualified, in lower case. */
   readonly host: string;
@@ -32,6 +32,8 @@ export interface EntryFacts {
   /** In lower case. */
   readonly hosts: readonly string[];
   readonly ports: readonly PortFacts[];
+  /** Whether a port has an HTTP protocol, or none, in which case HTTP is detected. */
+  readonly mayServeHttp: boolean;
   /** Absent if there is no workload selector. */
   readonly selector?: StringMap;
   /** The labels of each endpoint. Absent unless the spec lists all endpoints. */
@@ -52,6 +54,8 @@ export interface RouteFacts {
   /** Each is `namespace/name` or `mesh`. */
   readonly gateways: readonly SpecString[];
   readonly targets: readonly Target[];
+  /** Whether it has neither TCP nor TLS routes. */
+  readonly isHttpOnly: boolean;
   /** Each is `namespace/name`. */
   readonly delegates: readonly SpecString[];
 }

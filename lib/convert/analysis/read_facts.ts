@@ -1,4 +1,5 @@
 /** Extracts the facts for analysis from a resource. This runs once per resource. */
+import { isHttp } from "../rules/protocols.ts";
 import { fullHost } from "../../model/full_host.ts";
 import { type Resource, REVISION_LABEL } from "../../model/resource.ts";
 import { type KindName, type SpecByKind, specCodec } from "../../wire/istio.ts";
@@ -101,6 +102,7 @@ function routeFacts(spec: istio.VirtualService, context: ReadContext): RouteFact
       text: context.qualifyHost(host),
     })),
     gateways: gatewayRefs,
+    isHttpOnly: tcp.length + tls.length === 0,
     targets: [
       ...http.flatMap((route, index) => httpTargets(route, ["http", index], context)),
       ...tcp.flatMap(({ route }, index) => routeTargets(route, ["tcp", index], context)),
@@ -127,6 +129,7 @@ function entryFacts(spec: istio.ServiceEntry): EntryFacts {
       number,
       protocol: protocol === "" ? "TCP" : protocol.toUpperCase(),
     })),
+    mayServeHttp: ports.some(({ protocol }) => protocol === "" || isHttp(protocol)),
     ...(workloadSelector === undefined ? {} : { selector: workloadSelector.labels }),
     ...(isListed ? { endpoints: endpoints.map(({ labels }) => labels) } : {}),
   };

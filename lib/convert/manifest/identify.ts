@@ -15,6 +15,10 @@ export function identifyKind(apiVersion: unknown, kind: unknown): KindResult {
     const hint = "for example apiVersion: networking.istio.io/v1, kind: VirtualService";
     return failure("kind", "`apiVersion` and `kind` are missing", hint);
   }
+  if (kind === undefined && apiVersion === "v2") {
+    const hint = "load the output of `helm template` instead of the chart";
+    return failure("apiVersion", "this is the Chart.yaml of a Helm chart, not a manifest", hint);
+  }
   if (typeof kind !== "string" || kind === "") {
     return failure(
       "kind",

@@ -18,7 +18,10 @@ export function istioConverter(): Converter {
     convertManifest,
     conflicts: memoize(
       conflicts,
-      (one) => "kind" in one ? [one.kind, one.name, one.hosts, one.outline?.ports] : { ...one, endpoints: [] },
+      (one) =>
+        "kind" in one
+          ? [one.kind, one.name, one.hosts, one.outline?.ports]
+          : { ...one, endpoints: [] },
     ),
     checkAcrossServices: memoize(checkAcrossServices, (one) => ({ ...one, endpoints: [] })),
     analyse: (objects, context) => analysis.run(objects, context),

@@ -78,6 +78,8 @@ const DESCRIBED: readonly (readonly [yaml: string, message: string])[] = [
   ["sinks: { address: «|a:1» }", "`address` is empty; set it to a string ["],
   ["admin: «[127.0.0.1:1]|127.0.0.1:1»", "write the value without a list"],
   ["admin: «true|127.0.0.1:15014»", "use host:port"],
+  ["receive: { address: 127.0.0.1:1«, keep: forever|» }", "to use the default, remove the key"],
+  ['listen: «"*:15010"|{ address: ":15010", insecure: true }»', "insecure: true }"],
   ["log: «debug|{ level: debug }»", "as in `log: { level: … }`"],
   ['log: { level: «"${SITE}"|info» }', "variables are not expanded here"],
   ["verify: «http://a:1|{ istiod: http://a:1 }»", "as in `verify: { istiod: … }`"],
