@@ -1,5 +1,5 @@
 /** Gauges, which are read from the current state on each scrape. */
-import type { Finding } from "../model/finding.ts";
+import { type Finding, isProblem } from "../model/finding.ts";
 import { wallTimeOf } from "../base/monotonic_time.ts";
 import { type Alert, ALERT_KINDS, type PublisherStatus } from "../publish/types.ts";
 import type { RolloutStatus } from "../rollout/rollout_status.ts";
@@ -252,7 +252,8 @@ function addConfig(meters: Meters, { reload, conflicts }: MetricSources): void {
     () => {
       const findings = reload()?.findings;
       if (findings === undefined) return [];
-      return countBy([...findings, ...conflicts()].map(({ severity }) => severity), "severity", [
+      const problems = [...findings, ...conflicts()].filter(isProblem);
+      return countBy(problems.map(({ severity }) => severity), "severity", [
         "error",
         "warning",
       ]);

@@ -1,5 +1,5 @@
 /** Builds the response of `/api/v1/status`. */
-import type { Finding } from "../model/finding.ts";
+import { type Finding, isProblem } from "../model/finding.ts";
 import type { ClientKind } from "../model/settings.ts";
 import { timestampOf } from "../base/monotonic_time.ts";
 import type { SubscriptionStatus } from "../protocol/stream.ts";
@@ -186,13 +186,13 @@ function describeReload({ reload, findings }: StatusSources): Pick<Status, "relo
   if (reload === undefined) return {};
   const { at, ok, durationMs } = reload;
   const errors = findings.filter(({ severity }) => severity === "error").length;
-  const warnings = findings.length - errors;
+  const warnings = findings.filter(isProblem).length - errors;
   return { reload: { at: timestampOf(at), ok, durationMs, errors, warnings } };
 }
 
 function describeFindings({ reload, findings }: StatusSources): Status["findings"] {
   const loaded = new Set(reload && (reload.findings ?? findings));
-  return findings.map((finding) => {
+  return findings.filter(isProblem).map((finding) => {
     const { position, path: _, ...rest } = finding;
     return { ...rest, ...position, ...(!loaded.has(finding) && { runtime: true }) };
   });

@@ -9,9 +9,6 @@ import { type Finding, formatFinding, type Position } from "../model/finding.ts"
 import { istioConverter } from "../daemon/config/converter.ts";
 import { escapeControls } from "./output/terminal.ts";
 
-/** A finding of any severity, including those that only a command has. */
-type AnyFinding = Omit<Finding, "severity"> & { readonly severity: string };
-
 export interface ReadConfig {
   readonly result: LoadResult;
   /** The findings with line and column, sorted by position. */
@@ -25,7 +22,7 @@ export interface ReadConfig {
   /** The settings as written. */
   readonly written: readonly WrittenSettings[];
   /** Returns {@link ReadConfig.findings} together with `more`, located and sorted. */
-  readonly withFindings: <More extends AnyFinding>(
+  readonly withFindings: <More extends Finding>(
     more: readonly More[],
   ) => readonly (Finding | More)[];
   /** Returns the position of a path in a file, with line and column if they can be found. */
@@ -39,8 +36,8 @@ export function readConfig(config: string): ReadConfig {
   const result = reader.load({ full: true });
   const findings = reader.locate().toSorted(byPosition);
   const withFindings: ReadConfig["withFindings"] = (more) => {
-    const located = reader.addPositions(more.map((one) => ({ ...one, severity: "warning" })));
-    const added = more.map((one, index) => ({ ...one, ...located[index], severity: one.severity }));
+    const located = reader.addPositions(more);
+    const added = more.map((one, index) => ({ ...one, ...located[index] }));
     return [...findings, ...added].toSorted(byPosition);
   };
   const positionOf: ReadConfig["positionOf"] = (file, path) => {
@@ -53,7 +50,7 @@ export function readConfig(config: string): ReadConfig {
 }
 
 /** Formats findings one per line, with shortened file paths. */
-export function describeFindings(findings: readonly AnyFinding[]): string {
+export function describeFindings(findings: readonly Finding[]): string {
   return findings.map((finding) => `${escapeControls(formatFinding(withShortPath(finding)))}\n`)
     .join("");
 }
@@ -78,7 +75,7 @@ export function describeRemoteSources({ result: { settings } }: ReadConfig): str
 }
 
 /** Returns the finding with its file path shortened by {@link shortPath}. */
-export function withShortPath<Found extends AnyFinding>(finding: Found): Found {
+export function withShortPath<Found extends Finding>(finding: Found): Found {
   const { position } = finding;
   if (position === undefined) return finding;
   return { ...finding, position: { ...position, file: shortPath(position.file) } };
@@ -90,7 +87,7 @@ export function shortPath(path: string): string {
   return path.startsWith(cwd) ? path.slice(cwd.length) : path;
 }
 
-function byPosition({ position: a }: AnyFinding, { position: b }: AnyFinding): number {
+function byPosition({ position: a }: Finding, { position: b }: Finding): number {
   const files = (a?.file ?? "") < (b?.file ?? "") ? -1 : (a?.file ?? "") > (b?.file ?? "") ? 1 : 0;
   return files || (a?.line ?? 0) - (b?.line ?? 0) || (a?.column ?? 0) - (b?.column ?? 0);
 }

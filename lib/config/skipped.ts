@@ -14,7 +14,7 @@ const ALTERNATIVES: readonly (readonly [RegExp, string])[] = [
   [/^(?:Service|Endpoints|EndpointSlice\..*)$/, "to serve a Service, list it under `services:`"],
 ];
 
-/** Returns one warning for all files, at the first skipped object. */
+/** Returns one note for all files, at the first skipped object. */
 export function describeSkipped(choices: readonly FileChoice[]): Finding[] {
   const files = choices.filter(({ content }) => content.skipped.length > 0);
   if (files.length === 0) return [];
@@ -25,7 +25,7 @@ export function describeSkipped(choices: readonly FileChoice[]): Finding[] {
     .map(([, advice]) => advice).join("; ");
   const { file, content, current } = files[0]!;
   return [{
-    severity: "warning",
+    severity: "note",
     rule: "config/skipped-kinds",
     message: `skipped ${plural(kinds.length, "object")} of other kinds in ` +
       `${plural(files.length, "file")}: ${list}`,

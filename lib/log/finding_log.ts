@@ -2,6 +2,8 @@
 import type { Log, Logger } from "./log.ts";
 import { type Finding, formatFinding } from "../model/finding.ts";
 
+const LEVELS = { error: "error", warning: "warn", note: "info" } as const;
+
 interface DeferredFindings {
   readonly findings: readonly Finding[];
   readonly timer: ReturnType<typeof setTimeout>;
@@ -55,8 +57,7 @@ export class FindingLog implements Disposable {
       const text = formatFinding(finding);
       current.add(text);
       if (this.#logged.has(text)) continue;
-      if (finding.severity === "error") this.#logger.error(text, { rule: finding.rule });
-      else this.#logger.warn(text, { rule: finding.rule });
+      this.#logger[LEVELS[finding.severity]](text, { rule: finding.rule });
     }
     if (this.#logged.size > 0 && current.size === 0) this.#logger.info("all findings are cleared");
     this.#logged = current;

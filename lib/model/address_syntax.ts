@@ -39,6 +39,9 @@ export function explainAddress(address: string): AddressMistake {
 
 /** Explains text that is more than one address. */
 function explainForm(address: string): AddressMistake | undefined {
+  if (address.includes("{{")) {
+    return { cause: "it is an unrendered template", hint: "use the output of `helm template`" };
+  }
   if (/^\s|\s$|\s[.:]|[.:]\s/.test(address)) {
     return { cause: "it contains white space", hint: "remove the white space" };
   }

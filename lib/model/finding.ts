@@ -1,7 +1,10 @@
 /** Findings are configuration errors and warnings. They are collected as data and never thrown. */
 
-/** An `error` blocks publication of its subject. A `warning` only marks a probable mistake. */
-export type Severity = "error" | "warning";
+/**
+ * An `error` blocks publication of its subject. A `warning` only marks a probable mistake. A `note`
+ * needs no action, and is omitted from the status and the metrics.
+ */
+export type Severity = "error" | "warning" | "note";
 
 /** A position in a file. Lines and columns start at 1, and columns count UTF-16 code units. */
 export interface Position {
@@ -29,10 +32,15 @@ export interface Finding {
   readonly path?: readonly (string | number)[];
 }
 
+/** Whether the finding is an error or a warning. */
+export function isProblem(
+  finding: Finding,
+): finding is Finding & { readonly severity: "error" | "warning" } {
+  return finding.severity !== "note";
+}
+
 /** Formats a finding as `file:line:column: severity: message [rule]`, which editors can parse. */
-export function formatFinding(
-  finding: Omit<Finding, "severity"> & { readonly severity: string },
-): string {
+export function formatFinding(finding: Finding): string {
   const { position } = finding;
   const place = position === undefined
     ? ""

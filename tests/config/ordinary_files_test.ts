@@ -39,7 +39,7 @@ Deno.test("other kinds: objects of other APIs are foreign, and Istio typos are n
   assertEquals(typos.filter(isForeign), []);
 });
 
-Deno.test("other kinds: are skipped with one warning for all files", () => {
+Deno.test("other kinds: are skipped with one note for all files", () => {
   using conf = new Case({
     "istio/app.yaml": documents(
       other("apps/v1", "Deployment", "spec: { volumes: [{ secret: { defaultMode: 0644 } }] }\n"),
@@ -55,7 +55,7 @@ Deno.test("other kinds: are skipped with one warning for all files", () => {
   assertEquals(conf.findings().length, 1);
   assertMatch(
     conf.findings()[0]!,
-    /^istio\/app\.yaml:2:\d+: warning: skipped 5 objects of other kinds in 4 files: 1 Deployment\.apps, 2 Service, 1 Kustomization\S+, 1 AllowList\.example\.com; .*kustomize build.* \[config\/skipped-kinds\]$/,
+    /^istio\/app\.yaml:2:\d+: note: skipped 5 objects of other kinds in 4 files: 1 Deployment\.apps, 2 Service, 1 Kustomization\S+, 1 AllowList\.example\.com; .*kustomize build.* \[config\/skipped-kinds\]$/,
   );
 });
 

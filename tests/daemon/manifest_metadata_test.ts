@@ -4,6 +4,7 @@ import { explanationSchema } from "../../lib/cli/explain/schema.ts";
 import { CatalogueBuilder } from "../../lib/view/catalogue.ts";
 import { Case } from "../config/testdata/manifest_case.ts";
 import { folder, pinnace } from "../cli/command.ts";
+import { quickLaunch, Running } from "./running.ts";
 
 function object(kind: string, metadata: object, spec: object): string {
   return `--- ${JSON.stringify({ apiVersion: "networking.istio.io/v1", kind, metadata, spec })}\n`;
@@ -60,6 +61,15 @@ Deno.test("revisions: each is analysed separately, without duplicate findings", 
     "istio/a.yaml:3 [pinnace/unknown-subset]",
     "istio/a.yaml:5 [pinnace/unknown-host]",
   ]);
+});
+
+Deno.test("manifests: a skipped kind is no warning in the status or the metrics", async () => {
+  const text = `${service()}--- { apiVersion: v1, kind: Service }\n`;
+  await using running = await Running.start(await quickLaunch(), text);
+  const { reload, findings } = await running.status();
+  assertEquals([reload.ok, reload.warnings, findings], [true, 0, []]);
+  const metrics = (await running.get("/metrics")).text.match(/^pinnace_findings.*/gm);
+  assertEquals(metrics!.map((line) => line.split(" ").at(-1)), ["0", "0"]);
 });
 
 const WORKLOADS = workload({ name: "w" }, "192.0.2.1") + workload(ofRevision("b"), "192.0.2.2");

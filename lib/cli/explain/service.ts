@@ -1,7 +1,7 @@
 /** Explains a service: where it is defined, the objects it generates, and who receives them. */
 import { resolve } from "node:path";
 import { endpointsInService } from "../../convert/drain.ts";
-import type { Finding } from "../../model/finding.ts";
+import { type Finding, isProblem } from "../../model/finding.ts";
 import { hasLabels, honoursDrain } from "../../model/in_service.ts";
 import { REVISION_LABEL } from "../../model/resource.ts";
 import type { Endpoint, Service } from "../../model/service.ts";
@@ -169,6 +169,8 @@ function visibleTo({ exportTo, namespace }: Service): string {
 }
 
 function findingsOf(key: string, findings: readonly Finding[]): Explanation["findings"] {
-  const own = findings.filter(({ subject }) => subject === key).map(withShortPath);
+  const own = findings.filter(isProblem).filter(({ subject }) => subject === key).map(
+    withShortPath,
+  );
   return own.map(findingJson);
 }

@@ -14,7 +14,8 @@ import { audiencesOf, VIEW_KINDS } from "./audiences.ts";
 import type { ReportedFinding } from "./findings_report.ts";
 import { LossOrigins } from "./loss_origins.ts";
 import { LOSS_RULES } from "./loss_rules.ts";
-import { type Loss, lossesOf, NOT_SERVED, SAMPLE_SIZE } from "./losses.ts";
+import { type Loss, lossesOf, NOT_SERVED } from "./losses.ts";
+import { sampleOf } from "./sample.ts";
 
 /** The number of notes listed per rule, or per kind of ignored object. */
 const NOTES_PER_RULE = 10;
@@ -35,7 +36,8 @@ export function clientFindings(
   const audiences = settings === undefined ? [] : audiencesOf(settings, read.written, chosen);
   if (audiences.length === 0) return { findings: [], remarks: [] };
   const declared = new Set(audiences.filter((one) => one.declared).map(({ kind }) => kind));
-  const { losses, unchecked, sampled } = lossesOf(snapshotOf(read)!, audiences);
+  const snapshot = snapshotOf(read)!;
+  const { losses, unchecked, sampled } = lossesOf(snapshot, sampleOf(snapshot, read), audiences);
   const origins = new LossOrigins(read, folder);
   const findings: ReportedFinding[] = [];
   const listed = new Map<string, number>();
@@ -110,5 +112,5 @@ function summaryOf(kind: ViewKind, losses: readonly Loss[]): string[] {
 function describeSample(kinds: readonly ViewKind[]): string {
   const who = listAll(kinds.map((kind) => CLIENT_NAMES[kind]));
   const flags = kinds.map((kind) => `--as ${kind}`).join(" ");
-  return `Only ${SAMPLE_SIZE} services were checked for ${who}; use ${flags}`;
+  return `Only some services were checked for ${who}; use ${flags}`;
 }

@@ -5,9 +5,8 @@ import type { Finding, Position } from "../../model/finding.ts";
 import type { ViewKind } from "../../view/client_views.ts";
 import { ruleLink } from "./rule_docs.ts";
 
-/** A finding of `validate`. A note is about clients that the configuration may not have. */
-export interface ReportedFinding extends Omit<Finding, "severity"> {
-  readonly severity: Finding["severity"] | "note";
+/** A finding of `validate`. */
+export interface ReportedFinding extends Finding {
   /** The kinds of directly served client that it affects. */
   readonly clients?: readonly ViewKind[];
 }
@@ -21,7 +20,7 @@ export const findingsReportSchema = z.object({
   warnings: z.int(),
   findings: z.array(findingSchema.extend({
     severity: z.enum(["error", "warning", "note"]).describe(
-      "A note is about a kind of client that neither the configuration nor --as names.",
+      "A note is about skipped objects, or about clients that the configuration may not have.",
     ),
     clients: z.array(z.enum(["envoy", "grpc", "dubbo"])).readonly().optional().describe(
       "The kinds of directly served client that the finding affects.",

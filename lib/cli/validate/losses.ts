@@ -46,10 +46,14 @@ const CLIENTS_FIRST = new RegExp(
 const SCOPE_BUDGET = 30_000;
 
 /** The number of services checked for gRPC and Dubbo clients that may not exist. */
-export const SAMPLE_SIZE = 1000;
+const SAMPLE_SIZE = 1000;
 
-/** Returns the losses of the audiences, each once. */
-export function lossesOf(snapshot: Snapshot, audiences: readonly Audience[]): Losses {
+/** Returns the losses of the audiences, each once. Undeclared ones are checked with `sample`. */
+export function lossesOf(
+  snapshot: Snapshot,
+  sample: Snapshot,
+  audiences: readonly Audience[],
+): Losses {
   const found = new Map<string, Loss>();
   const add = (kind: ViewKind, loss: Omit<Loss, "kinds">) => {
     const message = loss.message.replace(CLIENTS_FIRST, "");
@@ -58,18 +62,20 @@ export function lossesOf(snapshot: Snapshot, audiences: readonly Audience[]): Lo
     found.set(id, known);
     known.kinds.add(kind);
   };
-  const views = new SnapshotViews();
   const sampled = new Set<ViewKind>();
   const budget = { objects: SCOPE_BUDGET, unchecked: 0 };
-  for (const group of Map.groupBy(audiences, ({ select }) => keyOf(select)).values()) {
-    const selected = views.of(group[0]!.select, snapshot);
+  const isSampled = ({ declared }: Audience) => !declared && sample !== snapshot;
+  const groups = Map.groupBy(audiences, (one) => `${isSampled(one)} ${keyOf(one.select)}`);
+  for (const group of groups.values()) {
+    const isPart = isSampled(group[0]!);
+    const selected = new SnapshotViews().of(group[0]!.select, isPart ? sample : snapshot);
     const kinds = new Set(group.map(({ kind }) => kind));
     for (const { catalogue, ...scope } of cataloguesOf(selected, budget)) {
       for (const kind of kinds) {
         const isWhole = kind === "envoy" || catalogue.services.size <= SAMPLE_SIZE ||
           group.some((one) => one.kind === kind && one.declared);
-        if (!isWhole) sampled.add(kind);
-        const checked = isWhole ? catalogue : sampleOf(catalogue);
+        if (isPart || !isWhole) sampled.add(kind);
+        const checked = isWhole ? catalogue : firstOf(catalogue);
         for (const finding of VIEW_BUILDERS[kind]().build(checked, NO_ADDRESSES).findings) {
           const served = catalogue.services.get(finding.key);
           add(kind, { ...finding, ...scope, ...(served && { served }) });
@@ -85,7 +91,7 @@ export function lossesOf(snapshot: Snapshot, audiences: readonly Audience[]): Lo
 }
 
 /** Prefers services with routes or policies, which have most to lose. */
-function sampleOf({ services, context }: Catalogue): Catalogue {
+function firstOf({ services, context }: Catalogue): Catalogue {
   const { ruled = [], plain = [] } = Object.groupBy(
     services,
     ([, { traffic }]) => traffic.virtualService ?? traffic.policies ? "ruled" : "plain",

@@ -39,7 +39,7 @@ export const RULE_SUMMARIES: Readonly<Record<string, string>> = {
   "config/services-gone": "The services key has disappeared from a file, which may be truncated",
   "config/size":
     "The file is larger than limits.file (fixed at 32 MiB for files given by --config)",
-  "config/skipped-kinds": "The files contain other Kubernetes kinds, which are skipped",
+  "config/skipped-kinds": "The files contain other Kubernetes kinds, which are skipped (a note)",
   "config/subfolders": "A subfolder seems to hold services or Istio objects, but is not read",
   "config/syntax": "The file is not valid YAML or JSON",
   "config/too-many-errors": "So many services have errors that the rest of the file was not read",
@@ -505,7 +505,7 @@ export const RULE_SUMMARIES: Readonly<Record<string, string>> = {
   "view/ignored-object": "Directly served clients ignore an object that only istiod applies",
   "view/match": "A route has a match that would make Envoy reject all routes of the port",
   "view/missing-target": "A route refers to a service, subset or port that does not exist",
-  "view/more": "Some findings for a client type are only counted, or were not looked for",
+  "view/more": "The running process lists 100 findings per client type, and counts the rest",
   "view/name-not-found": "Pinnace cannot resolve the DNS name of an endpoint",
   "view/name-taken": "Two services produce xDS resources with the same name",
   "view/other-rules":

@@ -75,6 +75,6 @@ function describeCounts(report: FindingsReport): string {
   const objects = manifests === 0 ? "" : ` and ${plural(manifests, "manifest object")}`;
   const what = `${plural(services, "service")}${objects} in ${plural(files, "file")}`;
   const notes = findings.length - errors - warnings;
-  const direct = notes === 0 ? "" : `; ${plural(notes, "note")} for directly served clients`;
+  const direct = notes === 0 ? "" : `; ${plural(notes, "note")}`;
   return `${what}: ${errors + warnings === 0 ? "OK" : counts}${direct}\n`;
 }

@@ -3,7 +3,7 @@ import { readConfig } from "../../../lib/cli/read_config.ts";
 import { clientFindings } from "../../../lib/cli/validate/client_findings.ts";
 import { findingsReportSchema } from "../../../lib/cli/validate/findings_report.ts";
 import { LOSS_RULES } from "../../../lib/cli/validate/loss_rules.ts";
-import { SAMPLE_SIZE } from "../../../lib/cli/validate/losses.ts";
+import { PLAIN_SAMPLE_SIZE } from "../../../lib/cli/validate/sample.ts";
 import { RULE_SUMMARIES } from "../../../lib/cli/validate/rule_summaries.ts";
 import type { ClientKind } from "../../../lib/model/settings.ts";
 import { folder, pinnace } from "../command.ts";
@@ -135,12 +135,15 @@ Deno.test("client findings: notes are bounded, and --as lists everything", async
 
 Deno.test("client findings: say when a large configuration was checked only in part", async () => {
   const many = Array.from(
-    { length: SAMPLE_SIZE },
+    { length: PLAIN_SAMPLE_SIZE + 1 },
     (_, index) => `  - {name: a${index}, ports: [80/HTTP], endpoints: [192.0.2.2]}\n`,
   );
-  await using dir = await folder({ "p.yaml": SERVICE + many.join(""), "m.yaml": MUTUAL });
+  await using dir = await folder({
+    "p.yaml": SERVICE.replace("\n", `\n${many.join("")}`),
+    "m.yaml": MUTUAL,
+  });
   const { findings, remarks } = clientFindings(readConfig(dir.path), dir.path);
-  assertMatch(remarks.join(), /^Only 1000 services were checked for gRPC clients and Dubbo/);
+  assertMatch(remarks.join(), /^Only some services were checked for Envoys, gRPC clients and/);
   assertEquals(findings.map(({ rule, clients }) => [rule, clients]), [
     ["view/unserved-traffic", ["envoy"]],
     ["view/unserved-traffic", ["grpc", "dubbo"]],
@@ -169,7 +172,7 @@ Deno.test("validate: notes appear in every format, and are neither errors nor wa
   ]);
   assertEquals([text, json, sarif, named].map(({ code }) => code), [0, 0, 0, 0]);
   assertMatch(text.stdout, /m\.yaml:9:11: note: default\/orders: Envoys do not get tls mode/);
-  assertMatch(text.stderr, /: OK; 2 notes for directly served clients$/m);
+  assertMatch(text.stderr, /: OK; 2 notes$/m);
   const { warnings, findings } = findingsReportSchema.parse(JSON.parse(json.stdout));
   assertEquals([warnings, findings.at(-1)!.clients], [0, ["envoy"]]);
   assertEquals(JSON.parse(sarif.stdout).runs[0].results[0].level, "note");

@@ -80,6 +80,8 @@ const DESCRIBED: readonly (readonly [yaml: string, message: string])[] = [
   ["admin: «true|127.0.0.1:15014»", "use host:port"],
   ["receive: { address: 127.0.0.1:1«, keep: forever|» }", "to use the default, remove the key"],
   ['listen: «"*:15010"|{ address: ":15010", insecure: true }»', "insecure: true }"],
+  [service("subjectAltNames: «a.test,b.test|[a.test, b.test]»"), "put the items in brackets"],
+  [service('endpoints: «"{{ .Values.ip }}"|10.0.0.1»'), "it is an unrendered template"],
   ["log: «debug|{ level: debug }»", "as in `log: { level: … }`"],
   ['log: { level: «"${SITE}"|info» }', "variables are not expanded here"],
   ["verify: «http://a:1|{ istiod: http://a:1 }»", "as in `verify: { istiod: … }`"],

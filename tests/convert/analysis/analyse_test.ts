@@ -197,6 +197,7 @@ Deno.test("analysis: re-reads cached objects when the domain changes", () => {
   ];
   const analysis = new Analysis();
   assertEquals(analysis.run(objects, { domain: "mesh.local" }), []);
-  assertEquals(analysis.run(objects, { domain: "other.local" }), [], "may be a cluster-local host");
-  assertEquals(ANALYSIS_RULES.length, 13);
+  const [found] = analysis.run(objects, { domain: "other.local" });
+  assertEquals(found!.finding.message, 'no service here has the host "a.shop.other.local"');
+  assertEquals(ANALYSIS_RULES.length, 15);
 });
