@@ -29,7 +29,7 @@ export function adviceFor(
   if (retyped !== undefined && accepts(retyped) && (typeof retyped !== "string" || isEnum)) {
     return String(retyped) === value ? "remove the quotes" : `write ${retyped}`;
   }
-  if (typeof value === "string" && COMMA_SEPARATED.test(value) && accepts(value.split(/,\s*/))) {
+  if (typeof value === "string" && COMMA_SEPARATED.test(value) && accepts(value.split(/,\s+/))) {
     return "put the items in brackets: [a, b]";
   }
   if (typeof key !== "string") return undefined;

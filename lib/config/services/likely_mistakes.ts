@@ -5,7 +5,21 @@ import type { ServiceInput } from "./schema.ts";
 
 /** Compares a service as written with its normalised form. */
 export function likelyMistakes(input: ServiceInput, service: Service): Problem[] {
-  return [...checkNoEndpoints(input, service), ...checkPortNames(input), ...checkMinHealthy(input)];
+  return [
+    ...checkNoEndpoints(input, service),
+    ...checkPortNames(input),
+    ...checkMinHealthy(input),
+    ...checkJoinedNames(input),
+  ];
+}
+
+/** Other lists need no such check, because their items are validated. */
+function checkJoinedNames({ subjectAltNames = [] }: ServiceInput): Problem[] {
+  const index = subjectAltNames.findIndex((name) => /[,\s]/.test(name));
+  if (index < 0) return [];
+  const message = "a name with a comma or a space matches no certificate";
+  const hint = "write each name as its own list item: [a, b]";
+  return [warning("config/value", ["subjectAltNames", index], message, hint)];
 }
 
 function checkNoEndpoints(input: ServiceInput, service: Service): Problem[] {

@@ -19,11 +19,8 @@ function isMappingSchema(schema: Schema): schema is z.ZodObject | z.ZodRecord {
   return schema instanceof z.ZodObject || schema instanceof z.ZodRecord;
 }
 
-/**
- * Several items that lack their brackets. A comma in braces belongs to a glob or a variable, and
- * ports and addresses have their own advice for a comma before a digit.
- */
-export const COMMA_SEPARATED = /^(?:[^{,]|\{[^{}]*\})*,(?!\d)/;
+/** Several items that lack their brackets. */
+export const COMMA_SEPARATED = /,\s/;
 
 /** Returns `value` in the form that `schema` declares, as far as the rules allow. */
 export function respell(schema: Schema, value: unknown): unknown {

@@ -80,7 +80,6 @@ const DESCRIBED: readonly (readonly [yaml: string, message: string])[] = [
   ["admin: «true|127.0.0.1:15014»", "use host:port"],
   ["receive: { address: 127.0.0.1:1«, keep: forever|» }", "to use the default, remove the key"],
   ['listen: «"*:15010"|{ address: ":15010", insecure: true }»', "insecure: true }"],
-  [service("subjectAltNames: «a.test,b.test|[a.test, b.test]»"), "put the items in brackets"],
   [service('endpoints: «"{{ .Values.ip }}"|10.0.0.1»'), "it is an unrendered template"],
   ["log: «debug|{ level: debug }»", "as in `log: { level: … }`"],
   ['log: { level: «"${SITE}"|info» }', "variables are not expanded here"],
@@ -167,4 +166,13 @@ Deno.test("advice: trailing commas in JSON, and typography in values and comment
     [],
   );
   assert(!refusal("log: { level: loud } # “a” // b", "must be one of").includes("the line has"));
+});
+
+Deno.test("advice: warns about several certificate names in one string", () => {
+  const findings = (names: string) =>
+    loadTyped(service(`endpoints: 10.0.0.1\n    subjectAltNames: ${names}`)).findings;
+  for (const names of ["a.test,b.test", "a.test b.test"]) {
+    assertStringIncludes(findings(names).join(), "write each name as its own list item");
+  }
+  assertEquals(findings("[a.test, b.test]"), []);
 });
