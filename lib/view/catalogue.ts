@@ -160,7 +160,9 @@ export class CatalogueBuilder {
             ? this.#owners.of(host).flatMap(({ ports }) => ports)
             : undefined,
         hasClusters: (host) => this.#owners.of(host).length > 0,
-        hasHttpOn80: this.#withHttpOn80.size > 0,
+        hasHttpOn80: this.#withHttpOn80.values().some((key) =>
+          this.#services.get(key)!.service.hosts.some((host) => this.#owners.isCallable(host))
+        ),
       },
       domain: context.domain,
       ...(client?.namespace === undefined ? {} : { client: client.namespace }),

@@ -30,7 +30,7 @@ export interface ServiceLookup {
   portsOf(host: string): readonly ServicePort[] | undefined;
   /** Whether a route can lead to the host. */
   hasClusters(host: string): boolean;
-  /** Whether any service has HTTP on port 80. */
+  /** Whether any service that the clients can call has HTTP on port 80. */
   readonly hasHttpOn80: boolean;
 }
 

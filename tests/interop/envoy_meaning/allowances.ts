@@ -66,9 +66,6 @@ export const ALLOWANCES: Readonly<Record<string, (difference: Difference) => boo
     ruleHosts(one).some((host) => covers(host, nameOf(probe))) &&
     nameOf(probe).endsWith(".svc.cluster.local") &&
     (hasSidecar(one) || hiddenEntries(one).some(({ spec }) => spec.hosts.includes(nameOf(probe)))),
-  "Port 80 with a Sidecar": ({ istiod, probe, case: one }) =>
-    String(istiod) === "closed" && probe.port === 80 && hasSidecar(one) &&
-    ruleHosts(one).some((host) => covers(host, nameOf(probe))),
   "HTTP/1.0": ({ pinnace, probe }) => probe.kind === "HTTP/1.0" && String(pinnace) === "426 {}",
   "Default SNI": ({ istiod, pinnace }) =>
     String(pinnace).replaceAll(/TLS\(.*?\)/g, "TLS()") === String(istiod),
