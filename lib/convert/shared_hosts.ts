@@ -17,8 +17,8 @@ const MERGE_FIELDS: Readonly<Record<string, (entry: EntryOutline) => unknown>> =
 
 interface HostUsers {
   readonly first: EntryOutline;
-  /** The first entry with each port name. Built when a second entry has the host. */
-  byPortName?: Map<string, EntryOutline>;
+  /** The first port with each name, and its entry. Built when a second entry has the host. */
+  byPortName?: Map<string, { readonly entry: EntryOutline; readonly number: number }>;
 }
 
 /** Returns at most one warning for each entry. Entries with the same port number conflict instead. */
@@ -56,15 +56,19 @@ function unmergeable(entry: EntryOutline, at: number, other: EntryOutline): Prob
   };
 }
 
-/** Records the entry's port names, and returns a problem for the first that is already taken. */
+/** Records the entry's port names, and returns a problem for one that another number has. */
 function sharedPortName(entry: EntryOutline, host: string, users: HostUsers): Problem | undefined {
   const { first } = users;
-  const taken = users.byPortName ??= new Map(first.ports.map(({ name }) => [name, first]));
-  const at = entry.ports.findIndex(({ name }) => taken.has(name));
-  for (const { name } of entry.ports) if (!taken.has(name)) taken.set(name, entry);
+  const taken = users.byPortName ??= new Map(
+    first.ports.map(({ name, number }) => [name, { entry: first, number }]),
+  );
+  for (const { name, number } of entry.ports) {
+    if (!taken.has(name)) taken.set(name, { entry, number });
+  }
+  const at = entry.ports.findIndex(({ name, number }) => taken.get(name)!.number !== number);
   if (at < 0) return undefined;
   const { name, number } = entry.ports[at]!;
-  const other = taken.get(name)!;
+  const other = taken.get(name)!.entry;
   return {
     path: ["ports", at],
     message: `${other.namespace}/${other.name} also has a port named ${quote(name)} on ` +

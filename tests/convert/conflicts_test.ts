@@ -52,6 +52,7 @@ fullTest("conflicts: checks 100,000 distinct or identical services quickly", () 
     name: `s${i}`,
     namespace: "default",
     hosts: [`s${i}.example.com`],
+    ports: [{ number: 80 }],
     aliases: [alias],
   });
   const unlike = Array.from({ length: 100_000 }, (_, i) => claims(i, `a${i}`));

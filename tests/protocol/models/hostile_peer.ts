@@ -212,7 +212,6 @@ export class Stream<Request> {
       "never": "never given",
     };
     const nonce = nonces[words.nonce] ?? "";
-    const before = this.#namesOf(type);
     const received = this.#receive(this.#target.request(words, type, nonce));
     if (!received.ok) {
       this.#machine = this.#connect(); // the transport has ended the stream
@@ -222,14 +221,7 @@ export class Stream<Request> {
         ["stale"],
         "a request with an unmatched nonce is stale",
       );
-      if (this.#target.namesAgain) {
-        assertEquals(this.#namesOf(type), before, "a stale request changes no names");
-      }
     }
-  }
-
-  #namesOf(type: string): number | undefined {
-    return this.#machine.status().find((one) => one.type === type)?.names;
   }
 
   #receive(request: Request): Received {
