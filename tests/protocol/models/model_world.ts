@@ -209,8 +209,10 @@ export class World<Request> {
     assert(received.ok, received.ok ? "" : received.message);
     const type = this.#options.typeOf(item.request);
     const nonce = this.#options.nonceOf(item.request);
-    // An ACK, a NACK or a reopening ends the server's wait.
-    if (nonce === this.#waiting.get(type) || (nonce === "" && this.#options.reopens)) {
+    // An ACK, a NACK or a reopening ends the server's wait. So does unsubscribing from all names.
+    const isOver = this.#options.reopens &&
+      (nonce === "" || this.#machine.status().find((one) => one.type === type)?.names === 0);
+    if (nonce === this.#waiting.get(type) || isOver) {
       this.#waiting.delete(type);
     }
     if (this.#ignoring.get(type) === item.request) this.#ignoring.delete(type);
