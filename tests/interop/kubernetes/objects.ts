@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { dump, loadAll } from "js-yaml";
 import { encodeResource } from "../../../lib/convert/encode_resource.ts";
+import { completeShortHosts } from "../../../lib/convert/short_hosts.ts";
 import { renderResource } from "../../../lib/convert/render.ts";
 import { type Kind, kindByName, KINDS } from "../../../lib/model/kind.ts";
 import { isKindName, specCodec } from "../../../lib/wire/istio.ts";
@@ -33,8 +34,12 @@ function resourceOf({ group, versions, collection }: Kind, version = versions[0]
 async function sampleOf({ kube, name: namespace }: Scenario, kind: string): Promise<Manifest> {
   if (!isKindName(kind)) throw new TypeError(kind);
   const metadata = { name: "sample", namespace, labels: {}, annotations: {} };
-  const encoded = objectsOf(kind, "samples")
-    .map(({ spec }) => encodeResource(metadata, specCodec(kind).pack(spec)));
+  const encoded = objectsOf(kind, "samples").map(({ spec }) => {
+    const codec = specCodec(kind);
+    const scope = { namespace, domain: "svc.cluster.local" };
+    const complete = completeShortHosts(kind, codec.decode(codec.encode(spec)), scope);
+    return encodeResource(metadata, codec.pack(complete));
+  });
   const path = pathOf(resourceOf(kindByName(kind)!), namespace);
   for (const resource of encoded.toSorted((a, b) => b.bytes.length - a.bytes.length)) {
     const { apiVersion, spec } = renderResource(resource);
