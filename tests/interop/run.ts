@@ -36,6 +36,14 @@ const PARALLEL_FILES = [
 ]
   .map((file) => folder + file);
 
+/**
+ * These start hundreds of workers in the test process. In a long-lived process, Deno has been seen
+ * to stop starting workers for good, so each file gets its own.
+ */
+const SEPARATE_FILES = ["kubernetes_receiver_test.ts", "kubernetes_sink_test.ts"].map((file) =>
+  folder + file
+);
+
 async function test(args: readonly string[], env: Record<string, string> = {}): Promise<number> {
   const all = ["test", "--allow-all", "--no-check", ...options, ...args];
   const command = new Deno.Command(Deno.execPath(), { args: all, env, stdin: "null" });
@@ -43,6 +51,8 @@ async function test(args: readonly string[], env: Record<string, string> = {}): 
 }
 
 if (files.length > 0) Deno.exit(await test(files.map((file) => folder + file)));
-const serial = await test([`--ignore=${[...PARALLEL_FILES, `${folder}bin`]}`, folder]);
-const parallel = await test(["--parallel", ...PARALLEL_FILES], { DENO_JOBS: "3" });
-Deno.exit(serial || parallel);
+const ignored = [...PARALLEL_FILES, ...SEPARATE_FILES, `${folder}bin`];
+const codes = [await test([`--ignore=${ignored}`, folder])];
+for (const file of SEPARATE_FILES) codes.push(await test([file]));
+codes.push(await test(["--parallel", ...PARALLEL_FILES], { DENO_JOBS: "3" }));
+Deno.exit(codes.find((code) => code !== 0) ?? 0);
