@@ -23,6 +23,7 @@ interface HostUsers {
 
 /** Returns at most one warning for each entry. Entries with the same port number conflict instead. */
 export function checkSharedHosts(entries: readonly EntryOutline[]): ServiceFinding[] {
+  if (!hasRepeatedHost(entries)) return [];
   const users = new Map<string, HostUsers>();
   const findings: ServiceFinding[] = [];
   entries.forEach((entry, index) => {
@@ -41,6 +42,17 @@ export function checkSharedHosts(entries: readonly EntryOutline[]): ServiceFindi
     findings.push({ service: index, finding: toFinding(SHARED_HOST_RULE, name, [], problem) });
   });
   return findings;
+}
+
+/** Hosts are rarely repeated, and this is much faster than indexing them by namespace. */
+function hasRepeatedHost(entries: readonly EntryOutline[]): boolean {
+  const seen = new Set<string>();
+  let count = 0;
+  for (const { hosts } of entries) {
+    for (const host of hosts) seen.add(host.toLowerCase());
+    count += hosts.length;
+  }
+  return seen.size < count;
 }
 
 function unmergeable(entry: EntryOutline, at: number, other: EntryOutline): Problem | undefined {
