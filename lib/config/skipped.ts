@@ -4,7 +4,7 @@ import { shorten } from "../model/describe.ts";
 import type { Finding } from "../model/finding.ts";
 import type { FileChoice } from "./conflicts.ts";
 
-/** What to use instead of the kinds that a reader may expect to have an effect. */
+/** Advice for the skipped kinds that a user may expect to have an effect. */
 const ALTERNATIVES: readonly (readonly [RegExp, string])[] = [
   [
     /^Kustomization\.kustomize\.config\./,

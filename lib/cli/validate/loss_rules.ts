@@ -1,4 +1,4 @@
-/** What `validate` adds to the findings of each `view/…` rule. */
+/** The field and hint that `validate` adds to the findings of each `view/…` rule. */
 
 export interface LossRule {
   /** The responsible field of a service or ServiceEntry, or `routes` for its VirtualService. */

@@ -15,7 +15,7 @@ import { serviceSchema } from "./schema.ts";
 
 type Mapping = Readonly<Record<string, unknown>>;
 
-/** What other tools call the backends of a service, or the address of one. */
+/** Keys that other tools use for the backends of a service, or for the address of one. */
 const BACKEND_KEY = /^(?:address|(?:ip|url|backend|server|target|upstream|instance)s?)$/;
 const ADDRESS_KEY = /^(?:host|hostname|ip|url|addresses)$/;
 

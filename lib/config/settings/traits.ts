@@ -1,4 +1,4 @@
-/** What a schema declares beyond zod, and how to find the schemas that read a value. */
+/** Attaches traits that zod lacks to schemas, and finds the schemas that read a value. */
 import * as z from "zod";
 import type { Path } from "../problem.ts";
 

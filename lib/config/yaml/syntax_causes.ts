@@ -23,7 +23,7 @@ interface Mistake {
 const codeOf = (char: string) =>
   `U+${char.charCodeAt(0).toString(16).toUpperCase().padStart(4, "0")}`;
 
-/** What word processors, web pages and JavaScript leave in a file. YAML takes it for content. */
+/** Stray text from word processors, web pages and JavaScript, which YAML takes for content. */
 const STRAY_TEXT: readonly Mistake[] = [{
   pattern: /[\u00a0\u2000-\u200a\u202f\u3000]/,
   isBadInQuotes: true,

@@ -21,9 +21,9 @@ export interface CombinedRoutes {
 
 /** The VirtualServices that match a host. */
 export interface Candidates {
-  /** Those whose HTTP routes can apply, in order of precedence. Never empty. */
+  /** The VirtualServices whose HTTP routes can apply, in order of precedence. Never empty. */
   readonly http: readonly Rule[];
-  /** All of them, in the order in which their TCP and TLS routes are tried. */
+  /** All VirtualServices, in the order in which their TCP and TLS routes are tried. */
   readonly streams: readonly Rule[];
 }
 
