@@ -2,13 +2,15 @@
 import { Command, CommanderError, Option } from "commander";
 import { nearest } from "../base/nearest.ts";
 import type { ClientKind } from "../model/settings.ts";
-import { addAdminTlsOptions, type AdminTlsFlags } from "./admin/tls_flags.ts";
+import { STORE } from "./admin/flags.ts";
 import { addClusterCommands } from "./cluster/commands.ts";
 import { addDiffOptions, type DiffFlags, runDiff } from "./diff/flags.ts";
-import { EXIT } from "./exit.ts";
+import { EXIT, type Exit } from "./exit.ts";
 import { addProbeOptions, type ProbeFlags } from "./probe/flags.ts";
 import { addRenderOptions, type RenderFlags, runRender } from "./render/flags.ts";
 import { addSnapshotCommands } from "./snapshots/flags.ts";
+import { addSourceCommands } from "./sources/flags.ts";
+import { addStatusCommand } from "./status/flags.ts";
 import { VERSION } from "../base/version.ts";
 import { choiceOption, emptyFlagError, formatOption } from "./flags.ts";
 
@@ -19,29 +21,16 @@ export interface CommandContext {
 }
 
 /** The options of all commands, as parsed by Commander. */
-interface Options extends AdminTlsFlags {
+interface Options {
   readonly config?: string;
   readonly store?: string;
   readonly adoptStore?: boolean;
-  readonly admin?: string;
-  readonly tokenFile?: string;
   readonly format?: string;
   readonly as?: ClientKind;
-  readonly watch?: boolean;
-  readonly verbose?: boolean;
 }
-
-/** Sets the exit code. */
-type Exit = (code: number) => void;
-
-/** The flags that a command requires. */
-type RequiredFlags = "config" | "config or admin";
 
 /** Runs a command and returns its exit code. */
 type Action = (options: Options & { readonly config: string }, names: string[]) => Promise<number>;
-
-/** Like {@link Action}, for a command that calls the admin API and may have no `--config`. */
-type AdminAction = (options: Options, names: string[]) => Promise<number>;
 
 /** Runs the command in `args` and returns its exit code. Writes to stdout and stderr. */
 export async function runCommandLine(
@@ -78,7 +67,7 @@ function buildProgram(context: CommandContext, exit: Exit): Command {
   withConfig(program).addOption(STORE).addOption(ADOPT_STORE).argument("[command]").action(
     (name: string | undefined, options: Partial<Options>) =>
       name === undefined
-        ? runAction(program, run as AdminAction, options, [], { exit, needs: "config" })
+        ? runAction(program, run, options, [], exit)
         : unknownCommand(program, name),
   );
   configCommand(program.command("run"), run, exit).addOption(STORE).addOption(ADOPT_STORE)
@@ -106,7 +95,7 @@ function buildProgram(context: CommandContext, exit: Exit): Command {
   addExplainCommand(program, exit);
   addStatusCommand(program, exit);
   addProbeCommand(program, exit);
-  addSnapshotCommands(program, (command, action) => adminCommand(command, action, exit));
+  addSnapshotCommands(program, exit);
   addSourceCommands(program, exit);
   addClusterCommands(program, exit);
   return program;
@@ -114,24 +103,9 @@ function buildProgram(context: CommandContext, exit: Exit): Command {
 
 const HELP_HINT = "Run 'pinnace --help' for usage.\n";
 
-const STORE = new Option(
-  "--store <dir>",
-  "Snapshot store directory (default: data/ next to the configuration)",
-);
-
 const ADOPT_STORE = new Option(
   "--adopt-store",
   "Use the store even if it belongs to another configuration",
-);
-
-const ADMIN = new Option(
-  "--admin <host:port>",
-  "Admin API address; prefix with https:// for TLS (default: the `admin` setting)",
-);
-
-const TOKEN_FILE = new Option(
-  "--token-file <file>",
-  "File with the admin token (default: the token in the store)",
 );
 
 function addRenderCommand(program: Command, exit: Exit): void {
@@ -173,42 +147,6 @@ function addExplainCommand(program: Command, exit: Exit): void {
     .description("Explain what each client type receives for a service, and why");
 }
 
-function addStatusCommand(program: Command, exit: Exit): void {
-  adminCommand(
-    program.command("status"),
-    async (options) => {
-      const { format = "text", watch = false, verbose = false, ...adminOptions } = options;
-      const { status } = await import("./status/status.ts");
-      return await status({ ...adminOptions, format: format as "text" | "json", watch, verbose });
-    },
-    exit,
-  ).addOption(formatOption("json"))
-    .option("-w, --watch", "Watch for changes until interrupted")
-    .option("-V, --verbose", "Show one row per peer subscription, and every run-time finding")
-    .description("Show the peers, sinks and sources of a running instance");
-}
-
-function addSourceCommands(program: Command, exit: Exit): void {
-  const sources = program.command("sources").helpCommand(false)
-    .description("Manage the sources of a running instance");
-  const list = sources.command("list").description("List sources and their state")
-    .addOption(formatOption("json"));
-  adminCommand(
-    list,
-    async (options) => await (await import("./sources/sources.ts")).list(options),
-    exit,
-  );
-  const forget = sources.command("forget").argument(
-    "<name>",
-    "Source name, as shown by `pinnace sources list`",
-  )
-    .description("Remove a disconnected source and its resources");
-  adminCommand(forget, async (options, [name]) => {
-    if (!name) return forget.error("error: the source name must not be empty");
-    return await (await import("./sources/sources.ts")).forget(options, name);
-  }, exit);
-}
-
 function addProbeCommand(program: Command, exit: Exit): void {
   const command = addProbeOptions(program.command("probe"));
   command.action(async (address: string, given: ProbeFlags) => {
@@ -221,29 +159,9 @@ function addProbeCommand(program: Command, exit: Exit): void {
 
 /** Adds `--config` and the action to a command that reads a configuration. */
 function configCommand(command: Command, action: Action, exit: Exit): Command {
-  return withAction(withConfig(command), action as AdminAction, { exit, needs: "config" });
-}
-
-/** Adds the connection flags and the action to a command that calls the admin API. */
-function adminCommand(
-  command: Command,
-  action: AdminAction,
-  exit: Exit,
-): Command {
-  withAction(withConfig(command), action, { exit, needs: "config or admin" })
-    .addOption(ADMIN).addOption(STORE).addOption(TOKEN_FILE);
-  return addAdminTlsOptions(command);
-}
-
-interface ActionOptions {
-  readonly exit: Exit;
-  readonly needs: RequiredFlags;
-}
-
-function withAction(command: Command, action: AdminAction, options: ActionOptions): Command {
-  return command.action((...args: unknown[]) => {
+  return withConfig(command).action((...args: unknown[]) => {
     const names = (args.slice(0, -2) as (string | string[])[]).flat();
-    return runAction(command, action, command.opts<Options>(), names, options);
+    return runAction(command, action, command.opts<Options>(), names, exit);
   });
 }
 
@@ -253,21 +171,18 @@ function withConfig(command: Command): Command {
 
 async function runAction(
   command: Command,
-  action: AdminAction,
+  action: Action,
   options: Options,
   names: string[],
-  { exit, needs }: ActionOptions,
+  exit: Exit,
 ): Promise<void> {
   // Commander would report a missing required option instead of a misspelt one, so check here.
-  if (options.config === undefined && needs === "config") {
+  if (options.config === undefined) {
     return command.error("error: --config is required, for example --config services.yaml");
-  }
-  if (options.config === undefined && options.admin === undefined) {
-    return command.error("error: --admin host:port or --config is required");
   }
   const empty = emptyFlagError(options);
   if (empty !== undefined) return command.error(`error: ${empty}`);
-  exit(await action(options, names));
+  exit(await action({ ...options, config: options.config }, names));
 }
 
 function unknownCommand(program: Command, name: string): never {

@@ -32,8 +32,9 @@ Deno.test("command line: reports a missing --config", async () => {
   }
 });
 
-Deno.test("command line: docs/commands.md documents every option", async () => {
-  const docs = await Deno.readTextFile("docs/commands.md");
+Deno.test("command line: the manual documents every option", async () => {
+  const docs = await Deno.readTextFile("docs/commands.md") +
+    await Deno.readTextFile("docs/admin.md");
   const explained = new Set(docs.match(/--[a-z][a-z-]+/g));
   for (
     const command of [

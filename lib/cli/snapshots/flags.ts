@@ -1,27 +1,23 @@
 /** Subcommands and flags of `pinnace snapshots`. */
 import type { Command } from "commander";
+import { adminCommand } from "../admin/flags.ts";
+import type { Exit } from "../exit.ts";
 import { formatOption } from "../flags.ts";
 import type { SnapshotFlags } from "./snapshots.ts";
-
-/** Adds the admin API connection flags and the action to a command. */
-type AdminCommandBuilder = (
-  command: Command,
-  action: (flags: SnapshotFlags, ids: string[]) => Promise<number>,
-) => Command;
 
 const ID_HELP = "Snapshot ID or a unique prefix";
 
 /** Adds `snapshots` and its subcommands. */
-export function addSnapshotCommands(program: Command, adminCommand: AdminCommandBuilder): void {
+export function addSnapshotCommands(program: Command, exit: Exit): void {
   const snapshots = program.command("snapshots").helpCommand(false)
     .description("Manage the snapshots and rollout of a running instance");
   const add = (name: keyof typeof import("./snapshots.ts"), description: string) => {
     const command = snapshots.command(name).description(description);
-    return adminCommand(command, async (flags, ids) => {
+    return adminCommand<SnapshotFlags>(command, async (flags, ids) => {
       // An unset shell variable expands to "", which is a prefix of every ID.
       if (ids.includes("")) return command.error("error: the snapshot ID must not be empty");
       return await (await import("./snapshots.ts"))[name](flags, ids);
-    });
+    }, exit);
   };
   add("list", "List snapshots, newest first, with their rollout state").addOption(
     formatOption("json"),

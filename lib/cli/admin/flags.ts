@@ -1,0 +1,41 @@
+/** Flags shared by the commands that call the admin API. */
+import { type Command, Option } from "commander";
+import type { Exit } from "../exit.ts";
+import { emptyFlagError } from "../flags.ts";
+import type { AdminOptions } from "./client.ts";
+import { addAdminTlsOptions } from "./tls_flags.ts";
+
+export const STORE: Option = new Option(
+  "--store <dir>",
+  "Snapshot store directory (default: data/ next to the configuration)",
+);
+
+const ADMIN = new Option(
+  "--admin <host:port>",
+  "Admin API address; prefix with https:// for TLS (default: the `admin` setting)",
+);
+
+const TOKEN_FILE = new Option(
+  "--token-file <file>",
+  "File with the admin token (default: the token in the store)",
+);
+
+/** Adds the connection flags and the action, which returns the exit code. */
+export function adminCommand<Flags extends AdminOptions>(
+  command: Command,
+  action: (flags: Flags, names: string[]) => Promise<number>,
+  exit: Exit,
+): Command {
+  command.option("-c, --config <file|dir>", "Configuration file or directory")
+    .addOption(ADMIN).addOption(STORE).addOption(TOKEN_FILE)
+    .action(async (...args: unknown[]) => {
+      const flags = command.opts() as Flags;
+      if (flags.config === undefined && flags.admin === undefined) {
+        return command.error("error: --admin host:port or --config is required");
+      }
+      const empty = emptyFlagError(flags);
+      if (empty !== undefined) return command.error(`error: ${empty}`);
+      exit(await action(flags, (args.slice(0, -2) as (string | string[])[]).flat()));
+    });
+  return addAdminTlsOptions(command);
+}
