@@ -2,6 +2,7 @@
 import type { Command } from "commander";
 import { addAdminTlsOptions, type AdminTlsFlags } from "../admin/tls_flags.ts";
 import { addClusterOptions, type ClusterFlags, clusterFlagsError } from "../cluster/flags.ts";
+import type { Exit } from "../exit.ts";
 import { formatOption, optionName } from "../flags.ts";
 
 export interface DiffFlags extends AdminTlsFlags, ClusterFlags {
@@ -17,8 +18,16 @@ const ADMIN_FLAGS = ["admin", "tokenFile", "ca", "cert", "key", "serverName"] as
 /** The flags that apply only if the old side is a cluster. */
 const CLUSTER_FLAGS = ["context", "namespace", "owner"] as const;
 
-/** Adds the arguments and flags of `pinnace diff` to a command. */
-export function addDiffOptions(command: Command): Command {
+export function addDiffCommand(program: Command, exit: Exit): void {
+  const command = addDiffOptions(program.command("diff"));
+  command.action(async (first: string, second: string | undefined, flags: DiffFlags) => {
+    const done = await runDiff(flags, [first, second]);
+    if (typeof done === "string") return command.error(`error: ${done}`);
+    exit(done);
+  });
+}
+
+function addDiffOptions(command: Command): Command {
   addAdminTlsOptions(command)
     .argument(
       "<old>",

@@ -4,6 +4,7 @@
  */
 import { type Command, Option } from "commander";
 import type { ViewKind } from "../../view/client_views.ts";
+import type { Exit } from "../exit.ts";
 import { collect } from "../flags.ts";
 
 /** The protocol that the probe uses. */
@@ -38,6 +39,16 @@ export interface ProbeFlags {
   readonly proxy?: string;
   readonly format: ProbeFormat;
   readonly maxMessage: string;
+}
+
+export function addProbeCommand(program: Command, exit: Exit): void {
+  const command = addProbeOptions(program.command("probe"));
+  command.action(async (address: string, given: ProbeFlags) => {
+    const { readProbeOptions } = await import("./options.ts");
+    const options = readProbeOptions(address, given);
+    if (typeof options === "string") return command.error(`error: ${options}`);
+    exit(await (await import("./probe.ts")).probe(options));
+  });
 }
 
 /** Adds the argument and flags of `pinnace probe` to a command. */

@@ -2,6 +2,8 @@
 import type { Command } from "commander";
 import type { ClientKind } from "../../model/settings.ts";
 import type { ProbeFormat } from "../probe/flags.ts";
+import { requiredConfig, withConfig } from "../config_flags.ts";
+import type { Exit } from "../exit.ts";
 import { choiceOption, collect } from "../flags.ts";
 
 export interface RenderFlags {
@@ -19,8 +21,16 @@ export interface RenderFlags {
 const ISTIO_FLAGS = ["kind", "collection"] as const;
 const XDS_FLAGS = ["type", "resource", "resolve"] as const;
 
-/** Adds the argument and flags of `pinnace render` to a command. */
-export function addRenderOptions(command: Command): Command {
+export function addRenderCommand(program: Command, exit: Exit): void {
+  const command = withConfig(addRenderOptions(program.command("render")));
+  command.action(async (names: string[], flags: RenderFlags) => {
+    const done = await runRender({ ...flags, config: requiredConfig(command) }, names);
+    if (typeof done === "string") return command.error(`error: ${done}`);
+    exit(done);
+  });
+}
+
+function addRenderOptions(command: Command): Command {
   return command
     .argument("[name...]", "Print only these services or objects (namespace/name)")
     .addOption(
@@ -48,7 +58,7 @@ export function addRenderOptions(command: Command): Command {
 }
 
 /** Renders the resources and returns the exit code, or a usage error message. */
-export async function runRender(
+async function runRender(
   flags: RenderFlags,
   names: readonly string[],
 ): Promise<number | string> {

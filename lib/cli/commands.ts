@@ -1,0 +1,39 @@
+/** The list of commands. Each implementation is imported only when it runs. */
+import type { Command } from "commander";
+import { addClusterCommands } from "./cluster/commands.ts";
+import { addDiffCommand } from "./diff/flags.ts";
+import type { Exit } from "./exit.ts";
+import { addExplainCommand } from "./explain/flags.ts";
+import { addProbeCommand } from "./probe/flags.ts";
+import { addRenderCommand } from "./render/flags.ts";
+import { addRunCommand, type CommandContext } from "./run/flags.ts";
+import { addSnapshotCommands } from "./snapshots/flags.ts";
+import { addSourceCommands } from "./sources/flags.ts";
+import { addStatusCommand } from "./status/flags.ts";
+import { addValidateCommand } from "./validate/flags.ts";
+
+/** Adds one command, with its subcommands, to the program. */
+type AddCommand = (program: Command, exit: Exit, context: CommandContext) => void;
+
+/** The commands under their headings, in the order of the main help page. */
+// deno-fmt-ignore
+export const COMMANDS: Readonly<Record<string, readonly AddCommand[]>> = {
+  "Set up and run:": [
+    addRunCommand,
+  ],
+  "Work with configuration files:": [
+    addValidateCommand,
+    addRenderCommand,
+    addExplainCommand,
+    addDiffCommand,
+  ],
+  "Manage a running instance:": [
+    addStatusCommand,
+    addSnapshotCommands,
+    addSourceCommands,
+  ],
+  "Inspect other systems:": [
+    addProbeCommand,
+    addClusterCommands,
+  ],
+};

@@ -1,0 +1,35 @@
+/** Flags of `pinnace run`, which is also the default command. */
+import type { Command } from "commander";
+import { STORE } from "../admin/flags.ts";
+import { requiredConfig, withConfig } from "../config_flags.ts";
+import type { Exit } from "../exit.ts";
+
+/** Values that the entry point passes to commands. */
+export interface CommandContext {
+  /** URL of the module to start workers from, which is the entry point itself. */
+  readonly workerUrl: string;
+}
+
+interface RunFlags {
+  readonly store?: string;
+  readonly adoptStore?: boolean;
+}
+
+export function addRunCommand(program: Command, exit: Exit, context: CommandContext): void {
+  const command = addRunOptions(program.command("run"))
+    .description("Serve a configuration (the default command)");
+  command.action(async () => exit(await serve(command, context)));
+}
+
+/** Adds the flags of `run` to a command. */
+export function addRunOptions(command: Command): Command {
+  return withConfig(command).addOption(STORE)
+    .option("--adopt-store", "Use the store even if it belongs to another configuration");
+}
+
+/** Serves with the command's flags, and returns the exit code. */
+export async function serve(command: Command, context: CommandContext): Promise<number> {
+  const config = requiredConfig(command);
+  const { run } = await import("./run.ts");
+  return await run({ ...command.opts<RunFlags>(), config, ...context });
+}
