@@ -6,6 +6,7 @@ import type { Exit } from "./exit.ts";
 import { addExplainCommand } from "./explain/flags.ts";
 import { addProbeCommand } from "./probe/flags.ts";
 import { addRenderCommand } from "./render/flags.ts";
+import { addRulesCommand } from "./rules/flags.ts";
 import { addRunCommand, type CommandContext } from "./run/flags.ts";
 import { addSnapshotCommands } from "./snapshots/flags.ts";
 import { addSourceCommands } from "./sources/flags.ts";
@@ -26,6 +27,7 @@ export const COMMANDS: Readonly<Record<string, readonly AddCommand[]>> = {
     addRenderCommand,
     addExplainCommand,
     addDiffCommand,
+    addRulesCommand,
   ],
   "Manage a running instance:": [
     addStatusCommand,

@@ -25,12 +25,8 @@ const named = sources("lib").filter(({ path }) => !NOT_SCANNED.some((one) => pat
 /** The conversion, ingest and sink rules. Combined here because conversion imports neither. */
 const everyRule = [...RULES, ...RECEIVE_RULES, ...CONFLICT_RULES, ...KUBERNETES_RULES];
 
-Deno.test("rules: docs/rules.md has exactly one section per rule", () => {
-  assert(RULES.length > 40, `${RULES.length}`);
-  assertEquals([...sections.keys()].sort(), [...new Set(named)].sort());
-});
-
 Deno.test("rules: the registry contains every conversion rule", () => {
+  assert(RULES.length > 40, `${RULES.length}`);
   const known = new Set(RULES.map(({ id }) => id));
   const missing = sources("lib/convert").flatMap(({ text }) =>
     [...text.matchAll(/\bid: "((?:istio|pinnace)\/[a-z-]+)"/g)].map(([, id]) => id!)

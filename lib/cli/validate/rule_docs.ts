@@ -1,17 +1,13 @@
-/** Documentation links and summaries for validation rules. */
+/** Points from a finding to the documentation of its rule, without loading that documentation. */
 import { docAnchor } from "../../convert/rules/rule.ts";
-import { RULE_SUMMARIES } from "./rule_summaries.ts";
 
-/** Returns the rule's documentation link, relative to the repository: `docs/rules.md#…`. */
+/** Returns the link in the JSON field `docs`, relative to the repository: `docs/rules.md#…`. */
 export function ruleLink(rule: string): string {
-  const [part = ""] = rule.split("/");
-  return `docs/rules.md#${FILE_RULES.has(part) ? "files-and-settings" : docAnchor({ id: rule })}`;
+  return `docs/rules.md#${docAnchor({ id: rule })}`;
 }
 
-/** Prefixes of the rules for files and settings, which share one documentation section. */
-const FILE_RULES: ReadonlySet<string> = new Set(["config", "store"]);
-
-/** Returns a one-sentence summary of the rule, or its ID if it has none. */
-export function ruleSummary(rule: string): string {
-  return RULE_SUMMARIES[rule] ?? rule;
+/** Returns a line with the command that explains these rules, or "" if there are none. */
+export function rulesHint(rules: readonly string[]): string {
+  if (rules.length === 0) return "";
+  return `For an explanation, run: pinnace rules ${[...new Set(rules)].sort().join(" ")}\n`;
 }

@@ -1,8 +1,9 @@
 /** Formats findings as SARIF 2.1.0, for code scanning services and editors. */
-import { isAbsolute } from "node:path";
+import { isAbsolute, sep } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { ReportedFinding } from "./findings_report.ts";
-import { ruleLink, ruleSummary } from "./rule_docs.ts";
+import { RULE_DOCS } from "../rules/catalog.ts";
+import { plainText, withoutLinks } from "../rules/markdown.ts";
 import { VERSION } from "../../base/version.ts";
 
 const SCHEMA =
@@ -33,9 +34,18 @@ export function sarifLog(findings: readonly ReportedFinding[]): object {
   };
 }
 
+/** The help is embedded, because `helpUri` must be absolute and the manual has no address. */
 function ruleDescriptor(id: string) {
-  const text = ruleSummary(id);
-  return { id, shortDescription: { text: `${text}.` }, helpUri: ruleLink(id) };
+  const rule = RULE_DOCS.get(id);
+  if (rule === undefined) return { id };
+  const text = plainText(rule.markdown);
+  return {
+    id,
+    shortDescription: { text: `${rule.summary}.` },
+    fullDescription: { text: text.split("\n\n", 1)[0] },
+    help: { text, markdown: withoutLinks(rule.markdown) },
+    defaultConfiguration: { level: rule.severity },
+  };
 }
 
 function textOf({ subject, message, hint }: ReportedFinding): string {
@@ -62,7 +72,8 @@ function locationsOf({ position, subject }: ReportedFinding) {
 
 /** Converts a file path to a percent-encoded URI reference. */
 function uriOf(file: string): string {
-  return isAbsolute(file)
-    ? pathToFileURL(file).href
-    : file.split("/").map(encodeURIComponent).join("/");
+  const path = file.toWellFormed();
+  if (!isAbsolute(path)) return path.split(sep).join("/").replace(/[^/]+/g, encodeURIComponent);
+  // URLs may contain characters such as `[` and `|`, which RFC 3986 does not allow in a path.
+  return pathToFileURL(path).href.replace(/[^\w\-.~!$&'()*+,;=:@/%]/g, encodeURIComponent);
 }

@@ -4,7 +4,7 @@ import { clientFindings } from "../../../lib/cli/validate/client_findings.ts";
 import { findingsReportSchema } from "../../../lib/cli/validate/findings_report.ts";
 import { LOSS_RULES } from "../../../lib/cli/validate/loss_rules.ts";
 import { PLAIN_SAMPLE_SIZE } from "../../../lib/cli/validate/sample.ts";
-import { RULE_SUMMARIES } from "../../../lib/cli/validate/rule_summaries.ts";
+import { RULE_DOCS } from "../../../lib/cli/rules/catalog.ts";
 import type { ClientKind } from "../../../lib/model/settings.ts";
 import { folder, pinnace } from "../command.ts";
 
@@ -151,7 +151,7 @@ Deno.test("client findings: say when a large configuration was checked only in p
 });
 
 Deno.test("client findings: every rule with a field or hint exists", () => {
-  assertEquals(Object.keys(LOSS_RULES).filter((rule) => RULE_SUMMARIES[rule] === undefined), []);
+  assertEquals(Object.keys(LOSS_RULES).filter((rule) => !RULE_DOCS.has(rule)), []);
 });
 
 Deno.test("validate: an unlikely loss is no finding, only a line on stderr", async () => {
