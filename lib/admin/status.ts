@@ -101,6 +101,8 @@ export interface StatusSources {
   readonly instance: string;
   readonly version: string;
   readonly startedAt: number;
+  readonly config?: string;
+  readonly commandFlags?: string;
   readonly now: number;
   readonly listen: readonly StatusListener[];
   readonly snapshot: Snapshot | undefined;
@@ -127,6 +129,7 @@ export function buildStatus(sources: StatusSources): Status {
     instance,
     version,
     startedAt: timestampOf(startedAt),
+    ...omitUndefined({ config: sources.config, commandFlags: sources.commandFlags }),
     listen: listen.map(({ problem, ...port }) => ({ ...port, ...omitUndefined({ problem }) })),
     ...describePublished(sources),
     ...describeHeld(publisher),

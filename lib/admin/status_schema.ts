@@ -144,6 +144,10 @@ export const statusSchema = z.object({
   instance: z.string(),
   version: z.string(),
   startedAt: time,
+  config: z.string().optional().describe("Absolute path of the --config file or folder."),
+  commandFlags: z.string().optional().describe(
+    "Shell-quoted flags that point an admin command on the same machine at this instance.",
+  ),
   listen: z.array(z.object({
     address: z.string(),
     use: z.enum(["peers", "sources"]).describe(
@@ -159,7 +163,7 @@ export const statusSchema = z.object({
     id: z.string(),
     publishedAt: time,
     saved: z.boolean(),
-    services: z.int(),
+    services: z.int().describe("Number of entries under `services` in the local files."),
     resources: z.record(z.string(), z.int()).describe("Resource counts by kind."),
   }).optional(),
   held: z.object({

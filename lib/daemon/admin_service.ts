@@ -30,10 +30,15 @@ import { AdminListener, type AdminListenerOptions } from "./admin_listener.ts";
 import type { ListenerStatus } from "../net/listen/listeners.ts";
 import { fixedPart } from "../net/listen/live_access.ts";
 import type { ReloadState } from "./config/reloader.ts";
+import { reachableAddress } from "../admin/address.ts";
+import { commandsWith, shellWords, type Suggest } from "../base/shell.ts";
+import { listenerFlags } from "./command_flags.ts";
 import { VERSION } from "../base/version.ts";
 
 /** Accessors for the state that the admin endpoints report. */
 export interface AdminServiceSources {
+  /** Absolute path of the config file or folder. */
+  readonly config: string;
   readonly listenerOptions: () => AdminListenerOptions;
   readonly cache: SnapshotCache;
   readonly store: SnapshotStore;
@@ -77,6 +82,7 @@ export class AdminService implements AsyncDisposable {
   #hasPorts = true;
   #configured: string | undefined;
   #server: AdminListener | undefined;
+  #listenerFlags: readonly string[] | undefined;
 
   constructor(sources: AdminServiceSources) {
     this.#sources = sources;
@@ -113,8 +119,11 @@ export class AdminService implements AsyncDisposable {
   /** The URL of the admin listener. */
   get url(): string | undefined {
     const port = this.#server?.port;
-    return port && `${port.tls === undefined ? "http" : "https"}://${port.address}/`;
+    return port && `${port.tls ? "https" : "http"}://${reachableAddress(port.address)}/`;
   }
+
+  /** Suggests an admin command that reaches this instance. The text is not for remote peers. */
+  readonly suggest: Suggest = (...args) => commandsWith(this.#commandFlags())(...args);
 
   /** Sets the access rules, which apply from the next request. */
   configureAccess({ adminAccess }: Settings): void {
@@ -131,9 +140,12 @@ export class AdminService implements AsyncDisposable {
     const configured = JSON.stringify([admin, fixedPart(adminAccess)]);
     if (configured === this.#configured) return;
     await this.#server?.[Symbol.asyncDispose]();
-    this.#server = undefined;
-    this.#configured = undefined;
-    if (admin !== undefined) this.#server = await this.#listen(admin, adminAccess);
+    this.#server = this.#configured = this.#listenerFlags = undefined;
+    if (admin !== undefined) {
+      const { port } = this.#server = await this.#listen(admin, adminAccess);
+      const { folder } = this.#sources.listenerOptions();
+      this.#listenerFlags = await listenerFlags(port!.address, adminAccess?.tls, folder);
+    }
     this.#configured = configured;
   }
 
@@ -180,6 +192,13 @@ export class AdminService implements AsyncDisposable {
     }
   }
 
+  /** Until the listener is open, a command has to find its address in the configuration. */
+  #commandFlags(): string {
+    const { config, store } = this.#sources;
+    const instance = this.#listenerFlags ?? ["--config", config];
+    return shellWords([...instance, ...store.durable ? ["--store", store.place] : []]);
+  }
+
   #rolloutControl(): RolloutControl {
     const { rollout, inbound } = this.#sources;
     const message = "a pin has no effect on the cluster of a receiver replica; pin on the edge";
@@ -220,6 +239,8 @@ export class AdminService implements AsyncDisposable {
       instance: this.#instance,
       version: VERSION,
       startedAt: this.#startedAt,
+      config: this.#sources.config,
+      commandFlags: this.#commandFlags(),
       now: monotonicClock.now(),
       listen: [
         ...listen.map(toListenerStatus("peers")),

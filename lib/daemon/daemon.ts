@@ -115,12 +115,14 @@ export class Daemon implements AsyncDisposable {
     });
     this.#merge = new MergeController(log);
     this.#adminService = this.#makeAdminService();
-    this.#telemetry = createTelemetry(log, this.#adminService.metrics, this.#cache);
+    const { suggest } = this.#adminService;
+    this.#telemetry = createTelemetry(log, this.#adminService.metrics, this.#cache, suggest);
     this.#cache.subscribe(() => this.#serving.set(true));
     this.#publisher = this.#makePublisher();
-    this.#publishing = withSinkHolds(this.#publisher, () => this.#sinks.holds());
+    this.#publishing = withSinkHolds(this.#publisher, () => this.#sinks.holds(), suggest);
     this.#rollouts = new RolloutController({
       log,
+      suggest,
       store: options.rollouts,
       history: options.store,
       sessions: () => this.#discovery.sessions.list(),
@@ -295,6 +297,7 @@ export class Daemon implements AsyncDisposable {
 
   #makeAdminService(): AdminService {
     return new AdminService({
+      config: this.#options.config,
       listenerOptions: () => ({
         ...this.#portOptions("admin"),
         connections: () => this.#bounds.adminConnections,
@@ -360,6 +363,7 @@ export class Daemon implements AsyncDisposable {
     return new SourceManager({
       ...this.#portOptions("receive"),
       store: this.#options.sources,
+      suggest: this.#adminService.suggest,
       inbound: this.#inbound,
       warmup: {
         marker: this.#options.warmup,

@@ -1,11 +1,20 @@
 /** Presents the deletions that sinks hold like those that the publisher holds. */
+import type { Suggest } from "../base/shell.ts";
+import { completeHold } from "../publish/guard.ts";
 import type { SinkHold } from "../plugin/sink_host.ts";
 import type { Alert, Publisher } from "../publish/publisher.ts";
 
 /** The publisher, as the admin API and the alerts see it. */
 export type Publishing = Pick<Publisher, "status" | "confirm" | "flushed">;
 
-export function withSinkHolds(publisher: Publisher, holds: () => readonly SinkHold[]): Publishing {
+export function withSinkHolds(
+  publisher: Publisher,
+  holds: () => readonly SinkHold[],
+  suggest: Suggest,
+): Publishing {
+  const complete = <T extends { readonly message: string }>(one: T): T => (
+    { ...one, message: completeHold(one.message, suggest) }
+  );
   return {
     flushed: () => publisher.flushed(),
     status() {
@@ -14,9 +23,13 @@ export function withSinkHolds(publisher: Publisher, holds: () => readonly SinkHo
       const held = status.held ?? all.find(({ part }) => part === undefined);
       return {
         ...status,
-        ...(held && { held }),
-        heldParts: [...status.heldParts ?? [], ...all.filter(({ part }) => part !== undefined)],
-        alerts: [...status.alerts, ...all.map(alertOf)],
+        ...(held && { held: complete(held) }),
+        heldParts: [...status.heldParts ?? [], ...all.filter(({ part }) => part !== undefined)].map(
+          complete,
+        ),
+        alerts: [...status.alerts, ...all.map(alertOf)].map((alert) =>
+          alert.kind === "held" ? complete(alert) : alert
+        ),
       };
     },
     confirm(id) {

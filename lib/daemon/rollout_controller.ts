@@ -12,7 +12,7 @@ import type { SessionInfo, SessionObserver } from "../server/session/session.ts"
 import { httpTarget } from "../net/http/target.ts";
 
 export interface RolloutControllerOptions
-  extends Pick<RolloutOptions, "cache" | "store" | "history"> {
+  extends Pick<RolloutOptions, "cache" | "store" | "history" | "suggest"> {
   readonly log: Log;
   /** Absolute base folder for relative paths. */
   readonly folder: string;

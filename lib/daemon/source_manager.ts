@@ -15,6 +15,7 @@ import type { Collections } from "../publish/source_states.ts";
 import { resourceCount, type Snapshot } from "../snapshot/snapshot.ts";
 import type { ListenerStatus } from "../net/listen/listeners.ts";
 import { Supervisor } from "../base/supervisor.ts";
+import type { Suggest } from "../base/shell.ts";
 import type { Logger } from "../log/log.ts";
 import { shortHostDomain } from "../model/full_host.ts";
 import { replicaSink } from "../model/kubernetes_sinks.ts";
@@ -34,6 +35,7 @@ export interface SourceManagerOptions
   /** Called with the namespaces that a source may write to. */
   readonly allowed: SourcesOptions["allowed"];
   readonly onEvent: (event: SourceEvent) => void;
+  readonly suggest: Suggest;
   readonly workerUrl: string;
   readonly pullLog: Logger;
   readonly streams: Omit<SourceStreams, "registry" | "validate" | "sender">;
@@ -45,6 +47,7 @@ const REPLICA_KEEP = 60_000;
 /** Receives resources from remote sources. Disposing it closes all streams. */
 export class SourceManager implements AsyncDisposable {
   readonly sources: Sources;
+  readonly #suggest: Suggest;
   readonly #warmup: Warmup;
   readonly #validator: ValidationWorker;
   readonly #listener: ReceiverListener;
@@ -53,7 +56,9 @@ export class SourceManager implements AsyncDisposable {
   #isReplica = false;
 
   constructor(options: SourceManagerOptions) {
+    this.#suggest = options.suggest;
     this.sources = new Sources({
+      suggest: options.suggest,
       store: options.store,
       clock: monotonicClock,
       offer: (name, collections, offer) =>
@@ -109,8 +114,13 @@ export class SourceManager implements AsyncDisposable {
   /** Returns the alerts about sources. `overlaps` counts their conflicts. */
   alerts(overlaps: () => readonly Overlap[]): Alert[] {
     if (this.#isReplica) return [];
-    const stale = staleSourceAlerts(this.sources.status(), overlaps, monotonicClock.now());
-    return [...this.#warmup.alerts(), ...stale];
+    const stale = staleSourceAlerts(
+      this.sources.status(),
+      overlaps,
+      monotonicClock.now(),
+      this.#suggest,
+    );
+    return [...this.#warmup.alerts(this.#suggest), ...stale];
   }
 
   /** Loads and publishes the stored sources. `restored` is the snapshot served in the meantime. */

@@ -3,6 +3,7 @@
  * survive disconnections and restarts. A source that is dropped from the configuration is removed,
  * subject to the guard.
  */
+import { plainCommand, type Suggest } from "../base/shell.ts";
 import type { Collections } from "../publish/source_states.ts";
 import type { Outcome } from "../publish/types.ts";
 import type { SourceStore, StoredSource } from "./received.ts";
@@ -21,6 +22,8 @@ export interface SourcesOptions extends SourceServices {
   readonly store: SourceStore;
   /** The maximum size of one source's set, in bytes. Default: {@link MAX_SET_BYTES}. */
   readonly maxSetBytes?: number;
+  /** Builds the commands in messages for the operator. Default: commands without flags. */
+  readonly suggest?: Suggest;
 }
 
 /** The parts of a restored snapshot that the registry needs. */
@@ -186,9 +189,10 @@ export class Sources implements SourceRegistry, AsyncDisposable {
   async forget(name: string): Promise<Outcome> {
     const source = this.#sources.get(name);
     if (source === undefined) {
+      const { suggest = plainCommand } = this.#options;
       return {
         ok: false,
-        message: `unknown source ${name}; see \`pinnace sources list\``,
+        message: `unknown source ${name}; see \`${suggest("sources", "list")}\``,
       };
     }
     const all = [source, ...this.#sites.members(source)];

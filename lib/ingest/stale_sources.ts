@@ -1,4 +1,5 @@
 /** Detects disconnected sources whose resources are served in place of a connected source's. */
+import { forgetArguments, plainCommand, type Suggest } from "../base/shell.ts";
 import { quote } from "../convert/rules/names.ts";
 import type { Alert } from "../publish/types.ts";
 import type { SourceStatus } from "./source_events.ts";
@@ -13,6 +14,7 @@ export function staleSourceAlerts(
   sources: readonly SourceStatus[],
   overlaps: () => readonly Overlap[],
   now: number,
+  suggest: Suggest = plainCommand,
 ): Alert[] {
   const stale = sources.filter(({ state, since }) =>
     state === "stale" && now - since >= STALE_AFTER
@@ -30,22 +32,23 @@ export function staleSourceAlerts(
     const { name: subject, since } = source;
     const member = members.get(subject)?.[0];
     const message = member
-      ? describeUnsynced(source, member)
-      : describeOverlap(source, won.get(subject), pulled);
+      ? describeUnsynced(source, member, suggest)
+      : describeOverlap(source, won.get(subject), pulled, suggest);
     if (message === undefined) return [];
     return [{ kind: "staleSource", subject, since: since + STALE_AFTER, message }];
   });
 }
 
-function describeUnsynced(site: SourceStatus, member: SourceStatus): string {
+function describeUnsynced(site: SourceStatus, member: SourceStatus, suggest: Suggest): string {
   return `${site.name} serves the resources of a disconnected member, because the connected ` +
-    `member ${quote(member.name)} has not synced; see \`pinnace sources list\``;
+    `member ${quote(member.name)} has not synced; see \`${suggest("sources", "list")}\``;
 }
 
 function describeOverlap(
   { name, resources }: SourceStatus,
   won: readonly Overlap[] = [],
   pulled: ReadonlySet<string>,
+  suggest: Suggest,
 ): string | undefined {
   const total = Object.values(resources).reduce((sum, count) => sum + count, 0);
   // An exact copy hides nothing. Additional resources may be ones that the successor has deleted.
@@ -62,10 +65,5 @@ function describeOverlap(
     ? ""
     : ", or give both the same `site` in receive.from";
   return `the disconnected source ${quote(name)} ${effect}; remove it with ` +
-    `\`pinnace sources forget ${shellWord(name)}\`${other}`;
-}
-
-/** Returns the name if it is safe to paste into a shell. Sources choose their own names. */
-function shellWord(name: string): string {
-  return /^\w[\w.:/@-]*$/.test(name) ? name : "NAME";
+    `\`${suggest(...forgetArguments(name))}\`${other}`;
 }

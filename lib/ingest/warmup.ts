@@ -2,6 +2,7 @@
  * Warm-up: after a start without stored state, withholds discovery responses until the expected
  * sources have synced or their time limit has passed.
  */
+import { plainCommand, type Suggest } from "../base/shell.ts";
 import { formatNames } from "../convert/rules/names.ts";
 import type { Clock } from "../base/clock.ts";
 import { SAVE_TIMEOUT } from "../publish/publisher_status.ts";
@@ -80,13 +81,14 @@ export class Warmup implements Disposable {
   }
 
   /** Returns an alert for each expected source that timed out and still has not synced. */
-  alerts(): Alert[] {
+  alerts(suggest: Suggest = plainCommand): Alert[] {
     return Array.from(this.#expired, ([subject, since]) => ({
       kind: "warmupExpired",
       subject,
       since,
       message: `warm-up timed out before ${subject} synced, so peers may lack its services; ` +
-        "check `pinnace sources list`, or adjust `receive.expect` or the source's `warmup`",
+        `check \`${suggest("sources", "list")}\`, ` +
+        "or adjust `receive.expect` or the source's `warmup`",
     }));
   }
 

@@ -3,6 +3,7 @@
  * usually a mistake, such as an emptied folder or a failed generator, so it is held for
  * confirmation.
  */
+import type { Suggest } from "../base/shell.ts";
 import { plural } from "../base/text.ts";
 import type { Collection } from "../snapshot/collection.ts";
 import { countLosses, LOSS_WINDOW } from "../snapshot/loss.ts";
@@ -105,6 +106,17 @@ export function describeHold(
     : whyStrict;
   return `would remove ${removed} of ${plural(of, "resource")}, counting those left without ` +
     `endpoints; ${why}; if the removal is intended, run: pinnace snapshots confirm ${id}`;
+}
+
+/**
+ * Completes the command in a message from {@link describeHold}. The message itself has no flags,
+ * because a replica sends it to the source.
+ */
+export function completeHold(message: string, suggest: Suggest): string {
+  return message.replace(
+    /^(.* run: )pinnace snapshots confirm (\w+)/s,
+    (_, before, id) => before + suggest("snapshots", "confirm", id),
+  );
 }
 
 function compare(before: Collections, after: Collections, limit: number): Verdict {

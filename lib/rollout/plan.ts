@@ -3,6 +3,7 @@
  * and each later wave receives what the previous one passed. The plan does no I/O; callers supply
  * the members and the time in milliseconds.
  */
+import { plainCommand, type Suggest } from "../base/shell.ts";
 import type { Outcome } from "../publish/types.ts";
 import { DEFAULT_WAVES, type Settings } from "../model/settings.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
@@ -99,11 +100,11 @@ export class Plan {
   }
 
   /** Serves `snapshot` to every wave immediately, until {@link unpin} is called. */
-  pin(snapshot: Snapshot, now: number): Outcome {
+  pin(snapshot: Snapshot, now: number, suggest: Suggest = plainCommand): Outcome {
     this.#pin = { snapshot, since: now };
     for (const wave of this.#waves) wave.settle(now, snapshot);
     return success(
-      `${snapshot.id} is pinned for every peer until you run \`pinnace snapshots unpin\``,
+      `${snapshot.id} is pinned for every peer until you run \`${suggest("snapshots", "unpin")}\``,
     );
   }
 

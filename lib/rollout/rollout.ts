@@ -8,11 +8,12 @@ import type { Publication, SnapshotCache } from "../snapshot/cache.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { type SnapshotStore } from "../store/store.ts";
 import type { Clock } from "../base/clock.ts";
+import { plainCommand, type Suggest } from "../base/shell.ts";
 import type { Member } from "./member.ts";
 import { Plan, type Promotion, type RolloutState } from "./plan.ts";
 import { SAVE_TIMEOUT } from "../publish/publisher_status.ts";
-import type { Alert, Outcome } from "../publish/types.ts";
-import { RolloutReporter, type RolloutStatus } from "./rollout_status.ts";
+import type { Outcome } from "../publish/types.ts";
+import { RolloutReporter, type RolloutStatus, type RolloutStatusInput } from "./rollout_status.ts";
 import type { RolloutStore } from "./rollout_store.ts";
 import { Saver } from "../store/saver.ts";
 import { NO_STATE, recordOf, type StateRecord } from "./state_file.ts";
@@ -29,6 +30,8 @@ export interface RolloutOptions {
   readonly history: Pick<SnapshotStore, "list" | "read">;
   readonly clock: Clock;
   readonly members: () => readonly Member[];
+  /** Builds the commands in messages. Default: commands without flags. */
+  readonly suggest?: Suggest;
   /** Called when a wave's content changes in a staged rollout. Must not throw. */
   readonly onServed?: (wave: number, id: string) => void;
 }
@@ -56,7 +59,7 @@ export class Rollout implements AsyncDisposable {
   /** Counts snapshots served during a bypass. They supersede targets that are still being saved. */
   #bypasses = 0;
   #stored: RolloutState = NO_STATE;
-  #restoreAlert: Alert | undefined;
+  #lost: RolloutStatusInput["lost"];
   #plan: Plan | undefined;
   /** ID of the last record passed to the saver. */
   #lastRecordId = recordOf(NO_STATE).id;
@@ -79,10 +82,7 @@ export class Rollout implements AsyncDisposable {
       this.#stored = await store.load(async (id) => (await history.read(id))?.snapshot);
       this.#lastRecordId = recordOf(this.#stored).id;
     } catch (error) {
-      const message =
-        `cannot resume the rollout (${errorMessage(error)}): every wave was given the ` +
-        "newest snapshot and nothing is pinned; to roll back, run `pinnace snapshots pin ID`";
-      this.#restoreAlert = { kind: "rolloutLost", since: clock.now(), message };
+      this.#lost = { since: clock.now(), reason: errorMessage(error) };
       this.#lastRecordId = ""; // force a save, or the next start could restore the stale state
     }
   }
@@ -138,15 +138,15 @@ export class Rollout implements AsyncDisposable {
     if (more.length > 0) return `ambiguous snapshot ID; it matches ${[id, ...more].join(", ")}`;
     const found = id && (inUse.get(id) ?? (await history.read(id))?.snapshot);
     return found ||
-      `snapshot ${prefix} not found; run \`pinnace snapshots list\` to see the available IDs ` +
-        "(a held snapshot is not stored until it is confirmed)";
+      `snapshot ${prefix} not found; run \`${this.#suggest("snapshots", "list")}\` to see the ` +
+        "available IDs (a held snapshot is not stored until it is confirmed)";
   }
 
   /** Pins the snapshot with this ID prefix for every peer. Throws `StoreError`. */
   async pin(prefix: string): Promise<Outcome> {
     const found = await this.find(prefix);
     if (typeof found === "string") return { ok: false, message: found };
-    return await this.#runAction((plan) => plan.pin(found, this.#now));
+    return await this.#runAction((plan) => plan.pin(found, this.#now, this.#suggest));
   }
 
   /** Removes the pin and resumes rolling out published snapshots. */
@@ -170,7 +170,8 @@ export class Rollout implements AsyncDisposable {
       newest: this.#options.cache.current!.snapshot,
       members,
       save: this.#saver.status,
-      lost: this.#restoreAlert,
+      lost: this.#lost,
+      suggest: this.#suggest,
       now: this.#now,
     });
   }
@@ -186,6 +187,10 @@ export class Rollout implements AsyncDisposable {
     await this.#loop;
     while (this.#saving !== undefined) await this.#saving;
     await this.#saver[Symbol.asyncDispose]();
+  }
+
+  get #suggest(): Suggest {
+    return this.#options.suggest ?? plainCommand;
   }
 
   get #now(): number {
@@ -217,7 +222,7 @@ export class Rollout implements AsyncDisposable {
     }
     const outcome = action(this.#plan);
     if (!outcome.ok) return outcome;
-    this.#restoreAlert = undefined;
+    this.#lost = undefined;
     this.#commit();
     await this.#saving;
     await this.#saving; // the first save may have been for the previous state

@@ -1,4 +1,5 @@
 /** Reports the status of a rollout: its waves, pin and alerts. */
+import type { Suggest } from "../base/shell.ts";
 import { DEFAULT_WAVES } from "../model/settings.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { Member } from "./member.ts";
@@ -45,7 +46,8 @@ export interface RolloutStatusInput {
   readonly members: readonly Member[];
   readonly save: SaverStatus;
   /** Set if the stored state could not be read. */
-  readonly lost: Alert | undefined;
+  readonly lost: { readonly since: number; readonly reason: string } | undefined;
+  readonly suggest: Suggest;
   readonly now: number;
 }
 
@@ -54,7 +56,7 @@ export class RolloutReporter {
   #firstSeenAt = new Map<string, number>();
 
   of(plan: Plan, input: RolloutStatusInput): RolloutStatus {
-    const { now } = input;
+    const { now, suggest } = input;
     const before = this.#firstSeenAt;
     this.#firstSeenAt = new Map();
     const since = (key: string) => {
@@ -66,7 +68,9 @@ export class RolloutReporter {
     const pin = plan.pinned && { ...plan.pinned, snapshot: plan.pinned.snapshot.id };
     const alerts = [
       ...generalAlerts(pin, input),
-      ...waves.flatMap((one) => [...waveAlerts(one, byWave.get(one.wave) ?? [], { since, now })]),
+      ...waves.flatMap((
+        one,
+      ) => [...waveAlerts(one, byWave.get(one.wave) ?? [], { since, now, suggest })]),
     ];
     return { ...(pin && { pin }), waves, alerts };
   }
@@ -97,16 +101,21 @@ function describeWave(
 
 function* generalAlerts(
   pin: Pin<string> | undefined,
-  { lost, save: { failing } }: RolloutStatusInput,
+  { lost, save: { failing }, suggest }: RolloutStatusInput,
 ): Iterable<Alert> {
-  if (lost !== undefined) yield lost;
+  if (lost !== undefined) {
+    const message = `cannot resume the rollout (${lost.reason}): every wave was given the newest ` +
+      "snapshot and nothing is pinned; to roll back, pin one of the snapshots in " +
+      `\`${suggest("snapshots", "list")}\``;
+    yield { kind: "rolloutLost", since: lost.since, message };
+  }
   if (failing !== undefined) {
     const message = `${failing.message}; a restart would resume from the last saved state`;
     yield { kind: "rolloutUnsaved", since: failing.since, message };
   }
   if (pin !== undefined) {
     const message = `${pin.snapshot} is pinned; peers receive no changes until you run ` +
-      "`pinnace snapshots unpin`";
+      `\`${suggest("snapshots", "unpin")}\``;
     yield { kind: "pinned", subject: pin.snapshot, since: pin.since, message };
   }
 }
@@ -114,17 +123,20 @@ function* generalAlerts(
 function* waveAlerts(
   { wave, phase, parked, waitingFor, passed }: WaveStatus,
   members: readonly Member[],
-  { since, now }: { readonly since: (key: string) => number; readonly now: number },
+  { since, now, suggest }: Pick<RolloutStatusInput, "now" | "suggest"> & {
+    readonly since: (key: string) => number;
+  },
 ): Iterable<Alert> {
   const subject = `wave ${wave}`;
-  const promote = `pinnace snapshots promote --wave ${wave}`;
+  const promote = (...flags: string[]) =>
+    suggest("snapshots", "promote", "--wave", String(wave), ...flags);
   const rejecting = members.filter(({ refusal }) => refusal !== undefined);
   if (parked !== undefined) {
     const message = `${parked.peer} in ${subject} rejected a change: ${parked.message}; ` +
       `${parked.rolledBack ? "rolled back" : "parked"}: ${
         summarizeNames(parked.resources, parked.count)
       }; ` +
-      `fix or revert the change, or run: ${promote} --force`;
+      `fix or revert the change, or run: ${promote("--force")}`;
     yield { kind: "waveStopped", subject, since: parked.since, message };
   } else if (rejecting.length > 0) {
     const message = `rejected by ${summarizeNames(rejecting.map(({ name }) => name))}: ` +
@@ -132,7 +144,7 @@ function* waveAlerts(
     yield { kind: "refused", subject, since: since(`refused ${wave}`), message };
   }
   if (phase === "manual") {
-    const message = `a change in ${subject} is waiting for promotion; run: ${promote}`;
+    const message = `a change in ${subject} is waiting for promotion; run: ${promote()}`;
     yield { kind: "waveWaiting", subject, since: since(`manual ${wave}`), message };
   }
   if (phase !== "pushing") return;
@@ -140,7 +152,7 @@ function* waveAlerts(
   if (now - startedAt < STALLED_AFTER) return;
   const message =
     `${subject} is waiting for ${summarizeNames(waitingFor)}; to promote anyway, run: ` +
-    `${promote} --force`;
+    promote("--force");
   yield { kind: "waveStalled", subject, since: startedAt, message };
 }
 

@@ -29,6 +29,7 @@ class Fixture implements AsyncDisposable {
     const { cache } = this;
     this.#publisher = new Publisher({ cache, store, clock: systemClock, onEvent: () => {} });
     const sources: AdminServiceSources = {
+      config: "/etc/pinnace.yaml",
       listenerOptions: () => ({ folder: "/", hooks: {}, ports: logPorts(logBench().log, "admin") }),
       cache,
       store,

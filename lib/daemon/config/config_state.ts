@@ -3,6 +3,7 @@ import { relative } from "node:path";
 import { readDigest } from "../../config/files/digest.ts";
 import type { DigestResult, LoadResult } from "../../config/worker/messages.ts";
 import { canonicalJson } from "../../base/canonical_json.ts";
+import { plainCommand } from "../../base/shell.ts";
 import { monotonicClock } from "../../base/clock.ts";
 import {
   type Alert,
@@ -118,8 +119,12 @@ export class ConfigState implements AsyncDisposable {
   alerts(): readonly Alert[] {
     const hasSinks = (this.#options.cache.current?.snapshot.settings.sinks.length ?? 0) > 0;
     const isPaused = this.#hasLoaded && hasSinks && !this.mayDial;
-    const message = this.#withholdReason ?? (isPaused ? OUTDATED : undefined);
-    return message === undefined ? [] : [{ kind: "configIncomplete", since: this.#since, message }];
+    const reason = this.#withholdReason ?? (isPaused ? OUTDATED : undefined);
+    if (reason === undefined) return [];
+    // Peers are told the reason too, so only the alert has the path.
+    const validate = plainCommand("validate", "--config", this.#options.config);
+    const message = `${reason} (\`${validate}\` shows any errors)`;
+    return [{ kind: "configIncomplete", since: this.#since, message }];
   }
 
   /** Binds the store to this configuration. */
@@ -154,7 +159,7 @@ export class ConfigState implements AsyncDisposable {
     const what = others.length === 0 ? first : `${first} (and ${others.length} more)`;
     this.#withholdReason =
       `${what} cannot be loaded and the store has no copy, so nothing is served or ` +
-      "pushed; fix or remove it (`pinnace validate` shows the errors)";
+      "pushed; fix or remove it";
     this.#options.withhold(this.#withholdReason);
   }
 

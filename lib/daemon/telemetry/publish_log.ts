@@ -7,6 +7,7 @@ import {
   suppressedField,
   type Throttle,
 } from "../../log/log.ts";
+import { plainCommand, type Suggest } from "../../base/shell.ts";
 import type { Cause } from "../../model/cause.ts";
 import type { PublisherEvent } from "../../publish/publisher.ts";
 import { resourceCount, type Snapshot } from "../../snapshot/snapshot.ts";
@@ -38,7 +39,11 @@ function sizeWarner(logger: Logger): (snapshot: Snapshot) => void {
  * Returns a function that logs publisher events. Repeated holds for one source are throttled, but
  * the last is always logged because the operator needs its id to confirm it.
  */
-export function logPublisher(log: Log, changes: Throttle): (event: PublisherEvent) => void {
+export function logPublisher(
+  log: Log,
+  changes: Throttle,
+  suggest: Suggest = plainCommand,
+): (event: PublisherEvent) => void {
   const logger = log.logger("snapshot");
   const checkSize = sizeWarner(logger);
   return (event) => {
@@ -52,10 +57,10 @@ export function logPublisher(log: Log, changes: Throttle): (event: PublisherEven
         return logger.error("cannot read the store", { error: explain(event.error) });
       case "held":
       case "released":
-        if (event.part === undefined) return logHeld(logger, event, 0);
+        if (event.part === undefined) return logHeld(logger, event, suggest, 0);
         return changes.run(
           `held ${event.part}`,
-          (suppressed) => logHeld(logger, event, suppressed),
+          (suppressed) => logHeld(logger, event, suggest, suppressed),
         );
       case "saved":
         return logger.debug("saved", { id: event.id, ...event.report, ms: Math.round(event.ms) });
@@ -86,14 +91,14 @@ function logPublished(logger: Logger, { publication, before, save }: Published):
 
 type GuardEvent = Extract<PublisherEvent, { kind: "held" | "released" }>;
 
-function logHeld(logger: Logger, event: GuardEvent, suppressed: number): void {
+function logHeld(logger: Logger, event: GuardEvent, suggest: Suggest, suppressed: number): void {
   const { id, part: source } = event;
   const more = suppressedField(suppressed);
   if (event.kind === "released") {
     return logger.info("update is no longer held", { id, source, why: event.why, ...more });
   }
   const { removed, of, limit: guard } = event.verdict;
-  const hint = `if this is intended, run: pinnace snapshots confirm ${id}`;
+  const hint = `if this is intended, run: ${suggest("snapshots", "confirm", id)}`;
   const fields = { id, source, removed, of, guard, hint, ...more };
   logger.warn("update needs confirmation: it deletes too many resources", fields);
 }

@@ -13,7 +13,7 @@ export function logRouteLimits(log: Log): SessionObserver["event"] {
   return (session, { kind }) => {
     if (isLogged || kind !== "opened" || !isIstiod(session)) return;
     isLogged = true;
-    log.logger("peer").info(LIMITS, { node: session.peer!.id, see: "docs/routes.md" });
+    log.logger("peer").info(LIMITS, { node: session.peer!.id });
   };
 }
 

@@ -25,6 +25,7 @@ import {
 } from "./metering.ts";
 import { logListeners } from "./listener_log.ts";
 import { logLinks, logSessions, logSummaries } from "./peer_log.ts";
+import type { Suggest } from "../../base/shell.ts";
 import { logPublisher } from "./publish_log.ts";
 import { logPulls, logReceiver, logSources } from "./source_log.ts";
 import { observeSink } from "./sink_answers.ts";
@@ -48,12 +49,17 @@ export interface Telemetry extends Disposable {
  * Creates the observers. Call it before anything else subscribes to `cache`, because the event log
  * must record a change before it is pushed.
  */
-export function createTelemetry(log: Log, metrics: Metrics, cache: SnapshotCache): Telemetry {
+export function createTelemetry(
+  log: Log,
+  metrics: Metrics,
+  cache: SnapshotCache,
+  suggest: Suggest,
+): Telemetry {
   const events = new EventLog({ now: monotonicClock.now });
   const subscription = cache.subscribe((publication) => void events.published(publication));
   const summaries = summariseAcks(logSummaries(log));
   const changes = new Throttle(STATE_CHANGES);
-  const publisher = [logPublisher(log, changes), meterPublisher(metrics)];
+  const publisher = [logPublisher(log, changes, suggest), meterPublisher(metrics)];
   const sources = [logSources(log, changes), meterSources(metrics)];
   return {
     events,

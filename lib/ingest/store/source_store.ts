@@ -292,7 +292,7 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
 }
 
 const LIMIT_MESSAGE = `the limit of ${MAX_SOURCES} sources is reached`;
-const LIMIT_HINT = "remove disconnected sources with `pinnace sources forget` or `receive.keep`";
+const LIMIT_HINT = "forget disconnected sources on the receiver, or set `receive.keep` there";
 
 /** Returns whether everything other than the resource sets is equal. */
 function isSameMetadata(before: StoredSource, source: StoredSource): boolean {

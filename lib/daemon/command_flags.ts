@@ -1,0 +1,49 @@
+/** Works out the flags that point an admin command at this instance from any working directory. */
+import { X509Certificate } from "node:crypto";
+import { reachableAddress } from "../admin/address.ts";
+import { readSmallFile } from "../base/small_file.ts";
+import { parseHostPort } from "../config/settings/address.ts";
+import { expandTlsFiles } from "../config/settings/expand_files.ts";
+import type { TlsFiles } from "../model/settings.ts";
+import { loadX509 } from "../net/tls/load_x509.ts";
+import { pemBlocks } from "../net/tls/pem.ts";
+import { tlsPaths } from "../net/tls/tls_files.ts";
+
+/** Maximum size of a certificate file, in bytes. */
+const MAX_FILE_SIZE = 1024 * 1024;
+
+/** Returns the flags that reach and verify the admin listener at the bound address. */
+export async function listenerFlags(
+  bound: string,
+  tls: TlsFiles | undefined,
+  folder: string,
+): Promise<string[]> {
+  const address = reachableAddress(bound);
+  if (tls === undefined) return ["--admin", address];
+  const { host } = parseHostPort(address)!;
+  // The files can change at any time. The command then explains which flag it lacks.
+  const verification = await verificationFlags(host, tls, folder).catch(() => []);
+  return ["--admin", `https://${address}`, ...verification];
+}
+
+async function verificationFlags(host: string, tls: TlsFiles, folder: string): Promise<string[]> {
+  const expanded = expandTlsFiles(tls, { folder });
+  if (!expanded.ok) return [];
+  const { cert, ca } = tlsPaths(expanded.files);
+  const chain = await readCertificates(cert);
+  const { certificateNames, matchesHostname } = await loadX509();
+  const names = certificateNames(chain[0]!.raw);
+  const name = names.dnsNames[0]?.replace("*", "admin") ?? names.addresses[0];
+  // `ca` may sign only the certificates of clients.
+  const isIssuer = (await readCertificates(ca)).some((one) => chain.at(-1)!.checkIssued(one));
+  return [
+    ...["--ca", isIssuer ? ca! : cert!],
+    ...name === undefined || matchesHostname(names, host) ? [] : ["--server-name", name],
+  ];
+}
+
+async function readCertificates(path: string | undefined): Promise<X509Certificate[]> {
+  const file = path === undefined ? undefined : await readSmallFile(path, MAX_FILE_SIZE);
+  const blocks = file?.ok ? pemBlocks(file.text, /^CERTIFICATE$/) : [];
+  return blocks.map(({ text }) => new X509Certificate(text));
+}
