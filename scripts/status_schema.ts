@@ -10,10 +10,16 @@ import { explanationSchema } from "../lib/cli/explain/schema.ts";
 import { findingsReportSchema } from "../lib/cli/validate/findings_report.ts";
 import { resourceLineSchema } from "../lib/admin/resource_schema.ts";
 import { statusSchema } from "../lib/admin/status_schema.ts";
+import { syncSchema } from "../lib/admin/sync_schema.ts";
 
 /** Returns the JSON Schema of `/api/v1/status`. */
 export function statusJsonSchema(): string {
   return jsonSchema("Status of a running Pinnace instance", statusSchema);
+}
+
+/** Returns the JSON Schema of `/api/v1/sync`. */
+export function syncJsonSchema(): string {
+  return jsonSchema("Delivery of the current configuration to sinks and peers", syncSchema);
 }
 
 /** Returns the JSON Schema of `/api/v1/events`. */
@@ -49,6 +55,7 @@ function jsonSchema(title: string, schema: z.ZodType): string {
 if (import.meta.main) {
   const schemas = {
     status: statusJsonSchema(),
+    sync: syncJsonSchema(),
     events: eventsJsonSchema(),
     resources: resourcesJsonSchema(),
     validate: validateJsonSchema(),

@@ -14,6 +14,7 @@ import {
   type RolloutControl,
 } from "./rollout_routes.ts";
 import type { Status } from "./status.ts";
+import type { Sync } from "./sync_schema.ts";
 import type { AdminToken } from "./token.ts";
 
 /** An entry in the response of `/api/v1/snapshots`. */
@@ -32,6 +33,8 @@ export interface AdminSources {
   readonly ready: () => Health;
   readonly metrics: () => Promise<string>;
   readonly status: () => Status;
+  /** Reports whether the files on disk have reached every sink and peer. */
+  readonly sync?: () => Promise<Sync>;
   /** Returns the published changes, newest first. */
   readonly events: (query: EventQuery) => readonly ChangeEvent[];
   /** Returns the current snapshot and instance name, or undefined before the first publication. */
@@ -72,6 +75,7 @@ const PATHS = [
   "/readyz",
   "/metrics",
   "/api/v1/status",
+  "/api/v1/sync",
   "/api/v1/peers",
   "/api/v1/findings",
   "/api/v1/events?after=SEQ&limit=N",
@@ -98,6 +102,8 @@ export function adminApp({ host, token, rules, sources }: AdminOptions): Hono {
       context.text(await sources.metrics(), 200, { "content-type": "text/plain; version=0.0.4" }),
   );
   app.get("/api/v1/status", (context) => context.json(sources.status()));
+  const { sync } = sources;
+  if (sync) app.get("/api/v1/sync", async (context) => context.json(await sync()));
   app.get("/api/v1/peers", (context) => context.json({ peers: sources.status().peers }));
   app.get("/api/v1/findings", (context) => context.json({ findings: sources.status().findings }));
   app.get("/api/v1/events", (context) => {

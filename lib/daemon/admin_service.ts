@@ -1,80 +1,32 @@
 /** Collects the daemon's metrics, health and status, and serves them on the admin listener. */
-import type { SinkStatus } from "../plugin/sink.ts";
 import { expandAddress } from "../config/settings/expand_address.ts";
-import type { EventLog } from "../admin/events.ts";
-import { type Health, Heartbeat, type PushLoop } from "../admin/health.ts";
-import { AdminListenError, type AdminSources, type ListedSnapshot } from "../admin/http.ts";
+import { type Health, Heartbeat } from "../admin/health.ts";
+import { AdminListenError, type ListedSnapshot } from "../admin/http.ts";
 import { Metrics } from "../admin/metrics.ts";
 import {
   buildStatus,
   type Status,
   type StatusCertificate,
   type StatusListener,
-  type StatusSource,
 } from "../admin/status.ts";
 import { type AdminToken, loadToken } from "../admin/token.ts";
-import type { Finding } from "../model/finding.ts";
 import type { AdminAccess, Settings } from "../model/settings.ts";
 import { CONFLICT_RULES } from "../publish/merge/conflict_findings.ts";
 import { monotonicClock } from "../base/clock.ts";
-import type { Alert } from "../publish/publisher.ts";
-import type { DestinationSlot } from "../plugin/destination.ts";
 import type { RolloutControl } from "../admin/rollout_routes.ts";
-import type { Publishing } from "./holds.ts";
-import type { Rollout } from "../rollout/rollout.ts";
-import type { SnapshotCache } from "../snapshot/cache.ts";
-import type { SnapshotStore } from "../store/store.ts";
-import type { SessionInfo } from "../server/session/session.ts";
-import type { WithholdingReason } from "../server/session/withholding.ts";
-import { AdminListener, type AdminListenerOptions } from "./admin_listener.ts";
+import { AdminListener } from "./admin_listener.ts";
 import type { ListenerStatus } from "../net/listen/listeners.ts";
 import { fixedPart } from "../net/listen/live_access.ts";
-import type { ReloadState } from "./config/reloader.ts";
 import { reachableAddress } from "../admin/address.ts";
-import { commandsWith, shellWords, type Suggest } from "../base/shell.ts";
-import { listenerFlags } from "./command_flags.ts";
+import { commandsWith, shellWords } from "../base/shell.ts";
+import type { AdminServiceSources } from "./admin_sources.ts";
+import { type Commands, listenerFlags } from "./command_flags.ts";
 import { VERSION } from "../base/version.ts";
-
-/** Accessors for the state that the admin endpoints report. */
-export interface AdminServiceSources {
-  /** Absolute path of the config file or folder. */
-  readonly config: string;
-  readonly listenerOptions: () => AdminListenerOptions;
-  readonly cache: SnapshotCache;
-  readonly store: SnapshotStore;
-  readonly publisher: () => Publishing;
-  readonly rollout: () => Rollout;
-  /** The reasons that discovery responses and pushes are withheld. */
-  readonly withheld: () => readonly WithholdingReason[];
-  readonly inbound: Pick<DestinationSlot, "destination" | "problem">;
-  /** All firing alerts. */
-  readonly alerts: () => readonly Alert[];
-  /** Counts of webhook notifications by outcome. */
-  readonly notices: () => Readonly<Record<string, number>>;
-  readonly reload: () => ReloadState | undefined;
-  readonly sessions: () => readonly SessionInfo[];
-  readonly sinks: () => readonly SinkStatus[];
-  /** The discovery ports (`listen`) and the receiver ports (`receive`). */
-  readonly ports: () => {
-    readonly listen: readonly ListenerStatus[];
-    readonly receive: readonly ListenerStatus[];
-  };
-  /** The certificates presented on outbound connections. */
-  readonly clientCertificates: () => readonly StatusCertificate[];
-  /** All sources other than the local configuration. */
-  readonly sources: () => readonly StatusSource[];
-  readonly forget: AdminSources["forget"];
-  readonly events: () => EventLog;
-  /** Findings other than those of the config loader and the store. */
-  readonly findings: () => readonly Finding[];
-  readonly connections: () => number;
-  readonly pushLoop: () => PushLoop;
-  readonly warn: (message: string) => void;
-}
 
 /** Serves status, metrics and health. Disposing it closes the admin listener. */
 export class AdminService implements AsyncDisposable {
   readonly metrics: Metrics;
+  readonly commands: Commands;
   readonly #sources: AdminServiceSources;
   readonly #startedAt = monotonicClock.now();
   readonly #heartbeat: Heartbeat;
@@ -86,6 +38,10 @@ export class AdminService implements AsyncDisposable {
 
   constructor(sources: AdminServiceSources) {
     this.#sources = sources;
+    this.commands = {
+      admin: (...args) => commandsWith(this.#commandFlags())(...args),
+      offline: commandsWith(shellWords(["--config", sources.config])),
+    };
     this.#heartbeat = new Heartbeat(() => performance.now(), sources.pushLoop);
     this.metrics = new Metrics({
       version: VERSION,
@@ -121,9 +77,6 @@ export class AdminService implements AsyncDisposable {
     const port = this.#server?.port;
     return port && `${port.tls ? "https" : "http"}://${reachableAddress(port.address)}/`;
   }
-
-  /** Suggests an admin command that reaches this instance. The text is not for remote peers. */
-  readonly suggest: Suggest = (...args) => commandsWith(this.#commandFlags())(...args);
 
   /** Sets the access rules, which apply from the next request. */
   configureAccess({ adminAccess }: Settings): void {
@@ -171,6 +124,8 @@ export class AdminService implements AsyncDisposable {
           ready: () => this.#ready(),
           metrics: () => this.metrics.render(),
           status: () => this.#status(),
+          sync: async () =>
+            (await import("./sync_report.ts")).reportSync(this.#sources, this.commands),
           events: (query) => this.#sources.events().list(query),
           published: () => this.#published(),
           snapshots: () => this.#snapshots(),

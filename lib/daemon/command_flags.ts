@@ -1,6 +1,7 @@
 /** Works out the flags that point an admin command at this instance from any working directory. */
 import { X509Certificate } from "node:crypto";
 import { reachableAddress } from "../admin/address.ts";
+import type { Suggest } from "../base/shell.ts";
 import { readSmallFile } from "../base/small_file.ts";
 import { parseHostPort } from "../config/settings/address.ts";
 import { expandTlsFiles } from "../config/settings/expand_files.ts";
@@ -8,6 +9,14 @@ import type { TlsFiles } from "../model/settings.ts";
 import { loadX509 } from "../net/tls/load_x509.ts";
 import { pemBlocks } from "../net/tls/pem.ts";
 import { tlsPaths } from "../net/tls/tls_files.ts";
+
+/** Builds the commands in messages for the operator. They have local paths, so no peer gets them. */
+export interface Commands {
+  /** For the commands that call the admin API. */
+  readonly admin: Suggest;
+  /** For the commands that read the configuration. */
+  readonly offline: Suggest;
+}
 
 /** Maximum size of a certificate file, in bytes. */
 const MAX_FILE_SIZE = 1024 * 1024;

@@ -77,7 +77,7 @@ export class Daemon implements AsyncDisposable {
     ...this.#publishing.status().alerts,
     ...this.#rollouts.alerts(),
     ...this.#configState.alerts(),
-    ...sinkAlerts(this.sinks, monotonicClock.now()),
+    ...sinkAlerts(this.sinks, monotonicClock.now(), this.#adminService.commands.offline),
     ...this.#sources.alerts(() => this.#merge.overlaps()),
   ];
   readonly #files: ConfigFollower;
@@ -98,6 +98,7 @@ export class Daemon implements AsyncDisposable {
   readonly #clientCertificates = new ClientCertificates(systemClock);
   #settings: Settings | undefined;
   #bounds = boundsOf();
+  #started = false;
 
   /** Wires the components. Nothing runs before {@link Daemon.start}. */
   constructor(options: DaemonOptions) {
@@ -115,14 +116,14 @@ export class Daemon implements AsyncDisposable {
     });
     this.#merge = new MergeController(log);
     this.#adminService = this.#makeAdminService();
-    const { suggest } = this.#adminService;
-    this.#telemetry = createTelemetry(log, this.#adminService.metrics, this.#cache, suggest);
+    const { commands, metrics } = this.#adminService;
+    this.#telemetry = createTelemetry(log, metrics, this.#cache, commands);
     this.#cache.subscribe(() => this.#serving.set(true));
     this.#publisher = this.#makePublisher();
-    this.#publishing = withSinkHolds(this.#publisher, () => this.#sinks.holds(), suggest);
+    this.#publishing = withSinkHolds(this.#publisher, () => this.#sinks.holds(), commands.admin);
     this.#rollouts = new RolloutController({
       log,
-      suggest,
+      suggest: commands.admin,
       store: options.rollouts,
       history: options.store,
       sessions: () => this.#discovery.sessions.list(),
@@ -239,6 +240,7 @@ export class Daemon implements AsyncDisposable {
     this.#cache.subscribe(({ snapshot }) => this.#settingsFollower.published(snapshot.settings));
     // Apply anything published while the ports were opening.
     this.#settingsFollower.published(this.#cache.current!.snapshot.settings);
+    this.#started = true;
   }
 
   /** Restores the store. Its ports, sinks and credentials are used only if the files are unchanged. */
@@ -311,6 +313,7 @@ export class Daemon implements AsyncDisposable {
       alerts: this.#alerts,
       notices: () => this.#alerting.webhook.counts,
       reload: () => this.#files.state,
+      disk: async () => this.#started ? await this.#files.compare() : { kind: "starting" },
       sessions: () => this.#discovery.sessions.list(),
       sinks: () => this.sinks,
       ports: () => ({ listen: this.#discovery.ports, receive: this.#sources.ports }),
@@ -363,7 +366,7 @@ export class Daemon implements AsyncDisposable {
     return new SourceManager({
       ...this.#portOptions("receive"),
       store: this.#options.sources,
-      suggest: this.#adminService.suggest,
+      suggest: this.#adminService.commands.admin,
       inbound: this.#inbound,
       warmup: {
         marker: this.#options.warmup,
@@ -416,7 +419,7 @@ export class Daemon implements AsyncDisposable {
         resolve: resolveHost,
         collections: this.#collections,
         observer: this.#telemetry.links,
-        unresolved: logUnresolved(this.#log),
+        unresolved: logUnresolved(this.#log, this.#adminService.commands.offline),
       },
     });
   }

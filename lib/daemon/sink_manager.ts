@@ -1,4 +1,5 @@
 /** Runs each entry of `sinks` with the plugin for its kind. */
+import type { Suggest } from "../base/shell.ts";
 import { Supervisor } from "../base/supervisor.ts";
 import type { PeerRule, Settings, SinkSettings } from "../model/settings.ts";
 import type { Finding } from "../model/finding.ts";
@@ -15,12 +16,21 @@ import * as kinds from "../sinks/mod.ts";
 const ALERT_AFTER = 60_000;
 
 /** Returns an alert for each sink that has been behind for a minute at `now`. */
-export function sinkAlerts(sinks: readonly SinkStatus[], now: number): Alert[] {
-  return sinks.flatMap(({ name, behind }) => {
+export function sinkAlerts(sinks: readonly SinkStatus[], now: number, offline?: Suggest): Alert[] {
+  return sinks.flatMap((sink) => {
+    const { name, behind } = sink;
     if (behind === undefined || now - behind.since < ALERT_AFTER) return [];
-    const message = `sink ${name} has not confirmed the current data: ${behind.reason}`;
+    const message = `sink ${name} has not confirmed the current data: ${behind.reason}` +
+      (offline ? checkAdvice(sink, offline) : "");
     return [{ kind: "sinkBehind", subject: name, since: behind.since, message }];
   });
+}
+
+/** Returns the end of a message that suggests `pinnace check`, if a connection to the sink failed. */
+export function checkAdvice({ name, unresolved, links }: SinkStatus, offline: Suggest): string {
+  const hasFailed = unresolved !== undefined ||
+    links.some(({ state, lastError }) => state.kind !== "up" && lastError !== undefined);
+  return hasFailed ? `; to find the cause, run: ${offline("check", "--sink", name)}` : "";
 }
 
 /** The settings whose change restarts a sink. */

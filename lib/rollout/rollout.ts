@@ -160,6 +160,11 @@ export class Rollout implements AsyncDisposable {
     return this.#runAction((plan) => plan.promote(promotion, this.#now));
   }
 
+  /** Returns the streams and sinks of all waves. */
+  members(): readonly Member[] {
+    return this.#options.members();
+  }
+
   /**
    * Returns the status of the waves and the firing alerts. A caller that needs only alerts can pass
    * just the members that may have a NACK.

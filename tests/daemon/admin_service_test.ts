@@ -3,7 +3,8 @@ import { AdminListenError } from "../../lib/admin/http.ts";
 import { EventLog } from "../../lib/admin/events.ts";
 import { statusSchema } from "../../lib/admin/status_schema.ts";
 import type { ListenerStatus } from "../../lib/net/listen/listeners.ts";
-import { AdminService, type AdminServiceSources } from "../../lib/daemon/admin_service.ts";
+import { AdminService } from "../../lib/daemon/admin_service.ts";
+import type { AdminServiceSources } from "../../lib/daemon/admin_sources.ts";
 import { logPorts } from "../../lib/daemon/telemetry/port_log.ts";
 import { systemClock } from "../../lib/base/clock.ts";
 import { Publisher } from "../../lib/publish/publisher.ts";
@@ -41,6 +42,7 @@ class Fixture implements AsyncDisposable {
       alerts: () => this.#publisher.status().alerts,
       notices: () => ({}),
       reload: () => undefined,
+      disk: () => Promise.resolve({ kind: "starting" }),
       sessions: () => [],
       sinks: () => [],
       ports: () => ({ listen: this.listen, receive: [] }),

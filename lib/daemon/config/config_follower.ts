@@ -1,4 +1,5 @@
 /** Watches the config files, reloads them in a worker, updates the publisher and logs findings. */
+import type { ConfigDigest } from "../../config/files/digest.ts";
 import { ConfigLoader } from "../../config/worker/loader.ts";
 import type { DigestResult, LoadResult, Seed } from "../../config/worker/messages.ts";
 import { ConfigWatcher, type WatchTimes } from "../../config/watch/watch.ts";
@@ -32,6 +33,11 @@ export interface ConfigFollowerOptions {
   readonly read: (settings: Settings) => void;
 }
 
+/** How the files on disk relate to the last load. */
+export type DiskState =
+  | { readonly kind: "starting" | "changed" | "unfinished" | "broken" }
+  | { readonly kind: "loaded"; readonly digest: ConfigDigest };
+
 /** Used until the configuration provides its own values. */
 const INITIAL_WATCH_TIMES: WatchTimes = { quiet: 100, max: 1000, poll: 5000 };
 
@@ -47,6 +53,9 @@ export class ConfigFollower implements AsyncDisposable {
   /** Milliseconds until the unfinished files of the last load count as complete. */
   #wait: number | undefined;
   #started = false;
+  #comparing: Promise<unknown> = Promise.resolve();
+  /** The comparison that has not started yet. Callers share it, which bounds the worker's queue. */
+  #nextComparison: Promise<DiskState> | undefined;
 
   constructor(options: ConfigFollowerOptions) {
     this.#options = options;
@@ -102,6 +111,17 @@ export class ConfigFollower implements AsyncDisposable {
     return this.#loader.digest().catch(() => undefined);
   }
 
+  /**
+   * Compares the files with the last load, reading them after this call. It starts no load, because
+   * that would cut `push.quiet` short.
+   */
+  compare(): Promise<DiskState> {
+    return this.#nextComparison ??= this.#comparing.catch(() => {}).then(() => {
+      this.#nextComparison = undefined;
+      return this.#comparing = this.#compare();
+    });
+  }
+
   /** Reloads even if no file seems changed. `changedAt` is in epoch milliseconds. Never rejects. */
   async reload(changedAt: number): Promise<void> {
     try {
@@ -124,6 +144,14 @@ export class ConfigFollower implements AsyncDisposable {
     await this.#loader[Symbol.asyncDispose]();
     await watcher;
     this.#findings[Symbol.dispose]();
+  }
+
+  async #compare(): Promise<DiskState> {
+    const hasChanged = this.#reloader.isBusy || await this.#loader.probe();
+    const digest = hasChanged ? undefined : (await this.digest())?.digest;
+    if (hasChanged || this.#reloader.isBusy) return { kind: "changed" };
+    if (this.#wait !== undefined) return { kind: "unfinished" };
+    return this.state?.ok && digest ? { kind: "loaded", digest } : { kind: "broken" };
   }
 
   #loaded(result: LoadResult, state: ReloadState): void {

@@ -42,6 +42,11 @@ export class Reloader {
     return this.#state;
   }
 
+  /** Whether a load is running or has not reached the publisher yet. */
+  get isBusy(): boolean {
+    return this.#running !== undefined;
+  }
+
   /**
    * Ensures that a load starts after this call. `changedAt` is when the change was detected, in
    * milliseconds since the epoch. Rejects with an AbortError if the loader is closed in the

@@ -1,4 +1,5 @@
 /** Observers that log peers' streams and responses, and connections to sinks. */
+import type { Suggest } from "../../base/shell.ts";
 import type { LinkObserver } from "../../plugin/plugin.ts";
 import type { Event, Push } from "../../protocol/stream.ts";
 import { type Fields, type Log, type Logger, suppressedField, Throttle } from "../../log/log.ts";
@@ -147,7 +148,11 @@ export function logSummaries(log: Log): (summary: Summary) => void {
 }
 
 /** Returns an observer that logs sink connection changes, and repeated failures at debug level. */
-export function logLinks(log: Log, down: DownTargets = new DownTargets()): LinkObserver {
+export function logLinks(
+  log: Log,
+  down: DownTargets = new DownTargets(),
+  offline?: Suggest,
+): LinkObserver {
   const logger = log.logger("sink");
   return {
     up: (sink, address, standbyFor) => {
@@ -162,13 +167,19 @@ export function logLinks(log: Log, down: DownTargets = new DownTargets()): LinkO
       const fields = { sink, address, reason, retryInMs: Math.round(retryInMs) };
       const known = down.failed(`${sink} ${address}`, retryInMs);
       if (known) logger.debug("still cannot connect to sink", fields);
-      else logger.warn("cannot connect to sink; retrying", fields);
+      else {logger.warn("cannot connect to sink; retrying", {
+          ...fields,
+          try: offline?.("check", "--sink", sink),
+        });}
     },
   };
 }
 
 /** Returns a function that logs DNS failures at most once a minute per sink. */
-export function logUnresolved(log: Log): (sink: string, host: string, reason: string) => void {
+export function logUnresolved(
+  log: Log,
+  offline?: Suggest,
+): (sink: string, host: string, reason: string) => void {
   const logger = log.logger("sink");
   const throttle = new Throttle({ period: 60_000 });
   return (sink, host, reason) =>
@@ -177,6 +188,7 @@ export function logUnresolved(log: Log): (sink: string, host: string, reason: st
         sink,
         host,
         reason,
+        try: offline?.("check", "--sink", sink),
       });
     });
 }

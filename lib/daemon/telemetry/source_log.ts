@@ -1,4 +1,5 @@
 /** Observers that log events of remote sources, both received and pulled. */
+import type { Suggest } from "../../base/shell.ts";
 import type { PullObserver } from "../../plugin/source.ts";
 import { explain, type Log, type Logger, suppressedField, Throttle } from "../../log/log.ts";
 import type { SourceEvent } from "../../ingest/source_events.ts";
@@ -136,7 +137,11 @@ function fieldsOf({ source, address: peer, instance }: ReceivedStreamInfo) {
 }
 
 /** Returns an observer that logs pull connection changes, and repeated failures at debug level. */
-export function logPulls(log: Log, down: DownTargets = new DownTargets()): PullObserver {
+export function logPulls(
+  log: Log,
+  down: DownTargets = new DownTargets(),
+  offline?: Suggest,
+): PullObserver {
   const logger = log.logger("pull");
   const throttle = new Throttle({ period: THROTTLE_PERIOD });
   return {
@@ -148,7 +153,10 @@ export function logPulls(log: Log, down: DownTargets = new DownTargets()): PullO
       const fields = { url, address, reason, retryInMs: Math.round(retryInMs) };
       const known = down.failed(url, retryInMs);
       if (known) logger.debug("still cannot connect to source", fields);
-      else logger.warn("cannot connect to source; keeping its resources and retrying", fields);
+      else {logger.warn("cannot connect to source; keeping its resources and retrying", {
+          ...fields,
+          try: offline?.("check", "--source", url),
+        });}
     },
     learned: (url, address, reason) =>
       throttle.run(url, (suppressed) => {

@@ -25,7 +25,8 @@ import {
 } from "./metering.ts";
 import { logListeners } from "./listener_log.ts";
 import { logLinks, logSessions, logSummaries } from "./peer_log.ts";
-import type { Suggest } from "../../base/shell.ts";
+import { DownTargets } from "../../log/down_targets.ts";
+import type { Commands } from "../command_flags.ts";
 import { logPublisher } from "./publish_log.ts";
 import { logPulls, logReceiver, logSources } from "./source_log.ts";
 import { observeSink } from "./sink_answers.ts";
@@ -53,13 +54,13 @@ export function createTelemetry(
   log: Log,
   metrics: Metrics,
   cache: SnapshotCache,
-  suggest: Suggest,
+  { admin, offline }: Commands,
 ): Telemetry {
   const events = new EventLog({ now: monotonicClock.now });
   const subscription = cache.subscribe((publication) => void events.published(publication));
   const summaries = summariseAcks(logSummaries(log));
   const changes = new Throttle(STATE_CHANGES);
-  const publisher = [logPublisher(log, changes, suggest), meterPublisher(metrics)];
+  const publisher = [logPublisher(log, changes, admin), meterPublisher(metrics)];
   const sources = [logSources(log, changes), meterSources(metrics)];
   return {
     events,
@@ -69,7 +70,10 @@ export function createTelemetry(
       logSessions(log),
       summaries,
     ),
-    links: fanOut<LinkObserver>({ up: true, down: true }, [meterLinks(metrics), logLinks(log)]),
+    links: fanOut<LinkObserver>({ up: true, down: true }, [
+      meterLinks(metrics),
+      logLinks(log, new DownTargets(), offline),
+    ]),
     sink: (settings) => observeSink(settings, metrics, events),
     listeners: fanOut<ListenerHooks>(
       { refused: true, violation: true, limited: true, dead: true, revived: true },
@@ -82,7 +86,7 @@ export function createTelemetry(
     ),
     pulls: fanOut<PullObserver>(
       { up: true, down: true, learned: true },
-      [meterPulls(metrics), logPulls(log)],
+      [meterPulls(metrics), logPulls(log, new DownTargets(), offline)],
     ),
     sources: (event) => sources.forEach((listener) => listener(event)),
     [Symbol.dispose]() {

@@ -1,0 +1,32 @@
+/** Schema of `/api/v1/sync`. docs/api/sync.schema.json is generated from it. */
+import * as z from "zod";
+
+const obstacle = z.object({
+  kind: z.string().describe(
+    "One of instance, config, held, withheld, pinned, wave, sink or peer. More may be added.",
+  ),
+  subject: z.string().optional().describe("The source, wave, sink or peer."),
+  message: z.string(),
+});
+
+export const syncSchema = z.object({
+  synced: z.boolean().describe(
+    "Whether every sink and connected peer has acknowledged the files as they are on disk.",
+  ),
+  waitingFor: z.array(obstacle).describe("The reasons that `synced` is false: up to 20 of a kind."),
+  snapshot: z.string().optional().describe("ID of the published snapshot."),
+  sinks: z.int().describe("Number of configured sinks."),
+  peers: z.int().describe("Number of streams that peers have opened to this instance."),
+  config: z.string().optional().describe("Absolute path of the --config file or folder."),
+  store: z.string().optional().describe("Absolute path of the store, if it is on disk."),
+  files: z.object({
+    main: z.string().describe("Hash of the content of the --config files."),
+    all: z.string().describe("Hash of the names and content of all files."),
+    include: z.array(z.string()).readonly().describe("The patterns of the included files."),
+  }).optional().describe("Identifies the files. Absent unless they are loaded without errors."),
+});
+
+/** The response body of `/api/v1/sync`. */
+export type Sync = z.infer<typeof syncSchema>;
+
+export type Obstacle = z.infer<typeof obstacle>;

@@ -1,0 +1,58 @@
+/** The daemon's state and actions, as the admin service sees them. */
+import type { EventLog } from "../admin/events.ts";
+import type { PushLoop } from "../admin/health.ts";
+import type { AdminSources } from "../admin/http.ts";
+import type { StatusCertificate, StatusSource } from "../admin/status.ts";
+import type { Finding } from "../model/finding.ts";
+import type { ListenerStatus } from "../net/listen/listeners.ts";
+import type { DestinationSlot } from "../plugin/destination.ts";
+import type { SinkStatus } from "../plugin/sink.ts";
+import type { Alert } from "../publish/publisher.ts";
+import type { Rollout } from "../rollout/rollout.ts";
+import type { SessionInfo } from "../server/session/session.ts";
+import type { WithholdingReason } from "../server/session/withholding.ts";
+import type { SnapshotCache } from "../snapshot/cache.ts";
+import type { SnapshotStore } from "../store/store.ts";
+import type { AdminListenerOptions } from "./admin_listener.ts";
+import type { DiskState } from "./config/config_follower.ts";
+import type { ReloadState } from "./config/reloader.ts";
+import type { Publishing } from "./holds.ts";
+
+/** Accessors for the state that the admin endpoints report. */
+export interface AdminServiceSources {
+  /** Absolute path of the config file or folder. */
+  readonly config: string;
+  readonly listenerOptions: () => AdminListenerOptions;
+  readonly cache: SnapshotCache;
+  readonly store: SnapshotStore;
+  readonly publisher: () => Publishing;
+  readonly rollout: () => Rollout;
+  /** The reasons that discovery responses and pushes are withheld. */
+  readonly withheld: () => readonly WithholdingReason[];
+  readonly inbound: Pick<DestinationSlot, "destination" | "problem">;
+  /** All firing alerts. */
+  readonly alerts: () => readonly Alert[];
+  /** Counts of webhook notifications by outcome. */
+  readonly notices: () => Readonly<Record<string, number>>;
+  readonly reload: () => ReloadState | undefined;
+  /** Compares the files with the last load. */
+  readonly disk: () => Promise<DiskState>;
+  readonly sessions: () => readonly SessionInfo[];
+  readonly sinks: () => readonly SinkStatus[];
+  /** The discovery ports (`listen`) and the receiver ports (`receive`). */
+  readonly ports: () => {
+    readonly listen: readonly ListenerStatus[];
+    readonly receive: readonly ListenerStatus[];
+  };
+  /** The certificates presented on outbound connections. */
+  readonly clientCertificates: () => readonly StatusCertificate[];
+  /** All sources other than the local configuration. */
+  readonly sources: () => readonly StatusSource[];
+  readonly forget: AdminSources["forget"];
+  readonly events: () => EventLog;
+  /** Findings other than those of the config loader and the store. */
+  readonly findings: () => readonly Finding[];
+  readonly connections: () => number;
+  readonly pushLoop: () => PushLoop;
+  readonly warn: (message: string) => void;
+}

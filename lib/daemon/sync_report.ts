@@ -1,0 +1,156 @@
+/** Works out what keeps the files on disk from having reached every sink and peer. */
+import type { Obstacle, Sync } from "../admin/sync_schema.ts";
+import type { Suggest } from "../base/shell.ts";
+import { truncate } from "../base/text.ts";
+import type { SinkStatus } from "../plugin/sink.ts";
+import type { Member } from "../rollout/member.ts";
+import type { Rollout } from "../rollout/rollout.ts";
+import { summarizeNames, type WaveStatus } from "../rollout/rollout_status.ts";
+import type { SessionInfo } from "../server/session/session_info.ts";
+import { sameContent } from "../snapshot/difference.ts";
+import type { Snapshot } from "../snapshot/snapshot.ts";
+import type { AdminServiceSources } from "./admin_sources.ts";
+import type { Commands } from "./command_flags.ts";
+import type { DiskState } from "./config/config_follower.ts";
+import { checkAdvice } from "./sink_manager.ts";
+
+/** Obstacles listed per kind. */
+const MAX_LISTED = 20;
+
+/** Longest text from a peer, in UTF-16 code units. */
+const MAX_PEER_TEXT = 500;
+
+/** Compares the files with the last load, then checks each later stage of the delivery. */
+export async function reportSync(sources: AdminServiceSources, commands: Commands): Promise<Sync> {
+  const disk = await sources.disk();
+  await sources.publisher().flushed();
+  const { config, store, cache } = sources;
+  const snapshot = cache.current?.snapshot;
+  const all = [
+    ...configObstacles(disk, sources, commands),
+    ...snapshot === undefined ? [] : deliveryObstacles(snapshot, sources, commands),
+  ];
+  const byKind = Map.groupBy(all, ({ kind }) => kind);
+  return {
+    synced: all.length === 0 && snapshot !== undefined,
+    waitingFor: [...byKind.values()].flatMap((some) => some.slice(0, MAX_LISTED)),
+    ...(snapshot && { snapshot: snapshot.id }),
+    sinks: snapshot?.settings.sinks.length ?? 0,
+    peers: sources.sessions().filter(({ sink, desired }) => sink === undefined && desired).length,
+    config,
+    ...(store.durable && { store: store.place }),
+    ...(disk.kind === "loaded" && snapshot &&
+      { files: { ...disk.digest, include: snapshot.settings.include } }),
+  };
+}
+
+function* configObstacles(
+  disk: DiskState,
+  { reload, publisher, withheld }: AdminServiceSources,
+  { offline }: Commands,
+): Iterable<Obstacle> {
+  const config = (message: string) => ({ kind: "config", message });
+  if (disk.kind === "starting") yield { kind: "instance", message: "the instance is starting" };
+  if (disk.kind === "changed") yield config("an edit of the files is not loaded yet");
+  if (disk.kind === "unfinished") yield config("a file may still be being written");
+  if (disk.kind === "broken") {
+    const first = reload()?.findings.find(({ severity }) => severity === "error");
+    const { file, line } = first?.position ?? {};
+    const where = file === undefined ? "" : `${file}${line === undefined ? "" : `:${line}`}: `;
+    const error = first ? ` (${where}${first.message})` : "";
+    yield config(`the files have errors${error}; to list them, run: ${offline("validate")}`);
+  }
+  const { held, heldParts = [] } = publisher().status();
+  for (const { part, message } of held ? [held, ...heldParts] : heldParts) {
+    yield { kind: "held", ...(part !== undefined && { subject: part }), message };
+  }
+  for (const { message } of withheld()) yield { kind: "withheld", message };
+}
+
+function* deliveryObstacles(
+  newest: Snapshot,
+  sources: AdminServiceSources,
+  commands: Commands,
+): Iterable<Obstacle> {
+  const rollout = sources.rollout();
+  const members = rollout.members();
+  yield* waveObstacles(newest, rollout, members, commands.admin);
+  const sessions = new Map(sources.sessions().map((one) => [one.key, one]));
+  const lags = new Map<string, string>();
+  for (const member of members) {
+    const session = sessions.get(member.key);
+    const reason = lagOf(member, session, rollout);
+    if (reason === undefined) continue;
+    // The name of a sink's member is the name of the sink.
+    if (session === undefined || session.sink !== undefined) lags.set(member.name, reason);
+    else {
+      const message = `peer ${member.name} at ${session.address}: ${reason}`;
+      yield { kind: "peer", subject: member.name, message };
+    }
+  }
+  const running = new Map(sources.sinks().map((one) => [one.name, one]));
+  for (const { name } of newest.settings.sinks) {
+    const reason = problemOf(running.get(name), commands) ?? lags.get(name);
+    if (reason) yield { kind: "sink", subject: name, message: `sink ${name}: ${reason}` };
+  }
+}
+
+function* waveObstacles(
+  newest: Snapshot,
+  rollout: Rollout,
+  members: readonly Member[],
+  admin: Suggest,
+): Iterable<Obstacle> {
+  const { pin, waves } = rollout.status(members);
+  const at = waves.findIndex(({ wave }) => {
+    const served = rollout.of(wave)?.snapshot;
+    return served === undefined || !sameContent(served, newest);
+  });
+  if (at < 0) return;
+  if (pin !== undefined) {
+    const message = `snapshot ${pin.snapshot} is pinned; to serve the current configuration, ` +
+      `run: ${admin("snapshots", "unpin")}`;
+    return yield { kind: "pinned", subject: pin.snapshot, message };
+  }
+  const subject = `wave ${waves[at]!.wave}`;
+  // With `push.rollback`, a wave that rejects a change loses it again.
+  const cause = waves[at]!.parked?.rolledBack ? waves[at] : waves[at - 1];
+  const why = cause === undefined ? "" : `: wave ${cause.wave} ${describeDelay(cause, admin)}`;
+  yield { kind: "wave", subject, message: `${subject} lacks the current configuration${why}` };
+}
+
+function describeDelay({ wave, phase, parked, waitingFor }: WaveStatus, admin: Suggest): string {
+  const promote = ["snapshots", "promote", "--wave", String(wave)];
+  if (parked !== undefined) {
+    return `was stopped by ${parked.peer} (${truncate(parked.message, MAX_PEER_TEXT)}); ` +
+      `fix or revert the change, or run: ${admin(...promote, "--force")}`;
+  }
+  if (phase === "manual") return `is waiting for promotion; run: ${admin(...promote)}`;
+  if (phase === "holding") return "is in its hold time";
+  if (phase === "returning") return "is waiting for its peers to reconnect";
+  return waitingFor.length === 0 ? "has it" : `is waiting for ${summarizeNames(waitingFor)}`;
+}
+
+/** Returns why a member lacks the snapshot that its wave is served, if it does. */
+function lagOf(
+  { wave, answered, refusal }: Member,
+  session: SessionInfo | undefined,
+  rollout: Rollout,
+): string | undefined {
+  if (refusal) return `it rejected a push: ${truncate(refusal.message, MAX_PEER_TEXT)}`;
+  const { step = 1, snapshot } = rollout.of(wave) ?? {};
+  // A change of `peers` alters a stream's view without starting a new step.
+  const isStreamCurrent = session === undefined ||
+    (session.desired?.id === snapshot?.id &&
+      session.subscriptions().every(({ pending }) => !pending));
+  return answered >= step && isStreamCurrent
+    ? undefined
+    : "it has not acknowledged the latest push";
+}
+
+function problemOf(sink: SinkStatus | undefined, { offline }: Commands): string | undefined {
+  if (sink === undefined) return "not dialled yet, because the store may be outdated";
+  const isUp = sink.links.some(({ state }) => state.kind === "up");
+  const reason = sink.behind?.reason ?? (isUp ? undefined : "not connected");
+  return reason && truncate(reason, MAX_PEER_TEXT) + checkAdvice(sink, offline);
+}
