@@ -113,3 +113,8 @@ export function kindByTypeUrl(typeUrl: string): Kind | undefined {
 export function isIstioTypeUrl(typeUrl: string): boolean {
   return typeUrl === MESH_CONFIG_TYPE_URL || /^[a-z0-9.-]+\.istio\.io\/[^/]+\/[^/]+$/.test(typeUrl);
 }
+
+/** Returns the kind of an Istio collection or type URL, or the message name of any other type. */
+export function shortTypeName(type: string): string {
+  return (kindByCollection(type) ?? kindByTypeUrl(type))?.kind ?? type.replace(/^.*[/.]/s, "");
+}

@@ -1,4 +1,5 @@
 /** The Sink interface, and the code that gives each sink its status, backoff and wave. */
+import type { Consumer } from "../admin/consumer.ts";
 import type { Finding } from "../model/finding.ts";
 import type { SinkSettings } from "../model/settings.ts";
 import type { Dial, Resolve } from "../net/dial/dial_target.ts";
@@ -151,6 +152,11 @@ export class RunningSink implements AsyncDisposable {
   /** Undefined for a streaming sink. */
   member(): Member | undefined {
     return this.#member?.describe();
+  }
+
+  /** Undefined for a streaming sink, whose sessions are the consumers. */
+  consumer(): Consumer | undefined {
+    return this.#member?.asConsumer();
   }
 
   status(): SinkStatus {

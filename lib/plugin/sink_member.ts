@@ -1,4 +1,5 @@
 /** Makes a sink without a discovery stream a member of its wave. */
+import type { Consumer } from "../admin/consumer.ts";
 import { collectionsId } from "../snapshot/snapshot.ts";
 import type { Clock } from "../base/clock.ts";
 import { untilAborted } from "../base/until_aborted.ts";
@@ -37,6 +38,7 @@ export class SinkMember implements Disposable {
   #desired: DesiredState | undefined;
   #delivered: DesiredState | undefined;
   #answered: DesiredState | undefined;
+  #acknowledged: DesiredState | undefined;
   #nack: Omit<Nack, "step"> | undefined;
   /** NACKs after the first ACK; undefined before it. */
   #nacks: number | undefined;
@@ -79,6 +81,7 @@ export class SinkMember implements Disposable {
   answer(state: DesiredState, message?: string, { partial = false }: NackOptions = {}): void {
     this.#answered = state;
     if (message === undefined) {
+      this.#acknowledged = state;
       this.#nack = undefined;
       this.#nacks ??= 0;
       // A sink that keeps up with constant changes is only as late as its last ACK.
@@ -101,6 +104,16 @@ export class SinkMember implements Disposable {
     if (state?.wave !== this.#wave) return { ...member, answered: 0 };
     const { step } = state;
     return { ...member, answered: step, refusal: this.#nack && { ...this.#nack, step } };
+  }
+
+  asConsumer(): Consumer {
+    return {
+      sink: this.#config.name,
+      kind: "istio",
+      desired: this.#desired,
+      member: () => this.describe(),
+      accepted: (kind) => this.#acknowledged?.view.collections.get(kind),
+    };
   }
 
   /** Returns undefined if the sink is current. `error` is set while the sink is down. */

@@ -2,6 +2,7 @@
  * Base class of the server-side state machines. The protocols differ in how requests are
  * interpreted, and share the logic that decides what to send and when.
  */
+import type { Collection } from "../snapshot/collection.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type {
   Push,
@@ -46,6 +47,10 @@ export abstract class Machine<Request> implements StreamMachine<Request> {
 
   names(type: string): ReadonlySet<string> | undefined {
     return this.subscriptions.names(type);
+  }
+
+  accepted(type: string): Collection | undefined {
+    return this.subscriptions.accepted(type);
   }
 
   get transition(): TransitionStatus | undefined {

@@ -137,6 +137,8 @@ export interface StreamMachine<Request> {
    * retain the set: later requests modify it.
    */
   names?(type: string): ReadonlySet<string> | undefined;
+  /** Returns the resources of a type that the peer has accepted, if they are known. */
+  accepted?(type: string): Collection | undefined;
   /** The transition in progress, if any. Any method call can start or end one. */
   readonly transition?: TransitionStatus | undefined;
   /** Ends the transition with this number after a timeout. Does nothing if it is already over. */

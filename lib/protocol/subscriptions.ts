@@ -206,6 +206,11 @@ export class Subscriptions {
     return subscribed === undefined || subscribed.wildcard ? undefined : subscribed.names;
   }
 
+  /** Returns the resources of a type that the peer has accepted, if they are known. */
+  accepted(type: string): Collection | undefined {
+    return this.#byType.get(type)?.accepted;
+  }
+
   /** Resends those of the named resources that the peer subscribes to. */
   renew(type: string, names: Iterable<string>): void {
     const subscription = this.#byType.get(type);

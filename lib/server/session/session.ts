@@ -4,11 +4,13 @@
  */
 import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
+import { shortTypeName } from "../../model/kind.ts";
 import type { ClientKind, PeerRule } from "../../model/settings.ts";
 import type { Event, StreamMachine, SubscriptionStatus } from "../../protocol/stream.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Member } from "../../rollout/member.ts";
 import type { Publication } from "../../snapshot/cache.ts";
+import type { Collection } from "../../snapshot/collection.ts";
 import type { Message } from "../../wire/compose.ts";
 import { type Assignment, UNASSIGNED } from "./assignments.ts";
 import { type DubboStartups, DubboStartupWatch } from "./dubbo_startup.ts";
@@ -159,6 +161,10 @@ export class Session<Request> implements SessionInfo {
     return this.#membership.desired;
   }
 
+  get isAnswered(): boolean {
+    return this.#machine.replySummary().complete;
+  }
+
   member(): Member | undefined {
     if (this.#rules === undefined) return undefined;
     const { key, wave } = this;
@@ -172,6 +178,11 @@ export class Session<Request> implements SessionInfo {
 
   names(type: string): ReadonlySet<string> | undefined {
     return this.#machine.names?.(type);
+  }
+
+  accepted(kind: string): Collection | undefined {
+    const type = this.#requestedTypes.values().find((one) => shortTypeName(one) === kind);
+    return type === undefined ? undefined : this.#machine.accepted?.(type);
   }
 
   /** Sets the peer's desired state to its view of the current publication. */

@@ -2,6 +2,7 @@
 import type { ClientKind } from "../../model/settings.ts";
 import type { Event, Push, SubscriptionStatus, TransitionPhase } from "../../protocol/stream.ts";
 import type { Member } from "../../rollout/member.ts";
+import type { Collection } from "../../snapshot/collection.ts";
 import type { Message } from "../../wire/compose.ts";
 import type { BriefNode } from "./brief_node.ts";
 import type { DesiredState } from "./membership.ts";
@@ -104,6 +105,8 @@ export interface SessionInfo {
   readonly transition?: SessionTransition | undefined;
   /** The state to deliver to the peer. Absent until there is a view for it. */
   readonly desired?: DesiredState | undefined;
+  /** Whether everything for the desired state was sent and answered. */
+  readonly isAnswered?: boolean;
   /** Returns the session's rollout state, or undefined before its first request. */
   member?(): Member | undefined;
   subscriptions(): readonly SubscriptionStatus[];
@@ -112,6 +115,8 @@ export interface SessionInfo {
    * keep the set, because later requests change it.
    */
   names?(type: string): ReadonlySet<string> | undefined;
+  /** Returns the acknowledged resources of an Istio kind or an xDS type, such as `Cluster`. */
+  accepted?(kind: string): Collection | undefined;
 }
 
 /** Returns an observer that forwards every event to each of `all` that handles it. */

@@ -1,0 +1,20 @@
+/** The receiving side of a stream or sink, as the status page reads it. */
+import type { ClientKind } from "../model/settings.ts";
+import type { Member } from "../rollout/member.ts";
+import type { Collection } from "../snapshot/collection.ts";
+import type { Snapshot } from "../snapshot/snapshot.ts";
+
+/** A discovery stream, or a sink that has no stream. */
+export interface Consumer {
+  /** The key of the stream in the status. Absent for a sink without a stream. */
+  readonly key?: number;
+  readonly sink?: string | undefined;
+  readonly kind: ClientKind;
+  /** The consumer's view of its wave's snapshot, and the ID of that snapshot. */
+  readonly desired?:
+    | { readonly id: string; readonly step: number; readonly view: Snapshot }
+    | undefined;
+  member?(): Member | undefined;
+  /** Returns the acknowledged resources of an Istio kind or an xDS type, such as `Cluster`. */
+  accepted?(kind: string): Collection | undefined;
+}
