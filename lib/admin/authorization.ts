@@ -3,6 +3,7 @@
  * missed: GET and HEAD are reads, and every other method is an action.
  */
 import type { Context, Next } from "hono";
+import { auth } from "hono/utils/basic-auth";
 import { type AccessScope, type Denial, type Grant, isLimited } from "../model/access.ts";
 import { isLoopback } from "../base/loopback.ts";
 import { type AdminToken, hasBearerToken, TOKEN_FILE } from "./token.ts";
@@ -10,13 +11,16 @@ import { type AdminToken, hasBearerToken, TOKEN_FILE } from "./token.ts";
 /** The access rules from `admin.allow`. */
 export interface AdminRules {
   /** Authenticates and authorizes the caller. Resolves to undefined if `allow` is not set. */
-  decide(request: Request): Promise<Grant | Denial | undefined>;
+  decide(request: Request, authorization: string | undefined): Promise<Grant | Denial | undefined>;
   /** Called for each request that these rules deny. Must not throw. */
   refused(request: Request, message: string): void;
 }
 
 /** The only route that filters its response by the caller's permissions. */
 const FILTERED_PATH = "/api/v1/resources";
+
+/** The status page is served below this path. */
+export const UI_PATH = "/ui";
 
 /** Returns the caller's read permissions, or undefined if they are unrestricted. */
 export function rightsOf(context: Context): AccessScope | undefined {
@@ -31,10 +35,9 @@ export function rightsOf(context: Context): AccessScope | undefined {
 export function authorize(onLoopback: boolean, token: AdminToken, rules?: AdminRules) {
   return async (context: Context, next: Next): Promise<Response | void> => {
     const { req } = context;
-    if (token.kind === "token" && hasBearerToken(req.header("authorization"), token.text)) {
-      return await next();
-    }
-    const decision = await rules?.decide(req.raw);
+    const authorization = authorizationOf(context);
+    if (token.kind === "token" && hasBearerToken(authorization, token.text)) return await next();
+    const decision = await rules?.decide(req.raw, authorization);
     if (decision === undefined) {
       return checkDefaultAccess(context, onLoopback, token) ?? await next();
     }
@@ -45,9 +48,36 @@ export function authorize(onLoopback: boolean, token: AdminToken, rules?: AdminR
     }
     rules!.refused(req.raw, error);
     return "code" in decision && decision.code === "UNAUTHENTICATED"
-      ? context.json({ error }, 401, { "www-authenticate": "Bearer" })
-      : context.json({ error }, 403);
+      ? deny(context, error, 401, { "www-authenticate": "Bearer" })
+      : deny(context, error, 403);
   };
+}
+
+function isPageRequest({ req }: Context): boolean {
+  return isRead(req.method) && req.path.startsWith(`${UI_PATH}/`);
+}
+
+/**
+ * A browser cannot send a bearer token, so a page takes it as the password of HTTP Basic
+ * authentication. No other route does, because browsers add that password to any site's request.
+ */
+function authorizationOf(context: Context): string | undefined {
+  const password = isPageRequest(context) ? auth(context.req.raw)?.password : undefined;
+  return password ? `Bearer ${password.trim()}` : context.req.header("authorization");
+}
+
+function deny(
+  context: Context,
+  error: string,
+  status: 401 | 403,
+  headers: Record<string, string> = {},
+): Response {
+  if (!isPageRequest(context)) return context.json({ error }, status, headers);
+  if (status === 403) return context.text(`${error}\n`, status);
+  const advice = "In a browser, enter any user name, and the token as the password.";
+  return context.text(`${error}\n${advice}\n`, status, {
+    "www-authenticate": 'Basic realm="Pinnace: the password is the admin token", charset="UTF-8"',
+  });
 }
 
 /** Returns an error message if the request exceeds the caller's permissions. */
@@ -78,17 +108,14 @@ function checkDefaultAccess(
   const isForeignHost = onLoopback && !isLoopback(requestHost);
   if (onLoopback && reads && !isForeignHost) return undefined;
   if (token.kind === "none") {
-    return context.json(
-      { error: `the admin token is required but unavailable: ${token.reason}` },
-      403,
-    );
+    return deny(context, `the admin token is required but unavailable: ${token.reason}`, 403);
   }
   const hostHint = isForeignHost && reads
     ? ", or use localhost or a loopback address as the Host"
     : "";
   const error =
     `unauthorized; send \`authorization: Bearer\` with the token in <store>/${TOKEN_FILE}${hostHint}`;
-  return context.json({ error }, 401);
+  return deny(context, error, 401);
 }
 
 function isRead(method: string): boolean {

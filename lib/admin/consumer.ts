@@ -1,4 +1,5 @@
 /** The receiving side of a stream or sink, as the status page reads it. */
+import type { Finding } from "../model/finding.ts";
 import type { ClientKind } from "../model/settings.ts";
 import type { Member } from "../rollout/member.ts";
 import type { Collection } from "../snapshot/collection.ts";
@@ -14,6 +15,8 @@ export interface Consumer {
   readonly desired?:
     | { readonly id: string; readonly step: number; readonly view: Snapshot }
     | undefined;
+  /** The problems of a sink, which may acknowledge a state although it skipped some objects. */
+  readonly findings?: readonly Finding[];
   member?(): Member | undefined;
   /** Returns the acknowledged resources of an Istio kind or an xDS type, such as `Cluster`. */
   accepted?(kind: string): Collection | undefined;

@@ -4,7 +4,8 @@ import type { Outcome } from "../publish/types.ts";
 import { kindByName, KINDS } from "../model/kind.ts";
 import { isLoopback } from "../base/loopback.ts";
 import type { ChangeEvent, EventQuery } from "./events.ts";
-import { type AdminRules, authorize, rightsOf } from "./authorization.ts";
+import { type AdminRules, authorize, rightsOf, UI_PATH } from "./authorization.ts";
+import type { Consumer } from "./consumer.ts";
 import type { Health } from "./health.ts";
 import { type ListingRequest, ResourceListings } from "./resource_listing.ts";
 import {
@@ -39,6 +40,7 @@ export interface AdminSources {
   readonly events: (query: EventQuery) => readonly ChangeEvent[];
   /** Returns the current snapshot and instance name, or undefined before the first publication. */
   readonly published: () => Pick<ListingRequest, "snapshot" | "instance"> | undefined;
+  readonly consumers: () => readonly Consumer[];
   readonly snapshots: () => Promise<readonly ListedSnapshot[]>;
   readonly rollout: RolloutControl;
   /** Removes a disconnected source. */
@@ -94,8 +96,19 @@ export function adminApp({ host, token, rules, sources }: AdminOptions): Hono {
     health.ok ? context.text("ok\n") : context.text(`${health.reason}\n`, 503);
   app.get("/healthz", (context) => report(context, sources.health()));
   app.get("/readyz", (context) => report(context, sources.ready()));
-  app.get("/", (context) => context.text(`${PATHS.join("\n")}\n`));
+  app.get("/", (context) => {
+    context.header("vary", "accept");
+    return isBrowser(context)
+      ? context.redirect(`.${UI_PATH}/`)
+      : context.text(`${PATHS.join("\n")}\n`);
+  });
+  app.get(UI_PATH, (context) => context.redirect(`.${UI_PATH}/`));
   app.use(authorize(isLoopback(host), token, rules));
+  let ui: Promise<Hono> | undefined;
+  app.get(`${UI_PATH}/*`, async (context) => {
+    ui ??= import("./ui/routes.ts").then(({ uiApp }) => uiApp(sources));
+    return (await ui).fetch(context.req.raw);
+  });
   app.get(
     "/metrics",
     async (context) =>
@@ -136,6 +149,11 @@ export function adminApp({ host, token, rules, sources }: AdminOptions): Hono {
   );
   app.onError((error, context) => context.json({ error: error.message }, 500));
   return app;
+}
+
+/** Whether HTML is the first choice. Java's default `Accept` also starts with it, then has GIF. */
+function isBrowser({ req }: Context): boolean {
+  return /^text\/html\s*(?:$|,(?!\s*image\/gif))/i.test(req.header("accept") ?? "");
 }
 
 /** Streams the resources of the published or the requested snapshot as NDJSON. */

@@ -77,11 +77,11 @@ export class AdminListener implements AsyncDisposable {
 
   #rules(): AdminRules {
     return {
-      decide: async (request) => {
+      decide: async (request, authorization) => {
         if (this.#access.allow.length === 0) return undefined;
         return await this.#keyring.decide(this.#access, {
           identity: this.#callers.get(request)?.identity,
-          authorization: request.headers.get("authorization") ?? undefined,
+          authorization,
         });
       },
       refused: (request, message) => {

@@ -127,6 +127,7 @@ export class AdminService implements AsyncDisposable {
           sync: async () =>
             (await import("./sync_report.ts")).reportSync(this.#sources, this.commands),
           events: (query) => this.#sources.events().list(query),
+          consumers: this.#sources.consumers,
           published: () => this.#published(),
           snapshots: () => this.#snapshots(),
           rollout: this.#rolloutControl(),

@@ -39,6 +39,7 @@ export interface AdminServiceSources {
   readonly disk: () => Promise<DiskState>;
   readonly sessions: () => readonly SessionInfo[];
   readonly sinks: () => readonly SinkStatus[];
+  readonly consumers: AdminSources["consumers"];
   /** The discovery ports (`listen`) and the receiver ports (`receive`). */
   readonly ports: () => {
     readonly listen: readonly ListenerStatus[];

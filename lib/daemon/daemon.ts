@@ -316,6 +316,7 @@ export class Daemon implements AsyncDisposable {
       disk: async () => this.#started ? await this.#files.compare() : { kind: "starting" },
       sessions: () => this.#discovery.sessions.list(),
       sinks: () => this.sinks,
+      consumers: () => [...this.#discovery.sessions.list(), ...this.#sinks.consumers()],
       ports: () => ({ listen: this.#discovery.ports, receive: this.#sources.ports }),
       clientCertificates: () => this.#clientCertificates.list(),
       sources: () => this.#sources.statuses(this.#publishing.status().heldParts ?? []),

@@ -1,5 +1,6 @@
 /** Runs each entry of `sinks` with the plugin for its kind. */
 import type { Suggest } from "../base/shell.ts";
+import type { Consumer } from "../admin/consumer.ts";
 import { Supervisor } from "../base/supervisor.ts";
 import type { PeerRule, Settings, SinkSettings } from "../model/settings.ts";
 import type { Finding } from "../model/finding.ts";
@@ -68,6 +69,11 @@ export class SinkManager implements AsyncDisposable {
   /** Returns the rollout members that are not discovery streams. */
   members(): Member[] {
     return this.#sinks.tasks.flatMap((sink) => sink.member() ?? []);
+  }
+
+  /** Returns the sinks that are not discovery streams. */
+  consumers(): Consumer[] {
+    return this.#sinks.tasks.flatMap((sink) => sink.consumer() ?? []);
   }
 
   /** Peers identify this process by `instance`, so a new one restarts every sink. */

@@ -38,3 +38,32 @@ export function mergeCauses(a: readonly Cause[], b: readonly Cause[]): readonly 
   }
   return more === 0 ? [...seen.values()] : [...seen.values(), { kind: "more", count: more }];
 }
+
+/** Maximum number of causes to list by name. The rest are counted. */
+const MAX_LISTED = 3;
+
+/** Lists the first few causes and counts the rest: `shop.yaml, edge-1 and 7 more`. */
+export function formatCauses(causes: readonly Cause[]): string {
+  const named = causes.filter((cause) => cause.kind !== "more");
+  const shown = named.slice(0, MAX_LISTED).map(formatCause);
+  const more = named.length - shown.length +
+    causes.reduce((sum, cause) => sum + (cause.kind === "more" ? cause.count : 0), 0);
+  return shown.join(", ") + (more > 0 ? ` and ${more} more` : "");
+}
+
+function formatCause(cause: Cause): string {
+  switch (cause.kind) {
+    case "file":
+      return cause.what === "changed" ? cause.name : `${cause.name} (${cause.what})`;
+    case "source":
+      return cause.name;
+    case "confirmed":
+      return `confirmed ${cause.id}`;
+    case "start":
+      return "startup";
+    case "settings":
+      return "settings";
+    case "more":
+      return `${cause.count} more`;
+  }
+}

@@ -156,7 +156,7 @@ export class RunningSink implements AsyncDisposable {
 
   /** Undefined for a streaming sink, whose sessions are the consumers. */
   consumer(): Consumer | undefined {
-    return this.#member?.asConsumer();
+    return this.#member && { ...this.#member.asConsumer(), findings: this.findings };
   }
 
   status(): SinkStatus {

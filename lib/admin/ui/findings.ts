@@ -1,0 +1,56 @@
+/** The errors and warnings, with their file and line. */
+import type { Status } from "../status.ts";
+import {
+  action,
+  badge,
+  code,
+  type Content,
+  count,
+  detail,
+  html,
+  type Markup,
+  note,
+  table,
+} from "./markup.ts";
+import { configCommand, type Page, paged, type PageInput, searchFor, searchForm } from "./page.ts";
+
+type Finding = Status["findings"][number];
+
+export function findingsPage({ status, query }: PageInput): Page {
+  const matches = searchFor(query);
+  const { error = [], warning = [] } = Object.groupBy(status.findings, ({ severity }) => severity);
+  const found = [...error, ...warning].filter((one) =>
+    matches(() => [one.severity, one.rule, locationOf(one), one.subject, one.message].join(" "))
+  );
+  const { items, pager } = paged(found, "findings", query);
+  const totals = `${count(error.length, "error")}, ${count(warning.length, "warning")}`;
+  const form = searchForm("findings", "File, rule, service or text", query);
+  const [first] = items;
+  const list: Content = first === undefined
+    ? note(query["q"] ? "No finding matches." : "There are no errors or warnings.")
+    : [
+      findingTable(items),
+      pager,
+      action({ purpose: "Explain a rule", command: `pinnace rules ${first.rule}` }),
+      action({ purpose: "Check your fix", command: configCommand(status, "validate") }),
+    ];
+  return {
+    title: "Findings",
+    content: [html`<div class="heading"><h1>Findings</h1><p>${totals}</p>${form}</div>`, list],
+  };
+}
+
+export function findingTable(findings: readonly Finding[]): Markup {
+  const rows = findings.map((one) => [
+    badge({ tone: one.severity === "error" ? "bad" : "warn", label: one.severity }),
+    [one.file === undefined ? "at run time" : code(locationOf(one)), detail(one.subject)],
+    [one.message, detail(one.hint)],
+    code(one.rule),
+  ]);
+  return table("Errors and warnings", ["Severity", "Location", "Problem", "Rule"], rows);
+}
+
+/** Returns `file:line:column`, as far as it is known. */
+export function locationOf({ file, line, column }: Finding): string {
+  return [file, line, column].filter((part) => part !== undefined).join(":");
+}

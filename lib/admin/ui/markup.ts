@@ -1,0 +1,131 @@
+/** HTML building blocks. Every interpolated string is escaped; only {@link Markup} is trusted. */
+import { html as escapingHtml } from "hono/html";
+import type { HtmlEscapedString } from "hono/utils/html";
+import { duration, escapeControls } from "../../base/display.ts";
+
+export type Markup = HtmlEscapedString;
+
+/** A value in a template. `false` and `undefined` render as nothing. */
+export type Content = Markup | string | number | false | undefined | readonly Content[];
+
+/** Builds markup. Control and bidirectional characters in strings are made visible. */
+export function html(strings: TemplateStringsArray, ...values: readonly Content[]): Markup {
+  return escapingHtml(strings, ...values.map(visible)) as Markup;
+}
+
+function visible(value: Content): unknown {
+  if (Array.isArray(value)) return value.map(visible);
+  return typeof value === "string" ? escapeControls(value) : value;
+}
+
+/** The colour class of a state. */
+export type Tone = "good" | "warn" | "bad" | "idle";
+
+/** A state is always shown with its label, so that it does not depend on colour. */
+export interface State {
+  readonly tone: Tone;
+  readonly label: string;
+}
+
+const URGENCY: Readonly<Record<Tone, number>> = { bad: 0, warn: 1, idle: 2, good: 2 };
+
+/** Sorts the worst state first. */
+export function byUrgency(a: Pick<State, "tone">, b: Pick<State, "tone">): number {
+  return URGENCY[a.tone] - URGENCY[b.tone];
+}
+
+export function badge({ tone, label }: State): Markup {
+  return html`<span class="badge ${tone}">${label}</span>`;
+}
+
+/** A relative URL, so that the pages also work behind a proxy that adds a path prefix. */
+export function href(
+  page: string,
+  query: Readonly<Record<string, string | number | undefined>> = {},
+): string {
+  const pairs = Object.entries(query).filter(([, value]) => value !== undefined && value !== "")
+    .map(([key, value]) => [key, String(value)]);
+  return pairs.length === 0 ? page : `${page}?${new URLSearchParams(pairs)}`;
+}
+
+export function link(url: string, content: Content): Markup {
+  return html`<a href="${url}">${content}</a>`;
+}
+
+export function code(text: Content): Markup {
+  return html`<code>${text}</code>`;
+}
+
+/** Secondary text on a line of its own. */
+export function detail(text: Content): Content {
+  return text !== undefined && text !== false && text !== "" && html`<small>${text}</small>`;
+}
+
+export function note(text: Content): Markup {
+  return html`<p class="note">${text}</p>`;
+}
+
+/** Shows the time since an RFC 3339 timestamp, which appears in full on hover. */
+export function age(at: string, now: number): Markup {
+  const ms = now - Date.parse(at);
+  return html`<time datetime="${at}" title="${at}">${ms < 1000 ? "0s" : duration(ms)}</time>`;
+}
+
+export function count(number: number, noun: string): string {
+  return `${number.toLocaleString("en-US")} ${noun}${number === 1 ? "" : "s"}`;
+}
+
+/** Joins the first `limit` of `total` items with commas, and counts the rest. */
+export function commas(items: readonly Content[], limit: number, total = items.length): Content {
+  const shown = items.slice(0, limit);
+  const more = total > shown.length &&
+    ` and ${(total - shown.length).toLocaleString("en-US")} more`;
+  return [shown.map((item, at) => [at > 0 && ", ", item]), more];
+}
+
+/** A shell command and the purpose of running it. */
+export interface Action {
+  readonly purpose: string;
+  readonly command: string;
+}
+
+export function action({ purpose, command }: Action): Markup {
+  const copy = html`<button type="button" data-copy>Copy</button>`;
+  return html`<div class="action"><span>${purpose}</span>${code(command)}${copy}</div>`;
+}
+
+export function section(title: string, ...content: readonly Content[]): Markup {
+  return html`<section><h2>${title}</h2>${content}</section>`;
+}
+
+/** A table that scrolls sideways on a narrow screen. `label` must be unique on its page. */
+export function table(
+  label: string,
+  columns: readonly string[],
+  rows: readonly (readonly Content[])[],
+): Markup {
+  const head = columns.map((title) => html`<th scope="col">${title}</th>`);
+  const body = rows.map((row) => html`<tr>${row.map((cell) => html`<td>${cell}</td>`)}</tr>`);
+  const content = html`
+    <table>
+      <thead>
+        <tr>${head}</tr>
+      </thead>
+      <tbody>${body}</tbody>
+    </table>
+  `;
+  return html`<div class="table" role="region" aria-label="${label}" tabindex="0">${content}</div>`;
+}
+
+/** A list of labelled values. Entries without a value are omitted. */
+export function facts(entries: Readonly<Record<string, Content>>): Markup {
+  const rows = Object.entries(entries)
+    .filter(([, value]) => value !== undefined && value !== false && value !== "")
+    .map(([name, value]) =>
+      html`
+        <dt>${name}</dt>
+        <dd>${value}</dd>
+      `
+    );
+  return html`<dl>${rows}</dl>`;
+}

@@ -1,0 +1,99 @@
+/** The inputs and the result of rendering a page, and the searching and paging of lists. */
+import { commandsWith, plainCommand } from "../../base/shell.ts";
+import type { Snapshot } from "../../snapshot/snapshot.ts";
+import type { Consumer } from "../consumer.ts";
+import type { AdminSources } from "../http.ts";
+import type { Status } from "../status.ts";
+import { type Content, href, html, link, type Markup } from "./markup.ts";
+
+export interface PageInput {
+  readonly status: Status;
+  /** The published snapshot. */
+  readonly snapshot: Snapshot | undefined;
+  readonly consumers: readonly Consumer[];
+  readonly sources: Pick<AdminSources, "events" | "snapshots" | "rollout">;
+  readonly query: Readonly<Record<string, string>>;
+  /** Milliseconds since the epoch. */
+  readonly now: number;
+  /** Runs a long computation in time slices, so that pushes continue. */
+  readonly sliced: <Result>(work: Generator<void, Result>) => Promise<Result>;
+}
+
+export interface Page {
+  readonly title: string;
+  readonly content: Content;
+  /** Default: 200. */
+  readonly status?: 404;
+  /** Set if the content never changes, so that the browser need not poll. */
+  readonly fixed?: true;
+}
+
+export const PAGE_SIZE = 50;
+
+/** Longer searches are truncated. In UTF-16 code units. */
+const MAX_SEARCH = 256;
+
+/** Returns a command that calls this instance's admin API. */
+export function adminCommand({ commandFlags }: Status, ...args: readonly string[]): string {
+  return commandsWith(commandFlags)(...args);
+}
+
+/** Returns a command that reads this instance's configuration. */
+export function configCommand({ config = "FILE" }: Status, ...args: readonly string[]): string {
+  return plainCommand(...args, "--config", config);
+}
+
+/** Returns a predicate that accepts a text with every word of the search, in any letter case. */
+export function searchFor({ q = "" }: PageInput["query"]): (text: () => string) => boolean {
+  const words = q.slice(0, MAX_SEARCH).toLowerCase().split(/\s+/).filter(Boolean);
+  if (words.length === 0) return () => true;
+  return (text) => {
+    const lower = text().toLowerCase();
+    return words.every((word) => lower.includes(word));
+  };
+}
+
+export function searchForm(page: string, label: string, { q = "" }: PageInput["query"]): Markup {
+  return html`
+    <form action="${page}" role="search">
+      <input type="search" name="q" value="${q.slice(0, MAX_SEARCH)}" maxlength="${MAX_SEARCH}"
+        aria-label="${label}" placeholder="${label}" autocomplete="off">
+      <button>Search</button>
+    </form>
+  `;
+}
+
+export interface PagedList<Item> {
+  readonly items: readonly Item[];
+  /** Links to the other pages. Empty if there is only one. */
+  readonly pager: Content;
+}
+
+/** Selects the page that the query parameter `key` names. A number out of range is clamped. */
+export function paged<Item>(
+  all: readonly Item[],
+  page: string,
+  query: PageInput["query"],
+  key = "page",
+): PagedList<Item> {
+  const last = Math.max(1, Math.ceil(all.length / PAGE_SIZE));
+  const number = Math.min(last, Math.max(1, Math.floor(Number(query[key])) || 1));
+  const from = (number - 1) * PAGE_SIZE;
+  const items = all.slice(from, from + PAGE_SIZE);
+  if (last === 1) return { items, pager: false };
+  const to = (label: string, target: number) =>
+    target !== number && target >= 1 && target <= last &&
+    link(href(page, { ...query, [key]: target }), label);
+  const [first, end, total] = [from + 1, from + items.length, all.length]
+    .map((one) => one.toLocaleString("en-US"));
+  const links = [
+    to("First", 1),
+    to("Previous", number - 1),
+    to("Next", number + 1),
+    to("Last", last),
+  ];
+  return {
+    items,
+    pager: html`<p class="pager"><span>${first}–${end} of ${total}</span>${links}</p>`,
+  };
+}

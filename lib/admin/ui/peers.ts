@@ -1,0 +1,167 @@
+/** The sinks, sources and streams, with their lag and last NACK. */
+import { duration } from "../../base/display.ts";
+import { forgetArguments } from "../../base/shell.ts";
+import { shortTypeName } from "../../model/kind.ts";
+import {
+  action,
+  age,
+  badge,
+  byUrgency,
+  code,
+  commas,
+  type Content,
+  count,
+  detail,
+  html,
+  note,
+  section,
+  table,
+} from "./markup.ts";
+import { adminCommand, type Page, paged, type PageInput, searchFor, searchForm } from "./page.ts";
+import {
+  canForget,
+  type Condition,
+  type Peer,
+  peerName,
+  type Sink,
+  type Source,
+  sourceState,
+  States,
+} from "./states.ts";
+
+interface List<Item> {
+  readonly title: string;
+  readonly items: readonly Item[];
+  readonly stateOf: (item: Item) => Condition;
+  /** The fields that a search looks at, besides the state. */
+  readonly wordsOf: (item: Item) => readonly (string | undefined)[];
+  readonly columns: readonly string[];
+  readonly rowOf: (item: Item, state: Condition, input: PageInput) => Content[];
+}
+
+export async function peersPage(input: PageInput): Promise<Page> {
+  const { status: { sinks, sources, peers }, query, sliced } = input;
+  const states = new States(input);
+  const lists = [
+    await sliced(listSection({
+      title: "Sinks",
+      items: sinks,
+      stateOf: (sink) => states.ofSink(sink),
+      wordsOf: ({ name, address }) => [name, address],
+      columns: ["Sink", "State", "Lag", "Connections", "Reason"],
+      rowOf: sinkRow,
+    }, input)),
+    await sliced(listSection({
+      title: "Sources",
+      items: sources,
+      stateOf: sourceState,
+      wordsOf: ({ name, instance, address }) => [name, instance, address],
+      columns: ["Source", "State", "Last push", "Resources", "Reason"],
+      rowOf: sourceRow,
+    }, input)),
+    await sliced(listSection({
+      title: "Streams",
+      items: peers,
+      stateOf: (peer) => states.ofPeer(peer),
+      wordsOf: ({ sink, node, address, identity, kind }) => [sink, node, address, identity, kind],
+      columns: ["Peer", "State", "Lag", "Subscriptions", "Last NACK"],
+      rowOf: peerRow,
+    }, input)),
+  ];
+  const form = searchForm("peers", "Name, address, identity, type or state", query);
+  const total = [count(sinks.length, "sink"), count(sources.length, "source")];
+  const totals = commas([...total, count(peers.length, "stream")], 3);
+  const none = query["q"] ? "Nothing matches." : "No sink is configured and nothing is connected.";
+  return {
+    title: "Peers",
+    content: [
+      html`<div class="heading"><h1>Peers</h1><p>${totals}</p>${form}</div>`,
+      lists.some(Boolean) ? lists : note(none),
+    ],
+  };
+}
+
+function* listSection<Item>(list: List<Item>, input: PageInput): Generator<void, Content> {
+  const matches = searchFor(input.query);
+  const found: (Condition & { readonly item: Item })[] = [];
+  for (const item of list.items) {
+    const state = list.stateOf(item);
+    if (matches(() => [...list.wordsOf(item), state.label].join(" "))) {
+      found.push({ ...state, item });
+    }
+    yield;
+  }
+  const { items, pager } = paged(
+    found.sort(byUrgency),
+    "peers",
+    input.query,
+    list.title.toLowerCase(),
+  );
+  const rows = items.map((one) => list.rowOf(one.item, one, input));
+  return rows.length > 0 && section(list.title, table(list.title, list.columns, rows), pager);
+}
+
+function sinkRow({ name, address, links }: Sink, state: Condition, { now }: PageInput): Content[] {
+  const connections = links.map((link) => {
+    const retry = link.retryAt && `retry in ${duration(Date.parse(link.retryAt) - now)}`;
+    const failures = link.attempts > 0 && `, ${count(link.attempts, "failure")}`;
+    const text = retry ?? (link.standbyFor === undefined ? link.state : "standby");
+    return html`<div>${link.address}: ${text}${failures}</div>`;
+  });
+  const lag = state.since && age(state.since, now);
+  return [[html`<b>${name}</b>`, detail(address)], badge(state), lag, connections, state.reason];
+}
+
+function sourceRow(source: Source, state: Condition, { status, now }: PageInput): Content[] {
+  const { name, site, activeMember, address, lastPushAt, resources } = source;
+  const kinds = Object.entries(resources).filter(([, number]) => number > 0);
+  const forget = canForget(source) && action({
+    purpose: "If it is gone for good",
+    command: adminCommand(status, ...forgetArguments(name)),
+  });
+  return [
+    [html`<b>${name}</b>`, detail(site === undefined ? activeMember ?? address : `site ${site}`)],
+    [badge(state), detail(state.since && ["for ", age(state.since, now)])],
+    lastPushAt && [age(lastPushAt, now), " ago"],
+    commas(kinds.map(([kind, number]) => `${kind} ${number}`), 3),
+    [state.reason, forget],
+  ];
+}
+
+function peerRow(peer: Peer, state: Condition, { now }: PageInput): Content[] {
+  const { address, identity, kind, protocol, wave, openedAt, oldestUnackedMs } = peer;
+  const nacks = peer.subscriptions.filter(({ lastNack }) => lastNack !== undefined).slice(0, 2);
+  const resolved = state.tone !== "bad" && ", since resolved";
+  return [
+    [
+      html`<b>${peerName(peer)}</b>`,
+      detail(identity),
+      detail([`${address}, ${kind} over ${protocol}, wave ${wave}, up `, age(openedAt, now)]),
+    ],
+    badge(state),
+    oldestUnackedMs !== undefined && duration(oldestUnackedMs),
+    subscriptionsCell(peer),
+    nacks.map(({ type, lastNack, nacks }) => [
+      html`<div>${lastNack}</div>`,
+      detail([`${shortTypeName(type)}, ${count(nacks, "NACK")}`, resolved]),
+    ]),
+  ];
+}
+
+/** Shows the versions of subscriptions that are out of step, and only the names of the others. */
+function subscriptionsCell({ subscriptions }: Peer): Content {
+  const { late = [], level = [] } = Object.groupBy(
+    subscriptions,
+    ({ sentVersion, ackedVersion }) => sentVersion === ackedVersion ? "level" : "late",
+  );
+  const short = (version: string | undefined) => version ? code(version.slice(0, 8)) : "nothing";
+  const names = level.map(({ type }) => shortTypeName(type))
+    .sort((a, b) => Number(b === "ServiceEntry") - Number(a === "ServiceEntry"));
+  return [
+    late.slice(0, 4).map(({ type, sentVersion, ackedVersion }) => {
+      const versions = ["sent ", short(sentVersion), ", has ", short(ackedVersion)];
+      return html`<div>${shortTypeName(type)}: ${versions}</div>`;
+    }),
+    commas(names, 2, subscriptions.length - Math.min(4, late.length)),
+  ];
+}

@@ -1,0 +1,211 @@
+/**
+ * Collects everything that needs attention: the firing alerts, and conditions that have not raised
+ * one. Commands are built from fields and never taken from a message, which can quote a peer.
+ */
+import { duration } from "../../base/display.ts";
+import { forgetArguments } from "../../base/shell.ts";
+import type { Status } from "../status.ts";
+import { EXPIRY_WARNING_MS } from "../thresholds.ts";
+import { locationOf } from "./findings.ts";
+import { type Action, byUrgency, count, href } from "./markup.ts";
+import { adminCommand, configCommand, type PageInput } from "./page.ts";
+import { canForget, filesState, peerName, sourceState, States } from "./states.ts";
+
+export interface Problem {
+  readonly tone: "bad" | "warn";
+  readonly title: string;
+  readonly reason: string;
+  /** An RFC 3339 timestamp. */
+  readonly since?: string | undefined;
+  /** The name of the sink, if the problem is that it lacks data. */
+  readonly sink?: string;
+  readonly action?: Action | undefined;
+  /** The URL of a page with details. */
+  readonly more?: string;
+}
+
+const known = new WeakMap<PageInput, readonly Problem[]>();
+
+/** Returns the problems, worst first. */
+export function problemsOf(input: PageInput): readonly Problem[] {
+  const problems = known.get(input) ?? [...collect(input)].sort(byUrgency);
+  known.set(input, problems);
+  return problems;
+}
+
+function* collect(input: PageInput): Iterable<Problem> {
+  const { status } = input;
+  const states = new States(input);
+  yield* sinkProblems(status, states);
+  yield* findingProblems(status);
+  yield* peerProblems(status, states);
+  for (const alert of status.alerts) {
+    if (!REPLACED_ALERTS.includes(alert.kind)) yield alertProblem(alert, status);
+  }
+  yield* sourceProblems(status);
+  for (const { message } of status.withheld ?? []) {
+    if (status.alerts.some((alert) => alert.message === message)) continue;
+    yield { tone: "warn", title: "Peers are not being served", reason: message };
+  }
+  for (const { address, alive, problem = "Pinnace is reopening it" } of status.listen) {
+    if (!alive) yield { tone: "bad", title: `Port ${address} is not open`, reason: problem };
+  }
+  yield* certificateProblems(input);
+}
+
+/** Sinks and peers are reported from their state, which is sooner and names them. */
+const REPLACED_ALERTS = ["sinkBehind", "refused"];
+
+const VERBS: Readonly<Record<string, string>> = {
+  Connecting: "has not connected",
+  Rejecting: "rejected a push",
+  Rejected: "sent a push that was rejected",
+  Waiting: "has not synced",
+};
+
+function verbOf(label: string): string {
+  return VERBS[label] ?? `is ${label.toLowerCase()}`;
+}
+
+function* sinkProblems(status: Status, states: States): Iterable<Problem> {
+  for (const sink of status.sinks) {
+    const { tone, label, reason = "", since } = states.ofSink(sink);
+    if (tone !== "bad" && tone !== "warn") continue;
+    const { name } = sink;
+    const action = {
+      purpose: "Test the connection and permissions",
+      command: configCommand(status, "check", "--sink", name),
+    };
+    const [title, more] = [`Sink ${name} ${verbOf(label)}`, href("peers", { q: name })];
+    yield {
+      tone,
+      title,
+      reason,
+      since,
+      sink: name,
+      more,
+      ...(label !== "Rejecting" && { action }),
+    };
+  }
+}
+
+/** Reports one problem per state, because many clients tend to fail in the same way. */
+function* peerProblems({ peers }: Status, states: States): Iterable<Problem> {
+  const inbound = peers.filter(({ sink }) => sink === undefined)
+    .map((peer) => ({ name: peerName(peer), ...states.ofPeer(peer) }));
+  for (const [label, [first, ...others]] of Map.groupBy(inbound, ({ label }) => label)) {
+    const { name, tone, reason = "", since } = first!;
+    if (tone !== "bad" && tone !== "warn") continue;
+    const more = others.length === 0 ? "" : `, like ${count(others.length, "other")}`;
+    yield { tone, title: `Peer ${name} ${verbOf(label)}${more}`, reason, since, more: "peers" };
+  }
+}
+
+function* sourceProblems({ sources, alerts }: Status): Iterable<Problem> {
+  const alerted = new Set(alerts.map(({ subject }) => subject));
+  for (const source of sources) {
+    const { tone, label, reason = "", since } = sourceState(source);
+    if (tone === "good" || tone === "idle" || (tone === "warn" && alerted.has(source.name))) {
+      continue;
+    }
+    const more = href("peers", { q: source.name });
+    yield { tone, title: `Source ${source.name} ${verbOf(label)}`, reason, since, more };
+  }
+}
+
+function* findingProblems(status: Status): Iterable<Problem> {
+  const errors = status.findings.filter(({ severity }) => severity === "error");
+  const describe = (one: Status["findings"][number] | undefined) =>
+    [one && locationOf(one), one?.subject, one?.message].filter(Boolean).join(": ");
+  const inFiles = errors.filter(({ runtime }) => !runtime);
+  if (filesState(status).tone === "bad") {
+    yield {
+      tone: "bad",
+      title: `The configuration has ${count(Math.max(1, inFiles.length), "error")}`,
+      reason: describe(inFiles[0]),
+      action: { purpose: "Check your fix", command: configCommand(status, "validate") },
+      more: "findings",
+    };
+  }
+  const others = errors.filter(({ runtime }) => runtime);
+  if (others.length === 0) return;
+  const title = `${count(others.length, "error")} in sinks, sources or the store`;
+  yield { tone: "bad", title, reason: describe(others[0]), more: "findings" };
+}
+
+function* certificateProblems({ status, now }: PageInput): Iterable<Problem> {
+  for (const { use, subject = "", notAfter, problem } of status.certificates) {
+    const left = notAfter === undefined ? Infinity : Date.parse(notAfter) - now;
+    const name = `The certificate for ${use}`;
+    if (problem !== undefined) yield { tone: "bad", title: `${name} is unusable`, reason: problem };
+    else if (left <= 0) {
+      yield { tone: "bad", title: `${name} has expired`, reason: subject, since: notAfter };
+    } else if (left < EXPIRY_WARNING_MS) {
+      yield { tone: "warn", title: `${name} expires in ${duration(left)}`, reason: subject };
+    }
+  }
+}
+
+const ALERTS: Readonly<Record<string, readonly [tone: Problem["tone"], title: string]>> = {
+  held: ["bad", "A change is held for confirmation"],
+  configIncomplete: ["bad", "The configuration is incomplete"],
+  warmupExpired: ["warn", "A source missed the warm-up"],
+  staleSource: ["warn", "A disconnected source hides newer resources"],
+  waveStopped: ["bad", "The rollout has stopped"],
+  waveWaiting: ["warn", "The rollout is waiting for promotion"],
+  waveStalled: ["warn", "The rollout is waiting for responses"],
+  verifyFailed: ["warn", "An istiod cannot be verified"],
+  pinned: ["warn", "A snapshot is pinned"],
+  rolloutUnsaved: ["warn", "The rollout state cannot be saved"],
+  rolloutLost: ["warn", "The rollout state was lost"],
+  notDurable: ["warn", "Snapshots are kept in memory only"],
+  storeUnwritable: ["bad", "The store cannot be written"],
+  restoreFailed: ["bad", "The store could not be read"],
+  saveFailed: ["bad", "A snapshot cannot be saved"],
+  saveSlow: ["warn", "Saving is slow"],
+};
+
+function alertProblem(alert: Status["alerts"][number], status: Status): Problem {
+  const [tone, title] = ALERTS[alert.kind] ?? ["warn", alert.kind];
+  const action = actionFor(alert, status);
+  const reason = action === undefined
+    ? alert.message
+    : alert.message.replaceAll(`\`${action.command}\``, () => action.command)
+      .replaceAll(`run: ${action.command}`, () => `run ${action.command}`)
+      .replaceAll(action.command, "the command below");
+  return { tone, title, reason, since: alert.since, action };
+}
+
+function actionFor(
+  { kind, subject }: Status["alerts"][number],
+  status: Status,
+): Action | undefined {
+  const run = (purpose: string, ...args: string[]) => ({
+    purpose,
+    command: adminCommand(status, ...args),
+  });
+  const promote = ["snapshots", "promote", "--wave", subject?.replace("wave ", "") ?? ""];
+  switch (kind) {
+    case "held": {
+      // The subject is a source's name, the ID of a sink's hold, or absent for the files.
+      const source = status.sources.find(({ name }) => name === subject);
+      const id = source?.held?.id ?? subject ?? status.held?.id;
+      return id === undefined ? undefined : run("If it is intended", "snapshots", "confirm", id);
+    }
+    case "staleSource":
+      return status.sources.some((one) => one.name === subject && canForget(one))
+        ? run("If it is gone for good", ...forgetArguments(subject!))
+        : undefined;
+    case "pinned":
+      return run("Resume changes", "snapshots", "unpin");
+    case "waveWaiting":
+      return run("Promote the change", ...promote);
+    case "waveStopped":
+    case "waveStalled":
+      return run("Promote it anyway", ...promote, "--force");
+    case "configIncomplete":
+      return { purpose: "Check your fix", command: configCommand(status, "validate") };
+    default:
+      return undefined;
+  }
+}

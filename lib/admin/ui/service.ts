@@ -1,0 +1,154 @@
+/** The page of one service: its definition, its endpoints and who has it. */
+import { renderResource } from "../../convert/render.ts";
+import { namespaceOf, type Resource } from "../../model/resource.ts";
+import type { Snapshot } from "../../snapshot/snapshot.ts";
+import { findingTable } from "./findings.ts";
+import { changeTable } from "./history.ts";
+import { holdersOf, type Holding, holdingOf } from "./holders.ts";
+import {
+  action,
+  badge,
+  byUrgency,
+  commas,
+  type Content,
+  facts,
+  href,
+  html,
+  link,
+  note,
+  section,
+  table,
+} from "./markup.ts";
+import { configCommand, type Page, PAGE_SIZE, paged, type PageInput } from "./page.ts";
+import {
+  type EndpointSpec,
+  originOf,
+  parseRecord,
+  portsOf,
+  type ServiceSpec,
+  specOf,
+} from "./service_summary.ts";
+
+export async function servicePage(input: PageInput): Promise<Page> {
+  const { snapshot, status, query, sliced } = input;
+  const name = query["name"] ?? "";
+  const entry = snapshot?.collections.get("ServiceEntry")?.get(name);
+  const heading = html`<h1>${name || "Service"}</h1>`;
+  const changes = changesOf(name, input);
+  if (snapshot === undefined || entry === undefined) {
+    const missing = note(["This service is not published. ", link("services", "All services")]);
+    return { title: "Unknown service", status: 404, content: [heading, missing, changes] };
+  }
+  const spec = specOf(entry);
+  const findings = status.findings.filter(({ subject }) => subject === name).slice(0, PAGE_SIZE);
+  const isLocal = snapshot.origins?.get("ServiceEntry")?.get(name) === undefined;
+  return {
+    title: name,
+    content: [
+      heading,
+      spec === undefined && note("This release cannot decode the service."),
+      definition(spec ?? {}, originOf(snapshot, name)),
+      isLocal && action({
+        purpose: "See what each client type receives",
+        command: configCommand(status, "explain", name),
+      }),
+      findings.length > 0 && section("Findings", findingTable(findings)),
+      section("Who has it", await sliced(holders(entry, spec?.hosts ?? [], snapshot, input))),
+      section("Endpoints", endpointList(await sliced(endpointsOf(name, spec, snapshot)), query)),
+      changes,
+    ],
+  };
+}
+
+function definition(spec: ServiceSpec, origin: string): Content {
+  return facts({
+    Hosts: commas(spec.hosts ?? [], PAGE_SIZE),
+    Addresses: spec.addresses && commas(spec.addresses, PAGE_SIZE),
+    Ports: commas(portsOf(spec), PAGE_SIZE),
+    Resolution: spec.resolution,
+    Location: spec.location,
+    Selector: pairs(spec.workloadSelector?.labels),
+    "Exported to": spec.exportTo && commas(spec.exportTo, PAGE_SIZE),
+    Origin: origin,
+  });
+}
+
+function pairs(map: Readonly<Record<string, string | number>> | undefined): Content {
+  return map && commas(Object.entries(map).map(([key, value]) => `${key}=${value}`), 20);
+}
+
+function* holders(
+  entry: Resource,
+  hosts: readonly string[],
+  { id }: Snapshot,
+  input: PageInput,
+): Generator<void, Content> {
+  const all: (Holding & { readonly name: string; readonly kind: string })[] = [];
+  for (const holder of holdersOf(input)) {
+    const { name, consumer } = holder;
+    const kind = consumer === undefined || consumer.sink !== undefined ? "sink" : consumer.kind;
+    all.push({ ...holdingOf(holder, id)(entry, hosts), name, kind });
+    yield;
+  }
+  if (all.length === 0) return note("No sink is configured and no peer is connected.");
+  all.sort((a, b) => byUrgency(a, b) || Number(b.wanted) - Number(a.wanted));
+  const { items, pager } = paged(all, "service", input.query, "peers");
+  const rows = items.map((one) => [
+    link(href("peers", { q: one.name }), one.name),
+    one.kind,
+    badge(one),
+    one.reason,
+  ]);
+  return [table("Sinks and peers", ["Name", "Type", "State", "Detail"], rows), pager];
+}
+
+type Endpoint = EndpointSpec & { readonly remark?: string };
+
+/** Adds the draining endpoints and the selected WorkloadEntries, which the ServiceEntry lacks. */
+function* endpointsOf(
+  name: string,
+  { endpoints = [], workloadSelector }: ServiceSpec = {},
+  { services, collections }: Snapshot,
+): Generator<void, Endpoint[]> {
+  const record = services.get(name);
+  const served = new Set(endpoints.map(({ address }) => address));
+  const draining = (record && parseRecord(record).service?.endpoints || [])
+    .filter(({ drain, address }) => drain && !served.has(address));
+  const all: Endpoint[] = [
+    ...endpoints,
+    ...draining.map((one) => ({ ...one, remark: "draining" })),
+  ];
+  if (workloadSelector === undefined) return all;
+  for (const workload of collections.get("WorkloadEntry")!) {
+    yield;
+    const spec = namespaceOf(workload.name) === namespaceOf(name) && specOf<EndpointSpec>(workload);
+    if (!spec) continue;
+    const labels = { ...spec.labels, ...renderResource(workload).metadata.labels };
+    const isSelected = Object.entries(workloadSelector.labels ?? {})
+      .every(([key, value]) => labels[key] === value);
+    if (isSelected) all.push({ ...spec, labels, remark: `WorkloadEntry ${workload.name}` });
+  }
+  return all;
+}
+
+function endpointList(all: readonly Endpoint[], query: PageInput["query"]): Content {
+  if (all.length === 0) return note("The service has no endpoints here.");
+  const { items, pager } = paged(all, "service", query);
+  const rows = items.map(({ address, ports, locality, weight, labels, remark }) => [
+    address,
+    pairs(ports),
+    locality,
+    weight,
+    pairs(labels),
+    remark,
+  ]);
+  const columns = ["Address", "Ports", "Locality", "Weight", "Labels", "Note"];
+  return [table("Endpoints", columns, rows), pager];
+}
+
+function changesOf(name: string, input: PageInput): Content {
+  const events = input.sources.events({}).filter(({ resources }) =>
+    Object.values(resources).some(({ names }) => names.some((one) => one.endsWith(`/${name}`)))
+  );
+  return events.length > 0 && section("Recent changes", changeTable(events.slice(0, 5), input));
+}

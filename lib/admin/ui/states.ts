@@ -1,0 +1,104 @@
+/** Classifies sinks, sources and peers for display. */
+import type { Status } from "../status.ts";
+import { ACK_OVERDUE_MS } from "../thresholds.ts";
+import type { State } from "./markup.ts";
+import type { PageInput } from "./page.ts";
+
+export type Sink = Status["sinks"][number];
+export type Source = Status["sources"][number];
+export type Peer = Status["peers"][number];
+
+/** A state with its cause. */
+export interface Condition extends State {
+  readonly reason?: string | undefined;
+  /** An RFC 3339 timestamp. */
+  readonly since?: string | undefined;
+}
+
+const CURRENT: Condition = { tone: "good", label: "Current" };
+
+/** Classifies the consumers of one rendering. */
+export class States {
+  readonly #input: PageInput;
+  readonly #byKey: ReadonlyMap<number | undefined, PageInput["consumers"][number]>;
+  readonly #bySink: ReadonlyMap<string | undefined, PageInput["consumers"]>;
+
+  constructor(input: PageInput) {
+    this.#input = input;
+    this.#byKey = new Map(input.consumers.map((one) => [one.key, one]));
+    this.#bySink = Map.groupBy(input.consumers, ({ sink }) => sink);
+  }
+
+  ofSink({ name, unresolved, behind, links }: Sink): Condition {
+    const streams = this.#bySink.get(name) ?? [];
+    const since = behind?.since;
+    if (!links.some(({ state }) => state === "up")) {
+      const reason = unresolved ?? links.find(({ lastError }) => lastError)?.lastError;
+      if (reason !== undefined) return { tone: "bad", label: "Down", reason, since };
+      const tone = this.#isOverdue(since) ? "bad" : "idle";
+      return { tone, label: "Connecting", reason: behind?.reason, since };
+    }
+    const rejection = streams.map((one) => one.member?.()?.refusal).find(Boolean);
+    if (rejection) return { tone: "bad", label: "Rejecting", reason: rejection.message, since };
+    if (behind === undefined) return this.#released(streams[0]);
+    const isLate = this.#isOverdue(since) || links.some(({ state }) => state === "waiting");
+    const state: State = isLate ? { tone: "warn", label: "Behind" } : SYNCING;
+    return { ...state, reason: behind.reason, since };
+  }
+
+  ofPeer({ key, oldestUnackedMs, subscriptions }: Peer): Condition {
+    const stream = this.#byKey.get(key);
+    const rejection = stream?.member?.()?.refusal;
+    if (rejection) return { tone: "bad", label: "Rejecting", reason: rejection.message };
+    if (subscriptions.length === 0) return { tone: "idle", label: "Not subscribed" };
+    if (oldestUnackedMs === undefined) return this.#released(stream);
+    if (oldestUnackedMs <= ACK_OVERDUE_MS) return SYNCING;
+    const since = new Date(this.#input.now - oldestUnackedMs).toISOString();
+    return { tone: "warn", label: "Behind", reason: "it has not acknowledged a push", since };
+  }
+
+  /** A consumer that has acknowledged everything can still lack the published snapshot. */
+  #released(consumer: PageInput["consumers"][number] | undefined): Condition {
+    const { withheld, rollout: { pin, waves }, snapshot } = this.#input.status;
+    if (withheld?.[0]) return { tone: "idle", label: "Not served", reason: withheld[0].message };
+    const id = consumer?.desired?.id;
+    if (id === undefined || id === snapshot?.id) return CURRENT;
+    if (pin !== undefined) return { tone: "idle", label: "Pinned", reason: `at ${pin.snapshot}` };
+    if (waves.every(({ phase }) => phase === "settled")) return CURRENT;
+    return { tone: "idle", label: "Awaiting rollout", reason: "its wave has an older snapshot" };
+  }
+
+  #isOverdue(since: string | undefined): boolean {
+    return since !== undefined && this.#input.now - Date.parse(since) > ACK_OVERDUE_MS;
+  }
+}
+
+const SYNCING: State = { tone: "idle", label: "Syncing" };
+
+export function sourceState({ state, since, refused, held, lastError }: Source): Condition {
+  if (refused) {
+    return { tone: "bad", label: "Rejected", reason: refused.message, since: refused.at };
+  }
+  if (held) return { tone: "warn", label: "Held", reason: held.message };
+  if (state === "connected") return { tone: "good", label: "Connected", since };
+  const reason = lastError ??
+    (state === "stale" ? "its last resources are still served" : "it has not sent anything yet");
+  return { tone: "warn", label: state === "stale" ? "Disconnected" : "Waiting", reason, since };
+}
+
+/** Returns the state of the configuration files. */
+export function filesState(status: Status): Condition {
+  const errors = status.findings.filter((one) => one.severity === "error" && !one.runtime);
+  if (errors.length > 0 || status.reload?.ok === false) return { tone: "bad", label: "Errors" };
+  if (status.held !== undefined) return { tone: "warn", label: "Held" };
+  return status.reload ? { tone: "good", label: "Loaded" } : { tone: "idle", label: "Loading" };
+}
+
+export function peerName({ sink, node, address }: Peer): string {
+  return sink ?? (node || address);
+}
+
+/** Whether `pinnace sources forget` applies. A site goes with its members. */
+export function canForget({ state, via, name }: Source): boolean {
+  return state === "stale" && via === "receive" && !name.startsWith("site://");
+}
