@@ -24,7 +24,7 @@ const MAX_FILES = 32;
 /** Packages that only tests and scripts may use. */
 const FOR_TESTS = [
   ...["@cyclonedx/cyclonedx-library", "ajv", "ajv-formats", "ajv-formats-draft2019"],
-  ...["@std/assert", "fast-check"],
+  ...["@std/assert", "axe-core", "playwright-core", "fast-check"],
 ];
 
 const all: readonly Import[] = [...sources("lib"), ...sources("main.ts")].flatMap(imports);
