@@ -289,6 +289,8 @@ class Decider {
         ]),
         ...this.#extraFindings.values(),
         ...Array.from(deferredKeys, (key) => describeDeferredKey(key, refused[0]!)),
+        // A command that reads the files once is not affected by later edits.
+        ...this.#input.writes ? this.#input.files.mounts.findings(present) : [],
       ],
       present: [...present, ...held],
       held,

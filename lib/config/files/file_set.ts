@@ -1,5 +1,6 @@
 /** Tracks a configuration's files across loads, and reads each file once per load. */
 import { resolve } from "node:path";
+import { FileMounts } from "./file_mounts.ts";
 import type { ConfigFile } from "./files.ts";
 import { type ReadLimits, stampOf } from "./read_file.ts";
 import type { SeedRecords } from "../worker/seed.ts";
@@ -18,6 +19,7 @@ export interface FileReadOptions {
 export type Stamps = ReadonlyMap<SourceFile, string | undefined>;
 
 export class FileSet {
+  readonly mounts = new FileMounts();
   readonly #context: ReadContext;
   readonly #files = new Map<string, SourceFile>();
   /** The size limit of each file read in the current or last load. */
@@ -105,9 +107,9 @@ export class FileSet {
     return stamps;
   }
 
-  /** Returns whether the content of any file of the last load has changed. */
+  /** Returns whether the content or mount of any file of the last load has changed. */
   differs(): boolean {
-    return [...this.#limits].some(([file, limits]) => file.differs(limits));
+    return this.mounts.differ() || [...this.#limits].some(([file, limits]) => file.differs(limits));
   }
 
   #add(file: ConfigFile, main: boolean): SourceFile {

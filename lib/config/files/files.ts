@@ -1,8 +1,9 @@
 /** Resolves `--config` and `include` to lists of files. */
-import { basename, dirname, isAbsolute, join, matchesGlob, relative, resolve } from "node:path";
+import { basename, dirname, join, matchesGlob, resolve, sep } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { shorten } from "../../model/describe.ts";
 import { type Path, type Problem, problem } from "../problem.ts";
+import { isWithin, nameIn, splitPattern } from "./paths.ts";
 
 export interface ConfigFile {
   /** The absolute path. */
@@ -44,7 +45,6 @@ export interface EmptyEntry extends Pick<Included, "covers"> {
 export const MAX_FILES = 20_000;
 
 const EXTENSION = /\.(?:ya?ml|json)$/i;
-const GLOB_CHARS = /[*?[{]/;
 /** The maximum folder depth for `**`. */
 const MAX_DEPTH = 16;
 
@@ -118,7 +118,7 @@ export function findIncluded(include: readonly string[], root: Omit<Root, "subfo
   include.forEach((entry, index) => {
     const path = ["include", index];
     try {
-      const expansion = expandEntry(resolve(root.folder, entry), entry, path);
+      const expansion = expandEntry(root.folder, entry, path);
       watch.push(...expansion.watch);
       problems.push(...expansion.problems);
       for (const folder of expansion.subfolders ?? []) subfolders.push(folder);
@@ -160,20 +160,20 @@ interface Expansion {
 }
 
 /** Expands one pattern, folder or file entry. File system errors propagate. */
-function expandEntry(absolute: string, entry: string, path: Path): Expansion {
-  if (GLOB_CHARS.test(entry)) {
-    const { base, segments } = splitPattern(absolute);
+function expandEntry(folder: string, entry: string, path: Path): Expansion {
+  const { base, segments } = splitPattern(folder, entry);
+  if (segments.length > 0) {
     const files: string[] = [];
     const folders: string[] = [];
     walk(base, segments, 0, files, folders);
     return { files, watch: folders, problems: warnIfEmpty(files, entry, path) };
   }
-  const info = Deno.statSync(absolute);
-  if (!info.isDirectory) return { files: [absolute], watch: [absolute], problems: [] };
-  const within = join(absolute, "/");
-  const { names, subfolders } = listFolder(absolute);
+  const info = Deno.statSync(base);
+  if (!info.isDirectory) return { files: [base], watch: [base], problems: [] };
+  const within = join(base, sep);
+  const { names, subfolders } = listFolder(base);
   const files = names.map((name) => within + name);
-  return { files, subfolders, watch: [absolute], problems: warnIfEmpty(files, entry, path) };
+  return { files, subfolders, watch: [base], problems: warnIfEmpty(files, entry, path) };
 }
 
 function warnIfEmpty(files: readonly string[], entry: string, path: Path): Problem[] {
@@ -205,13 +205,6 @@ export function listFolder(folder: string): Listing {
 
 function isConfigName(name: string): boolean {
   return EXTENSION.test(name) && !name.startsWith(".");
-}
-
-/** Splits a pattern into its literal base and the segments from the first wildcard on. */
-function splitPattern(pattern: string): { base: string; segments: string[] } {
-  const segments = pattern.split(/[/\\]/);
-  const first = segments.findIndex((segment) => GLOB_CHARS.test(segment));
-  return { base: segments.slice(0, first).join("/") || "/", segments: segments.slice(first) };
 }
 
 function walk(
@@ -264,12 +257,8 @@ function isFolder(folder: string, entry: Deno.DirEntry): boolean {
 
 /** Returns a predicate for whether a file name is under the entry's base path. */
 function coverage(entry: string, folder: string): (name: string) => boolean {
-  const absolute = resolve(folder, entry);
-  const base = GLOB_CHARS.test(entry) ? splitPattern(absolute).base : absolute;
-  return (name) => {
-    const path = resolve(folder, name);
-    return path === base || path.startsWith(base.endsWith("/") ? base : `${base}/`);
-  };
+  const { base } = splitPattern(folder, entry);
+  return (name) => isWithin(base, resolve(folder, name));
 }
 
 /** Returns the path or its nearest existing ancestor, which is watched for the path to appear. */
@@ -282,16 +271,6 @@ function nearestExisting(path: string): string {
       if (dirname(current) === current) return current;
     }
   }
-}
-
-/** Returns the path relative to the folder, with `/`. */
-export function nameIn(folder: string, path: string): string {
-  const isInside = path.startsWith(folder) && path[folder.length] === "/";
-  const name = (isInside ? path.slice(folder.length + 1) : relative(folder, path)).replaceAll(
-    "\\",
-    "/",
-  );
-  return isAbsolute(name) ? path : name;
 }
 
 function shortenEntry(entry: string): string {

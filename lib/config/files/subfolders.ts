@@ -3,7 +3,8 @@ import { Buffer } from "node:buffer";
 import { basename, dirname, join } from "node:path";
 import { listFirst } from "../../base/text.ts";
 import type { Finding } from "../../model/finding.ts";
-import { type Included, listFolder, nameIn, type Root } from "./files.ts";
+import { type Included, listFolder, type Root } from "./files.ts";
+import { nameIn } from "./paths.ts";
 import { readBounded } from "./read_file.ts";
 
 /**

@@ -3,7 +3,7 @@
  * write, a rename over the file, deletion and recreation, or a retargeted symlink. A watch on a
  * file ends when the file is replaced, so the parent folder is watched instead.
  */
-import { basename, dirname, join, resolve, sep } from "node:path";
+import { basename, dirname, join, parse, resolve, sep } from "node:path";
 
 /** The entries of one folder that affect the configuration. */
 interface FolderFilter {
@@ -40,8 +40,9 @@ class TargetFinder {
    * retargeted.
    */
   async add(path: string, links = MAX_LINKS): Promise<void> {
-    const parts = resolve(path).split(sep).filter((part) => part !== "");
-    let folder = resolve(sep);
+    const absolute = resolve(path);
+    let folder = parse(absolute).root;
+    const parts = absolute.slice(folder.length).split(sep).filter((part) => part !== "");
     for (const [index, part] of parts.entries()) {
       const current = join(folder, part);
       const info = await this.#info(current);

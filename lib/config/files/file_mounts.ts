@@ -1,0 +1,78 @@
+/**
+ * Detects files that are mounted on their own, as with `docker run -v FILE` or a `subPath`. Such a
+ * mount keeps showing the old file after an editor or the kubelet has replaced it.
+ *
+ * Deno lets only a process with every permission read the mount table, so this relies on `stat`.
+ */
+import { dirname } from "node:path";
+import { listFirst } from "../../base/text.ts";
+import type { Finding } from "../../model/finding.ts";
+import type { ConfigFile } from "./files.ts";
+
+/**
+ * A `mounted` file is on another device than its folder. A `replaced` one can be opened although it
+ * has no link left, which also reveals a mount from the folder's own device.
+ */
+type MountState = "plain" | "mounted" | "replaced";
+
+/** The device of each folder, so that one pass looks it up once. */
+type Devices = Map<string, number>;
+
+export class FileMounts {
+  #states = new Map<string, MountState>();
+
+  /** Returns warnings for the mounted files. Examines only the paths that are new or changed. */
+  findings(files: readonly ConfigFile[]): Finding[] {
+    const devices: Devices = new Map();
+    const known = this.#states;
+    this.#states = new Map(
+      files.map(({ path }) => [path, known.get(path) ?? mountState(path, devices)]),
+    );
+    return (["replaced", "mounted"] as const).flatMap((state) => {
+      const found = files.filter(({ path }) => this.#states.get(path) === state);
+      return found.length === 0 ? [] : [warning(state, found)];
+    });
+  }
+
+  /** Examines the known files again, and returns whether the findings would change. */
+  differ(): boolean {
+    const devices: Devices = new Map();
+    const count = this.#states.size;
+    for (const [path, state] of this.#states) {
+      if (mountState(path, devices) !== state) this.#states.delete(path);
+    }
+    return this.#states.size !== count;
+  }
+}
+
+function warning(state: "mounted" | "replaced", files: readonly ConfigFile[]): Finding {
+  const names = listFirst(files.map(({ name }) => name), 5);
+  return {
+    severity: "warning",
+    rule: "config/file-mount",
+    message: state === "mounted"
+      ? `mounted as a single file, so edits that replace the file are not seen: ${names}`
+      : `mounted as a single file and since replaced, so the old content is in use: ${names}`,
+    hint: "mount the folder instead (in Kubernetes, remove subPath), and restart",
+    position: { file: files[0]!.path },
+  };
+}
+
+function mountState(path: string, devices: Devices): MountState {
+  if (Deno.build.os !== "linux") return "plain";
+  const deviceOf = (folder: string) => {
+    if (!devices.has(folder)) devices.set(folder, Deno.statSync(folder).dev);
+    return devices.get(folder);
+  };
+  try {
+    const { isFile, dev, nlink } = Deno.statSync(path);
+    if (!isFile) return "plain";
+    // The second look rules out a file that was replaced during the first.
+    if (nlink === 0 && Deno.statSync(path).nlink === 0) return "replaced";
+    if (dev === deviceOf(dirname(path))) return "plain";
+    // A symlink may lead to a folder on another device.
+    return dev === deviceOf(dirname(Deno.realPathSync(path))) ? "plain" : "mounted";
+  } catch {
+    return "plain"; // reading the file reports the error
+  }
+}
