@@ -23,6 +23,9 @@ if ("WorkerGlobalScope" in globalThis) {
     Deno.stderr.writeSync(new TextEncoder().encode(`error: ${problem}\n`));
     Deno.exit(1);
   }
+  if (Deno.build.os !== "linux") (await import("./lib/net/tls/system_roots.ts")).trustCaStore();
+  const launcher = Deno.env.get("PINNACE_LAUNCHER_PID"); // set by packaging/npm/pinnace.js
+  if (launcher) (await import("./lib/cli/interrupt.ts")).stopWithLauncher(Number(launcher));
   const { runCommandLine } = await import("./lib/cli/command_line.ts");
   Deno.exit(await runCommandLine(Deno.args, { workerUrl: import.meta.url }));
 }

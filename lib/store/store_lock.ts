@@ -32,7 +32,7 @@ export interface StoreLock extends AsyncDisposable {
 export class StoreLockedError extends StoreError {
   override readonly name = "StoreLockedError";
 
-  /** `owner` is undefined if the lock file does not name one yet. */
+  /** `owner` is undefined if the lock file names none or cannot be read. */
   constructor(readonly folder: string, readonly owner: StoreOwner | undefined) {
     const holder = owner === undefined
       ? "another process"
@@ -102,13 +102,13 @@ const MAX_OWNER_BYTES = 1024;
 
 async function readOwner(file: Deno.FsFile): Promise<StoreOwner | undefined> {
   const bytes = new Uint8Array(MAX_OWNER_BYTES);
-  await file.seek(0, Deno.SeekMode.Start);
-  const length = await file.read(bytes) ?? 0;
   try {
+    await file.seek(0, Deno.SeekMode.Start);
+    const length = await file.read(bytes) ?? 0;
     const { pid, host, started } = JSON.parse(new TextDecoder().decode(bytes.subarray(0, length)));
     return { pid: Number(pid), host: String(host), started: String(started) };
   } catch {
-    return undefined; // empty or partly written
+    return undefined; // empty, partly written, or locked on Windows, where a lock blocks reads
   }
 }
 

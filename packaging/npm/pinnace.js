@@ -67,15 +67,25 @@ function programArguments() {
   return ["--config", join(ROOT, "deno.json"), ...dependencies, join(ROOT, "main.ts")];
 }
 
-function launch() {
+/** Returns the standard streams, and the descriptors that arguments name, as with `<(command)`. */
+function descriptors(args) {
+  const stdio = ["inherit", "inherit", "inherit"];
+  for (const arg of args) {
+    const [path, number] = /\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(arg) ?? [];
+    if (number > 2 && existsSync(path)) stdio[number] = Number(number);
+  }
+  return Array.from(stdio, (one) => one ?? "ignore");
+}
+
+function launch(args) {
   const deno = findDeno();
   // The child stays in this process group, so that it has the terminal and obeys job control. A
   // Ctrl-C thus reaches it directly and from here; lib/cli/interrupt.ts acts only on the first.
   const signals = IS_WINDOWS ? CONSOLE_SIGNALS : FORWARDED_SIGNALS;
   for (const signal of signals) process.on(signal, () => IS_WINDOWS || child.kill(signal));
-  const args = ["run", "--quiet", ...RUNTIME_FLAGS, ...programArguments()];
-  const child = spawn(deno, [...args, ...process.argv.slice(2)], {
-    stdio: "inherit",
+  const command = ["run", "--quiet", ...RUNTIME_FLAGS, ...programArguments()];
+  const child = spawn(deno, [...command, ...args], {
+    stdio: descriptors(args),
     env: {
       ...process.env,
       DENO_NO_PACKAGE_JSON: "1",
@@ -94,4 +104,4 @@ function launch() {
   });
 }
 
-launch();
+launch(process.argv.slice(2));

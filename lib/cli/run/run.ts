@@ -20,6 +20,7 @@ import { TimeoutFileSystem } from "../../store/timeout_file_system.ts";
 import { ListenError } from "../../net/listen/listener.ts";
 import { Daemon, NothingToServeError } from "../../daemon/daemon.ts";
 import { EXIT } from "../exit.ts";
+import { onReload, onStop } from "../interrupt.ts";
 import { chooseStore, type StoreFlags } from "./store_choice.ts";
 
 export interface RunOptions extends StoreFlags {
@@ -47,16 +48,18 @@ export async function run(options: RunOptions): Promise<number> {
 async function runUntilStopped(options: RunOptions, log: Log): Promise<void> {
   // Register signals first: Deno panics if it has no file descriptors left for the first listener.
   const running: { daemon?: Daemon } = {};
-  using signals = new Signals(() => void running.daemon?.reload());
+  const stop = Promise.withResolvers<string>();
+  using _stop = onStop(stop.resolve);
+  using _reload = onReload(() => void running.daemon?.reload());
   await using stores = await openStores(options, log);
   const store = stores.snapshots;
   await using daemon = new Daemon({ ...options, ...stores, store, log });
   running.daemon = daemon;
   const started = daemon.start();
-  const signal = await Promise.race([signals.stop, started]);
+  const signal = await Promise.race([stop.promise, started]);
   if (signal === undefined) logStartup(daemon, store, log);
   else started.catch(() => {}); // Shutdown interrupts the startup.
-  log.logger("pinnace").info("stopping", { signal: await signals.stop });
+  log.logger("pinnace").info("stopping", { signal: await stop.promise });
 }
 
 /** The daemon's persistent stores, and the configuration record from the previous run. */
@@ -167,7 +170,10 @@ function logStartup(daemon: Daemon, store: SnapshotStore, log: Log): void {
       receive: daemon.receiverAddresses.join(" "),
     });
   }
-  if (daemon.admin !== undefined) logger.info("status and metrics", { url: daemon.admin });
+  if (daemon.admin !== undefined) {
+    logger.info("status and metrics", { url: daemon.admin });
+    logger.info("status page", { url: `${daemon.admin}ui/` });
+  }
   // A store that is not durable already logged a warning when it was opened.
   if (store.durable) {
     logger.info("snapshots are kept on disk", { store: store.place, newest: snapshot.id });
@@ -179,29 +185,5 @@ function logStartup(daemon: Daemon, store: SnapshotStore, log: Log): void {
     logger.info(
       "keep k8s:// in istiod's configSources, or it ignores in-cluster config",
     );
-  }
-}
-
-/** Handles the daemon's signals. Disposing it restores the default handlers. */
-class Signals implements Disposable {
-  /** Resolves with the first SIGTERM or SIGINT. */
-  readonly stop: Promise<Deno.Signal>;
-  readonly #listeners: [Deno.Signal, () => void][] = [];
-
-  /** `hangUp` is called on each SIGHUP. */
-  constructor(hangUp: () => void) {
-    this.stop = new Promise((resolve) => {
-      for (const signal of ["SIGTERM", "SIGINT"] as const) this.#on(signal, () => resolve(signal));
-    });
-    this.#on("SIGHUP", hangUp);
-  }
-
-  [Symbol.dispose](): void {
-    for (const [signal, listener] of this.#listeners) Deno.removeSignalListener(signal, listener);
-  }
-
-  #on(signal: Deno.Signal, listener: () => void): void {
-    Deno.addSignalListener(signal, listener);
-    this.#listeners.push([signal, listener]);
   }
 }

@@ -1,11 +1,12 @@
 /**
  * Reads the system's trusted CAs from its bundle file. The runtime's API for them needs an extra
- * permission and returns them only as they were at startup.
+ * permission and returns them only as they were at startup. macOS and Windows keep their CAs in a
+ * store that only the runtime can read.
  */
 import { readSmallFile, type SmallFile } from "../../base/small_file.ts";
 import { TlsFilesError } from "./tls_files.ts";
 
-/** Bundle paths of Debian and Alpine, Fedora, openSUSE, RHEL, and BSD and macOS. */
+/** Bundle paths of Debian and Alpine, Fedora, openSUSE, RHEL, and BSD. */
 const BUNDLES = [
   "/etc/ssl/certs/ca-certificates.crt",
   "/etc/pki/tls/certs/ca-bundle.crt",
@@ -17,6 +18,20 @@ const BUNDLES = [
 /** Maximum size of a bundle, in bytes. */
 const MAX_FILE_SIZE = 8 * 1024 * 1024;
 
+/** Whether the CAs are in the Keychain or the Windows certificate store instead of a bundle. */
+function hasCaStore(os: string): boolean {
+  return os === "darwin" || os === "windows";
+}
+
+/**
+ * Adds the CA store of macOS or Windows to the runtime's roots, unless the environment selects
+ * other CAs. The runtime reads the variable once, so call this before the first handshake.
+ */
+export function trustCaStore(os: string = Deno.build.os): void {
+  if (!hasCaStore(os) || Deno.env.get("SSL_CERT_FILE") || Deno.env.get("DENO_TLS_CA_STORE")) return;
+  Deno.env.set("DENO_TLS_CA_STORE", "system,mozilla");
+}
+
 /**
  * Returns the CAs in `SSL_CERT_FILE`, or else in the system bundle, as PEM. Returns undefined if no
  * bundle is found, in which case the runtime's roots apply. Rejects with a {@link TlsFilesError} if
@@ -24,8 +39,10 @@ const MAX_FILE_SIZE = 8 * 1024 * 1024;
  */
 export async function readSystemCas(
   environment: (name: string) => string | undefined = Deno.env.get,
+  os: string = Deno.build.os,
 ): Promise<string | undefined> {
   const named = environment("SSL_CERT_FILE");
+  if (!named && hasCaStore(os)) return undefined;
   for (const path of named ? [named] : BUNDLES) {
     const read = await readBundle(path);
     if (read.ok) return read.text;

@@ -1,0 +1,42 @@
+import { assertEquals } from "@std/assert";
+import { readSystemCas } from "../../../lib/net/tls/system_roots.ts";
+import { folder } from "../../cli/command.ts";
+import { fullTest } from "../../scale.ts";
+import { Authority } from "./certificates.ts";
+
+Deno.test("system CAs: macOS and Windows use the runtime's roots instead of a bundle", async () => {
+  for (const os of ["darwin", "windows"]) {
+    assertEquals(await readSystemCas(() => undefined, os), undefined);
+  }
+});
+
+/** Prints whether the runtime trusts the server of the certificate and key in its arguments. */
+const HANDSHAKE = `
+  import tls from "node:tls";
+  import { trustCaStore } from "${import.meta.resolve("../../../lib/net/tls/system_roots.ts")}";
+  const { os, cert, key } = JSON.parse(Deno.args[0]);
+  trustCaStore(os);
+  const server = tls.createServer({ cert, key }).listen(0, "127.0.0.1", () => {
+    const options = { host: "127.0.0.1", servername: "sink.example", rejectUnauthorized: false };
+    const client = tls.connect({ ...options, port: server.address().port }, () => {
+      console.log(client.authorized);
+      Deno.exit(0);
+    });
+  });
+`;
+
+fullTest("system CAs: the runtime trusts the system's store on macOS and Windows", async () => {
+  await using authority = await Authority.create("Test Authority");
+  const { cert, key } = await authority.issue({ names: "DNS:sink.example" });
+  await using store = await folder({ "ca.pem": authority.cert });
+  for (const [os, trusted] of [["windows", true], ["linux", false]] as const) {
+    const { stdout } = await new Deno.Command(Deno.execPath(), {
+      args: ["eval", HANDSHAKE, JSON.stringify({ os, cert, key })],
+      // SSL_CERT_DIR stands in for the store.
+      env: { HOME: Deno.env.get("HOME") ?? "", NO_COLOR: "1", SSL_CERT_DIR: store.path },
+      clearEnv: true,
+      stderr: "inherit",
+    }).output();
+    assertEquals(new TextDecoder().decode(stdout), `${trusted}\n`, os);
+  }
+});
