@@ -10,7 +10,12 @@
  * @module
  */
 import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { errorMessage } from "../lib/base/error_message.ts";
 import { VERSION } from "../lib/base/version.ts";
+import { NOTICES, thirdPartyNotices } from "./notices.ts";
+import { DIST, print, ROOT } from "./script.ts";
 
 /** The binary's permissions. They exclude subprocesses, native libraries and remote imports. */
 export const PERMISSIONS = [
@@ -31,6 +36,9 @@ export const V8_FLAGS = "--v8-flags=--max-semi-space-size=4,--heap-growing-perce
 /** The bundle's entry point. */
 export const ENTRY = "main.js";
 
+/** The longest that one program may run, in milliseconds. */
+const STEP_TIMEOUT = 600_000;
+
 /** The result of a build step. */
 export interface Outcome {
   readonly ok: boolean;
@@ -45,8 +53,6 @@ export interface CompileOptions {
   readonly env?: Readonly<Record<string, string>>;
 }
 
-const ROOT = new URL("../", import.meta.url);
-
 /**
  * Bundles the program into `folder`, an absolute path that is recreated. The output is
  * {@link ENTRY} plus the chunks that commands and workers load on demand. With a different `main`,
@@ -57,7 +63,7 @@ export async function bundle(folder: string, main = "main.ts"): Promise<Outcome>
   const outcome = await deno(["bundle", "--code-splitting", "--outdir", folder, main]);
   if (!outcome.ok) return outcome;
   for await (const { name } of Deno.readDir(folder)) {
-    const path = `${folder}/${name}`;
+    const path = join(folder, name);
     await Deno.writeTextFile(path, namePackages(await Deno.readTextFile(path)));
   }
   return outcome;
@@ -79,7 +85,8 @@ export async function compile(
  * Replaces local npm cache paths with package names and versions, so the bundle is reproducible.
  */
 function namePackages(text: string): string {
-  return text.replaceAll(/(?:\.\.\/)*[^\s"'`]*\/npm\/[^\s"'`/]+\/(?=[^\s"'`/])/g, "npm:");
+  // The lookbehind starts a match only at the start of a word. Otherwise long words take seconds.
+  return text.replaceAll(/(?<![^\s"'`])[^\s"'`]*\/npm\/[^\s"'`/]+\/(?=[^\s"'`/])/g, "npm:");
 }
 
 /**
@@ -95,10 +102,6 @@ function explainFailure(output: string, denort: string | undefined): string {
   return denort === undefined
     ? `cannot download ${wanted} (${cause}); set DENORT_BIN to a local ${wanted} and try again\n`
     : `cannot use DENORT_BIN=${denort} (${cause}); it must point to ${wanted}\n`;
-}
-
-function localDenort(): string | undefined {
-  return Deno.env.get("DENORT_BIN");
 }
 
 /** Runs `deno` in the repository root. */
@@ -120,44 +123,58 @@ async function output(
     clearEnv: true,
     cwd: ROOT,
     stdin: "null",
+    signal: AbortSignal.timeout(STEP_TIMEOUT),
   });
   const { success, stdout, stderr } = await process.output();
   const text = new TextDecoder();
   return { ok: success, output: text.decode(stdout) + text.decode(stderr) };
 }
 
-/**
- * Runs a native binary with `--version`. Returns an error message, or an empty string on success.
- */
-async function smokeTest(binary: string): Promise<string> {
-  const { output: versionOutput } = await output(binary, ["--version"], Deno.env.toObject());
-  if (versionOutput.trim() === `pinnace ${VERSION}`) return "";
-  return `cannot start the binary: ${localDenort()} is not denort ${Deno.version.deno}\n`;
+/** Runs a native binary with `--version`. It is deleted if it fails, so that nothing ships it. */
+export async function checkStart(binary: string): Promise<Outcome> {
+  const started = await output(binary, ["--version"], Deno.env.toObject())
+    .catch((error) => ({ ok: false, output: errorMessage(error) }));
+  if (started.ok && started.output.trim() === `pinnace ${VERSION}`) return { ok: true, output: "" };
+  await rm(binary, { force: true });
+  const cause = started.output.trim().split("\n")[0] || "no output";
+  const denort = Deno.env.get("DENORT_BIN");
+  const hint = denort ? `; DENORT_BIN=${denort} must point to denort ${Deno.version.deno}` : "";
+  return { ok: false, output: `the binary does not start (--version gave: ${cause})${hint}\n` };
 }
 
-/** Builds `dist/pinnace` and returns the exit code. */
-async function main(options: readonly string[]): Promise<number> {
-  const print = (text: string) => Deno.stderr.write(new TextEncoder().encode(text));
-  const denort = localDenort();
+/** Returns the file name of the binary for a target triple. */
+export function binaryName(target: string): string {
+  return target.includes("windows") ? "pinnace.exe" : "pinnace";
+}
+
+/** Builds the binary and its notices in `dist/`, and returns the exit code. */
+async function main(args: string[]): Promise<number> {
+  const denort = Deno.env.get("DENORT_BIN");
   if (denort !== undefined && !(await Deno.stat(denort).catch(() => undefined))?.isFile) {
-    await print(explainFailure("denort\n  it is not a file\n", denort)); // fail before building anything
+    print(explainFailure("denort\n  it is not a file\n", denort)); // fail before building anything
     return 1;
   }
-  const folder = new URL("dist/", ROOT).pathname;
-  await Deno.mkdir(folder, { recursive: true });
-  const [bundled, binary] = [`${folder}bundle`, `${folder}pinnace`];
-  for (
-    const step of [() => bundle(bundled), () => compile(`${bundled}/${ENTRY}`, binary, { options })]
-  ) {
+  const { values } = parseArgs({ args, options: { target: { type: "string" } }, strict: false });
+  const target = String(values.target ?? Deno.build.target);
+  const isNative = target === Deno.build.target;
+  const [bundled, binary] = [join(DIST, "bundle"), join(DIST, binaryName(target))];
+  await Deno.mkdir(DIST, { recursive: true });
+  await rm(binary, { force: true });
+  const steps = [
+    () => bundle(bundled),
+    () => compile(join(bundled, ENTRY), binary, { options: args }),
+    ...isNative ? [() => checkStart(binary)] : [],
+  ];
+  for (const step of steps) {
     const { ok, output } = await step();
     if (ok) continue;
-    await print(output);
+    print(output);
     return 1;
   }
-  if (options.some((option) => option.startsWith("--target"))) return 0;
+  await Deno.writeTextFile(join(DIST, NOTICES), await thirdPartyNotices());
   const megabytes = ((await Deno.stat(binary)).size / 1e6).toFixed(0);
-  await print(`dist/pinnace: ${megabytes} MB, permissions: ${PERMISSIONS.join(" ")}\n`);
-  await print(await smokeTest(binary));
+  print(`dist/${binaryName(target)}: ${megabytes} MB, permissions: ${PERMISSIONS.join(" ")}`);
+  if (!isNative) print(`not started, because it is for ${target}`);
   return 0;
 }
 

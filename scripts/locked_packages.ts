@@ -24,6 +24,8 @@ export interface LockedPackage {
   readonly inProgram: boolean;
   /** Absent if the package is not in Deno's cache. */
   readonly manifest?: PackageJson;
+  /** The package's folder in Deno's cache; present with `manifest`. */
+  readonly folder?: string;
 }
 
 /** The fields of deno.lock that are used. */
@@ -49,10 +51,7 @@ export async function lockedPackages(roots: readonly string[]): Promise<LockedPa
   const lock: LockFile = JSON.parse(await Deno.readTextFile(new URL("deno.lock", ROOT)));
   const caches = await cacheFolders();
   const resolved = resolveLock(lock, roots);
-  return await Promise.all(resolved.map(async (one) => {
-    const manifest = await readManifest(caches, one);
-    return manifest === undefined ? one : { ...one, manifest };
-  }));
+  return await Promise.all(resolved.map((one) => withManifest(caches, one)));
 }
 
 /**
@@ -118,18 +117,17 @@ async function cacheFolders(): Promise<string[]> {
   return entries.filter((entry) => entry.isDirectory).map((entry) => `${npmCache}/${entry.name}`);
 }
 
-async function readManifest(
-  caches: readonly string[],
-  { name, version }: LockedPackage,
-): Promise<PackageJson | undefined> {
+async function withManifest(caches: readonly string[], one: LockedPackage): Promise<LockedPackage> {
   for (const cache of caches) {
+    const folder = `${cache}/${one.name}/${one.version}`;
     try {
-      return JSON.parse(await Deno.readTextFile(`${cache}/${name}/${version}/package.json`));
+      const manifest = JSON.parse(await Deno.readTextFile(`${folder}/package.json`));
+      return { ...one, manifest, folder };
     } catch (error) {
       if (!(error instanceof Deno.errors.NotFound)) throw error;
     }
   }
-  return undefined;
+  return one;
 }
 
 /**

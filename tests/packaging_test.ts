@@ -1,6 +1,8 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
+import { VERSION } from "../lib/base/version.ts";
+import manifest from "../package.json" with { type: "json" };
 import { PERMISSIONS, V8_FLAGS } from "../scripts/compile.ts";
-import { ROOT } from "./source_files.ts";
+import { ROOT, sources } from "./source_files.ts";
 import { fullTest } from "./scale.ts";
 
 const unit = Deno.readTextFileSync(`${ROOT}/packaging/pinnace.service`);
@@ -68,15 +70,10 @@ Deno.test("packaging: the container has a numeric user, one volume and needs no 
     for (const words of instruction(name)) assert(Array.isArray(JSON.parse(words)), words);
   }
   const [health] = instruction("HEALTHCHECK");
-  assertMatch(health!, /CMD \["\/usr\/local\/bin\/pinnace", "status"/);
-  assertMatch(
-    health!,
-    /"--store", "\/var\/lib\/pinnace"/,
-    "the health check needs the admin token",
-  );
+  assertMatch(health!, /CMD \["\/usr\/local\/bin\/pinnace", "healthcheck"\]$/);
   for (const copied of instruction("COPY")) {
-    const from = copied.split(" ").at(-2)!;
-    if (!from.startsWith("dist/")) Deno.statSync(`${ROOT}/${from}`);
+    const files = copied.split(" ").slice(0, -1).filter((word) => !/^(--|dist\/)/.test(word));
+    for (const file of files) Deno.statSync(`${ROOT}/${file}`);
   }
   const last = instructions.findIndex(([name]) => name === "USER");
   assert(instructions.findIndex(([name]) => name === "ENTRYPOINT") > last);
@@ -92,4 +89,24 @@ Deno.test("packaging: tasks, binary and docs/install.md have the same permission
   assertEquals(kinds(flags(tasks.start)), kinds(PERMISSIONS));
   const documented = /```sh\n(deno run [^`]*)```/.exec(install)![1]!;
   assertEquals(kinds(flags(documented)), kinds(PERMISSIONS));
+});
+
+Deno.test("packaging: the npm launcher has the binary's permissions and V8 flags", () => {
+  const launcher = Deno.readTextFileSync(`${ROOT}/${manifest.bin.pinnace}`);
+  const flags = [...launcher.matchAll(/"(--(?:allow|deny|v8)-[^"]*)"/g)].map(([, flag]) => flag);
+  assertEquals(flags, [V8_FLAGS, ...PERMISSIONS]);
+});
+
+Deno.test("packaging: package.json is private, runs no scripts and has the pinned versions", () => {
+  assertEquals([manifest.private, manifest.version], [true, VERSION]);
+  assertEquals(["scripts", "dependencies"].filter((key) => key in manifest), []);
+  const deno = Deno.readTextFileSync(`${ROOT}/.deno-version`).trim();
+  assertEquals(new Set(Object.values(manifest.optionalDependencies)), new Set([deno]));
+});
+
+Deno.test("packaging: no code takes a file's path from the pathname of its URL", () => {
+  // A pathname is percent-encoded, and starts with /C:/ on Windows. Use fileURLToPath.
+  const misuse = /(?:import\.meta\.url\)|\bROOT\)?)\.pathname/;
+  const files = ["bench", "lib", "scripts", "tests"].flatMap(sources);
+  assertEquals(files.filter(({ text }) => misuse.test(text)).map(({ path }) => path), []);
 });

@@ -1,5 +1,14 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { bundle, compile, ENTRY, PERMISSIONS, V8_FLAGS } from "../../scripts/compile.ts";
+import { existsSync } from "node:fs";
+import {
+  binaryName,
+  bundle,
+  checkStart,
+  compile,
+  ENTRY,
+  PERMISSIONS,
+  V8_FLAGS,
+} from "../../scripts/compile.ts";
 import { freePort } from "../interop/lib/ports.ts";
 import { folder } from "./command.ts";
 import { readEmbedded } from "../daemon/embedded.ts";
@@ -74,6 +83,22 @@ fullTest("binary: the bundle is self-contained and is all that gets compiled", a
     });
     assertEquals([permissions["deny_import"], permissions["prompt"]], [[], false]);
   });
+
+  await t.step("a binary that does not start is reported and deleted", async () => {
+    const binary = `${dir.path}/pinnace`; // the stand-in makes it a copy of Deno
+    const { ok, output } = await checkStart(binary);
+    assertEquals([ok, existsSync(binary)], [false, false]);
+    assertMatch(output, /^the binary does not start \(--version gave: deno /);
+    await Deno.writeTextFile(binary, "not executable");
+    assertEquals((await checkStart(binary)).ok, false);
+  });
+});
+
+Deno.test("binary: has the extension .exe on Windows only", () => {
+  assertEquals(["x86_64-pc-windows-msvc", "aarch64-apple-darwin"].map(binaryName), [
+    "pinnace.exe",
+    "pinnace",
+  ]);
 });
 
 fullTest("binary: exits 1 with a one-line error if DENORT_BIN is not a file", async () => {

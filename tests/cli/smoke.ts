@@ -1,11 +1,18 @@
 /**
  * The smoke test that every build of the program must pass, from startup to shutdown.
  *
+ * Usage: deno task smoke BINARY
+ *
  * @module
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
+import { dirname, resolve } from "node:path";
+import { VERSION } from "../../lib/base/version.ts";
 import { Peer, PEER_PROTOCOLS } from "../daemon/peer.ts";
 import { type Launch, Running } from "../daemon/running.ts";
+
+/** One process cannot signal another on Windows: every signal ends it at once. */
+const HAS_SIGNALS = Deno.build.os !== "windows";
 
 const service = (name: string, address: string) =>
   `services:\n  - name: ${name}\n    ports: ["443:8443/GRPC"]\n    endpoints: [${address}]\n`;
@@ -22,6 +29,7 @@ export async function smoke(launch: Launch): Promise<void> {
   const all = (address: string) =>
     Promise.all(peers.map((peer) => peer.holds({ "default/orders": [address] })));
   await all("192.0.2.1");
+  await commands(launch, pinnace);
 
   await pinnace.write(service("orders", "192.0.2.2"));
   await all("192.0.2.2");
@@ -34,6 +42,30 @@ export async function smoke(launch: Launch): Promise<void> {
   assertEquals((await pinnace.get("/readyz")).status, 200);
   await all("192.0.2.2");
 
+  if (HAS_SIGNALS) await reloadAndStop(pinnace, peers);
+  else await pinnace.end("SIGKILL");
+
+  await pinnace.run(); // the configuration is still broken, so the stored snapshot is served
+  using late = await Peer.open(pinnace.address, PEER_PROTOCOLS.sotw);
+  await late.holds({ "default/orders": ["192.0.2.2"] });
+  if (HAS_SIGNALS) assertEquals((await pinnace.end("SIGINT")).code, 0);
+}
+
+/** Runs commands beside the instance. Each loads its own part of the bundle. */
+async function commands({ command, args, cwd, env = {} }: Launch, pinnace: Running): Promise<void> {
+  const expect = async (words: readonly string[], code: number, text: string) => {
+    const run = await new Deno.Command(command, { args: [...args, ...words], cwd, env }).output();
+    const output = [run.stdout, run.stderr].map((one) => new TextDecoder().decode(one)).join("");
+    assertEquals([run.code, output.includes(text)], [code, true], `${words.join(" ")}: ${output}`);
+  };
+  const own = ["--config", pinnace.config, "--store", pinnace.store];
+  await expect(["--version"], 0, `pinnace ${VERSION}`);
+  await expect(["render", "--config", pinnace.config], 0, "ServiceEntry");
+  await expect(["status", ...own], 0, "snapshot");
+  await expect(own, 1, "is in use by");
+}
+
+async function reloadAndStop(pinnace: Running, peers: readonly Peer[]): Promise<void> {
   const loads = pinnace.process.text.filter((line) => line.includes("loaded")).length;
   pinnace.process.signal("SIGHUP");
   await pinnace.process.expect(
@@ -47,9 +79,12 @@ export async function smoke(launch: Launch): Promise<void> {
   for (const peer of peers) {
     assertMatch(peer.endReason ?? "still open", /^UNAVAILABLE: .*shutting down/);
   }
+}
 
-  await pinnace.run(); // the configuration is still broken, so the stored snapshot is served
-  using late = await Peer.open(pinnace.address, PEER_PROTOCOLS.sotw);
-  await late.holds({ "default/orders": ["192.0.2.2"] });
-  assertEquals((await pinnace.end("SIGINT")).code, 0);
+if (import.meta.main) {
+  assert(Deno.args.length === 1, "usage: deno task smoke BINARY");
+  const command = resolve(Deno.args[0]!);
+  await smoke({ command, args: [], cwd: dirname(command) });
+  Deno.stdout.writeSync(new TextEncoder().encode(`${command} passed the smoke test\n`));
+  Deno.exit(0);
 }
