@@ -7,6 +7,7 @@
 import { cpus } from "node:os";
 import { resolve } from "node:path";
 import { Argument, Command, InvalidArgumentError, Option } from "commander";
+import { fileURLToPath } from "node:url";
 import { bundle, ENTRY, V8_FLAGS } from "../scripts/compile.ts";
 import { FIGURES, type Figures, rounded, spreadsOf } from "./figures.ts";
 import { startCluster } from "./kubernetes.ts";
@@ -16,8 +17,8 @@ import { growthTables, type Results, targetTable, withTables } from "./report.ts
 import { checkTarget, committedVerdicts, compare, type Result } from "./verdicts.ts";
 import { PINNACE, QUICK, type Workload, WORKLOADS } from "./workloads.ts";
 
-const RESULTS = new URL("results.json", import.meta.url).pathname;
-const PAGE = new URL("../docs/performance.md", import.meta.url).pathname;
+const RESULTS = fileURLToPath(new URL("results.json", import.meta.url));
+const PAGE = fileURLToPath(new URL("../docs/performance.md", import.meta.url));
 const MACHINE = `${navigator.hardwareConcurrency} cores of ${cpus()[0]?.model.trim()}, ` +
   `Deno ${Deno.version.deno}`;
 

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { fileURLToPath } from "node:url";
 import { backoffDelay, DIAL_BACKOFF } from "../../lib/base/backoff.ts";
 import { Pinnace, type PinnaceOptions } from "../interop/lib/pinnace.ts";
 import { freePorts } from "../interop/lib/ports.ts";
@@ -311,7 +312,7 @@ export function honestPeers(port: number, peers = 5): HonestPeers {
 
 /** Runs a script from this directory with the options as command-line flags. */
 export function node(script: string, options: Readonly<Record<string, string | number>>): Process {
-  const path = new URL(script, import.meta.url).pathname;
+  const path = fileURLToPath(new URL(script, import.meta.url));
   const args = Object.entries(options).flatMap(([name, value]) => [`--${name}`, String(value)]);
   return Process.start({ name: script, command: "node", args: [path, ...args] });
 }

@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { fileURLToPath } from "node:url";
 import { configJsonSchema } from "../../scripts/json_schema.ts";
 import { loadOnce } from "./testdata/load_once.ts";
 import { formatFinding } from "../../lib/model/finding.ts";
@@ -21,7 +22,7 @@ Deno.test("example config: references the schema and loads without findings", ()
   const text = Deno.readTextFileSync(EXAMPLE);
   const [, schema] = /^# yaml-language-server: \$schema=(\S+)\n/.exec(text)!;
   assert(Deno.statSync(new URL(schema!, ROOT)).isFile);
-  const { findings, settings, services } = loadOnce(EXAMPLE.pathname, options);
+  const { findings, settings, services } = loadOnce(fileURLToPath(EXAMPLE), options);
   assertEquals(findings.map(formatFinding), []);
   assertEquals(services.map(({ service }) => service.name), ["orders", "billing", "search"]);
   assertEquals(settings?.listen, [
@@ -45,7 +46,7 @@ Deno.test("example config: commented-out settings are valid and show the default
   const config = folder.write("c.yaml", uncommented());
   const all = loadOnce(config, { ...options, environment: (name) => ENVIRONMENT[name] });
   assertEquals(all.findings.map(formatFinding), []);
-  const plain = loadOnce(EXAMPLE.pathname, options);
+  const plain = loadOnce(fileURLToPath(EXAMPLE), options);
   const {
     sinks,
     instance,

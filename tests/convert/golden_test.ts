@@ -5,6 +5,7 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { dump, load } from "js-yaml";
+import { fileURLToPath } from "node:url";
 import { check } from "../../lib/config/check.ts";
 import { normaliseService } from "../../lib/config/services/normalise.ts";
 import { serviceSchema } from "../../lib/config/services/schema.ts";
@@ -53,7 +54,7 @@ function readServices(url: URL): Service[] {
   };
   return services.map((raw) => {
     const checked = check(serviceSchema, raw);
-    assert(checked.ok, `${url.pathname} is not a valid config: ${JSON.stringify(checked)}`);
+    assert(checked.ok, `${fileURLToPath(url)} is not a valid config: ${JSON.stringify(checked)}`);
     return normaliseService(checked.value, { ...DEFAULTS, ...defaults }).service;
   });
 }
@@ -61,7 +62,7 @@ function readServices(url: URL): Service[] {
 /** Compares with or updates a golden file. A missing file stands for an empty string. */
 function compare(url: URL, actual: string): void {
   const expected = read(url);
-  if (!UPDATE) return assertEquals(actual, expected, url.pathname);
+  if (!UPDATE) return assertEquals(actual, expected, fileURLToPath(url));
   if (actual !== "") Deno.writeTextFileSync(url, actual);
   else if (expected !== "") Deno.removeSync(url);
 }

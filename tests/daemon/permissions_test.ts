@@ -2,13 +2,14 @@
  * Tests that every Deno permission is needed, and that file access can be limited to a few paths.
  */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { fileURLToPath } from "node:url";
 import { PERMISSIONS } from "../../scripts/compile.ts";
 import { freePort } from "../interop/lib/ports.ts";
 import { Process } from "../interop/lib/process.ts";
 import { folder } from "../cli/command.ts";
 import { fullTest } from "../scale.ts";
 
-const ROOT = new URL("../../", import.meta.url).pathname;
+const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 
 /** Starts Pinnace with these Deno flags in a temporary folder with a configuration and a store. */
 async function start(flags: (place: string) => readonly string[]) {

@@ -2,12 +2,13 @@
  * Each archive contains the configurations, stores and expected output of an edge and a receiver.
  */
 import { assertEquals } from "@std/assert";
+import { fileURLToPath } from "node:url";
 import { readSnapshotFile, storedFiles } from "../../lib/store/stored_file.ts";
 import { freePort } from "../interop/lib/ports.ts";
 import { folder, pinnace } from "../cli/command.ts";
 import { quickLaunch, Running } from "./running.ts";
 
-const ARCHIVES = new URL("../testdata/stores/", import.meta.url).pathname;
+const ARCHIVES = fileURLToPath(new URL("../testdata/stores/", import.meta.url));
 
 async function served({ address }: Running): Promise<string> {
   let text = "";

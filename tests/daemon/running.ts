@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { fileURLToPath } from "node:url";
 import { InProcess } from "../cli/in_process.ts";
 import { freePorts } from "../interop/lib/ports.ts";
 import { Process } from "../interop/lib/process.ts";
@@ -23,7 +24,7 @@ const ROOT = new URL("../../", import.meta.url);
 export async function sourceLaunch(): Promise<Launch> {
   const { tasks } = JSON.parse(await Deno.readTextFile(new URL("deno.json", ROOT)));
   const args = String(tasks.pinnace).split(" ").slice(1);
-  return { command: Deno.execPath(), args, cwd: ROOT.pathname };
+  return { command: Deno.execPath(), args, cwd: fileURLToPath(ROOT) };
 }
 
 /** A command to spawn, or "in-process" for the test's own isolate. */

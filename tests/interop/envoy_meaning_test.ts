@@ -3,6 +3,7 @@
  * sidecar whose istiod reads the same manifests. README.md says how to run one case.
  */
 import { assert, assertEquals } from "@std/assert";
+import { fileURLToPath } from "node:url";
 import { ALLOWANCES } from "./envoy_meaning/allowances.ts";
 import { IS_FULL_RUN, selectedCases } from "./envoy_meaning/cases.ts";
 import type { Report } from "./envoy_meaning/compare.ts";
@@ -11,7 +12,7 @@ import { interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";
 import { Process } from "./lib/process.ts";
 
-const COMPARE = new URL("envoy_meaning/compare.ts", import.meta.url).pathname;
+const COMPARE = fileURLToPath(new URL("envoy_meaning/compare.ts", import.meta.url));
 
 /** The number of problems shown for a case. */
 const SHOWN = Number(Deno.env.get("MEANING_SHOW") ?? 8);

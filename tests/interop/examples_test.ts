@@ -4,6 +4,7 @@
  */
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { load } from "js-yaml";
+import { fileURLToPath } from "node:url";
 import { readConfig } from "../../lib/cli/read_config.ts";
 import { mcpResourceCodec } from "../../lib/wire/messages.ts";
 import { Authority, TempFolder } from "../net/tls/certificates.ts";
@@ -21,7 +22,7 @@ import {
 import { ask, type ProxyRequest } from "./lib/viewed_envoy.ts";
 import { askIstio, buildValidation, hasGo } from "./validation/program.ts";
 
-const FOLDER = new URL("../../docs/examples/", import.meta.url).pathname;
+const FOLDER = fileURLToPath(new URL("../../docs/examples/", import.meta.url));
 
 const canBuild = await hasGo();
 

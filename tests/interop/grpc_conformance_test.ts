@@ -3,9 +3,10 @@
  * and server. It covers grpc-js handlers and the push streams that every service is built on.
  */
 import { assert, assertEquals } from "@std/assert";
+import { fileURLToPath } from "node:url";
 import { binary, interopTest } from "./lib/binaries.ts";
 
-const FOLDER = new URL("conformance/", import.meta.url).pathname;
+const FOLDER = fileURLToPath(new URL("conformance/", import.meta.url));
 const PEERS = ["connectconformance"];
 
 interopTest(

@@ -7,6 +7,7 @@
  *
  * @module
  */
+import { fileURLToPath } from "node:url";
 import { buildPeers } from "./lib/build.ts";
 
 const print = (line: string) => Deno.stderr.writeSync(new TextEncoder().encode(`${line}\n`));
@@ -25,7 +26,7 @@ if (Deno.args.includes("--build-only")) Deno.exit(failed.length === 0 ? 0 : 1);
 
 const options = Deno.args.filter((arg) => arg.startsWith("-"));
 const files = Deno.args.filter((arg) => !arg.startsWith("-"));
-const folder = new URL(".", import.meta.url).pathname;
+const folder = fileURLToPath(new URL(".", import.meta.url));
 
 /** These mostly wait for timers and slow links, so a full run executes them in parallel. */
 const PARALLEL_FILES = [

@@ -3,6 +3,7 @@
  * reflection and health clients.
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
+import { fileURLToPath } from "node:url";
 import { XDS_TYPES } from "../../lib/model/xds_type.ts";
 import { binary, interopTest } from "./lib/binaries.ts";
 import { Pinnace } from "./lib/pinnace.ts";
@@ -101,7 +102,7 @@ interopTest(
   ["side-client"],
   async () => {
     await using pinnace = await Pinnace.start({ services: [simple("a")] });
-    const symbols = definitions(new URL("../../proto", import.meta.url).pathname);
+    const symbols = definitions(fileURLToPath(new URL("../../proto", import.meta.url)));
     const { code, out, error } = await run(
       "side-client",
       "descriptors",

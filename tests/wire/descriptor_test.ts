@@ -1,8 +1,9 @@
 import { assertEquals, assertThrows } from "@std/assert";
+import { fileURLToPath } from "node:url";
 import { buildDescriptor, DESCRIPTOR_FILE, parseFolder } from "../../proto/build.ts";
 import { buildInterfaces, INTERFACES_FILE } from "../../proto/interfaces.ts";
 
-const folder = new URL("../../proto", import.meta.url).pathname;
+const folder = fileURLToPath(new URL("../../proto", import.meta.url));
 
 Deno.test("descriptor: the embedded copy matches the .proto files (deno task proto)", () => {
   assertEquals(Deno.readTextFileSync(`${folder}/${DESCRIPTOR_FILE}`), buildDescriptor(folder));

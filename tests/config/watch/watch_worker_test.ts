@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { fileURLToPath } from "node:url";
 import { ConfigReader } from "../../../lib/config/load.ts";
 import { ConfigWatcher, type FsEvents } from "../../../lib/config/watch/watch.ts";
 import { watchInWorker } from "../../../lib/config/watch/watch_worker.ts";
@@ -28,7 +29,7 @@ class WatcherProcess implements AsyncDisposable {
   readonly #stdin: WritableStreamDefaultWriter<Uint8Array>;
 
   constructor(folder: string, where: "thread" | "worker", poll: number) {
-    const script = new URL("../testdata/watch_a_pipe.ts", import.meta.url).pathname;
+    const script = fileURLToPath(new URL("../testdata/watch_a_pipe.ts", import.meta.url));
     this.#process = new Deno.Command(Deno.execPath(), {
       args: ["run", "--allow-read", "--allow-env", script, folder, where, String(poll)],
       stdin: "piped",

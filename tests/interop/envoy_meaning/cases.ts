@@ -4,12 +4,13 @@
  * @module
  */
 import { loadAll } from "js-yaml";
+import { fileURLToPath } from "node:url";
 import { SEED } from "../../seed.ts";
 import { generate } from "./generate.ts";
 import type { Case, Manifest } from "./manifest.ts";
 
-const EXAMPLES = new URL("../../../docs/examples", import.meta.url).pathname;
-const FIXTURES = new URL("fixtures", import.meta.url).pathname;
+const EXAMPLES = fileURLToPath(new URL("../../../docs/examples", import.meta.url));
+const FIXTURES = fileURLToPath(new URL("fixtures", import.meta.url));
 
 const DEFAULT_COUNT = 16;
 

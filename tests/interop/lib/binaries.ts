@@ -3,13 +3,14 @@
  *
  * @module
  */
+import { fileURLToPath } from "node:url";
 
 /** The directory of the peer binaries. */
 export const BIN = new URL("../bin/", import.meta.url);
 
 /** Returns the path of a peer binary. */
 export function binary(name: string): string {
-  return new URL(name, BIN).pathname;
+  return fileURLToPath(new URL(name, BIN));
 }
 
 /**

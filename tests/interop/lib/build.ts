@@ -4,7 +4,7 @@
  * @module
  */
 import { BIN, binary } from "./binaries.ts";
-import { CONDA_PEERS, type CondaPeer, fetchConda } from "./conda.ts";
+import { CONDA_PEERS, type CondaPeer, fetchConda, RELEASE_TOOLS } from "./conda.ts";
 import { install, type InstalledPeer, INSTALLS, toolVersion } from "./installs.ts";
 import { copyModuleFile, ISTIO_CRDS, type ModuleFile } from "./module_files.ts";
 import { type BuiltPeer, type Peer, PEERS } from "./peers.ts";
@@ -26,7 +26,13 @@ export interface Wanted {
 /** What a Kubernetes API server with Istio's CRDs needs, and its clients. */
 export const KUBERNETES: Wanted = { conda: CONDA_PEERS, files: [ISTIO_CRDS] };
 
-const ALL: Wanted = { ...KUBERNETES, wheels: WHEELS, installs: INSTALLS, built: PEERS };
+const ALL: Wanted = {
+  ...KUBERNETES,
+  conda: [...CONDA_PEERS, ...RELEASE_TOOLS],
+  wheels: WHEELS,
+  installs: INSTALLS,
+  built: PEERS,
+};
 
 const NO_GO = "Go is not installed (https://go.dev/dl)";
 const NO_MICROMAMBA = "micromamba is not installed (https://mamba.readthedocs.io)";

@@ -3,10 +3,11 @@
  *
  * @module
  */
+import { fileURLToPath } from "node:url";
 import { TempFolder } from "../../net/tls/certificates.ts";
 import { binary } from "./binaries.ts";
 
-const CHART = new URL("../../../packaging/helm/pinnace-receiver", import.meta.url).pathname;
+const CHART = fileURLToPath(new URL("../../../packaging/helm/pinnace-receiver", import.meta.url));
 
 export type Values = Readonly<Record<string, unknown>>;
 

@@ -20,6 +20,12 @@ export const CONDA_PEERS: readonly CondaPeer[] = [
   { binary: "helm", spec: "kubernetes-helm=4.2.0", what: "Helm, to render the chart" },
 ];
 
+/** The linters of the release workflow and its scripts. */
+export const RELEASE_TOOLS: readonly CondaPeer[] = [
+  { binary: "actionlint", spec: "actionlint=1.7.12", what: "the linter for GitHub workflows" },
+  { binary: "shellcheck", spec: "shellcheck=0.10.0", what: "the linter for shell scripts" },
+];
+
 /** Installs a package in a temporary environment, and keeps only the peer's binary. */
 export async function fetchConda(peer: CondaPeer): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "pinnace-conda-" });

@@ -6,6 +6,7 @@
  * @module
  */
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { BIN, binary } from "./binaries.ts";
 import type { Peer } from "./peers.ts";
 
@@ -93,8 +94,8 @@ export async function install(peer: InstalledPeer): Promise<void> {
   const copy = new URL(`${peer.binary}.d/`, BIN);
   await removeIfExists(copy);
   await copyFolder(new URL(`../${peer.folder}/`, import.meta.url), copy);
-  for (const [command, ...args] of peer.steps) await step(copy.pathname, command!, args);
-  const words = peer.run.map((word) => quoted(word.replaceAll("@/", copy.pathname)));
+  for (const [command, ...args] of peer.steps) await step(fileURLToPath(copy), command!, args);
+  const words = peer.run.map((word) => quoted(word.replaceAll("@/", fileURLToPath(copy))));
   const script = `#!/bin/sh\nexec ${words.join(" ")} "$@"\n`;
   await Deno.writeTextFile(binary(peer.binary), script, { mode: 0o755 });
 }

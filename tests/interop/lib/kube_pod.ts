@@ -9,12 +9,13 @@
  * @module
  */
 import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { TempFolder } from "../../net/tls/certificates.ts";
 import type { Kube } from "./kube.ts";
 import { runArguments } from "./pinnace.ts";
 import { Process } from "./process.ts";
 
-const SOURCE = new URL("../../../", import.meta.url).pathname;
+const SOURCE = fileURLToPath(new URL("../../../", import.meta.url));
 
 /** What Deno needs of the host. */
 const SYSTEM = ["/usr", "/lib", "/lib64", "/dev", "/proc"];

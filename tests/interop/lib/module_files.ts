@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { fileURLToPath } from "node:url";
 import { binary } from "./binaries.ts";
 import { step } from "./installs.ts";
 import type { Peer } from "./peers.ts";
@@ -26,7 +27,7 @@ export const ISTIO_CRDS: ModuleFile = {
 
 /** Downloads the pinned dependency and copies the file. Throws with Go's output on failure. */
 export async function copyModuleFile(file: ModuleFile): Promise<void> {
-  const module = new URL(`../${file.module}/`, import.meta.url).pathname;
+  const module = fileURLToPath(new URL(`../${file.module}/`, import.meta.url));
   const { Dir } = JSON.parse(
     await step(module, "go", ["mod", "download", "-json", file.dependency]),
   );

@@ -4,6 +4,7 @@
  * @module
  */
 import { dump, loadAll } from "js-yaml";
+import { fileURLToPath } from "node:url";
 import { Metrics } from "./metrics.ts";
 import { freePorts } from "./ports.ts";
 import { Process } from "./process.ts";
@@ -204,5 +205,5 @@ export async function runArguments(): Promise<string[]> {
   if (words[0] !== "deno" || program < 0) {
     throw new Error(`unexpected format of the pinnace task: ${tasks.pinnace}`);
   }
-  return [...words.slice(1, program), new URL("main.ts", ROOT).pathname];
+  return [...words.slice(1, program), fileURLToPath(new URL("main.ts", ROOT))];
 }

@@ -25,7 +25,10 @@ export type JsonLine = Readonly<Record<string, unknown>>;
 const MAX_LINES = 20_000;
 
 /** The environment variables that child processes inherit. */
-const INHERITED_ENV = ["PATH", "HOME", "DENO_DIR", "XDG_CACHE_HOME", "TMPDIR"];
+const INHERITED_ENV = [
+  ...["PATH", "HOME", "DENO_DIR", "XDG_CACHE_HOME", "TMPDIR"],
+  ...["SystemRoot", "LOCALAPPDATA", "TEMP"], // Windows cannot open a socket without SystemRoot
+];
 
 /** A running process. Disposing it sends SIGTERM, then SIGKILL after 10 s. */
 export class Process implements AsyncDisposable {

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { fileURLToPath } from "node:url";
 
 /** A compiled Go program. Disposing it deletes the binary. */
 export class GoProgram implements AsyncDisposable {
@@ -14,7 +15,7 @@ export class GoProgram implements AsyncDisposable {
     const program = new GoProgram(`${folder}/${module}`, folder);
     const { success, stderr } = await new Deno.Command("go", {
       args: ["build", "-o", program.path, "."],
-      cwd: new URL(module, import.meta.url).pathname,
+      cwd: fileURLToPath(new URL(module, import.meta.url)),
       env: { GOFLAGS: "-buildvcs=false -mod=mod" },
     }).output();
     if (success) return program;

@@ -6,6 +6,7 @@
  *
  * @module
  */
+import { fileURLToPath } from "node:url";
 import { Pinnace } from "../lib/pinnace.ts";
 import type { Process } from "../lib/process.ts";
 import { until } from "../lib/wait.ts";
@@ -73,7 +74,7 @@ if (import.meta.main) {
     for (const transcript of await record(client)) {
       const file = new URL(`${client.file}-${transcript.mode}.json`, RECORDED);
       await Deno.writeTextFile(file, `${JSON.stringify(transcript, undefined, 1)}\n`);
-      print(`${file.pathname}: ${transcript.steps.length} steps`);
+      print(`${fileURLToPath(file)}: ${transcript.steps.length} steps`);
     }
   }
 }

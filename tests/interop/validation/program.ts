@@ -4,9 +4,10 @@
  * @module
  */
 import { assert } from "@std/assert";
+import { fileURLToPath } from "node:url";
 
 const FOLDER = new URL("./", import.meta.url);
-const PROGRAM = new URL("../bin/istio-validation", import.meta.url).pathname;
+const PROGRAM = fileURLToPath(new URL("../bin/istio-validation", import.meta.url));
 
 /** Istio's validation result for an object. */
 export interface Verdict {

@@ -1,6 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { once } from "node:events";
 import net from "node:net";
+import { fileURLToPath } from "node:url";
 import { listen } from "../../../lib/net/listen/listener.ts";
 import { maxConnectionsForFileLimit } from "../../../lib/net/listen/open_files.ts";
 import { PortWatch, type PortWatchOptions } from "../../../lib/net/listen/port_watch.ts";
@@ -192,7 +193,7 @@ class OutOfFiles implements AsyncDisposable {
   port = 0;
 
   private constructor(mode: string, files: number) {
-    const script = new URL("./out_of_files.ts", import.meta.url).pathname;
+    const script = fileURLToPath(new URL("./out_of_files.ts", import.meta.url));
     const deno = `"${Deno.execPath()}" run --quiet --no-check --allow-all "${script}" ${mode}`;
     this.#child = new Deno.Command("sh", {
       args: ["-c", `ulimit -n ${files}; exec ${deno}`],
