@@ -1,4 +1,5 @@
 /** Parses the protobuf well-known types that have a special JSON representation. */
+import type protobuf from "protobufjs/light.js";
 import { parseGoDuration } from "./go_duration.ts";
 import { parseGoTime } from "./go_time.ts";
 import { isMapping } from "../../base/is_mapping.ts";
