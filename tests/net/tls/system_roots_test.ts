@@ -14,8 +14,9 @@ Deno.test("system CAs: macOS and Windows use the runtime's roots instead of a bu
 const HANDSHAKE = `
   import tls from "node:tls";
   import { trustCaStore } from "${import.meta.resolve("../../../lib/net/tls/system_roots.ts")}";
-  const { os, cert, key } = JSON.parse(Deno.args[0]);
+  const { os, cert, key, store } = JSON.parse(Deno.args[0]);
   trustCaStore(os);
+  Deno.env.set("SSL_CERT_FILE", store); // on Linux, the runtime reads this as the system's store
   const server = tls.createServer({ cert, key }).listen(0, "127.0.0.1", () => {
     const options = { host: "127.0.0.1", servername: "sink.example", rejectUnauthorized: false };
     const client = tls.connect({ ...options, port: server.address().port }, () => {
@@ -28,13 +29,12 @@ const HANDSHAKE = `
 fullTest("system CAs: the runtime trusts the system's store on macOS and Windows", async () => {
   await using authority = await Authority.create("Test Authority");
   const { cert, key } = await authority.issue({ names: "DNS:sink.example" });
-  await using store = await folder({ "ca.pem": authority.cert });
+  await using dir = await folder({ "ca.pem": authority.cert });
+  const store = `${dir.path}/ca.pem`;
   for (const [os, trusted] of [["windows", true], ["linux", false]] as const) {
     const { stdout } = await new Deno.Command(Deno.execPath(), {
-      args: ["eval", HANDSHAKE, JSON.stringify({ os, cert, key })],
-      // SSL_CERT_DIR stands in for the store.
-      env: { HOME: Deno.env.get("HOME") ?? "", NO_COLOR: "1", SSL_CERT_DIR: store.path },
-      clearEnv: true,
+      args: ["eval", HANDSHAKE, JSON.stringify({ os, cert, key, store })],
+      env: { NO_COLOR: "1", SSL_CERT_FILE: "" },
       stderr: "inherit",
     }).output();
     assertEquals(new TextDecoder().decode(stdout), `${trusted}\n`, os);
