@@ -1,9 +1,11 @@
 /** The list of commands. Each implementation is imported only when it runs. */
 import type { Command } from "commander";
+import { addCertsCommands } from "./certs/flags.ts";
 import { addClusterCommands } from "./cluster/commands.ts";
 import { addDiffCommand } from "./diff/flags.ts";
 import type { Exit } from "./exit.ts";
 import { addExplainCommand } from "./explain/flags.ts";
+import { addInitCommands } from "./init/flags.ts";
 import { addProbeCommand } from "./probe/flags.ts";
 import { addRenderCommand } from "./render/flags.ts";
 import { addRulesCommand } from "./rules/flags.ts";
@@ -20,6 +22,8 @@ type AddCommand = (program: Command, exit: Exit, context: CommandContext) => voi
 // deno-fmt-ignore
 export const COMMANDS: Readonly<Record<string, readonly AddCommand[]>> = {
   "Set up and run:": [
+    addInitCommands,
+    addCertsCommands,
     addRunCommand,
   ],
   "Work with configuration files:": [

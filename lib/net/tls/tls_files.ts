@@ -31,7 +31,7 @@ export class TlsFilesError extends Error {
 }
 
 /** Maximum size of a file, in bytes. */
-const MAX_FILE_SIZE = 1024 * 1024;
+export const MAX_FILE_SIZE = 1024 * 1024;
 
 /** Returns the file paths. A folder uses the file names of Kubernetes and cert-manager. */
 export function tlsPaths(files: TlsFiles): { cert?: string; key?: string; ca?: string } {
@@ -199,7 +199,8 @@ function pemCertificates(pem: string): readonly X509Certificate[] {
   return pemBlocks(pem, /^CERTIFICATE$/).map(({ text }) => new X509Certificate(text));
 }
 
-function certificatesOf(pem: string, path: string): readonly X509Certificate[] {
+/** Returns at least one certificate, or throws a {@link TlsFilesError} that names `path`. */
+export function certificatesOf(pem: string, path: string): readonly X509Certificate[] {
   const hint = "it must contain PEM certificates, with BEGIN and END at the start of their lines";
   let certificates: readonly X509Certificate[];
   try {
@@ -211,7 +212,8 @@ function certificatesOf(pem: string, path: string): readonly X509Certificate[] {
   return certificates;
 }
 
-function privateKeyOf(pem: string, path: string): KeyObject {
+/** Returns the unencrypted key, or throws a {@link TlsFilesError} that names `path`. */
+export function privateKeyOf(pem: string, path: string): KeyObject {
   if (/ENCRYPTED/.test(pem)) {
     throw new TlsFilesError(`the key ${path} is encrypted`, "use a key without a passphrase");
   }

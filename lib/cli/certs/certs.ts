@@ -1,0 +1,103 @@
+/** Implements `pinnace certs ca`, `issue` and `renew`. */
+import { plainCommand } from "../../base/shell.ts";
+import { type CaFlags, caPathsIn, createAuthority, readAuthority } from "./authority.ts";
+import { CA_DAYS, CA_FOLDER, CERTIFICATE_DAYS } from "./defaults.ts";
+import { parseNames } from "./names.ts";
+import { ArgumentError, linesToText, reportErrors } from "./setup_error.ts";
+import { summarize } from "./summary.ts";
+import { prepareIssue, prepareRenewal, refuseCaKeyIn, tlsFilesIn } from "./tls_folder.ts";
+import { realPath, refuseExisting, writeFiles } from "./write_files.ts";
+
+export interface CreateCaFlags {
+  readonly name?: string;
+  readonly days?: number;
+}
+
+export interface RenewFlags extends CaFlags {
+  readonly days?: number;
+}
+
+export interface IssueFlags extends RenewFlags {
+  readonly server?: boolean;
+  readonly client?: boolean;
+  readonly force?: boolean;
+}
+
+/** Creates a CA. There is no way to replace one, because its key cannot be recovered. */
+export function createCa(folder: string, flags: CreateCaFlags, now = Date.now()): Promise<number> {
+  return reportErrors(async ({ out }) => {
+    if (flags.name !== undefined && !/^\P{C}{1,64}$/u.test(flags.name)) {
+      throw new ArgumentError("--name is not a valid name", "use 1 to 64 printable characters");
+    }
+    const paths = caPathsIn(folder);
+    refuseExisting([paths.key, paths.cert], "use that CA, or name another folder for a new one");
+    const { authority, files } = await createAuthority(paths, { days: CA_DAYS, ...flags }, now);
+    await writeFiles(files);
+    const { subject, notAfter } = summarize(authority.certificate);
+    const issue = (...args: string[]) =>
+      plainCommand("certs", "issue", ...args, ...folder === CA_FOLDER ? [] : ["--ca", folder]);
+    await out.write(linesToText([
+      `Created the CA "${subject}" in ${folder}, valid until ${notAfter}.`,
+      `Keep ${paths.key} private: it can sign a certificate for any name.`,
+      "",
+      "Issue certificates, with your own names:",
+      `  ${issue("tls/receiver", "receiver.example.org", "--server")}`,
+      `  ${issue("tls/edge", "spiffe://example.org/edge/fra", "--client")}`,
+    ]));
+  });
+}
+
+/** Writes a TLS folder with a new key. */
+export function issue(
+  folder: string,
+  texts: readonly string[],
+  flags: IssueFlags,
+  now = Date.now(),
+): Promise<number> {
+  return reportErrors(async ({ out }) => {
+    const roles = (["server", "client"] as const).filter((role) => flags[role]);
+    if (roles.length === 0) {
+      const hint = "use --server for a receiver or a listener, and --client for an edge";
+      throw new ArgumentError("--server or --client is required", hint);
+    }
+    const names = parseNames(texts);
+    if (flags.server && names.every(({ type }) => type === "url")) {
+      const hint = `after the folder ${folder}, add the name that clients dial`;
+      throw new ArgumentError("a server certificate needs a DNS name or an IP address", hint);
+    }
+    if (!flags.server && names.every(({ type }) => type === "ip")) {
+      const hint = "peers do not identify a client by an IP address in its certificate";
+      throw new ArgumentError("a client certificate needs a SPIFFE ID or a DNS name", hint);
+    }
+    const ca = await readAuthority(flags, now);
+    const { days = CERTIFICATE_DAYS, force: replace = false } = flags;
+    refuseCaKeyIn(folder, ca.paths.key);
+    if (!replace) {
+      const hint = "extend it with `pinnace certs renew`, or add --force to replace key and names";
+      refuseExisting(tlsFilesIn(folder), hint);
+    }
+    const prepared = await prepareIssue(ca, { folder, names, roles, days, replace }, now);
+    await writeFiles(prepared.files);
+    await out.write(linesToText([`Wrote ${folder}: ${prepared.description}.`]));
+  });
+}
+
+/** Renews the certificates of all `folders`, or of none. */
+export function renew(
+  folders: readonly string[],
+  flags: RenewFlags,
+  now = Date.now(),
+): Promise<number> {
+  return reportErrors(async ({ out }) => {
+    const ca = await readAuthority(flags, now);
+    const renewals = [];
+    for (const folder of new Map(folders.map((one) => [realPath(one), one])).values()) {
+      renewals.push(await prepareRenewal(ca, folder, flags.days ?? CERTIFICATE_DAYS, now));
+    }
+    await writeFiles(renewals.flatMap(({ files }) => files));
+    await out.write(linesToText([
+      ...renewals.map(({ files, description }) => `Renewed ${files[0]!.path}: ${description}.`),
+      "If the folder is used on another machine, copy tls.crt there. No restart is needed.",
+    ]));
+  });
+}

@@ -1,0 +1,58 @@
+/** Reads and formats the PEM files of certificates and keys. */
+import { Buffer } from "node:buffer";
+import type { KeyObject, X509Certificate } from "node:crypto";
+import { readSmallFile } from "../../base/small_file.ts";
+import { certificatesOf, MAX_FILE_SIZE, privateKeyOf } from "../../net/tls/tls_files.ts";
+import { type Certificate, parseCertificate } from "../../net/tls/x509/certificate.ts";
+import { SetupError } from "./setup_error.ts";
+
+/** Returns the certificates of a file, at least one. `hint` is the remedy if it is missing. */
+export async function readCertificates(
+  path: string,
+  hint: string,
+): Promise<readonly X509Certificate[]> {
+  const certificates = certificatesOf(await readText(path, hint), path);
+  for (const { raw } of certificates) {
+    const parsed = parseCertificate(raw);
+    if (typeof parsed !== "string") continue;
+    throw new SetupError(`${path} contains a malformed certificate: ${parsed}`, "replace the file");
+  }
+  return certificates;
+}
+
+/** Returns the private key of a file. `hint` is the remedy if it is missing. */
+export async function readKey(path: string, hint: string): Promise<KeyObject> {
+  return privateKeyOf(await readText(path, hint), path);
+}
+
+/** Returns the fields of a certificate that was read by {@link readCertificates} or just signed. */
+export function fieldsOf({ raw }: X509Certificate): Certificate {
+  const parsed = parseCertificate(raw);
+  if (typeof parsed === "string") throw new Error(`malformed certificate: ${parsed}`);
+  return parsed;
+}
+
+export function certificatesToPem(certificates: readonly X509Certificate[]): string {
+  return certificates.map(({ raw }) => {
+    const body = Buffer.from(raw).toString("base64").replace(/.{1,64}/g, "$&\n");
+    return `-----BEGIN CERTIFICATE-----\n${body}-----END CERTIFICATE-----\n`;
+  }).join("");
+}
+
+export function keyToPem(key: KeyObject): string {
+  return key.export({ type: "pkcs8", format: "pem" }).toString();
+}
+
+export function isFolder(path: string): boolean {
+  try {
+    return Deno.statSync(path).isDirectory;
+  } catch {
+    return false; // The code that reads the path reports the error.
+  }
+}
+
+async function readText(path: string, hint: string): Promise<string> {
+  const read = await readSmallFile(path, MAX_FILE_SIZE, { pipes: true });
+  if (read.ok) return read.text;
+  throw new SetupError(`${path} ${read.reason}`, read.missing ? hint : "use a readable PEM file");
+}

@@ -1,0 +1,39 @@
+/** Errors of `init` and `certs` that the user can fix. */
+import { TlsFilesError } from "../../net/tls/tls_files.ts";
+import { EXIT } from "../exit.ts";
+import { escapeControls, type Screens, standardScreens } from "../output/terminal.ts";
+
+/** The message gives the cause, and `hint` the remedy. */
+export class SetupError extends Error {
+  override readonly name: string = "SetupError";
+  readonly hint: string;
+
+  constructor(message: string, hint: string) {
+    super(message);
+    this.hint = hint;
+  }
+}
+
+/** An invalid argument, as opposed to a problem with files. */
+export class ArgumentError extends SetupError {
+  override readonly name = "ArgumentError";
+}
+
+/** Runs a command and returns its exit code. Prints an error that has a remedy. */
+export async function reportErrors(
+  command: (screens: Screens) => Promise<number | void>,
+): Promise<number> {
+  const screens = standardScreens();
+  try {
+    return await command(screens) ?? EXIT.ok;
+  } catch (error) {
+    if (!(error instanceof SetupError || error instanceof TlsFilesError)) throw error;
+    await screens.err.write(linesToText([`error: ${error.message}`, `  hint: ${error.hint}`]));
+    return error instanceof ArgumentError ? EXIT.usage : EXIT.failure;
+  }
+}
+
+/** Joins lines for the terminal, with control characters escaped. */
+export function linesToText(lines: readonly string[]): string {
+  return lines.map((line) => `${escapeControls(line)}\n`).join("");
+}

@@ -1,0 +1,143 @@
+/** Prepares the files of a new or renewed TLS folder. Writes nothing. */
+import type { X509Certificate } from "node:crypto";
+import { join } from "node:path";
+import { errorMessage } from "../../base/error_message.ts";
+import { formatCertDate } from "../../net/tls/format_date.ts";
+import { allowsRole, type Role } from "../../net/tls/x509/certificate.ts";
+import { signatureFault } from "../../net/tls/x509/signature.ts";
+import { verifyChain } from "../../net/tls/x509/verify_chain.ts";
+import { type Authority, expiryOf, intermediatesOf, validityFor } from "./authority.ts";
+import type { AltName } from "./names.ts";
+import { certificatesToPem, fieldsOf, keyToPem, readCertificates, readKey } from "./pem_files.ts";
+import { SetupError } from "./setup_error.ts";
+import { createLeaf, signAgain, type Validity } from "./sign.ts";
+import { summarize } from "./summary.ts";
+import { exists, isInside, type NewFile } from "./write_files.ts";
+
+export interface IssueRequest {
+  readonly folder: string;
+  readonly names: readonly AltName[];
+  readonly roles: readonly Role[];
+  readonly days: number;
+  /** Whether existing files may be replaced. */
+  readonly replace: boolean;
+}
+
+export interface PreparedFolder {
+  readonly files: readonly NewFile[];
+  /** Describes the certificate in one line. */
+  readonly description: string;
+}
+
+/** Returns the paths of a TLS folder's files. */
+export function tlsFilesIn(folder: string): [key: string, cert: string, ca: string] {
+  return [join(folder, "tls.key"), join(folder, "tls.crt"), join(folder, "ca.crt")];
+}
+
+/** Throws if the CA's key is in a folder that is meant to be copied to another machine. */
+export function refuseCaKeyIn(folder: string, caKey: string): void {
+  const found = isInside(caKey, folder)
+    ? caKey
+    : [join(folder, "ca.key"), join(folder, "ca", "ca.key")].find(exists);
+  if (found === undefined) return;
+  throw new SetupError(
+    `the CA key ${found} would be copied along with the folder ${folder}`,
+    "choose another folder, or keep the CA elsewhere and name it with --ca",
+  );
+}
+
+/** Issues a certificate with a new key. */
+export async function prepareIssue(
+  ca: Authority,
+  { folder, names, roles, days, replace }: IssueRequest,
+  now: number,
+): Promise<PreparedFolder> {
+  const [keyPath, certPath, caPath] = tlsFilesIn(folder);
+  const { certificate, key } = await createLeaf(ca, names, roles, validityUnder(ca, days, now))
+    .catch((error) => signingFailed(ca, error));
+  return {
+    files: [
+      { path: keyPath, text: keyToPem(key), secret: true, replace },
+      { path: certPath, text: verifiedChain(ca, certificate, now), replace },
+      { path: caPath, text: certificatesToPem(ca.trusted), replace },
+    ],
+    description: describe(ca, certificate, days, now),
+  };
+}
+
+/**
+ * Renews the certificate of a folder. The key stays, so only one file changes and a running
+ * instance never sees a mismatched pair. The key need not be present.
+ */
+export async function prepareRenewal(
+  ca: Authority,
+  folder: string,
+  days: number,
+  now: number,
+): Promise<PreparedFolder> {
+  const [keyPath, certPath] = tlsFilesIn(folder);
+  const reissue = "replace it with `pinnace certs issue --force`";
+  const missing = "name a TLS folder, or create one with `pinnace certs issue`";
+  const old = (await readCertificates(certPath, missing))[0]!;
+  if (fieldsOf(old).basicConstraints?.cA) {
+    throw new SetupError(`${certPath} is a CA certificate`, reissue);
+  }
+  // Otherwise the CA would sign whatever names a returned folder claims.
+  if (signatureFault(fieldsOf(old), fieldsOf(ca.certificate)) !== undefined) {
+    throw new SetupError(
+      `${certPath} was not signed by the CA in ${ca.paths.cert}`,
+      `name its issuer (${summarize(old).issuer}) with --ca, or ${reissue}`,
+    );
+  }
+  if (exists(keyPath) && !old.checkPrivateKey(await readKey(keyPath, reissue))) {
+    throw new SetupError(`the key ${keyPath} does not match the certificate ${certPath}`, reissue);
+  }
+  if (/PRIVATE KEY-----/.test(await Deno.readTextFile(certPath))) {
+    const hint = `move the key to ${keyPath}`;
+    throw new SetupError(`${certPath} also contains a private key, which would be lost`, hint);
+  }
+  const certificate = await signAgain(ca, old, validityUnder(ca, days, now))
+    .catch((error) => signingFailed(ca, error));
+  return {
+    files: [{ path: certPath, text: verifiedChain(ca, certificate, now), replace: true }],
+    description: describe(ca, certificate, days, now),
+  };
+}
+
+function validityUnder(ca: Authority, days: number, now: number): Validity {
+  const { notBefore, notAfter } = validityFor(days, now);
+  return { notBefore, notAfter: Math.min(notAfter, expiryOf(ca)) };
+}
+
+function signingFailed({ paths }: Authority, error: unknown): never {
+  const hint = "use another CA, such as one from `pinnace certs ca`";
+  throw new SetupError(`cannot sign with the key ${paths.key}: ${errorMessage(error)}`, hint);
+}
+
+/**
+ * Returns the content of `tls.crt` after verifying it as a peer would. This catches every CA that
+ * may not issue the certificate, for example because of its name constraints.
+ */
+function verifiedChain(ca: Authority, leaf: X509Certificate, now: number): string {
+  const chain = [leaf, ...intermediatesOf(ca)];
+  const roles = (["server", "client"] as const).filter((role) => allowsRole(fieldsOf(leaf), role));
+  for (const role of roles) {
+    const policy = { ca: certificatesToPem(ca.trusted), role, now };
+    const fault = verifyChain(chain.map(({ raw }) => raw), policy);
+    if (fault === undefined) continue;
+    const problem = fault.kind === "invalid" ? fault.detail : "does not chain to that CA";
+    throw new SetupError(
+      `peers would reject a certificate from ${ca.paths.cert}: it ${problem}`,
+      "use a CA that may issue this certificate, such as one from `pinnace certs ca`",
+    );
+  }
+  return certificatesToPem(chain);
+}
+
+function describe(ca: Authority, leaf: X509Certificate, days: number, now: number): string {
+  const { usages, names, subject } = summarize(leaf);
+  const { notAfter } = validityUnder(ca, days, now);
+  const capped = notAfter < validityFor(days, now).notAfter ? ", when the CA expires" : "";
+  return `${usages.join(" and ")} certificate for ${names.join(", ") || subject}, ` +
+    `valid until ${formatCertDate(notAfter)}${capped}`;
+}

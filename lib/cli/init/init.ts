@@ -1,0 +1,131 @@
+/** Implements `pinnace init`. */
+import { join } from "node:path";
+import { errorMessage } from "../../base/error_message.ts";
+import { plainCommand } from "../../base/shell.ts";
+import { type Authority, caPaths, createAuthority, readAuthority } from "../certs/authority.ts";
+import { CA_DAYS, CERTIFICATE_DAYS } from "../certs/defaults.ts";
+import { certificatesToPem } from "../certs/pem_files.ts";
+import { ArgumentError, linesToText, reportErrors, SetupError } from "../certs/setup_error.ts";
+import { prepareIssue, refuseCaKeyIn, tlsFilesIn } from "../certs/tls_folder.ts";
+import { exists, type NewFile, refuseExisting, writeFiles } from "../certs/write_files.ts";
+import { readConfig } from "../read_config.ts";
+import { CONFIG_FILE, TLS_FOLDER } from "./defaults.ts";
+import type { Plan, SiteFlags } from "./plan.ts";
+import { meshConfig } from "./templates.ts";
+
+export { planEdge, planReceiver, planStandalone } from "./plan.ts";
+
+/** Files that are ready to be written, and the lines that report them. */
+interface Prepared {
+  readonly files: readonly NewFile[];
+  readonly report: readonly string[];
+}
+
+const OVERWRITE_HINT = "choose another name or --dir, or add --force to replace it";
+
+/** Writes the files of a plan, all or none, and prints the next steps. */
+export function init(
+  makePlan: () => Plan | Promise<Plan>,
+  flags: SiteFlags,
+  now = Date.now(),
+): Promise<number> {
+  return reportErrors(async ({ out, err }) => {
+    const plan = await makePlan();
+    const warnings = [...plan.warning === undefined ? [] : [plan.warning], ...await load(plan)];
+    const warn = () => err.write(linesToText(warnings.map((text) => `warning: ${text}`)));
+    if (flags.stdout) {
+      await out.write(plan.config);
+      await warn();
+      return await err.write(linesToText(issueNote(plan)));
+    }
+    const path = join(plan.folder, CONFIG_FILE);
+    if (!flags.force) refuseExisting([path], OVERWRITE_HINT);
+    const tls = await prepareTls(plan, flags, now);
+    const config = { path, text: plan.config, replace: flags.force ?? false };
+    await writeFiles([...tls?.files ?? [], config]);
+    await out.write(linesToText([
+      ...tls?.report ?? [],
+      `Wrote ${path}: ${plan.description}.`,
+      ...plan.next.flatMap(([description, command]) => ["", `${description}:`, `  ${command}`]),
+    ]));
+    if (plan.xds !== undefined) {
+      const ca = tls ? certificatesToPem(tls.ca.trusted) : "# the CA of the receiver, as PEM text";
+      await out.write(`\nAdd this to istiod's Helm values:\n\n${meshConfig(plan.xds, ca)}`);
+    }
+    await warn();
+  });
+}
+
+/** Loads the configuration as `pinnace run` would. Returns its warnings, and throws its error. */
+async function load({ config }: Plan): Promise<string[]> {
+  const folder = await Deno.makeTempDir({ prefix: "pinnace-init-" }).catch((error) => {
+    const message = `cannot create a temporary folder: ${errorMessage(error)}`;
+    throw new SetupError(message, "set TMPDIR to a writable folder");
+  });
+  try {
+    const path = join(folder, CONFIG_FILE);
+    await Deno.writeTextFile(path, config);
+    const { findings } = readConfig(path);
+    const error = findings.find(({ severity }) => severity === "error");
+    if (error === undefined) return findings.map(({ message }) => message);
+    throw new ArgumentError(
+      `the configuration would be invalid: ${error.message}`,
+      error.hint ?? "check the flags",
+    );
+  } finally {
+    await Deno.remove(folder, { recursive: true });
+  }
+}
+
+async function prepareTls(
+  { folder, certificate }: Plan,
+  flags: SiteFlags,
+  now: number,
+): Promise<Prepared & { readonly ca: Authority } | undefined> {
+  if (certificate === undefined) return undefined;
+  const { names, role } = certificate;
+  const tls = join(folder, TLS_FOLDER);
+  const replace = flags.force ?? false;
+  for (const copied of [folder, tls]) refuseCaKeyIn(copied, caPaths(flags).key);
+  if (!replace) {
+    refuseExisting(tlsFilesIn(tls), `${OVERWRITE_HINT}; to keep it, name it with --tls`);
+  }
+  const { ca, files, report } = await prepareCa(flags, now);
+  const request = { folder: tls, names, roles: [role], days: CERTIFICATE_DAYS, replace };
+  const issued = await prepareIssue(ca, request, now);
+  const isOrphan = files.length > 0 && role === "client";
+  return {
+    ca,
+    files: [...files, ...issued.files],
+    report: [
+      ...report,
+      ...isOrphan ? [NEW_CA_NOTE] : [],
+      `Wrote ${tls}: ${issued.description}.`,
+    ],
+  };
+}
+
+const NEW_CA_NOTE = "No existing receiver trusts this CA. Run `pinnace init receiver` here, " +
+  "or create the edge where the receiver's CA is.";
+
+/** Creates the CA only in the default place, so that a mistyped --ca is an error. */
+async function prepareCa(
+  flags: SiteFlags,
+  now: number,
+): Promise<Prepared & { readonly ca: Authority }> {
+  const paths = caPaths(flags);
+  if (flags.ca ?? flags.caKey ?? [paths.cert, paths.key].some(exists)) {
+    return { ca: await readAuthority(flags, now), files: [], report: [] };
+  }
+  const { authority: ca, files } = await createAuthority(paths, { days: CA_DAYS }, now);
+  return { ca, files, report: [`Created a CA. Keep ${paths.key} private, and off the edges.`] };
+}
+
+function issueNote({ certificate }: Plan): string[] {
+  if (certificate === undefined) return [];
+  const names = certificate.names.map(({ value }) => value);
+  return [
+    `No files were written. The folder ${TLS_FOLDER} beside the configuration needs a certificate:`,
+    `  ${plainCommand("certs", "issue", TLS_FOLDER, ...names, `--${certificate.role}`)}`,
+  ];
+}

@@ -1,0 +1,181 @@
+/** Turns the arguments of `init` into a configuration and a certificate request. */
+import { isIP } from "node:net";
+import { isAbsolute, join, relative, sep } from "node:path";
+import { DEFAULT_ADMIN } from "../../admin/address.ts";
+import { formatHostPort } from "../../base/host_port.ts";
+import { isLoopback } from "../../base/loopback.ts";
+import { plainCommand } from "../../base/shell.ts";
+import { parseHostPort } from "../../config/settings/address.ts";
+import { PLAIN_NAME } from "../../config/settings/fields.ts";
+import type { Role } from "../../net/tls/x509/certificate.ts";
+import type { CaFlags } from "../certs/authority.ts";
+import { type AltName, parseName, parseNames } from "../certs/names.ts";
+import { ArgumentError } from "../certs/setup_error.ts";
+import { realPath } from "../certs/write_files.ts";
+import * as defaults from "./defaults.ts";
+import { neighboursOf, receiverMismatch, unusedAdminPort } from "./neighbours.ts";
+import { edgeConfig, receiverConfig, type Site, STANDALONE } from "./templates.ts";
+
+/** The flags of every form of `init`. */
+export interface OutputFlags {
+  readonly dir?: string;
+  readonly force?: boolean;
+  readonly stdout?: boolean;
+}
+
+export interface SiteFlags extends OutputFlags, CaFlags {
+  readonly admin?: string;
+  readonly tls?: string;
+  readonly trustDomain?: string;
+}
+
+export interface EdgeFlags extends SiteFlags {
+  readonly receiver?: string;
+}
+
+export interface ReceiverFlags extends SiteFlags {
+  readonly host?: readonly string[];
+  readonly xdsHost?: string;
+}
+
+export interface Plan {
+  readonly folder: string;
+  readonly config: string;
+  /** Completes "Wrote FILE: ". */
+  readonly description: string;
+  /** The certificate to issue into the TLS folder, if any. */
+  readonly certificate?: { readonly names: readonly AltName[]; readonly role: Role };
+  /** The address that istiod dials, if the receiver is reachable for it. */
+  readonly xds?: string;
+  readonly warning?: string | undefined;
+  /** Descriptions, each with its command. */
+  readonly next: readonly (readonly [string, string])[];
+}
+
+/** As for a DNS label. The name is also a folder and a part of a SPIFFE ID. */
+const MAX_NAME = 63;
+
+export function planStandalone({ dir: folder = "." }: OutputFlags): Plan {
+  return {
+    folder,
+    config: STANDALONE,
+    description: "one example service, served on 127.0.0.1:15010",
+    next: [
+      ["Start it", withConfig(folder)],
+      ["In another terminal, see its state", withConfig(folder, "status")],
+    ],
+  };
+}
+
+export async function planEdge(name: string, flags: EdgeFlags): Promise<Plan> {
+  const folder = folderOf(name, flags);
+  const { host, port } = parseReceiver(flags.receiver ?? "127.0.0.1");
+  const address = formatHostPort(host, port);
+  const id = parseName(`${edgePrefix(flags)}${name}`);
+  const neighbours = neighboursOf(folder);
+  const adminPort = unusedAdminPort(parseHostPort(DEFAULT_ADMIN)!.port, neighbours);
+  const plan = {
+    folder,
+    config: edgeConfig(siteOf(name, folder, adminPort, flags), address),
+    description: `an edge that pushes to ${address}`,
+    next: [
+      [
+        isLoopback(host) ? "Start it" : `Copy ${folder} to the edge's machine, and start it there`,
+        withConfig(folder),
+      ],
+      ["Test its connection", withConfig(folder, "check")],
+    ] as const,
+  };
+  if (flags.tls !== undefined) return plan;
+  const warning = await receiverMismatch(neighbours, host, id.value);
+  return { ...plan, certificate: { names: [id], role: "client" }, warning };
+}
+
+export function planReceiver(name: string, flags: ReceiverFlags): Plan {
+  const folder = folderOf(name, flags);
+  const hosts = (flags.host ?? ["127.0.0.1", "localhost"]).map((one) => parseHost(one, "--host"));
+  const xdsHost = flags.xdsHost === undefined ? undefined : dialled(flags.xdsHost, "--xds-host");
+  const addresses = {
+    receive: bindAddress(hosts, defaults.RECEIVE_PORT),
+    listen: bindAddress(xdsHost === undefined ? [] : [xdsHost], defaults.XDS_PORT),
+  };
+  const adminPort = unusedAdminPort(defaults.RECEIVER_ADMIN_PORT, neighboursOf(folder));
+  const site = siteOf(name, folder, adminPort, flags);
+  const names = parseNames([...hosts, ...xdsHost === undefined ? [] : [xdsHost]]);
+  const edgeFlags = [
+    ...["--receiver", hosts[0]!.replace("*", "receiver")],
+    ...flags.ca === undefined ? [] : ["--ca", flags.ca],
+    ...flags.caKey === undefined ? [] : ["--ca-key", flags.caKey],
+    ...flags.trustDomain === undefined ? [] : ["--trust-domain", flags.trustDomain],
+  ];
+  const addEdge = plainCommand("init", "edge", "edge-1", ...edgeFlags);
+  const isIssuing = flags.tls === undefined;
+  return {
+    folder,
+    config: receiverConfig(site, addresses, `${edgePrefix(flags)}*`),
+    description: `a receiver, for edges on ${addresses.receive} and istiod on ${addresses.listen}`,
+    ...isIssuing && { certificate: { names, role: "server" } },
+    ...xdsHost !== undefined && { xds: formatHostPort(xdsHost, defaults.XDS_PORT) },
+    next: [
+      ...isIssuing ? [["Create each edge here, with a name of its own", addEdge] as const] : [],
+      ["Start the receiver", withConfig(folder)],
+      ["In another terminal, see its edges", withConfig(folder, "status")],
+    ],
+  };
+}
+
+function folderOf(name: string, { dir }: OutputFlags): string {
+  if (PLAIN_NAME.test(name) && name.length <= MAX_NAME && !/^[\d.]+\.\d+$/.test(name)) {
+    return dir ?? name;
+  }
+  throw new ArgumentError(
+    `${JSON.stringify(name)} is not a valid name`,
+    `use up to ${MAX_NAME} letters and digits, with -, _ or . in between; --dir sets the folder`,
+  );
+}
+
+function siteOf(name: string, folder: string, adminPort: number, flags: SiteFlags): Site {
+  const { admin = `127.0.0.1:${adminPort}`, tls } = flags;
+  if (tls === undefined) return { name, admin, tls: defaults.TLS_FOLDER };
+  const path = isAbsolute(tls) ? tls : relative(realPath(folder), realPath(tls)) || ".";
+  return { name, admin, tls: path.replaceAll(sep, "/") };
+}
+
+function edgePrefix({ trustDomain = defaults.TRUST_DOMAIN }: SiteFlags): string {
+  if (/^[a-z\d_-]+(?:\.[a-z\d_-]+)*$/.test(trustDomain) && trustDomain.length <= 253) {
+    return `spiffe://${trustDomain}/edge/`;
+  }
+  throw new ArgumentError(
+    `${JSON.stringify(trustDomain)} is not a valid trust domain`,
+    "use a lower-case name such as example.org, without spiffe://",
+  );
+}
+
+function parseReceiver(text: string): { readonly host: string; readonly port: number } {
+  const { host, port } = parseHostPort(text) ?? { host: text, port: defaults.RECEIVE_PORT };
+  return { host: dialled(host, "--receiver"), port };
+}
+
+/** Returns a normalized DNS name or IP address. */
+function parseHost(text: string, flag: string): string {
+  const { type, value } = parseName(text);
+  if (type !== "url") return value;
+  throw new ArgumentError(`${flag} cannot be a SPIFFE ID`, "use a DNS name or an IP address");
+}
+
+function dialled(text: string, flag: string): string {
+  const host = parseHost(text, flag);
+  if (!host.includes("*")) return host;
+  throw new ArgumentError(`${flag} cannot be a wildcard`, "use the name that is dialled");
+}
+
+/** A port is open to other machines only if one of the `hosts` that are dialled requires it. */
+function bindAddress(hosts: readonly string[], port: number): string {
+  const isIpv6 = hosts.some((host) => host.includes(":"));
+  if (!hosts.every(isLoopback)) return formatHostPort(isIpv6 ? "::" : "0.0.0.0", port);
+  return formatHostPort(hosts.find((host) => isIP(host) !== 0) ?? "127.0.0.1", port);
+}
+
+function withConfig(folder: string, ...command: string[]): string {
+  return plainCommand(...command, "--config", join(folder, defaults.CONFIG_FILE));
+}

@@ -1,0 +1,90 @@
+/** The text of the configurations that `init` writes. */
+import { dumpYaml } from "../output/dump_yaml.ts";
+import { safeJson } from "../output/terminal.ts";
+
+/** The values that an edge and a receiver share. */
+export interface Site {
+  readonly name: string;
+  readonly admin: string;
+  /** The TLS folder: absolute, or relative to the configuration. */
+  readonly tls: string;
+}
+
+export interface ReceiverAddresses {
+  readonly receive: string;
+  readonly listen: string;
+}
+
+const SERVICES = `# Replace the example. Pinnace reloads this file when you save it.
+services:
+  - name: example # the host is example.default.svc.cluster.local
+    ports: ["80:8080/HTTP"] # port:targetPort/PROTOCOL
+    endpoints: [192.0.2.10]
+`;
+
+export const STANDALONE: string =
+  `# istiod, Envoy and gRPC clients connect here. Any other than a loopback address needs \`tls\`.
+listen: [127.0.0.1:15010]
+
+${SERVICES}`;
+
+export function edgeConfig({ name, admin, tls }: Site, receiver: string): string {
+  return `instance: ${scalar(name)}
+admin: ${scalar(admin)}
+listen: [] # the edge only dials out
+
+sinks:
+  - name: receiver
+    address: ${scalar(receiver)}
+    tls: ${scalar(tls)} # tls.crt, tls.key, and ca.crt for the receiver's certificate
+
+${SERVICES}`;
+}
+
+/** `edges` is the pattern for the names of the edges. */
+export function receiverConfig(
+  { name, admin, tls }: Site,
+  { receive, listen }: ReceiverAddresses,
+  edges: string,
+): string {
+  return `instance: ${scalar(name)}
+admin: ${scalar(admin)}
+
+# Edges connect here, with mutual TLS.
+receive:
+  address: ${scalar(receive)}
+  tls: ${scalar(tls)} # tls.crt, tls.key, and ca.crt for the edges' certificates
+  from:
+    - source: ${JSON.stringify(edges)} # add \`namespaces\` to limit where an edge may write
+      kinds: [ServiceEntry, VirtualService, DestinationRule]
+
+# istiod connects here. It has no client certificate, so let only istiod reach this port.
+listen:
+  - address: ${scalar(listen)}
+    tls:
+      cert: ${scalar(`${tls}/tls.crt`)}
+      key: ${scalar(`${tls}/tls.key`)}
+
+services: [] # the receiver may have its own
+`;
+}
+
+/** Returns the part of istiod's Helm values that connects it to `address`. `ca` is PEM. */
+export function meshConfig(address: string, ca: string): string {
+  return `meshConfig:
+  configSources:
+    - address: ${scalar(`xds://${address}`)}
+      tlsSettings:
+        mode: SIMPLE
+        caCertificates: |
+${ca.trimEnd().replace(/^/gm, " ".repeat(10))}
+    - address: k8s:// # without this, istiod ignores in-cluster config
+`;
+}
+
+/** Formats a string as one line of YAML, in which the loader expands no variable. */
+function scalar(value: string): string {
+  const literal = value.replaceAll("$", () => "$$");
+  const isPlain = /^[\w./:-]+$/.test(literal) && dumpYaml(literal) === `${literal}\n`;
+  return isPlain ? literal : safeJson(literal);
+}

@@ -1,0 +1,137 @@
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { load } from "js-yaml";
+import { readConfig } from "../../../lib/cli/read_config.ts";
+import type { Settings } from "../../../lib/model/settings.ts";
+import { TempFolder } from "../../net/tls/certificates.ts";
+import { certificateAt, contentOf, fails, modeOf, succeeds } from "../certs/support.ts";
+import { pinnace } from "../command.ts";
+
+/** Returns a folder with a CA. The default place depends on the working directory. */
+async function withCa(): Promise<TempFolder> {
+  const root = await TempFolder.create();
+  await succeeds("certs", "ca", root.at("ca"));
+  return root;
+}
+
+function initArgs(root: TempFolder, role: string, name: string, ...flags: string[]): string[] {
+  return ["init", role, name, "--dir", root.at(name), "--ca", root.at("ca"), ...flags];
+}
+
+/** Loads a configuration that must have no findings. */
+function settingsOf(folder: string): Settings {
+  const { findings, result } = readConfig(`${folder}/pinnace.yaml`);
+  assertEquals(findings, []);
+  return result.settings!;
+}
+
+Deno.test("init: without arguments, writes one file that serves on loopback", async () => {
+  await using root = await TempFolder.create();
+  const folder = root.at("it's new");
+  const printed = await succeeds("init", "--dir", folder, "--stdout");
+  assertEquals(contentOf(root.path), {});
+  const output = await succeeds("init", "--dir", folder);
+  assert(output.includes(`  pinnace --config '${root.path}/it'\\''s new/pinnace.yaml'\n`), output);
+  assertEquals(contentOf(folder), { "pinnace.yaml": printed });
+  assertEquals(settingsOf(folder).listen.map(({ address }) => address), ["127.0.0.1:15010"]);
+
+  await Deno.writeTextFile(`${folder}/pinnace.yaml`, "mine");
+  await fails(root.path, [1, /already exists\n.*--force/], "init", "--dir", folder);
+  await succeeds("init", "--dir", folder, "--force");
+  assertEquals(contentOf(folder), { "pinnace.yaml": printed });
+});
+
+Deno.test("init: edges and a receiver in one folder have their own files and ports", async () => {
+  await using root = await withCa();
+  const hosts = ["--host", "r.example", "--host", "192.0.2.1", "--xds-host", "r.istio-system"];
+  const output = await succeeds(...initArgs(root, "receiver", "r", ...hosts));
+  assertMatch(output, /pinnace init edge \S+ --receiver r.example --ca \S+\n/);
+  for (const name of ["fra", "muc"]) {
+    await succeeds(...initArgs(root, "edge", name, "--receiver", "r.example"));
+  }
+  await succeeds(...initArgs(root, "edge", "fra", "--receiver", "192.0.2.1:443", "--force"));
+  const names = ["r", "fra", "muc"];
+  assertEquals(names.map((name) => settingsOf(root.at(name)).admin), [
+    "127.0.0.1:15114",
+    "127.0.0.1:15014",
+    "127.0.0.1:15115",
+  ]);
+  for (const name of names) {
+    const files = Object.keys(contentOf(root.at(name)));
+    assertEquals(files, ["pinnace.yaml", "tls", "tls/ca.crt", "tls/tls.crt", "tls/tls.key"]);
+    assertEquals(modeOf(root.at(`${name}/tls/tls.key`)), 0o600);
+  }
+  assertEquals(names.map((name) => certificateAt(root.at(`${name}/tls/tls.crt`)).subjectAltName), [
+    "DNS:r.example, IP Address:192.0.2.1, DNS:r.istio-system",
+    "URI:spiffe://pinnace.local/edge/fra",
+    "URI:spiffe://pinnace.local/edge/muc",
+  ]);
+});
+
+Deno.test("init: a receiver opens only the ports that other machines dial", async () => {
+  const cases: [string[], string, string][] = [
+    [[], "127.0.0.1:9901", "127.0.0.1:15012"],
+    [["--host", "::1"], "[::1]:9901", "127.0.0.1:15012"],
+    [["--host", "r.example"], "0.0.0.0:9901", "127.0.0.1:15012"],
+    [["--host", "2001:db8::1", "--xds-host", "r.mesh"], "[::]:9901", "0.0.0.0:15012"],
+  ];
+  await using root = await TempFolder.create();
+  for (const [flags, receive, listen] of cases) {
+    await succeeds("init", "receiver", ...flags, "--dir", root.at("r"), "--tls", "/t", "--force");
+    const settings = settingsOf(root.at("r"));
+    assertEquals([settings.receive!.address, settings.listen[0]!.address], [receive, listen]);
+    assertEquals(settings.receive!.insecure, false);
+  }
+});
+
+Deno.test("init: values stay text in the YAML", async () => {
+  await using root = await TempFolder.create();
+  const cases = [["true", "/a: b #c"], ["1e3", "/${HOME}/$&"], ["010", `/"q'\\`], [
+    "no",
+    "/ä\u2028",
+  ]];
+  for (const [name, tls] of cases as [string, string][]) {
+    const flags = ["--tls", tls, "--receiver", "[::1]:1", "--dir", root.at("e"), "--stdout"];
+    const config = load(await succeeds("init", "edge", name, ...flags)) as Record<string, unknown>;
+    assertEquals([config.instance, config.sinks], [name, [
+      { name: "receiver", address: "[::1]:1", tls: tls.replaceAll("$", () => "$$") },
+    ]]);
+  }
+  assertEquals(contentOf(root.path), {});
+});
+
+Deno.test("init: warns if the receiver beside an edge would not work with it", async () => {
+  await using root = await withCa();
+  await succeeds(...initArgs(root, "receiver", "r", "--host", "r.example"));
+  const warning = async (name: string, ...flags: string[]) =>
+    (await pinnace(...initArgs(root, "edge", name, ...flags))).stderr;
+  assertMatch(await warning("a", "--receiver", "x.example"), /^warning: .* not for x.example/);
+  const otherDomain = ["--receiver", "r.example", "--trust-domain", "example.org"];
+  assertMatch(await warning("b", ...otherDomain), /^warning: .* does not allow spiffe:/);
+});
+
+Deno.test("init: bad input is explained and writes nothing", async () => {
+  await using root = await withCa();
+  const cases: [RegExp, string, string, ...string[]][] = [
+    [/not a valid name/, "edge", "a b"],
+    [/not a valid name/, "edge", "192.0.2.1"],
+    [/only the host/, "edge", "e", "--receiver", "https://r.example"],
+    [/would be invalid/, "edge", "e", "--receiver", "r.example:0"],
+    [/cannot be a wildcard/, "edge", "e", "--receiver", "*.a.example"],
+    [/would be invalid/, "edge", "e", "--admin", "x\nlisten: 0.0.0.0:1"],
+    [/not a valid trust domain/, "edge", "e", "--trust-domain", "*"],
+    [/cannot be used with/, "edge", "e", "--tls", "t"],
+    [/too many arguments/, "edge", "e", "extra"],
+    [/omit the port/, "receiver", "r", "--host", "r.example:9901"],
+    [/also used by/, "receiver", "r", "--admin", "127.0.0.1:9901"],
+  ];
+  for (const [message, role, name, ...flags] of cases) {
+    await fails(root.path, [2, message], ...initArgs(root, role, name, ...flags));
+  }
+  await fails(root.path, [2, /use edge or receiver/], "init", "reciever", "--dir", root.path);
+  await fails(root.path, [1, /CA key .* would be copied/], ...initArgs(root, "edge", "ca"));
+  const mistyped = ["--dir", root.at("e"), "--ca", root.at("typo")];
+  await fails(root.path, [1, /typo\/ca.crt does not exist/], "init", "edge", ...mistyped);
+
+  await Deno.mkdir(root.at("e/pinnace.yaml"), { recursive: true });
+  await fails(root.path, [1, /cannot write/], ...initArgs(root, "edge", "e", "--force"));
+});
