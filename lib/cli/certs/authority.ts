@@ -39,6 +39,16 @@ export interface Authority extends KeyPair {
   readonly chain: readonly X509Certificate[];
 }
 
+export const NEW_CA_HINT = "use another CA, such as one from `pinnace certs ca new-ca`";
+
+/** Returns the arguments that select the same CA in a suggested command. */
+export function caArguments({ ca, caKey }: CaFlags): string[] {
+  return [
+    ...ca === undefined || ca === CA_FOLDER ? [] : ["--ca", ca],
+    ...caKey === undefined ? [] : ["--ca-key", caKey],
+  ];
+}
+
 /** A new certificate is valid from this long ago, in milliseconds, for peers with slow clocks. */
 const BACKDATE = 3_600_000;
 
@@ -109,7 +119,7 @@ export async function readAuthority(flags: CaFlags, now: number): Promise<Author
   if (expiryOf(authority) > now) return authority;
   throw new SetupError(
     `the CA in ${paths.cert} expired on ${formatCertDate(expiryOf(authority))}`,
-    "create a new CA in another folder with `pinnace certs ca`, and reissue its certificates",
+    `${NEW_CA_HINT}, and reissue the certificates`,
   );
 }
 

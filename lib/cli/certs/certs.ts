@@ -1,7 +1,13 @@
 /** Implements `pinnace certs ca`, `issue` and `renew`. */
 import { plainCommand } from "../../base/shell.ts";
-import { type CaFlags, caPathsIn, createAuthority, readAuthority } from "./authority.ts";
-import { CA_DAYS, CA_FOLDER, CERTIFICATE_DAYS } from "./defaults.ts";
+import {
+  caArguments,
+  type CaFlags,
+  caPathsIn,
+  createAuthority,
+  readAuthority,
+} from "./authority.ts";
+import { CA_DAYS, CERTIFICATE_DAYS } from "./defaults.ts";
 import { parseNames } from "./names.ts";
 import { ArgumentError, linesToText, reportErrors } from "./setup_error.ts";
 import { summarize } from "./summary.ts";
@@ -35,7 +41,7 @@ export function createCa(folder: string, flags: CreateCaFlags, now = Date.now())
     await writeFiles(files);
     const { subject, notAfter } = summarize(authority.certificate);
     const issue = (...args: string[]) =>
-      plainCommand("certs", "issue", ...args, ...folder === CA_FOLDER ? [] : ["--ca", folder]);
+      plainCommand("certs", "issue", ...args, ...caArguments({ ca: folder }));
     await out.write(linesToText([
       `Created the CA "${subject}" in ${folder}, valid until ${notAfter}.`,
       `Keep ${paths.key} private: it can sign a certificate for any name.`,
@@ -73,7 +79,8 @@ export function issue(
     const { days = CERTIFICATE_DAYS, force: replace = false } = flags;
     refuseCaKeyIn(folder, ca.paths.key);
     if (!replace) {
-      const hint = "extend it with `pinnace certs renew`, or add --force to replace key and names";
+      const renewal = plainCommand("certs", "renew", folder, ...caArguments(flags));
+      const hint = `add --force for a new key and names, or keep both with: ${renewal}`;
       refuseExisting(tlsFilesIn(folder), hint);
     }
     const prepared = await prepareIssue(ca, { folder, names, roles, days, replace }, now);

@@ -3,10 +3,17 @@ import type { X509Certificate } from "node:crypto";
 import { join } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { formatCertDate } from "../../net/tls/format_date.ts";
+import { ISSUE_HINT } from "../../net/tls/tls_files.ts";
 import { allowsRole, type Role } from "../../net/tls/x509/certificate.ts";
 import { signatureFault } from "../../net/tls/x509/signature.ts";
 import { verifyChain } from "../../net/tls/x509/verify_chain.ts";
-import { type Authority, expiryOf, intermediatesOf, validityFor } from "./authority.ts";
+import {
+  type Authority,
+  expiryOf,
+  intermediatesOf,
+  NEW_CA_HINT,
+  validityFor,
+} from "./authority.ts";
 import type { AltName } from "./names.ts";
 import { certificatesToPem, fieldsOf, keyToPem, readCertificates, readKey } from "./pem_files.ts";
 import { SetupError } from "./setup_error.ts";
@@ -76,8 +83,8 @@ export async function prepareRenewal(
   now: number,
 ): Promise<PreparedFolder> {
   const [keyPath, certPath] = tlsFilesIn(folder);
-  const reissue = "replace it with `pinnace certs issue --force`";
-  const missing = "name a TLS folder, or create one with `pinnace certs issue`";
+  const reissue = "issue a new one with --force; see `pinnace certs issue --help`";
+  const missing = `name a TLS folder; ${ISSUE_HINT}`;
   const old = (await readCertificates(certPath, missing))[0]!;
   if (fieldsOf(old).basicConstraints?.cA) {
     throw new SetupError(`${certPath} is a CA certificate`, reissue);
@@ -110,8 +117,10 @@ function validityUnder(ca: Authority, days: number, now: number): Validity {
 }
 
 function signingFailed({ paths }: Authority, error: unknown): never {
-  const hint = "use another CA, such as one from `pinnace certs ca`";
-  throw new SetupError(`cannot sign with the key ${paths.key}: ${errorMessage(error)}`, hint);
+  throw new SetupError(
+    `cannot sign with the key ${paths.key}: ${errorMessage(error)}`,
+    NEW_CA_HINT,
+  );
 }
 
 /**
@@ -128,7 +137,7 @@ function verifiedChain(ca: Authority, leaf: X509Certificate, now: number): strin
     const problem = fault.kind === "invalid" ? fault.detail : "does not chain to that CA";
     throw new SetupError(
       `peers would reject a certificate from ${ca.paths.cert}: it ${problem}`,
-      "use a CA that may issue this certificate, such as one from `pinnace certs ca`",
+      NEW_CA_HINT,
     );
   }
   return certificatesToPem(chain);

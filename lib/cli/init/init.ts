@@ -78,7 +78,7 @@ async function load({ config }: Plan): Promise<string[]> {
 }
 
 async function prepareTls(
-  { folder, certificate }: Plan,
+  { folder, certificate, addReceiver }: Plan,
   flags: SiteFlags,
   now: number,
 ): Promise<Prepared & { readonly ca: Authority } | undefined> {
@@ -93,20 +93,22 @@ async function prepareTls(
   const { ca, files, report } = await prepareCa(flags, now);
   const request = { folder: tls, names, roles: [role], days: CERTIFICATE_DAYS, replace };
   const issued = await prepareIssue(ca, request, now);
-  const isOrphan = files.length > 0 && role === "client";
+  const isOrphan = files.length > 0 && addReceiver !== undefined;
   return {
     ca,
     files: [...files, ...issued.files],
     report: [
       ...report,
-      ...isOrphan ? [NEW_CA_NOTE] : [],
+      ...isOrphan
+        ? [
+          "No existing receiver trusts this CA. To use one, run this command where its CA is.",
+          `To create one that does: ${addReceiver}`,
+        ]
+        : [],
       `Wrote ${tls}: ${issued.description}.`,
     ],
   };
 }
-
-const NEW_CA_NOTE = "No existing receiver trusts this CA. Run `pinnace init receiver` here, " +
-  "or create the edge where the receiver's CA is.";
 
 /** Creates the CA only in the default place, so that a mistyped --ca is an error. */
 async function prepareCa(

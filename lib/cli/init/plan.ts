@@ -8,7 +8,7 @@ import { plainCommand } from "../../base/shell.ts";
 import { parseHostPort } from "../../config/settings/address.ts";
 import { PLAIN_NAME } from "../../config/settings/fields.ts";
 import type { Role } from "../../net/tls/x509/certificate.ts";
-import type { CaFlags } from "../certs/authority.ts";
+import { caArguments, type CaFlags } from "../certs/authority.ts";
 import { type AltName, parseName, parseNames } from "../certs/names.ts";
 import { ArgumentError } from "../certs/setup_error.ts";
 import { realPath } from "../certs/write_files.ts";
@@ -47,6 +47,8 @@ export interface Plan {
   readonly certificate?: { readonly names: readonly AltName[]; readonly role: Role };
   /** The address that istiod dials, if the receiver is reachable for it. */
   readonly xds?: string;
+  /** The command that writes the receiver of an edge. */
+  readonly addReceiver?: string;
   readonly warning?: string | undefined;
   /** Descriptions, each with its command. */
   readonly next: readonly (readonly [string, string])[];
@@ -88,7 +90,8 @@ export async function planEdge(name: string, flags: EdgeFlags): Promise<Plan> {
   };
   if (flags.tls !== undefined) return plan;
   const warning = await receiverMismatch(neighbours, host, id.value);
-  return { ...plan, certificate: { names: [id], role: "client" }, warning };
+  const addReceiver = plainCommand("init", "receiver", "--host", host, ...sharedArguments(flags));
+  return { ...plan, certificate: { names: [id], role: "client" }, addReceiver, warning };
 }
 
 export function planReceiver(name: string, flags: ReceiverFlags): Plan {
@@ -102,13 +105,15 @@ export function planReceiver(name: string, flags: ReceiverFlags): Plan {
   const adminPort = unusedAdminPort(defaults.RECEIVER_ADMIN_PORT, neighboursOf(folder));
   const site = siteOf(name, folder, adminPort, flags);
   const names = parseNames([...hosts, ...xdsHost === undefined ? [] : [xdsHost]]);
-  const edgeFlags = [
-    ...["--receiver", hosts[0]!.replace("*", "receiver")],
-    ...flags.ca === undefined ? [] : ["--ca", flags.ca],
-    ...flags.caKey === undefined ? [] : ["--ca-key", flags.caKey],
-    ...flags.trustDomain === undefined ? [] : ["--trust-domain", flags.trustDomain],
-  ];
-  const addEdge = plainCommand("init", "edge", "edge-1", ...edgeFlags);
+  const receiver = hosts[0]!.replace("*", "receiver");
+  const addEdge = plainCommand(
+    "init",
+    "edge",
+    "edge-1",
+    "--receiver",
+    receiver,
+    ...sharedArguments(flags),
+  );
   const isIssuing = flags.tls === undefined;
   return {
     folder,
@@ -174,6 +179,12 @@ function bindAddress(hosts: readonly string[], port: number): string {
   const isIpv6 = hosts.some((host) => host.includes(":"));
   if (!hosts.every(isLoopback)) return formatHostPort(isIpv6 ? "::" : "0.0.0.0", port);
   return formatHostPort(hosts.find((host) => isIP(host) !== 0) ?? "127.0.0.1", port);
+}
+
+/** Returns the arguments that an edge and its receiver must both have. */
+function sharedArguments(flags: SiteFlags): string[] {
+  const { trustDomain } = flags;
+  return [...caArguments(flags), ...trustDomain ? ["--trust-domain", trustDomain] : []];
 }
 
 function withConfig(folder: string, ...command: string[]): string {

@@ -14,6 +14,7 @@ import {
   checkPair,
   type LocalCertificate,
   readTlsFiles,
+  renewHint,
   TlsFilesError,
   type TlsMaterial,
 } from "./tls_files.ts";
@@ -67,7 +68,7 @@ export async function readClientTls(
     const message = `the client certificate ${own.subject} expired on ${
       formatCertDate(own.notAfter)
     }`;
-    throw new TlsFilesError(message, "renew it");
+    throw new TlsFilesError(message, renewHint(files));
   }
   await loadX509(); // before connecting, so that no socket event is missed while it loads
   return { ...material, ...await defaultCas(material), serverName: serverName ?? host };

@@ -3,9 +3,10 @@
  * instead of a failed handshake. The contents are not cached.
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import tls from "node:tls";
 import { errorMessage } from "../../base/error_message.ts";
+import { plainCommand } from "../../base/shell.ts";
 import type { TlsFiles } from "../../model/settings.ts";
 import { formatCertDate } from "./format_date.ts";
 import { loadX509 } from "./load_x509.ts";
@@ -28,6 +29,17 @@ export class TlsFilesError extends Error {
     super(message);
     this.hint = hint;
   }
+}
+
+/** The remedy for a missing certificate. */
+export const ISSUE_HINT = "to create one, see `pinnace certs issue --help`";
+
+/** Returns the remedy for an expiring certificate. */
+export function renewHint(files: TlsFiles): string {
+  const { cert = "" } = tlsPaths(files);
+  if (basename(cert) !== "tls.crt") return "renew it";
+  const command = plainCommand("certs", "renew", dirname(cert));
+  return `renew it, for example with \`${command}\` where the CA is`;
 }
 
 /** Maximum size of a file, in bytes. */
@@ -75,7 +87,10 @@ async function requireFolder(folder: string): Promise<void> {
   } catch (error) {
     why = error instanceof Deno.errors.NotFound ? "does not exist" : "cannot be read";
   }
-  throw new TlsFilesError(`${folder} ${why}`, "use a folder with tls.crt, tls.key and ca.crt");
+  throw new TlsFilesError(
+    `${folder} ${why}`,
+    `use a folder with tls.crt, tls.key and ca.crt; ${ISSUE_HINT}`,
+  );
 }
 
 /** A summary of the certificate that this process presents. */

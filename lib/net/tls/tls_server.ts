@@ -17,9 +17,11 @@ import {
   checkCas,
   checkPair,
   checkServerUse,
+  ISSUE_HINT,
   type LocalCertificate,
   missingIssuer,
   readTlsFiles,
+  renewHint,
   TlsFilesError,
   type TlsMaterial,
   tlsPaths,
@@ -246,13 +248,17 @@ export class TlsServer implements AsyncDisposable {
   #validityProblem(): TlsProblem | undefined {
     const { material, local: { subject, notAfter } } = this.#inUse;
     const fault = this.#datesFault(this.#inUse);
+    const isExpiring = notAfter - this.#now() <= EXPIRES_SOON;
+    // Any other fault is a start date or the CA's, which `certs renew` does not change.
+    const remedy = isExpiring ? renewHint(this.#options.files) : "renew it";
+    const renew = `${remedy}; the files are reloaded when they change`;
     if (fault !== undefined) {
-      const hint = `${RENEW_HINT}; if the dates are correct, check the system clock`;
+      const hint = `${renew}; if the dates are correct, check the system clock`;
       return { severity: "error", message: fault, hint };
     }
-    if (notAfter - this.#now() <= EXPIRES_SOON) {
+    if (isExpiring) {
       const message = `the certificate ${subject} expires on ${formatCertDate(notAfter)}`;
-      return { severity: "warning", message, hint: RENEW_HINT };
+      return { severity: "warning", message, hint: renew };
     }
     const missing = missingIssuer(material);
     if (missing === undefined) return undefined;
@@ -265,8 +271,6 @@ export class TlsServer implements AsyncDisposable {
     };
   }
 }
-
-const RENEW_HINT = "renew it; the files are reloaded when they change";
 
 const KEPT_HINT = "the last good files stay in use; provide files that are currently valid";
 
@@ -282,7 +286,7 @@ async function validateFiles(
     const { cert: path } = tlsPaths(files);
     throw new TlsFilesError(
       path === undefined ? "TLS has no certificate" : `${path} does not exist`,
-      "a listener needs a certificate and its key",
+      `a listener needs a certificate and its key; ${ISSUE_HINT}`,
     );
   }
   if (ca === undefined && allow.length > 0) {

@@ -74,7 +74,7 @@ Deno.test("certs: names are normalized, and survive a renewal with the key", asy
   const renewed = await shown(folder);
   assertEquals([renewed.names, renewed.usages], [old.names, ["server"]]);
   assert(Date.parse(`${renewed.notAfter}`) >= Date.parse(`${old.notAfter}`) + 363 * DAY);
-  assertEquals({ ...contentOf(folder), "tls.crt": before["tls.crt"] }, before);
+  assertEquals({ ...contentOf(folder), "tls.crt": before["tls.crt"]! }, before);
 });
 
 Deno.test("certs: a certificate never outlives its CA", async () => {

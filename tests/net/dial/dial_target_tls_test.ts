@@ -230,7 +230,8 @@ Deno.test("dial target: rereads the TLS files on each attempt and reports their 
   await folder.writeTls(old);
   assertEquals(
     await reasonOf(dial(serving.port, { tls })),
-    "the client certificate me expired on 2021-01-01T00:00:00Z; renew it",
+    "the client certificate me expired on 2021-01-01T00:00:00Z; renew it, " +
+      `for example with \`pinnace certs renew ${folder.path}\` where the CA is`,
   );
   stream.end();
   next.end();
