@@ -1,0 +1,21 @@
+/** Checks the release workflow and its shell script with their linters. */
+import { assertEquals } from "@std/assert";
+import { ROOT } from "../source_files.ts";
+import { binary, interopTest } from "./lib/binaries.ts";
+
+async function assertClean(linter: string, ...args: string[]): Promise<void> {
+  const { code, stdout, stderr } = await new Deno.Command(binary(linter), { args, cwd: ROOT })
+    .output();
+  const text = new TextDecoder();
+  assertEquals([code, text.decode(stdout) + text.decode(stderr)], [0, ""]);
+}
+
+interopTest(
+  "release: the workflow and its script pass actionlint and ShellCheck",
+  ["actionlint", "shellcheck"],
+  async () => {
+    const workflow = ".github/workflows/release.yml";
+    await assertClean("actionlint", "-shellcheck", binary("shellcheck"), workflow);
+    await assertClean("shellcheck", "scripts/image.sh");
+  },
+);
