@@ -156,6 +156,7 @@ services:
 # Posts each alert as JSON when it fires and when it resolves. Default: none.
 # alerts:
 #   webhook: "https://alerts.example/${SITE}"
+#   format: pinnace                # or alertmanager, with a URL such as http://alertmanager:9093
 #   tokenFile: tokens/alerts       # bearer token; default: none
 
 # Settings for Envoys that connect directly.

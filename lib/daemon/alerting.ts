@@ -1,15 +1,19 @@
 /** Logs alerts and notifies the webhook when they fire and resolve. */
 import type { Log, Logger } from "../log/log.ts";
-import type { Settings } from "../model/settings.ts";
+import type { Settings, WebhookSettings } from "../model/settings.ts";
 import { timestampOf } from "../base/monotonic_time.ts";
+import { ALERTS_PATH, isAlertmanagerUrl } from "../base/alertmanager_url.ts";
 import { monotonicClock } from "../base/clock.ts";
 import { type Alert, LOGGED_ALERTS } from "../publish/types.ts";
-import { postJson } from "../net/http/json_call.ts";
-import { Webhook } from "./webhook.ts";
+import { HttpCallError, postJson } from "../net/http/json_call.ts";
+import type { Alertmanager } from "./alertmanager.ts";
+import { Webhook, withoutChatMarkup } from "./webhook.ts";
 import { httpTarget } from "../net/http/target.ts";
 
 /** Milliseconds between alert checks. An alert that fires and resolves in between is missed. */
 const POLL_INTERVAL = 1000;
+
+type Format = NonNullable<WebhookSettings["format"]>;
 
 export interface AlertingOptions {
   readonly log: Log;
@@ -23,21 +27,21 @@ export interface AlertingOptions {
 export class Alerting implements AsyncDisposable {
   readonly webhook: Webhook;
   readonly #alerts: AlertingOptions["alerts"];
+  readonly #folder: string;
   readonly #logger: Logger;
   readonly #timer = setInterval(() => this.#poll(), POLL_INTERVAL);
   #settings: Settings | undefined;
   #firing = new Map<string, Alert>();
+  #alertmanager: Promise<Alertmanager> | undefined;
 
   constructor({ log, folder, alerts }: AlertingOptions) {
     this.#alerts = alerts;
+    this.#folder = folder;
     this.#logger = log.logger("alert");
     this.webhook = new Webhook({
       clock: monotonicClock,
       random: Math.random,
-      post: async (notice, signal) => {
-        const { webhook } = this.#settings!;
-        if (webhook !== undefined) await postJson(httpTarget(webhook, folder), notice, signal);
-      },
+      post: (notice, signal) => this.#call("pinnace", notice, signal),
       onFailure: (error, dropped) => {
         if (dropped) this.#logger.error("webhook notification dropped", { error });
         else this.#logger.warn("webhook notification failed; retrying", { error });
@@ -45,16 +49,19 @@ export class Alerting implements AsyncDisposable {
     });
   }
 
-  /** Applies the settings. If the webhook URL changed, sends it the alerts already firing. */
+  /** Applies the settings. A new URL or format gets the alerts that are already firing. */
   configure(settings: Settings): void {
-    const isNew = settings.webhook?.url !== this.#settings?.webhook?.url;
+    const [before, after] = [this.#settings?.webhook, settings.webhook];
     this.#settings = settings;
-    if (isNew) this.#firing.forEach((alert) => this.#post("firing", alert));
+    if (after?.url === before?.url && formatOf(after) === formatOf(before)) return;
+    this.#firing.forEach((alert) => this.#post("firing", alert));
+    this.#alertmanager?.then((alertmanager) => alertmanager.resend());
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     clearInterval(this.#timer);
     await this.webhook[Symbol.asyncDispose]();
+    await (await this.#alertmanager)?.[Symbol.asyncDispose]();
   }
 
   #poll(): void {
@@ -63,6 +70,46 @@ export class Alerting implements AsyncDisposable {
     this.#firing = new Map(this.#alerts().map((one) => [`${one.kind} ${one.subject}`, one]));
     for (const [key, alert] of before) if (!this.#firing.has(key)) this.#report("resolved", alert);
     for (const [key, alert] of this.#firing) if (!before.has(key)) this.#report("firing", alert);
+    const { webhook, instance } = this.#settings;
+    if (formatOf(webhook) !== "alertmanager") return;
+    (this.#alertmanager ??= this.#loadAlertmanager())
+      .then((alertmanager) => alertmanager.update(instance, [...this.#firing.values()]));
+  }
+
+  async #loadAlertmanager(): Promise<Alertmanager> {
+    const { Alertmanager } = await import("./alertmanager.ts");
+    let lastError: string | undefined;
+    return new Alertmanager({
+      clock: monotonicClock,
+      random: Math.random,
+      post: (alerts, signal) => this.#call("alertmanager", alerts, signal),
+      onResult: (error) => {
+        this.webhook.counts[error === undefined ? "delivered" : "failed"]++;
+        // The attempts have no end, so only a change of their result is logged.
+        if (error === lastError) return;
+        lastError = error;
+        if (error === undefined) this.#logger.info("Alertmanager accepts alerts again");
+        else this.#logger.warn("cannot send alerts to Alertmanager; retrying", { error });
+      },
+    });
+  }
+
+  /**
+   * Posts to the current URL, unless a reload has removed it or changed its format. Resolves to the
+   * server's time.
+   */
+  async #call(format: Format, body: unknown, signal: AbortSignal): Promise<number | undefined> {
+    const { webhook } = this.#settings!;
+    if (webhook === undefined || formatOf(webhook) !== format) return undefined;
+    const target = httpTarget(webhook, this.#folder);
+    const { url } = target;
+    if (format === "alertmanager" && url.pathname === "/") url.pathname = ALERTS_PATH;
+    try {
+      return await postJson(target, body, signal);
+    } catch (error) {
+      if (!(error instanceof HttpCallError)) throw error;
+      throw new HttpCallError(error.message + remedyFor(format, url, error.status), error.status);
+    }
   }
 
   #report(status: "firing" | "resolved", alert: Alert): void {
@@ -76,16 +123,27 @@ export class Alerting implements AsyncDisposable {
 
   #post(status: "firing" | "resolved", alert: Alert): void {
     const { webhook, instance } = this.#settings!;
-    if (webhook === undefined) return;
-    // Chat services interpret markup in `text`, and a message can contain peer input.
-    const plain = alert.message.replaceAll("<", "‹").replaceAll("@", "＠");
+    if (formatOf(webhook) !== "pinnace") return;
     this.webhook.send({
       id: crypto.randomUUID(),
       instance,
       status,
       ...alert,
       since: timestampOf(alert.since),
-      text: `${instance}: ${alert.kind} is ${status}: ${plain}`,
+      text: `${instance}: ${alert.kind} is ${status}: ${withoutChatMarkup(alert.message)}`,
     });
   }
+}
+
+function formatOf(webhook: WebhookSettings | undefined): Format | undefined {
+  return webhook && (webhook.format ?? "pinnace");
+}
+
+/** Returns the end of an error message, if the URL and the format do not seem to match. */
+function remedyFor(format: Format, url: URL, status: number | undefined): string {
+  if (status === undefined || status >= 500 || status === 401 || status === 403) return "";
+  if (format === "pinnace") {
+    return isAlertmanagerUrl(url) ? "; for Alertmanager, set `alerts.format: alertmanager`" : "";
+  }
+  return url.pathname.endsWith(ALERTS_PATH) ? "" : `; the URL should end in ${ALERTS_PATH}`;
 }

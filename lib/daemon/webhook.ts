@@ -13,7 +13,7 @@ const RETRY: Backoff = { initial: 1000, max: 60_000 };
 
 export interface WebhookOptions {
   /** Makes one attempt at the currently configured URL. Rejects with an `HttpCallError`. */
-  readonly post: (notice: unknown, signal: AbortSignal) => Promise<void>;
+  readonly post: (notice: unknown, signal: AbortSignal) => Promise<unknown>;
   readonly clock: Clock;
   /** Returns a number from 0 to 1. */
   readonly random: () => number;
@@ -78,6 +78,11 @@ export class Webhook implements AsyncDisposable {
     this.counts.dropped++;
     this.#options.onFailure(reason, true);
   }
+}
+
+/** Disarms the links and mentions that chat services would find in a peer's input. */
+export function withoutChatMarkup(text: string): string {
+  return text.replaceAll("<", "‹").replace(/(?<![A-Za-z0-9])@/g, "＠");
 }
 
 /**

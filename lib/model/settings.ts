@@ -173,6 +173,12 @@ export interface HttpSettings {
   readonly tls?: ClientTlsSettings;
 }
 
+/** The `alerts` section. */
+export interface WebhookSettings extends HttpSettings {
+  /** Absent means `pinnace`. */
+  readonly format?: "pinnace" | "alertmanager";
+}
+
 /** An entry of `verify`. */
 export interface VerifySettings extends HttpSettings {
   readonly node: string;
@@ -227,7 +233,7 @@ export interface Settings {
   readonly push: PushSettings;
   readonly verify?: readonly VerifySettings[];
   /** The `alerts` section. */
-  readonly webhook?: HttpSettings;
+  readonly webhook?: WebhookSettings;
   readonly envoy: EnvoySettings;
   readonly watch: WatchSettings;
   readonly limits: LimitSettings;

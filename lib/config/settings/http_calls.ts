@@ -1,8 +1,9 @@
 /** The `verify` and `alerts` sections, which configure outbound HTTP calls. */
 import * as z from "zod";
+import { isAlertmanagerUrl } from "../../base/alertmanager_url.ts";
 import { isLoopback } from "../../base/loopback.ts";
 import { urlAddress } from "../../base/url_address.ts";
-import type { HttpSettings, VerifySettings } from "../../model/settings.ts";
+import type { VerifySettings, WebhookSettings } from "../../model/settings.ts";
 import { type Path, type Problem, problem, warning } from "../problem.ts";
 import { checkPath } from "./checks.ts";
 import { type Environment, withDefaults } from "./expand.ts";
@@ -52,10 +53,14 @@ export const verifySchema = z.union([istiodSchema, rules(istiodSchema)])
 /** The `alerts` section. */
 export const alertsSchema = mapping({
   webhook: url("URL that receives a JSON POST when an alert fires and when it resolves."),
+  format: z.enum(["pinnace", "alertmanager"]).describe(
+    "pinnace posts one object per change. alertmanager keeps an Alertmanager up to date through " +
+      "its API. Default: pinnace.",
+  ).optional(),
   ...callKeys,
 }).describe("Sends alerts to a webhook, in addition to the log, metrics and status.")
   .transform(({ webhook, ...rest }) => ({ url: webhook, ...rest }))
-  .transform(toModel<HttpSettings>()).optional();
+  .transform(toModel<WebhookSettings>()).optional();
 
 /** Validates each istiod of `verify`. */
 export function checkVerify(
@@ -73,7 +78,16 @@ export function checkAlerts(
   input: z.input<typeof alertsSchema>,
   environment: Environment,
 ): Problem[] {
-  return input ? checkCall(input.webhook, input, ["alerts", "webhook"], environment) : [];
+  if (!input) return [];
+  const path = ["alerts", "webhook"];
+  const problems = checkCall(input.webhook, input, path, environment);
+  const expanded = expandUrl(input.webhook, "", environment);
+  if (input.format !== undefined || !expanded.ok || !isAlertmanagerUrl(expanded.url)) {
+    return problems;
+  }
+  const message = "`webhook` looks like an Alertmanager, which rejects the default format";
+  const hint = "set `format: alertmanager`, or `format: pinnace` if it is something else";
+  return [...problems, warning("config/value", path, message, hint)];
 }
 
 /** Messages never quote the URL, which may contain a secret. */

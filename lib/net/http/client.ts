@@ -25,6 +25,8 @@ export interface HttpResponse extends Disposable {
   readonly status: number;
   /** Whether the status is 2xx. */
   readonly ok: boolean;
+  /** The `Date` header in milliseconds since the epoch, if there is a valid one. */
+  readonly date: number | undefined;
   /** The body as UTF-8. Iteration throws if it is cut short. */
   readonly body: AsyncGenerator<string, void, void>;
 }
@@ -46,6 +48,7 @@ export async function sendRequest(route: HttpRoute, request: HttpRequest): Promi
     return {
       status,
       ok: status >= 200 && status < 300,
+      date: Date.parse(response.headers.date ?? "") || undefined,
       body: readBody(response, signal),
       [Symbol.dispose]: () => closing.abort(),
     };

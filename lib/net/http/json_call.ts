@@ -31,9 +31,16 @@ export class HttpCallError extends Error {
 /** Call timeout in milliseconds. */
 const TIMEOUT = 10_000;
 
-/** Posts JSON and ignores the response body. Rejects with an {@link HttpCallError}. */
-export function postJson(target: HttpTarget, value: unknown, signal: AbortSignal): Promise<void> {
-  return call(target, { method: "POST", json: JSON.stringify(value), signal }, () => {});
+/**
+ * Posts JSON and ignores the response body. Resolves to the server's time, if it gave one. Rejects
+ * with an {@link HttpCallError}.
+ */
+export function postJson(
+  target: HttpTarget,
+  value: unknown,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  return call(target, { method: "POST", json: JSON.stringify(value), signal }, ({ date }) => date);
 }
 
 /** Fetches and parses JSON. Rejects with an {@link HttpCallError}. */
