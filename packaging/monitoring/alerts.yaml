@@ -1,0 +1,243 @@
+# Prometheus alert rules for Pinnace. Add this file to `rule_files`.
+# `instance` is the label that Prometheus sets: by default, the address of the admin listener.
+groups:
+  - name: pinnace
+    rules:
+      # A target counts as Pinnace if its job says so, or if it was one in the last day.
+      - alert: PinnaceDown
+        expr: |
+          up{job=~".*pinnace.*"} == 0
+            or (up == 0 and on (job, instance) max_over_time(pinnace_build_info[1d]))
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "Prometheus cannot scrape Pinnace at {{ $labels.instance }}"
+          description: >-
+            If Pinnace is not running, sinks keep their data but get no changes.
+            Run: pinnace status --admin {{ $labels.instance }}
+
+      # A sink that is disconnected, or whose name does not resolve, is also behind.
+      - alert: PinnaceSinkBehind
+        expr: pinnace_sink_behind_seconds > 60
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Sink {{ $labels.sink }} of {{ $labels.instance }} lacks the current data"
+          description: >-
+            It has been behind for {{ $value | humanizeDuration }}. `pinnace check` on that host
+            tests the connection step by step. For the reason,
+            run: pinnace status --admin {{ $labels.instance }}
+
+      - alert: PinnaceHeld
+        expr: pinnace_alerts{kind="held"} > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} holds a change that deletes many resources"
+          description: >-
+            Later changes from the same source are blocked until it is undone or confirmed. For
+            the command that confirms it, run: pinnace status --admin {{ $labels.instance }}
+
+      - alert: PinnaceConfigIncomplete
+        expr: pinnace_alerts{kind="configIncomplete"} > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} started with broken files, and does not push to sinks"
+          description: >-
+            Fix or remove the files. For the command that lists their errors,
+            run: pinnace status --admin {{ $labels.instance }}
+
+      - alert: PinnaceConfigInvalid
+        expr: pinnace_config_reload_success == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The configuration of {{ $labels.instance }} has errors"
+          description: >-
+            Each file with an error keeps its last good content. For the command that lists the errors,
+            run: pinnace status --admin {{ $labels.instance }}
+
+      - alert: PinnaceCertificateExpiring
+        expr: 0 < pinnace_certificate_not_after_seconds - time() < 7 * 86400
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The certificate for {{ $labels.use }} of {{ $labels.instance }} expires soon"
+          description: >-
+            It expires in {{ $value | humanizeDuration }}. Replace its files; no restart is needed.
+            To see how to renew one that Pinnace issued, run: pinnace certs renew --help
+
+      - alert: PinnaceCertificateExpired
+        expr: pinnace_certificate_not_after_seconds - time() <= 0
+        labels: { severity: critical }
+        annotations:
+          summary: "The certificate for {{ $labels.use }} of {{ $labels.instance }} has expired"
+          description: >-
+            New connections fail. Replace its files; no restart is needed.
+            To see how to renew one that Pinnace issued, run: pinnace certs renew --help
+
+      - alert: PinnaceStoreFailing
+        expr: |
+          pinnace_alerts{kind=~"notDurable|storeUnwritable|saveFailed|saveSlow|rolloutUnsaved"} > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot save its state ({{ $labels.kind }})"
+          description: >-
+            It keeps serving, but a restart may lose changes. Check the disk and its permissions.
+            For the error, run: pinnace status --admin {{ $labels.instance }}
+
+      - alert: PinnaceStateLost
+        expr: pinnace_alerts{kind=~"restoreFailed|rolloutLost"} > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} could not read its store at startup ({{ $labels.kind }})"
+          description: >-
+            An earlier snapshot, pin or parked change may no longer apply.
+            Run: pinnace status --admin {{ $labels.instance }}
+
+      - alert: PinnaceWebhookFailing
+        expr: increase(pinnace_webhook_notices_total{result="failed"}[10m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot deliver alerts to its webhook"
+          description: >-
+            Its log has the error. For the alerts that you may have missed,
+            run: pinnace status --admin {{ $labels.instance }}
+
+  - name: pinnace-rollout
+    rules:
+      - alert: PinnaceWaveStopped
+        expr: pinnace_alerts{kind="waveStopped"} > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "A peer of {{ $labels.instance }} rejected a change, which stopped its rollout"
+          description: >-
+            Later waves do not get the change. Fix or undo it. For the peer and its message,
+            run: pinnace status --admin {{ $labels.instance }}
+
+      - alert: PinnaceRefused
+        expr: pinnace_alerts{kind="refused"} > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "A peer of {{ $labels.instance }} rejects its configuration"
+          description: >-
+            The peer keeps its previous configuration. For the peer and its message,
+            run: pinnace status --admin {{ $labels.instance }}
+
+      - alert: PinnacePeerUnresponsive
+        expr: pinnace_unacked_age_seconds > 60
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "A peer of {{ $labels.instance }} does not answer a push"
+          description: >-
+            It has sent no ACK or NACK for {{ $value | humanizeDuration }}. To find the peer,
+            run: pinnace status --admin {{ $labels.instance }}
+
+      - alert: PinnaceWaveStalled
+        expr: pinnace_alerts{kind="waveStalled"} > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A rollout of {{ $labels.instance }} waits for peers that do not answer"
+          description: >-
+            Later waves do not get the change. For the peers, and the command that promotes it
+            anyway, run: pinnace status --admin {{ $labels.instance }}
+
+      - alert: PinnaceVerifyFailed
+        expr: pinnace_alerts{kind="verifyFailed"} > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot verify what an istiod has applied"
+          description: >-
+            Check the `verify` setting and istiod's monitoring port. For the error,
+            run: pinnace status --admin {{ $labels.instance }}
+
+      - alert: PinnaceWaveWaiting
+        expr: pinnace_alerts{kind="waveWaiting"} > 0
+        for: 1h
+        labels: { severity: info }
+        annotations:
+          summary: "A change on {{ $labels.instance }} has waited an hour for promotion"
+          description: >-
+            For the command that promotes it, run: pinnace status --admin {{ $labels.instance }}
+
+      - alert: PinnacePinned
+        expr: pinnace_alerts{kind="pinned"} > 0
+        for: 1h
+        labels: { severity: info }
+        annotations:
+          summary: "{{ $labels.instance }} has served a pinned snapshot for an hour"
+          description: >-
+            Peers get no changes until `pinnace snapshots unpin`. For the snapshot,
+            run: pinnace status --admin {{ $labels.instance }}
+
+  - name: pinnace-sources
+    rules:
+      - alert: PinnaceSourceDown
+        expr: pinnace_source_connected == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Source {{ $labels.source }} of {{ $labels.instance }} is disconnected"
+          description: >-
+            Its resources may be out of date. If it is gone for good, remove it with
+            `pinnace sources forget`. Run: pinnace status --admin {{ $labels.instance }}
+
+      - alert: PinnaceStaleSource
+        expr: pinnace_alerts{kind="staleSource"} > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A disconnected source hides a connected one on {{ $labels.instance }}"
+          description: >-
+            If it was replaced, remove it with `pinnace sources forget`. For its name,
+            run: pinnace status --admin {{ $labels.instance }}
+
+      - alert: PinnaceWarmupExpired
+        expr: pinnace_alerts{kind="warmupExpired"} > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} serves without an expected source"
+          description: >-
+            Peers may lack that source's services. For its name,
+            run: pinnace status --admin {{ $labels.instance }}
+
+      # The counter of a new source can start above 0, which increase() misses. It is known to be
+      # new if the process was scraped 15 minutes ago, or had not started.
+      - alert: PinnaceSourceRejected
+        expr: |
+          increase(pinnace_source_refusals_total[15m]) > 0
+            or (
+              (pinnace_source_refusals_total > 0 unless pinnace_source_refusals_total offset 15m)
+              and on (job, instance)
+                (pinnace_build_info offset 15m or time() - process_start_time_seconds < 900)
+            )
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} rejected a push from {{ $labels.source }}"
+          description: >-
+            The source's earlier resources stay in effect. Correct the resource at the source. For
+            the problem, run: pinnace status --admin {{ $labels.instance }}
+
+      - alert: PinnaceSourceUnsaved
+        expr: increase(pinnace_source_save_failures_total[15m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} could not save a push from {{ $labels.source }}"
+          description: >-
+            The resources are served, but a restart may lose them. Check the disk. For the error,
+            run: pinnace status --admin {{ $labels.instance }}
+
+      - alert: PinnaceSourceDenied
+        expr: increase(pinnace_sources_denied_total[15m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} denied a source access"
+          description: >-
+            Its log names the source and the reason; check `receive.from`. For the sources that
+            are connected, run: pinnace status --admin {{ $labels.instance }}
