@@ -5,6 +5,7 @@ import { addClusterCommands } from "./cluster/commands.ts";
 import { addDiffCommand } from "./diff/flags.ts";
 import type { Exit } from "./exit.ts";
 import { addExplainCommand } from "./explain/flags.ts";
+import { addHealthcheckCommand } from "./healthcheck/flags.ts";
 import { addInitCommands } from "./init/flags.ts";
 import { addProbeCommand } from "./probe/flags.ts";
 import { addRenderCommand } from "./render/flags.ts";
@@ -37,6 +38,7 @@ export const COMMANDS: Readonly<Record<string, readonly AddCommand[]>> = {
     addStatusCommand,
     addSnapshotCommands,
     addSourceCommands,
+    addHealthcheckCommand,
   ],
   "Inspect other systems:": [
     addProbeCommand,

@@ -160,6 +160,7 @@ export class Daemon implements AsyncDisposable {
     this.#discovery = new DiscoveryServer({
       ...this.#portOptions("listen"),
       log,
+      suggest: commands.offline,
       targets: this.#rollouts.rollout,
       sender: this.#sender,
       observer: combineObservers(this.#telemetry.sessions, this.#rollouts.observer),

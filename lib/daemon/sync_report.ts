@@ -18,7 +18,7 @@ import { checkAdvice } from "./sink_manager.ts";
 const MAX_LISTED = 20;
 
 /** Longest text from a peer, in UTF-16 code units. */
-const MAX_PEER_TEXT = 500;
+const MAX_PEER_TEXT = 2000;
 
 /** Compares the files with the last load, then checks each later stage of the delivery. */
 export async function reportSync(sources: AdminServiceSources, commands: Commands): Promise<Sync> {
@@ -142,7 +142,7 @@ function lagOf(
   // A change of `peers` alters a stream's view without starting a new step.
   const isStreamCurrent = session === undefined ||
     (session.desired?.id === snapshot?.id &&
-      session.subscriptions().every(({ pending }) => !pending));
+      session.isAnswered);
   return answered >= step && isStreamCurrent
     ? undefined
     : "it has not acknowledged the latest push";

@@ -114,7 +114,7 @@ export function describeHold(
  */
 export function completeHold(message: string, suggest: Suggest): string {
   return message.replace(
-    /^(.* run: )pinnace snapshots confirm (\w+)/s,
+    /^(.* run(?:: | `))pinnace snapshots confirm (\w+)/s,
     (_, before, id) => before + suggest("snapshots", "confirm", id),
   );
 }

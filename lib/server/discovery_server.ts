@@ -1,4 +1,5 @@
 /** The discovery server, which ties together sessions, client views and listeners. */
+import type { Suggest } from "../base/shell.ts";
 import { combineObservers } from "./session/session_info.ts";
 import type { Log } from "../log/log.ts";
 import type { Finding } from "../model/finding.ts";
@@ -16,6 +17,8 @@ import { ViewManager } from "./view_manager.ts";
 export interface DiscoveryServerOptions
   extends Omit<DiscoveryListenersOptions, "sessions" | "watch"> {
   readonly log: Log;
+  /** Builds a command that reads the configuration. */
+  readonly suggest: Suggest;
   readonly targets: Targets;
   readonly sender: Sender;
   readonly observer: SessionObserver;
@@ -28,8 +31,8 @@ export class DiscoveryServer implements AsyncDisposable {
   readonly #listeners: DiscoveryListeners;
 
   constructor(options: DiscoveryServerOptions) {
-    const { log, targets, sender, observer } = options;
-    this.#viewManager = new ViewManager({ log, onChange: () => this.sessions.refresh() });
+    const { log, suggest, targets, sender, observer } = options;
+    this.#viewManager = new ViewManager({ log, suggest, onChange: () => this.sessions.refresh() });
     const watch = new ClientWatch(systemClock);
     this.sessions = new Sessions({
       targets,

@@ -1,4 +1,5 @@
 /** Builds client views, resolves the DNS names that they need, and reports their findings. */
+import type { Suggest } from "../base/shell.ts";
 import type { Log } from "../log/log.ts";
 import type { Finding } from "../model/finding.ts";
 import { monotonicClock } from "../base/clock.ts";
@@ -15,6 +16,8 @@ const MAX_FINDINGS = 100;
 
 export interface ViewManagerOptions {
   readonly log: Log;
+  /** Builds a command that reads the configuration. */
+  readonly suggest: Suggest;
   /** Called when views must be fetched again, because one is ready or DNS results changed. */
   readonly onChange: () => void;
 }
@@ -22,12 +25,14 @@ export interface ViewManagerOptions {
 /** Owns the client views and their DNS cache. Disposing it cancels all lookups. */
 export class ViewManager implements AsyncDisposable {
   readonly views: ClientViews;
+  readonly #suggest: Suggest;
   readonly #dnsCache: DnsCache;
   readonly #findings: FindingLog;
   /** The number of names that are not resolved because they exceed the DNS cache's limit. */
   #skippedNames = 0;
 
-  constructor({ log, onChange }: ViewManagerOptions) {
+  constructor({ log, suggest, onChange }: ViewManagerOptions) {
+    this.#suggest = suggest;
     this.#findings = new FindingLog(log, { category: "view" });
     this.#dnsCache = new DnsCache({
       resolve: (host) => systemLookups.find(host),
@@ -50,7 +55,7 @@ export class ViewManager implements AsyncDisposable {
   /** Returns the findings for the views in use. */
   findings(): readonly Finding[] {
     const viewFindings = [...this.views.findings()].flatMap(([kind, found]) =>
-      findingsForKind(kind, found)
+      findingsForKind(kind, found, this.#suggest)
     );
     return [...viewFindings, ...dnsFindings(this.#dnsCache.failing(), this.#skippedNames)];
   }
@@ -70,7 +75,11 @@ export class ViewManager implements AsyncDisposable {
   }
 }
 
-function findingsForKind(kind: ViewKind, found: readonly ViewFinding[]): Finding[] {
+function findingsForKind(
+  kind: ViewKind,
+  found: readonly ViewFinding[],
+  suggest: Suggest,
+): Finding[] {
   // Views of different waves or rules usually produce the same findings.
   const distinct = new Map(
     found.map((finding) => [`${finding.key} ${finding.rule} ${finding.message}`, finding]),
@@ -86,7 +95,7 @@ function findingsForKind(kind: ViewKind, found: readonly ViewFinding[]): Finding
     severity: "warning",
     rule: "view/more",
     message: `for ${CLIENT_NAMES[kind]}: ${all.length - MAX_FINDINGS} more findings`,
-    hint: `run \`pinnace render --as ${kind}\` to see them all`,
+    hint: `run \`${suggest("render", "--as", kind)}\` to see them all`,
   } as const;
   return [...all.slice(0, MAX_FINDINGS), rest];
 }

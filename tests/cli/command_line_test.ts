@@ -59,11 +59,8 @@ Deno.test("command line: the manual documents every option", async () => {
   }
 });
 
-Deno.test("command line: admin commands require --admin or --config", async () => {
+Deno.test("command line: admin commands exit 1 if nothing answers", async () => {
   for (const args of [["status"], ["snapshots", "list"], ["snapshots", "confirm", "x"]]) {
-    const neither = await pinnace(...args);
-    assertEquals(neither.code, 2);
-    assertStringIncludes(neither.stderr, "--admin host:port or --config is required");
     const admin = await pinnace(...args, "--admin", "127.0.0.1:2");
     assertEquals([admin.code, admin.stdout], [1, ""]);
     assertStringIncludes(admin.stderr, "error: cannot reach Pinnace at 127.0.0.1:2");

@@ -1,15 +1,11 @@
 /** HTTP client for the admin API of a running instance. */
-import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { readToken, TokenFileError } from "../../base/token_file.ts";
+import { reachableAddress } from "../../admin/address.ts";
 import { TOKEN_FILE } from "../../admin/token.ts";
-import { parseHostPort } from "../../config/settings/address.ts";
 import { requestProxy } from "../../config/settings/environment_proxy.ts";
-import { expand } from "../../config/settings/expand.ts";
-import { expandTlsFiles } from "../../config/settings/expand_files.ts";
 import { explain } from "../../log/log.ts";
-import type { ClientTlsSettings, Settings } from "../../model/settings.ts";
-import { readSnapshotFile, storedFiles } from "../../store/stored_file.ts";
+import type { ClientTlsSettings } from "../../model/settings.ts";
 import { readClientFiles } from "../../net/tls/client_tls.ts";
 import {
   describeStatus,
@@ -19,27 +15,17 @@ import {
   sendRequest,
 } from "../../net/http/client.ts";
 import type { HttpRoute } from "../../net/http/route.ts";
-import { TlsFilesError, tlsPaths } from "../../net/tls/tls_files.ts";
+import { TlsFilesError } from "../../net/tls/tls_files.ts";
 import type { AdminTlsFlags } from "./tls_flags.ts";
-import { describeFindings, readConfig } from "../read_config.ts";
-import { defaultStore, folderOf } from "../../daemon/config/store_path.ts";
+import { defaultStore } from "../../daemon/config/store_path.ts";
 import { escapeControls } from "../output/terminal.ts";
+import type { Status } from "../../admin/status_schema.ts";
+import { shellWord } from "../../base/shell.ts";
+import { parseAdminAddress } from "./address.ts";
+import { AdminError } from "./error.ts";
+import { type AdminOptions, locate, type Located } from "./locate.ts";
 
-/** Options that locate a running instance and its credentials. */
-export interface AdminOptions extends AdminTlsFlags {
-  /** Optional if `admin` is set. */
-  readonly config?: string;
-  readonly store?: string;
-  /** `host:port` or `https://host:port`. Defaults to the `admin` setting. */
-  readonly admin?: string;
-  /** Path of the admin token. Defaults to the token file in the store. */
-  readonly tokenFile?: string;
-}
-
-/** An admin API request failed or was rejected. The message is shown to the user. */
-export class AdminError extends Error {
-  override readonly name = "AdminError";
-}
+export { AdminError, type AdminOptions };
 
 /** Request timeout, in milliseconds. */
 const REQUEST_TIMEOUT_MS = 10_000;
@@ -65,7 +51,7 @@ export async function requestAdmin(
     : AbortSignal.any([timeoutSignal, cancelSignal]);
   const target = await targetOf(options, path);
   using response = await request(target, { method, signal });
-  return await withAdminError(target.address, readJson(response));
+  return await withAdminError(target, readJson(response));
 }
 
 /** Streams an admin API response line by line. Throws {@link AdminError}. */
@@ -78,7 +64,7 @@ export async function* streamAdminLines(
   using response = await request(target, { method: "GET", signal });
   let rest = "";
   while (true) {
-    const { done, value } = await withAdminError(target.address, response.body.next());
+    const { done, value } = await withAdminError(target, response.body.next());
     if (done) break;
     const lines = (rest + value).split("\n");
     rest = lines.pop()!;
@@ -88,16 +74,13 @@ export async function* streamAdminLines(
 }
 
 /** Returns a successful response, and throws the listener's error for any other. */
-async function request(
-  { address, route, credential }: Target,
-  options: HttpRequest,
-): Promise<HttpResponse> {
-  const response = await withAdminError(
-    address,
-    sendRequest(route, { ...options, ...("token" in credential && credential) }),
-  );
+async function request(target: Target, options: HttpRequest): Promise<HttpResponse> {
+  const { address, route, credential } = target;
+  const token = "token" in credential ? { token: credential.token } : {};
+  const response = await withAdminError(target, sendRequest(route, { ...options, ...token }));
   if (response.ok) return response;
   using errorResponse = response;
+  const { status } = errorResponse;
   // A proxy's error page is not JSON; its status is then the best explanation.
   const body = await readJson(errorResponse).catch(() => undefined) as
     | { error?: string }
@@ -105,42 +88,72 @@ async function request(
   const error = String(body?.error ?? describeStatus(address, route, errorResponse));
   const remedy = error.startsWith("a client certificate")
     ? "use --cert and --key"
-    : errorResponse.status === 401 && "missing" in credential && credential.missing;
-  throw new AdminError(remedy ? `${escapeControls(error)} (${remedy})` : escapeControls(error));
+    : status === 401 && await tokenRemedy(target, options);
+  throw new AdminError(escapeControls(remedy ? `${error} (${remedy})` : error), { status });
+}
+
+/**
+ * Says how to pass the right token. The store that the instance names is only suggested: reading a
+ * token from there would let any server choose which token it is sent.
+ */
+async function tokenRemedy(target: Target, { method, signal }: HttpRequest): Promise<string> {
+  const { credential, options } = target;
+  const problem = "token" in credential
+    ? `the token in ${credential.file} was not accepted; it may belong to another instance`
+    : credential.missing;
+  if (method === "GET" || options.tokenFile !== undefined) return problem;
+  const status = await requestAdmin(options, "/api/v1/status", { signal }).catch(() => undefined);
+  const { place, durable } = (status as Partial<Status> | undefined)?.store ?? {};
+  if (!durable || typeof place !== "string") return problem;
+  if (tokenFileOf(options) === join(place, TOKEN_FILE)) return problem;
+  return `${options.store === undefined ? "add" : "use"} --store ${shellWord(place)}`;
 }
 
 /** Awaits a network operation and wraps a failure in an error that names the address. */
-async function withAdminError<T>(address: string, operation: Promise<T>): Promise<T> {
+async function withAdminError<T>({ address, options }: Target, operation: Promise<T>): Promise<T> {
   try {
     return await operation;
   } catch (cause) {
-    throw new AdminError(`cannot reach Pinnace at ${address}: ${escapeControls(explain(cause))}`, {
-      cause,
-    });
+    const hint = ORIGIN_HINTS[options.origin] ?? "";
+    const message = `cannot reach Pinnace at ${address}: ${escapeControls(explain(cause))}${hint}`;
+    throw new AdminError(message, { cause, status: "none" });
   }
 }
 
+const ORIGIN_HINTS: Partial<Record<Located["origin"], string>> = {
+  default: "; for another address, use --admin, --config or PINNACE_ADMIN",
+  PINNACE_ADMIN: "; the address comes from PINNACE_ADMIN",
+};
+
 /** The destination and credentials of a request. */
 interface Target {
+  readonly options: Located;
   /** `host:port`. */
   readonly address: string;
   readonly route: HttpRoute;
   readonly credential: Awaited<ReturnType<typeof findToken>>;
 }
 
-async function targetOf(options: AdminOptions, path: string): Promise<Target> {
-  const given = options.admin === undefined ? { ...configuredAdmin(options), ...options } : options;
-  const [, scheme, written = ""] = /^(?:(https?):\/\/)?(.*?)\/?$/is.exec(given.admin!)!;
-  const address = written.replace(/^:(?=\d+$)/, "localhost:");
-  const files = (given.ca ?? given.cert ?? given.key ?? given.serverName) !== undefined;
-  const secure = scheme === undefined ? files : scheme.toLowerCase() === "https";
-  const url = URL.parse(`${secure ? "https" : "http"}://${address}${path}`);
-  if (url === null || parseHostPort(address) === undefined) {
-    throw new AdminError(`invalid address ${JSON.stringify(address)}: expected host:port`);
-  }
+/** Returns the URL of the admin listener for a browser, with a trailing slash. */
+export function adminUrl(located: Located): string {
+  const { address, secure } = endpointOf(located);
+  return `${secure ? "https" : "http"}://${reachableAddress(address)}/`;
+}
+
+function endpointOf(located: Located): { readonly address: string; readonly secure: boolean } {
+  const { ca, cert, key, serverName } = located;
+  const files = (ca ?? cert ?? key ?? serverName) !== undefined;
+  const { address, secure = files } = parseAdminAddress(located);
   if (files && !secure) {
     throw new AdminError(`--server-name, --ca, --cert and --key require https://${address}`);
   }
+  return { address, secure };
+}
+
+async function targetOf(options: AdminOptions, path: string): Promise<Target> {
+  const located = locate(options);
+  const { address, secure } = endpointOf(located);
+  const url = new URL(`${secure ? "https" : "http"}://${address}${path}`);
   const credential = await findToken(options);
   const choice = requestProxy(url);
   if (!choice.ok) throw new AdminError(`${choice.message}; ${choice.hint}`);
@@ -148,9 +161,9 @@ async function targetOf(options: AdminOptions, path: string): Promise<Target> {
     url,
     ...(choice.proxy && { proxy: choice.proxy }),
     // `ca` may sign only client certificates, while a public CA signs the listener's.
-    ...(secure && { tls: await checkedTls(given), defaultCas: true }),
+    ...(secure && { tls: await checkedTls(located), defaultCas: true }),
   };
-  return { address, route, credential };
+  return { options: located, address, route, credential };
 }
 
 async function checkedTls({ serverName, ...flags }: AdminTlsFlags): Promise<ClientTlsSettings> {
@@ -165,57 +178,17 @@ async function checkedTls({ serverName, ...flags }: AdminTlsFlags): Promise<Clie
 }
 
 /**
- * Reads the admin address from the configuration. With TLS, the listener's client CA is also
- * trusted to verify the listener's own certificate.
- */
-function configuredAdmin({ config, store }: AdminOptions): Pick<AdminOptions, "admin" | "ca"> {
-  if (config === undefined) throw new AdminError("--admin host:port or --config is required");
-  const { result, findings } = readConfig(config);
-  const settings = result.settings ?? storedSettings(store ?? defaultStore(resolve(config)));
-  if (settings === undefined) {
-    const why = describeFindings(findings).trimEnd();
-    throw new AdminError(`cannot read the configuration; use --admin host:port:\n${why}`);
-  }
-  const { admin, adminAccess } = settings;
-  if (admin === undefined) {
-    throw new AdminError("the configuration has no admin listener; use --admin host:port");
-  }
-  const expansion = expand(admin);
-  if (!expansion.ok) throw new AdminError(`${expansion.message}; ${expansion.hint}`);
-  if (adminAccess?.tls === undefined) return { admin: expansion.text };
-  const tls = expandTlsFiles(adminAccess.tls, { folder: folderOf(resolve(config)) });
-  if (!tls.ok) throw new AdminError(`${tls.message}; ${tls.hint}`);
-  const { ca } = tlsPaths(tls.files);
-  // Certificates do not list the wildcard address, so connect to localhost.
-  const address = expansion.text.replace(/^(?:0\.0\.0\.0|\[::\]):/, "localhost:");
-  return { admin: `https://${address}`, ...(ca !== undefined && existsSync(ca) && { ca }) };
-}
-
-/**
- * Returns the settings of the newest stored snapshot. An instance with a broken configuration runs
- * with these, and that is when an operator is likely to need `snapshots pin`.
- */
-function storedSettings(store: string): Settings | undefined {
-  try {
-    const [newest] = storedFiles(store);
-    return newest === undefined ? undefined : readSnapshotFile(newest).snapshot.settings;
-  } catch {
-    return undefined; // The caller reports the configuration errors and suggests --admin.
-  }
-}
-
-/**
  * Returns the admin token, or the reason that it is unavailable. A missing token is an error only
  * with `--token-file`: only the user that runs Pinnace can read the default file, and read-only
  * requests on loopback need no token.
  */
 async function findToken(
   options: AdminOptions,
-): Promise<{ readonly token: string } | { readonly missing: string }> {
+): Promise<{ readonly token: string; readonly file: string } | { readonly missing: string }> {
   const file = tokenFileOf(options);
   if (file === undefined) return { missing: "use --store or --token-file" };
   try {
-    return { token: await readToken(file, { pipes: options.tokenFile !== undefined }) };
+    return { file, token: await readToken(file, { pipes: options.tokenFile !== undefined }) };
   } catch (error) {
     if (!(error instanceof TokenFileError)) throw error;
     const why = error.missing ? `${file} does not exist` : error.message;

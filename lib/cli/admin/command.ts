@@ -1,13 +1,24 @@
 /** Output and error handling shared by the commands that call the admin API. */
+import { shellWord } from "../../base/shell.ts";
 import { AdminError, type AdminOptions, requestAdmin } from "./client.ts";
+import { findMismatch } from "./identity.ts";
+import { locate, type Located } from "./locate.ts";
 import { SideError } from "../diff/side.ts";
 import { EXIT } from "../exit.ts";
 import { errorText, escapeControls, print } from "../output/terminal.ts";
 
 /** Posts an action and prints `done`, or else the response's message. Returns the exit code. */
 export function postAction(flags: AdminOptions, path: string, done?: string): Promise<number> {
-  return runAdminCommand(async () => {
-    const response = await requestAdmin(flags, `/api/v1/${path}`, { method: "POST" });
+  return reportingErrors(async () => {
+    const located = locate(flags);
+    const mismatch = located.origin === "--config" ? await findMismatch(located) : undefined;
+    if (mismatch !== undefined) {
+      throw new AdminError(
+        `${escapeControls(mismatch)}; nothing was done. To act on that instance, ` +
+          `add --admin ${shellWord(located.admin)}`,
+      );
+    }
+    const response = await requestAdmin(located, `/api/v1/${path}`, { method: "POST" });
     await print(
       `${escapeControls(done ?? (response as { message: string }).message)}\n`,
       Deno.stdout,
@@ -15,8 +26,20 @@ export function postAction(flags: AdminOptions, path: string, done?: string): Pr
   });
 }
 
-/** Runs a command, prints an admin API error if it throws one, and returns the exit code. */
-export async function runAdminCommand(command: () => Promise<void>): Promise<number> {
+/** Runs a command that only reads, with a warning if another instance answers. Returns the exit code. */
+export function runAdminCommand(
+  flags: AdminOptions,
+  command: (located: Located) => Promise<void>,
+): Promise<number> {
+  return reportingErrors(async () => {
+    const located = locate(flags);
+    const mismatch = await findMismatch(located);
+    if (mismatch !== undefined) await print(`warning: ${escapeControls(mismatch)}\n`, Deno.stderr);
+    await command(located);
+  });
+}
+
+async function reportingErrors(command: () => Promise<void>): Promise<number> {
   try {
     await command();
     return EXIT.ok;

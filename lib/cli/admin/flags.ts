@@ -12,7 +12,8 @@ export const STORE: Option = new Option(
 
 const ADMIN = new Option(
   "--admin <host:port>",
-  "Admin API address; prefix with https:// for TLS (default: the `admin` setting)",
+  "Admin API address; prefix with https:// for TLS (default: from --config, " +
+    "else PINNACE_ADMIN, else 127.0.0.1:15014)",
 );
 
 const TOKEN_FILE = new Option(
@@ -30,9 +31,6 @@ export function adminCommand<Flags extends AdminOptions>(
     .addOption(ADMIN).addOption(STORE).addOption(TOKEN_FILE)
     .action(async (...args: unknown[]) => {
       const flags = command.opts() as Flags;
-      if (flags.config === undefined && flags.admin === undefined) {
-        return command.error("error: --admin host:port or --config is required");
-      }
       const empty = emptyFlagError(flags);
       if (empty !== undefined) return command.error(`error: ${empty}`);
       exit(await action(flags, (args.slice(0, -2) as (string | string[])[]).flat()));

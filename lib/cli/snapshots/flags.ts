@@ -1,9 +1,20 @@
 /** Subcommands and flags of `pinnace snapshots`. */
 import type { Command } from "commander";
 import { adminCommand } from "../admin/flags.ts";
+import { withExamples } from "../examples.ts";
 import type { Exit } from "../exit.ts";
 import { formatOption } from "../flags.ts";
 import type { SnapshotFlags } from "./snapshots.ts";
+
+const EXAMPLES = {
+  list: ["List the snapshots of the local instance", "snapshots list"],
+  show: ["Print a snapshot as manifests", "snapshots show 55230bd6 --format yaml"],
+  diff: ["Show what has changed since a snapshot", "snapshots diff 55230bd6"],
+  pin: ["Roll back to a snapshot", "snapshots pin 55230bd6 --config pinnace.yaml"],
+  unpin: ["Serve the configuration again", "snapshots unpin --config pinnace.yaml"],
+  confirm: ["Allow a mass deletion", "snapshots confirm 55230bd6c464960a --config pinnace.yaml"],
+  promote: ["Pass the change in wave 1 on", "snapshots promote --wave 1 --config pinnace.yaml"],
+} as const;
 
 const ID_HELP = "Snapshot ID or a unique prefix";
 
@@ -11,8 +22,9 @@ const ID_HELP = "Snapshot ID or a unique prefix";
 export function addSnapshotCommands(program: Command, exit: Exit): void {
   const snapshots = program.command("snapshots").helpCommand(false)
     .description("Manage the snapshots and rollout of a running instance");
+  withExamples(snapshots, EXAMPLES.list, EXAMPLES.pin, EXAMPLES.unpin);
   const add = (name: keyof typeof import("./snapshots.ts"), description: string) => {
-    const command = snapshots.command(name).description(description);
+    const command = withExamples(snapshots.command(name).description(description), EXAMPLES[name]);
     return adminCommand<SnapshotFlags>(command, async (flags, ids) => {
       // An unset shell variable expands to "", which is a prefix of every ID.
       if (ids.includes("")) return command.error("error: the snapshot ID must not be empty");

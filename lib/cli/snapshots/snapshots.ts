@@ -34,8 +34,8 @@ interface Listing extends Pick<Status, "rollout"> {
 
 /** Prints the stored snapshots, newest first, then any other served or held snapshots. */
 export function list(flags: SnapshotFlags): Promise<number> {
-  return runAdminCommand(async () => {
-    const listing = await requestAdmin(flags, "/api/v1/snapshots") as Listing;
+  return runAdminCommand(flags, async (located) => {
+    const listing = await requestAdmin(located, "/api/v1/snapshots") as Listing;
     const lines = flags.format === "json"
       ? [safeJson(listing, 2)]
       : linesOf(listing).map(escapeControls);
@@ -45,9 +45,9 @@ export function list(flags: SnapshotFlags): Promise<number> {
 
 /** Prints the resources of a snapshot. */
 export function show(flags: SnapshotFlags, [id]: string[]): Promise<number> {
-  return runAdminCommand(async () => {
+  return runAdminCommand(flags, async (located) => {
     const format = (flags.format ?? "text") as ProbeFormat;
-    for (const one of (await runningSide(flags, id)).objects) {
+    for (const one of (await runningSide(located, id)).objects) {
       await print(formatObject({ ...one, file: one.source ?? "own" }, format), Deno.stdout);
     }
   });

@@ -7,8 +7,8 @@ import { print, safeJson } from "../output/terminal.ts";
 
 /** Prints every source and returns the exit code. Names are not shortened to fit the terminal. */
 export function list(flags: AdminOptions & { readonly format?: string }): Promise<number> {
-  return runAdminCommand(async () => {
-    const listing = await requestAdmin(flags, "/api/v1/sources") as Pick<Status, "sources">;
+  return runAdminCommand(flags, async (located) => {
+    const listing = await requestAdmin(located, "/api/v1/sources") as Pick<Status, "sources">;
     const lines = flags.format === "json"
       ? [safeJson(listing, 2)]
       : sourceLines(listing, { now: Date.now(), colours: false, verbose: false });

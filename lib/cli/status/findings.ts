@@ -1,5 +1,6 @@
 /** Formats the findings in the status. Run-time findings are listed, because `validate` lacks them. */
 import type { Status } from "../../admin/status.ts";
+import { plainCommand } from "../../base/shell.ts";
 import { plural } from "../../base/text.ts";
 import { type Cell, cell, type Column } from "../output/text_table.ts";
 
@@ -16,10 +17,12 @@ export const FINDING_COLUMNS: readonly Column[] = [
 ];
 
 /** Summarizes the findings of the configuration. `when` describes its last load, if known. */
-export function configLine(findings: Findings, when: string | undefined): Cell[] {
+export function configLine({ findings, config }: Status, when: string | undefined): Cell[] {
   const own = findings.filter(({ runtime }) => !runtime);
   if (own.length === 0) return when === undefined ? [] : [when, ": ", cell("OK", "good")];
-  const advice = own.some(isError) ? "; run `pinnace validate`" : "";
+  // An older instance does not report its path.
+  const command = config && `run \`${plainCommand("validate", "--config", config)}\``;
+  const advice = own.some(isError) ? `; ${command ?? "validate its files"}` : "";
   return [when ?? "findings", ": ", ...counts(own), advice];
 }
 

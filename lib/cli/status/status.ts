@@ -1,6 +1,8 @@
 /** `pinnace status`: shows the peers, sinks, sources and problems of a running instance. */
 import { type Status, statusSchema } from "../../admin/status_schema.ts";
-import { AdminError, type AdminOptions, requestAdmin } from "../admin/client.ts";
+import { AdminError, type AdminOptions, adminUrl, requestAdmin } from "../admin/client.ts";
+import { findMismatch } from "../admin/identity.ts";
+import { locate, type Located } from "../admin/locate.ts";
 import { EXIT } from "../exit.ts";
 import { statusLines } from "./table.ts";
 import {
@@ -34,38 +36,47 @@ export async function status(options: StatusOptions): Promise<number> {
 
 /** Like {@link status}, but stops when `signal` aborts. */
 export async function statusUntil(
-  options: StatusOptions,
+  given: StatusOptions,
   { out, err }: Screens,
   signal: AbortSignal,
 ): Promise<number> {
-  let first: Status;
+  let options: StatusOptions & Located;
+  let first: Answer;
   try {
-    first = await fetchStatus(options, signal);
+    options = { ...given, ...locate(given) };
+    first = await ask(options, signal);
   } catch (error) {
     if (!(error instanceof AdminError)) throw error;
     await err.write(errorText(error));
     return EXIT.failure;
   }
+  const redraw = options.watch && options.format === "text";
+  if (!redraw) await err.write(first.warning);
   if (options.watch) {
-    const redraw = options.format === "text";
     await watchScreen(out, {
       intervalMs: POLL_INTERVAL_MS,
       signal,
       redraw,
       frames: frames(first, options, out, signal),
     });
-  } else await out.write(formatStatus(first, options, out));
+  } else await out.write(formatStatus(first.status, options, out));
   return EXIT.ok;
 }
 
 /** Returns a function that produces the next frame for `--watch`. */
-function frames(first: Status, options: StatusOptions, screen: Screen, signal: AbortSignal) {
-  let known: Status | undefined = first;
+function frames(
+  first: Answer,
+  options: StatusOptions & Located,
+  screen: Screen,
+  signal: AbortSignal,
+) {
+  let known: Answer | undefined = first;
   return async () => {
     try {
-      const now = known ?? await fetchStatus(options, signal);
+      const { status, warning } = known ?? await ask(options, signal);
       known = undefined;
-      return { text: formatStatus(now, options, screen), changeKey: changeKeyOf(now) };
+      const text = formatStatus(status, options, screen, warning);
+      return { text, changeKey: warning + changeKeyOf(status) };
     } catch (error) {
       if (!(error instanceof AdminError)) throw error;
       const text = options.format === "json"
@@ -76,7 +87,12 @@ function frames(first: Status, options: StatusOptions, screen: Screen, signal: A
   };
 }
 
-function formatStatus(status: Status, options: StatusOptions, screen: Screen): string {
+function formatStatus(
+  status: Status,
+  options: StatusOptions & Located,
+  screen: Screen,
+  warning = "",
+): string {
   if (options.format === "json") {
     return `${safeJson(status, options.watch ? 0 : 2)}\n`;
   }
@@ -85,6 +101,9 @@ function formatStatus(status: Status, options: StatusOptions, screen: Screen): s
     now: Date.now(),
     colours: screen.colours,
     verbose: options.verbose,
+    // An instance that does not report `config` is too old to have the page.
+    ...(status.config !== undefined && { page: `${adminUrl(options)}ui/` }),
+    ...(warning !== "" && { warning: warning.trimEnd() }),
     ...(width === undefined ? {} : { width }),
     ...(rows === undefined || !options.watch ? {} : { rows }),
   });
@@ -102,6 +121,18 @@ function changeKeyOf(status: Status): string {
     links: links.map(({ address, state, lastError }) => [address, state === "up", lastError]),
   }));
   return JSON.stringify({ ...status, peers, sinks });
+}
+
+interface Answer {
+  readonly status: Status;
+  /** A line that says that another instance answered, or else empty. */
+  readonly warning: string;
+}
+
+async function ask(options: Located, signal: AbortSignal): Promise<Answer> {
+  const status = await fetchStatus(options, signal);
+  const mismatch = await findMismatch(options, status);
+  return { status, warning: mismatch ? `warning: ${escapeControls(mismatch)}\n` : "" };
 }
 
 async function fetchStatus(options: AdminOptions, signal: AbortSignal): Promise<Status> {

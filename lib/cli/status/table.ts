@@ -25,6 +25,10 @@ export interface StatusLayout extends Layout {
   readonly verbose: boolean;
   /** Number of lines available. Unlimited if absent. */
   readonly rows?: number;
+  /** Shown above everything else. */
+  readonly warning?: string;
+  /** The URL of the status page. */
+  readonly page?: string;
 }
 
 /** Interval at which sections rotate if not all of them fit, in milliseconds. */
@@ -63,20 +67,32 @@ function section(
   rows: readonly (readonly Cell[])[],
   layout: StatusLayout,
 ): Omit<Section, "title"> {
-  const isNarrow = minTableWidth(columns, rows) > (layout.width ?? Infinity);
+  const { width = Infinity } = layout;
+  const isNarrow = minTableWidth(columns, rows) > width ||
+    (width < Infinity && rows.some((row) => staysWhole(row.slice(-1), layout)));
   const [head = "", ...lines] = isNarrow
     ? tableLines(columns.slice(0, -1), rows.map((row) => row.slice(0, -1)), layout)
     : tableLines(columns, rows, layout);
   const below = (row: readonly Cell[]) => {
     const last = row.at(-1) ?? "";
-    return !isNarrow || textOf(last) === "" ? [] : [textLine(["  ", last], layout)];
+    return !isNarrow || textOf(last) === "" ? [] : [lineOf(["  ", last], layout)];
   };
   return { columns: head, groups: lines.map((line, at) => [line, ...below(rows[at]!)]) };
+}
+
+/** A truncated command cannot be pasted, so the terminal wraps it, unless the height is limited. */
+function staysWhole(pieces: readonly Cell[], { rows }: StatusLayout): boolean {
+  return rows === undefined && /\b(?:pinnace|kubectl) [a-z]/.test(pieces.map(textOf).join(""));
+}
+
+function lineOf(pieces: readonly Cell[], layout: StatusLayout): string {
+  return textLine(pieces, staysWhole(pieces, layout) ? { colours: layout.colours } : layout);
 }
 
 function headLines(status: Status, layout: StatusLayout): string[] {
   const { instance, version, startedAt, listen, reload, findings, alerts, certificates } = status;
   const lines: Cell[][] = [
+    layout.warning === undefined ? [] : [cell(layout.warning, "bad")],
     [
       cell(instance, "bold"),
       `  pinnace ${version}, up ${age(startedAt, layout)}`,
@@ -86,15 +102,16 @@ function headLines(status: Status, layout: StatusLayout): string[] {
     ],
     snapshotLine(status, layout),
     ...(status.withheld ?? []).map(({ message }) => [cell("not serving", "warn"), `: ${message}`]),
-    configLine(findings, reload && `configuration loaded ${age(reload.at, layout)} ago`),
+    configLine(status, reload && `configuration loaded ${age(reload.at, layout)} ago`),
     runtimeLine(findings, layout.verbose),
     ...alerts.map(({ kind, since, message }) => [
       cell(`alert: ${kind}`, "bad"),
       ` for ${age(since, layout)}: ${message}`,
     ]),
     ...certificates.flatMap((one) => certificateLine(one, layout)),
+    layout.page === undefined ? [] : [`status page: ${layout.page}`],
   ];
-  return lines.filter((line) => line.length > 0).map((line) => textLine(line, layout));
+  return lines.filter((line) => line.length > 0).map((line) => lineOf(line, layout));
 }
 
 function portsOf({ listen }: Status, use: "peers" | "sources", lead: string): string {
@@ -114,12 +131,14 @@ function describePort({ address, tls, alive, problem }: Status["listen"][number]
 function snapshotLine({ snapshot }: Status, layout: StatusLayout): Cell[] {
   if (snapshot === undefined) return [cell("no snapshot published yet", "warn")];
   const { id, publishedAt, saved, services, resources } = snapshot;
+  // `services` counts only the local list. Sources and manifests add ServiceEntries.
+  const total = Math.max(services, resources.ServiceEntry ?? 0);
   const kinds = Object.entries(resources).filter(([, count]) => count > 0)
     .map(([kind, count]) => `${kind} ${count}`);
   return [
     `snapshot ${id}, published ${age(publishedAt, layout)} ago, `,
     saved ? "saved" : cell("not saved", "warn"),
-    `: ${plural(services, "service")}${kinds.length === 0 ? "" : `; ${kinds.join(", ")}`}`,
+    `: ${plural(total, "service")}${kinds.length === 0 ? "" : `; ${kinds.join(", ")}`}`,
   ];
 }
 
@@ -158,27 +177,26 @@ function sinkRows({ sinks }: Status, layout: StatusLayout): Cell[][] {
         : cell("unresolved", "bad");
       rows.push([name, address, state, "", "", "", unresolved ?? ""]);
     }
-    // Without a link that is up, the other rows already show the cause.
-    if (behind !== undefined && links.some(({ state }) => state === "up")) {
-      rows.push([
-        name,
-        address,
-        cell("behind", "warn"),
-        age(behind.since, layout),
-        "",
-        "",
-        behind.reason,
-      ]);
+    // A link that is down shows its own cause, and the status names no link for any other.
+    const lag = behind?.reason.startsWith("not connected") ? undefined : behind;
+    const active = links.filter(({ state, standbyFor }) => state === "up" && !standbyFor);
+    const lagCells = lag &&
+      [cell("behind", "warn"), age(lag.since, layout), "", "", lag.reason];
+    if (lagCells && active.length > 1) rows.push([name, address, ...lagCells]);
+    for (const link of links) {
+      const isBehind = lagCells && active.length === 1 && link === active[0];
+      // A sink without an `address` setting reports its name until it connects.
+      const at = link.address === name && !/:\d+$/.test(name) ? "-" : link.address;
+      rows.push([name, at, ...isBehind ? lagCells : linkCells(link, layout)]);
     }
-    return [...rows, ...links.map((link) => [name, ...linkCells(link, layout)])];
+    return rows;
   });
 }
 
 function linkCells(link: Status["sinks"][number]["links"][number], layout: StatusLayout): Cell[] {
-  const { address, state, since, retryAt, attempts, lastError, standbyFor } = link;
+  const { state, since, retryAt, attempts, lastError, standbyFor } = link;
   const style = state === "up" ? "good" : state === "waiting" ? "bad" : "warn";
   return [
-    address,
     cell(standbyFor === undefined ? state : "standby", style),
     since === undefined ? "" : age(since, layout),
     attempts === 0 ? "" : String(attempts),

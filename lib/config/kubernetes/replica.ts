@@ -74,7 +74,7 @@ function* refusedInputs(
   }
   if (keep !== undefined) {
     const why = "a source that left this replica may be connected to another";
-    const remedy = "remove it and delete retired sources with `pinnace cluster remove`";
+    const remedy = "remove it; to delete retired sources, see `pinnace cluster remove --help`";
     yield [["receive", "keep"], "`keep`", why, remedy];
   }
   const noWarmup = "it would wait for sources that are connected to other replicas";

@@ -29,7 +29,7 @@ Deno.test("status table: renders every section", () => {
     [
       "edge-1  pinnace 0.1.0, up 1m, listening on 127.0.0.1:15010, [::]:15012 (TLS), accepting sources on [::]:9901 (TLS)",
       `snapshot ${id}, published 49s ago, saved: 1 service; ServiceEntry 1`,
-      "configuration loaded 10ms ago: 1 error, 0 warnings; run `pinnace validate`",
+      "configuration loaded 10ms ago: 1 error, 0 warnings; validate its files",
       "alert: held for 10ms: it would remove too much",
       "certificate for listen (CN=edge) expires in 1d: no such file",
       "certificate for pull xds://hub.example:15010: /tls/hub does not exist",

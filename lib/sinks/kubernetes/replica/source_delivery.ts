@@ -145,10 +145,11 @@ export class SourceDelivery implements RunningDelivery {
 
   #describeHold(hold: Hold): string {
     const { name, owner, holder } = this.#claim;
-    const annotate = `kubectl annotate -n ${this.#context.leases.namespace} lease ` +
+    const annotate = `kubectl annotate --overwrite -n ${this.#context.leases.namespace} lease ` +
       `${leaseName(owner)} ${ANNOTATIONS.confirm}=${hold.id}`;
-    return `source ${name} ${describeClusterHold(hold)} on the replica ${instanceOf(holder)}, ` +
-      `or: ${annotate}`;
+    // Backquotes show where the command ends, because more text follows it.
+    const what = describeClusterHold(hold).replace(/: (pinnace .*)$/, " `$1`");
+    return `source ${name} ${what} on the replica ${instanceOf(holder)}, or: ${annotate}`;
   }
 }
 
