@@ -22,7 +22,7 @@ import { SETTING_KEYS, type SettingsInput } from "./settings/schema.ts";
 import { normaliseSettings } from "./settings/settings.ts";
 import { includedFiles } from "./settings/include.ts";
 import { checkPeerReferences } from "./settings/peers.ts";
-import { checkReceiveAddress } from "./settings/receive.ts";
+import { checkPortClashes } from "./port_clashes.ts";
 import { type Content, isError, type SourceFile } from "./source_file.ts";
 import type { WriteTracker } from "./watch/write_tracker.ts";
 
@@ -284,7 +284,7 @@ class Decider {
         ...this.#includeFindings(problems),
         ...this.#findingsAbout([
           ...checkPeerReferences(settings),
-          ...checkReceiveAddress(settings),
+          ...checkPortClashes(settings, written, this.#input.environment),
           ...replicaWarnings(settings, written, this.#input.environment),
         ]),
         ...this.#extraFindings.values(),

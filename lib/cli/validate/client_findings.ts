@@ -44,8 +44,9 @@ export function clientFindings(
   const unlisted: Loss[] = [];
   const reported = new Set(read.findings.map(({ rule, subject }) => `${rule} ${subject}`));
   for (const loss of losses) {
-    // A loader rule of the same name has already reported it for all clients.
-    if (reported.has(`${loss.rule.replace("view/", "pinnace/")} ${loss.key}`)) continue;
+    // A loader rule has already reported it for all clients.
+    const { sameAs = loss.rule.replace("view/", "pinnace/") } = LOSS_RULES[loss.rule] ?? {};
+    if (reported.has(`${sameAs} ${loss.key}`)) continue;
     const isWarning = !loss.kinds.isDisjointFrom(declared);
     const group = loss.ignored?.kind ?? loss.rule;
     const count = listed.get(group) ?? 0;

@@ -7,6 +7,8 @@ export interface LossRule {
   readonly generatedBy?: string;
   /** The remedy, for rules whose messages have none. */
   readonly hint?: string;
+  /** The loader's rule for the same problem. Default: the `pinnace/…` rule of the same name. */
+  readonly sameAs?: string;
 }
 
 const USE_ISTIOD = "remove it, or give these clients a sidecar that istiod configures";
@@ -25,7 +27,7 @@ export const LOSS_RULES: Readonly<Record<string, LossRule>> = {
   "view/udp": { field: "ports", hint: "use TCP if the endpoints accept it" },
   "view/domain-taken": { field: "hosts" },
   "view/name-taken": { field: "hosts" },
-  "view/port-taken": { field: "ports" },
+  "view/port-taken": { field: "ports", sameAs: "pinnace/tcp-port-taken" },
   "view/shared-port": { field: "ports" },
   "view/port-offset": { field: "ports" },
   "view/server-name": { field: "hosts" },

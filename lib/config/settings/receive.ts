@@ -2,12 +2,7 @@
 import * as z from "zod";
 import { matchesPattern } from "../../base/pattern.ts";
 import { matchesIdentityPattern } from "../../model/identity_pattern.ts";
-import {
-  DEFAULT_WARMUP,
-  type ReceiveSettings,
-  type Settings,
-  type SourceRule,
-} from "../../model/settings.ts";
+import { DEFAULT_WARMUP, type ReceiveSettings, type SourceRule } from "../../model/settings.ts";
 import { type Path, type Problem, problem, warning } from "../problem.ts";
 import { bearerKeys, checkAccess } from "./access.ts";
 import { addressPath, checkAddress, checkPlaintext, longForm, shadowed } from "./checks.ts";
@@ -115,22 +110,6 @@ export function checkReceive(
     ...checkSites(receive.from, [...path, "from"]),
     ...checkExpect(receive, [...path, "expect"]),
     ...checkAccess(long, path, environment),
-  ];
-}
-
-/** Rejects a receiver address that `listen` or `admin` also uses. */
-export function checkReceiveAddress({ receive, listen, admin }: Settings): Problem[] {
-  if (receive === undefined || receive.address.endsWith(":0")) return [];
-  const { address } = receive;
-  const other = listen.some((listener) => listener.address === address)
-    ? "listen"
-    : admin === address
-    ? "admin"
-    : undefined;
-  if (other === undefined) return [];
-  const message = `${address} is also used by \`${other}\``;
-  return [
-    problem("config/duplicate", ["receive"], message, "use a different port for one of them"),
   ];
 }
 

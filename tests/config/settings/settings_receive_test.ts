@@ -1,5 +1,4 @@
 import { assertEquals } from "@std/assert";
-import { checkReceiveAddress } from "../../../lib/config/settings/receive.ts";
 import { hints, malformed, normalise, wrong } from "../testdata/settings_input.ts";
 
 const at = (more: string, address = "0.0.0.0:9901") =>
@@ -142,20 +141,6 @@ Deno.test("receive: explains malformed values", () => {
     "receive: `receive` must be a string or a mapping, not the number 9901; add the host: " +
     "write 127.0.0.1:9901",
   ]);
-});
-
-Deno.test("receive: cannot share an address with listen or admin", () => {
-  const places = (yaml: string) =>
-    checkReceiveAddress(normalise(yaml)).map(({ message }) => message);
-  assertEquals(places('receive: "127.0.0.1:15010"'), [
-    "127.0.0.1:15010 is also used by `listen`",
-  ]);
-  assertEquals(places('receive: "127.0.0.1:15014"'), [
-    "127.0.0.1:15014 is also used by `admin`",
-  ]);
-  assertEquals(places('{ admin: false, listen: ["[::1]:0"], receive: "[::1]:0" }'), []);
-  assertEquals(places('receive: "127.0.0.1:9901"'), []);
-  assertEquals(places("{}"), []);
 });
 
 Deno.test("receive: warmup is a duration or unlimited", () => {
