@@ -38,6 +38,9 @@ const rule = z.object({
   name: z.string(),
   standing: z.enum(["followed", "overruled", "wider"])
     .describe("`wider` means that a rule for a more specific host takes precedence."),
+  noHttpPort: z.literal(true).optional().describe(
+    "The rule has no effect: it has only HTTP routes, and no port of the service carries HTTP.",
+  ),
 });
 
 const audience = z.object({

@@ -111,6 +111,7 @@ function precedenceCell(
 ): Cell {
   const rule = traffic.find((one) => one.kind === kind && one.name === name);
   const first = traffic.find((one) => one.kind === kind)?.name;
+  if (rule?.noHttpPort) return cell("no: only HTTP routes, but no HTTP port", "warn");
   switch (rule?.standing) {
     case undefined:
       return "";
@@ -136,12 +137,12 @@ function audienceLines({ visibleTo, exportTo, audiences }: Explanation, styled: 
 }
 
 function findingLines({ findings }: Explanation, styled: Styler): string[] {
-  return findings.map(({ severity, message, hint, rule, docs, line }) =>
+  return findings.map(({ severity, message, hint, rule, line }) =>
     [
       `${styled(severity, severity === "error" ? "bad" : "warn")}: `,
       escapeControls(message + (hint === undefined ? "" : `; ${hint}`)),
       line === undefined ? "" : ` (line ${line})`,
-      ` ${styled(`[${rule}] ${docs}`, "dim")}`,
+      ` ${styled(`[${rule}]`, "dim")}`,
     ].join("")
   );
 }

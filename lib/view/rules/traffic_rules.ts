@@ -47,6 +47,8 @@ export interface RuleStatus {
   /** `namespace/name`. */
   readonly name: string;
   readonly standing: "followed" | "overruled" | "wider";
+  /** Set if the object has only HTTP routes, and no port of the service carries HTTP. */
+  readonly noHttpPort?: true;
 }
 
 /** The hosts to find rules for. Without `ports`, HTTP is served on port 80. */
@@ -112,6 +114,7 @@ export class TrafficRules {
   #statuses(service: Service): readonly RuleStatus[] {
     const all = this.#routes.of(service);
     const followed = all.length === 0 ? undefined : this.#combine(all, service).followed;
+    const hasHttpPort = service.ports.some(mayCarryHttp);
     const routes = all.map((one): RuleStatus => ({
       kind: "VirtualService",
       name: one.name,
@@ -120,6 +123,8 @@ export class TrafficRules {
         : conflictsWith(one, all[0]!, service)
         ? "overruled"
         : "wider",
+      ...(!hasHttpPort && one.content.http.length > 0 && one.content.streams.length === 0 &&
+        { noHttpPort: true }),
     }));
     const destinations = this.#destinations.of(service).map(({ name }): RuleStatus => ({
       kind: "DestinationRule",

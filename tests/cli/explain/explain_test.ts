@@ -191,3 +191,20 @@ Deno.test("explain: runs from the command line and validates its arguments", asy
 Deno.test("explain: docs/api/explain.schema.json is up to date (run deno task schema)", async () => {
   assertEquals(await Deno.readTextFile("docs/api/explain.schema.json"), explainJsonSchema());
 });
+
+Deno.test("explain: HTTP routes are not in effect for a service without an HTTP port", async () => {
+  const config = (protocol: string, kind: string) =>
+    `services: [{ name: db, hosts: [db.example], ports: [5432/${protocol}], endpoints: [192.0.2.1] }]
+---
+apiVersion: networking.istio.io/v1
+kind: VirtualService
+metadata: { name: db }
+spec: { hosts: [db.example], ${kind}: [{ route: [{ destination: { host: db.example } }] }] }
+`;
+  const effect = async (protocol: string, kind: string) =>
+    /^ +VirtualService .*p\.yaml +(.*)$/m.exec(
+      (await run("db", {}, config(protocol, kind))).out,
+    )![1];
+  assertEquals(await effect("TCP", "http"), "no: only HTTP routes, but no HTTP port");
+  assertEquals([await effect("TCP", "tcp"), await effect("HTTP", "http")], ["yes", "yes"]);
+});
