@@ -1,10 +1,14 @@
 /** Parses the command line and runs the command. */
-import { Command, CommanderError } from "commander";
-import { nearest } from "../base/nearest.ts";
+import { type Command, CommanderError } from "commander";
 import { VERSION } from "../base/version.ts";
 import { COMMANDS } from "./commands.ts";
+import { withExamples } from "./examples.ts";
 import { EXIT, type Exit } from "./exit.ts";
+import { unknownCommand } from "./help/unknown_command.ts";
+import { refusePipedConfig } from "./config_flags.ts";
+import { escapeControls, print } from "./output/terminal.ts";
 import { addRunOptions, type CommandContext, serve } from "./run/flags.ts";
+import { commandPath, commandTree, inheritFlags, StrictCommand } from "./strict_command.ts";
 
 /** Runs the command in `args` and returns its exit code. Writes to stdout and stderr. */
 export async function runCommandLine(
@@ -13,17 +17,30 @@ export async function runCommandLine(
 ): Promise<number> {
   let code: number = EXIT.ok;
   const program = buildProgram(context, (value) => code = value);
+  // Help and usage errors end the command, so they can wait for `print`, which handles `| head`.
+  let [out, err] = ["", ""];
+  for (const command of commandTree(program)) {
+    command.showHelpAfterError(`Run '${commandPath(command)} --help' for usage.`).configureOutput({
+      writeOut: (text) => out += text,
+      writeErr: (text) => err += text,
+      outputError: (text, write) => write(text.split("\n").map(escapeControls).join("\n")),
+    });
+  }
   try {
+    if (args.length === 0) program.help({ error: true });
     await program.parseAsync(args, { from: "user" });
     return code;
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
+    await print(out, Deno.stdout);
+    await print(err, Deno.stderr);
     return error.exitCode === 0 ? EXIT.ok : EXIT.usage;
   }
 }
 
-function buildProgram(context: CommandContext, exit: Exit): Command {
-  const program = new Command("pinnace")
+/** Defines all commands. `exit` receives the exit code of the one that runs. */
+export function buildProgram(context: CommandContext, exit: Exit): Command {
+  const program: Command = new StrictCommand("pinnace")
     .description(
       "Pinnace is an edge control plane that serves services defined in YAML over MCP and xDS.",
     )
@@ -32,24 +49,24 @@ function buildProgram(context: CommandContext, exit: Exit): Command {
     .helpCommand(false)
     .usage("--config <file|dir> [options]\n       pinnace <command> [options]")
     .enablePositionalOptions()
-    .exitOverride();
-  program.configureOutput({
-    outputError: (text, write) => write(`${text.trimEnd()}\n${HELP_HINT}`),
-  });
-  addRunOptions(program).argument("[command]").action(async (name: string | undefined) =>
+    .exitOverride()
+    .hook("preAction", (_, command) => {
+      inheritFlags(program, command);
+      refusePipedConfig(command);
+    });
+  addRunOptions(program).argument("[command...]").action(async ([name]: string[]) =>
     name === undefined ? exit(await serve(program, context)) : unknownCommand(program, name)
   );
   for (const [heading, commands] of Object.entries(COMMANDS)) {
     program.commandsGroup(heading);
     for (const add of commands) add(program, exit, context);
   }
-  return program;
-}
-
-const HELP_HINT = "Run 'pinnace --help' for usage.\n";
-
-function unknownCommand(program: Command, name: string): never {
-  const near = nearest(name, program.commands.map((command) => command.name()));
-  const hint = near === undefined ? "" : `\n(Did you mean ${near}?)`;
-  return program.error(`error: unknown command '${name}'${hint}`);
+  program.configureHelp({ subcommandTerm: (command) => command.name() });
+  return withExamples(
+    program,
+    ["Get started: write pinnace.yaml, then check it", "init && pinnace validate pinnace.yaml"],
+    ["Serve it", "--config pinnace.yaml"],
+    ["In another terminal, see who is connected", "status --config pinnace.yaml"],
+    ["Show the options and examples of a command", "help validate"],
+  );
 }

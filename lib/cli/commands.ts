@@ -2,12 +2,14 @@
 import type { Command } from "commander";
 import { addCertsCommands } from "./certs/flags.ts";
 import { addClusterCommands } from "./cluster/commands.ts";
+import { addCompletionCommand } from "./completion/flags.ts";
 import { addDiffCommand } from "./diff/flags.ts";
 import type { Exit } from "./exit.ts";
 import { addExplainCommand } from "./explain/flags.ts";
 import { addHealthcheckCommand } from "./healthcheck/flags.ts";
+import { addHelpCommand } from "./help/flags.ts";
 import { addInitCommands } from "./init/flags.ts";
-import { addProbeCommand } from "./probe/flags.ts";
+import { addProbeCommand } from "./probe/command.ts";
 import { addRenderCommand } from "./render/flags.ts";
 import { addRulesCommand } from "./rules/flags.ts";
 import { addRunCommand, type CommandContext } from "./run/flags.ts";
@@ -15,6 +17,7 @@ import { addSnapshotCommands } from "./snapshots/flags.ts";
 import { addSourceCommands } from "./sources/flags.ts";
 import { addStatusCommand } from "./status/flags.ts";
 import { addValidateCommand } from "./validate/flags.ts";
+import { addVersionCommand } from "./version/flags.ts";
 
 /** Adds one command, with its subcommands, to the program. */
 type AddCommand = (program: Command, exit: Exit, context: CommandContext) => void;
@@ -43,5 +46,10 @@ export const COMMANDS: Readonly<Record<string, readonly AddCommand[]>> = {
   "Inspect other systems:": [
     addProbeCommand,
     addClusterCommands,
+  ],
+  "Other commands:": [
+    addCompletionCommand,
+    addVersionCommand,
+    addHelpCommand,
   ],
 };

@@ -1,5 +1,5 @@
 /** Loads a configuration once, for commands that do not run the daemon. */
-import { resolve } from "node:path";
+import { resolve, sep } from "node:path";
 import { registerKinds } from "../daemon/config/kinds.ts";
 import { ConfigReader, type WrittenSettings } from "../config/load.ts";
 import type { LoadedManifest } from "../config/services/manifests.ts";
@@ -7,10 +7,14 @@ import type { LoadResult } from "../config/worker/messages.ts";
 import type { LoadedService } from "../config/services/services.ts";
 import { type Finding, formatFinding, type Position } from "../model/finding.ts";
 import { istioConverter } from "../daemon/config/converter.ts";
+import { inputName, isPipe } from "./input/paths.ts";
+import { readPipe } from "./input/read_pipe.ts";
 import { escapeControls } from "./output/terminal.ts";
 
 export interface ReadConfig {
   readonly result: LoadResult;
+  /** The absolute base of relative paths and of the objects' file names. */
+  readonly folder: string;
   /** The findings with line and column, sorted by position. */
   readonly findings: readonly Finding[];
   /** The services in effect, with their generated resources. */
@@ -29,10 +33,17 @@ export interface ReadConfig {
   readonly positionOf: (file: string, path: NonNullable<Finding["path"]>) => Position;
 }
 
+/** One path or several, to read together. `-` is standard input. */
+export type ConfigPaths = string | readonly string[];
+
 /** Reads, validates and converts a configuration. */
-export function readConfig(config: string): ReadConfig {
+export function readConfig(config: ConfigPaths): ReadConfig {
   registerKinds();
-  const reader = new ConfigReader(resolve(config), { converter: istioConverter() });
+  const inputs = new Map([config].flat().map((path) => [resolve(inputName(path)), path]));
+  const piped = new Map(
+    [...inputs].filter(([, path]) => isPipe(path)).map(([key, path]) => [key, readPipe(path)]),
+  );
+  const reader = new ConfigReader([...inputs.keys()], { converter: istioConverter(), piped });
   const result = reader.load({ full: true });
   const findings = reader.locate().toSorted(byPosition);
   const withFindings: ReadConfig["withFindings"] = (more) => {
@@ -44,9 +55,10 @@ export function readConfig(config: string): ReadConfig {
     const query = { severity: "warning", rule: "", message: "", position: { file }, path } as const;
     return reader.addPositions([query])[0]!.position!;
   };
-  const { services, manifests, written } = reader;
+  const { folder = Deno.cwd(), services, manifests, written } = reader;
   const pathOf: ReadConfig["pathOf"] = (loaded) => reader.pathOf(loaded);
-  return { result, findings, services, manifests, pathOf, written, withFindings, positionOf };
+  const lookups = { pathOf, withFindings, positionOf };
+  return { result, folder, findings, services, manifests, written, ...lookups };
 }
 
 /** Formats findings one per line, with shortened file paths. */
@@ -83,7 +95,7 @@ export function withShortPath<Found extends Finding>(finding: Found): Found {
 
 /** Makes a path relative to the working directory if it is inside it. */
 export function shortPath(path: string): string {
-  const cwd = `${Deno.cwd()}/`;
+  const cwd = Deno.cwd() + sep;
   return path.startsWith(cwd) ? path.slice(cwd.length) : path;
 }
 

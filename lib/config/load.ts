@@ -20,20 +20,21 @@ import {
 import { type ConfigDigest, digestOf } from "./files/digest.ts";
 import { type Environment, processEnvironment } from "./settings/expand.ts";
 import { FileSet, type Stamps } from "./files/file_set.ts";
-import { findIncluded, findRoot, type Included, type Root, RootError } from "./files/files.ts";
+import { findIncluded, type Included, type Root } from "./files/files.ts";
 import { boundFindings, locateFindings } from "./findings.ts";
+import { findInputs } from "./inputs.ts";
 import type { LoadResult, Seed } from "./worker/messages.ts";
 import { checkAcrossFiles, pathsOf } from "./cross_file_checks.ts";
 import type { LoadedManifest } from "./services/manifests.ts";
 import { hasVanished } from "./files/missing_files.ts";
-import { subfolderAdvice, unreadSubfolders } from "./files/subfolders.ts";
+import { unreadSubfolders } from "./files/subfolders.ts";
 import { describeSkipped } from "./skipped.ts";
 import { decode } from "./yaml/encoding.ts";
 import type { Path } from "./problem.ts";
 import { recordsOf } from "./worker/seed.ts";
 import type { SettingsInput } from "./settings/schema.ts";
 import type { LoadedService } from "./services/services.ts";
-import { isError, type SourceFile } from "./source_file.ts";
+import { isError, type ReadContext, type SourceFile } from "./source_file.ts";
 import { parseSize } from "./settings/units.ts";
 import type { Writes } from "./watch/watch_messages.ts";
 import type { WriteTracker } from "./watch/write_tracker.ts";
@@ -46,6 +47,8 @@ export interface ReaderOptions {
   readonly hostName?: string | undefined;
   /** If absent, every file is assumed to be completely written. */
   readonly writes?: WriteTracker;
+  /** The content of pipes, which the caller has read, by the path that stands for each. */
+  readonly piped?: ReadContext["piped"];
 }
 
 /** The settings of one file, as written. */
@@ -65,7 +68,7 @@ export interface LoadOptions {
 }
 
 /** Size limit of each `--config` file, in bytes. Fixed because these files set `limits.file`. */
-const MAIN_FILE_LIMIT = parseSize(DEFAULT_FILE_LIMIT)!;
+export const MAIN_FILE_LIMIT: number = parseSize(DEFAULT_FILE_LIMIT)!;
 
 /**
  * The maximum number of read-aheads per load; one save causes two events. During a burst of edits
@@ -75,7 +78,8 @@ const MAX_READ_AHEADS = 2;
 
 /** Loads one configuration repeatedly, on one thread. Never throws because of a file's content. */
 export class ConfigReader {
-  readonly #config: string;
+  readonly #inputs: readonly string[];
+  readonly #context: ReadContext;
   readonly #converter: Converter;
   readonly #hostName: string;
   readonly #environment: Environment;
@@ -94,6 +98,7 @@ export class ConfigReader {
   #readAhead: Stamps | undefined;
   #readAheadCount = 0;
   #loaded = false;
+  #folder: string | undefined;
   #include: readonly string[] = [];
   #layoutKey: string | undefined;
   /** Whether the next usable result must hold the complete state. */
@@ -104,15 +109,16 @@ export class ConfigReader {
   #paths: ReadonlyMap<LoadedService | LoadedManifest, Path> | undefined;
   #written: readonly WrittenSettings[] = [];
 
-  /** `config` is the absolute path of a file or folder. */
-  constructor(config: string, options: ReaderOptions) {
+  /** `config` is the absolute path of a file or folder, or a list of them to read together. */
+  constructor(config: string | readonly string[], options: ReaderOptions) {
     const { converter, environment = processEnvironment, hostName = Deno.hostname() } = options;
-    this.#config = config;
+    this.#inputs = [config].flat();
+    this.#context = { converter, environment, piped: options.piped };
     this.#converter = converter;
     this.#hostName = hostName;
     this.#environment = environment;
     this.#writes = options.writes;
-    this.#files = new FileSet({ converter, environment });
+    this.#files = new FileSet(this.#context);
   }
 
   /** Sets the last published state, the fallback for broken files. Ignored after the first load. */
@@ -124,6 +130,11 @@ export class ConfigReader {
     this.#stored = { files, include: seed.settings.include.join() };
     this.#files.seed(records, shortHostDomain(seed.settings.defaults));
     this.#causes.seed(records, seed.settings);
+  }
+
+  /** The absolute base of relative paths and file names. Undefined until the inputs are found. */
+  get folder(): string | undefined {
+    return this.#folder;
   }
 
   /** The services in effect. */
@@ -154,7 +165,7 @@ export class ConfigReader {
     const root = this.#findRoot();
     if ("severity" in root) {
       this.#layoutKey = root.message;
-      return this.#unusable([root], [this.#config], { id, start });
+      return this.#unusable([root], this.#inputs, { id, start });
     }
     this.#files.begin(stamps);
     this.#writes?.begin(writes, !this.#loaded);
@@ -284,19 +295,9 @@ export class ConfigReader {
   }
 
   #findRoot(): Root | Finding {
-    try {
-      return findRoot(this.#config);
-    } catch (error) {
-      if (!(error instanceof RootError)) throw error;
-      const hint = subfolderAdvice(error.subfolders) ?? error.hint;
-      return {
-        severity: "error",
-        rule: "config/read",
-        message: error.message,
-        position: { file: this.#config },
-        ...(hint === undefined ? {} : { hint }),
-      };
-    }
+    const root = findInputs(this.#inputs, this.#context, MAIN_FILE_LIMIT);
+    if (!("severity" in root)) this.#folder = root.folder;
+    return root;
   }
 
   /** Returns the content in effect before this load, or that of the seed. */

@@ -30,6 +30,7 @@ import {
 import { decode } from "./yaml/encoding.ts";
 import { type Path, type Problem, problem, toFinding, type WithPath } from "./problem.ts";
 import {
+  boundBytes,
   checkBlankEnd,
   checkFinalNewline,
   checkPrefix,
@@ -79,6 +80,8 @@ export interface Body {
 export interface ReadContext {
   readonly converter: Converter;
   readonly environment: Environment;
+  /** Content to use in place of reading these paths, because a pipe can be read only once. */
+  readonly piped?: ReadonlyMap<string, FileBytes> | undefined;
 }
 
 /** The last published services and manifests of a file. */
@@ -171,7 +174,7 @@ export class SourceFile implements ConfigFile {
   refresh(limits: ReadLimits, stamp?: string): void {
     const isAllowed = this.#bytes !== undefined && !checkSize(this.#bytes.length, limits);
     if (isAllowed && stamp !== undefined && stamp === stampOf(this.path)) return;
-    const now = readBounded(this.path, limits);
+    const now = this.#read(limits);
     this.info = now.info;
     if (this.#isSame(now)) return;
     this.#bytes = now.bytes;
@@ -181,7 +184,13 @@ export class SourceFile implements ConfigFile {
 
   /** Returns whether the file differs from the bytes last read. */
   differs(limits: ReadLimits): boolean {
-    return !this.#isSame(readBounded(this.path, limits));
+    return !this.#isSame(this.#read(limits));
+  }
+
+  #read(limits: ReadLimits): FileBytes {
+    const piped = this.#context.piped?.get(this.path);
+    if (piped === undefined) return readBounded(this.path, limits);
+    return piped.bytes === undefined ? piped : boundBytes(piped.bytes, limits);
   }
 
   #isSame({ bytes, failure }: FileBytes): boolean {

@@ -24,39 +24,62 @@ Deno.test("command line: suggests a misspelt command and exits 2", async () => {
   assertStringIncludes(stderr, "unknown command 'rendr'\n(Did you mean render?)");
 });
 
-Deno.test("command line: reports a missing --config", async () => {
-  for (const args of [[], ["run"], ["validate"], ["render"]]) {
+Deno.test("command line: reports a missing configuration", async () => {
+  const cases = [
+    [["run"], "--config is required, for example --config"],
+    [["--adopt-store"], "--config is required, for example --config"],
+    [["validate"], "no configuration given; pass a file"],
+    [["render", "shop/orders"], 'no configuration given (there is no file "shop/orders")'],
+    [["explain", "orders"], "no configuration given; pass a file"],
+  ] as const;
+  for (const [args, message] of cases) {
     const { code, stderr } = await pinnace(...args);
     assertEquals(code, 2);
-    assertStringIncludes(stderr, "--config is required, for example --config");
+    assertStringIncludes(stderr, message);
   }
 });
 
-Deno.test("command line: the manual documents every option", async () => {
-  const docs = await Deno.readTextFile("docs/commands.md") +
-    await Deno.readTextFile("docs/admin.md");
-  const explained = new Set(docs.match(/--[a-z][a-z-]+/g));
-  for (
-    const command of [
-      ["run"],
-      ["validate"],
-      ["render"],
-      ["diff"],
-      ["explain"],
-      ["status"],
-      [
-        "probe",
-      ],
-      ["snapshots", "confirm"],
-      ["cluster", "list"],
-      ["cluster", "remove"],
-    ]
-  ) {
-    const { stdout } = await pinnace(...command, "--help");
-    const options = [...stdout.matchAll(/^ {2}(?:-\w, )?(--[a-z-]+)/gm)].map(([, name]) => name!);
-    assertEquals(options.length > 1, true);
-    assertEquals(options.filter((name) => name !== "--help" && !explained.has(name)), []);
+Deno.test("command line: suggests what to type for a file in place of a command", async () => {
+  for (const first of [[], ["run"]]) {
+    const { code, stderr } = await pinnace(...first, "my edge.yaml", "--store", "$s");
+    assertEquals(code, 2);
+    assertStringIncludes(stderr, "To serve it:  pinnace --config 'my edge.yaml' --store '$s'\n");
+    assertStringIncludes(stderr, "To check it:  pinnace validate 'my edge.yaml'\n");
   }
+});
+
+Deno.test("command line: no value of a flag is dropped", async () => {
+  const cases = [
+    [["run", "-c", "a", "-c", "b"], '--config takes one value, but was given "a" and "b"'],
+    [["-c", "a", "--config=b"], "--config takes one value"],
+    [["-c", "a", "run", "-c", "b"], "--config takes one value"],
+    [
+      ["snapshots", "list", "--admin", "127.0.0.1:2", "--admin", "127.0.0.1:3"],
+      "--admin takes one",
+    ],
+    [["render", "a.yaml", "--as", "envoy", "--as", "grpc"], "--as takes one value"],
+    [["--store", "s", "validate", "a.yaml"], "unknown option '--store'"],
+    [["run", "-c", "-"], "'pinnace run' cannot read its configuration from a pipe"],
+  ] as const;
+  for (const [args, message] of cases) {
+    const { code, stderr } = await pinnace(...args);
+    assertStringIncludes(stderr, message);
+    assertEquals(code, 2);
+  }
+  await using dir = await folder({ "p.yaml": GOOD });
+  const same = ["--as", "istio", "--as", "ISTIO", "--format", "json", "-o", "names"];
+  assertEquals(await pinnace("-c", `${dir.path}/p.yaml`, "render", ...same), {
+    code: 0,
+    stdout: "ServiceEntry/default/orders\nServiceEntry/shop/billing\n",
+    stderr: "",
+  });
+});
+
+Deno.test("version: prints what --version prints, or JSON", async () => {
+  const flag = await pinnace("--version");
+  assertEquals(await pinnace("version"), flag);
+  const { version, deno } = JSON.parse((await pinnace("version", "--output=JSON")).stdout);
+  assertEquals([`pinnace ${version}\n`, deno], [flag.stdout, Deno.version.deno]);
 });
 
 Deno.test("command line: admin commands exit 1 if nothing answers", async () => {
@@ -73,7 +96,10 @@ Deno.test("command line: invalid status and probe options exit 2 before connecti
     [["probe"], "missing required argument 'address'"],
     [["probe", "nowhere"], 'error: invalid address "nowhere": expected host:port'],
     [["probe", "a:1", "--protocol", "http"], "Allowed choices are mcp, ads, ads-delta"],
-    [["probe", "a:1", "--timeout", "soon"], "invalid --timeout soon: expected a duration"],
+    [
+      ["probe", "a:1", "--as", "Envoy", "--protocol", "ADS", "-o", "JSON", "--timeout", "soon"],
+      "invalid --timeout soon: expected a duration",
+    ],
     [["probe", "a:1", "--folow"], "Did you mean --follow?"],
   ];
   for (const [args, message] of wrong) {

@@ -33,6 +33,17 @@ class CommandContext {
   readonly stdout = new Output();
   readonly stderr = new Output();
   readonly listeners = new Map<Deno.Signal, () => void>();
+  /** The part of standard input that has not been read. */
+  input: Uint8Array = new Uint8Array();
+  readonly stdin = {
+    isTerminal: () => false,
+    readSync: (buffer: Uint8Array) => {
+      const part = this.input.subarray(0, buffer.length);
+      buffer.set(part);
+      this.input = this.input.subarray(part.length);
+      return part.length || null;
+    },
+  };
 }
 
 const current = new AsyncLocalStorage<CommandContext>();
@@ -56,6 +67,7 @@ for (const stream of ["stdout", "stderr"] as const) {
   redirect(Deno, stream, (context) => context[stream].deno);
   redirect(process, stream, (context) => context[stream].node);
 }
+redirect(Deno, "stdin", ({ stdin }) => stdin);
 redirect(Deno, "addSignalListener", ({ listeners }) => listeners.set.bind(listeners));
 redirect(Deno, "removeSignalListener", ({ listeners }) => listeners.delete.bind(listeners));
 
@@ -67,7 +79,8 @@ export class InProcess implements AsyncDisposable {
   readonly #context = new CommandContext();
   #ended: Deno.CommandStatus | undefined;
 
-  constructor(args: readonly string[]) {
+  constructor(args: readonly string[], input: Uint8Array = new Uint8Array()) {
+    this.#context.input = input;
     this.exited = current.run(this.#context, () => runCommandLine(args, { workerUrl: MAIN }));
     this.exited.catch((error) => {
       this.#context.stderr.text += `${Deno.inspect(error)}\n`;

@@ -1,23 +1,37 @@
 /** Subcommands of `pinnace cluster`. */
 import type { Command } from "commander";
+import { type Example, withExamples } from "../examples.ts";
 import { formatOption } from "../flags.ts";
 import { addClusterOptions, type ClusterCommandFlags, clusterFlagsError } from "./flags.ts";
+
+const LIST: Example = ["List the owners in a cluster", "cluster list --kubeconfig prod.yaml"];
+const REMOVE: Example = [
+  "Delete the objects of a decommissioned edge",
+  "cluster remove edge-ams --kubeconfig prod.yaml --yes",
+];
 
 /** Adds `cluster` and its subcommands. `exit` sets the exit code. */
 export function addClusterCommands(program: Command, exit: (code: number) => void): void {
   const cluster = program.command("cluster").helpCommand(false)
     .description("List or remove what Pinnace has written to a Kubernetes cluster");
-  const add = (name: string, description: string) =>
-    addClusterOptions(cluster.command(name).description(description))
+  withExamples(cluster, LIST, REMOVE);
+  const add = (name: string, description: string, ...examples: readonly Example[]) =>
+    addClusterOptions(withExamples(cluster.command(name).description(description), ...examples))
       .option("-c, --config <file|dir>", "Configuration that has the sink")
       .option("--sink <name>", "Use the cluster of this Kubernetes sink")
       .hook("preAction", checkFlags);
-  add("list", "List the owners of objects, with their Leases")
+  add("list", "List the owners of objects, with their Leases", LIST, [
+    "Use the cluster of a sink",
+    "cluster list --config pinnace.yaml --sink prod",
+  ])
     .addOption(formatOption("json"))
     .action(async (flags: ClusterCommandFlags) =>
       exit(await (await import("./list.ts")).list(flags))
     );
-  add("remove", "Delete the objects and the Lease of an owner")
+  add("remove", "Delete the objects and the Lease of an owner", [
+    "Show what would be deleted",
+    "cluster remove edge-ams --kubeconfig prod.yaml",
+  ], REMOVE)
     .argument("<owner>", "Owner name, as shown by `pinnace cluster list`")
     .option("--yes", "Delete them (default: only show what would be deleted)")
     .action(async (owner: string, flags: ClusterCommandFlags) =>

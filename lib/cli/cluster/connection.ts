@@ -1,8 +1,6 @@
 /** Finds the cluster that the flags select, and connects to it. */
-import { resolve } from "node:path";
 import { listFirst } from "../../base/text.ts";
 import { TokenFileError } from "../../base/token_file.ts";
-import { folderOf } from "../../daemon/config/store_path.ts";
 import { kubernetesSinks } from "../../model/kubernetes_sinks.ts";
 import type { KubernetesSettings, Settings } from "../../model/settings.ts";
 import { ApiClient } from "../../sinks/kubernetes/api/client.ts";
@@ -41,7 +39,7 @@ export const MAX_NAMES = 20;
 /** Returns the cluster of `--sink`, or of `--kubeconfig`, with which the sink may be of any kind. */
 export function targetOf(
   { sink, kubeconfig, context, namespace }: ClusterFlags,
-  config?: { readonly path: string; readonly settings: Settings },
+  config?: { readonly folder: string; readonly settings: Settings },
 ): Target {
   const own = sink === undefined ? {} : sinkSettings(sink, config!.settings);
   const namespaces = namespace && { namespaces: [...new Set(namespace)] };
@@ -60,7 +58,7 @@ export function targetOf(
       `the sink ${sink} uses its pod's service account; outside a pod, add --kubeconfig FILE`,
     );
   }
-  return { ...own, ...namespaces, folder: config ? folderOf(resolve(config.path)) : Deno.cwd() };
+  return { ...own, ...namespaces, folder: config?.folder ?? Deno.cwd() };
 }
 
 /** Connects and calls `use`. Converts the errors of the credentials and the API to ClusterError. */
@@ -90,7 +88,7 @@ export async function runClusterCommand(
   const screens = standardScreens();
   try {
     const { config: path } = flags;
-    const config = path === undefined ? undefined : { path, settings: settingsOf(path) };
+    const config = path === undefined ? undefined : settingsOf(path);
     const recorded = path === undefined ? [] : (await readSinkState(path, undefined)).namespaces;
     const target = { ...targetOf(flags, config), recorded };
     await withCluster(target, (connection) => command(connection, screens));
@@ -118,9 +116,9 @@ function sinkSettings(name: string, settings: Settings): KubernetesSettings | un
 }
 
 /** Errors in services do not matter here. */
-function settingsOf(config: string): Settings {
-  const { result: { settings }, findings } = readConfig(config);
-  if (settings !== undefined) return settings;
+function settingsOf(config: string): { readonly folder: string; readonly settings: Settings } {
+  const { result: { settings }, folder, findings } = readConfig(config);
+  if (settings !== undefined) return { folder, settings };
   const why = describeFindings(findings).trimEnd();
   throw new ClusterError(`cannot read the configuration; use --kubeconfig FILE:\n${why}`);
 }

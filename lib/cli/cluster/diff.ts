@@ -1,7 +1,8 @@
-/** `pinnace diff` with a cluster as the old side. It only lists objects. */
+/** `pinnace diff` with a cluster as the old side. It only reads. */
 import { listFirst, plural } from "../../base/text.ts";
 import { kindByName } from "../../model/kind.ts";
 import { kubernetesSinks, replicaSink } from "../../model/kubernetes_sinks.ts";
+import { namespaceOf } from "../../model/resource.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import {
   type ApiObject,
@@ -18,13 +19,14 @@ import { snapshotOf } from "../config_snapshot.ts";
 import { printReport } from "../diff/diff.ts";
 import type { DiffReport } from "../diff/report.ts";
 import { readValidConfig, SideError } from "../diff/side.ts";
+import { inputName } from "../input/paths.ts";
 import type { Screens } from "../output/terminal.ts";
 import { describeRemoteSources } from "../read_config.ts";
 import { changesOf } from "./changes.ts";
 import { ClusterError, MAX_NAMES, type Target, targetOf, warn, withCluster } from "./connection.ts";
 import type { ClusterFlags } from "./flags.ts";
-import { describeGaps, requireListed, type Search, search } from "./search.ts";
-import { readSinkState } from "./sink_state.ts";
+import { describeGaps, missingNamespaces, requireListed, type Search, search } from "./search.ts";
+import { readSinkState, type SinkState } from "./sink_state.ts";
 
 export interface ClusterDiffOptions extends ClusterFlags {
   readonly config: string;
@@ -48,7 +50,7 @@ async function compare(options: ClusterDiffOptions, screens: Screens): Promise<D
   const snapshot = snapshotOf(read)!;
   const { settings } = snapshot;
   refuseReplica(snapshot, sink);
-  const target = targetOf(options, { path: config, settings });
+  const target = targetOf(options, { folder: read.folder, settings });
   const state = await readSinkState(config, options.store);
   const hasInstance = read.written.some((one) => one.settings.instance !== undefined);
   const known = options.owner ?? target.owner ?? (hasInstance ? settings.instance : state.instance);
@@ -57,8 +59,8 @@ async function compare(options: ClusterDiffOptions, screens: Screens): Promise<D
   const desired = desiredOf(snapshot, sink);
   const scopes = [...scopesOf(desired).values()];
   refuseExcluded(scopes, target, options);
-  const candidates = [...scopes.map(({ namespace }) => namespace), ...state.namespaces];
-  const { server, found, contents } = await readCluster(target, owner, candidates);
+  const needed = new Set(scopes.map(({ namespace }) => namespace));
+  const { server, found, contents, missing } = await readCluster(target, owner, needed, state);
   requireScopes(scopes, found);
   const hasRemote = describeRemoteSources(read) !== "";
   const stored = hasRemote ? state.snapshot() : undefined;
@@ -70,9 +72,14 @@ async function compare(options: ClusterDiffOptions, screens: Screens): Promise<D
       hasRemote && (stored === undefined || stored.origins?.get(kind)?.get(name) !== undefined),
   });
   const doubts = describeDoubts(changes, snapshot, stored);
-  await warn(screens, [...describeGaps(found), ...warnings, ...doubts]);
+  await warn(screens, [
+    ...describeGaps(found),
+    ...describeMissing(missing),
+    ...warnings,
+    ...doubts,
+  ]);
   await screens.err.write(describeRemoteSources(read));
-  return { old: { label: server, owner }, new: { label: config }, ...changes };
+  return { old: { label: server, owner }, new: { label: inputName(config) }, ...changes };
 }
 
 /** Names the ways in which remote sources may make the result differ from what the sink does. */
@@ -117,15 +124,25 @@ function desiredOf(snapshot: Snapshot, sink: string | undefined): Collections {
   }));
 }
 
-function readCluster(target: Target, owner: string, candidates: readonly string[]) {
+function readCluster(target: Target, owner: string, needed: ReadonlySet<string>, state: SinkState) {
   return withCluster(target, async (connection) => {
     const label = ownerLabel(owner);
     const contents = new Map<string, ApiObject>();
-    const found = await search(connection, candidates, (live, object) => {
+    const found = await search(connection, [...needed, ...state.namespaces], (live, object) => {
       if (live.owner === label) contents.set(live.uid, object);
     });
-    return { server: connection.resources.client.access.server, found, contents };
+    const empty = needed.difference(new Set(found.objects.map(({ name }) => namespaceOf(name))));
+    const missing = await missingNamespaces(connection, [...empty]);
+    return { server: connection.resources.client.access.server, found, contents, missing };
   });
+}
+
+function describeMissing(namespaces: readonly string[]): string[] {
+  if (namespaces.length === 0) return [];
+  return [
+    `the cluster has no namespace ${listFirst(namespaces, MAX_NAMES)}; ` +
+    "the sink cannot write there until you create it",
+  ];
 }
 
 function refuseExcluded(scopes: readonly Scope[], target: Target, flags: ClusterFlags): void {

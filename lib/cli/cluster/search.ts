@@ -58,6 +58,23 @@ export async function search(
   return { objects: lists.flat(), listed, failed };
 }
 
+/** Returns those of `names` that do not exist. One that the account may not get counts as existing. */
+export async function missingNamespaces(
+  { resources: { client }, signal }: Connection,
+  names: readonly string[],
+): Promise<string[]> {
+  const missing: string[] = [];
+  await forEachConcurrently(names, MAX_IN_FLIGHT, async (name) => {
+    try {
+      await client.call({ method: "GET", path: `/api/v1/namespaces/${name}` }, signal);
+    } catch (error) {
+      if (!hasStatus(error, 403, 404)) throw error;
+      if (error.status === 404) missing.push(name);
+    }
+  });
+  return missing.sort();
+}
+
 /** Returns the owner for which Pinnace wrote an object. A copy or a relabelled object has none. */
 export function writtenFor({ isWritten, owner, annotations }: LiveObject): string | undefined {
   const name = annotations[OWNER_KEY];

@@ -3,6 +3,7 @@ import { resolve } from "node:path";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { disk } from "../../store/file_system.ts";
 import { SideError } from "../diff/side.ts";
+import { isPipe } from "../input/paths.ts";
 import { chooseStore, newestSnapshot } from "../run/store_choice.ts";
 
 export interface SinkState {
@@ -14,8 +15,12 @@ export interface SinkState {
   readonly snapshot: () => Snapshot | undefined;
 }
 
+/** A configuration from a pipe has no default store. */
+const NO_STATE: SinkState = { instance: undefined, namespaces: [], snapshot: () => undefined };
+
 /** Uses `store` whichever configuration it belongs to, because the files may be a draft. */
 export async function readSinkState(config: string, store: string | undefined): Promise<SinkState> {
+  if (store === undefined && isPipe(config)) return NO_STATE;
   const flags = { config: resolve(config), ...(store && { store, adoptStore: true }) };
   const { place, record } = await chooseStore(flags, disk, () => {});
   const snapshot = () => newestSnapshot(place);

@@ -2,10 +2,15 @@
 import type { Command } from "commander";
 import { addAdminTlsOptions, type AdminTlsFlags } from "../admin/tls_flags.ts";
 import { addClusterOptions, type ClusterFlags, clusterFlagsError } from "../cluster/flags.ts";
+import { withExamples } from "../examples.ts";
 import type { Exit } from "../exit.ts";
 import { formatOption, optionName } from "../flags.ts";
+import { flaggedFiles, withFiles } from "../input/flags.ts";
+import { isStdin } from "../input/paths.ts";
 
 export interface DiffFlags extends AdminTlsFlags, ClusterFlags {
+  /** Already among the sides. The admin client would take it for the instance's own. */
+  readonly config?: unknown;
   readonly owner?: string;
   readonly admin?: string;
   readonly store?: string;
@@ -19,19 +24,39 @@ const ADMIN_FLAGS = ["admin", "tokenFile", "ca", "cert", "key", "serverName"] as
 const CLUSTER_FLAGS = ["context", "namespace", "owner"] as const;
 
 export function addDiffCommand(program: Command, exit: Exit): void {
-  const command = addDiffOptions(program.command("diff"));
-  command.action(async (first: string, second: string | undefined, flags: DiffFlags) => {
-    const done = await runDiff(flags, [first, second]);
+  const command = withExamples(
+    addDiffOptions(program.command("diff")),
+    ["Compare two configurations", "diff old.yaml new.yaml"],
+    ["Show the changes since the last commit", {
+      line: "git show HEAD:./pinnace.yaml | pinnace diff - pinnace.yaml",
+    }],
+    ["Preview a change to a running instance", "diff --admin 127.0.0.1:15014 new.yaml"],
+    ["Show what a Kubernetes sink would write", "diff --sink prod pinnace.yaml"],
+  );
+  command.action(async (_old: unknown, _new: unknown, flags: DiffFlags) => {
+    const done = await runDiff(flags, sidesOf(command));
     if (typeof done === "string") return command.error(`error: ${done}`);
     exit(done);
   });
 }
 
+/** Returns the positional and flagged sides in the order of the command line. */
+function sidesOf(command: Command): readonly string[] {
+  const [flagged, positional] = [flaggedFiles(command), command.args];
+  if (flagged.length === 0 || positional.length === 0) return [...flagged, ...positional];
+  const words = command.parent!.args;
+  const flagAt = words.findIndex((word) => /^(-[fc]|--(filename|config)(=|$))/.test(word));
+  return flagAt < words.lastIndexOf(positional[0]!)
+    ? [...flagged, ...positional]
+    : [...positional, ...flagged];
+}
+
 function addDiffOptions(command: Command): Command {
-  addAdminTlsOptions(command)
+  addAdminTlsOptions(withFiles(command))
+    .usage("[options] <old> [new]")
     .argument(
-      "<old>",
-      "Configuration, snapshot file, store, or running instance (http://host:port)",
+      "[old]",
+      "Configuration (- for standard input), snapshot file, store, or instance (http://host:port)",
     )
     .argument("[new]", "Configuration, snapshot file, store or instance to compare with")
     .option(
@@ -47,6 +72,7 @@ function addDiffOptions(command: Command): Command {
   return addClusterOptions(command)
     .option("--owner <name>", "Owner of the objects in the cluster (default: that of the sink)")
     .addOption(formatOption("json"))
+    .summary("Compare configurations, snapshots, instances or a cluster")
     .description(
       "Compare two configurations, snapshots or running instances, or a configuration with a cluster",
     );
@@ -55,14 +81,17 @@ function addDiffOptions(command: Command): Command {
 /** Runs the comparison and returns the exit code, or a usage error message. */
 export async function runDiff(
   flags: DiffFlags,
-  [first, second]: readonly (string | undefined)[],
+  [first, second, ...more]: readonly (string | undefined)[],
 ): Promise<number | string> {
+  if (first === undefined) return "missing required argument 'old'";
+  if (more.length > 0) return `expected at most two sides, but was given ${more.length + 2}`;
+  if (isStdin(first) && isStdin(second ?? "")) return "only one side can be standard input";
   if ((flags.sink ?? flags.kubeconfig) !== undefined) {
-    return await runClusterDiff(flags, first!, second);
+    return await runClusterDiff(flags, first, second);
   }
   const stray = CLUSTER_FLAGS.find((name) => flags[name] !== undefined);
   if (stray !== undefined) return `--${stray} needs --sink or --kubeconfig`;
-  const { admin, format = "text", ...adminOptions } = flags;
+  const { admin, format = "text", config: _, ...adminOptions } = flags;
   if (admin !== undefined && second !== undefined) {
     return "--admin replaces <old>; pass only one argument";
   }
@@ -73,8 +102,8 @@ export async function runDiff(
     ? "http"
     : "https";
   const sides = admin === undefined
-    ? { old: first!, new: second! }
-    : { old: admin.includes("://") ? admin : `${scheme}://${admin}`, new: first! };
+    ? { old: first, new: second! }
+    : { old: admin.includes("://") ? admin : `${scheme}://${admin}`, new: first };
   const [{ diff }, { standardScreens }] = await Promise.all([
     import("./diff.ts"),
     import("../output/terminal.ts"),

@@ -7,6 +7,7 @@ import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { isSnapshotFile, readSnapshotFile, storedFiles } from "../../store/stored_file.ts";
 import { AdminError, type AdminOptions, streamAdminLines } from "../admin/client.ts";
 import { objectsOf } from "../config_objects.ts";
+import { inputName, isPipe } from "../input/paths.ts";
 import { describeFindings, type ReadConfig, readConfig } from "../read_config.ts";
 
 /** An Istio object and its source. */
@@ -52,6 +53,7 @@ export async function readSide(
         `invalid admin address ${location}: expected a URL like http://127.0.0.1:15014`,
       );
     }
+    if (isPipe(location)) return configSide(location);
     const [stored] = storedFiles(location);
     if (stored !== undefined) return storedSide(stored);
     return Deno.statSync(location).isFile && isSnapshotFile(location)
@@ -71,7 +73,7 @@ export async function readSide(
 }
 
 function configSide(config: string): DiffSide {
-  return { label: config, objects: objectsOf(readValidConfig(config)), localOnly: true };
+  return { label: inputName(config), objects: objectsOf(readValidConfig(config)), localOnly: true };
 }
 
 /** Reads a configuration. Throws a {@link SideError} if it has errors. */

@@ -22,8 +22,6 @@ import { type ReadConfig, shortPath, withShortPath } from "../read_config.ts";
 export interface ExplainSources {
   readonly read: ReadConfig;
   readonly snapshot: Snapshot;
-  /** Absolute path of the directory that file names are relative to. */
-  readonly folder: string;
   /** The client types to explain. */
   readonly kinds: readonly ClientKind[];
 }
@@ -72,8 +70,9 @@ function inLowerCase(service: Service): Service {
 
 function positionOf(
   key: string,
-  { read, folder }: ExplainSources,
+  { read }: ExplainSources,
 ): Pick<Explanation, "file" | "line" | "column"> {
+  const { folder } = read;
   const from = read.services.find(({ name }) => name === key) ??
     read.manifests.find(({ kind, name }) => kind === "ServiceEntry" && name === key);
   const path = from && read.pathOf(from);

@@ -2,10 +2,9 @@
  * Command-line flags of `pinnace probe`. They are validated in `options.ts`, so that other commands
  * do not load the probe's dependencies.
  */
-import { type Command, Option } from "commander";
+import type { Command } from "commander";
 import type { ViewKind } from "../../view/client_views.ts";
-import type { Exit } from "../exit.ts";
-import { collect } from "../flags.ts";
+import { choiceOption, collect } from "../flags.ts";
 
 /** The protocol that the probe uses. */
 export type ProbeProtocol = "mcp" | "ads" | "ads-delta";
@@ -41,27 +40,23 @@ export interface ProbeFlags {
   readonly maxMessage: string;
 }
 
-export function addProbeCommand(program: Command, exit: Exit): void {
-  const command = addProbeOptions(program.command("probe"));
-  command.action(async (address: string, given: ProbeFlags) => {
-    const { readProbeOptions } = await import("./options.ts");
-    const options = readProbeOptions(address, given);
-    if (typeof options === "string") return command.error(`error: ${options}`);
-    exit(await (await import("./probe.ts")).probe(options));
-  });
-}
-
 /** Adds the argument and flags of `pinnace probe` to a command. */
 export function addProbeOptions(command: Command): Command {
   return command
     .argument("<address>", "Server address: host:port or xds://host:port")
     .addOption(
-      new Option("--protocol <name>", "Protocol (default: mcp, or ads with --as or an xDS type)")
-        .choices(["mcp", "ads", "ads-delta"]),
+      choiceOption(
+        "--protocol <name>",
+        "Protocol (default: mcp, or ads with --as or an xDS type)",
+        ["mcp", "ads", "ads-delta"],
+      ),
     )
     .addOption(
-      new Option("--as <kind>", "Subscribe as this client type would")
-        .choices(["envoy", "grpc", "dubbo"]),
+      choiceOption("--as <kind>", "Subscribe as this client type would", [
+        "envoy",
+        "grpc",
+        "dubbo",
+      ]),
     )
     .option(
       "--collection <name>",
@@ -93,8 +88,9 @@ export function addProbeOptions(command: Command): Command {
     )
     .option("--proxy <url>", "HTTP CONNECT proxy: http://[user:password@]host:port, or env")
     .addOption(
-      new Option("--format <format>", "Output format")
-        .choices(["text", "names", "yaml", "json"]).default("text"),
+      choiceOption("--format <format>", "Output format", ["text", "names", "yaml", "json"]).default(
+        "text",
+      ),
     )
     .option("--max-message <size>", "Maximum size of a received message", "64MiB")
     .description("Fetch and print resources from any MCP or ADS server");

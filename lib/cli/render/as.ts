@@ -19,7 +19,12 @@ import type { ProbeFormat } from "../probe/flags.ts";
 import type { ProbedResource } from "../probe/push.ts";
 import { resourceLabel, resourceObject, resourceText, resourceYaml } from "../probe/resource.ts";
 import { Progress } from "../output/progress.ts";
-import { describeFindings, describeRemoteSources, readConfig } from "../read_config.ts";
+import {
+  type ConfigPaths,
+  describeFindings,
+  describeRemoteSources,
+  readConfig,
+} from "../read_config.ts";
 import {
   escapeControls,
   paint,
@@ -34,7 +39,7 @@ import { listFirst } from "../../base/text.ts";
 
 /** Options of {@link renderAs}, not yet validated. */
 export interface RenderAsOptions {
-  readonly config: string;
+  readonly config: ConfigPaths;
   readonly as: ViewKind;
   /** The xDS types to print. Empty means all. */
   readonly types: readonly string[];
@@ -61,13 +66,19 @@ const MAX_LISTED = 3;
  * and otherwise 0.
  */
 export async function renderAs(options: RenderAsOptions): Promise<number> {
-  using interrupt = interruptSignal();
-  const { signal } = interrupt;
+  using stack = new DisposableStack();
+  let signal: AbortSignal | undefined;
   const { out, err } = standardScreens();
   try {
-    return await renderAsWith(options, { out, err, lookup: resolveHost, signal });
+    return await renderAsWith(options, {
+      ...{ out, err, lookup: resolveHost },
+      // A handler installed any earlier would keep Ctrl-C from ending a read of standard input.
+      get signal() {
+        return signal ??= stack.use(interruptSignal()).signal;
+      },
+    });
   } catch (error) {
-    if (!signal.aborted) throw error;
+    if (!signal?.aborted) throw error;
     await err.write("error: interrupted while resolving DNS names\n");
     return EXIT.failure;
   }

@@ -2,12 +2,12 @@
 import type { Command } from "commander";
 import type { ClientKind } from "../../model/settings.ts";
 import type { ProbeFormat } from "../probe/flags.ts";
-import { requiredConfig, withConfig } from "../config_flags.ts";
+import { withExamples } from "../examples.ts";
 import type { Exit } from "../exit.ts";
 import { choiceOption, collect } from "../flags.ts";
+import { requiredFiles, sortArguments, withFiles } from "../input/flags.ts";
 
-export interface RenderFlags {
-  readonly config: string;
+interface RenderFlags {
   readonly as?: ClientKind;
   readonly kind?: readonly string[];
   readonly collection?: readonly string[];
@@ -22,9 +22,19 @@ const ISTIO_FLAGS = ["kind", "collection"] as const;
 const XDS_FLAGS = ["type", "resource", "resolve"] as const;
 
 export function addRenderCommand(program: Command, exit: Exit): void {
-  const command = withConfig(addRenderOptions(program.command("render")));
-  command.action(async (names: string[], flags: RenderFlags) => {
-    const done = await runRender({ ...flags, config: requiredConfig(command) }, names);
+  const command = withExamples(
+    addRenderOptions(withFiles(program.command("render"))),
+    ["Print all Istio objects", "render pinnace.yaml"],
+    ["Print the objects of one service", "render pinnace.yaml shop/billing"],
+    [
+      "Read two files together, and list the names",
+      "render -f pinnace.yaml -f istio.yaml -o names",
+    ],
+    ["Print the clusters that Envoy receives", "render pinnace.yaml --as envoy --type CDS"],
+  );
+  command.action(async (args: string[], flags: RenderFlags) => {
+    const { files, names } = sortArguments(command, args, (arg) => arg.split("/").length === 2);
+    const done = await runRender(flags, requiredFiles(command, files, names), names);
     if (typeof done === "string") return command.error(`error: ${done}`);
     exit(done);
   });
@@ -32,7 +42,11 @@ export function addRenderCommand(program: Command, exit: Exit): void {
 
 function addRenderOptions(command: Command): Command {
   return command
-    .argument("[name...]", "Print only these services or objects (namespace/name)")
+    .usage("[options] [file...] [name...]")
+    .argument(
+      "[file|name...]",
+      "Files or directories to read together, and services or objects to print (namespace/name)",
+    )
     .addOption(
       choiceOption("--as <kind>", "Client type to render for (default: istio)", [
         "envoy",
@@ -60,9 +74,10 @@ function addRenderOptions(command: Command): Command {
 /** Renders the resources and returns the exit code, or a usage error message. */
 async function runRender(
   flags: RenderFlags,
+  config: readonly string[],
   names: readonly string[],
 ): Promise<number | string> {
-  const { config, as = "istio", kind = [], collection = [], format = "yaml" } = flags;
+  const { as = "istio", kind = [], collection = [], format = "yaml" } = flags;
   if (as === "istio") {
     const misplaced = XDS_FLAGS.find((name) => flags[name] !== undefined);
     if (misplaced !== undefined) return `--${misplaced} requires --as envoy, grpc or dubbo`;

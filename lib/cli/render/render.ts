@@ -1,16 +1,23 @@
 /** `pinnace render`: prints the Istio objects that sinks receive as Kubernetes manifests. */
 import { nearest } from "../../base/nearest.ts";
+import { shellWord } from "../../base/shell.ts";
 import { renderResource } from "../../convert/render.ts";
 import { KINDS } from "../../model/kind.ts";
 import { type ConfigObject, objectsOf, ownerOf } from "../config_objects.ts";
 import { EXIT } from "../exit.ts";
+import { exists } from "../input/paths.ts";
 import type { ProbeFormat } from "../probe/flags.ts";
-import { describeFindings, describeRemoteSources, readConfig } from "../read_config.ts";
+import {
+  type ConfigPaths,
+  describeFindings,
+  describeRemoteSources,
+  readConfig,
+} from "../read_config.ts";
 import { escapeControls, print, safeJson } from "../output/terminal.ts";
 import { dumpYaml } from "../output/dump_yaml.ts";
 
 export interface RenderOptions {
-  readonly config: string;
+  readonly config: ConfigPaths;
   /** The services or objects to print, as `namespace/name`. Empty means all. */
   readonly names: readonly string[];
   /** The kinds to print. Empty means all. */
@@ -81,7 +88,11 @@ function describeUnknown(
   const what = kinds.size === 0 ? "resource" : [...kinds].join(" or ");
   const names = new Set(known.flatMap((one) => [ownerOf(one), one.resource.name]));
   const near = nearest(name, names) ?? [...names].find((one) => one.endsWith(`/${name}`));
-  const hint = near === undefined ? "use namespace/name" : `did you mean ${near}?`;
+  const hint = exists(name)
+    ? `to read it as a file or directory, use -f ${shellWord(name)}`
+    : near === undefined
+    ? "use namespace/name"
+    : `did you mean ${near}?`;
   return escapeControls(`${what} ${name} not found; ${hint}`) + "\n";
 }
 

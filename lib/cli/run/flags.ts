@@ -2,7 +2,10 @@
 import type { Command } from "commander";
 import { STORE } from "../admin/flags.ts";
 import { requiredConfig, withConfig } from "../config_flags.ts";
+import { withExamples } from "../examples.ts";
 import type { Exit } from "../exit.ts";
+import { fileAdvice } from "../help/unknown_command.ts";
+import { exists, looksLikePath } from "../input/paths.ts";
 
 /** Values that the entry point passes to commands. */
 export interface CommandContext {
@@ -16,9 +19,23 @@ interface RunFlags {
 }
 
 export function addRunCommand(program: Command, exit: Exit, context: CommandContext): void {
-  const command = addRunOptions(program.command("run"))
-    .description("Serve a configuration (the default command)");
-  command.action(async () => exit(await serve(command, context)));
+  const command = withExamples(
+    addRunOptions(program.command("run")).description(
+      "Serve a configuration (the default command)",
+    ),
+    ["Serve a file, and apply its edits", "run --config pinnace.yaml"],
+    [
+      "Serve a directory, with the store elsewhere",
+      "run --config /etc/pinnace --store /var/lib/pinnace",
+    ],
+  );
+  command.allowExcessArguments().action(async () => {
+    const [stray] = command.args;
+    if (stray === undefined) return exit(await serve(command, context));
+    const isFile = looksLikePath(stray) || exists(stray);
+    const advice = isFile ? `\n${fileAdvice(command, stray)}` : "";
+    command.error(`error: unexpected argument '${stray}'${advice}`);
+  });
 }
 
 /** Adds the flags of `run` to a command. */

@@ -1,9 +1,10 @@
 /** Flags of `pinnace validate`. */
 import type { Command } from "commander";
 import type { ClientKind } from "../../model/settings.ts";
-import { requiredConfig, withConfig } from "../config_flags.ts";
+import { withExamples } from "../examples.ts";
 import type { Exit } from "../exit.ts";
 import { choiceOption, formatOption } from "../flags.ts";
+import { requiredFiles, withFiles } from "../input/flags.ts";
 
 interface ValidateFlags {
   readonly format?: "text" | "json" | "sarif";
@@ -11,7 +12,8 @@ interface ValidateFlags {
 }
 
 export function addValidateCommand(program: Command, exit: Exit): void {
-  const command = withConfig(program.command("validate"))
+  const command = withFiles(program.command("validate"))
+    .argument("[file...]", "Configurations to check, each on its own; - for standard input")
     .addOption(formatOption("json", "sarif"))
     .addOption(
       choiceOption("--as <kind>", "Check for these client types only (repeatable)", [
@@ -22,9 +24,16 @@ export function addValidateCommand(program: Command, exit: Exit): void {
       ], { repeatable: true }),
     )
     .description("Check a configuration for errors and warnings");
-  command.action(async ({ format = "text", as }: ValidateFlags) => {
-    const config = requiredConfig(command);
+  withExamples(
+    command,
+    ["Check a configuration", "validate pinnace.yaml"],
+    ["Check two configurations, with one report for CI", "validate edge.yaml hub/ -o sarif"],
+    ["Warn about what proxyless gRPC clients would lose", "validate pinnace.yaml --as grpc"],
+    ["Check generated manifests", { line: "helm template ./chart | pinnace validate -" }],
+  );
+  command.action(async (files: string[], { format = "text", as }: ValidateFlags) => {
+    const configs = requiredFiles(command, files);
     const { validate } = await import("./validate.ts");
-    exit(await validate({ config, format, ...(as && { as }) }));
+    exit(await validate({ configs, format, ...(as && { as }) }));
   });
 }

@@ -1,5 +1,5 @@
 /**
- * `pinnace validate`: checks a configuration and the files that it references, and reports findings
+ * `pinnace validate`: checks configurations and the files that they reference, and reports findings
  * by file and line.
  */
 import { resolve } from "node:path";
@@ -14,59 +14,88 @@ import {
   readConfig,
   withShortPath,
 } from "../read_config.ts";
-import { ruleLink } from "./rule_docs.ts";
-import { sarifLog } from "./sarif.ts";
-import { folderOf } from "../../daemon/config/store_path.ts";
+import { rulesHint } from "./rule_docs.ts";
+import { inputName } from "../input/paths.ts";
 import { plural } from "../../base/text.ts";
-import { print, safeJson } from "../output/terminal.ts";
+import { escapeControls, print, safeJson } from "../output/terminal.ts";
 
 export interface ValidateOptions {
-  readonly config: string;
+  /** Each is checked as a configuration of its own. */
+  readonly configs: readonly string[];
   readonly format: "text" | "json" | "sarif";
   /** The kinds of client to check. By default, all that the configuration can serve. */
   readonly as?: readonly ClientKind[];
 }
 
+/** The result for one configuration. */
+interface Checked {
+  readonly name: string;
+  readonly findings: readonly ReportedFinding[];
+  readonly report: FindingsReport;
+  /** Lines on what was not checked or not listed. */
+  readonly remarks: string;
+}
+
 /** Prints the findings. Returns 1 if any is an error, otherwise 0. */
-export async function validate({ config, format, as }: ValidateOptions): Promise<number> {
-  const read = readConfig(config);
-  const { result, written } = read;
-  const folder = folderOf(resolve(config));
-  const clients = clientFindings(read, folder, as);
-  const all = read.withFindings<ReportedFinding>([
-    ...await fileFindings(written, folder),
-    ...clients.findings,
-  ]);
-  const findings = all.map(withShortPath);
-  const report = findingsReport(findings, result.stats);
-  await print(formatReport(findings, report, format), Deno.stdout);
-  if (format === "text") await print(describeRules(findings), Deno.stderr);
-  await print(describeCounts(report), Deno.stderr);
-  await print(clients.remarks.map((line) => `${line}\n`).join(""), Deno.stderr);
-  await print(describeRemoteSources(read), Deno.stderr);
+export async function validate({ configs, format, as }: ValidateOptions): Promise<number> {
+  const all: Checked[] = [];
+  for (const config of new Map(configs.map((one) => [resolve(inputName(one)), one])).values()) {
+    all.push(await check(config, as));
+  }
+  const findings = distinctFindings(all);
+  const sum = (key: "files" | "services" | "manifests") =>
+    all.reduce((total, { report }) => total + report[key], 0);
+  const totals = { files: sum("files"), services: sum("services"), manifests: sum("manifests") };
+  const report = findingsReport(findings, totals);
+  await print(await formatReport(findings, report, format), Deno.stdout);
+  if (format === "text") await print(rulesHint(findings.map(({ rule }) => rule)), Deno.stderr);
+  for (const { name, report, remarks } of all) {
+    const prefix = all.length === 1 ? "" : `${escapeControls(name)}: `;
+    await print(prefix + describeCounts(report) + remarks, Deno.stderr);
+  }
   return report.errors === 0 ? EXIT.ok : EXIT.failure;
 }
 
-function formatReport(
+async function check(config: string, as: ValidateOptions["as"]): Promise<Checked> {
+  const read = readConfig(config);
+  const { result, written, folder } = read;
+  const clients = clientFindings(read, folder, as);
+  const findings = read.withFindings<ReportedFinding>([
+    ...await fileFindings(written, folder),
+    ...clients.findings,
+  ]).map(withShortPath);
+  return {
+    name: inputName(config),
+    findings,
+    report: findingsReport(findings, result.stats),
+    remarks: clients.remarks.map((line) => `${line}\n`).join("") + describeRemoteSources(read),
+  };
+}
+
+/** Configurations may share an included file, whose findings are listed only for the first. */
+function distinctFindings(all: readonly Checked[]): readonly ReportedFinding[] {
+  const earlier = new Set<string>();
+  const keyOf = (finding: ReportedFinding) => describeFindings([finding]);
+  return all.flatMap(({ findings }) => {
+    const added = findings.filter((one) => one.position === undefined || !earlier.has(keyOf(one)));
+    for (const finding of added) earlier.add(keyOf(finding));
+    return added;
+  });
+}
+
+async function formatReport(
   findings: readonly ReportedFinding[],
   report: FindingsReport,
   format: ValidateOptions["format"],
-): string {
+): Promise<string> {
   switch (format) {
     case "text":
       return describeFindings(findings);
     case "json":
       return `${safeJson(report, 2)}\n`;
     case "sarif":
-      return `${safeJson(sarifLog(findings), 2)}\n`;
+      return `${safeJson((await import("./sarif.ts")).sarifLog(findings), 2)}\n`;
   }
-}
-
-/** Lists the documentation link of each rule that has a finding. */
-function describeRules(findings: readonly ReportedFinding[]): string {
-  const rules = [...new Set(findings.map(({ rule }) => rule))].sort();
-  const width = Math.max(...rules.map(({ length }) => length));
-  return rules.map((rule) => `[${rule}]`.padEnd(width + 4) + `${ruleLink(rule)}\n`).join("");
 }
 
 function describeCounts(report: FindingsReport): string {

@@ -40,13 +40,19 @@ export function readBounded(path: string, limits: ReadLimits): FileBytes {
     }
     const tooLarge = checkSize(info.size, limits);
     if (tooLarge !== undefined) return { failure: tooLarge };
-    const bytes = toUtf8(Deno.readFileSync(path));
-    const grown = checkSize(bytes.length, limits) ?? checkValueCount(bytes);
-    return grown === undefined ? { bytes, info: infoOf(info) } : { failure: grown };
+    const read = boundBytes(Deno.readFileSync(path), limits);
+    return read.bytes === undefined ? read : { ...read, info: infoOf(info) };
   } catch (error) {
     if (!(error instanceof Error)) throw error;
     return { failure: problem("config/read", [], `file ${describeFileError(error)}`) };
   }
+}
+
+/** Converts the content of a file to UTF-8, and checks it against the limits. */
+export function boundBytes(raw: Uint8Array, limits: ReadLimits): FileBytes {
+  const bytes = toUtf8(raw);
+  const failure = checkSize(bytes.length, limits) ?? checkValueCount(bytes);
+  return failure === undefined ? { bytes } : { failure };
 }
 
 function infoOf({ dev, ino, birthtime, mtime, ctime }: Deno.FileInfo): FileInfo {

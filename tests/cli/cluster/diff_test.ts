@@ -15,7 +15,7 @@ const config = (more = "") =>
 ${SERVICES}`;
 
 const diff = (stub: StubCluster, file: string, ...more: string[]) =>
-  pinnace("diff", "--sink", "prod", stub.at(file), ...more);
+  pinnace("diff", ...(more.includes("--sink") ? [] : ["--sink", "prod"]), stub.at(file), ...more);
 
 Deno.test("cluster diff: rejects flags that do not go together", async () => {
   const cases = [
@@ -92,4 +92,15 @@ Deno.test("cluster diff: applies the collections of the sink that feeds a receiv
   const args = ["diff", ...stub.flags, stub.at("p.yaml")];
   assertMatch((await pinnace(...args)).stdout, /\n\+ ServiceEntry shop\/a /);
   assertMatch((await pinnace(...args, "--sink", "hub")).stdout, /\nno differences\n/);
+});
+
+Deno.test("cluster diff: warns of a missing namespace, if the account may get namespaces", async () => {
+  await using stub = await StubCluster.start({ "p.yaml": config() });
+  const warning = "warning: the cluster has no namespace shop; " +
+    "the sink cannot write there until you create it\n";
+  for (const [status, expected] of [[200, ""], [403, ""], [404, warning]] as const) {
+    stub.namespaceErrors.set("shop", status);
+    const { code, stderr } = await diff(stub, "p.yaml");
+    assertEquals([code, stderr], [1, expected]);
+  }
 });

@@ -27,6 +27,8 @@ const NOW = Date.UTC(2026, 0, 2);
 
 export class StubCluster implements AsyncDisposable {
   objects: Stored[] = [];
+  /** The status with which getting a namespace fails, by its name. */
+  readonly namespaceErrors = new Map<string, number>();
   /** Returns a status with which the request fails. It may also change the objects. */
   intercept: (request: StubRequest) => number | undefined = () => undefined;
   readonly #server = Deno.serve(
@@ -98,6 +100,8 @@ export class StubCluster implements AsyncDisposable {
     const verb = request.method === "DELETE" ? "delete" : name === undefined ? "list" : "get";
     const reply = (status: number, body: object = { message: `refused\x1b[2J` }) =>
       Response.json(body, { status, headers: { date: new Date(NOW).toUTCString() } });
+    const wanted = /\/api\/v1\/namespaces\/([^/]+)$/.exec(request.url)?.[1];
+    if (wanted !== undefined) return reply(this.namespaceErrors.get(wanted) ?? 200);
     const status = this.intercept({ verb, plural, namespace, name });
     if (status !== undefined) return reply(status);
     const items = this.objects.filter(({ metadata, ...one }) =>

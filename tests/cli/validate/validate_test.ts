@@ -12,7 +12,7 @@ const BAD = `services:
     endpoints: [192.0.2.1, 192.0.2.1]
 `;
 
-Deno.test("validate: prints findings to stdout and rule links to stderr", async () => {
+Deno.test("validate: prints findings to stdout, and how to explain them to stderr", async () => {
   await using dir = await folder({ "p.yaml": BAD });
   const { code, stdout, stderr } = await pinnace("validate", "--config", `${dir.path}/p.yaml`);
   assertEquals(code, 1);
@@ -21,7 +21,7 @@ Deno.test("validate: prints findings to stdout and rule links to stderr", async 
     ["3", "istio/port-protocol"],
     ["5", "config/unknown-key"],
   ]);
-  assertMatch(stderr, /^\[istio\/port-protocol\] +docs\/rules\.md#istioport-protocol$/m);
+  assertMatch(stderr, /run: pinnace rules config\/unknown-key istio\/port-protocol$/m);
   assertMatch(stderr, /^0 services in 1 file: 2 errors, 0 warnings$/m);
 });
 

@@ -1,0 +1,26 @@
+/** Usage errors for a word that is not a command. */
+import type { Command } from "commander";
+import { nearest } from "../../base/nearest.ts";
+import { shellWord } from "../../base/shell.ts";
+import { optionName } from "../flags.ts";
+import { exists, isPipe, looksLikePath } from "../input/paths.ts";
+
+/** Ends with a usage error that suggests a similar subcommand of `parent`, or a use for a file. */
+export function unknownCommand(parent: Command, word: string): never {
+  const near = nearest(word, parent.commands.map((command) => command.name()));
+  const isFile = parent.parent === null &&
+    (looksLikePath(word) || (near === undefined && exists(word)));
+  const hint = isFile ? fileAdvice(parent, word) : near && `(Did you mean ${near}?)`;
+  return parent.error(`error: unknown command '${word}'${hint === undefined ? "" : `\n${hint}`}`);
+}
+
+/** Returns the commands that serve and check `path`. Serving keeps the other flags of `command`. */
+export function fileAdvice(command: Command, path: string): string {
+  const file = shellWord(path);
+  const check = `To check it:  pinnace validate ${path.startsWith("-") ? "-f " : ""}${file}`;
+  if (isPipe(path)) return check;
+  const flags = Object.entries(command.opts()).filter(([name]) => name !== "config").map((
+    [name, value],
+  ) => ` --${optionName(name)}${value === true ? "" : ` ${shellWord(value)}`}`);
+  return `To serve it:  pinnace --config ${file}${flags.join("")}\n${check}`;
+}
