@@ -1,6 +1,7 @@
 /** The list of commands. Each implementation is imported only when it runs. */
 import type { Command } from "commander";
 import { addCertsCommands } from "./certs/flags.ts";
+import { addCheckCommand } from "./check/flags.ts";
 import { addClusterCommands } from "./cluster/commands.ts";
 import { addCompletionCommand } from "./completion/flags.ts";
 import { addDiffCommand } from "./diff/flags.ts";
@@ -44,6 +45,7 @@ export const COMMANDS: Readonly<Record<string, readonly AddCommand[]>> = {
     addHealthcheckCommand,
   ],
   "Inspect other systems:": [
+    addCheckCommand,
     addProbeCommand,
     addClusterCommands,
   ],

@@ -65,6 +65,8 @@ export interface SourceConnection extends Disposable {
 export interface SourceRegistry {
   /** Registers a source's stream, and closes any earlier stream with the same name. */
   connect(source: SourceStreamInfo): SourceConnection | { readonly refused: string };
+  /** Returns the reason for which `connect` would refuse the stream, if any. Changes nothing. */
+  refusal?(source: SourceStreamInfo): string | undefined;
 }
 
 /** Whether the registry accepted the source. */

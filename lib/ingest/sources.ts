@@ -135,28 +135,35 @@ export class Sources implements SourceRegistry, AsyncDisposable {
   }
 
   connect(info: SourceStreamInfo): SourceConnection | { readonly refused: string } {
+    const refused = this.refusal(info);
+    if (refused !== undefined) return { refused };
     const { name } = info;
-    if (isSite(name)) return { refused: `the name ${name} is reserved for a site` };
     const policy = policyOf(info, this.#rules);
-    const namespaces = info.namespaces ?? policy?.namespaces;
-    if (namespaces === undefined) return { refused: `no rule allows source ${name}` };
+    const namespaces = info.namespaces ?? policy!.namespaces;
     let source = this.#sources.get(name);
     if (source === undefined) {
-      if (this.#sources.size >= MAX_SOURCES && !this.#evictIdle()) {
-        return { refused: `too many sources; the limit is ${MAX_SOURCES}` };
-      }
+      if (this.#sources.size >= MAX_SOURCES) void this.#remove(this.#findIdle()!, "expired");
       source = this.#add({ name, set: emptySet(), firstSeen: this.#nextFirstSeen() });
-    }
-    const losesAuthentication = isAuthenticated(source.namedBy) && !isAuthenticated(info.namedBy);
-    if (losesAuthentication && !isPulled(name, this.#rules)) {
-      return {
-        refused: `${name} has authenticated before and must present a certificate or token`,
-      };
     }
     using _ = this.#options.pause();
     source.applyPolicy(namespaces, policy?.keep, policy?.kinds);
     this.#sites.assign(source, policy?.site);
     return source.connect(info);
+  }
+
+  refusal(info: SourceStreamInfo): string | undefined {
+    const { name } = info;
+    if (isSite(name)) return `the name ${name} is reserved for a site`;
+    const namespaces = info.namespaces ?? policyOf(info, this.#rules)?.namespaces;
+    if (namespaces === undefined) return `no rule allows source ${name}`;
+    const source = this.#sources.get(name);
+    if (source === undefined) {
+      const isFull = this.#sources.size >= MAX_SOURCES && this.#findIdle() === undefined;
+      return isFull ? `too many sources; the limit is ${MAX_SOURCES}` : undefined;
+    }
+    const losesAuthentication = isAuthenticated(source.namedBy) && !isAuthenticated(info.namedBy);
+    if (!losesAuthentication || isPulled(name, this.#rules)) return undefined;
+    return `${name} has authenticated before and must present a certificate or token`;
   }
 
   /** Called when a held change of this source is confirmed. */
@@ -225,13 +232,11 @@ export class Sources implements SourceRegistry, AsyncDisposable {
   }
 
   /**
-   * Evicts a disconnected source without resources, so that a client that tries many names cannot
-   * lock others out. Returns false if there is none.
+   * Returns a disconnected source without resources. Evicting those keeps a client that tries many
+   * names from locking others out.
    */
-  #evictIdle(): boolean {
-    const idle = this.#sources.values().find(({ name, isIdle }) => isIdle && !isSite(name));
-    if (idle !== undefined) void this.#remove(idle, "expired");
-    return idle !== undefined;
+  #findIdle(): KnownSource | undefined {
+    return this.#sources.values().find(({ name, isIdle }) => isIdle && !isSite(name));
   }
 
   #restore(stored: StoredSource): KnownSource {

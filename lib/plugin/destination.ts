@@ -40,6 +40,11 @@ export interface Destination {
    * resources must be requested afterwards: only then are they newer than any earlier replica's.
    */
   claim(claimant: Claimant, signal: AbortSignal): Promise<Delivery | EndStatus>;
+  /**
+   * Returns the status that a claim would get for a reason other than another stream of the source.
+   * Changes nothing, and never rejects.
+   */
+  refusal?(claimant: Claimant, signal: AbortSignal): Promise<EndStatus | undefined>;
 }
 
 const CONNECTING = "it is still connecting";
@@ -56,7 +61,7 @@ export class DestinationSlot {
     if (!this.#isRequired) return undefined;
     if (this.#current !== undefined) return this.#current;
     const status = { code: "UNAVAILABLE", message: this.problem! } as const;
-    return { claim: () => Promise.resolve(status) };
+    return { claim: () => Promise.resolve(status), refusal: () => Promise.resolve(status) };
   }
 
   /** Why a replica cannot accept sources now. */

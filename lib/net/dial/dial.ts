@@ -16,13 +16,16 @@ import { keepAlive, type Ping } from "../http2/keepalive.ts";
 import { PieceStream } from "../grpc/piece_stream.ts";
 import type { PushStream } from "../grpc/push_stream.ts";
 import { connectTcp } from "./tcp.ts";
-import { unframedClient } from "./unframed_client.ts";
+import { type HttpCall, unframedClient } from "./unframed_client.ts";
 
 export interface DialAddress {
   /** IP address or host name. A channel connects to one of a name's addresses. */
   readonly host: string;
   readonly port: number;
 }
+
+/** The stages before HTTP/2, in order. `tcp` is the connection to the proxy, if there is one. */
+export type DialStage = "files" | "tcp" | "tunnel" | "tls";
 
 export interface DialOptions {
   /** Request metadata. Binary values (keys ending in `-bin`) are base64. */
@@ -36,6 +39,8 @@ export interface DialOptions {
   readonly limits?: FrameLimits;
   /** Called with the response headers. Must not throw. */
   readonly onHeaders?: (headers: PushStream["metadata"]) => void;
+  /** Called when a stage is complete. Must not throw. */
+  readonly onStage?: (stage: DialStage) => void;
   /** Keepalive times. A missed keepalive fails the stream. Default: every 310 s, within 60 s. */
   readonly ping?: Ping;
   /** Sent as `:authority`. Default: the dialled address. */
@@ -93,6 +98,7 @@ class DialledCall {
   #filter: Http2Filter | undefined;
   #reason: string | undefined;
   #contentType: string | undefined;
+  #http: HttpCall | undefined;
   #ended = false;
   /** Whether a TCP connection was ever established. */
   #reached = false;
@@ -110,7 +116,7 @@ class DialledCall {
       "grpc.max_receive_message_length": options.maxReceive ?? 16 * 1024 * 1024,
       "grpc.default_authority": formatHostPort(authority.host, authority.port),
       "grpc-node.flow_control_window": RECEIVE_WINDOW,
-    });
+    }, (call) => this.#http = call);
     const identity = (bytes: Uint8Array) => bytes;
     this.#call = this.#client.makeBidiStreamRequest(path, asBuffer, identity, metadata);
     this.#call.on("error", () => {}); // "status" follows
@@ -166,16 +172,21 @@ class DialledCall {
 
   /** Sets up the proxy tunnel and TLS. Both are cancelled when the call ends. */
   async #prepare(socket: Socket): Promise<Socket> {
-    const { proxy, tls } = this.#options;
+    const { proxy, tls, onStage } = this.#options;
     const { signal } = this.#ending;
     this.#reached = true;
     if (signal.aborted) {
       socket.destroy(); // the call has already ended
       throw signal.reason;
     }
-    if (proxy !== undefined) await connectThrough(socket, this.#address, proxy, signal);
+    onStage?.("tcp");
+    if (proxy !== undefined) {
+      await connectThrough(socket, this.#address, proxy, signal);
+      onStage?.("tunnel");
+    }
     if (tls === undefined) return socket;
     const secured = await secureClient(socket, tls, signal);
+    onStage?.("tls");
     secured.once("error", (error) => {
       this.#reason ??= explainTls(error, tls);
     });
@@ -221,13 +232,15 @@ class DialledCall {
   }
 
   #failureOf(status: grpc.StatusObject): string | undefined {
+    const other = notGrpc(this.#contentType, this.#http?.httpStatusCode, status);
+    if (other !== undefined) return other;
     // grpc-js reports the write that was cancelled instead of what cancelled it.
     if (status.details.startsWith("Write error")) {
       return this.#filter?.readable
         ? "the peer reset the stream (RST_STREAM)"
         : "UNAVAILABLE: Connection dropped";
     }
-    const failure = notGrpc(this.#contentType, status) ?? failureOf(status);
+    const failure = failureOf(status);
     const unreached = this.#options.proxy !== undefined && !this.#reached;
     return failure !== undefined && unreached ? `cannot connect to the proxy: ${failure}` : failure;
   }

@@ -20,11 +20,13 @@ export function failureOf({ code, details }: grpc.StatusObject): string | undefi
 /** Explains a non-gRPC response. grpc-js reports its body as an oversized message. */
 export function notGrpc(
   contentType: string | undefined,
+  httpStatus: number | undefined,
   { details }: grpc.StatusObject,
 ): string | undefined {
   if (contentType === undefined || contentType.startsWith("application/grpc")) return undefined;
   if (details.includes("HTTP status code")) return undefined;
-  return `the response is ${contentType.slice(0, 100)}, not gRPC: ` +
+  const status = httpStatus === undefined ? "" : ` with HTTP status code ${httpStatus}`;
+  return `the response is ${contentType.slice(0, 100)}${status}, not gRPC: ` +
     "a proxy may have no working backend, or the port serves something else";
 }
 

@@ -5,7 +5,7 @@
 import type { ClientTlsSettings, LimitSettings } from "../../model/settings.ts";
 import { readClientTls } from "../tls/client_tls.ts";
 import type { Proxy } from "./connect_proxy.ts";
-import { DialError, dialStream, type Ping } from "./dial.ts";
+import { DialError, type DialStage, dialStream, type Ping } from "./dial.ts";
 import type { PushStream } from "../grpc/push_stream.ts";
 import { TlsFilesError } from "../tls/tls_files.ts";
 import { readToken, TokenFileError } from "../../base/token_file.ts";
@@ -35,6 +35,8 @@ export interface DialTargetOptions {
   readonly maxReceive?: number;
   /** Keepalive times. Default: those of {@link dialStream}. */
   readonly ping?: Ping;
+  /** Called when a stage is complete. Must not throw. */
+  readonly onStage?: (stage: DialStage) => void;
 }
 
 /**
@@ -56,6 +58,7 @@ export async function dialTarget(
       tokenFile === undefined ? undefined : readToken(tokenFile),
     ]);
     signal.throwIfAborted();
+    options.onStage?.("files");
     return await dialStream({ host: host ?? target.host, port: target.port }, path, {
       ...options,
       signal,

@@ -53,6 +53,10 @@ export class ClientWire implements Wire {
     this.#call.on("data", request);
   }
 
+  halfClose(): void {
+    if (this.writable) this.#call.end();
+  }
+
   /**
    * Half-closes the call if there is no status, and otherwise cancels it. A client cannot send a
    * status.

@@ -1,5 +1,5 @@
 /**
- * A grpc-js client with two patches to its private internals (1.14.7). A test fails if they change.
+ * A grpc-js client with three patches to its private internals (1.14.7). A test fails if they change.
  *
  * Calls write raw bytes, so that a message can be written in pieces. grpc-js frames each message in
  * the last filter of its channel (`internalChannel.filterStackFactory`), so that filter is made a
@@ -8,6 +8,9 @@
  * The caller opens the connections, so that an unanswered attempt can be cancelled. grpc-js
  * connects in `tcpConnect` of each subchannel's connector, and waits there for the system timeout
  * even after the client is closed.
+ *
+ * The caller can read the HTTP status. grpc-js omits it from its error if the runtime delivers the
+ * body of a response before its headers.
  */
 import type { NetConnectOpts, Socket } from "node:net";
 import * as grpc from "@grpc/grpc-js";
@@ -23,6 +26,13 @@ interface FilterFactory {
 
 interface Subchannel {
   readonly connector?: { tcpConnect?: Connect };
+  createCall(...args: unknown[]): HttpCall;
+}
+
+/** The HTTP/2 request of a call. */
+export interface HttpCall {
+  /** Set once the response headers have arrived. */
+  readonly httpStatusCode?: number;
 }
 
 interface Internals {
@@ -43,6 +53,7 @@ export function unframedClient(
   credentials: grpc.ChannelCredentials,
   connect: Connect,
   options: grpc.ClientOptions,
+  onCall: (call: HttpCall) => void = () => {},
 ): grpc.Client {
   const client = new grpc.Client(target, credentials, {
     ...options,
@@ -57,7 +68,7 @@ export function unframedClient(
   try {
     const internals = client.getChannel() as unknown as Internals;
     writeUnframed(internals);
-    overrideConnect(internals, connect);
+    patchSubchannels(internals, connect, onCall);
   } catch (error) {
     client.close();
     throw error;
@@ -74,7 +85,11 @@ function writeUnframed({ internalChannel }: Internals): void {
   factories[0]!.createFilter = () => Object.assign(create(), { sendMessage: passThrough });
 }
 
-function overrideConnect({ internalChannel }: Internals, connect: Connect): void {
+function patchSubchannels(
+  { internalChannel }: Internals,
+  connect: Connect,
+  onCall: (call: HttpCall) => void,
+): void {
   const pool = internalChannel?.subchannelPool;
   const create = pool?.getOrCreateSubchannel?.bind(pool);
   if (pool === undefined || create === undefined) {
@@ -87,6 +102,12 @@ function overrideConnect({ internalChannel }: Internals, connect: Connect): void
       throw new GrpcInternalsError("grpc-js does not connect as expected");
     }
     connector.tcpConnect = connect;
+    const createCall = subchannel.createCall.bind(subchannel);
+    subchannel.createCall = (...args) => {
+      const call = createCall(...args);
+      onCall(call);
+      return call;
+    };
     return subchannel;
   };
 }

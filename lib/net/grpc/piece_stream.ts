@@ -25,6 +25,8 @@ export interface Wire {
   write(message: Message, taken: (bytes: number) => void, lost: () => void): void;
   /** Sends the response headers. Server side only. */
   sendHeaders?(headers: Readonly<Record<string, string>>): void;
+  /** Tells the server that no more messages follow. Client side only. */
+  halfClose?(): void;
   /** Starts delivering requests. */
   receive(request: (bytes: Uint8Array) => void): void;
   /** Counts a request of this size. Returns the stream's end status if it exceeds a limit. */
@@ -121,6 +123,10 @@ export class PieceStream implements PushStream {
 
   sendHeaders(headers: Readonly<Record<string, string>>): void {
     if (this.#wire.writable) this.#wire.sendHeaders?.(headers);
+  }
+
+  halfClose(): void {
+    this.#wire.halfClose?.();
   }
 
   solicited(): void {

@@ -87,6 +87,8 @@ export interface PushStream {
   write(message: Message, taken?: (bytes: number) => void): Promise<void>;
   /** Sends the response headers before the first message. Does nothing on an outbound stream. */
   sendHeaders?(headers: Readonly<Record<string, string>>): void;
+  /** Finishes sending and keeps receiving. Call it between writes. Does nothing if inbound. */
+  halfClose?(): void;
   /** Marks the last message as solicited, so that it does not count against `limits.requests`. */
   solicited?(): void;
   /** Ends the stream after the current write. The default status is OK. */

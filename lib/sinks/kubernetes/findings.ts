@@ -61,7 +61,7 @@ export function nameConflict(live: LiveObject, owner: string): Problem {
   }`;
   const renamed = live.owner === undefined
     ? ""
-    : `if ${owner} is the new name of that owner, see "Ownership" in docs/kubernetes.md; otherwise `;
+    : `if ${owner} is the new name of that owner, see \`pinnace rules ${RULES.nameConflict.id}\`; otherwise `;
   const hint = `${renamed}rename or delete one of them, or hand it over: ${command}`;
   return problem(RULES.nameConflict, live, message, hint);
 }

@@ -40,6 +40,7 @@ const sink: Sink<{ readonly kubernetes: KubernetesSettings }> = {
   },
 
   run: async (...args) => await (await import("./run.ts")).run(...args),
+  diagnose: async (...args) => await (await import("./diagnose/diagnose.ts")).diagnose(...args),
 };
 
 export default sink;

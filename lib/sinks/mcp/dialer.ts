@@ -2,7 +2,6 @@
  * Keeps a link to every address behind a sink's host name. The name is resolved periodically, to
  * follow replicas that come and go.
  */
-import { isIP } from "node:net";
 import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import { Supervisor } from "../../base/supervisor.ts";
@@ -12,6 +11,7 @@ import { targetOf } from "../../net/dial/targets.ts";
 import { NameLookup } from "../../net/dns/lookup.ts";
 import type { SinkContext, SinkStatus } from "../../plugin/sink.ts";
 import type { Lag } from "../../plugin/sink_member.ts";
+import { isUnroutedFamily } from "./lag.ts";
 import { type LinkContext, SinkLink, type SinkTarget } from "./link.ts";
 
 /** Delay before the next lookup after a success and after a failure, in milliseconds. */
@@ -77,8 +77,7 @@ export class SinkDialer implements AsyncDisposable {
     const up = links.filter(({ isUp }) => isUp);
     const isRedundant = ({ host, receiver }: SinkLink) =>
       receiver === undefined
-        // A dual-stack name on a network that routes only the other address family.
-        ? up.length > 0 && up.every((other) => isIP(other.host) !== isIP(host))
+        ? isUnroutedFamily(host, up.map((other) => other.host))
         : up.some((other) => other.receiver === receiver);
     const lags = links.flatMap((link) => {
       if (link.isUp || !isRedundant(link)) return link.lag() ?? [];

@@ -1,9 +1,18 @@
 /** Decides whether a sink lacks the current data of its wave, why, and since when. */
+import { isIP } from "node:net";
 import { KINDS } from "../../model/kind.ts";
 import type { Lag } from "../../plugin/sink_member.ts";
 import type { SessionInfo } from "../../server/session/session_info.ts";
 
 type LagSession = Pick<SessionInfo, "desired" | "member" | "subscriptions" | "oldestUnacked">;
+
+/**
+ * Whether an address that has never answered may be ignored: it belongs to a dual-stack name, and
+ * only the other address family is `connected`.
+ */
+export function isUnroutedFamily(host: string, connected: readonly string[]): boolean {
+  return connected.length > 0 && connected.every((other) => isIP(other) !== isIP(host));
+}
 
 /** Tracks one address across streams, so that reconnecting does not restart the clock. */
 export class LagTracker {

@@ -181,14 +181,8 @@ export class SinkLink implements AsyncDisposable {
 
   async #dial(label: string, signal: AbortSignal): Promise<PushStream> {
     const { clock, dial, instance, sessions } = this.#context;
-    const defaults = { [INSTANCE_HEADER]: instance, [RESUMES_HEADER]: "1" };
     const withheld = sessions.withholding.active ? { [WITHHELD_HEADER]: "1" } : {};
-    const fixed = {
-      [STREAM_HEADER]: label,
-      [RETAINS_HEADER]: "1",
-      [HEARTBEAT_HEADER]: `${Math.ceil(this.#target.heartbeat)}`,
-    };
-    const headers = { ...defaults, ...withheld, ...this.#target.headers, ...fixed };
+    const headers = { ...withheld, ...sinkHeaders(this.#target, instance), [STREAM_HEADER]: label };
     const target = { ...this.#target, headers };
     const address = target.proxy === undefined ? { host: this.host } : {};
     return await dialWithTimeout(
@@ -260,6 +254,16 @@ export class SinkLink implements AsyncDisposable {
     if (this.#carrier !== undefined) this.#lag.ended(this.#carrier.session, now);
     this.#carrier = this.#standbyFor = undefined;
   }
+}
+
+/** Returns the request headers that all streams to a sink have. */
+export function sinkHeaders(
+  { headers, heartbeat }: Pick<SinkTarget, "headers" | "heartbeat">,
+  instance: string,
+): Record<string, string> {
+  const defaults = { [INSTANCE_HEADER]: instance, [RESUMES_HEADER]: "1" };
+  const fixed = { [RETAINS_HEADER]: "1", [HEARTBEAT_HEADER]: `${Math.ceil(heartbeat)}` };
+  return { ...defaults, ...headers, ...fixed };
 }
 
 /** Whether the stream of one sink can stand in for that of the other. */

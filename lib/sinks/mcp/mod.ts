@@ -5,6 +5,7 @@ import type { Sink } from "../../plugin/sink.ts";
 const sink: Sink<McpSinkSettings> = {
   streaming: true,
   run: async (...args) => await (await import("./dialer.ts")).run(...args),
+  diagnose: async (...args) => await (await import("./diagnose.ts")).diagnose(...args),
 };
 
 export default sink;

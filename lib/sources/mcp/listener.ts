@@ -137,6 +137,7 @@ export class ReceiverListener implements AsyncDisposable {
         sender,
         observer,
         clock: monotonicClock,
+        maxMessage: maxReceive,
         inbox: { bytes: Math.max(MIN_INBOX_BYTES, 4 * maxReceive) },
       }),
     );
@@ -159,6 +160,7 @@ function rejectSelf(registry: SourceRegistry, instance: string): SourceRegistry 
     "give each Pinnace its own `instance`";
   return {
     connect: (source) => source.instance === instance ? { refused } : registry.connect(source),
+    refusal: (source) => source.instance === instance ? refused : registry.refusal?.(source),
   };
 }
 

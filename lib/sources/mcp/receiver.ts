@@ -1,5 +1,7 @@
 /** The MCP ResourceSink service. Identifies and authorizes each source, and tracks its streams. */
 import { RESOURCE_SINK_PATH } from "../../server/services/method_paths.ts";
+import { ADMISSION_PATH, type AdmissionReport } from "../../server/services/admission.ts";
+import { respond } from "../../net/grpc/one_request.ts";
 import { INSTANCE_HEADER } from "../../model/stream_headers.ts";
 import { scopeKey } from "../../model/access.ts";
 import { formatHostPort } from "../../base/host_port.ts";
@@ -9,7 +11,7 @@ import type { Clock } from "../../base/clock.ts";
 import type { Delivery, Destination, DestinationSlot } from "../../plugin/destination.ts";
 import { labelOf, relationOf } from "../../server/session/duplicate_streams.ts";
 import { type InboxLimits, InboxPool } from "../../base/inbox.ts";
-import type { PushStream } from "../../net/grpc/push_stream.ts";
+import type { EndStatus, PushStream } from "../../net/grpc/push_stream.ts";
 import type { ReceivedStreamInfo, ReceiverObserver } from "./receiver_observer.ts";
 import { ReceiverStream } from "./receiver_stream.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
@@ -39,6 +41,8 @@ export interface ReceiverOptions {
   readonly inbox?: Partial<InboxLimits>;
   /** The total size of all validation queues, in bytes. Default: four times that of one stream. */
   readonly maxQueuedBytes?: number;
+  /** The size limit of a push, in bytes, as reported to `pinnace check`. */
+  readonly maxMessage?: number;
 }
 
 /** The maximum number of source histories. The least recently connected is evicted first. */
@@ -76,6 +80,7 @@ export class Receiver implements AsyncDisposable {
   /** Adds ResourceSink to a server. */
   serveOn(server: PushServer): void {
     server.addStream(RESOURCE_SINK_PATH, (stream) => this.open(stream), { outbound: true });
+    server.addCall(ADMISSION_PATH, (stream) => void this.#reportAdmission(stream));
   }
 
   /** Returns the open streams, oldest first. */
@@ -85,25 +90,54 @@ export class Receiver implements AsyncDisposable {
 
   /** Accepts a stream that a source opened, or closes it with the reason for the rejection. */
   open(stream: PushStream): void {
-    if (this.#disposed) return stream.end({ code: "UNAVAILABLE", message: "shutting down" });
-    // A connection that has already closed has no address, which may be the source's only name.
-    if (stream.peer.address === "") {
-      return stream.end({ code: "UNAVAILABLE", message: "the connection is closed" });
-    }
-    const naming = nameSource(stream, this.#options.naming);
-    if (naming.kind === "denied") return this.#deny(stream, naming.code, naming.message);
-    const { name } = naming;
-    if (this.#collectionsOf(naming.kinds).length === 0) {
-      const message = `none of the kinds that ${name} may push is in receive.collections`;
-      return this.#deny(stream, "PERMISSION_DENIED", message);
-    }
-    const history = this.#histories.get(name) ?? new SourceHistory();
+    const naming = this.#authorize(stream);
+    if ("code" in naming) return this.#refuse(stream, naming);
+    const history = this.#histories.get(naming.name) ?? new SourceHistory();
     if (!this.#claim(stream, naming, history)) return;
     const destination = this.#options.inbound?.destination;
     if (destination === undefined) return this.#accept(stream, naming, history);
     const claiming = this.#acceptOnReplica(stream, naming, history, destination)
       .finally(() => this.#running.delete(claiming));
     this.#running.add(claiming);
+  }
+
+  /** Identifies a stream's source, or returns the status that rejects it. Changes nothing. */
+  #authorize(stream: PushStream): NamedSource | EndStatus {
+    if (this.#disposed) return { code: "UNAVAILABLE", message: "shutting down" };
+    // A connection that has already closed has no address, which may be the source's only name.
+    if (stream.peer.address === "") {
+      return { code: "UNAVAILABLE", message: "the connection is closed" };
+    }
+    const naming = nameSource(stream, this.#options.naming);
+    if (naming.kind === "denied") return naming;
+    const { name, by, kinds } = naming;
+    if (this.#collectionsOf(kinds).length === 0) {
+      return denial(`none of the kinds that ${name} may push is in receive.collections`);
+    }
+    if (!this.#histories.get(name)?.authenticated || isAuthenticated(by)) return naming;
+    return denial(
+      `source name ${name} requires a certificate or token, because it has authenticated before`,
+    );
+  }
+
+  /** Tells a caller how its stream would be received, without registering it as a source. */
+  async #reportAdmission(stream: PushStream): Promise<void> {
+    const { instance: receiver, registry, inbound, maxMessage } = this.#options;
+    const naming = this.#authorize(stream);
+    if ("code" in naming) return stream.end(naming);
+    const { name, by: namedBy, instance, namespaces, kinds } = naming;
+    const refused = registry.refusal?.(this.#infoOf(stream, naming));
+    const refusal = refused === undefined
+      ? await inbound?.destination?.refusal?.({ name, namedBy, label: undefined }, stream.signal)
+      : denial(refused);
+    if (refusal !== undefined) return stream.end(refusal);
+    const other = this.list().find((live) => live.source === name && live.instance !== instance);
+    const report: AdmissionReport = {
+      ...{ receiver, source: name, namedBy, namespaces, maxMessage },
+      collections: this.#collectionsOf(kinds),
+      usedBy: other && (other.instance ?? other.address),
+    };
+    respond(stream, new TextEncoder().encode(JSON.stringify(report)));
   }
 
   /** Accepts a stream once it has the right to write its source's resources. */
@@ -116,10 +150,7 @@ export class Receiver implements AsyncDisposable {
     const { name, by: namedBy, instance } = naming;
     const claimant = { name, namedBy, instance, label: labelOf(stream) };
     const result = await destination.claim(claimant, stream.signal);
-    if ("code" in result) {
-      const { code, message } = result;
-      return code === "PERMISSION_DENIED" ? this.#deny(stream, code, message) : stream.end(result);
-    }
+    if ("code" in result) return this.#refuse(stream, result);
     if (this.#disposed || stream.signal.aborted) {
       result[Symbol.dispose]();
       return stream.end({ code: "UNAVAILABLE", message: "shutting down" });
@@ -135,10 +166,10 @@ export class Receiver implements AsyncDisposable {
     delivery?: Delivery,
   ): void {
     const { name, by } = naming;
-    const connection = this.#connect(stream, naming);
+    const connection = this.#options.registry.connect(this.#infoOf(stream, naming));
     if (!isConnection(connection)) {
       delivery?.[Symbol.dispose]();
-      return this.#deny(stream, "PERMISSION_DENIED", connection.refused);
+      return this.#refuse(stream, denial(connection.refused));
     }
     this.#storeHistory(name, history);
     history.authenticated ||= isAuthenticated(by);
@@ -179,19 +210,15 @@ export class Receiver implements AsyncDisposable {
     for (const handler of this.#live.values()) handler.end({ code: "UNAVAILABLE", message });
   }
 
-  #deny(stream: PushStream, code: "UNAUTHENTICATED" | "PERMISSION_DENIED", message: string): void {
-    this.#options.observer.denied(addressOf(stream), message);
+  #refuse(stream: PushStream, { code, message }: EndStatus): void {
+    if (code === "UNAUTHENTICATED" || code === "PERMISSION_DENIED") {
+      this.#options.observer.denied(addressOf(stream), message);
+    }
     stream.end({ code, message });
   }
 
   /** Returns whether the stream may use its name. Closes the stream if not. */
-  #claim(stream: PushStream, { name, by }: NamedSource, history: SourceHistory): boolean {
-    if (history.authenticated && !isAuthenticated(by)) {
-      const message =
-        `source name ${name} requires a certificate or token, because it has authenticated before`;
-      this.#deny(stream, "PERMISSION_DENIED", message);
-      return false;
-    }
+  #claim(stream: PushStream, { name }: NamedSource, history: SourceHistory): boolean {
     const [live] = this.#live.entries().find(([, { source }]) => source === name) ?? [];
     if (live === undefined) return true;
     const relation = relationOf(stream, live);
@@ -205,20 +232,20 @@ export class Receiver implements AsyncDisposable {
       `source ${name} is already connected from ${addressOf(live)}, and the two keep ` +
       `replacing each other; give each its own name by ${NAMING_METHODS}; ` +
       "if it is one edge that dials two addresses of this receiver, upgrade it";
-    this.#deny(stream, "PERMISSION_DENIED", message);
+    this.#refuse(stream, denial(message));
     return false;
   }
 
-  #connect(stream: PushStream, { name, by, instance, resumes, namespaces }: NamedSource) {
-    return this.#options.registry.connect({
+  #infoOf(stream: PushStream, { name, by, instance, resumes, namespaces }: NamedSource) {
+    return {
       name,
       namedBy: by,
       address: stream.peer.address,
       ...(instance === undefined ? {} : { instance }),
       resumes,
       namespaces,
-      end: (reason) => this.#replace(stream, reason),
-    });
+      end: (reason: string) => this.#replace(stream, reason),
+    };
   }
 
   /** Returns the collections to request. Pushes of any other are rejected without validation. */
@@ -277,6 +304,10 @@ interface SourceSession {
   readonly connection: SourceConnection;
   readonly history: SourceHistory;
   readonly delivery: Delivery | undefined;
+}
+
+function denial(message: string): EndStatus {
+  return { code: "PERMISSION_DENIED", message };
 }
 
 function addressOf({ peer: { address, port } }: PushStream): string {

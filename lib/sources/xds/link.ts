@@ -37,7 +37,7 @@ export interface XdsStatus extends PullStatus {
 }
 
 /** Time allowed to open a stream, in milliseconds. */
-const DIAL_DEADLINE = 10_000;
+export const DIAL_DEADLINE = 10_000;
 
 /** Delay before redialling after learning a server's capabilities, in milliseconds. */
 const QUICK_RETRY = 100;

@@ -4,6 +4,7 @@ import type { Source } from "../../plugin/source.ts";
 
 const source: Source<XdsSourceSettings> = {
   run: async (...args) => await (await import("./link.ts")).run(...args),
+  diagnose: async (...args) => await (await import("./diagnose.ts")).diagnose(...args),
 };
 
 export default source;

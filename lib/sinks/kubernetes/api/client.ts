@@ -35,7 +35,7 @@ export interface ApiResponse extends Disposable {
 export const MAX_IN_FLIGHT = 16;
 
 /** Milliseconds. Longer than the default timeout of an admission webhook. */
-const TIMEOUT = 15_000;
+export const TIMEOUT = 15_000;
 
 /** The waits before each retry of a failed connection or a 502, 503 or 504, in milliseconds. */
 const RETRY_DELAYS = [50, 250, 1000];

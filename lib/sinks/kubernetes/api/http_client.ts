@@ -55,7 +55,8 @@ export function describeFetchError(error: unknown, access: ClusterAccess): strin
     via;
 }
 
-function proxyOf({ server, proxyUrl }: ClusterAccess): ProxyServer | undefined {
+/** Returns the proxy for the server. Throws a {@link KubeconfigError} if it is unusable. */
+export function proxyOf({ server, proxyUrl }: ClusterAccess): ProxyServer | undefined {
   if (proxyUrl === undefined) {
     const choice = requestProxy(new URL(server));
     if (choice.ok) return choice.proxy;

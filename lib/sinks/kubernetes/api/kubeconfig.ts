@@ -37,7 +37,7 @@ const SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
 const MAX_FILE_BYTES = 8 * 1024 * 1024;
 
 const USE_TOKEN_FILE = "use a service account token or a client certificate, or have a timer " +
-  "write the token to a file and name it in the user's `tokenFile` (see docs/kubernetes.md)";
+  "write the token to a file and name it in the user's `tokenFile`";
 
 /** Fields that would change the identity or the server check, so they cannot be ignored. */
 const UNSUPPORTED: Readonly<Record<string, string>> = {

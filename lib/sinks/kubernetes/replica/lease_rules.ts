@@ -82,6 +82,16 @@ export function instanceOf(holder: string): string {
   return holder.split("/")[0]!;
 }
 
+/** Denies an unauthenticated claim to a name that the Lease records as authenticated. */
+export function denialOf(lease: LeaseObject | undefined, claim: Claimant): EndStatus | undefined {
+  const { annotations = {} } = lease?.metadata ?? {};
+  const isProtected = annotations[ANNOTATIONS.source] === claim.name &&
+    annotations[ANNOTATIONS.authenticated];
+  if (!isProtected || isAuthenticated(claim.namedBy)) return undefined;
+  const message = `${claim.name} has authenticated before and must present a certificate or token`;
+  return { code: "PERMISSION_DENIED", message };
+}
+
 /**
  * Decides whether the claim takes the Lease, stands by for another member of its site, or is
  * declined. Taking it is always safe, so this only keeps two live streams from alternating.
@@ -93,11 +103,8 @@ export function decide(
 ): "take" | "standby" | EndStatus {
   const { annotations = {} } = lease?.metadata ?? {};
   const isSameSource = annotations[ANNOTATIONS.source] === claim.name;
-  if (isSameSource && annotations[ANNOTATIONS.authenticated] && !isAuthenticated(claim.namedBy)) {
-    const message =
-      `${claim.name} has authenticated before and must present a certificate or token`;
-    return { code: "PERMISSION_DENIED", message };
-  }
+  const denial = denialOf(lease, claim);
+  if (denial !== undefined) return denial;
   const holder = holderOf(lease, now);
   if (holder === undefined || holder === claim.holder) return "take";
   if (!isSameSource && claim.owner !== claim.name) {

@@ -11,6 +11,7 @@ import { ruleFor, sinkFacts } from "../../../model/peer_rules.ts";
 import type { Cluster } from "../cluster.ts";
 import type { ReplicaContext, RunningDelivery } from "./delivery.ts";
 import { Leases } from "./lease.ts";
+import { type Claim, denialOf } from "./lease_rules.ts";
 import { SourceDelivery } from "./source_delivery.ts";
 import { StandbyDelivery } from "./standby_delivery.ts";
 
@@ -34,6 +35,11 @@ export async function runReplica(
   // The Leases are released first, which takes a while during an outage.
   if (!(reason instanceof DOMException)) context.inbound.failed(errorMessage(reason));
   throw reason;
+}
+
+function leaseFailure(error: unknown): EndStatus {
+  const message = `the receiver cannot take the source's Lease: ${errorMessage(error)}`;
+  return { code: "UNAVAILABLE", message };
 }
 
 class Replica implements Destination, AsyncDisposable {
@@ -63,15 +69,30 @@ class Replica implements Destination, AsyncDisposable {
     return result;
   }
 
-  async #claim(claimant: Claimant, signal: AbortSignal): Promise<Delivery | EndStatus> {
-    const { cluster, leases, settings } = this.#context;
-    const { site } = policyOf(claimant, settings()) ?? {};
-    const claim = {
+  async refusal(claimant: Claimant, signal: AbortSignal): Promise<EndStatus | undefined> {
+    const { cluster, leases } = this.#context;
+    const claim = this.#claimOf(claimant);
+    try {
+      const lease = await leases.read(claim.owner, AbortSignal.any([signal, cluster.signal]));
+      return denialOf(lease, claim);
+    } catch (error) {
+      return leaseFailure(error);
+    }
+  }
+
+  #claimOf(claimant: Claimant): Claim {
+    const { site } = policyOf(claimant, this.#context.settings()) ?? {};
+    return {
       ...claimant,
       owner: site === undefined ? claimant.name : siteSourceName(site),
       replica: this.#identity,
       holder: `${this.#identity}/${++this.#claims}`,
     };
+  }
+
+  async #claim(claimant: Claimant, signal: AbortSignal): Promise<Delivery | EndStatus> {
+    const { cluster, leases } = this.#context;
+    const claim = this.#claimOf(claimant);
     try {
       const result = await leases.take(claim, AbortSignal.any([signal, cluster.signal]));
       if (result === "standby") return this.#add(new StandbyDelivery(this.#context, claim));
@@ -79,8 +100,7 @@ class Replica implements Destination, AsyncDisposable {
         ? result
         : this.#add(new SourceDelivery(this.#context, claim, result));
     } catch (error) {
-      const message = `the receiver cannot take the source's Lease: ${errorMessage(error)}`;
-      return { code: "UNAVAILABLE", message };
+      return leaseFailure(error);
     }
   }
 

@@ -1,0 +1,62 @@
+/** The steps that a kind of sink or source reports to `pinnace check`. */
+import type { Clock } from "../../base/clock.ts";
+import type { PeerFacts } from "../../model/peer_rules.ts";
+import type { Settings } from "../../model/settings.ts";
+import type { Resolve } from "../../net/dial/dial_target.ts";
+import type { Collections } from "../../publish/source_states.ts";
+
+/** One stage of a connection, and its result. */
+export interface Step {
+  /** For example `dns`, `proxy`, `tcp`, `tls`, `authorization` or `protocol`. */
+  readonly step: string;
+  /**
+   * A `warning` does not keep the entry from working. A step is `unverified` if testing it would
+   * change something, or needs a permission that the entry lacks.
+   */
+  readonly status: "ok" | "failed" | "warning" | "unverified";
+  /** The observation. It may quote the server; the command escapes and shortens it. */
+  readonly detail: string;
+  readonly remedy?: string;
+  /** Set if the entry has several addresses. */
+  readonly address?: string;
+}
+
+export interface DiagnosisContext {
+  readonly settings: Settings;
+  /** The absolute folder that relative paths start from. */
+  readonly folder: string;
+  readonly clock: Clock;
+  readonly resolve: Resolve;
+  /** `--timeout` for each connection or answer, in milliseconds. Default: the limit of `run`. */
+  readonly timeout: number | undefined;
+  /** Returns the resources of the local files that `peers` selects for a sink. */
+  resources(peer: PeerFacts): Collections;
+  /** Keeps a secret out of the report, in case a server quotes it. */
+  hide(secret: string): void;
+}
+
+export function ok(step: string, detail: string): Step {
+  return { step, status: "ok", detail };
+}
+
+export function failed(step: string, detail: string, remedy: string): Step {
+  return { step, status: "failed", detail, remedy };
+}
+
+export function warning(step: string, detail: string, remedy: string): Step {
+  return { step, status: "warning", detail, remedy };
+}
+
+export function unverified(step: string, detail: string, remedy?: string): Step {
+  return { step, status: "unverified", detail, ...(remedy !== undefined && { remedy }) };
+}
+
+export function hasFailure(steps: readonly Step[]): boolean {
+  return steps.some(({ status }) => status === "failed");
+}
+
+/** Returns the steps up to and including the first that failed. */
+export function untilFailure(steps: readonly Step[]): readonly Step[] {
+  const at = steps.findIndex(({ status }) => status === "failed");
+  return at < 0 ? steps : steps.slice(0, at + 1);
+}

@@ -1,0 +1,124 @@
+/** The steps from the API server's name to the identity that it sees. */
+import { errorMessage } from "../../../base/error_message.ts";
+import { formatHostPort } from "../../../base/host_port.ts";
+import { urlAddress } from "../../../base/url_address.ts";
+import { connectTcp } from "../../../net/dial/tcp.ts";
+import { connectFailure, lookUp, within } from "../../../plugin/diagnosis/network.ts";
+import { type DiagnosisContext, failed, ok, type Step } from "../../../plugin/diagnosis/step.ts";
+import { type ApiRequest, TIMEOUT } from "../api/client.ts";
+import { ApiError, hasStatus } from "../api/errors.ts";
+import { proxyOf } from "../api/http_client.ts";
+import type { ClusterAccess } from "../api/kubeconfig.ts";
+
+/** Calls the API server within the check's time limit. */
+export type Call = <T>(request: ApiRequest) => Promise<T>;
+
+const CHECK_SERVER = "check that `server` in the kubeconfig is the cluster's API server";
+
+/** The steps and remedies of the client's errors. */
+const CAUSES: readonly (readonly [pattern: RegExp, step: string, remedy: string])[] = [
+  [/proxy requires/, "proxy", "correct the user and password in the proxy URL"],
+  [
+    /the proxy refused|tunnel|socks/i,
+    "proxy",
+    "check the user and password in the proxy URL, and that the proxy allows and reaches this " +
+    "host and port",
+  ],
+  [/unknown CA/, "tls", "set `certificate-authority` in the kubeconfig to the cluster's CA"],
+  [/not speak TLS/, "tls", CHECK_SERVER],
+  [/not valid for name|NotValidForName/, "tls", "use one of the certificate's names in `server`"],
+  [/expired|not valid yet/i, "tls", "renew the server's certificate, or correct this clock"],
+  [/fatal alert/, "tls", "check the client certificate in the kubeconfig, and the server's log"],
+  [/certificate:|handshake/, "tls", CHECK_SERVER],
+  [/credentials are not accepted/, "authentication", "renew the token or the client certificate"],
+  [/^no (answer|response) within/, "protocol", `the port stays silent: ${CHECK_SERVER}`],
+];
+
+/** Returns the steps up to the first failure. */
+export async function connectionSteps(
+  access: ClusterAccess,
+  call: Call,
+  context: DiagnosisContext,
+): Promise<Step[]> {
+  const url = new URL(access.server);
+  const server = urlAddress(url);
+  const proxy = proxyOf(access);
+  const { host, port } = proxy ?? server;
+  const dns = await lookUp(host, proxy ? "the proxy URL" : "`server` of the kubeconfig", context);
+  if (dns.step.status === "failed") return [dns.step];
+  const [first, address] = [formatHostPort(host, port), formatHostPort(server.host, server.port)];
+  const path = [
+    dns.step,
+    ...(proxy ? [ok("proxy", `connected to ${first}`)] : []),
+    ok("tcp", `${proxy ? "the proxy " : ""}connected to ${address}`),
+    ...(url.protocol === "https:"
+      ? [ok("tls", `the certificate is valid for ${server.host}`)]
+      : []),
+  ];
+  try {
+    return [...path, ...await identitySteps(call)];
+  } catch (error) {
+    // The runtime's HTTP client does not say how far it got.
+    const unreachable = await tryConnect({ host, port }, context);
+    if (unreachable !== undefined) {
+      return [dns.step, connectFailure(proxy ? "proxy" : "tcp", first, unreachable)];
+    }
+    const failure = explain(error, access.server);
+    const isAnswer = error instanceof ApiError || /credentials|JSON|HTTP/.test(failure.detail);
+    const next = failure.step === "protocol" && !isAnswer ? "tls" : failure.step;
+    const at = path.findIndex(({ step }) => step === next);
+    return [...path.slice(0, at < 0 ? undefined : at), failure];
+  }
+}
+
+async function identitySteps(call: Call): Promise<Step[]> {
+  const version = await call<{ gitVersion?: string } | null>({ path: "/version" })
+    .catch((error) => hasStatus(error, 403, 404) ? undefined : Promise.reject(error));
+  // Reviews are answered without being stored. This one is missing before Kubernetes 1.28.
+  const review = await call<{ status?: { userInfo?: { username?: string } } } | null>({
+    method: "POST",
+    path: "/apis/authentication.k8s.io/v1/selfsubjectreviews",
+    body: { apiVersion: "authentication.k8s.io/v1", kind: "SelfSubjectReview" },
+  }).catch((error) => {
+    if (hasStatus(error, 403) && error.message.includes("system:anonymous")) return "anonymous";
+    return hasStatus(error, 403, 404, 405) ? undefined : Promise.reject(error);
+  });
+  if (review === "anonymous") {
+    const remedy = "give the kubeconfig's user a token or a client certificate";
+    return [failed("authentication", "the server sees an anonymous user", remedy)];
+  }
+  const user = typeof review === "object" ? review?.status?.userInfo?.username : undefined;
+  if (user === undefined && version?.gitVersion === undefined) {
+    return [failed("protocol", "the server does not answer as Kubernetes does", CHECK_SERVER)];
+  }
+  return [
+    ok(
+      "authentication",
+      user === undefined ? "the credentials are accepted" : `accepted as ${user}`,
+    ),
+    ok("protocol", `Kubernetes ${version?.gitVersion ?? "API server"}`),
+  ];
+}
+
+/** Returns the failed step for an error of the client. */
+function explain(error: unknown, server: string): Step {
+  const message = errorMessage(error).replace(`${server}: `, "");
+  const cause = error instanceof ApiError
+    ? undefined
+    : CAUSES.find(([pattern]) => pattern.test(message));
+  if (cause === undefined) return failed("protocol", message, CHECK_SERVER);
+  return failed(cause[1], message.replace(/; [^(]*/, " ").trim(), cause[2]);
+}
+
+/** Returns why no TCP connection can be opened, if none can. */
+async function tryConnect(
+  address: { readonly host: string; readonly port: number },
+  { timeout = TIMEOUT, clock }: DiagnosisContext,
+): Promise<string | undefined> {
+  try {
+    await within(timeout, clock, async (signal) => (await connectTcp(address, signal)).destroy());
+    return undefined;
+  } catch (error) {
+    return errorMessage(error instanceof AggregateError ? error.errors[0] : error);
+  }
+}

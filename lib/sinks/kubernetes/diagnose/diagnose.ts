@@ -1,0 +1,71 @@
+/** Tests a Kubernetes sink with the client of `run`. It only reads and asks for reviews. */
+import { errorMessage } from "../../../base/error_message.ts";
+import { readToken } from "../../../base/token_file.ts";
+import type { KubernetesSinkSettings } from "../../../model/settings.ts";
+import { within } from "../../../plugin/diagnosis/network.ts";
+import {
+  type DiagnosisContext,
+  failed,
+  hasFailure,
+  ok,
+  type Step,
+} from "../../../plugin/diagnosis/step.ts";
+import { TlsFilesError } from "../../../net/tls/tls_files.ts";
+import { ApiClient, type ApiRequest, TIMEOUT } from "../api/client.ts";
+import { proxyOf } from "../api/http_client.ts";
+import { type ClusterAccess, readAccess } from "../api/kubeconfig.ts";
+import { checkCertificates } from "../api/certificates.ts";
+import { type Call, connectionSteps } from "./connection.ts";
+import { permissionSteps } from "./permissions.ts";
+
+/** Implements `Sink.diagnose`. */
+export async function diagnose(
+  config: KubernetesSinkSettings,
+  context: DiagnosisContext,
+): Promise<readonly Step[]> {
+  const opened = await open(config, context);
+  if (!(opened instanceof ApiClient)) return [opened];
+  using client = opened;
+  const { timeout = TIMEOUT, clock } = context;
+  const call: Call = <T>(request: ApiRequest) =>
+    within(timeout, clock, (signal) => client.call<T>(request, signal));
+  const source = config.kubernetes.kubeconfig === undefined ? "service account" : "kubeconfig";
+  const steps = [
+    ok("kubeconfig", `the ${source} names the server ${client.access.server}`),
+    ...await connectionSteps(client.access, call, context),
+  ];
+  if (!hasFailure(steps)) {
+    return [...steps, ...await permissionSteps(config, client.access.namespace, call, context)];
+  }
+  const mayBeCertificate = ["tls", "authentication"].includes(steps.at(-1)!.step);
+  const fault = mayBeCertificate ? await certificateFault(client.access) : undefined;
+  return fault === undefined ? steps : [fault];
+}
+
+/** Finds a fault such as an expired client certificate, which the server reports only as a 401. */
+async function certificateFault(access: ClusterAccess): Promise<Step | undefined> {
+  try {
+    await checkCertificates(access);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof TlsFilesError)) throw error;
+    return failed("kubeconfig", error.message, error.hint);
+  }
+}
+
+async function open(
+  { kubernetes }: KubernetesSinkSettings,
+  context: DiagnosisContext,
+): Promise<ApiClient | Step> {
+  try {
+    const access = await readAccess(kubernetes, context.folder);
+    const { token, tokenFile } = access;
+    context.hide(tokenFile === undefined ? token ?? "" : await readToken(tokenFile));
+    context.hide(proxyOf(access)?.credentials?.password ?? "");
+    return new ApiClient(access, context.clock);
+  } catch (error) {
+    const [, cause, remedy] = /^(.*?)(?:; (?!its )(.*))?$/s.exec(errorMessage(error))!;
+    const fallback = "correct the kubeconfig, or `kubeconfig` and `context` of the sink";
+    return failed("kubeconfig", cause!, remedy ?? fallback);
+  }
+}

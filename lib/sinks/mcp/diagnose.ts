@@ -1,0 +1,37 @@
+/**
+ * Tests an MCP sink without opening its stream. A receiver would give that stream the place of the
+ * running edge's, and any other sink may treat it as a new source.
+ */
+import { ADMISSION_PATH } from "../../server/services/admission.ts";
+import type { McpSinkSettings } from "../../model/settings.ts";
+import { connectionSteps, diagnoseDial } from "../../plugin/diagnosis/dial_steps.ts";
+import type { Endpoint } from "../../plugin/diagnosis/endpoint.ts";
+import { type DiagnosisContext, hasFailure, type Step } from "../../plugin/diagnosis/step.ts";
+import { admissionSteps } from "./diagnose_admission.ts";
+import { otherServerSteps } from "./diagnose_server.ts";
+import { ANSWER_DEADLINE } from "./heartbeat.ts";
+import { isUnroutedFamily } from "./lag.ts";
+import { sinkHeaders } from "./link.ts";
+
+/** Implements `Sink.diagnose`. */
+export function diagnose(
+  config: McpSinkSettings,
+  context: DiagnosisContext,
+): Promise<readonly Step[]> {
+  return diagnoseDial(config, context, {
+    headers: (headers) => sinkHeaders({ ...config, headers }, context.settings.instance),
+    deadline: ANSWER_DEADLINE,
+    test: (endpoint) => testAddress(config, endpoint),
+    isDispensable: isUnroutedFamily,
+  });
+}
+
+async function testAddress(config: McpSinkSettings, endpoint: Endpoint): Promise<readonly Step[]> {
+  const outcome = await endpoint.call(ADMISSION_PATH, new Uint8Array());
+  const { response, failure = "" } = outcome;
+  const lacksMethod = failure.startsWith("UNIMPLEMENTED") && !failure.includes("HTTP status code");
+  const steps = await connectionSteps(endpoint, outcome, lacksMethod);
+  if (hasFailure(steps)) return steps;
+  const admission = response && admissionSteps(response, config, endpoint.context);
+  return [...steps, ...admission ?? await otherServerSteps(endpoint, failure)];
+}

@@ -1,0 +1,121 @@
+/** Compares the permissions that a receiver reports with the resources that the sink would push. */
+import * as z from "zod";
+import { matchesAny } from "../../base/pattern.ts";
+import { listFirst, plural } from "../../base/text.ts";
+import { KINDS } from "../../model/kind.ts";
+import { sinkFacts } from "../../model/peer_rules.ts";
+import { namespaceOf } from "../../model/resource.ts";
+import type { McpSinkSettings } from "../../model/settings.ts";
+import {
+  type DiagnosisContext,
+  failed,
+  ok,
+  type Step,
+  unverified,
+  warning,
+} from "../../plugin/diagnosis/step.ts";
+import type { AdmissionReport } from "../../server/services/admission.ts";
+
+const reportSchema: z.ZodType<AdmissionReport> = z.object({
+  receiver: z.string(),
+  source: z.string(),
+  namedBy: z.string(),
+  namespaces: z.array(z.string()),
+  collections: z.array(z.string()),
+  maxMessage: z.number().optional(),
+  usedBy: z.string().optional(),
+});
+
+const NAMED_BY: ReadonlyMap<string, string> = new Map([
+  ["uri", "by its certificate"],
+  ["dns", "by its certificate"],
+  ["token", "by its token"],
+  ["jwt", "by its JWT"],
+  ["instance", "by its `instance`, without authentication"],
+  ["address", "by its address, without authentication"],
+]);
+
+/** The namespaces that a message lists. The rest are counted. */
+const MAX_LISTED = 10;
+
+/** Returns the steps for a receiver's report, or undefined if the response is not one. */
+export function admissionSteps(
+  response: Uint8Array,
+  config: McpSinkSettings,
+  context: DiagnosisContext,
+): readonly Step[] | undefined {
+  const report = parseReport(response);
+  if (report === undefined) return undefined;
+  const { receiver, source, namedBy, usedBy } = report;
+  const accepted = `accepted as ${source}, ${NAMED_BY.get(namedBy) ?? `by ${namedBy}`}`;
+  return [
+    usedBy === undefined ? ok("authorization", accepted) : warning(
+      "authorization",
+      `${accepted}, but ${usedBy} is connected under that name`,
+      "if that is another edge, give each its own certificate or token, or they will keep " +
+        "replacing each other",
+    ),
+    ok("protocol", `the Pinnace receiver ${receiver} serves MCP ResourceSink`),
+    permissionsStep(report, config, context),
+  ];
+}
+
+function parseReport(response: Uint8Array): AdmissionReport | undefined {
+  try {
+    return reportSchema.parse(JSON.parse(new TextDecoder().decode(response)));
+  } catch {
+    return undefined;
+  }
+}
+
+function permissionsStep(
+  { receiver, source, namespaces, collections, maxMessage = Infinity }: AdmissionReport,
+  config: McpSinkSettings,
+  context: DiagnosisContext,
+): Step {
+  const view = context.resources({ ...sinkFacts(config.name), id: receiver });
+  const pushed = KINDS.flatMap(({ kind, collection }) => {
+    const resources = view.get(kind);
+    const isOffered = config.collections.length === 0 || config.collections.includes(collection);
+    return isOffered && resources?.size ? [{ kind, collection, resources }] : [];
+  });
+  const unrequested = pushed.filter(({ collection }) => !collections.includes(collection));
+  const names = pushed.filter((one) => !unrequested.includes(one))
+    .flatMap(({ resources }) => Array.from(resources, ({ name }) => name));
+  const allowed = listFirst(namespaces, MAX_LISTED);
+  const forbidden = [...new Set(names.map(namespaceOf))].sort()
+    .filter((one) => namespaces.length > 0 && !matchesAny(namespaces, one));
+  if (forbidden.length > 0) {
+    return failed(
+      "permissions",
+      `${source} may not write to ${listFirst(forbidden, MAX_LISTED)}, only to ${allowed}`,
+      "on the receiver, add them to `namespaces` of this source's entry in `receive.from`; or " +
+        "move those resources, or exclude them with `peers`",
+    );
+  }
+  if (unrequested.length > 0) {
+    return failed(
+      "permissions",
+      `the receiver does not accept ${unrequested.map(({ kind }) => kind).join(", ")}`,
+      "on the receiver, extend `receive.collections` or `kinds` of this source's entry in " +
+        "`receive.from`; if it is intended, list the accepted ones in the sink's `collections`",
+    );
+  }
+  const tooLarge = pushed.find(({ resources }) => resources.byteLength > maxMessage);
+  if (tooLarge !== undefined) {
+    return failed(
+      "permissions",
+      `a push of all ${tooLarge.kind} resources has over ${tooLarge.resources.byteLength} bytes, ` +
+        `and the receiver accepts ${maxMessage}`,
+      "raise `limits.message` on the receiver",
+    );
+  }
+  const { receive, pull } = context.settings;
+  const isLimited = namespaces.length > 0 || collections.length < KINDS.length;
+  const detail = `may write to ${allowed || "every namespace"}; the files have ${
+    plural(names.length, "resource")
+  } for it`;
+  return isLimited && (receive !== undefined || pull.length > 0)
+    ? unverified("permissions", `${detail}, and the resources of remote sources were not compared`)
+    : ok("permissions", detail);
+}

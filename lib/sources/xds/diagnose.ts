@@ -1,0 +1,47 @@
+/** Tests a pulled server with an ADS stream that sends no request, and so subscribes to nothing. */
+import type { XdsSourceSettings } from "../../model/settings.ts";
+import { INSTANCE_HEADER } from "../../model/stream_headers.ts";
+import { connectionSteps, diagnoseDial } from "../../plugin/diagnosis/dial_steps.ts";
+import type { Endpoint } from "../../plugin/diagnosis/endpoint.ts";
+import {
+  type DiagnosisContext,
+  failed,
+  ok,
+  type Step,
+  untilFailure,
+} from "../../plugin/diagnosis/step.ts";
+import { ADS_PATHS } from "../../server/services/method_paths.ts";
+import { DIAL_DEADLINE } from "./link.ts";
+
+/** Implements `Source.diagnose`. */
+export function diagnose(
+  config: XdsSourceSettings,
+  context: DiagnosisContext,
+): Promise<readonly Step[]> {
+  return diagnoseDial(config, context, {
+    headers: (headers) => ({ [INSTANCE_HEADER]: context.settings.instance, ...headers }),
+    deadline: DIAL_DEADLINE,
+    test: testAddress,
+    isDispensable: (_host, working) => working.length > 0,
+  });
+}
+
+const NO_ADS = failed(
+  "protocol",
+  "the gRPC server has no aggregated discovery service (ADS)",
+  "dial an xDS port: of a Pinnace, a `listen` address instead of `receive`",
+);
+
+async function testAddress(endpoint: Endpoint): Promise<readonly Step[]> {
+  const lacksMethod = (failure = "") => /^UNIMPLEMENTED(?!.*HTTP status code)/.test(failure);
+  let outcome = await endpoint.call(ADS_PATHS.delta);
+  if (lacksMethod(outcome.failure)) outcome = await endpoint.call(ADS_PATHS.sotw);
+  // Some servers return the end of the stream as an error.
+  const isServed = /^(?:UNKNOWN: EOF|CANCELLED)/.test(outcome.failure ?? "CANCELLED");
+  return untilFailure([
+    ...await connectionSteps(endpoint, outcome, isServed || lacksMethod(outcome.failure)),
+    ...(isServed ? [] : [NO_ADS]),
+    ok("authorization", "the server accepts a stream from this identity"),
+    ok("protocol", "the server has ADS; no resources were requested"),
+  ]);
+}
