@@ -1,7 +1,12 @@
-/** Checks `pinnace certs` against OpenSSL: its verification, and CAs that it has made. */
+/** Checks `pinnace certs` against OpenSSL and Go, and with CAs that OpenSSL has made. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { fails, succeeds } from "../cli/certs/support.ts";
 import { openssl, TempFolder } from "../net/tls/certificates.ts";
+import { binary, interopTest } from "./lib/binaries.ts";
+import { Pinnace } from "./lib/pinnace.ts";
+import { freePorts } from "./lib/ports.ts";
+import { simple } from "./lib/services.ts";
+import { Sink } from "./lib/sink.ts";
 
 const CA_EXTENSIONS = [
   ...["-addext", "basicConstraints=critical,CA:TRUE"],
@@ -100,3 +105,33 @@ Deno.test("certs: a CA that cannot issue the certificate is explained", async ()
     await fails(root.path, [1, message], ...issue);
   }
 });
+
+interopTest(
+  "certs: Go accepts both roles, and rejects an edge that poses as a server",
+  ["mcp-sink-server", "grpcurl"],
+  async () => {
+    await using root = await TempFolder.create();
+    await succeeds("certs", "ca", root.at("ca"));
+    const issue = async (role: string, ...names: string[]) => {
+      await succeeds("certs", "issue", root.at(role), ...names, `--${role}`, "--ca", root.at("ca"));
+      return { cert: root.at(`${role}/tls.crt`), key: root.at(`${role}/tls.key`) };
+    };
+    const server = await issue("server", "127.0.0.1");
+    const client = await issue("client", "spiffe://example.org/edge/fra", "127.0.0.1");
+    const [honest, posing] = freePorts(2).map((port) => `127.0.0.1:${port}`) as [string, string];
+    const ca = root.at("ca/ca.crt");
+    await using sink = await Sink.listening(honest, { tls: { ...server, clientCa: ca } });
+    await using impostor = await Sink.listening(posing, { tls: client });
+    const sinks = [honest, posing].map((address) => ({ address, tls: root.at("client") }));
+    await using edge = await Pinnace.start({ services: [simple("billing")], sinks });
+    await sink.holds(["edge/billing"]);
+    await edge.process.expect(
+      "the edge rejects the impostor",
+      () => edge.process.text.some((line) => line.includes("lacks serverAuth")),
+    );
+    assertEquals(impostor.streams, 0);
+    const args = ["-cacert", ca, posing, "list"];
+    const { stderr } = await new Deno.Command(binary("grpcurl"), { args, clearEnv: true }).output();
+    assertMatch(new TextDecoder().decode(stderr), /incompatible key usage/);
+  },
+);

@@ -1,78 +1,11 @@
-/** Runs the commands of docs/tour.md against a real istiod. */
-import { assert, assertEquals } from "@std/assert";
-import { load } from "js-yaml";
+/** Runs the commands of docs/tour.md, as written, against a real istiod. */
 import { interopTest } from "./lib/binaries.ts";
-import { Istiod } from "./lib/istiod.ts";
-import { Terminals } from "./lib/terminals.ts";
-import { type Block, readTour } from "./lib/tour.ts";
+import { runInOwnNetwork } from "./lib/own_network.ts";
 
-/** A line of `probe --format names`. */
-const ENTRY = /^ServiceEntry\/(\S+)$/;
+const STEPS = new URL("lib/tour_steps.ts", import.meta.url);
 
-interface MeshConfig {
-  readonly meshConfig: { readonly configSources: readonly { readonly address: string }[] };
-}
-
-/** Returns the xDS address of the mesh configuration, which must also keep `k8s://`. */
-function sourceOf(yaml: string): string {
-  const { meshConfig: { configSources } } = load(yaml) as MeshConfig;
-  const addresses = configSources.map(({ address }) => address);
-  assertEquals(addresses.length, 2);
-  assert(addresses.includes("k8s://"), "without k8s://, istiod ignores in-cluster config");
-  return addresses.find((address) => address.startsWith("xds://"))!.slice("xds://".length);
-}
-
-/** Returns undefined if the output is not a list of ServiceEntries. */
-function entriesIn(shown: readonly string[]): string[] | undefined {
-  const names = shown.flatMap((line) => ENTRY.exec(line)?.[1] ?? []);
-  return names.length === shown.length ? names.sort() : undefined;
-}
-
-async function holds(istiod: Istiod, names: readonly string[]): Promise<void> {
-  await istiod.process.expect(`it holds exactly ${names.join(" ")}`, async () => {
-    assertEquals([...(await istiod.objects()).keys()].sort(), names);
-    return true;
-  });
-}
-
-interopTest("tour: every command prints what the page shows", ["istiod"], async () => {
-  const tour = await readTour();
-  await using terminals = await Terminals.open();
-  await using started = new AsyncDisposableStack();
-  let source: string | undefined;
-  let istiod: Istiod | undefined;
-  const seen = { commands: 0, outputs: 0, istiods: 0 };
-  // A new istiod gets whatever the receiver has at that moment.
-  const start = async () => {
-    istiod = started.use(await Istiod.start(source!));
-    seen.istiods++;
-  };
-  let last: Block | undefined;
-  for (const block of tour) {
-    if (block.kind === "commands") {
-      seen.commands += await terminals.run(block);
-      if (block.stops && block.serves && source !== undefined) await start();
-    } else if (block.kind === "settings") {
-      source = sourceOf(block.text);
-      await start();
-      await holds(istiod!, ["shop/orders"]);
-    } else {
-      assertEquals(
-        last?.kind,
-        "commands",
-        "an output block must follow its command",
-      );
-      await terminals.expect(block.lines);
-      seen.outputs++;
-      const entries = entriesIn(block.lines);
-      if (entries !== undefined && istiod !== undefined) await holds(istiod, entries);
-    }
-    last = block;
-  }
-  assert(seen.commands >= 15 && seen.outputs >= 7, "the tour was found");
-  assertEquals(
-    seen.istiods,
-    2,
-    "one istiod sees every change, and one starts while the edge is down",
-  );
-});
+interopTest(
+  "tour: every command prints what the page shows",
+  ["istiod"],
+  () => runInOwnNetwork(STEPS, { "pinnace.example": "127.0.0.1" }),
+);

@@ -4,6 +4,9 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
+import { fileURLToPath } from "node:url";
+import { shellWords } from "../../../lib/base/shell.ts";
+import { runArguments } from "./pinnace.ts";
 import { Process } from "./process.ts";
 import type { Commands } from "./tour.ts";
 import { until } from "./wait.ts";
@@ -14,19 +17,34 @@ interface Outcome {
   readonly code: number;
 }
 
+/** Creates `folder` with a command `pinnace` that runs this checkout. Returns a PATH that has it. */
+export async function installPinnace(folder: string): Promise<string> {
+  const [run, ...flags] = await runArguments();
+  const config = fileURLToPath(new URL("../../../deno.json", import.meta.url));
+  const command = shellWords([Deno.execPath(), run!, "--config", config, ...flags]);
+  await Deno.mkdir(folder);
+  await Deno.writeTextFile(`${folder}/pinnace`, `#!/bin/sh\nexec ${command} "$@"\n`, {
+    mode: 0o755,
+  });
+  return `${folder}:${Deno.env.get("PATH")}`;
+}
+
 /** Terminals in a temporary directory. Disposing them stops their processes. */
 export class Terminals implements AsyncDisposable {
   readonly #folder: string;
+  readonly #env: Readonly<Record<string, string>>;
   readonly #running = new Map<number, Process>();
   /** The last completed command and its outcome. */
   #last: { readonly command: string; outcome: Outcome } | undefined;
 
-  private constructor(folder: string) {
+  private constructor(folder: string, path: string) {
     this.#folder = folder;
+    this.#env = { PATH: path, NO_COLOR: "1" };
   }
 
   static async open(): Promise<Terminals> {
-    return new Terminals(await Deno.makeTempDir({ prefix: "pinnace-tour-" }));
+    const folder = await Deno.makeTempDir({ prefix: "pinnace-tour-" });
+    return new Terminals(folder, await installPinnace(`${folder}/bin`));
   }
 
   /** Runs a block of commands and returns the number of command lines. */
@@ -66,7 +84,7 @@ export class Terminals implements AsyncDisposable {
       command: "bash",
       args: ["-c", `exec ${command}`],
       cwd: this.#folder,
-      env: { NO_COLOR: "1" },
+      env: this.#env,
     });
     this.#running.set(terminal, process);
     // An instance without listeners logs the second message instead.
@@ -89,7 +107,7 @@ export class Terminals implements AsyncDisposable {
     const shell = new Deno.Command("bash", {
       args: ["-e", "-c", commands],
       cwd: this.#folder,
-      env: { NO_COLOR: "1" },
+      env: this.#env,
       stdin: "null",
       stdout: "piped",
       stderr: "inherit",

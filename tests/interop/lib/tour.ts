@@ -1,11 +1,8 @@
 /**
- * Parses docs/tour.md into steps. Only the launcher (`npx -y deno@… task pinnace`), the ports and
- * the host `pinnace.example` are replaced, by the running Deno, free ports and loopback.
+ * Parses docs/tour.md into steps.
  *
  * @module
  */
-import { runArguments } from "./pinnace.ts";
-import { freePorts } from "./ports.ts";
 
 export type Block = Commands | Settings | Shown;
 
@@ -35,20 +32,17 @@ export interface Shown {
   readonly lines: readonly string[];
 }
 
-const LAUNCHER = /^npx -y deno@\S+ task pinnace\b/;
 const HEADING = /^# terminal (\d)(?:: (.*))?$/;
 const CTRL_C = "press Ctrl-C";
 
 /** Returns the blocks in order. Throws on an unknown kind of block. */
 export async function readTour(): Promise<readonly Block[]> {
-  const page = await Deno.readTextFile(new URL("../../../docs/tour.md", import.meta.url));
-  const text = withFreePorts(page).replaceAll("pinnace.example", "127.0.0.1");
-  const launcher = [Deno.execPath(), ...await runArguments()].join(" ");
+  const text = await Deno.readTextFile(new URL("../../../docs/tour.md", import.meta.url));
   return [...text.matchAll(/^```(\w+)\n(.*?)^```$/gms)].map(([, language, body]) => {
     const lines = body!.trimEnd().split("\n");
     switch (language) {
       case "sh":
-        return commandsOf(lines, launcher);
+        return commandsOf(lines);
       case "yaml":
         return { kind: "settings", text: body! };
       case "text":
@@ -59,13 +53,11 @@ export async function readTour(): Promise<readonly Block[]> {
   });
 }
 
-function commandsOf(lines: readonly string[], launcher: string): Commands {
+function commandsOf(lines: readonly string[]): Commands {
   const [, terminal, word] = HEADING.exec(lines[0]!) ?? [];
   if (terminal === undefined) throw new Error(`no terminal is named: ${lines[0]}`);
-  const written = lines.slice(1);
-  const serves = /^npx\b.* task pinnace --config \S+$/.test(written.at(-1) ?? "");
-  const typed = written.map((line) => line.replace(LAUNCHER, launcher));
-  if (typed.some((line) => line.startsWith("npx"))) throw new Error(`unknown launcher: ${lines}`);
+  const typed = lines.slice(1);
+  const serves = /^pinnace --config \S+$/.test(typed.at(-1) ?? "");
   const from = lastCommand(typed);
   return {
     kind: "commands",
@@ -81,12 +73,4 @@ function commandsOf(lines: readonly string[], launcher: string): Commands {
 function lastCommand(lines: readonly string[]): number {
   if (lines.at(-1) !== "END") return Math.max(0, lines.length - 1);
   return lines.findLastIndex((line) => line.endsWith("<<'END'"));
-}
-
-/** Replaces each port consistently by a free one. */
-function withFreePorts(text: string): string {
-  const address = /((?:127\.0\.0\.1|pinnace\.example):)(\d+)/g;
-  const named = [...new Set([...text.matchAll(address)].map(([, , port]) => port!))];
-  const free = freePorts(named.length);
-  return text.replace(address, (_, host, port) => `${host}${free[named.indexOf(port)]}`);
 }
