@@ -30,9 +30,17 @@ function parseRule(topic: string, section: string): RuleDoc {
   if (id === undefined || markdown === undefined) {
     throw new Error(`the section of ${section.split("\n", 1)[0]} must start with its severity`);
   }
-  const paragraph = plainText(markdown.split("\n\n", 1)[0]!);
-  const summary = /^.*?[^.](?=\.(?: [A-Z`]|$))/.exec(paragraph)?.[0] ?? paragraph;
-  return { id, severity: severity as Severity, topic, summary, markdown };
+  return {
+    id,
+    severity: severity as Severity,
+    topic,
+    // Only a list needs the Markdown of every rule parsed.
+    get summary(): string {
+      const paragraph = plainText(markdown.split("\n\n", 1)[0]!);
+      return /^.*?[^.](?=\.(?: [A-Z`]|$))/.exec(paragraph)?.[0] ?? paragraph;
+    },
+    markdown,
+  };
 }
 
 /** Removes the letter case, and the punctuation that surrounds an id in findings and logs. */

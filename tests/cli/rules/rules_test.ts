@@ -39,6 +39,16 @@ Deno.test("rules command: every rule has a summary, an anchor and text without m
   }
 });
 
+Deno.test("rules command: no message points to a page of the manual", () => {
+  const pointing = sources("lib").filter(({ text }) =>
+    /docs\/[\w/-]+\.md/.test(withoutComments(text))
+  );
+  assertEquals(pointing.map(({ path }) => path), [
+    "lib/cli/rules/catalog.ts",
+    "lib/cli/validate/rule_docs.ts",
+  ]);
+});
+
 Deno.test("rules command: prints the text and example of each rule in a hint", async () => {
   const hint = rulesHint(["istio/port-protocol", "config/empty", "config/empty"]);
   const { code, stdout, stderr } = await pinnace(...hint.trim().split(" pinnace ")[1]!.split(" "));
