@@ -89,6 +89,12 @@ async function singleOwner(t: Deno.TestContext, kube: Kube): Promise<void> {
     assertEquals(await names(kube, "shop"), ["ledger", "orders", "taken"]);
   });
 
+  await t.step("diff warns of a namespace that does not exist", async () => {
+    await using draft = await Pinnace.prepare({ services: [orders, service("absent/x")] });
+    const { stderr } = await pinnace("diff", ...admin, configOf(draft));
+    assertStringIncludes(stderr, "the cluster has no namespace absent;");
+  });
+
   await t.step("diff ignores what others added, as the sink does", async () => {
     const metadata = { labels: { extra: "1" }, annotations: { note: "x" } };
     await kube.request("PATCH", entryPath("shop/orders"), { metadata });
