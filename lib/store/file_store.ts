@@ -6,6 +6,7 @@
  * prune old files, so a power loss at any point leaves either the previous snapshot or the new one.
  * Snapshots are ordered by sequence number, never by time.
  */
+import { type Slices, systemSlices } from "../base/slices.ts";
 import { join } from "node:path";
 import type { Finding } from "../model/finding.ts";
 import { type FileSystem, makeFolders } from "./file_system.ts";
@@ -15,7 +16,7 @@ import { nextRestorePoints, type RestorePoint, withinHistory } from "./restore_p
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import {
   decodeHead,
-  decodeSnapshot,
+  decodeInSteps,
   encodeSnapshot,
   headOf,
   MAX_HEAD,
@@ -33,6 +34,9 @@ import {
 } from "./store.ts";
 import { StoreFolder } from "./store_folder.ts";
 import type { WatchedStore } from "./store_watch.ts";
+
+/** Reading an older snapshot lets pushes run at this interval, in milliseconds. */
+const READ_SLICE_MS = 2;
 
 /** Default number of snapshots to keep. */
 export const DEFAULT_KEEP = 20;
@@ -247,7 +251,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
     const entry = this.#entries.findLast((e) => e.id === id);
     if (entry === undefined) return undefined;
     try {
-      return await this.#read(entry);
+      return await this.#read(entry, systemSlices(READ_SLICE_MS));
     } catch (cause) {
       throw storeError(`cannot read snapshot ${id}`, cause);
     }
@@ -269,20 +273,21 @@ export class FileStore implements SnapshotStore, WatchedStore {
   /** Reads a snapshot. If `readBase` returns undefined, later saves do not patch that bad base. */
   async #read(
     entry: Entry,
+    slices: Slices,
     readBase = (base: Entry): Promise<StoredSnapshot | undefined> =>
-      this.#read(base).catch(() => this.#lineage = undefined),
+      this.#read(base, slices).catch(() => this.#lineage = undefined),
   ): Promise<StoredSnapshot> {
     const bytes = await this.#folder.read(entry.name);
-    if (entry.bases === undefined) return decodeSnapshot(bytes);
+    if (entry.bases === undefined) return await slices.finish(decodeInSteps(bytes));
     for (const base of this.#basesOf(entry)) {
       const stored = await readBase(base);
-      if (stored !== undefined) return decodeSnapshot(bytes, stored.snapshot);
+      if (stored !== undefined) return await slices.finish(decodeInSteps(bytes, stored.snapshot));
     }
     throw new Error(missingBasesMessage(entry.bases));
   }
 
   async #readOrDrop(entry: Entry): Promise<StoredSnapshot | undefined> {
-    const read = () => this.#read(entry, (base) => this.#readOrDrop(base));
+    const read = () => this.#read(entry, systemSlices(Infinity), (base) => this.#readOrDrop(base));
     const stored = await this.#folder.readOrSetAside(entry.name, read);
     if (stored !== undefined) return stored;
     this.#entries = this.#entries.filter((one) => one !== entry);

@@ -20,6 +20,7 @@
  * A change to `Settings` or `ServiceRecord` that would break reading an old file requires a higher
  * {@link FORMAT} and code that reads the old format (see `upgrade_settings.ts`).
  */
+import { runToCompletion } from "../base/run_to_completion.ts";
 import { KINDS } from "../model/kind.ts";
 import type { Resource } from "../model/resource.ts";
 import type { Settings } from "../model/settings.ts";
@@ -223,19 +224,33 @@ function areFileNames(list: unknown): boolean {
  * {@link SnapshotFileError}.
  */
 export function decodeSnapshot(bytes: Uint8Array, base?: Snapshot): StoredSnapshot {
+  return runToCompletion(decodeInSteps(bytes, base));
+}
+
+/** Like {@link decodeSnapshot}, but pauses after each section and collection. */
+export function* decodeInSteps(
+  bytes: Uint8Array,
+  base?: Snapshot,
+): Generator<void, StoredSnapshot> {
   const { head, format, end } = readHead(bytes);
   const content = bytes.subarray(0, Math.max(end, bytes.length - CHECKSUM_LENGTH));
   if (!equalBytes(checksumOf(content), bytes.subarray(content.length))) {
     throw damaged("checksum mismatch: the file is truncated or modified");
   }
-  return readOrDamaged(() => {
-    const sections = readSections(content, end);
+  function* read(): Generator<void, StoredSnapshot> {
+    const sections = yield* readSections(content, end);
     const { summary } = sections;
-    const snapshot = assemble(head, sections, base ?? emptySnapshot(summary.settings));
+    const snapshot = yield* assemble(head, sections, base ?? emptySnapshot(summary.settings));
     const settings = upgradeSettings(summary.settings, format);
     const isCurrent = settings === summary.settings;
     return { ...head, snapshot: isCurrent ? snapshot : makeSnapshot({ ...snapshot, settings }) };
-  });
+  }
+  const steps = read();
+  while (true) {
+    yield;
+    const step = readOrDamaged(() => steps.next());
+    if (step.done === true) return step.value;
+  }
 }
 
 interface Sections {
@@ -243,7 +258,7 @@ interface Sections {
   readonly resources: ReadonlyMap<string, readonly Resource[]>;
 }
 
-function readSections(content: Uint8Array, start: number): Sections {
+function* readSections(content: Uint8Array, start: number): Generator<void, Sections> {
   if (start === content.length) throw damaged("the file has no sections");
   const first = readSection(content, start);
   const summary = parseIndex<Summary>(first.index);
@@ -255,11 +270,16 @@ function readSections(content: Uint8Array, start: number): Sections {
     resources.set(index.kind, list);
     for (const resource of readRun(index, section.body)) list.push(resource);
     at = section.end;
+    yield;
   }
   return { summary, resources };
 }
 
-function assemble(head: SnapshotHead, { summary, resources }: Sections, base: Snapshot): Snapshot {
+function* assemble(
+  head: SnapshotHead,
+  { summary, resources }: Sections,
+  base: Snapshot,
+): Generator<void, Snapshot> {
   const [baseParts, removed] = [storedParts(base), new Map(summary.removed)];
   const fill = (part: string, expected: CollectionSummary) => {
     const collection = baseParts.get(part)!.patch(
@@ -277,6 +297,7 @@ function assemble(head: SnapshotHead, { summary, resources }: Sections, base: Sn
     else if (expected.size > 0) {
       throw new StoredFileError("newer", `the file contains resources of unknown kind ${kind}`);
     }
+    yield;
   }
   const services = fill(SERVICE, summary.services);
   const manifests = summary.manifests && fill(MANIFEST, summary.manifests);
