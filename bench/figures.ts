@@ -15,6 +15,7 @@ export const FIGURES = {
   cold: ["first snapshot, cold", "ms"],
   warm: ["first snapshot, warm", "ms"],
   memory: ["memory", "MB"],
+  slowdown: ["file → last ACK, relative to no browser", "times"],
   held: ["event loop held up", "ms"],
   start: ["start → first answer", "ms"],
   ours: ["of that beyond an empty program", "ms"],

@@ -21,11 +21,7 @@ export async function measureReload(context: BenchContext): Promise<Figures> {
   await using pinnace = await PinnaceServer.start(context, SINGLE_CLIENT);
   await using client = startLoad(pinnace.address, SINGLE_CLIENT);
   await waitForEvent(client, "round");
-  const check = async () => {
-    const from = performance.now();
-    await (await fetch(`${pinnace.admin}/healthz`)).text();
-    return performance.now() - from;
-  };
+  const check = () => timeRequest(`${pinnace.admin}/healthz`);
   await check();
   await waitUntilIdle(pinnace.process);
   const { renamedAt } = pinnace.change(true);
@@ -33,6 +29,50 @@ export async function measureReload(context: BenchContext): Promise<Figures> {
   let held = 0;
   while (await Promise.race([pushed, pause(2)]) === undefined) held = Math.max(held, await check());
   return { held, file: (await pushed).at - renamedAt! };
+}
+
+async function timeRequest(url: string): Promise<number> {
+  const from = performance.now();
+  const response = await fetch(url);
+  await response.text();
+  if (!response.ok) throw new Error(`${url} answered ${response.status}`);
+  return performance.now() - from;
+}
+
+const STATUS_PAGES = ["", "services?page=100", "services?q=.1", "peers", "history"];
+
+/**
+ * Measures the time from an edit to the last ACK while four browsers load status pages without a
+ * pause, and divides it by the same time without them. The pages include a search of all services
+ * and the diff of a stored snapshot.
+ */
+export async function measureBrowsing(context: BenchContext): Promise<Figures> {
+  const load = { services: 10_000, streams: 100, mode: "delta" } as const;
+  await using pinnace = await PinnaceServer.start(context, load);
+  await using clients = startLoad(pinnace.address, load);
+  await waitForEvent(clients, "round");
+  let round = 0;
+  const timeEdits = async () => {
+    const times: number[] = [];
+    while (times.length < 9) {
+      await pause(400);
+      const { renamedAt } = pinnace.change();
+      times.push((await waitForEvent(clients, "round", ++round)).at - renamedAt!);
+    }
+    return median(times);
+  };
+  const alone = await timeEdits();
+  const { snapshots } = await (await fetch(`${pinnace.admin}/api/v1/snapshots`)).json();
+  const pages = [...STATUS_PAGES, `change?from=${snapshots[3].id}&to=${snapshots[2].id}`];
+  let isDone = false;
+  const browse = async () => {
+    while (!isDone) for (const page of pages) await timeRequest(`${pinnace.admin}/ui/${page}`);
+  };
+  const [file] = await Promise.all([
+    timeEdits().finally(() => isDone = true),
+    ...Array.from({ length: 4 }, browse),
+  ]);
+  return { file, slowdown: file / alone };
 }
 
 /** Measures the time from process start to the ACK of the stored snapshot. */

@@ -6,6 +6,7 @@
 import {
   measureBaselineIdle,
   measureBaselineStartup,
+  measureBrowsing,
   measureIdle,
   measureReceiver,
   measureReload,
@@ -119,6 +120,9 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
     atMost({ file: 150 }),
   ),
   "reload": standalone("all of 10,000 services change", measureReload, { held: 50 }),
+  "browsing": standalone("10,000 services, four browsers on the status page", measureBrowsing, {
+    slowdown: 1.5,
+  }),
   "start": standalone(
     "10,000 stored entries",
     measureStartup,
