@@ -105,7 +105,7 @@ export function adminApp({ host, token, rules, sources }: AdminOptions): Hono {
   app.get(UI_PATH, (context) => context.redirect(`.${UI_PATH}/`));
   app.use(authorize(isLoopback(host), token, rules));
   let ui: Promise<Hono> | undefined;
-  app.get(`${UI_PATH}/*`, async (context) => {
+  app.get(UI_PATH + "/*", async (context) => {
     ui ??= import("./ui/routes.ts").then(({ uiApp }) => uiApp(sources));
     return (await ui).fetch(context.req.raw);
   });

@@ -10,7 +10,7 @@ import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { Json, JsonObject } from "../../wire/proto_json.ts";
 import type { ChangeEvent } from "../events.ts";
 import { changedNames, responses } from "./history.ts";
-import { action, age, code, type Content, count, facts, html, link, note } from "./markup.ts";
+import { action, age, code, type Content, count, facts, html, link, note, utc } from "./markup.ts";
 import { adminCommand, type Page, PAGE_SIZE, paged, type PageInput } from "./page.ts";
 
 /** Limits for one resource. The command on the page prints the complete diff. */
@@ -35,7 +35,7 @@ export async function changePage(input: PageInput): Promise<Page> {
   const heading = [
     html`<h1>Change ${code(to.slice(0, 16))}</h1>`,
     event && facts({
-      Published: [age(event.at, now), ` ago, at ${event.at}`],
+      Published: [age(event.at, now), ` ago, at ${utc(Date.parse(event.at))}`],
       Cause: formatCauses(event.causes),
       Responses: responses(event.answers),
     }),
@@ -58,14 +58,14 @@ export async function changePage(input: PageInput): Promise<Page> {
   const changes = changesBetween(before, after);
   const { items, pager } = paged(changes, "change", query);
   return page(
-    action({
-      purpose: "Serve the earlier snapshot until you unpin it",
-      command: adminCommand(status, "snapshots", "pin", before.id),
-    }),
     note([count(changes.length, "resource"), " changed since ", code(before.id), "."]),
     changedSettings(before, after),
     await sliced(diffs(items)),
     pager,
+    action({
+      purpose: "Roll back to the earlier snapshot, until you unpin it",
+      command: adminCommand(status, "snapshots", "pin", before.id),
+    }),
     changes.length > 0 && action({
       purpose: "Print the complete diff",
       command: adminCommand(status, "snapshots", "diff", before.id, after.id),

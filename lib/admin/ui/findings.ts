@@ -1,4 +1,5 @@
 /** The errors and warnings, with their file and line. */
+import { dirname, sep } from "node:path";
 import type { Status } from "../status.ts";
 import {
   action,
@@ -20,7 +21,9 @@ export function findingsPage({ status, query }: PageInput): Page {
   const matches = searchFor(query);
   const { error = [], warning = [] } = Object.groupBy(status.findings, ({ severity }) => severity);
   const found = [...error, ...warning].filter((one) =>
-    matches(() => [one.severity, one.rule, locationOf(one), one.subject, one.message].join(" "))
+    matches(() =>
+      [one.severity, one.rule, locationOf(one, status), one.subject, one.message].join(" ")
+    )
   );
   const { items, pager } = paged(found, "findings", query);
   const totals = `${count(error.length, "error")}, ${count(warning.length, "warning")}`;
@@ -29,7 +32,7 @@ export function findingsPage({ status, query }: PageInput): Page {
   const list: Content = first === undefined
     ? note(query["q"] ? "No finding matches." : "There are no errors or warnings.")
     : [
-      findingTable(items),
+      findingTable(items, status),
       pager,
       action({ purpose: "Explain a rule", command: `pinnace rules ${first.rule}` }),
       action({ purpose: "Check your fix", command: configCommand(status, "validate") }),
@@ -40,17 +43,19 @@ export function findingsPage({ status, query }: PageInput): Page {
   };
 }
 
-export function findingTable(findings: readonly Finding[]): Markup {
+export function findingTable(findings: readonly Finding[], status: Status): Markup {
   const rows = findings.map((one) => [
     badge({ tone: one.severity === "error" ? "bad" : "warn", label: one.severity }),
-    [one.file === undefined ? "at run time" : code(locationOf(one)), detail(one.subject)],
+    [one.file === undefined ? "at run time" : code(locationOf(one, status)), detail(one.subject)],
     [one.message, detail(one.hint)],
     code(one.rule),
   ]);
   return table("Errors and warnings", ["Severity", "Location", "Problem", "Rule"], rows);
 }
 
-/** Returns `file:line:column`, as far as it is known. */
-export function locationOf({ file, line, column }: Finding): string {
-  return [file, line, column].filter((part) => part !== undefined).join(":");
+/** Returns `file:line:column` as far as it is known, without the configuration's folder. */
+export function locationOf({ file, line, column }: Finding, { config }: Status): string {
+  const folder = config === undefined ? undefined : dirname(config) + sep;
+  const path = folder !== undefined && file?.startsWith(folder) ? file.slice(folder.length) : file;
+  return [path, line, column].filter((part) => part !== undefined).join(":");
 }

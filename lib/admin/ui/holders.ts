@@ -86,9 +86,9 @@ function hostsOf(clusters: Collection): ReadonlySet<string> {
   return hosts;
 }
 
-/** Returns the services whose latest addition, change or removal a sink has not accepted. */
-export function lackingServices(sink: Consumer): readonly string[] {
-  const accepted = sink.accepted?.("ServiceEntry");
-  const diff = accepted && sink.desired?.view.collections.get("ServiceEntry")?.diff(accepted);
+/** Returns the services whose latest addition, change or removal a consumer has not accepted. */
+export function lackingServices(consumer: Consumer): readonly string[] {
+  const accepted = consumer.accepted?.("ServiceEntry");
+  const diff = accepted && consumer.desired?.view.collections.get("ServiceEntry")?.diff(accepted);
   return diff === undefined ? [] : [...diff.changed.map(({ name }) => name), ...diff.removed];
 }

@@ -1,5 +1,5 @@
 /** The frame around every page: the head, the navigation and the footer. */
-import { age, badge, type Content, count, html, type Markup } from "./markup.ts";
+import { age, badge, type Content, count, html, type Markup, utc } from "./markup.ts";
 import type { Page, PageInput } from "./page.ts";
 import { problemsOf } from "./problems.ts";
 
@@ -20,7 +20,7 @@ export function layout(name: string, page: Page, input: PageInput): Markup {
     ? badge({ tone: "good", label: "No alerts" })
     : badge({ tone: problems[0].tone, label: count(problems.length, "alert") });
   const prefix = problems.length > 0 && `(${problems.length}) `;
-  const time = `${new Date(now).toISOString().slice(0, 19).replace("T", " ")} UTC`;
+  const uptime = age(status.startedAt, now);
   return html`
     <!DOCTYPE html>
     <html lang="en">
@@ -41,10 +41,7 @@ export function layout(name: string, page: Page, input: PageInput): Markup {
         </header>
         <main data-live="${page.fixed ? "never" : ""}">${page.content}</main>
         <footer>
-          <p data-live>Pinnace ${status.version}, up ${age(
-            status.startedAt,
-            now,
-          )}. As of ${time}.</p>
+          <p data-live>Pinnace ${status.version}, up ${uptime}. As of ${utc(now)}.</p>
           <label hidden><input type="checkbox" id="live" checked> Live updates</label>
         </footer>
       </body>

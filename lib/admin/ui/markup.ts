@@ -27,7 +27,7 @@ export interface State {
   readonly label: string;
 }
 
-const URGENCY: Readonly<Record<Tone, number>> = { bad: 0, warn: 1, idle: 2, good: 2 };
+const URGENCY: Readonly<Record<Tone, number>> = { bad: 0, warn: 1, idle: 2, good: 3 };
 
 /** Sorts the worst state first. */
 export function byUrgency(a: Pick<State, "tone">, b: Pick<State, "tone">): number {
@@ -69,6 +69,11 @@ export function note(text: Content): Markup {
 export function age(at: string, now: number): Markup {
   const ms = now - Date.parse(at);
   return html`<time datetime="${at}" title="${at}">${ms < 1000 ? "0s" : duration(ms)}</time>`;
+}
+
+/** Formats milliseconds since the epoch as `2026-01-02 03:04:05 UTC`. */
+export function utc(at: number): string {
+  return `${new Date(at).toISOString().slice(0, 19).replace("T", " ")} UTC`;
 }
 
 export function count(number: number, noun: string): string {

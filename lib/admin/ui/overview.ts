@@ -1,6 +1,8 @@
 /** The overview: alerts, the diagram, the rollout and the latest changes. */
 import { duration } from "../../base/display.ts";
+import { truncate } from "../../base/text.ts";
 import { formatCauses } from "../../model/cause.ts";
+import type { Consumer } from "../consumer.ts";
 import type { Status } from "../status.ts";
 import { diagram } from "./diagram.ts";
 import { changedNames, changeTable } from "./history.ts";
@@ -12,6 +14,7 @@ import {
   code,
   commas,
   type Content,
+  count,
   facts,
   href,
   html,
@@ -29,6 +32,7 @@ import { serviceLink } from "./service_summary.ts";
 /** Further problems are listed by title only, so that the diagram stays in reach. */
 const MAX_DETAILED = 5;
 const MAX_LISTED = 50;
+const MAX_REASON_LENGTH = 800;
 
 export function overviewPage(input: PageInput): Page {
   const problems = problemsOf(input);
@@ -58,12 +62,12 @@ export function overviewPage(input: PageInput): Page {
 }
 
 function alertCard(problem: Problem, input: PageInput): Markup {
-  const { tone, title, reason, since, sink, more } = problem;
+  const { tone, title, reason, since, consumers, more } = problem;
   const lasting = since !== undefined && html`<span>for ${age(since, input.now)}</span>`;
   const details = facts({
-    Why: reason,
-    Lacks: sink !== undefined && lacking(sink, input),
-    Changed: sink !== undefined && lastChange(input),
+    Why: truncate(reason, MAX_REASON_LENGTH),
+    Lacks: consumers && lacking(consumers),
+    "Last change": consumers && lastChange(since, input),
   });
   return html`
     <article class="alert ${tone}">
@@ -73,17 +77,20 @@ function alertCard(problem: Problem, input: PageInput): Markup {
   `;
 }
 
-function lacking(sink: string, { consumers }: PageInput): Content {
-  const names = consumers.filter((one) => one.sink === sink).map(lackingServices)
-    .find((one) => one.length > 0);
+function lacking(consumers: readonly Consumer[]): Content {
+  const names = consumers.map(lackingServices).find((one) => one.length > 0);
   return names && commas(names.slice(0, 5).map(serviceLink), 5, names.length);
 }
 
-function lastChange({ status: { events: [event] }, now }: PageInput): Content {
+/** Describes the latest change, and counts the others since the problem began. */
+function lastChange(since: string | undefined, { sources, now }: PageInput): Content {
+  const [event, ...earlier] = sources.events({});
   if (event === undefined || event.causes.some(({ kind }) => kind === "start")) return false;
   const diff = link(href("change", { seq: event.seq, to: event.id }), "Show the diff");
+  const missed = earlier.filter(({ at }) => since !== undefined && at >= since).length;
+  const others = missed > 0 && [", or ", link("history", count(missed, "earlier change"))];
   const cause = formatCauses(event.causes);
-  return [changedNames(event), ", ", age(event.at, now), ` ago, by ${cause}. `, diff];
+  return [changedNames(event), ", ", age(event.at, now), ` ago, by ${cause}. `, diff, others];
 }
 
 const PHASE_TONES: Readonly<Record<string, Tone>> = {

@@ -136,9 +136,9 @@ function peerRow(peer: Peer, state: Condition, { now }: PageInput): Content[] {
     [
       html`<b>${peerName(peer)}</b>`,
       detail(identity),
-      detail([`${address}, ${kind} over ${protocol}, wave ${wave}, up `, age(openedAt, now)]),
+      detail([`${address}, ${kind} over ${protocol}`, wave > 1 && `, wave ${wave}`]),
     ],
-    badge(state),
+    [badge(state), detail(["up ", age(openedAt, now)])],
     oldestUnackedMs !== undefined && duration(oldestUnackedMs),
     subscriptionsCell(peer),
     nacks.map(({ type, lastNack, nacks }) => [
@@ -162,6 +162,6 @@ function subscriptionsCell({ subscriptions }: Peer): Content {
       const versions = ["sent ", short(sentVersion), ", has ", short(ackedVersion)];
       return html`<div>${shortTypeName(type)}: ${versions}</div>`;
     }),
-    commas(names, 2, subscriptions.length - Math.min(4, late.length)),
+    commas(names, names.length > 4 ? 1 : 4, subscriptions.length - Math.min(4, late.length)),
   ];
 }

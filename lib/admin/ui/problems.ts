@@ -4,6 +4,7 @@
  */
 import { duration } from "../../base/display.ts";
 import { forgetArguments } from "../../base/shell.ts";
+import type { Consumer } from "../consumer.ts";
 import type { Status } from "../status.ts";
 import { EXPIRY_WARNING_MS } from "../thresholds.ts";
 import { locationOf } from "./findings.ts";
@@ -17,8 +18,8 @@ export interface Problem {
   readonly reason: string;
   /** An RFC 3339 timestamp. */
   readonly since?: string | undefined;
-  /** The name of the sink, if the problem is that it lacks data. */
-  readonly sink?: string;
+  /** Set if a sink or peer lacks data. Empty for a sink that has no connection. */
+  readonly consumers?: readonly Consumer[];
   readonly action?: Action | undefined;
   /** The URL of a page with details. */
   readonly more?: string;
@@ -82,7 +83,7 @@ function* sinkProblems(status: Status, states: States): Iterable<Problem> {
       title,
       reason,
       since,
-      sink: name,
+      consumers: states.streamsOf(name),
       more,
       ...(label !== "Rejecting" && { action }),
     };
@@ -92,12 +93,14 @@ function* sinkProblems(status: Status, states: States): Iterable<Problem> {
 /** Reports one problem per state, because many clients tend to fail in the same way. */
 function* peerProblems({ peers }: Status, states: States): Iterable<Problem> {
   const inbound = peers.filter(({ sink }) => sink === undefined)
-    .map((peer) => ({ name: peerName(peer), ...states.ofPeer(peer) }));
+    .map((peer) => ({ name: peerName(peer), key: peer.key, ...states.ofPeer(peer) }));
   for (const [label, [first, ...others]] of Map.groupBy(inbound, ({ label }) => label)) {
-    const { name, tone, reason = "", since } = first!;
+    const { name, key, tone, reason = "", since } = first!;
     if (tone !== "bad" && tone !== "warn") continue;
     const more = others.length === 0 ? "" : `, like ${count(others.length, "other")}`;
-    yield { tone, title: `Peer ${name} ${verbOf(label)}${more}`, reason, since, more: "peers" };
+    const title = `Peer ${name} ${verbOf(label)}${more}`;
+    const consumers = [states.streamOf(key) ?? []].flat();
+    yield { tone, title, reason, since, consumers, more: "peers" };
   }
 }
 
@@ -116,7 +119,7 @@ function* sourceProblems({ sources, alerts }: Status): Iterable<Problem> {
 function* findingProblems(status: Status): Iterable<Problem> {
   const errors = status.findings.filter(({ severity }) => severity === "error");
   const describe = (one: Status["findings"][number] | undefined) =>
-    [one && locationOf(one), one?.subject, one?.message].filter(Boolean).join(": ");
+    [one && locationOf(one, status), one?.subject, one?.message].filter(Boolean).join(": ");
   const inFiles = errors.filter(({ runtime }) => !runtime);
   if (filesState(status).tone === "bad") {
     yield {

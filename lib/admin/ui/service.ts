@@ -52,7 +52,7 @@ export async function servicePage(input: PageInput): Promise<Page> {
         purpose: "See what each client type receives",
         command: configCommand(status, "explain", name),
       }),
-      findings.length > 0 && section("Findings", findingTable(findings)),
+      findings.length > 0 && section("Findings", findingTable(findings, status)),
       section("Who has it", await sliced(holders(entry, spec?.hosts ?? [], snapshot, input))),
       section("Endpoints", endpointList(await sliced(endpointsOf(name, spec, snapshot)), query)),
       changes,
@@ -91,7 +91,7 @@ function* holders(
     yield;
   }
   if (all.length === 0) return note("No sink is configured and no peer is connected.");
-  all.sort((a, b) => byUrgency(a, b) || Number(b.wanted) - Number(a.wanted));
+  all.sort((a, b) => Number(b.wanted) - Number(a.wanted) || byUrgency(a, b));
   const { items, pager } = paged(all, "service", input.query, "peers");
   const rows = items.map((one) => [
     link(href("peers", { q: one.name }), one.name),

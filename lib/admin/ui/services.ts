@@ -95,6 +95,6 @@ function holdersCell({ having, lacking }: Row): Content {
   const total = having + lacking.length;
   if (total === 0) return badge({ tone: "idle", label: "Nobody" });
   const tone = lacking.length === 0 ? "good" : "warn";
-  const missing = lacking.length > 0 && detail(["not ", commas(lacking, 2)]);
+  const missing = lacking.length > 0 && detail(["unconfirmed: ", commas(lacking, 2)]);
   return [badge({ tone, label: `${having} of ${total}` }), missing];
 }

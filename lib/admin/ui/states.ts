@@ -1,4 +1,5 @@
 /** Classifies sinks, sources and peers for display. */
+import type { Consumer } from "../consumer.ts";
 import type { Status } from "../status.ts";
 import { ACK_OVERDUE_MS } from "../thresholds.ts";
 import type { State } from "./markup.ts";
@@ -20,8 +21,8 @@ const CURRENT: Condition = { tone: "good", label: "Current" };
 /** Classifies the consumers of one rendering. */
 export class States {
   readonly #input: PageInput;
-  readonly #byKey: ReadonlyMap<number | undefined, PageInput["consumers"][number]>;
-  readonly #bySink: ReadonlyMap<string | undefined, PageInput["consumers"]>;
+  readonly #byKey: ReadonlyMap<number | undefined, Consumer>;
+  readonly #bySink: ReadonlyMap<string | undefined, readonly Consumer[]>;
 
   constructor(input: PageInput) {
     this.#input = input;
@@ -29,8 +30,16 @@ export class States {
     this.#bySink = Map.groupBy(input.consumers, ({ sink }) => sink);
   }
 
+  streamsOf(sink: string): readonly Consumer[] {
+    return this.#bySink.get(sink) ?? [];
+  }
+
+  streamOf(key: number): Consumer | undefined {
+    return this.#byKey.get(key);
+  }
+
   ofSink({ name, unresolved, behind, links }: Sink): Condition {
-    const streams = this.#bySink.get(name) ?? [];
+    const streams = this.streamsOf(name);
     const since = behind?.since;
     if (!links.some(({ state }) => state === "up")) {
       const reason = unresolved ?? links.find(({ lastError }) => lastError)?.lastError;
@@ -58,7 +67,7 @@ export class States {
   }
 
   /** A consumer that has acknowledged everything can still lack the published snapshot. */
-  #released(consumer: PageInput["consumers"][number] | undefined): Condition {
+  #released(consumer: Consumer | undefined): Condition {
     const { withheld, rollout: { pin, waves }, snapshot } = this.#input.status;
     if (withheld?.[0]) return { tone: "idle", label: "Not served", reason: withheld[0].message };
     const id = consumer?.desired?.id;
@@ -82,7 +91,9 @@ export function sourceState({ state, since, refused, held, lastError }: Source):
   if (held) return { tone: "warn", label: "Held", reason: held.message };
   if (state === "connected") return { tone: "good", label: "Connected", since };
   const reason = lastError ??
-    (state === "stale" ? "its last resources are still served" : "it has not sent anything yet");
+    (state === "stale"
+      ? "no connection; its last resources are still served"
+      : "it has not sent anything yet");
   return { tone: "warn", label: state === "stale" ? "Disconnected" : "Waiting", reason, since };
 }
 

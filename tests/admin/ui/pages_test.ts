@@ -1,0 +1,146 @@
+import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { quickLaunch, Running } from "../../daemon/running.ts";
+import { connectPeer, MARKUP, service, shows, Site, textOf } from "./site.ts";
+
+const CLUSTER = "type.googleapis.com/envoy.config.cluster.v3.Cluster";
+
+/** Returns the commands that a page suggests. */
+function commandsOf(page: string): string[] {
+  return [...page.matchAll(/class="action">.*?<code>(.*?)<\/code>/gs)].map(([, one]) =>
+    textOf(one!)
+  );
+}
+
+function linkTo(page: string, prefix: string): string {
+  return textOf(new RegExp(`href="(${prefix}[^"]+)"`).exec(page)![1]!);
+}
+
+/** Runs a suggested `pinnace snapshots` action through the admin API. */
+async function run(instance: Running, command: string): Promise<void> {
+  const flags = ` --admin ${instance.admin} --store ${instance.store}`;
+  const [, verb, id] = /^pinnace snapshots (\w+)(?: (\w+))?$/.exec(command.replace(flags, ""))!;
+  const token = (await Deno.readTextFile(`${instance.store}/admin.token`)).trim();
+  const path = id === undefined ? `rollout/${verb}` : `snapshots/${id}/${verb}`;
+  const response = await fetch(`http://${instance.admin}/api/v1/${path}`, {
+    method: "POST",
+    headers: { authorization: `Bearer ${token}` },
+  });
+  assertEquals(response.status, 200, await response.text());
+}
+
+Deno.test("status page: follows a change to sinks and peers that are down, late or rejecting", async (t) => {
+  const billing = service("billing", ["192.0.2.20"]);
+  await using site = await Site.start(
+    await quickLaunch(),
+    billing,
+    service("orders", ["192.0.2.10"]),
+  );
+  const { edge, receiver } = site;
+  using istiod = await connectPeer(edge.address, { id: MARKUP });
+  using envoy = await connectPeer(edge.address, { id: "gateway", userAgentName: "envoy" }, CLUSTER);
+  await shows(edge, "services", /shop\/orders .* 3 of 4 unconfirmed: prod-us/);
+
+  istiod.answer = `no\u202e ${MARKUP}; run: \`pinnace snapshots unpin\``;
+  envoy.answer = "silence";
+  const endpoints = ["192.0.2.11", { address: "192.0.2.12", drain: true }];
+  await site.write(billing, service("orders", endpoints), service("stock", ["192.0.2.30"]));
+  const overview = await shows(edge, "", /rejected a push.*prod-eu Current/);
+
+  await t.step("the overview names the sink, the cause, the change and the command", () => {
+    const text = textOf(overview);
+    assertMatch(
+      text,
+      /Alerts Sink prod-us is down for \S+ Details Why .*ECONNREFUSED.* Last change changed shop\/orders; added shop\/stock, \S+ ago, by pinnace.yaml/,
+    );
+    assertMatch(text, /rejected a push .* Lacks shop\/orders, shop\/stock /);
+    assertMatch(text, /Delivery pinnace.yaml Loaded .* Pinnace Serving 3 services .* prod-us Down/);
+    assertEquals(commandsOf(overview), [`pinnace check --sink prod-us --config ${edge.config}`]);
+  });
+
+  await t.step("a node ID and a NACK stay text on every page", async () => {
+    for (const path of ["", "peers", "services", "service?name=shop/orders"]) {
+      const { text } = await edge.get(`/ui/${path}`);
+      assertStringIncludes(textOf(text), MARKUP);
+      assert(!/<img|<script>|\u202e/.test(text), `${path} has the peer's markup`);
+    }
+    await shows(edge, "peers", /Rejecting .* no\\u\{202e\} <img.* ServiceEntry, 1 NACK/);
+  });
+
+  await t.step("a service lists its endpoints, its origin and who acknowledged it", async () => {
+    const orders = textOf(await shows(edge, "service?name=shop/orders", /prod-eu sink Has it/));
+    assertMatch(orders, /Origin pinnace.yaml/);
+    assertMatch(orders, /istio Unconfirmed It rejected a push prod-us sink Unknown/);
+    assertMatch(orders, /192.0.2.11 grpc-443=8443 192.0.2.12 draining/);
+    await shows(edge, "service?name=shop/stock", /gateway envoy Unconfirmed/);
+    await shows(edge, "service?name=shop/billing", /istio Has it/);
+    await shows(receiver, "services?q=192.0.2.11", /1 service found .* shop\/orders .* edge-fra/);
+    await shows(receiver, "", /edge-fra Connected 3 services/);
+  });
+
+  await t.step("the diff shows each field, and its command rolls back", async () => {
+    const diff = await shows(edge, linkTo(overview, "change"), /2 resources changed/);
+    assertMatch(textOf(diff), /- spec.endpoints\[0\].address: "192.0.2.10" \+ \S+ "192.0.2.11"/);
+    assertMatch(textOf(diff), /added ServiceEntry shop\/stock \+ spec.hosts/);
+    istiod.answer = "ack";
+    await run(edge, commandsOf(diff)[0]!);
+    await shows(edge, "service?name=shop/orders", /prod-eu sink Awaiting rollout/);
+    const pinned = await shows(
+      edge,
+      "",
+      /A snapshot is pinned .* the command below.*prod-eu Pinned/,
+    );
+    await run(edge, commandsOf(pinned).at(-1)!);
+    await shows(edge, "", /prod-eu Current/);
+  });
+
+  await t.step("a broken file is an alert, and a finding with its line", async () => {
+    await site.write(billing, service("orders", ["192.0.2.11"], { ports: ["80/HTPT"] }));
+    await shows(edge, "", /The configuration has 1 error Details Why pinnace.yaml:10:\d+: /);
+    await shows(
+      edge,
+      "findings",
+      /error pinnace.yaml:10:\d+ shop\/orders .*"HTPT".* istio\/port-protocol/,
+    );
+    await shows(edge, "findings?q=nothing", /No finding matches/);
+  });
+});
+
+Deno.test("status page: pages through services, confirms a hold, and diffs after a restart", async () => {
+  const all = Array.from(
+    { length: 120 },
+    (_, at) => service(`s${1000 + at}`, [`10.0.0.${at + 1}`]),
+  );
+  const config = (count: number) => ["services:", ...all.slice(0, count), ""].join("\n");
+  await using edge = await Running.start(await quickLaunch(), config(120));
+  await shows(edge, "", /Nothing needs attention/);
+  const names = async (query: string) =>
+    textOf((await edge.get(`/ui/services?${query}`)).text).match(/shop\/s\d+/g) ?? [];
+  const pages = await Promise.all(["page=1", "page=2", "page=3"].map(names));
+  assertEquals(new Set(pages.flat()).size, 120);
+  assertEquals(pages.map(({ length }) => length), [50, 50, 20]);
+  for (const page of ["0", "-1", "x", ""]) assertEquals(await names(`page=${page}`), pages[0]);
+  assertEquals(await names("page=1e99"), pages[2]);
+  assertEquals(await names("q=GRPC+10.0.0.120"), ["shop/s1119"]);
+  assertEquals(await names("q=.*"), []);
+  await shows(edge, "services?q=%22%3E%3Cb%3E", /No service matches/);
+  for (
+    const path of ["nothing", "service?name=no/such", "service", "change", "change?from=a&to=z"]
+  ) {
+    assertEquals((await edge.get(`/ui/${path}`)).status, 404, path);
+  }
+
+  await edge.write(config(2));
+  const held = await shows(edge, "", /A change is held for confirmation .*pinnace.yaml Held/);
+  await run(edge, commandsOf(held)[0]!);
+  await shows(edge, "", /Nothing needs attention.* Serving 2 services .*, saved/);
+
+  await edge.end("SIGTERM");
+  await edge.run();
+  const history = await shows(edge, "history", /Diff to the previous/);
+  const diff = linkTo(history, "change\\?from");
+  await shows(
+    edge,
+    diff,
+    /118 resources changed .* removed ServiceEntry shop\/s1002 .* 1–50 of 118/,
+  );
+});

@@ -1,0 +1,166 @@
+/** The status page in Chromium, against a running edge and receiver. */
+import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import axe from "axe-core";
+import type { Browser, BrowserContextOptions, Page } from "playwright-core";
+import { connectPeer, MARKUP, service, shows, Site } from "../admin/ui/site.ts";
+import { Running, sourceLaunch } from "../daemon/running.ts";
+import { launchChromium } from "./lib/chromium.ts";
+import { DEADLINE } from "./lib/wait.ts";
+
+/** Opens a page, and collects errors, dialogs and requests to other origins in `faults`. */
+async function open(
+  browser: Browser,
+  url: string,
+  faults: string[],
+  options: BrowserContextOptions = {},
+): Promise<Page> {
+  const page = await browser.newPage(options);
+  page.setDefaultTimeout(DEADLINE);
+  page.on("console", (message) => void faults.push(message.text()));
+  page.on("pageerror", (error) => void faults.push(error.message));
+  page.on("dialog", (dialog) => void (faults.push("a dialog opened"), dialog.dismiss()));
+  page.on("request", (request) => {
+    if (new URL(request.url()).origin !== new URL(url).origin) faults.push(request.url());
+  });
+  await page.goto(url);
+  return page;
+}
+
+const SANITIZERS = { sanitizeOps: false, sanitizeResources: false };
+
+Deno.test("status page in Chromium", SANITIZERS, async (t) => {
+  const billing = service("billing", ["192.0.2.20"]);
+  await using browser = await launchChromium();
+  await using site = await Site.start(
+    await sourceLaunch(),
+    billing,
+    service("orders", ["192.0.2.10"]),
+  );
+  const root = `http://${site.edge.admin}/`;
+  const faults: string[] = [];
+  const page = await open(browser, root, faults, {
+    permissions: ["clipboard-read", "clipboard-write"],
+  });
+
+  await t.step(
+    "the admin address leads to the overview, with the sink in the first screen",
+    async () => {
+      assertEquals(page.url(), `${root}ui/`);
+      const alert = page.locator(".alert", { hasText: "Sink prod-us is down" });
+      assertStringIncludes(await alert.innerText(), "ECONNREFUSED");
+      assert((await alert.boundingBox())!.y < 200);
+      await alert.getByRole("button", { name: "Copy" }).click();
+      assertEquals(
+        await page.evaluate("navigator.clipboard.readText()"),
+        `pinnace check --sink prod-us --config ${site.edge.config}`,
+      );
+    },
+  );
+
+  using peer = await connectPeer(site.edge.address, { id: MARKUP });
+
+  await t.step("updates arrive without a reload, and a peer's markup stays text", async () => {
+    await shows(site.edge, "peers", /<img.* Current/);
+    await page.evaluate("globalThis.sameDocument = true");
+    await page.getByRole("link", { name: "Peers", exact: true }).focus();
+    peer.answer = `rejected ${MARKUP}`;
+    await site.write(billing, service("orders", ["192.0.2.11"]));
+    const alert = page.locator(".alert", { hasText: `Peer ${MARKUP} rejected a push` });
+    assertStringIncludes(await alert.innerText(), `rejected ${MARKUP}`);
+    assertMatch(await page.title(), /^\(2\) Overview/);
+    assertEquals(await page.locator("body img, body script").count(), 0);
+    assertEquals(await page.evaluate("[sameDocument, document.activeElement.text]"), [
+      true,
+      "Peers",
+    ]);
+  });
+
+  await t.step("a search applies as it is typed", async () => {
+    await page.getByRole("link", { name: "Services", exact: true }).click();
+    await page.waitForLoadState();
+    await page.getByRole("searchbox").pressSequentially("192.0.2.11");
+    await page.getByText("1 service found").waitFor();
+    assertEquals(await page.locator("tbody a").allInnerTexts(), ["shop/orders"]);
+    assertEquals(await page.getByRole("searchbox").inputValue(), "192.0.2.11");
+  });
+
+  await t.step("searching and the diff work without JavaScript", async () => {
+    await using plain = await open(browser, `${root}ui/services`, faults, {
+      javaScriptEnabled: false,
+    });
+    await plain.getByRole("searchbox").fill("orders");
+    await plain.getByRole("button", { name: "Search" }).click();
+    await plain.getByRole("link", { name: "shop/orders" }).click();
+    await plain.getByRole("link", { name: /^Diff/ }).first().click();
+    assertEquals(
+      await plain.locator("ins").innerText(),
+      '+ spec.endpoints[0].address: "192.0.2.11"',
+    );
+  });
+
+  await t.step("axe finds nothing in light or dark, and no page overflows a phone", async () => {
+    await site.write(billing, service("orders", ["192.0.2.11"], { ports: ["80/HTPT"] }));
+    await shows(site.edge, "findings", /HTPT/);
+    await page.goto(`${root}ui/history`);
+    const diff = await page.getByRole("link", { name: /^Diff/ }).first().getAttribute("href");
+    const backgrounds = new Set<unknown>();
+    for (
+      const path of [
+        "",
+        "services",
+        "service?name=shop/orders",
+        "peers",
+        "history",
+        "findings",
+        diff,
+      ]
+    ) {
+      await page.goto(`${root}ui/${path}`);
+      await page.evaluate(axe.source);
+      for (const [colorScheme, width] of [["light", 1280], ["dark", 360]] as const) {
+        await page.emulateMedia({ colorScheme });
+        await page.setViewportSize({ width, height: 800 });
+        const { violations, passes } = await page.evaluate<axe.AxeResults>(
+          "axe.run({ preload: false })",
+        );
+        assertEquals(violations.map(({ id, nodes }) => `${path}: ${id}: ${nodes[0]!.html}`), []);
+        assert(passes.some(({ id }) => id === "color-contrast"));
+        assertEquals(await page.evaluate("document.documentElement.scrollWidth"), width, `${path}`);
+        backgrounds.add(await page.evaluate("getComputedStyle(document.body).backgroundColor"));
+      }
+    }
+    assertEquals(backgrounds.size, 2);
+    assertEquals(faults, []);
+  });
+
+  await t.step("the page says when Pinnace is unreachable, and recovers", async () => {
+    await page.goto(`${root}ui/`);
+    await site.edge.end("SIGTERM");
+    await page.getByRole("alert").getByText("Cannot reach Pinnace").waitFor();
+    await site.edge.run();
+    await page.getByText("Cannot reach Pinnace").waitFor({ state: "hidden" });
+  });
+
+  await t.step("with admin.allow, the browser's password prompt takes a token", async () => {
+    await using secured = await Running.prepare(await sourceLaunch());
+    await Deno.writeTextFile(`${secured.folder}/oncall.token`, "a-token-for-the-on-call-team");
+    const admin = {
+      address: secured.admin,
+      tokens: { oncall: "oncall.token" },
+      allow: [{ token: "oncall" }],
+    };
+    const write = (services: object[]) =>
+      Deno.writeTextFile(
+        secured.config,
+        `${JSON.stringify({ listen: [secured.address], admin, services })}\n`,
+      );
+    await write([]);
+    await secured.run();
+    assertEquals((await secured.get("/ui/")).status, 401);
+    await using signedIn = await open(browser, `http://${secured.admin}/`, [], {
+      httpCredentials: { username: "anyone", password: "a-token-for-the-on-call-team" },
+    });
+    await write([{ name: "orders", ports: ["80/HTTP"], endpoints: ["192.0.2.1"] }]);
+    await signedIn.getByRole("link", { name: "1 service" }).waitFor();
+  });
+});
