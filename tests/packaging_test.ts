@@ -104,6 +104,11 @@ Deno.test("packaging: package.json is private, runs no scripts and has the pinne
   assertEquals(new Set(Object.values(manifest.optionalDependencies)), new Set([deno]));
 });
 
+Deno.test("packaging: the install commands name the current tarball", () => {
+  const pages = install + Deno.readTextFileSync(`${ROOT}/README.md`);
+  assertEquals(new Set(pages.match(/pinnace-\d\S*\.tgz/g)), new Set([`pinnace-${VERSION}.tgz`]));
+});
+
 Deno.test("packaging: no code takes a file's path from the pathname of its URL", () => {
   // A pathname is percent-encoded, and starts with /C:/ on Windows. Use fileURLToPath.
   const misuse = /(?:import\.meta\.url\)|\bROOT\)?)\.pathname/;
