@@ -11,8 +11,8 @@ import { cp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { ROOT, runScript } from "./script.ts";
 
-/** Tests of the linked packages themselves, and of their entries in deno.json and deno.lock. */
-const LINKED_ONLY = ["tests/vendor/", "tests/dependencies_test.ts", "tests/scripts/sbom_test.ts"];
+/** Tests of the linked packages themselves, and those that expect them in deno.json or deno.lock. */
+const LINKED_ONLY = ["tests/vendor/", "tests/dependencies_test.ts", "tests/scripts/"];
 
 /** Copies the tracked files into the folder `copy`, with `links` removed from deno.json. */
 export async function copyWithoutLinks(copy: string): Promise<void> {

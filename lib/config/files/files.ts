@@ -57,7 +57,7 @@ export function findRoot(config: string): Root {
   try {
     info = Deno.statSync(config);
   } catch (error) {
-    throw new RootError(`${config} ${describeFileError(error)}`, "check the --config path", {
+    throw new RootError(`${config} ${describeFileError(error)}`, "check the path", {
       cause: error,
     });
   }
