@@ -11,7 +11,7 @@ Deno.test("load: reports a missing config path as unusable", () => {
   const result = none.load();
   assertEquals([result.ok, result.usable, result.changes.length], [false, false, 0]);
   assertEquals(none.findings(), [
-    "c.yaml: error: c.yaml does not exist; check the --config path [config/read]",
+    "c.yaml: error: c.yaml does not exist; check the path [config/read]",
   ]);
   assertEquals(result.watch, [none.folder.at("c.yaml")]);
 });
