@@ -50,9 +50,12 @@ export function buildProgram(context: CommandContext, exit: Exit): Command {
     .usage("--config <file|dir> [options]\n       pinnace <command> [options]")
     .enablePositionalOptions()
     .exitOverride()
-    .hook("preAction", (_, command) => {
+    .hook("preAction", async (_, command) => {
       inheritFlags(program, command);
       refusePipedConfig(command);
+      for (const warning of (command as StrictCommand).overridden.values()) {
+        await print(`${escapeControls(warning)}\n`, Deno.stderr);
+      }
     });
   addRunOptions(program).argument("[command...]").action(async ([name]: string[]) =>
     name === undefined ? exit(await serve(program, context)) : unknownCommand(program, name)

@@ -14,32 +14,38 @@ class OutputOption extends Option {
   }
 }
 
-/** A command that never drops the value of a flag, and accepts `-o` wherever it has `--format`. */
+/** A command that never drops a value silently, and accepts `-o` wherever it has `--format`. */
 export class StrictCommand extends Command {
+  /** A warning for each flag whose earlier values were overridden. */
+  readonly overridden: Map<Option, string> = new Map();
+
   override createCommand(name?: string): Command {
     return new StrictCommand(name);
   }
 
   override addOption(option: Option): this {
     super.addOption(option);
-    // The last format wins, so that a user can override the one in a shell alias.
     if (option.long === "--format") return super.addOption(new OutputOption(option));
-    if (option.required || option.optional) this.#refuseSecondValue(option);
+    if (option.required || option.optional) this.#watchForSecondValue(option);
     return this;
   }
 
   /** Commander keeps only the last value, unless the flag's parser collects them in a list. */
-  #refuseSecondValue(option: Option): void {
+  #watchForSecondValue(option: Option): void {
     let first: { readonly text: string | null; readonly value: unknown } | undefined;
     this.on(`option:${option.name()}`, (text: string | null) => {
       const value: unknown = this.getOptionValue(option.attributeName());
       first ??= { text, value };
       if (Array.isArray(value) || text === first.text || value === first.value) return;
       const values = [first.text, text].map((one) => JSON.stringify(one ?? "")).join(" and ");
-      const remedy = option.long === "--config"
-        ? "; to combine files, pass their directory or list them under `include`"
-        : "";
-      this.error(`error: ${option.long} takes one value, but was given ${values}${remedy}`);
+      const problem = `${option.long} takes one value, but was given ${values}`;
+      // Scripts override flags by repeating them. A dropped configuration would drop its services.
+      if (option.long === "--config") {
+        this.error(
+          `error: ${problem}; to combine files, pass their directory or list them under \`include\``,
+        );
+      }
+      this.overridden.set(option, `warning: ${problem}; using the last`);
     });
   }
 }

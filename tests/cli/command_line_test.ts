@@ -48,16 +48,11 @@ Deno.test("command line: suggests what to type for a file in place of a command"
   }
 });
 
-Deno.test("command line: no value of a flag is dropped", async () => {
+Deno.test("command line: no value of a flag is dropped silently", async () => {
   const cases = [
     [["run", "-c", "a", "-c", "b"], '--config takes one value, but was given "a" and "b"'],
     [["-c", "a", "--config=b"], "--config takes one value"],
     [["-c", "a", "run", "-c", "b"], "--config takes one value"],
-    [
-      ["snapshots", "list", "--admin", "127.0.0.1:2", "--admin", "127.0.0.1:3"],
-      "--admin takes one",
-    ],
-    [["render", "a.yaml", "--as", "envoy", "--as", "grpc"], "--as takes one value"],
     [["--store", "s", "validate", "a.yaml"], "unknown option '--store'"],
     [["run", "-c", "-"], "'pinnace run' cannot read its configuration from a pipe"],
   ] as const;
@@ -67,6 +62,10 @@ Deno.test("command line: no value of a flag is dropped", async () => {
     assertEquals(code, 2);
   }
   await using dir = await folder({ "p.yaml": GOOD });
+  const twice = await pinnace("render", `${dir.path}/p.yaml`, "--as", "envoy", "--as", "istio");
+  assertStringIncludes(twice.stdout, "kind: ServiceEntry");
+  assertStringIncludes(twice.stderr, '--as takes one value, but was given "envoy" and "istio"');
+  assertEquals(twice.code, 0);
   const same = ["--as", "istio", "--as", "ISTIO", "--format", "json", "-o", "names"];
   assertEquals(await pinnace("-c", `${dir.path}/p.yaml`, "render", ...same), {
     code: 0,
