@@ -1,4 +1,5 @@
 /** Tests receivers that write to a real Kubernetes API server, alone or as replicas. */
+import { CHECK } from "./kubernetes/check.ts";
 import { CONFLICTS } from "./kubernetes/conflicts.ts";
 import { DELIVERY } from "./kubernetes/delivery.ts";
 import { FAILOVER } from "./kubernetes/failover.ts";
@@ -9,5 +10,8 @@ import { KUBE_PEERS } from "./lib/kube.ts";
 interopTest(
   "kubernetes receiver",
   [...KUBE_PEERS, "mcp-source"],
-  (t) => runScenarios(t, { ...FAILOVER, ...DELIVERY, ...CONFLICTS }, { crds: ["ServiceEntry"] }),
+  (t) =>
+    runScenarios(t, { ...FAILOVER, ...DELIVERY, ...CONFLICTS, ...CHECK }, {
+      crds: ["ServiceEntry"],
+    }),
 );

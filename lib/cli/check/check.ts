@@ -1,12 +1,10 @@
 /** `pinnace check`: tests each sink and pulled source of a configuration. */
-import { resolve } from "node:path";
 import { monotonicClock } from "../../base/clock.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { forEachConcurrently } from "../../base/semaphore.ts";
 import { listFirst } from "../../base/text.ts";
 import { processEnvironment } from "../../config/settings/expand.ts";
 import { expandAddress } from "../../config/settings/expand_address.ts";
-import { folderOf } from "../../daemon/config/store_path.ts";
 import type { Settings, SinkSettings, SourceSettings } from "../../model/settings.ts";
 import { resolveHost } from "../../net/dial/dial_target.ts";
 import {
@@ -60,8 +58,7 @@ export async function check(options: CheckOptions, { out, err }: Screens): Promi
   }
   const isText = options.format === "text";
   if (isText) await err.write(describeFindings(errors));
-  const folder = folderOf(resolve(options.config));
-  const context = snapshot && contextOf(snapshot, folder, options.timeout);
+  const context = snapshot && contextOf(snapshot, read.folder, options.timeout);
   const pending = new Map(entries.map((entry) => [entry, Promise.withResolvers<EntryReport>()]));
   void forEachConcurrently(pending, MAX_PARALLEL, async ([entry, { resolve, reject }]) => {
     await checkEntry(entry, context!).then(resolve, reject);

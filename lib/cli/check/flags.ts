@@ -6,7 +6,6 @@ import type { Exit } from "../exit.ts";
 import { collect, formatOption } from "../flags.ts";
 
 interface CheckFlags {
-  readonly config?: string;
   readonly sink?: readonly string[];
   readonly source?: readonly string[];
   readonly timeout?: string;
@@ -32,10 +31,7 @@ export function addCheckCommand(program: Command, exit: Exit): void {
     ["Test one sink, and print JSON", "check edge.yaml --sink cluster-1 -o json"],
   );
   command.action(async (file: string | undefined, flags: CheckFlags) => {
-    if (file !== undefined && flags.config !== undefined) {
-      command.error("error: give the configuration once, as an argument or with --config");
-    }
-    const config = file || requiredConfig(command);
+    const config = requiredConfig(command, file);
     const [{ check }, { standardScreens }, { parseDuration }] = await Promise.all([
       import("./check.ts"),
       import("../output/terminal.ts"),

@@ -62,7 +62,7 @@ const TLS_CAUSES: readonly Cause[] = [
   [
     /^the server's certificate .*(?:expired on|not valid before)/s,
     "tls",
-    "renew that certificate, or correct this machine's clock",
+    "renew that certificate (see `pinnace certs renew --help`), or correct this machine's clock",
   ],
   [/^the server's certificate /, "tls", "reissue the server's certificate"],
   [

@@ -8,7 +8,14 @@ import { readConfig } from "../../../lib/cli/read_config.ts";
 import { listen } from "../../../lib/net/listen/listener.ts";
 import { PushServer } from "../../../lib/net/grpc/server.ts";
 import { type DiagnosisContext, failed } from "../../../lib/plugin/diagnosis/step.ts";
-import { ADMISSION_PATH } from "../../../lib/server/services/admission.ts";
+import { ADMISSION_PATH, type AdmissionReport } from "../../../lib/server/services/admission.ts";
+import { Sender } from "../../../lib/net/grpc/sender.ts";
+import { ServingState } from "../../../lib/net/grpc/serving_state.ts";
+import { addAuxiliaryServices } from "../../../lib/server/services/auxiliary_services.ts";
+import { RESOURCE_SINK_PATH } from "../../../lib/server/services/method_paths.ts";
+import { KINDS } from "../../../lib/model/kind.ts";
+import type { McpSinkSettings } from "../../../lib/model/settings.ts";
+import { admissionSteps } from "../../../lib/sinks/mcp/diagnose_admission.ts";
 import { mcp } from "../../../lib/sinks/mod.ts";
 import { quickLaunch, Running } from "../../daemon/running.ts";
 import { freePort } from "../../interop/lib/ports.ts";
@@ -179,7 +186,7 @@ Deno.test("check: wrong ports, proxies, tokens and permissions", async (t) => {
     const unknown = await pinnace("check", path, "--sink", "god");
     assertEquals(unknown.code, 2);
     assertStringIncludes(unknown.stderr, 'no sink "god"; its sinks: good, bad');
-    for (const args of [[path, "-c", path], [path, "--timeout", "soon"], []]) {
+    for (const args of [[path, "-c", "other.yaml"], [path, "--timeout", "soon"], []]) {
       assertEquals((await pinnace("check", ...args)).code, 2);
     }
     assert(!Array.from(Deno.readDirSync(folder.path)).some(({ name }) => name === "data"));
@@ -202,8 +209,9 @@ Deno.test("check: wrong ports, proxies, tokens and permissions", async (t) => {
 async function entryOf(
   folder: TempFolder,
   address: string,
+  more: Config = {},
 ): Promise<[Entry, Omit<DiagnosisContext, "hide">]> {
-  const path = await writeConfig(folder, { sinks: [address] });
+  const path = await writeConfig(folder, { sinks: [address], ...more });
   const { settings, collections } = snapshotOf(readConfig(path))!;
   return [{ role: "sink", name: "one", kind: "mcp", config: settings.sinks[0]!, plugin: mcp }, {
     ...{ settings, folder: folder.path, clock: monotonicClock, timeout: undefined },
@@ -252,6 +260,62 @@ Deno.test("check: an unknown gRPC server is not passed, and its text is made saf
   );
   assertStringIncludes(stdout, "UNAUTHENTICATED: \\u{1b}[2J\\nBearer [hidden] xxx");
   assert(stdout.length < 1500);
+});
+
+Deno.test("check: a receiver without the check method is asked through reflection", async () => {
+  await using folder = await TempFolder.create();
+  const now = () => performance.now();
+  await using server = new PushServer({
+    now,
+    admit(stream) {
+      const isKnown = stream.metadata["authorization"]?.[0] === `Bearer ${TOKEN}`;
+      if (isKnown || stream.path.includes("Health")) return Promise.resolve({});
+      stream.end({ code: "UNAUTHENTICATED", message: "who are you?" });
+      return Promise.resolve(undefined);
+    },
+  });
+  let streams = 0;
+  server.addStream(RESOURCE_SINK_PATH, () => streams++);
+  using sender = new Sender({ now });
+  addAuxiliaryServices(server, { state: new ServingState(), sender });
+  await using listener = await listen({ host: "127.0.0.1", port: 0 }, server, { now });
+  const known = {
+    address: `127.0.0.1:${listener.address.port}`,
+    tokenFile: await folder.write("token", TOKEN),
+  };
+  await assertCases(folder, {
+    known: [known, /tcp authorization protocol; unverified permissions: /],
+    anonymous: [{ address: known.address }, /tcp; failed authorization: .* => set `tokenFile`/],
+  });
+  const path = await writeConfig(folder, { sinks: [known] });
+  assertEquals((await pinnace("check", path)).code, 0);
+  const { code, stdout } = await pinnace("check", path, "--strict");
+  assertEquals([code, streams], [1, 0]);
+  assertStringIncludes(stdout, "1 passed; 1 step unverified, which --strict does not allow");
+});
+
+Deno.test("check: reports a shared name, a push that is too large, and remote sources", async () => {
+  await using folder = await TempFolder.create();
+  const [{ config }, context] = await entryOf(folder, "127.0.0.1:1", { services: [service("a")] });
+  const stepsOf = (changes: Partial<AdmissionReport>, settings = context.settings) => {
+    const collections = KINDS.map(({ collection }) => collection);
+    const report = { receiver: "r", source: "lab", namedBy: "token", namespaces: [], collections };
+    const bytes = new TextEncoder().encode(JSON.stringify({ ...report, ...changes }));
+    const steps = admissionSteps(bytes, config as McpSinkSettings, {
+      ...context,
+      settings,
+      hide() {},
+    });
+    return steps && summary(entryReport({ role: "sink", name: "one", kind: "mcp" }, steps, []));
+  };
+  assertMatch(stepsOf({ usedBy: "fra" })!, /warning authorization: .*but fra is connected/);
+  assertMatch(stepsOf({ maxMessage: 10 })!, /failed permissions: .* => raise `limits.message`/);
+  const pull = [{ url: "xds://tier:1", namespaces: [] }];
+  assertMatch(
+    stepsOf({ namespaces: ["a"] }, { ...context.settings, pull })!,
+    /unverified permissions/,
+  );
+  assertEquals(stepsOf({ namespaces: 7 as never }), undefined);
 });
 
 Deno.test("check: a secret is hidden even if its end is cut off", () => {

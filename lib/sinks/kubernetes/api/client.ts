@@ -20,6 +20,8 @@ export interface ApiRequest {
   readonly accept?: string;
   /** Skips the queue, so that a backlog of writes cannot delay it. */
   readonly urgent?: boolean;
+  /** Reports a failed connection or a 401 at once, instead of trying again. */
+  readonly failFast?: boolean;
   /** Awaited before each attempt. If it rejects, the request is not sent. */
   readonly precondition?: (() => Promise<void>) | undefined;
   /** Longest silence within the response body, in milliseconds. Default: {@link TIMEOUT}. */
@@ -87,7 +89,7 @@ export class ApiClient implements Disposable {
   /** Like {@link call}, but resolves once the headers of a successful response have arrived. */
   async open(request: ApiRequest, signal: AbortSignal): Promise<ApiResponse> {
     using _slot = request.urgent ? undefined : await this.#slots.acquire(signal);
-    const delays = [...RETRY_DELAYS];
+    const delays = request.failFast ? [] : [...RETRY_DELAYS];
     let throttled = 0;
     while (true) {
       await request.precondition?.();

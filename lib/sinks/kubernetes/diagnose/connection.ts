@@ -72,11 +72,12 @@ export async function connectionSteps(
 }
 
 async function identitySteps(call: Call): Promise<Step[]> {
-  const version = await call<{ gitVersion?: string } | null>({ path: "/version" })
+  const version = await call<{ gitVersion?: string } | null>({ path: "/version", failFast: true })
     .catch((error) => hasStatus(error, 403, 404) ? undefined : Promise.reject(error));
   // Reviews are answered without being stored. This one is missing before Kubernetes 1.28.
   const review = await call<{ status?: { userInfo?: { username?: string } } } | null>({
     method: "POST",
+    failFast: true,
     path: "/apis/authentication.k8s.io/v1/selfsubjectreviews",
     body: { apiVersion: "authentication.k8s.io/v1", kind: "SelfSubjectReview" },
   }).catch((error) => {
@@ -103,6 +104,9 @@ async function identitySteps(call: Call): Promise<Step[]> {
 /** Returns the failed step for an error of the client. */
 function explain(error: unknown, server: string): Step {
   const message = errorMessage(error).replace(`${server}: `, "");
+  if (hasStatus(error, 400) && /HTTP request (to an|was sent to) HTTPS/.test(message)) {
+    return failed("tls", "the port requires TLS", "use https:// in `server` of the kubeconfig");
+  }
   const cause = error instanceof ApiError
     ? undefined
     : CAUSES.find(([pattern]) => pattern.test(message));

@@ -1,10 +1,13 @@
 /** Tests whether a cluster would take the sink's objects: CRDs, namespaces and RBAC. */
+import { errorMessage } from "../../../base/error_message.ts";
 import { forEachConcurrently } from "../../../base/semaphore.ts";
+import { shellWords } from "../../../base/shell.ts";
 import { listAll, listFirst, plural } from "../../../base/text.ts";
+import { expandFile } from "../../../config/settings/expand_files.ts";
 import { kindByCollection, kindByName } from "../../../model/kind.ts";
 import { replicaSink } from "../../../model/kubernetes_sinks.ts";
 import { sinkFacts } from "../../../model/peer_rules.ts";
-import type { KubernetesSinkSettings } from "../../../model/settings.ts";
+import type { KubernetesSettings, KubernetesSinkSettings } from "../../../model/settings.ts";
 import {
   type DiagnosisContext,
   failed,
@@ -53,14 +56,18 @@ export async function permissionSteps(
   const scopes = [...new Map([...local, ...possible].map((one) => [keyOf(one), one])).values()];
   const leases = isReplica ? [kubernetes.leaseNamespace ?? ownNamespace] : [];
   const access = new AccessReviews(call);
+  const kubectl = kubectlFor(kubernetes, context.folder);
   const tests = [
     () => crdStep(scopes, call),
-    () => namespaceStep([...new Set([...namespacesOf(local), ...leases])], call),
+    () => namespaceStep([...new Set([...namespacesOf(local), ...leases])], call, kubectl),
     ...leases.map((namespace) => () => leaseStep(namespace, access)),
     () => objectStep(scopes, access),
   ];
   const steps: Step[] = [];
-  for (const test of tests) if (!hasFailure(steps)) steps.push(...await test());
+  const interrupted = (error: unknown) => [
+    failed("permissions", errorMessage(error), "try again, and check the API server's health"),
+  ];
+  for (const test of tests) if (!hasFailure(steps)) steps.push(...await test().catch(interrupted));
   return steps;
 }
 
@@ -88,7 +95,11 @@ async function crdStep(scopes: readonly Scope[], call: Call): Promise<Step[]> {
   }
 }
 
-async function namespaceStep(namespaces: readonly string[], call: Call): Promise<Step[]> {
+async function namespaceStep(
+  namespaces: readonly string[],
+  call: Call,
+  kubectl: string,
+): Promise<Step[]> {
   if (namespaces.length === 0) return [];
   const states = new Map<string, string | undefined>();
   await forEachConcurrently(namespaces, MAX_IN_FLIGHT, async (name) => {
@@ -104,7 +115,7 @@ async function namespaceStep(namespaces: readonly string[], call: Call): Promise
   const having = (state: string) => namespaces.filter((name) => states.get(name) === state);
   const [missing, ending, hidden] = [having("missing"), having("Terminating"), having("hidden")];
   if (missing.length > 0) {
-    const remedy = `${missing.length > 1 ? "for each, " : ""}run: kubectl create namespace `;
+    const remedy = `${missing.length > 1 ? "for each, " : ""}run: ${kubectl} create namespace `;
     return [
       failed("namespaces", `the cluster has no namespace ${listed(missing)}`, remedy + missing[0]),
     ];
@@ -192,6 +203,16 @@ class AccessReviews {
     });
     return status?.allowed === true;
   }
+}
+
+/** Returns the start of a kubectl command for the sink's cluster. */
+function kubectlFor({ kubeconfig, context }: KubernetesSettings, folder: string): string {
+  const file = kubeconfig === undefined ? undefined : expandFile(kubeconfig, { folder });
+  return shellWords([
+    "kubectl",
+    ...(file?.ok ? ["--kubeconfig", file.path] : []),
+    ...(context === undefined ? [] : ["--context", context]),
+  ]);
 }
 
 function keyOf({ kind, namespace }: Scope): string {
