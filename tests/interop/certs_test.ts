@@ -3,10 +3,12 @@ import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { fails, succeeds } from "../cli/certs/support.ts";
 import { openssl, TempFolder } from "../net/tls/certificates.ts";
 import { binary, interopTest } from "./lib/binaries.ts";
+import { blocks, section } from "./lib/guide.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import { freePorts } from "./lib/ports.ts";
 import { simple } from "./lib/services.ts";
 import { Sink } from "./lib/sink.ts";
+import { installPinnace } from "./lib/terminals.ts";
 
 const CA_EXTENSIONS = [
   ...["-addext", "basicConstraints=critical,CA:TRUE"],
@@ -54,6 +56,16 @@ Deno.test("certs: OpenSSL accepts a new CA, and an edge only as a client", async
   await succeeds("certs", "issue", edge, "spiffe://a/b", "r.example", "--client", "--ca", ca);
   await verify(edge, ca, "-purpose", "sslclient", "-check_ss_sig");
   await assertRejects(() => verify(edge, ca, "-purpose", "sslserver"));
+});
+
+Deno.test("certs: the commands of docs/tls.md work as written", async () => {
+  await using root = await TempFolder.create();
+  const [commands] = blocks(await section("tls.md", "pinnace certs"), "sh");
+  const env = { PATH: await installPinnace(root.at("bin")) };
+  const shell = new Deno.Command("sh", { args: ["-ec", commands!], cwd: root.path, env });
+  const { code, stderr } = await shell.output();
+  assertEquals(code, 0, new TextDecoder().decode(stderr));
+  await verify(root.at("tls/edge"), root.at("ca/ca.crt"), "-purpose", "sslclient");
 });
 
 Deno.test("certs: signs with OpenSSL's key types and formats", async (t) => {

@@ -112,6 +112,14 @@ async function createRestrictedNamespace(kube: Kube, name: string): Promise<void
 
 interopTest("chart: passes lint, and names missing or wrong values", ["helm"], async () => {
   await helm(["lint", "--strict"], REQUIRED);
+  const config = {
+    log: { level: "debug" },
+    push: { guard: "80%" },
+    limits: { message: "32MiB" },
+    receive: { keep: "30d" },
+    admin: { tokens: { prometheus: "/token" }, allow: [{ token: "prometheus" }] },
+  };
+  await helm(["template", "a"], { ...REQUIRED, config });
   const cases: readonly [Values, string][] = [
     [{ image: {} }, "image.repository is required"],
     [{ receive: {} }, "receive.from is required"],
@@ -122,6 +130,10 @@ interopTest("chart: passes lint, and names missing or wrong values", ["helm"], a
     [{ kinds: [] }, "/kinds"],
     [{ namespaces: ["team-*"] }, "/namespaces/0"],
     [{ replicaCount: 3 }, "replicaCount"],
+    [{ config: { logs: {} } }, "logs"],
+    [{ config: { log: { level: "loud" } } }, "/config/log/level"],
+    [{ config: { push: { quiet: "soon" } } }, "/config/push/quiet"],
+    [{ config: { receive: { kepp: "1d" } } }, "kepp"],
     [{ config: { listen: [] } }, "remove config.listen"],
     [{ config: { receive: { collections: [] } } }, "remove config.receive.collections"],
   ];

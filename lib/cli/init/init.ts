@@ -1,14 +1,15 @@
 /** Implements `pinnace init`. */
-import { join } from "node:path";
-import { errorMessage } from "../../base/error_message.ts";
+import { join, resolve } from "node:path";
 import { plainCommand } from "../../base/shell.ts";
+import { ConfigReader } from "../../config/load.ts";
+import { istioConverter } from "../../daemon/config/converter.ts";
+import { registerKinds } from "../../daemon/config/kinds.ts";
 import { type Authority, caPaths, createAuthority, readAuthority } from "../certs/authority.ts";
 import { CA_DAYS, CERTIFICATE_DAYS } from "../certs/defaults.ts";
 import { certificatesToPem } from "../certs/pem_files.ts";
-import { ArgumentError, linesToText, reportErrors, SetupError } from "../certs/setup_error.ts";
+import { ArgumentError, linesToText, reportErrors } from "../certs/setup_error.ts";
 import { prepareIssue, refuseCaKeyIn, tlsFilesIn } from "../certs/tls_folder.ts";
 import { exists, type NewFile, refuseExisting, writeFiles } from "../certs/write_files.ts";
-import { readConfig } from "../read_config.ts";
 import { CONFIG_FILE, TLS_FOLDER } from "./defaults.ts";
 import type { Plan, SiteFlags } from "./plan.ts";
 import { meshConfig } from "./templates.ts";
@@ -31,7 +32,7 @@ export function init(
 ): Promise<number> {
   return reportErrors(async ({ out, err }) => {
     const plan = await makePlan();
-    const warnings = [...plan.warning === undefined ? [] : [plan.warning], ...await load(plan)];
+    const warnings = [...plan.warning === undefined ? [] : [plan.warning], ...load(plan)];
     const warn = () => err.write(linesToText(warnings.map((text) => `warning: ${text}`)));
     if (flags.stdout) {
       await out.write(plan.config);
@@ -57,24 +58,17 @@ export function init(
 }
 
 /** Loads the configuration as `pinnace run` would. Returns its warnings, and throws its error. */
-async function load({ config }: Plan): Promise<string[]> {
-  const folder = await Deno.makeTempDir({ prefix: "pinnace-init-" }).catch((error) => {
-    const message = `cannot create a temporary folder: ${errorMessage(error)}`;
-    throw new SetupError(message, "set TMPDIR to a writable folder");
-  });
-  try {
-    const path = join(folder, CONFIG_FILE);
-    await Deno.writeTextFile(path, config);
-    const { findings } = readConfig(path);
-    const error = findings.find(({ severity }) => severity === "error");
-    if (error === undefined) return findings.map(({ message }) => message);
-    throw new ArgumentError(
-      `the configuration would be invalid: ${error.message}`,
-      error.hint ?? "check the flags",
-    );
-  } finally {
-    await Deno.remove(folder, { recursive: true });
-  }
+function load({ config }: Plan): string[] {
+  registerKinds();
+  const path = resolve("<init>");
+  const piped = new Map([[path, { bytes: new TextEncoder().encode(config) }]]);
+  const { findings } = new ConfigReader(path, { converter: istioConverter(), piped }).load();
+  const error = findings.find(({ severity }) => severity === "error");
+  if (error === undefined) return findings.map(({ message }) => message);
+  throw new ArgumentError(
+    `the configuration would be invalid: ${error.message}`,
+    error.hint ?? "check the flags",
+  );
 }
 
 async function prepareTls(

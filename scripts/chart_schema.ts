@@ -1,0 +1,54 @@
+/**
+ * Writes the schema of the Helm chart's `config` value into its `values.schema.json`, so that Helm
+ * rejects a wrong setting before the pods do.
+ *
+ * @module
+ */
+import { configJsonSchema } from "./json_schema.ts";
+
+type Json = Record<string, unknown>;
+
+export const VALUES_SCHEMA: URL = new URL(
+  "../packaging/helm/pinnace-receiver/values.schema.json",
+  import.meta.url,
+);
+
+/** The chart's template rejects these settings with a better message. */
+const CONTROLLED = ["instance", "listen", "sinks"];
+
+/** These keywords do not affect validation, once lists are left out. */
+const ANNOTATIONS = ["description", "default", "examples", "title", "$schema", "definitions"];
+
+/** Returns the schema of `config`. It leaves out lists, which would make it several times larger. */
+export function chartConfigSchema(): Json {
+  const schema = simplify(configJsonSchema()) as { properties: Record<string, Json> };
+  const { properties } = schema;
+  for (const key of CONTROLLED) properties[key] = {};
+  // The chart merges its own keys into these mappings, the required address among them.
+  for (const key of ["receive", "admin"]) {
+    const { required: _, ...mapping } = (properties[key]!.anyOf as Json[])
+      .find((form) => form.properties !== undefined)!;
+    properties[key] = mapping;
+  }
+  return schema;
+}
+
+function simplify(schema: unknown): unknown {
+  if (Array.isArray(schema)) return schema.map(simplify);
+  if (typeof schema !== "object" || schema === null) return schema;
+  const { properties, ...rest } = schema as Json;
+  const forms = (rest.anyOf ?? [rest]) as Json[];
+  if (forms.some(({ items }) => items !== undefined)) return {};
+  const mapValues = (entries: [string, unknown][]) =>
+    Object.fromEntries(entries.map(([key, value]) => [key, simplify(value)]));
+  return {
+    ...mapValues(Object.entries(rest).filter(([key]) => !ANNOTATIONS.includes(key))),
+    ...properties !== undefined && { properties: mapValues(Object.entries(properties as Json)) },
+  };
+}
+
+if (import.meta.main) {
+  const values = JSON.parse(Deno.readTextFileSync(VALUES_SCHEMA));
+  values.definitions.config = chartConfigSchema();
+  Deno.writeTextFileSync(VALUES_SCHEMA, `${JSON.stringify(values)}\n`);
+}
