@@ -1,5 +1,7 @@
 /** Implements `pinnace certs ca`, `issue` and `renew`. */
+import { dirname, join } from "node:path";
 import { plainCommand } from "../../base/shell.ts";
+import { CONFIG_FILE } from "../init/defaults.ts";
 import {
   caArguments,
   type CaFlags,
@@ -9,10 +11,11 @@ import {
 } from "./authority.ts";
 import { CA_DAYS, CERTIFICATE_DAYS } from "./defaults.ts";
 import { parseNames } from "./names.ts";
+import { tlsFolderAt } from "./pem_files.ts";
 import { ArgumentError, linesToText, reportErrors } from "./setup_error.ts";
 import { summarize } from "./summary.ts";
 import { prepareIssue, prepareRenewal, refuseCaKeyIn, tlsFilesIn } from "./tls_folder.ts";
-import { realPath, refuseExisting, writeFiles } from "./write_files.ts";
+import { exists, isInside, realPath, refuseExisting, writeFiles } from "./write_files.ts";
 
 export interface CreateCaFlags {
   readonly name?: string;
@@ -85,7 +88,14 @@ export function issue(
     }
     const prepared = await prepareIssue(ca, { folder, names, roles, days, replace }, now);
     await writeFiles(prepared.files);
-    await out.write(linesToText([`Wrote ${folder}: ${prepared.description}.`]));
+    const parent = dirname(folder);
+    const isBesideConfig = exists(join(parent, CONFIG_FILE)) && isInside(ca.paths.key, parent);
+    await out.write(linesToText([
+      `Wrote ${folder}: ${prepared.description}.`,
+      ...isBesideConfig
+        ? [`If you copy the configuration's folder, leave out ${ca.paths.key}.`]
+        : [],
+    ]));
   });
 }
 
@@ -98,7 +108,9 @@ export function renew(
   return reportErrors(async ({ out }) => {
     const ca = await readAuthority(flags, now);
     const renewals = [];
-    for (const folder of new Map(folders.map((one) => [realPath(one), one])).values()) {
+    for (
+      const folder of new Map(folders.map(tlsFolderAt).map((one) => [realPath(one), one])).values()
+    ) {
       renewals.push(await prepareRenewal(ca, folder, flags.days ?? CERTIFICATE_DAYS, now));
     }
     await writeFiles(renewals.flatMap(({ files }) => files));

@@ -6,7 +6,7 @@ import { TlsFilesError } from "../../net/tls/tls_files.ts";
 import { EXIT } from "../exit.ts";
 import { safeJson } from "../output/terminal.ts";
 import { DAY } from "./defaults.ts";
-import { isFolder, readCertificates, readKey } from "./pem_files.ts";
+import { isFolder, readCertificates, readKey, tlsFolderAt } from "./pem_files.ts";
 import { linesToText, reportErrors, SetupError } from "./setup_error.ts";
 import { summarize, type Summary } from "./summary.ts";
 import { exists } from "./write_files.ts";
@@ -17,12 +17,14 @@ interface Entry extends Summary {
   readonly problems: readonly string[];
 }
 
+const PATH_HINT = "name a TLS folder or a PEM file";
+
 /** Prints the certificates in files and folders. Fails if one of them has a problem. */
 export function show(paths: readonly string[], format: string, now = Date.now()): Promise<number> {
   return reportErrors(async ({ out }) => {
     const entries: Entry[] = [];
     for (const { file, key } of paths.flatMap(filesAt)) {
-      const certificates = await readCertificates(file, "name a TLS folder or a PEM file");
+      const certificates = await readCertificates(file, PATH_HINT);
       for (const [index, certificate] of certificates.entries()) {
         const summary = summarize(certificate);
         const problems = [
@@ -44,13 +46,13 @@ export function show(paths: readonly string[], format: string, now = Date.now())
 /** Returns the certificate files at `path`, each with the key that must match it. */
 function filesAt(path: string): { readonly file: string; readonly key?: string }[] {
   if (!isFolder(path)) return [{ file: path }];
-  const [cert, key, ca] = ["tls.crt", "tls.key", "ca.crt"].map((name) => join(path, name));
+  const [cert, key, ca] = ["tls.crt", "tls.key", "ca.crt"].map((name) =>
+    join(tlsFolderAt(path), name)
+  );
   const files = [{ file: cert!, ...exists(key!) && { key: key! } }, { file: ca! }]
     .filter(({ file }) => exists(file));
   if (files.length > 0) return files;
-  const nested = join(path, "tls");
-  const hint = isFolder(nested) ? `did you mean ${nested}?` : "name a TLS folder or a PEM file";
-  throw new SetupError(`${path} contains neither tls.crt nor ca.crt`, hint);
+  throw new SetupError(`${path} contains neither tls.crt nor ca.crt`, PATH_HINT);
 }
 
 function dateProblems({ notBefore, notAfter }: Summary, now: number): string[] {

@@ -56,7 +56,7 @@ export async function writeFiles(files: readonly NewFile[]): Promise<void> {
     }
   } catch (error) {
     const reason = errorMessage(error).replace(/ \(os error \d+\).*$/s, "");
-    const hint = "check the path and its permissions; nothing was changed";
+    const hint = "check the path, its permissions and the free space; nothing was changed";
     failure = new SetupError(`cannot write ${current}: ${reason}`, hint);
   }
   if (failure) await runAll(reverts.toReversed());

@@ -11,7 +11,7 @@ import type { Role } from "../../net/tls/x509/certificate.ts";
 import { caArguments, type CaFlags } from "../certs/authority.ts";
 import { type AltName, parseName, parseNames } from "../certs/names.ts";
 import { ArgumentError } from "../certs/setup_error.ts";
-import { realPath } from "../certs/write_files.ts";
+import { exists, realPath } from "../certs/write_files.ts";
 import * as defaults from "./defaults.ts";
 import { neighboursOf, receiverMismatch, unusedAdminPort } from "./neighbours.ts";
 import { edgeConfig, receiverConfig, type Site, STANDALONE } from "./templates.ts";
@@ -88,7 +88,7 @@ export async function planEdge(name: string, flags: EdgeFlags): Promise<Plan> {
       ["Test its connection", withConfig(folder, "check")],
     ] as const,
   };
-  if (flags.tls !== undefined) return plan;
+  if (flags.tls !== undefined) return { ...plan, warning: missingTls(flags) };
   const warning = await receiverMismatch(neighbours, host, id.value);
   const addReceiver = plainCommand("init", "receiver", "--host", host, ...sharedArguments(flags));
   return { ...plan, certificate: { names: [id], role: "client" }, addReceiver, warning };
@@ -119,6 +119,7 @@ export function planReceiver(name: string, flags: ReceiverFlags): Plan {
     folder,
     config: receiverConfig(site, addresses, `${edgePrefix(flags)}*`),
     description: `a receiver, for edges on ${addresses.receive} and istiod on ${addresses.listen}`,
+    warning: missingTls(flags),
     ...isIssuing && { certificate: { names, role: "server" } },
     ...xdsHost !== undefined && { xds: formatHostPort(xdsHost, defaults.XDS_PORT) },
     next: [
@@ -144,6 +145,12 @@ function siteOf(name: string, folder: string, adminPort: number, flags: SiteFlag
   if (tls === undefined) return { name, admin, tls: defaults.TLS_FOLDER };
   const path = isAbsolute(tls) ? tls : relative(realPath(folder), realPath(tls)) || ".";
   return { name, admin, tls: path.replaceAll(sep, "/") };
+}
+
+/** An absolute path may well exist only on the machine that will run the configuration. */
+function missingTls({ tls }: SiteFlags): string | undefined {
+  if (tls === undefined || isAbsolute(tls) || exists(tls)) return undefined;
+  return `${tls} does not exist; put tls.crt, tls.key and ca.crt there before you start`;
 }
 
 function edgePrefix({ trustDomain = defaults.TRUST_DOMAIN }: SiteFlags): string {

@@ -60,6 +60,15 @@ Deno.test("init: edges and a receiver in one folder have their own files and por
     assertEquals(files, ["pinnace.yaml", "tls", "tls/ca.crt", "tls/tls.crt", "tls/tls.key"]);
     assertEquals(modeOf(root.at(`${name}/tls/tls.key`)), 0o600);
   }
+  const renewed = await succeeds(
+    "certs",
+    "renew",
+    root.at("r"),
+    root.at("fra/tls/tls.crt"),
+    "--ca",
+    root.at("ca"),
+  );
+  assertEquals(renewed.match(/\w+\/tls\/tls.crt/g), ["r/tls/tls.crt", "fra/tls/tls.crt"]);
   assertEquals(names.map((name) => certificateAt(root.at(`${name}/tls/tls.crt`)).subjectAltName), [
     "DNS:r.example, IP Address:192.0.2.1, DNS:r.istio-system",
     "URI:spiffe://pinnace.local/edge/fra",

@@ -52,6 +52,14 @@ async function edit(path: string, part: RegExp, replacement: string): Promise<vo
   await Deno.rename(root.at("edited"), root.at(path));
 }
 
+// A bare `init` runs at once, on the default ports.
+await Deno.mkdir(root.at("alone"));
+const [startAlone] = (await run("alone", "pinnace init")).match(/pinnace --config .*/)!;
+{
+  await using _alone = start("alone", startAlone);
+  assertStringIncludes(await run("alone", "pinnace status --wait"), "is published");
+}
+
 const guide = await section("receiver.md", "Set it up");
 const commands = blocks(guide, "sh").flatMap((block) => {
   const [heading, ...lines] = block.trimEnd().split("\n");
