@@ -27,3 +27,8 @@ export function sameStrings(a?: readonly string[], b?: readonly string[]): boole
   if (a === b) return true;
   return a !== undefined && a.length === b?.length && a.every((text, i) => text === b[i]);
 }
+
+/** Removes `prefix` from the start of the text, if it is there. */
+export function withoutPrefix(text: string, prefix: string): string {
+  return text.startsWith(prefix) ? text.slice(prefix.length) : text;
+}

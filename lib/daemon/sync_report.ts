@@ -1,7 +1,7 @@
 /** Works out what keeps the files on disk from having reached every sink and peer. */
 import type { Obstacle, Sync } from "../admin/sync_schema.ts";
 import type { Suggest } from "../base/shell.ts";
-import { truncate } from "../base/text.ts";
+import { truncate, withoutPrefix } from "../base/text.ts";
 import type { SinkStatus } from "../plugin/sink.ts";
 import type { Member } from "../rollout/member.ts";
 import type { Rollout } from "../rollout/rollout.ts";
@@ -152,5 +152,6 @@ function problemOf(sink: SinkStatus | undefined, { offline }: Commands): string 
   if (sink === undefined) return "not dialled yet, because the store may be outdated";
   const isUp = sink.links.some(({ state }) => state.kind === "up");
   const reason = sink.behind?.reason ?? (isUp ? undefined : "not connected");
-  return reason && truncate(reason, MAX_PEER_TEXT) + checkAdvice(sink, offline);
+  return reason &&
+    truncate(withoutPrefix(reason, `${sink.name}: `), MAX_PEER_TEXT) + checkAdvice(sink, offline);
 }

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { eventsJsonSchema, statusJsonSchema } from "../../scripts/status_schema.ts";
+import { eventsJsonSchema, statusJsonSchema, syncJsonSchema } from "../../scripts/status_schema.ts";
 import { buildStatus } from "../../lib/admin/status.ts";
 import { statusSchema } from "../../lib/admin/status_schema.ts";
 import { status, statusSources } from "./statuses.ts";
@@ -49,6 +49,10 @@ Deno.test("status: truncates peer-controlled strings", () => {
 
 Deno.test("status: docs/api/status.schema.json is up to date (deno task schema)", async () => {
   assertEquals(await Deno.readTextFile("docs/api/status.schema.json"), statusJsonSchema());
+});
+
+Deno.test("status: docs/api/sync.schema.json is up to date (deno task schema)", async () => {
+  assertEquals(await Deno.readTextFile("docs/api/sync.schema.json"), syncJsonSchema());
 });
 
 Deno.test("status: docs/api/events.schema.json is up to date (deno task schema)", async () => {

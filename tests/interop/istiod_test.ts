@@ -1,5 +1,6 @@
 /** Tests Pinnace as the only config source of a current, unmodified istiod. */
 import { assert, assertEquals } from "@std/assert";
+import { pinnace as command } from "../cli/command.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { type ActivityCounts, Istiod, type IstioObject } from "./lib/istiod.ts";
 import { Pinnace, type Rendered, type ServiceConfig } from "./lib/pinnace.ts";
@@ -77,6 +78,9 @@ interopTest(
     assertEquals(differing.map(([name]) => name), ["edge/billing"]);
 
     await pinnace.write({ services: [ORDERS, simple("wide")] });
+    const waited = await command("status", "--wait", "--min-peers", "1", "--admin", pinnace.admin);
+    assertEquals([waited.code, /has reached 1 peer/.test(waited.stdout)], [0, true], waited.stderr);
+    assertEquals([...(await istiod.objects()).keys()].sort(), ["edge/wide", "shop/orders"]);
     await holds(istiod, pinnace, [ORDERS, simple("wide")]);
   },
 );

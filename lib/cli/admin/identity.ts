@@ -57,7 +57,7 @@ export async function findMismatch(options: Located, status?: Status): Promise<s
   return describeMismatch(options, { config, store: place, files });
 }
 
-/** An older instance reports only its store, which records the configuration that it belongs to. */
+/** An older instance reports only its store, which may record its configuration. */
 async function storeMismatch(options: Located, place: string): Promise<string | undefined> {
   if (options.origin !== "--config") return undefined;
   const config = resolve(options.config!);
@@ -67,8 +67,22 @@ async function storeMismatch(options: Located, place: string): Promise<string | 
     return another(options, `the store ${place}`, store);
   }
   const owner = (await readConfigRecord(place, disk).catch(() => undefined))?.config.absolute;
-  const isOther = owner !== undefined && relationOf(config, owner) === "other";
-  return isOther ? another(options, owner, config) : undefined;
+  if (owner !== undefined) {
+    return relationOf(config, owner) === "other" ? another(options, owner, config) : undefined;
+  }
+  // Any other store may have been given to our own instance with --store.
+  const isOther = isSameStore === false && isDefaultStore(place);
+  return isOther ? another(options, `the store ${place}`, store) : undefined;
+}
+
+/** Whether `place` is the `data/` of a folder with configuration files. */
+function isDefaultStore(place: string): boolean {
+  try {
+    return basename(place) === "data" &&
+      [...Deno.readDirSync(dirname(place))].some(({ name }) => /\.(?:ya?ml|json)$/.test(name));
+  } catch {
+    return false;
+  }
 }
 
 function another({ admin }: Located, theirs: string, ours: string): string {

@@ -16,7 +16,7 @@ import {
   textLine,
   textOf,
 } from "../output/text_table.ts";
-import { plural } from "../../base/text.ts";
+import { plural, withoutPrefix } from "../../base/text.ts";
 
 export interface StatusLayout extends Layout {
   /** The time that ages are measured against, in milliseconds since the epoch. */
@@ -177,17 +177,16 @@ function sinkRows({ sinks }: Status, layout: StatusLayout): Cell[][] {
         : cell("unresolved", "bad");
       rows.push([name, address, state, "", "", "", unresolved ?? ""]);
     }
-    // A link that is down shows its own cause, and the status names no link for any other.
-    const lag = behind?.reason.startsWith("not connected") ? undefined : behind;
-    const active = links.filter(({ state, standbyFor }) => state === "up" && !standbyFor);
-    const lagCells = lag &&
-      [cell("behind", "warn"), age(lag.since, layout), "", "", lag.reason];
-    if (lagCells && active.length > 1) rows.push([name, address, ...lagCells]);
+    // The reason starts with the address that it is about, unless the sink has only one link.
+    const lagging = links.find((link) => behind?.reason.startsWith(`${link.address}: `)) ??
+      links.find(({ state }) => state === "up");
     for (const link of links) {
-      const isBehind = lagCells && active.length === 1 && link === active[0];
       // A sink without an `address` setting reports its name until it connects.
       const at = link.address === name && !/:\d+$/.test(name) ? "-" : link.address;
-      rows.push([name, at, ...isBehind ? lagCells : linkCells(link, layout)]);
+      if (behind !== undefined && link === lagging && link.state === "up") {
+        const reason = withoutPrefix(behind.reason, `${link.address}: `);
+        rows.push([name, at, cell("behind", "warn"), age(behind.since, layout), "", "", reason]);
+      } else rows.push([name, at, ...linkCells(link, layout)]);
     }
     return rows;
   });

@@ -63,7 +63,7 @@ export class Instance implements AsyncDisposable {
 
   /** Runs `status --wait` for this configuration. */
   wait(...flags: string[]) {
-    return pinnace("status", "--wait", "--config", this.config, ...flags);
+    return pinnace("status", "--wait", "--config", this.config, "--store", this.store, ...flags);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

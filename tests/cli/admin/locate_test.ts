@@ -65,6 +65,12 @@ Deno.test("admin commands: notice another instance, but not another path to the 
   const older = { ...await running.status(), config: undefined } satisfies Status;
   assertEquals(await findMismatch(locate({ config: running.config }), older), undefined);
   assertStringIncludes((await findMismatch(locate({ config: copy }), older))!, running.config);
+  for (const [name, isOther] of [["data", true], ["elsewhere", false]] as const) {
+    const store = { place: join(running.folder, name), durable: true };
+    await Deno.mkdir(store.place); // without a record of its configuration
+    const mismatch = await findMismatch(locate({ config: copy }), { ...older, store });
+    assertEquals(mismatch !== undefined, isOther);
+  }
 });
 
 Deno.test("admin commands: recognize an instance in a container by its files", async () => {

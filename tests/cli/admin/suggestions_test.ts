@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { commandsWith, forgetArguments } from "../../../lib/base/shell.ts";
 import { statusLines } from "../../../lib/cli/status/table.ts";
 import { Authority } from "../../net/tls/certificates.ts";
+import { fullTest } from "../../scale.ts";
 import { pinnace } from "../command.ts";
 import { Instance, services } from "./instance.ts";
 import { argumentsOf, commandIn, paste } from "./pasting.ts";
@@ -41,17 +42,17 @@ Deno.test("suggestions: the log, alerts and errors carry the address and the sto
   assert(shown.stdout.includes(`\nstatus page: http://${edge.admin}/ui/\n`));
 });
 
-Deno.test("suggestions: peers are not told the path of a broken file's command", async () => {
+fullTest("suggestions: peers are not told the path of a broken file's command", async () => {
   await using edge = new Instance();
   await Deno.writeTextFile(join(edge.folder, "more.yaml"), "services: [\n");
-  edge.write({ include: ["more.yaml"] });
+  edge.write({ include: ["more*.yaml"], services: services(1) });
   await edge.run();
   const { withheld, alerts } = await edge.status();
   assertEquals(withheld![0]!.message.includes(edge.folder.slice(-8)), false);
   assertEquals((await paste(alerts[0]!.message)).code, 1);
 });
 
-Deno.test("suggestions and healthcheck: work with TLS on every interface", async () => {
+fullTest("suggestions and healthcheck: work with TLS on every interface", async () => {
   await using ca = await Authority.create("ca");
   const { cert, key } = await ca.issue({ names: "DNS:*.edge.example" });
   await using edge = new Instance();

@@ -11,7 +11,7 @@ Deno.test("healthcheck: exits 0 for 200, and 1 with the reason otherwise", async
   const admin = `127.0.0.1:${server.addr.port}`;
   const check = (...flags: string[]) => pinnace("healthcheck", "--admin", admin, ...flags);
   assertEquals(await check(), { code: 0, stdout: "ok\n", stderr: "" });
-  const stderr = `error: ${admin} is not ready: no snapshot\\u001b\n`;
+  const stderr = `error: ${admin} is not ready: no snapshot\\u{1b}\n`;
   assertEquals(await check("--ready"), { code: 1, stdout: "", stderr });
   ready = () => new Response("x".repeat(100_000), { status: 404 });
   assertMatch((await check("--ready")).stderr, /is not ready: HTTP 404\n$/);

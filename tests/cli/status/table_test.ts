@@ -221,3 +221,25 @@ Deno.test("status table: lists run-time findings instead of pointing to validate
   assertMatch(text, /MESSAGE\nerror +\S+ +shop\/a +taken; rename it\n(warning .*\n){4}\nPEERS/);
   assertMatch(lines({ findings }, { verbose: true }).join("\n"), /(warning .*\n){12}\nPEERS/);
 });
+
+Deno.test("status table: a sink has one row per address, and no name as its address", () => {
+  const since = new Date(0).toISOString();
+  const link = (address: string, state: "up" | "dialling") => ({ address, state, attempts: 0 });
+  const behind = (reason: string) => ({ behind: { since, reason } });
+  const sinks = [
+    {
+      name: "a",
+      address: "a:1",
+      ...behind("y:1: late"),
+      links: [link("x:1", "up"), link("y:1", "up")],
+    },
+    { name: "b", address: "b", ...behind("not connected"), links: [link("b", "dialling")] },
+  ];
+  const all = statusLines({ ...status(), sinks }, { now: 1000, colours: false, verbose: false });
+  const rows = all.slice(all.indexOf("SINKS") + 2, all.indexOf("SOURCES") - 1);
+  assertEquals(rows.map((row) => row.replace(/ +/g, " ")), [
+    "a x:1 up",
+    "a y:1 behind 1s late",
+    "b - dialling",
+  ]);
+});

@@ -4,6 +4,7 @@ import { syncSchema } from "../../../lib/admin/sync_schema.ts";
 import { openStream, Peer, PEER_PROTOCOLS, send } from "../../daemon/peer.ts";
 import { freePorts } from "../../interop/lib/ports.ts";
 import { until } from "../../interop/lib/wait.ts";
+import { fullTest } from "../../scale.ts";
 import { Instance, services } from "../admin/instance.ts";
 import { paste } from "../admin/pasting.ts";
 import { pinnace } from "../command.ts";
@@ -31,7 +32,7 @@ Deno.test("status --wait: never succeeds on the state before an edit", async () 
   ]]);
 });
 
-Deno.test("status --wait: waits for the start, the sink and each edit", async () => {
+fullTest("status --wait: waits for the start, the sink and each edit", async () => {
   const receive = `127.0.0.1:${freePorts(1)[0]}`;
   await using edge = new Instance();
   const write = (all: object[]) => edge.write({ instance: "e", sinks: [receive], services: all });
@@ -39,7 +40,7 @@ Deno.test("status --wait: waits for the start, the sink and each edit", async ()
   await blocked(edge, /cannot reach Pinnace/);
   const waiting = edge.wait();
   await edge.run();
-  await blocked(edge, /sink .*: not connected.*run: pinnace check --sink/);
+  await blocked(edge, /sink [\d.:]+: not connected.*run: pinnace check --sink/);
   await using receiver = await Instance.start({ receive: { address: receive, from: ["e"] } });
   assertMatch((await waiting).stdout, /^snapshot \w+ has reached 1 sink\n$/);
   write(services(3));
@@ -89,7 +90,7 @@ Deno.test("status --wait: waits for a later wave and for peers that dial in", as
   assertEquals((await edge.wait()).code, 0);
 });
 
-Deno.test("status --wait: does not succeed while a receiver rejects the push", async () => {
+fullTest("status --wait: does not succeed while a receiver rejects the push", async () => {
   const address = `127.0.0.1:${freePorts(1)[0]}`;
   const from = [{ source: "e", namespaces: ["other"] }];
   await using _ = await Instance.start({ receive: { address, from } });

@@ -6,6 +6,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { dump } from "js-yaml";
 import type { Status } from "../../../lib/admin/status_schema.ts";
+import type { Sync } from "../../../lib/admin/sync_schema.ts";
 import { type Launcher, Running } from "../../daemon/running.ts";
 import { Metrics } from "../lib/metrics.ts";
 
@@ -109,6 +110,7 @@ export class Instance implements AsyncDisposable {
     const reasons = async () =>
       (await this.status()).sinks.flatMap(({ behind }) => behind?.reason ?? []);
     await this.eventually("no sink is behind", reasons, []);
+    await this.eventually("`status --wait` waits for no sink", () => this.#awaitedSinks(), []);
   }
 
   /** Waits until a sink, by default the first, is behind for a matching reason. Returns the reason. */
@@ -117,8 +119,13 @@ export class Instance implements AsyncDisposable {
       const { sinks } = await this.status();
       const { reason = "" } = sinks.find(({ name }) => name === (sink ?? name))?.behind ?? {};
       assertMatch(reason, pattern);
-      return reason;
+      return (await this.#awaitedSinks()).length > 0 && reason;
     });
+  }
+
+  async #awaitedSinks(): Promise<Sync["waitingFor"]> {
+    const { waitingFor }: Sync = JSON.parse((await this.running.get("/api/v1/sync")).text);
+    return waitingFor.filter(({ kind }) => kind === "sink");
   }
 
   /** Waits for a held deletion. */
