@@ -23,6 +23,7 @@ function admin(shown: () => Status, host = "127.0.0.1", port = 0): Promise<Admin
       metrics: () => Promise.resolve(""),
       status: shown,
       events: () => [],
+      consumers: () => [],
       snapshots: () => Promise.resolve([]),
       published: () => undefined,
       confirm: () => ({ ok: true }),
