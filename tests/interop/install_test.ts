@@ -142,6 +142,12 @@ Deno.test("install: from git", async (t) => {
   const url = `git+${pathToFileURL(ROOT)}#${commit}`;
   const pinnace = await NpmInstall.create(url, `${dir.path}/my tools`, sandbox);
 
+  await t.step("a first run without a network says what it needs", async () => {
+    const { code, stderr } = await pinnace.run(["--version"]);
+    assertEquals(code, 1);
+    assertMatch(stderr, /^error: cannot download Pinnace's packages .* npm registry, .*\n$/);
+  });
+
   await t.step("the first run quietly downloads only the program's packages", async () => {
     const version = { code: 0, stdout: `pinnace ${VERSION}\n`, stderr: "" };
     assertEquals(await pinnace.run(["--version"], { online: true }), version);
