@@ -16,6 +16,9 @@ const ALLOWED_LICENSES = new Set([
   ...["MIT", "MIT-0", "PSF-2.0", "Python-2.0", "Unlicense", "Zlib"],
 ]);
 
+/** Also allowed for packages that only tests and scripts use, because those are not distributed. */
+const ALLOWED_IN_TESTS = new Set([...ALLOWED_LICENSES, "MPL-2.0"]);
+
 /** The result of querying the advisory database. */
 export type AdvisoryResult =
   /** No vulnerabilities are known. */
@@ -27,7 +30,7 @@ export type AdvisoryResult =
 
 /** Returns one message for each hash or licence problem. */
 export function findProblems(packages: readonly LockedPackage[]): string[] {
-  return packages.flatMap(({ key, integrity, manifest }) => {
+  return packages.flatMap(({ key, integrity, manifest, inProgram }) => {
     const problems: string[] = [];
     if (!/^sha512-[A-Za-z0-9+/]{86}==$/.test(integrity)) {
       problems.push(`${key}: no SHA-512 hash in deno.lock`);
@@ -36,7 +39,7 @@ export function findProblems(packages: readonly LockedPackage[]): string[] {
       problems.push(
         `${key}: not in Deno's cache, so its licence is unknown; run deno task test first`,
       );
-    } else if (!isAllowed(manifest.license)) {
+    } else if (!isAllowed(manifest.license, inProgram ? ALLOWED_LICENSES : ALLOWED_IN_TESTS)) {
       problems.push(
         `${key}: licence ${JSON.stringify(manifest.license)} is not on the allowlist`,
       );
@@ -46,12 +49,10 @@ export function findProblems(packages: readonly LockedPackage[]): string[] {
 }
 
 /** Evaluates an SPDX expression: one side of an OR and both sides of an AND must be allowed. */
-function isAllowed(license: unknown): boolean {
+function isAllowed(license: unknown, allowed: ReadonlySet<string>): boolean {
   if (typeof license !== "string") return false;
   const choices = license.replaceAll(/[()]/g, "").split(/ OR /);
-  return choices.some((choice) =>
-    choice.split(/ AND /).every((one) => ALLOWED_LICENSES.has(one.trim()))
-  );
+  return choices.some((choice) => choice.split(/ AND /).every((one) => allowed.has(one.trim())));
 }
 
 /**

@@ -25,9 +25,12 @@ Deno.test("audit: reports a missing hash and a missing or disallowed licence", (
   for (const fine of ["MIT", "(MIT OR GPL-3.0-only)", "Apache-2.0 AND BSD-3-Clause"]) {
     assertEquals(findProblems([locked(fine)]), [], fine);
   }
-  for (const bad of ["GPL-3.0-only", "MIT AND AGPL-3.0", undefined, { type: "MIT" }, ""]) {
+  for (
+    const bad of ["GPL-3.0-only", "MPL-2.0", "MIT AND AGPL-3.0", undefined, { type: "MIT" }, ""]
+  ) {
     assertEquals(findProblems([locked(bad)]).length, 1, String(bad));
   }
+  assertEquals(findProblems([{ ...locked("MPL-2.0"), inProgram: false }]), []);
   for (const integrity of ["", "sha1-abc", HASH.slice(0, -3)]) {
     assertEquals(findProblems([locked("MIT", integrity)]).length, 1, integrity);
   }
