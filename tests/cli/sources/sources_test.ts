@@ -2,6 +2,7 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { freePorts } from "../../interop/lib/ports.ts";
 import { until } from "../../interop/lib/wait.ts";
+import { paste } from "../admin/pasting.ts";
 import { pinnace } from "../command.ts";
 import { Peer, PEER_PROTOCOLS } from "../../daemon/peer.ts";
 import { quickLaunch, Running, sourceLaunch } from "../../daemon/running.ts";
@@ -50,7 +51,8 @@ services: [{ name: web, ports: [80/HTTP], endpoints: [10.0.0.${n}] }]
     (await receiver.get("/metrics")).text,
     'pinnace_findings{severity="warning"} 1',
   );
-  assertEquals((await sources("forget", "pod-1")).stdout, "forgot pod-1 (resources: 1)\n");
+  const [alert] = (await receiver.status()).alerts;
+  assertEquals((await paste(alert.message)).stdout, "forgot pod-1 (resources: 1)\n");
   await serves(2);
   await receiver.logged(/resolved.*staleSource/);
 
