@@ -154,7 +154,9 @@ function certificateLine(
   const expiry = left <= 0
     ? cell(`expired ${duration(-left)} ago`, "bad")
     : cell(`expires in ${duration(left)}`, left > EXPIRY_WARNING_MS ? "plain" : "warn");
-  const why = problem === undefined ? [] : [": ", cell(problem, "bad")];
+  const why = problem === undefined
+    ? ["; to renew it, see `pinnace certs renew --help`"]
+    : [": ", cell(problem, "bad")];
   return [[`certificate for ${use} (${subject}) `, expiry, ...why]];
 }
 

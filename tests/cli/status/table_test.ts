@@ -134,10 +134,10 @@ Deno.test("status table: shows certificates that expire soon or have expired", (
     lines({ certificates }).filter((line) => line.startsWith("certificate"));
   assertEquals(shown([{ ...one, notAfter: after(31) }]), []);
   assertEquals(shown([{ ...one, notAfter: after(10) }]), [
-    "certificate for listen (CN=a) expires in 10d",
+    "certificate for listen (CN=a) expires in 10d; to renew it, see `pinnace certs renew --help`",
   ]);
   assertEquals(shown([{ ...one, notAfter: after(-2) }]), [
-    "certificate for listen (CN=a) expired 2d ago",
+    "certificate for listen (CN=a) expired 2d ago; to renew it, see `pinnace certs renew --help`",
   ]);
 });
 
