@@ -6,7 +6,8 @@ import { withExamples } from "./examples.ts";
 import { EXIT, type Exit } from "./exit.ts";
 import { unknownCommand } from "./help/unknown_command.ts";
 import { refusePipedConfig } from "./config_flags.ts";
-import { escapeControls, print } from "./output/terminal.ts";
+import { escapeControls } from "../base/display.ts";
+import { print } from "./output/terminal.ts";
 import { addRunOptions, type CommandContext, serve } from "./run/flags.ts";
 import { commandPath, commandTree, inheritFlags, StrictCommand } from "./strict_command.ts";
 

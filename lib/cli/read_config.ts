@@ -9,7 +9,7 @@ import { type Finding, formatFinding, type Position } from "../model/finding.ts"
 import { istioConverter } from "../daemon/config/converter.ts";
 import { inputName, isPipe } from "./input/paths.ts";
 import { readPipe } from "./input/read_pipe.ts";
-import { escapeControls } from "./output/terminal.ts";
+import { escapeControls } from "../base/display.ts";
 
 export interface ReadConfig {
   readonly result: LoadResult;

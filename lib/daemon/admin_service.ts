@@ -1,7 +1,8 @@
 /** Collects the daemon's metrics, health and status, and serves them on the admin listener. */
 import { expandAddress } from "../config/settings/expand_address.ts";
 import { type Health, Heartbeat } from "../admin/health.ts";
-import { AdminListenError, type ListedSnapshot } from "../admin/http.ts";
+import type { ListedSnapshot } from "../admin/sources.ts";
+import { AdminListenError } from "../admin/http.ts";
 import { Metrics } from "../admin/metrics.ts";
 import {
   buildStatus,

@@ -1,7 +1,7 @@
 /** The daemon's state and actions, as the admin service sees them. */
 import type { EventLog } from "../admin/events.ts";
 import type { PushLoop } from "../admin/health.ts";
-import type { AdminSources } from "../admin/http.ts";
+import type { AdminSources } from "../admin/sources.ts";
 import type { StatusCertificate, StatusSource } from "../admin/status.ts";
 import type { Finding } from "../model/finding.ts";
 import type { ListenerStatus } from "../net/listen/listeners.ts";

@@ -144,6 +144,6 @@ Deno.test("client certificates: the status shows them and the use of each port",
   assertEquals(listen.map(({ use }: { use: string }) => use), ["peers", "sources"]);
   const { stdout } = await pinnace("status", "--admin", running.admin);
   assertMatch(stdout, /listening on 127\.0\.0\.1:\d+, accepting sources on 127\.0\.0\.1:\d+\n/);
-  assertMatch(stdout, /certificate for sink mesh-a \(spiffe:\S+\) expires in 29d\w*\n/);
+  assertMatch(stdout, /certificate for sink mesh-a \(spiffe:\S+\) expires in 29d\w*; to renew it/);
   assertMatch(stdout, /certificate for pull xds:\S+: \S+ does not exist\n/);
 });

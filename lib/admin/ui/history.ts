@@ -2,7 +2,7 @@
 import { duration } from "../../base/display.ts";
 import { formatCauses } from "../../model/cause.ts";
 import type { ChangeEvent } from "../events.ts";
-import type { ListedSnapshot } from "../http.ts";
+import type { ListedSnapshot } from "../sources.ts";
 import {
   age,
   badge,

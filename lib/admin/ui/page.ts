@@ -2,7 +2,7 @@
 import { commandsWith, plainCommand } from "../../base/shell.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { Consumer } from "../consumer.ts";
-import type { AdminSources } from "../http.ts";
+import type { AdminSources } from "../sources.ts";
 import type { Status } from "../status.ts";
 import { type Content, href, html, link, type Markup } from "./markup.ts";
 

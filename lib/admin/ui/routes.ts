@@ -5,7 +5,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import { Semaphore } from "../../base/semaphore.ts";
 import { systemSlices } from "../../base/slices.ts";
 import { UI_PATH } from "../authorization.ts";
-import type { AdminSources } from "../http.ts";
+import type { AdminSources } from "../sources.ts";
 import { changePage } from "./change.ts";
 import { findingsPage } from "./findings.ts";
 import { historyPage } from "./history.ts";

@@ -18,7 +18,7 @@ import type { HttpRoute } from "../../net/http/route.ts";
 import { TlsFilesError } from "../../net/tls/tls_files.ts";
 import type { AdminTlsFlags } from "./tls_flags.ts";
 import { defaultStore } from "../../daemon/config/store_path.ts";
-import { escapeControls } from "../output/terminal.ts";
+import { escapeControls } from "../../base/display.ts";
 import type { Status } from "../../admin/status_schema.ts";
 import { shellWord } from "../../base/shell.ts";
 import { parseAdminAddress } from "./address.ts";

@@ -5,7 +5,8 @@ import { findMismatch } from "./identity.ts";
 import { locate, type Located } from "./locate.ts";
 import { SideError } from "../diff/side.ts";
 import { EXIT } from "../exit.ts";
-import { errorText, escapeControls, print } from "../output/terminal.ts";
+import { escapeControls } from "../../base/display.ts";
+import { errorText, print } from "../output/terminal.ts";
 
 /** Posts an action and prints `done`, or else the response's message. Returns the exit code. */
 export function postAction(flags: AdminOptions, path: string, done?: string): Promise<number> {

@@ -1,7 +1,8 @@
 /** Errors of `init` and `certs` that the user can fix. */
 import { TlsFilesError } from "../../net/tls/tls_files.ts";
 import { EXIT } from "../exit.ts";
-import { escapeControls, type Screens, standardScreens } from "../output/terminal.ts";
+import { escapeControls } from "../../base/display.ts";
+import { type Screens, standardScreens } from "../output/terminal.ts";
 
 /** The message gives the cause, and `hint` the remedy. */
 export class SetupError extends Error {

@@ -10,7 +10,8 @@ import {
   LEASE_SECONDS,
   leasesPath,
 } from "../../sinks/kubernetes/replica/lease_rules.ts";
-import { escapeControls, type Screens } from "../output/terminal.ts";
+import { escapeControls } from "../../base/display.ts";
+import type { Screens } from "../output/terminal.ts";
 import { ClusterError, type Connection, MAX_NAMES, runClusterCommand, warn } from "./connection.ts";
 import type { ClusterCommandFlags } from "./flags.ts";
 import { type Inventory, type Owner, takeInventory } from "./inventory.ts";

@@ -1,6 +1,7 @@
 /** Formats a comparison as text. */
 import { type CollectionDiff, type DiffReport, isEqual } from "./report.ts";
-import { createStyler, escapeControls, type Styler } from "../output/terminal.ts";
+import { escapeControls } from "../../base/display.ts";
+import { createStyler, type Styler } from "../output/terminal.ts";
 import { tableLines } from "../output/text_table.ts";
 import { plural, truncate } from "../../base/text.ts";
 

@@ -1,7 +1,8 @@
 /** Formats as text what one client type receives for a service. */
 import { widthOf } from "../output/text_width.ts";
 import type { ClientExplanation } from "./schema.ts";
-import { escapeControls, type Styler } from "../output/terminal.ts";
+import { escapeControls } from "../../base/display.ts";
+import type { Styler } from "../output/terminal.ts";
 
 type ServedResource = ClientExplanation["gets"][number];
 

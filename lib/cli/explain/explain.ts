@@ -12,7 +12,8 @@ import {
   readConfig,
 } from "../read_config.ts";
 import { rulesHint } from "../validate/rule_docs.ts";
-import { escapeControls, safeJson, type Screens } from "../output/terminal.ts";
+import { escapeControls } from "../../base/display.ts";
+import { safeJson, type Screens } from "../output/terminal.ts";
 
 /** Client types in output order. */
 const CLIENT_KINDS: readonly ClientKind[] = ["istio", "envoy", "grpc", "dubbo"];

@@ -2,7 +2,8 @@
 import type { ViewKind } from "../../view/client_views.ts";
 import { clientLines, sinkLines } from "./client_text.ts";
 import type { Explanation } from "./schema.ts";
-import { createStyler, escapeControls, type Styler } from "../output/terminal.ts";
+import { escapeControls } from "../../base/display.ts";
+import { createStyler, type Styler } from "../output/terminal.ts";
 import { type Cell, cell, tableLines } from "../output/text_table.ts";
 import { CLIENT_NAMES } from "../../view/view_builders.ts";
 

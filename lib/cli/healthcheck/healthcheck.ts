@@ -11,7 +11,8 @@ import { type HostPort, parseHostPort } from "../../config/settings/address.ts";
 import { fallbackAddress, parseAdminAddress } from "../admin/address.ts";
 import { AdminError } from "../admin/error.ts";
 import { EXIT } from "../exit.ts";
-import { errorText, escapeControls, print } from "../output/terminal.ts";
+import { escapeControls } from "../../base/display.ts";
+import { errorText, print } from "../output/terminal.ts";
 
 export interface HealthcheckOptions {
   readonly admin?: string;

@@ -1,6 +1,7 @@
 /** Shows a one-line progress indicator, only if the output is a terminal. */
 import { truncateToWidth } from "./text_width.ts";
-import { escapeControls, type Screen } from "./terminal.ts";
+import { escapeControls } from "../../base/display.ts";
+import type { Screen } from "./terminal.ts";
 
 const CLEAR_LINE = "\r\x1b[K";
 

@@ -1,4 +1,5 @@
 /** Terminal output: escapes control characters, applies colours and formats durations. */
+import { escapeControls } from "../../base/display.ts";
 
 /** A text style, rendered as an ANSI attribute or colour. */
 export type Style = "plain" | "bold" | "dim" | "good" | "warn" | "bad";
@@ -75,16 +76,6 @@ function consoleSize(): { columns: number; rows: number } | undefined {
   }
 }
 
-/** Escapes control characters, line breaks and format characters such as bidi overrides. */
-export function escapeControls(text: string): string {
-  return text.toWellFormed().replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (c) => {
-    const code = c.codePointAt(0)!;
-    return SHORT_ESCAPES[c] ?? `\\u{${code.toString(16)}}`;
-  });
-}
-
-const SHORT_ESCAPES: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
-
 /** Like `JSON.stringify`, but escapes all control, format and line separator characters. */
 export function safeJson(value: unknown, indent?: number): string {
   return JSON.stringify(value, null, indent).replace(
@@ -114,22 +105,3 @@ export type Styler = (text: string, style: Style) => string;
 export function createStyler(colours: boolean): Styler {
   return (text, style) => paint({ text: escapeControls(text), style }, colours);
 }
-
-/** Formats a duration for display: `850ms`, `12s`, `5m12s`, `2h10m`, `4d3h`. */
-export function duration(ms: number): string {
-  const whole = Math.max(0, Math.round(ms));
-  if (whole < 1000) return `${whole}ms`;
-  const seconds = Math.floor(whole / 1000);
-  for (const [unit, size, next, small] of UNITS) {
-    if (seconds < size) continue;
-    const rest = Math.floor((seconds % size) / small);
-    return `${Math.floor(seconds / size)}${unit}${rest === 0 ? "" : `${rest}${next}`}`;
-  }
-  return `${seconds}s`;
-}
-
-const UNITS = [
-  ["d", 86_400, "h", 3600],
-  ["h", 3600, "m", 60],
-  ["m", 60, "s", 1],
-] as const;

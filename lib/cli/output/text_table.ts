@@ -1,6 +1,7 @@
 /** Lays out text tables and shrinks columns to fit the terminal. Widths are in terminal cells. */
 import { truncateToWidth, widthOf } from "./text_width.ts";
-import { escapeControls, paint, type Style, type StyledText } from "./terminal.ts";
+import { escapeControls } from "../../base/display.ts";
+import { paint, type Style, type StyledText } from "./terminal.ts";
 
 export interface Column {
   readonly title: string;

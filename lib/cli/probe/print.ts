@@ -2,7 +2,8 @@
 import type { ProbedPush } from "./push.ts";
 import { resourceLabel, resourceObject, resourceText, resourceYaml } from "./resource.ts";
 import type { ProbeFormat } from "./flags.ts";
-import { createStyler, duration, escapeControls, safeJson } from "../output/terminal.ts";
+import { duration, escapeControls } from "../../base/display.ts";
+import { createStyler, safeJson } from "../output/terminal.ts";
 import { plural } from "../../base/text.ts";
 
 export interface PrintedPush {

@@ -11,7 +11,8 @@ import type { ProbeOptions } from "./options.ts";
 import { formatPush } from "./print.ts";
 import { type ProbeEnd, type ProbeEvent, ProbeSession } from "./session.ts";
 import { Progress } from "../output/progress.ts";
-import { duration, escapeControls, type Screens, standardScreens } from "../output/terminal.ts";
+import { duration, escapeControls } from "../../base/display.ts";
+import { type Screens, standardScreens } from "../output/terminal.ts";
 import { interruptSignal } from "../interrupt.ts";
 import { plural } from "../../base/text.ts";
 

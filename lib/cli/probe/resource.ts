@@ -7,7 +7,8 @@ import { mcpResourceCodec } from "../../wire/messages.ts";
 import { anyJson } from "../../wire/proto_json.ts";
 import { decodeLimits, type ProbedResource } from "./push.ts";
 import { summarise } from "./summary.ts";
-import { createStyler, escapeControls } from "../output/terminal.ts";
+import { escapeControls } from "../../base/display.ts";
+import { createStyler } from "../output/terminal.ts";
 import { dumpYaml } from "../output/dump_yaml.ts";
 
 /** Returns the name, the version and, for an xDS resource, a summary. Has no trailing newline. */

@@ -6,7 +6,7 @@ import type { ProbeClient } from "./client.ts";
 import { fallbackFor, REJECTED_TYPE, UNKNOWN_METHOD } from "./fallback.ts";
 import type { ProbedPush } from "./push.ts";
 import type { ProbeOptions } from "./options.ts";
-import { duration } from "../output/terminal.ts";
+import { duration } from "../../base/display.ts";
 import { listFirst } from "../../base/text.ts";
 
 /** An event to display while the probe runs. */

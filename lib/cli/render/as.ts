@@ -25,13 +25,8 @@ import {
   describeRemoteSources,
   readConfig,
 } from "../read_config.ts";
-import {
-  escapeControls,
-  paint,
-  safeJson,
-  type Screens,
-  standardScreens,
-} from "../output/terminal.ts";
+import { escapeControls } from "../../base/display.ts";
+import { paint, safeJson, type Screens, standardScreens } from "../output/terminal.ts";
 import { interruptSignal } from "../interrupt.ts";
 import { CLIENT_NAMES, VIEW_BUILDERS } from "../../view/view_builders.ts";
 import { parseXdsType } from "../parse_xds_type.ts";

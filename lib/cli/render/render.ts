@@ -13,7 +13,8 @@ import {
   describeRemoteSources,
   readConfig,
 } from "../read_config.ts";
-import { escapeControls, print, safeJson } from "../output/terminal.ts";
+import { escapeControls } from "../../base/display.ts";
+import { print, safeJson } from "../output/terminal.ts";
 import { dumpYaml } from "../output/dump_yaml.ts";
 
 export interface RenderOptions {

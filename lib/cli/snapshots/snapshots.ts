@@ -2,7 +2,7 @@
  * `pinnace snapshots`: inspects the snapshots of a running instance and controls their rollout.
  * Each exported function implements one subcommand and returns its exit code.
  */
-import type { ListedSnapshot } from "../../admin/http.ts";
+import type { ListedSnapshot } from "../../admin/sources.ts";
 import type { Status } from "../../admin/status.ts";
 import { type AdminOptions, requestAdmin } from "../admin/client.ts";
 import { postAction, runAdminCommand } from "../admin/command.ts";
@@ -10,7 +10,8 @@ import { compare } from "../diff/diff.ts";
 import { runningSide } from "../diff/side.ts";
 import type { ProbeFormat } from "../probe/flags.ts";
 import { formatObject } from "../render/render.ts";
-import { escapeControls, print, safeJson, standardScreens } from "../output/terminal.ts";
+import { escapeControls } from "../../base/display.ts";
+import { print, safeJson, standardScreens } from "../output/terminal.ts";
 import { plural } from "../../base/text.ts";
 
 export interface SnapshotFlags extends AdminOptions {

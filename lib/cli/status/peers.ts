@@ -2,9 +2,11 @@
  * Formats the PEERS table of the status, with one row per peer and optionally one per subscription.
  * On a narrow terminal, problems move to a separate line below the row.
  */
+import { ACK_OVERDUE_MS } from "../../admin/thresholds.ts";
 import type { Status } from "../../admin/status.ts";
-import { kindByCollection, kindByTypeUrl } from "../../model/kind.ts";
-import { duration, type Style } from "../output/terminal.ts";
+import { shortTypeName } from "../../model/kind.ts";
+import { duration } from "../../base/display.ts";
+import type { Style } from "../output/terminal.ts";
 import {
   type Cell,
   cell,
@@ -18,9 +20,6 @@ import {
 
 type Peer = Status["peers"][number];
 type Subscription = Peer["subscriptions"][number];
-
-/** A push that is unacknowledged for longer than this is highlighted, in milliseconds. */
-export const ACK_OVERDUE_MS = 10_000;
 
 /** Number of version characters shown, enough to distinguish versions. */
 const VERSION_LENGTH = 8;
@@ -138,14 +137,14 @@ function subscriptionCells({ subscriptions, oldestUnackedMs }: Peer): Cell[] {
 function worstSubscription(subscriptions: readonly Subscription[]): Subscription | undefined {
   return subscriptions.find(hasNack) ??
     subscriptions.find(({ pending }) => pending) ??
-    subscriptions.find(({ type }) => shortType(type) === "ServiceEntry") ?? subscriptions[0];
+    subscriptions.find(({ type }) => shortTypeName(type) === "ServiceEntry") ?? subscriptions[0];
 }
 
 function cellsOf(one: Subscription): Cell[] {
   const { type, sentVersion, ackedVersion, pending, lastNack, parked } = one;
   const parkedPrefix = parked > 0 ? `${parked} parked: ` : "";
   return [
-    shortType(type),
+    shortTypeName(type),
     short(sentVersion),
     cell(short(ackedVersion), styleOf(one)),
     pending ? "pending" : "",
@@ -156,12 +155,6 @@ function cellsOf(one: Subscription): Cell[] {
 function styleOf({ sentVersion, ackedVersion }: Subscription): Style {
   if (sentVersion === undefined) return "plain";
   return sentVersion === ackedVersion ? "good" : "warn";
-}
-
-/** Returns the kind of an Istio type, or the last path segment of any other type. */
-function shortType(type: string): string {
-  const kind = kindByCollection(type) ?? kindByTypeUrl(type);
-  return kind?.kind ?? type.slice(type.lastIndexOf("/") + 1);
 }
 
 function short(version: string | undefined): string {

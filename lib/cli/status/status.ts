@@ -5,9 +5,9 @@ import { findMismatch } from "../admin/identity.ts";
 import { locate, type Located } from "../admin/locate.ts";
 import { EXIT } from "../exit.ts";
 import { statusLines } from "./table.ts";
+import { escapeControls } from "../../base/display.ts";
 import {
   errorText,
-  escapeControls,
   safeJson,
   type Screen,
   type Screens,
@@ -15,7 +15,7 @@ import {
 } from "../output/terminal.ts";
 import { interruptSignal } from "../interrupt.ts";
 import { watchScreen } from "./watch_screen.ts";
-import { ACK_OVERDUE_MS } from "./peers.ts";
+import { ACK_OVERDUE_MS } from "../../admin/thresholds.ts";
 
 export interface StatusOptions extends AdminOptions {
   readonly format: "text" | "json";

@@ -1,11 +1,12 @@
 /** Formats the status of a running instance as text. Does no I/O. */
+import { EXPIRY_WARNING_MS } from "../../admin/thresholds.ts";
 import type { Status } from "../../admin/status.ts";
-import { formatCauses } from "../../daemon/telemetry/causes.ts";
+import { formatCauses } from "../../model/cause.ts";
 import { configLine, FINDING_COLUMNS, findingRows, runtimeLine } from "./findings.ts";
 import { peerLines } from "./peers.ts";
 import { type Section, sectionLines } from "./sections.ts";
 import { summarizeNames } from "../../rollout/rollout_status.ts";
-import { duration } from "../output/terminal.ts";
+import { duration } from "../../base/display.ts";
 import {
   type Cell,
   cell,
@@ -33,9 +34,6 @@ export interface StatusLayout extends Layout {
 
 /** Interval at which sections rotate if not all of them fit, in milliseconds. */
 const ROTATION_MS = 4000;
-
-/** A certificate that expires within this time is shown at the top, in milliseconds. */
-const EXPIRY_WARNING_MS = 30 * 86_400_000;
 
 /** Formats the status to fit within the layout's `width` and `rows`. */
 export function statusLines(status: Status, layout: StatusLayout): string[] {

@@ -6,7 +6,8 @@ import { AdminError, type AdminOptions, requestAdmin } from "../admin/client.ts"
 import { describeMismatch } from "../admin/identity.ts";
 import { locate, type Located } from "../admin/locate.ts";
 import { EXIT } from "../exit.ts";
-import { duration, errorText, escapeControls, safeJson, type Screens } from "../output/terminal.ts";
+import { duration, escapeControls } from "../../base/display.ts";
+import { errorText, safeJson, type Screens } from "../output/terminal.ts";
 
 export interface WaitOptions extends AdminOptions {
   readonly format: "text" | "json";

@@ -17,7 +17,8 @@ import {
 import { rulesHint } from "./rule_docs.ts";
 import { inputName } from "../input/paths.ts";
 import { plural } from "../../base/text.ts";
-import { escapeControls, print, safeJson } from "../output/terminal.ts";
+import { escapeControls } from "../../base/display.ts";
+import { print, safeJson } from "../output/terminal.ts";
 
 export interface ValidateOptions {
   /** Each is checked as a configuration of its own. */

@@ -11,7 +11,8 @@ import { plainCommand, type Suggest } from "../../base/shell.ts";
 import type { Cause } from "../../model/cause.ts";
 import type { PublisherEvent } from "../../publish/publisher.ts";
 import { resourceCount, type Snapshot } from "../../snapshot/snapshot.ts";
-import { formatCauses, formatChange } from "./causes.ts";
+import { formatCauses } from "../../model/cause.ts";
+import { formatChange } from "./change_summary.ts";
 
 /** gRPC's default maximum message size in bytes, which old Pilot versions use. */
 const GRPC_DEFAULT_MAX_BYTES = 4 * 1024 * 1024;

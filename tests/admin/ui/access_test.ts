@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { adminApp, type AdminOptions, type AdminSources } from "../../../lib/admin/http.ts";
+import type { AdminSources } from "../../../lib/admin/sources.ts";
+import { adminApp, type AdminOptions } from "../../../lib/admin/http.ts";
 import { Collection } from "../../../lib/snapshot/collection.ts";
 import { largeSnapshot } from "../../snapshot/snapshots.ts";
 import { imports, sources as sourceFiles } from "../../source_files.ts";

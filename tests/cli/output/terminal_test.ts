@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { truncateToWidth, widthOf } from "../../../lib/cli/output/text_width.ts";
-import { duration, escapeControls, paint, screenOf } from "../../../lib/cli/output/terminal.ts";
+import { duration, escapeControls } from "../../../lib/base/display.ts";
+import { paint, screenOf } from "../../../lib/cli/output/terminal.ts";
 import { cell, tableLines, textLine } from "../../../lib/cli/output/text_table.ts";
 
 Deno.test("terminal: escapes control and bidirectional characters", () => {

@@ -1,18 +1,8 @@
-/** Formats the causes and changes of a publication as short strings. */
-import type { Cause } from "../../model/cause.ts";
+/** Summarizes the changes of a publication in a short string. */
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 
-/** Maximum number of causes or resources to list by name. The rest are counted. */
+/** Maximum number of resources to list by name. The rest are counted. */
 const MAX_LISTED = 3;
-
-/** Lists the first few causes and counts the rest: `shop.yaml, edge-1 and 7 more`. */
-export function formatCauses(causes: readonly Cause[]): string {
-  const named = causes.filter((cause) => cause.kind !== "more");
-  const shown = named.slice(0, MAX_LISTED).map(formatCause);
-  const more = named.length - shown.length +
-    causes.reduce((sum, cause) => sum + (cause.kind === "more" ? cause.count : 0), 0);
-  return shown.join(", ") + (more > 0 ? ` and ${more} more` : "");
-}
 
 /**
  * Formats the counts of added, changed and removed resources with the first few names: `+1 ~0 -2:
@@ -40,21 +30,4 @@ export function formatChange(before: Snapshot, after: Snapshot): string {
   if (all === 0) return "";
   const more = all > names.length ? ` and ${all - names.length} more` : "";
   return `+${added} ~${changed} -${removed}: ${names.join(", ")}${more}`;
-}
-
-function formatCause(cause: Cause): string {
-  switch (cause.kind) {
-    case "file":
-      return cause.what === "changed" ? cause.name : `${cause.name} (${cause.what})`;
-    case "source":
-      return cause.name;
-    case "confirmed":
-      return `confirmed ${cause.id}`;
-    case "start":
-      return "startup";
-    case "settings":
-      return "settings";
-    case "more":
-      return `${cause.count} more`;
-  }
 }
