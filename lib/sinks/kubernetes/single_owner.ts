@@ -8,7 +8,8 @@ import { ruleFor, sinkFacts } from "../../model/peer_rules.ts";
 import { hasStatus } from "./api/errors.ts";
 import type { Cluster } from "./cluster.ts";
 import { describeClusterHold } from "./deletion_guard.ts";
-import { describeProblems, RULES } from "./findings.ts";
+import { describeProblems, RULES, withKubectl } from "./findings.ts";
+import { kubectlFor } from "./kubectl.ts";
 import { ownerLabel } from "./objects.ts";
 import { Reconciler } from "./reconciler.ts";
 import { Removals } from "./removals.ts";
@@ -55,6 +56,7 @@ export async function runSingleOwner(
     name,
     (id) => removals.guard.confirm(id) && reconciler.wake(),
   );
+  const kubectl = kubectlFor(kubernetes, context.folder);
   const reconciler: Reconciler<State> = new Reconciler<State>({
     ...{ cluster, owner, namespaces, settings },
     log: context.log.with({ sink: name }),
@@ -69,7 +71,10 @@ export async function runSingleOwner(
         isUnproven: isNewStore,
         now: clock.now(),
       }),
-    onOutcome: ({ delivered }, outcome) => answers.report(delivered, outcome),
+    onOutcome: ({ delivered }, outcome) => {
+      const problems = outcome.problems.map((one) => withKubectl(one, kubectl));
+      answers.report(delivered, { ...outcome, problems });
+    },
   });
   const follow = async () => {
     while (true) {

@@ -1,13 +1,11 @@
 /** Tests whether a cluster would take the sink's objects: CRDs, namespaces and RBAC. */
 import { errorMessage } from "../../../base/error_message.ts";
 import { forEachConcurrently } from "../../../base/semaphore.ts";
-import { shellWords } from "../../../base/shell.ts";
 import { listAll, listFirst, plural } from "../../../base/text.ts";
-import { expandFile } from "../../../config/settings/expand_files.ts";
 import { kindByCollection, kindByName } from "../../../model/kind.ts";
 import { replicaSink } from "../../../model/kubernetes_sinks.ts";
 import { sinkFacts } from "../../../model/peer_rules.ts";
-import type { KubernetesSettings, KubernetesSinkSettings } from "../../../model/settings.ts";
+import type { KubernetesSinkSettings } from "../../../model/settings.ts";
 import {
   type DiagnosisContext,
   failed,
@@ -17,6 +15,7 @@ import {
   unverified,
   warning,
 } from "../../../plugin/diagnosis/step.ts";
+import { kubectlFor } from "../kubectl.ts";
 import { MAX_IN_FLIGHT } from "../api/client.ts";
 import { hasStatus } from "../api/errors.ts";
 import { pluralOf, resourceNameOf, type Scope } from "../api/resources.ts";
@@ -203,16 +202,6 @@ class AccessReviews {
     });
     return status?.allowed === true;
   }
-}
-
-/** Returns the start of a kubectl command for the sink's cluster. */
-function kubectlFor({ kubeconfig, context }: KubernetesSettings, folder: string): string {
-  const file = kubeconfig === undefined ? undefined : expandFile(kubeconfig, { folder });
-  return shellWords([
-    "kubectl",
-    ...(file?.ok ? ["--kubeconfig", file.path] : []),
-    ...(context === undefined ? [] : ["--context", context]),
-  ]);
 }
 
 function keyOf({ kind, namespace }: Scope): string {
