@@ -39,13 +39,10 @@ export class StrictCommand extends Command {
       if (Array.isArray(value) || text === first.text || value === first.value) return;
       const values = [first.text, text].map((one) => JSON.stringify(one ?? "")).join(" and ");
       const problem = `${option.long} takes one value, but was given ${values}`;
-      // Scripts override flags by repeating them. A dropped configuration would drop its services.
-      if (option.long === "--config") {
-        this.error(
-          `error: ${problem}; to combine files, pass their directory or list them under \`include\``,
-        );
-      }
-      this.overridden.set(option, `warning: ${problem}; using the last`);
+      const remedy = option.long === "--config"
+        ? "; to combine files, pass their directory or list them under `include`"
+        : "";
+      this.overridden.set(option, `warning: ${problem}; using the last${remedy}`);
     });
   }
 }

@@ -50,9 +50,6 @@ Deno.test("command line: suggests what to type for a file in place of a command"
 
 Deno.test("command line: no value of a flag is dropped silently", async () => {
   const cases = [
-    [["run", "-c", "a", "-c", "b"], '--config takes one value, but was given "a" and "b"'],
-    [["-c", "a", "--config=b"], "--config takes one value"],
-    [["-c", "a", "run", "-c", "b"], "--config takes one value"],
     [["--store", "s", "validate", "a.yaml"], "unknown option '--store'"],
     [["run", "-c", "-"], "'pinnace run' cannot read its configuration from a pipe"],
   ] as const;
@@ -62,6 +59,14 @@ Deno.test("command line: no value of a flag is dropped silently", async () => {
     assertEquals(code, 2);
   }
   await using dir = await folder({ "p.yaml": GOOD });
+  const [a, b] = [`${dir.path}/a`, `${dir.path}/b`];
+  for (const args of [["check", "-c", a, "-c", b], ["-c", a, "check", `--config=${b}`]]) {
+    const { stderr } = await pinnace(...args);
+    assertStringIncludes(
+      stderr,
+      `--config takes one value, but was given "${a}" and "${b}"; using`,
+    );
+  }
   const twice = await pinnace("render", `${dir.path}/p.yaml`, "--as", "envoy", "--as", "istio");
   assertStringIncludes(twice.stdout, "kind: ServiceEntry");
   assertStringIncludes(twice.stderr, '--as takes one value, but was given "envoy" and "istio"');

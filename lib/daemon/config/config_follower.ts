@@ -33,7 +33,7 @@ export interface ConfigFollowerOptions {
   readonly read: (settings: Settings) => void;
 }
 
-/** How the files on disk relate to the last load. */
+/** The state of the files on disk, relative to the last load. */
 export type DiskState =
   | { readonly kind: "starting" | "changed" | "unfinished" | "broken" }
   | { readonly kind: "loaded"; readonly digest: ConfigDigest };
