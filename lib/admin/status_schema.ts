@@ -184,6 +184,9 @@ export const statusSchema = z.object({
       subject: z.string().optional(),
       since: time,
       message: z.string(),
+      resources: z.array(z.string()).readonly().optional().describe(
+        "For `held`, the first 100 resources that the change would remove.",
+      ),
     }),
   ),
   reload: z.object({

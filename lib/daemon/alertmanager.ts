@@ -6,6 +6,7 @@ import { type Backoff, backoffDelay } from "../base/backoff.ts";
 import type { Clock } from "../base/clock.ts";
 import { wallTimeOf } from "../base/monotonic_time.ts";
 import { HttpCallError } from "../net/http/json_call.ts";
+import { ALERT_TITLES } from "../publish/alert_titles.ts";
 import type { Alert } from "../publish/types.ts";
 import { withoutChatMarkup } from "./webhook.ts";
 
@@ -162,7 +163,7 @@ export class Alertmanager implements AsyncDisposable {
   #postable({ instance, alert, ended }: Entry, now: number): PostableAlert {
     const { kind, subject, since, message } = alert;
     const timestamp = (time: number) => new Date(wallTimeOf(time) + this.#skew).toISOString();
-    const about = subject ? ` for ${subject}` : "";
+    const about = subject ? ` (${subject})` : "";
     return {
       labels: {
         alertname: `Pinnace${kind[0]!.toUpperCase()}${kind.slice(1)}`,
@@ -172,7 +173,7 @@ export class Alertmanager implements AsyncDisposable {
         ...(subject && { subject: subject.toWellFormed() }),
       },
       annotations: {
-        summary: withoutChatMarkup(`${instance}: ${kind}${about}`),
+        summary: withoutChatMarkup(`${instance}: ${ALERT_TITLES[kind]}${about}`),
         description: withoutChatMarkup(message),
       },
       // Alertmanager rejects an alert that ends before it starts.

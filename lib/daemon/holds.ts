@@ -43,6 +43,6 @@ export function withSinkHolds(
   };
 }
 
-function alertOf({ id, part = id, since, message }: SinkHold): Alert {
-  return { kind: "held", subject: part, since, message };
+function alertOf({ id, part = id, since, message, verdict: { lost } }: SinkHold): Alert {
+  return { kind: "held", subject: part, since, message, ...(lost && { resources: lost }) };
 }

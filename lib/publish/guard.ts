@@ -6,7 +6,7 @@
 import type { Suggest } from "../base/shell.ts";
 import { plural } from "../base/text.ts";
 import type { Collection } from "../snapshot/collection.ts";
-import { countLosses, LOSS_WINDOW } from "../snapshot/loss.ts";
+import { countLosses, listLosses, LOSS_WINDOW } from "../snapshot/loss.ts";
 
 /** Minimum resource count for the limit to apply. Small configurations change in large steps. */
 const GUARD_MIN_RESOURCES = 20;
@@ -29,7 +29,12 @@ export interface Verdict {
   readonly of: number;
   /** The share (0 to 1) at which a loss needs confirmation. */
   readonly limit: number;
+  /** The first resources that a held change itself would lose. ServiceEntries lack their kind. */
+  readonly lost?: readonly string[];
 }
+
+/** Names kept in {@link Verdict.lost}. */
+export const MAX_NAMED = 100;
 
 export interface GuardOptions {
   /** The value of `push.guard`. 1 disables the guard. */
@@ -69,7 +74,9 @@ export class Guard {
       const totals = this.#baselines.map(({ collections }) => compare(collections, after, limit));
       const failed = [step, ...totals].find(({ pass }) => !pass);
       this.#holding = failed !== undefined || this.#strict;
-      if (this.#holding) return failed ?? { ...step, pass: false };
+      if (this.#holding) {
+        return { ...failed ?? step, pass: false, lost: nameLosses(accepted, after) };
+      }
       this.#recordLoss(accepted, now);
     }
     this.#holding = this.#strict = false;
@@ -127,6 +134,13 @@ function compare(before: Collections, after: Collections, limit: number): Verdic
   ));
   const excessive = [total, ...byKind].find(isExcessive);
   return { pass: excessive === undefined, ...excessive ?? total };
+}
+
+function nameLosses(before: Collections, after: Collections): string[] {
+  const { ServiceEntry: services = [], ...others } = Object.fromEntries(listLosses(before, after));
+  const rest = Object.entries(others)
+    .flatMap(([kind, names]) => names.slice(0, MAX_NAMED).map((name) => `${kind} ${name}`));
+  return [...services.slice(0, MAX_NAMED), ...rest].slice(0, MAX_NAMED);
 }
 
 function isExcessive({ removed, of, limit }: Omit<Verdict, "pass">): boolean {

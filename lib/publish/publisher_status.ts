@@ -60,8 +60,18 @@ function alertsOf(input: PublisherStatusInput): Alert[] {
     alerts.push({ kind: "storeUnwritable", since, message: `${message}; ${hint}` });
   }
   if (input.restoreFailed !== undefined) alerts.push(input.restoreFailed);
-  for (const { part, since, message } of held === undefined ? heldParts : [held, ...heldParts]) {
-    alerts.push({ kind: "held", ...(part !== undefined && { subject: part }), since, message });
+  for (
+    const { part, since, message, verdict: { lost } } of held === undefined
+      ? heldParts
+      : [held, ...heldParts]
+  ) {
+    alerts.push({
+      kind: "held",
+      ...(part !== undefined && { subject: part }),
+      since,
+      message,
+      ...(lost && { resources: lost }),
+    });
   }
   if (failing !== undefined) {
     const message = `${failing.message} (tried ${failing.failures} times; a restart would ` +

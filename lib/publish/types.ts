@@ -109,6 +109,8 @@ export interface Alert {
   /** In milliseconds since the epoch. */
   readonly since: number;
   readonly message: string;
+  /** For `held`, the first resources that the change would remove. */
+  readonly resources?: readonly string[];
 }
 
 /** Times are in milliseconds since the epoch. */

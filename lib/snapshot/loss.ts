@@ -1,4 +1,4 @@
-/** Counts the resources that a change removes from a mesh. */
+/** Finds the resources that a change removes from a mesh. */
 import type { Resource } from "../model/resource.ts";
 import { type Labels, readEndpointSource, readWorkloadLabels } from "../wire/entry_head.ts";
 import type { Collection } from "./collection.ts";
@@ -9,25 +9,33 @@ export const LOSS_WINDOW = 60_000;
 type Collections = ReadonlyMap<string, Collection>;
 
 /**
- * Returns the number of lost resources by kind, omitting kinds with no losses. A resource is lost
- * if it is removed. A ServiceEntry is also lost if it loses all its endpoints, inline or selected.
+ * Returns the names of lost resources by kind, omitting kinds with no losses. A resource is lost if
+ * it is removed. A ServiceEntry is also lost if it loses all its endpoints, inline or selected.
  */
-export function countLosses(before: Collections, after: Collections): ReadonlyMap<string, number> {
-  const losses = new Map<string, number>();
+export function listLosses(
+  before: Collections,
+  after: Collections,
+): ReadonlyMap<string, readonly string[]> {
+  const losses = new Map<string, readonly string[]>();
   for (const [kind, old] of before) {
     if (old.size === 0) continue;
-    let lost = after.get(kind)?.diff(old).removed.length ?? old.size;
-    if (kind === "ServiceEntry") lost += countEmptied(before, after);
-    if (lost > 0) losses.set(kind, lost);
+    const removed = after.get(kind)?.diff(old).removed ?? Array.from(old, ({ name }) => name);
+    const lost = kind === "ServiceEntry" ? removed.concat(listEmptied(before, after)) : removed;
+    if (lost.length > 0) losses.set(kind, lost);
   }
   return losses;
 }
 
-function countEmptied(before: Collections, after: Collections): number {
+/** Like {@link listLosses}, but returns counts. */
+export function countLosses(before: Collections, after: Collections): ReadonlyMap<string, number> {
+  return new Map(listLosses(before, after).entries().map(([kind, { length }]) => [kind, length]));
+}
+
+function listEmptied(before: Collections, after: Collections): string[] {
   const [old, entries] = [before.get("ServiceEntry")!, after.get("ServiceEntry")];
-  if (entries === undefined) return 0;
+  if (entries === undefined) return [];
   const [had, has] = [new Workloads(before), new Workloads(after)];
-  let count = 0;
+  const emptied: string[] = [];
   for (const entry of has.dropsLabelsOf(had) ? entries : entries.diff(old).changed) {
     const previous = old.get(entry.name);
     if (previous === undefined) continue;
@@ -36,9 +44,9 @@ function countEmptied(before: Collections, after: Collections): number {
     const was = readEndpointSource(previous.bytes);
     // A selector without WorkloadEntries may select pods, so removing it is a loss too.
     const hadEndpoints = was.selector && (!selector || had.includes(previous, was.selector));
-    if (was.inline || hadEndpoints) count++;
+    if (was.inline || hadEndpoints) emptied.push(entry.name);
   }
-  return count;
+  return emptied;
 }
 
 /** The WorkloadEntries of a set of collections. Indexed on first use, which most changes avoid. */

@@ -30,6 +30,7 @@ Deno.test("guard: holds a removal at or above the limit", () => {
     removed: 50,
     of: 100,
     limit: 0.5,
+    lost: Array.from({ length: 50 }, (_, at) => `a/svc-${50 + at}`),
   });
   assertEquals(guard(published, services(0, 0)).pass, false);
 });
@@ -109,7 +110,8 @@ Deno.test("guard: counts a service that loses all endpoints, regardless of other
     );
   const before = set({ endpoints: [{ address: "10.0.0.1" }, { address: "10.0.0.2" }] });
   const check = (after: typeof before) => new Guard().check(before, after, { limit: 0.5, now: 0 });
-  assertEquals(check(set({})), { pass: false, removed: 30, of: 30, limit: 0.5 });
+  const lost = Array.from({ length: 30 }, (_, at) => `a/s${at}`).sort();
+  assertEquals(check(set({})), { pass: false, removed: 30, of: 30, limit: 0.5, lost });
   assertEquals(check(set({ endpoints: [{ address: "10.0.0.3" }] })).removed, 0);
 });
 
