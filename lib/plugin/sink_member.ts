@@ -111,6 +111,7 @@ export class SinkMember implements Disposable {
       sink: this.#config.name,
       kind: "istio",
       desired: this.#desired,
+      acknowledged: this.#acknowledged,
       member: () => this.describe(),
       accepted: (kind) => this.#acknowledged?.view.collections.get(kind),
     };

@@ -81,7 +81,7 @@ async function previousId(
   const previous = event && sources.events({}).find(({ seq }) => seq === event.seq - 1);
   if (previous !== undefined) return previous.id;
   const stored = await sources.snapshots();
-  const at = stored.findIndex((one) => one.id === id);
+  const at = stored.findIndex((one) => id !== "" && one.id.startsWith(id));
   return at < 0 ? undefined : stored[at + 1]?.id;
 }
 

@@ -60,12 +60,14 @@ function inputNodes({ status, now }: PageInput): Node[] {
   };
   return [
     files,
-    ...sources.map((source) => ({
+    // A site stands for its members.
+    ...sources.filter(({ site }) => site === undefined).map((source) => ({
       ...sourceState(source),
       name: source.name,
       url: href("peers", { q: source.name }),
       text: [
         count(source.resources["ServiceEntry"] ?? 0, "service"),
+        source.activeMember && ` from ${source.activeMember}`,
         source.lastPushAt && [", last push ", age(source.lastPushAt, now), " ago"],
       ],
     })),
@@ -113,10 +115,10 @@ function side(title: "Sources" | "Sinks", all: readonly Node[]): Markup {
 }
 
 function centre({ status, snapshot, now }: PageInput): Markup {
-  const published = status.snapshot;
+  const { snapshot: published, rollout: { pin } } = status;
   const state: State = published === undefined || status.withheld !== undefined
     ? { tone: "warn", label: "Not serving" }
-    : status.rollout.pin !== undefined
+    : pin !== undefined
     ? { tone: "warn", label: "Pinned" }
     : { tone: "good", label: "Serving" };
   const services = count(snapshot?.collections.get("ServiceEntry")?.size ?? 0, "service");
@@ -124,7 +126,8 @@ function centre({ status, snapshot, now }: PageInput): Markup {
     html`<b>Pinnace</b>`,
     badge(state),
     html`<a class="total" href="services">${services}</a>`,
-    published && detail([
+    pin && detail([code(pin.snapshot.slice(0, 8)), ", pinned ", age(pin.since, now), " ago"]),
+    pin === undefined && published && detail([
       code(published.id.slice(0, 8)),
       [", ", age(published.publishedAt, now), " ago, "],
       published.saved ? "saved" : "not saved",

@@ -35,6 +35,7 @@ export function findingsPage({ status, query }: PageInput): Page {
       findingTable(items, status),
       pager,
       action({ purpose: "Explain a rule", command: `pinnace rules ${first.rule}` }),
+      items.some(({ runtime }) => !runtime) &&
       action({ purpose: "Check your fix", command: configCommand(status, "validate") }),
     ];
   return {

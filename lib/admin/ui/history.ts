@@ -46,7 +46,9 @@ export function changeTable(events: readonly ChangeEvent[], { now }: PageInput):
 }
 
 /** Lists the first few changed resources by verb. ServiceEntries go without their kind. */
-export function changedNames({ resources }: ChangeEvent, limit = 3): Content {
+export function changedNames({ seq, resources }: ChangeEvent, limit = 3): Content {
+  // The first event is relative to nothing, although peers may have had all of it before a restart.
+  if (seq === 1) return `started with ${count(resources.added.count, "resource")}`;
   const parts = (["removed", "changed", "added"] as const)
     .filter((verb) => resources[verb].count > 0).map((verb) => {
       const names = resources[verb].names.map((name) =>

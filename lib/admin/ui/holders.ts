@@ -1,7 +1,8 @@
 /** Works out which sinks and peers have a service, from the resources that they acknowledged. */
-import type { Resource } from "../../model/resource.ts";
 import type { Collection } from "../../snapshot/collection.ts";
+import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { Consumer } from "../consumer.ts";
+import { changedServices, type Resources, type Service } from "./changed_services.ts";
 import type { State } from "./markup.ts";
 import type { PageInput } from "./page.ts";
 
@@ -21,9 +22,8 @@ const holding = (tone: State["tone"], label: string, reason: string, wanted = tr
   { tone, label, reason, wanted }
 );
 
-export const HAS_IT: Holding = holding("good", "Has it", "It acknowledged the published version");
+export const HAS_IT: Holding = holding("good", "Has it", "It acknowledged this version");
 const UNKNOWN = holding("warn", "Unknown", "It is not connected");
-const DOUBTFUL = holding("warn", "Unknown", "It could not write some objects; see the findings");
 const OLDER = holding("idle", "Awaiting rollout", "A wave or a pin keeps this version from it");
 const PENDING = holding("warn", "Unconfirmed", "It has not acknowledged this version");
 const REJECTED = holding("bad", "Unconfirmed", "It rejected a push");
@@ -43,37 +43,52 @@ export function holdersOf({ status, consumers }: PageInput): Holder[] {
   return [...sinks, ...peers];
 }
 
-/** Returns a function that says whether the holder has a ServiceEntry of the snapshot `id`. */
-export function holdingOf(
+/** Returns a function that says whether the holder has a service as the page's snapshot has it. */
+export function* holdingOf(
   { consumer }: Holder,
-  id: string,
-): (entry: Resource, hosts: readonly string[]) => Holding {
+  { snapshot, waveSnapshots }: PageInput,
+): Generator<void, (service: Service) => Holding> {
   if (consumer?.desired === undefined) return () => consumer ? PENDING : UNKNOWN;
   const { kind, desired } = consumer;
-  const accepted = consumer.accepted?.(kind === "istio" ? "ServiceEntry" : "Cluster");
   const member = consumer.member?.();
   const isSettled = member?.refusal === undefined && (member?.answered ?? 0) >= desired.step;
-  const unconfirmed = member?.refusal === undefined ? PENDING : REJECTED;
-  const offered = desired.view.collections.get("ServiceEntry");
+  const isUnreleased = yield* changedServices(
+    resourcesOf(waveSnapshots.get(desired.id) ?? desired.view),
+    resourcesOf(snapshot),
+  );
+  const isUnconfirmed = isSettled
+    ? () => false
+    : yield* changedServices(acceptedBy(consumer), resourcesOf(desired.view));
   const errors = consumer.findings?.filter(({ severity }) => severity === "error") ?? [];
-  return ({ name, version }, hosts) => {
+  const general = errors.find(({ subject }) => subject === undefined);
+  const accepted = consumer.accepted?.(kind === "istio" ? "ServiceEntry" : "Cluster");
+  const offered = desired.view.collections.get("ServiceEntry");
+  return (service) => {
+    const { entry: { name }, spec } = service;
     const error = errors.find(({ subject }) => subject === name);
     if (error !== undefined) return holding("bad", "Not written", error.message);
-    const offeredVersion = offered?.get(name)?.version;
-    if (kind === "istio" && accepted?.get(name)?.version === version) {
-      return errors.some(({ subject }) => subject === undefined) ? DOUBTFUL : HAS_IT;
-    }
-    if (offeredVersion === undefined) return desired.id === id ? UNUSED : OLDER;
-    if (kind === "istio") {
-      if (offeredVersion !== version) return OLDER;
-      return isSettled ? UNUSED : unconfirmed;
-    }
+    if (isUnreleased(service)) return OLDER;
+    if (offered?.get(name) === undefined) return UNUSED;
+    if (general) return holding("warn", "Unknown", `Some objects are missing: ${general.message}`);
+    if (isUnconfirmed(service)) return member?.refusal === undefined ? PENDING : REJECTED;
     // A direct client has clusters instead of ServiceEntries.
-    const clusters = accepted && hostsOf(accepted);
-    if (!hosts.some((host) => clusters?.has(host))) return isSettled ? UNUSED : unconfirmed;
-    if (offeredVersion !== version) return OLDER;
-    return isSettled ? HAS_IT : unconfirmed;
+    const hasIt = kind === "istio"
+      ? accepted?.get(name) !== undefined
+      : accepted !== undefined && spec?.hosts?.some((host) => hostsOf(accepted).has(host));
+    return hasIt ? HAS_IT : UNUSED;
   };
+}
+
+function resourcesOf(snapshot: Snapshot | undefined): Resources {
+  return (kind) => snapshot?.collections.get(kind);
+}
+
+/** A direct client's xDS resources do not map to Istio's, so only a complete state counts for it. */
+function acceptedBy(consumer: Consumer): Resources {
+  const complete = resourcesOf(consumer.acknowledged?.view);
+  return consumer.kind === "istio"
+    ? (kind) => consumer.accepted?.(kind) ?? complete(kind)
+    : complete;
 }
 
 const clusterHosts = new WeakMap<Collection, ReadonlySet<string>>();
@@ -88,7 +103,7 @@ function hostsOf(clusters: Collection): ReadonlySet<string> {
 
 /** Returns the services whose latest addition, change or removal a consumer has not accepted. */
 export function lackingServices(consumer: Consumer): readonly string[] {
-  const accepted = consumer.accepted?.("ServiceEntry");
+  const accepted = acceptedBy(consumer)("ServiceEntry");
   const diff = accepted && consumer.desired?.view.collections.get("ServiceEntry")?.diff(accepted);
   return diff === undefined ? [] : [...diff.changed.map(({ name }) => name), ...diff.removed];
 }

@@ -48,13 +48,13 @@ function apply(page) {
   return true;
 }
 
-/** Changes only the nodes that differ, which keeps focus, selection and typed text. */
+/** Changes only the nodes that differ, which keeps focus, selection, input and open details. */
 function patch(node, next) {
   if (node.nodeName !== next.nodeName) return node.replaceWith(next);
   if (node.isEqualNode(next) || node.nodeName === "INPUT") return;
   if (node.nodeType !== Node.ELEMENT_NODE) return void (node.nodeValue = next.nodeValue);
   for (const name of node.getAttributeNames()) {
-    if (!next.hasAttribute(name)) node.removeAttribute(name);
+    if (name !== "open" && !next.hasAttribute(name)) node.removeAttribute(name);
   }
   for (const { name, value } of next.attributes) node.setAttribute(name, value);
   const [children, wanted] = [[...node.childNodes], [...next.childNodes]];

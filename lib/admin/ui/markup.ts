@@ -2,6 +2,7 @@
 import { html as escapingHtml } from "hono/html";
 import type { HtmlEscapedString } from "hono/utils/html";
 import { duration, escapeControls } from "../../base/display.ts";
+import { truncate } from "../../base/text.ts";
 
 export type Markup = HtmlEscapedString;
 
@@ -59,6 +60,13 @@ export function code(text: Content): Markup {
 /** Secondary text on a line of its own. */
 export function detail(text: Content): Content {
   return text !== undefined && text !== false && text !== "" && html`<small>${text}</small>`;
+}
+
+/** Longer messages are cut. The API has them in full. In UTF-16 code units. */
+const MAX_MESSAGE_LENGTH = 500;
+
+export function brief(message = ""): string {
+  return truncate(message.trim(), MAX_MESSAGE_LENGTH);
 }
 
 export function note(text: Content): Markup {

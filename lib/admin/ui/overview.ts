@@ -1,7 +1,7 @@
 /** The overview: alerts, the diagram, the rollout and the latest changes. */
 import { duration } from "../../base/display.ts";
-import { truncate } from "../../base/text.ts";
 import { formatCauses } from "../../model/cause.ts";
+import { MAX_NAMED } from "../../publish/guard.ts";
 import type { Consumer } from "../consumer.ts";
 import type { Status } from "../status.ts";
 import { diagram } from "./diagram.ts";
@@ -11,6 +11,7 @@ import {
   action,
   age,
   badge,
+  brief,
   code,
   commas,
   type Content,
@@ -29,17 +30,18 @@ import type { Page, PageInput } from "./page.ts";
 import { type Problem, problemsOf } from "./problems.ts";
 import { serviceLink } from "./service_summary.ts";
 
-/** Further problems are listed by title only, so that the diagram stays in reach. */
+/** Further problems are collapsed, so that the diagram stays in reach. */
 const MAX_DETAILED = 5;
 const MAX_LISTED = 50;
-const MAX_REASON_LENGTH = 800;
 
 export function overviewPage(input: PageInput): Page {
   const problems = problemsOf(input);
   const rest = problems.slice(MAX_DETAILED);
-  const titles = rest.slice(0, MAX_LISTED).map(({ title, more }) =>
-    more ? link(more, title) : title
-  );
+  const others = [
+    html`<summary>${count(rest.length, "more alert")}</summary>`,
+    rest.slice(0, MAX_LISTED).map((one) => alertCard(one, input)),
+    rest.length > MAX_LISTED && note(link("peers", "All sinks and sources")),
+  ];
   return {
     title: "Overview",
     content: [
@@ -48,7 +50,7 @@ export function overviewPage(input: PageInput): Page {
         "Alerts",
         problems.length === 0 && html`<p class="alert good"><b>Nothing needs attention.</b></p>`,
         problems.slice(0, MAX_DETAILED).map((one) => alertCard(one, input)),
-        rest.length > 0 && note(["Also: ", commas(titles, MAX_LISTED, rest.length)]),
+        rest.length > 0 && html`<details>${others}</details>`,
       ),
       section("Delivery", diagram(input)),
       rolloutSection(input.status.rollout),
@@ -62,12 +64,14 @@ export function overviewPage(input: PageInput): Page {
 }
 
 function alertCard(problem: Problem, input: PageInput): Markup {
-  const { tone, title, reason, since, consumers, more } = problem;
+  const { tone, title, reason, since, consumers, removes, more } = problem;
   const lasting = since !== undefined && html`<span>for ${age(since, input.now)}</span>`;
   const details = facts({
-    Why: truncate(reason, MAX_REASON_LENGTH),
+    Why: brief(reason),
     Lacks: consumers && lacking(consumers),
-    "Last change": consumers && lastChange(since, input),
+    ...(consumers && relatedChange(consumers, since, input)),
+    "Would remove": removes &&
+      [commas(removes, removes.length), removes.length >= MAX_NAMED && ", …"],
   });
   return html`
     <article class="alert ${tone}">
@@ -82,15 +86,30 @@ function lacking(consumers: readonly Consumer[]): Content {
   return names && commas(names.slice(0, 5).map(serviceLink), 5, names.length);
 }
 
-/** Describes the latest change, and counts the others since the problem began. */
-function lastChange(since: string | undefined, { sources, now }: PageInput): Content {
-  const [event, ...earlier] = sources.events({});
-  if (event === undefined || event.causes.some(({ kind }) => kind === "start")) return false;
+/** Describes the first change that the consumers missed, or else the latest one. */
+function relatedChange(
+  consumers: readonly Consumer[],
+  since: string | undefined,
+  { sources, now }: PageInput,
+): Record<string, Content> {
+  const events = sources.events({});
+  const had = consumers.map(({ acknowledged }) =>
+    events.findIndex(({ id }) => id === acknowledged?.id)
+  );
+  const after = Math.max(-1, ...had);
+  const missed =
+    (after >= 0 ? events.slice(0, after) : events.filter(({ at }) => since && at >= since))
+      .filter(({ seq, resources }) =>
+        seq > 1 && Object.values(resources).some((some) => some.count)
+      );
+  const event = missed.at(-1) ?? events[0];
+  if (event === undefined || event.seq === 1) return {};
   const diff = link(href("change", { seq: event.seq, to: event.id }), "Show the diff");
-  const missed = earlier.filter(({ at }) => since !== undefined && at >= since).length;
-  const others = missed > 0 && [", or ", link("history", count(missed, "earlier change"))];
-  const cause = formatCauses(event.causes);
-  return [changedNames(event), ", ", age(event.at, now), ` ago, by ${cause}. `, diff, others];
+  const later = missed.length > 1 &&
+    [", or ", link("history", count(missed.length - 1, "later change"))];
+  const cause = ` ago, by ${formatCauses(event.causes)}. `;
+  const text = [changedNames(event), ", ", age(event.at, now), cause, diff, later];
+  return { [missed.length > 0 ? "Missed" : "Last change"]: text };
 }
 
 const PHASE_TONES: Readonly<Record<string, Tone>> = {

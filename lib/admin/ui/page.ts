@@ -4,12 +4,14 @@ import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { Consumer } from "../consumer.ts";
 import type { AdminSources } from "../sources.ts";
 import type { Status } from "../status.ts";
-import { type Content, href, html, link, type Markup } from "./markup.ts";
+import { code, type Content, href, html, link, type Markup, note } from "./markup.ts";
 
 export interface PageInput {
   readonly status: Status;
-  /** The published snapshot. */
+  /** The pinned snapshot, or else the published one. */
   readonly snapshot: Snapshot | undefined;
+  /** The snapshots that the waves are served, by ID. */
+  readonly waveSnapshots: ReadonlyMap<string, Snapshot>;
   readonly consumers: readonly Consumer[];
   readonly sources: Pick<AdminSources, "events" | "snapshots" | "rollout">;
   readonly query: Readonly<Record<string, string>>;
@@ -61,6 +63,12 @@ export function searchForm(page: string, label: string, { q = "" }: PageInput["q
       <button>Search</button>
     </form>
   `;
+}
+
+/** Explains, during a pin, that a page does not show the published snapshot. */
+export function pinNote({ rollout: { pin } }: Status): Content {
+  return pin &&
+    note(["This is the pinned snapshot ", code(pin.snapshot), ". Later changes are not served."]);
 }
 
 export interface PagedList<Item> {

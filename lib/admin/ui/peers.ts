@@ -6,6 +6,7 @@ import {
   action,
   age,
   badge,
+  brief,
   byUrgency,
   code,
   commas,
@@ -109,7 +110,13 @@ function sinkRow({ name, address, links }: Sink, state: Condition, { now }: Page
     return html`<div>${link.address}: ${text}${failures}</div>`;
   });
   const lag = state.since && age(state.since, now);
-  return [[html`<b>${name}</b>`, detail(address)], badge(state), lag, connections, state.reason];
+  return [
+    [html`<b>${name}</b>`, detail(address)],
+    badge(state),
+    lag,
+    connections,
+    brief(state.reason),
+  ];
 }
 
 function sourceRow(source: Source, state: Condition, { status, now }: PageInput): Content[] {
@@ -124,7 +131,7 @@ function sourceRow(source: Source, state: Condition, { status, now }: PageInput)
     [badge(state), detail(state.since && ["for ", age(state.since, now)])],
     lastPushAt && [age(lastPushAt, now), " ago"],
     commas(kinds.map(([kind, number]) => `${kind} ${number}`), 3),
-    [state.reason, forget],
+    [brief(state.reason), forget],
   ];
 }
 
@@ -142,7 +149,7 @@ function peerRow(peer: Peer, state: Condition, { now }: PageInput): Content[] {
     oldestUnackedMs !== undefined && duration(oldestUnackedMs),
     subscriptionsCell(peer),
     nacks.map(({ type, lastNack, nacks }) => [
-      html`<div>${lastNack}</div>`,
+      html`<div>${brief(lastNack)}</div>`,
       detail([`${shortTypeName(type)}, ${count(nacks, "NACK")}`, resolved]),
     ]),
   ];

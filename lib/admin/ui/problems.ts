@@ -4,6 +4,8 @@
  */
 import { duration } from "../../base/display.ts";
 import { forgetArguments } from "../../base/shell.ts";
+import { ALERT_TITLES } from "../../publish/alert_titles.ts";
+import type { Alert } from "../../publish/types.ts";
 import type { Consumer } from "../consumer.ts";
 import type { Status } from "../status.ts";
 import { EXPIRY_WARNING_MS } from "../thresholds.ts";
@@ -20,6 +22,8 @@ export interface Problem {
   readonly since?: string | undefined;
   /** Set if a sink or peer lacks data. Empty for a sink that has no connection. */
   readonly consumers?: readonly Consumer[];
+  /** The first resources that a held change would remove. */
+  readonly removes?: readonly string[] | undefined;
   readonly action?: Action | undefined;
   /** The URL of a page with details. */
   readonly more?: string;
@@ -37,12 +41,13 @@ export function problemsOf(input: PageInput): readonly Problem[] {
 function* collect(input: PageInput): Iterable<Problem> {
   const { status } = input;
   const states = new States(input);
-  yield* sinkProblems(status, states);
-  yield* findingProblems(status);
-  yield* peerProblems(status, states);
+  // Alerts about the instance come first, because they may be the cause of the others.
   for (const alert of status.alerts) {
     if (!REPLACED_ALERTS.includes(alert.kind)) yield alertProblem(alert, status);
   }
+  yield* findingProblems(status);
+  yield* sinkProblems(status, states);
+  yield* peerProblems(status, states);
   yield* sourceProblems(status);
   for (const { message } of status.withheld ?? []) {
     if (status.alerts.some((alert) => alert.message === message)) continue;
@@ -155,34 +160,25 @@ function* certificateProblems({ status, now }: PageInput): Iterable<Problem> {
   }
 }
 
-const ALERTS: Readonly<Record<string, readonly [tone: Problem["tone"], title: string]>> = {
-  held: ["bad", "A change is held for confirmation"],
-  configIncomplete: ["bad", "The configuration is incomplete"],
-  warmupExpired: ["warn", "A source missed the warm-up"],
-  staleSource: ["warn", "A disconnected source hides newer resources"],
-  waveStopped: ["bad", "The rollout has stopped"],
-  waveWaiting: ["warn", "The rollout is waiting for promotion"],
-  waveStalled: ["warn", "The rollout is waiting for responses"],
-  verifyFailed: ["warn", "An istiod cannot be verified"],
-  pinned: ["warn", "A snapshot is pinned"],
-  rolloutUnsaved: ["warn", "The rollout state cannot be saved"],
-  rolloutLost: ["warn", "The rollout state was lost"],
-  notDurable: ["warn", "Snapshots are kept in memory only"],
-  storeUnwritable: ["bad", "The store cannot be written"],
-  restoreFailed: ["bad", "The store could not be read"],
-  saveFailed: ["bad", "A snapshot cannot be saved"],
-  saveSlow: ["warn", "Saving is slow"],
-};
+const SEVERE_ALERTS = [
+  "held",
+  "configIncomplete",
+  "waveStopped",
+  "storeUnwritable",
+  "restoreFailed",
+  "saveFailed",
+];
 
 function alertProblem(alert: Status["alerts"][number], status: Status): Problem {
-  const [tone, title] = ALERTS[alert.kind] ?? ["warn", alert.kind];
+  const tone = SEVERE_ALERTS.includes(alert.kind) ? "bad" : "warn";
+  const title = ALERT_TITLES[alert.kind as Alert["kind"]];
   const action = actionFor(alert, status);
   const reason = action === undefined
     ? alert.message
     : alert.message.replaceAll(`\`${action.command}\``, () => action.command)
       .replaceAll(`run: ${action.command}`, () => `run ${action.command}`)
       .replaceAll(action.command, "the command below");
-  return { tone, title, reason, since: alert.since, action };
+  return { tone, title, reason, since: alert.since, removes: alert.resources, action };
 }
 
 function actionFor(
@@ -199,7 +195,9 @@ function actionFor(
       // The subject is a source's name, the ID of a sink's hold, or absent for the files.
       const source = status.sources.find(({ name }) => name === subject);
       const id = source?.held?.id ?? subject ?? status.held?.id;
-      return id === undefined ? undefined : run("If it is intended", "snapshots", "confirm", id);
+      return id === undefined
+        ? undefined
+        : run("Undo the edit, or confirm it", "snapshots", "confirm", id);
     }
     case "staleSource":
       return status.sources.some((one) => one.name === subject && canForget(one))

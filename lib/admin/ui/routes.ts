@@ -3,7 +3,7 @@ import { Hono } from "hono";
 import { secureHeaders } from "hono/secure-headers";
 import { errorMessage } from "../../base/error_message.ts";
 import { Semaphore } from "../../base/semaphore.ts";
-import { systemSlices } from "../../base/slices.ts";
+import { type Slices, systemSlices } from "../../base/slices.ts";
 import { UI_PATH } from "../authorization.ts";
 import type { AdminSources } from "../sources.ts";
 import { changePage } from "./change.ts";
@@ -85,20 +85,39 @@ export function uiApp(sources: AdminSources): Hono {
     using slot = await rendering.acquire(AbortSignal.timeout(QUEUE_TIMEOUT)).catch(() => undefined);
     if (slot === undefined) return context.text("too many page requests; try again later\n", 503);
     await new Promise((resolve) => setTimeout(resolve, 0)); // Let pushes run between two pages.
-    const input: PageInput = {
-      status: sources.status(),
-      snapshot: sources.published()?.snapshot,
-      consumers: sources.consumers(),
-      sources,
-      query: context.req.query(),
-      now: Date.now(),
-      sliced: (work) => slices.finish(work),
-    };
+    const input = await inputOf(sources, context.req.query(), slices);
     const page = await (PAGES.get(name) ?? notFound)(input);
     return context.html(layout(name, page, input), page.status ?? 200);
   });
   app.onError((error, context) => context.text(`${errorMessage(error)}\n`, 500));
   return app;
+}
+
+async function inputOf(
+  sources: AdminSources,
+  query: PageInput["query"],
+  slices: Slices,
+): Promise<PageInput> {
+  const status = sources.status();
+  const published = sources.published()?.snapshot;
+  const { pin, waves } = status.rollout;
+  const waveSnapshots = new Map(published && [[published.id, published]]);
+  for (
+    const id of published ? [pin?.snapshot ?? [], waves.map((one) => one.snapshot)].flat() : []
+  ) {
+    const found = waveSnapshots.get(id) ?? await sources.rollout.find(id);
+    if (typeof found !== "string") waveSnapshots.set(id, found);
+  }
+  return {
+    status,
+    snapshot: pin === undefined ? published : waveSnapshots.get(pin.snapshot),
+    waveSnapshots,
+    consumers: sources.consumers(),
+    sources,
+    query,
+    now: Date.now(),
+    sliced: (work) => slices.finish(work),
+  };
 }
 
 function notFound(): Page {

@@ -1,7 +1,8 @@
 /** The page of one service: its definition, its endpoints and who has it. */
-import { renderResource } from "../../convert/render.ts";
-import { namespaceOf, type Resource } from "../../model/resource.ts";
+import { namespaceOf } from "../../model/resource.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
+import { readWorkloadLabels } from "../../wire/entry_head.ts";
+import { selects, type Service } from "./changed_services.ts";
 import { findingTable } from "./findings.ts";
 import { changeTable } from "./history.ts";
 import { holdersOf, type Holding, holdingOf } from "./holders.ts";
@@ -19,7 +20,7 @@ import {
   section,
   table,
 } from "./markup.ts";
-import { configCommand, type Page, PAGE_SIZE, paged, type PageInput } from "./page.ts";
+import { configCommand, type Page, PAGE_SIZE, paged, type PageInput, pinNote } from "./page.ts";
 import {
   type EndpointSpec,
   originOf,
@@ -34,18 +35,23 @@ export async function servicePage(input: PageInput): Promise<Page> {
   const name = query["name"] ?? "";
   const entry = snapshot?.collections.get("ServiceEntry")?.get(name);
   const heading = html`<h1>${name || "Service"}</h1>`;
-  const changes = changesOf(name, input);
   if (snapshot === undefined || entry === undefined) {
     const missing = note(["This service is not published. ", link("services", "All services")]);
-    return { title: "Unknown service", status: 404, content: [heading, missing, changes] };
+    return {
+      title: "Unknown service",
+      status: 404,
+      content: [heading, pinNote(status), missing, changesOf([name], input)],
+    };
   }
   const spec = specOf(entry);
   const findings = status.findings.filter(({ subject }) => subject === name).slice(0, PAGE_SIZE);
+  const endpoints = await sliced(endpointsOf(name, spec ?? {}, snapshot));
   const isLocal = snapshot.origins?.get("ServiceEntry")?.get(name) === undefined;
   return {
     title: name,
     content: [
       heading,
+      pinNote(status),
       spec === undefined && note("This release cannot decode the service."),
       definition(spec ?? {}, originOf(snapshot, name)),
       isLocal && action({
@@ -53,9 +59,9 @@ export async function servicePage(input: PageInput): Promise<Page> {
         command: configCommand(status, "explain", name),
       }),
       findings.length > 0 && section("Findings", findingTable(findings, status)),
-      section("Who has it", await sliced(holders(entry, spec?.hosts ?? [], snapshot, input))),
-      section("Endpoints", endpointList(await sliced(endpointsOf(name, spec, snapshot)), query)),
-      changes,
+      section("Who has it", await sliced(holders({ entry, spec }, input))),
+      section("Endpoints", endpointList(endpoints, query)),
+      changesOf([name, ...endpoints.flatMap(({ workload }) => workload ?? [])], input),
     ],
   };
 }
@@ -78,16 +84,14 @@ function pairs(map: Readonly<Record<string, string | number>> | undefined): Cont
 }
 
 function* holders(
-  entry: Resource,
-  hosts: readonly string[],
-  { id }: Snapshot,
+  service: Service,
   input: PageInput,
 ): Generator<void, Content> {
   const all: (Holding & { readonly name: string; readonly kind: string })[] = [];
   for (const holder of holdersOf(input)) {
     const { name, consumer } = holder;
     const kind = consumer === undefined || consumer.sink !== undefined ? "sink" : consumer.kind;
-    all.push({ ...holdingOf(holder, id)(entry, hosts), name, kind });
+    all.push({ ...(yield* holdingOf(holder, input))(service), name, kind });
     yield;
   }
   if (all.length === 0) return note("No sink is configured and no peer is connected.");
@@ -102,31 +106,31 @@ function* holders(
   return [table("Sinks and peers", ["Name", "Type", "State", "Detail"], rows), pager];
 }
 
-type Endpoint = EndpointSpec & { readonly remark?: string };
+type Endpoint = EndpointSpec & { readonly drain?: true; readonly workload?: string };
 
 /** Adds the draining endpoints and the selected WorkloadEntries, which the ServiceEntry lacks. */
 function* endpointsOf(
   name: string,
-  { endpoints = [], workloadSelector }: ServiceSpec = {},
+  service: ServiceSpec,
   { services, collections }: Snapshot,
 ): Generator<void, Endpoint[]> {
+  const { endpoints = [], workloadSelector } = service;
   const record = services.get(name);
   const served = new Set(endpoints.map(({ address }) => address));
   const draining = (record && parseRecord(record).service?.endpoints || [])
     .filter(({ drain, address }) => drain && !served.has(address));
   const all: Endpoint[] = [
     ...endpoints,
-    ...draining.map((one) => ({ ...one, remark: "draining" })),
+    ...draining,
   ];
   if (workloadSelector === undefined) return all;
   for (const workload of collections.get("WorkloadEntry")!) {
     yield;
-    const spec = namespaceOf(workload.name) === namespaceOf(name) && specOf<EndpointSpec>(workload);
-    if (!spec) continue;
-    const labels = { ...spec.labels, ...renderResource(workload).metadata.labels };
-    const isSelected = Object.entries(workloadSelector.labels ?? {})
-      .every(([key, value]) => labels[key] === value);
-    if (isSelected) all.push({ ...spec, labels, remark: `WorkloadEntry ${workload.name}` });
+    if (namespaceOf(workload.name) !== namespaceOf(name)) continue;
+    const labels = readWorkloadLabels(workload.bytes);
+    if (!selects(service, labels)) continue;
+    const spec = specOf<EndpointSpec>(workload);
+    all.push({ ...spec, labels: Object.fromEntries(labels), workload: workload.name });
   }
   return all;
 }
@@ -134,21 +138,24 @@ function* endpointsOf(
 function endpointList(all: readonly Endpoint[], query: PageInput["query"]): Content {
   if (all.length === 0) return note("The service has no endpoints here.");
   const { items, pager } = paged(all, "service", query);
-  const rows = items.map(({ address, ports, locality, weight, labels, remark }) => [
+  const rows = items.map(({ address, ports, locality, weight, labels, drain, workload }) => [
     address,
     pairs(ports),
     locality,
     weight,
     pairs(labels),
-    remark,
+    drain ? "draining" : workload && `WorkloadEntry ${workload}`,
   ]);
   const columns = ["Address", "Ports", "Locality", "Weight", "Labels", "Note"];
   return [table("Endpoints", columns, rows), pager];
 }
 
-function changesOf(name: string, input: PageInput): Content {
+/** Lists the latest changes to resources of any kind with one of these names. */
+function changesOf(names: readonly string[], input: PageInput): Content {
+  const wanted = new Set(names);
+  const isWanted = (resource: string) => wanted.has(resource.slice(resource.indexOf("/") + 1));
   const events = input.sources.events({}).filter(({ resources }) =>
-    Object.values(resources).some(({ names }) => names.some((one) => one.endsWith(`/${name}`)))
+    Object.values(resources).some((some) => some.names.some(isWanted))
   );
   return events.length > 0 && section("Recent changes", changeTable(events.slice(0, 5), input));
 }

@@ -1,9 +1,10 @@
 /** The searchable list of services. */
 import type { Resource } from "../../model/resource.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
+import type { Service } from "./changed_services.ts";
 import { HAS_IT, holdersOf, holdingOf } from "./holders.ts";
 import { badge, commas, type Content, count, detail, html, note, table } from "./markup.ts";
-import { type Page, paged, type PageInput, searchFor, searchForm } from "./page.ts";
+import { type Page, paged, type PageInput, pinNote, searchFor, searchForm } from "./page.ts";
 import {
   originOf,
   portsOf,
@@ -28,6 +29,7 @@ export async function servicesPage(input: PageInput): Promise<Page> {
     title: "Services",
     content: [
       html`<div class="heading"><h1>Services</h1><p>${total}</p>${form}</div>`,
+      pinNote(input.status),
       list,
       pager,
     ],
@@ -44,9 +46,7 @@ function* search(snapshot: Snapshot, query: PageInput["query"]): Generator<void,
   return found;
 }
 
-interface Row {
-  readonly entry: Resource;
-  readonly spec: ServiceSpec | undefined;
+interface Row extends Service {
   having: number;
   /** The names of the holders that should have the service and do not. */
   readonly lacking: string[];
@@ -63,9 +63,9 @@ function* rowsOf(
     yield;
   }
   for (const holder of holdersOf(input)) {
-    const check = holdingOf(holder, snapshot.id);
+    const check = yield* holdingOf(holder, input);
     for (const row of rows) {
-      const holding = check(row.entry, row.spec?.hosts ?? []);
+      const holding = check(row);
       if (holding === HAS_IT) row.having++;
       else if (holding.wanted) row.lacking.push(holder.name);
     }

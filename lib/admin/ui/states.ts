@@ -57,10 +57,13 @@ export class States {
 
   ofPeer({ key, oldestUnackedMs, subscriptions }: Peer): Condition {
     const stream = this.#byKey.get(key);
-    const rejection = stream?.member?.()?.refusal;
+    const { refusal: rejection, answered = 0 } = stream?.member?.() ?? {};
     if (rejection) return { tone: "bad", label: "Rejecting", reason: rejection.message };
     if (subscriptions.length === 0) return { tone: "idle", label: "Not subscribed" };
-    if (oldestUnackedMs === undefined) return this.#released(stream);
+    if (oldestUnackedMs === undefined) {
+      // Between the phases of an update, nothing is in flight although the client is not done.
+      return answered < (stream?.desired?.step ?? 0) ? SYNCING : this.#released(stream);
+    }
     if (oldestUnackedMs <= ACK_OVERDUE_MS) return SYNCING;
     const since = new Date(this.#input.now - oldestUnackedMs).toISOString();
     return { tone: "warn", label: "Behind", reason: "it has not acknowledged a push", since };
@@ -84,12 +87,16 @@ export class States {
 
 const SYNCING: State = { tone: "idle", label: "Syncing" };
 
-export function sourceState({ state, since, refused, held, lastError }: Source): Condition {
+export function sourceState({ state, since, refused, held, lastError, site }: Source): Condition {
   if (refused) {
     return { tone: "bad", label: "Rejected", reason: refused.message, since: refused.at };
   }
   if (held) return { tone: "warn", label: "Held", reason: held.message };
   if (state === "connected") return { tone: "good", label: "Connected", since };
+  if (site !== undefined && state === "stale") {
+    const reason = `no connection; see its site ${site} for the member in use`;
+    return { tone: "warn", label: "Disconnected", reason, since };
+  }
   const reason = lastError ??
     (state === "stale"
       ? "no connection; its last resources are still served"

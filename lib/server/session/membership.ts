@@ -23,6 +23,7 @@ const NO_ACKS: AckState = { answered: 0 };
 export class Membership {
   readonly #answers: () => ReplySummary;
   #desired: DesiredState | undefined;
+  #acknowledged: DesiredState | undefined;
   #ackState = NO_ACKS;
   #withoutParked = false;
 
@@ -33,6 +34,11 @@ export class Membership {
   /** Undefined until a view exists for the peer. */
   get desired(): DesiredState | undefined {
     return this.#desired;
+  }
+
+  /** The last state that the peer accepted in full, as of the last call of {@link ackStateFor}. */
+  get acknowledged(): DesiredState | undefined {
+    return this.#acknowledged;
   }
 
   /**
@@ -70,6 +76,7 @@ export class Membership {
     const { step } = this.#desired;
     const { complete, refusal } = this.#answers();
     if (complete) {
+      if (refusal === undefined) this.#acknowledged = this.#desired;
       this.#ackState = {
         answered: step,
         refusal: refusal && { ...refusal, step, withoutParked: this.#withoutParked },

@@ -161,6 +161,10 @@ export class Session<Request> implements SessionInfo {
     return this.#membership.desired;
   }
 
+  get acknowledged(): DesiredState | undefined {
+    return this.#membership.acknowledged;
+  }
+
   get isAnswered(): boolean {
     return this.#machine.replySummary().complete;
   }

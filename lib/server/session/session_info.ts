@@ -105,6 +105,8 @@ export interface SessionInfo {
   readonly transition?: SessionTransition | undefined;
   /** The state to deliver to the peer. Absent until there is a view for it. */
   readonly desired?: DesiredState | undefined;
+  /** The last state that the peer accepted in full, as of the last call of `member`. */
+  readonly acknowledged?: DesiredState | undefined;
   /** Whether everything for the desired state was sent and answered. */
   readonly isAnswered?: boolean;
   /** Returns the session's rollout state, or undefined before its first request. */

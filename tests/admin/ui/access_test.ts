@@ -16,6 +16,7 @@ function admin(options: Partial<AdminOptions> = {}, more: Partial<AdminSources> 
     events: () => status().events,
     published: () => undefined,
     consumers: () => [],
+    rollout: { find: () => Promise.resolve("not found") },
     snapshots: () => Promise.resolve([]),
     ...more,
   } as AdminSources;
@@ -90,6 +91,31 @@ Deno.test("status page: reports sources, certificates and holds that need attent
   assertMatch(text, /Source spiffe:\S+ sent a push that was rejected .* shop\/a: no host/);
   assertMatch(text, /Source xds:\/\/hub.example:15010 has not synced/);
   assertMatch(text, /The certificate for listen is unusable/);
+});
+
+Deno.test("status page: a hold comes before sinks that are down, and a site is one source", async () => {
+  const { sinks: [sink], sources: [source] } = status();
+  const down = { ...sink!, links: [] };
+  const { refused: _, held: __, ...connected } = source!;
+  const many = {
+    ...status(),
+    sinks: Array.from({ length: 14 }, (_, at) => ({ ...down, name: `sink-${at}` })),
+    sources: [
+      { ...connected, name: "site://fra", activeMember: "fra-b" },
+      { ...connected, name: "fra-a", site: "fra", state: "stale" as const },
+      { ...connected, name: "fra-b", site: "fra" },
+    ],
+  };
+  const text = textOf(await (await admin({}, { status: () => many })("/ui/")).text());
+  assertMatch(
+    text,
+    /Alerts A change is held .* more alerts .*sink-13 is down .* pinnace check --sink sink-13/,
+  );
+  assertMatch(
+    text,
+    /Delivery .* site:\/\/fra Connected 3 services from fra-b, [^:]* Pinnace Serving/,
+  );
+  assertMatch(text, /9 more Down 8 down, 1 /);
 });
 
 Deno.test("status page: a search of 10,000 services lets other tasks run", async () => {

@@ -37,7 +37,9 @@ Deno.test("status page: follows a change to sinks and peers that are down, late 
   );
   const { edge, receiver } = site;
   using istiod = await connectPeer(edge.address, { id: MARKUP });
-  using envoy = await connectPeer(edge.address, { id: "gateway", userAgentName: "envoy" }, CLUSTER);
+  using envoy = await connectPeer(edge.address, { id: "gateway", userAgentName: "envoy" }, {
+    typeUrl: CLUSTER,
+  });
   await shows(edge, "services", /shop\/orders .* 3 of 4 unconfirmed: prod-us/);
 
   istiod.answer = `no\u202e ${MARKUP}; run: \`pinnace snapshots unpin\``;
@@ -50,7 +52,7 @@ Deno.test("status page: follows a change to sinks and peers that are down, late 
     const text = textOf(overview);
     assertMatch(
       text,
-      /Alerts Sink prod-us is down for \S+ Details Why .*ECONNREFUSED.* Last change changed shop\/orders; added shop\/stock, \S+ ago, by pinnace.yaml/,
+      /Alerts Sink prod-us is down for \S+ Details Why .*ECONNREFUSED.* Missed changed shop\/orders; added shop\/stock, \S+ ago, by pinnace.yaml/,
     );
     assertMatch(text, /rejected a push .* Lacks shop\/orders, shop\/stock /);
     assertMatch(text, /Delivery pinnace.yaml Loaded .* Pinnace Serving 3 services .* prod-us Down/);
@@ -83,11 +85,15 @@ Deno.test("status page: follows a change to sinks and peers that are down, late 
     assertMatch(textOf(diff), /added ServiceEntry shop\/stock \+ spec.hosts/);
     istiod.answer = "ack";
     await run(edge, commandsOf(diff)[0]!);
-    await shows(edge, "service?name=shop/orders", /prod-eu sink Awaiting rollout/);
+    await shows(
+      edge,
+      "service?name=shop/orders",
+      /pinned snapshot.*prod-eu sink Has it.*192.0.2.10 /,
+    );
     const pinned = await shows(
       edge,
       "",
-      /A snapshot is pinned .* the command below.*prod-eu Pinned/,
+      /A snapshot is pinned .* the command below.* 2 services .*prod-eu Pinned/,
     );
     await run(edge, commandsOf(pinned).at(-1)!);
     await shows(edge, "", /prod-eu Current/);
@@ -130,17 +136,75 @@ Deno.test("status page: pages through services, confirms a hold, and diffs after
   }
 
   await edge.write(config(2));
-  const held = await shows(edge, "", /A change is held for confirmation .*pinnace.yaml Held/);
+  const held = await shows(
+    edge,
+    "",
+    /A change is held .* Would remove shop\/s1002, shop\/s1003, .*pinnace.yaml Held/,
+  );
   await run(edge, commandsOf(held)[0]!);
   await shows(edge, "", /Nothing needs attention.* Serving 2 services .*, saved/);
 
   await edge.end("SIGTERM");
   await edge.run();
-  const history = await shows(edge, "history", /Diff to the previous/);
+  const history = await shows(edge, "history", /started with 2 resources.*Diff to the previous/);
   const diff = linkTo(history, "change\\?from");
   await shows(
     edge,
     diff,
     /118 resources changed .* removed ServiceEntry shop\/s1002 .* 1–50 of 118/,
+  );
+});
+
+Deno.test("status page: a workload or a rule counts as part of the service that it affects", async () => {
+  const manifest = (kind: string, name: string, spec: object) =>
+    JSON.stringify({
+      apiVersion: "networking.istio.io/v1",
+      kind,
+      metadata: { name, namespace: "shop" },
+      spec,
+    });
+  const entry = (name: string) =>
+    manifest("ServiceEntry", name, {
+      hosts: [`${name}.example`],
+      ports: [{ number: 80, name: "http", protocol: "HTTP" }],
+      resolution: "STATIC",
+      workloadSelector: { labels: { app: name } },
+    });
+  await using edge = await Running.prepare(await quickLaunch());
+  const write = async (address: string, ...more: string[]) => {
+    const workload = manifest("WorkloadEntry", "vm", { address, labels: { app: "a" } });
+    const all = [entry("a"), entry("b"), entry("c"), workload, ...more];
+    await Deno.writeTextFile(`${edge.folder}/new`, `${all.join("\n---\n")}\n`);
+    await Deno.rename(`${edge.folder}/new`, `${edge.folder}/istio.yaml`);
+  };
+  await write("192.0.2.1");
+  await edge.write("include: [istio.yaml]\npeers: [{ match: { id: late }, wave: 2 }]\n");
+  await edge.run();
+  const EDS = "type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment";
+  const endpoints = { typeUrl: EDS, resourceNames: ["outbound|80||a.example"] };
+  using envoy = await connectPeer(edge.address, { id: "web", userAgentName: "envoy" }, {
+    typeUrl: CLUSTER,
+  }, endpoints);
+  using _late = await connectPeer(edge.address, { id: "late" });
+  await shows(edge, "services", /shop\/a .* 2 of 2 shop\/b .* 2 of 2 shop\/c .* 2 of 2/);
+  await shows(edge, "peers", /web .* Current .* Cluster, ClusterLoadAssignment/);
+
+  envoy.answer = "cannot use it";
+  await write("192.0.2.2");
+  await shows(
+    edge,
+    "service?name=shop/a",
+    /web envoy Unconfirmed It rejected .* late istio Awaiting rollout.*192.0.2.2 .* changed WorkloadEntry shop\/vm/,
+  );
+  const policy = { connectionPool: { tcp: { maxConnections: 5 } } };
+  await write(
+    "192.0.2.2",
+    manifest("DestinationRule", "rule", { host: "b.example", trafficPolicy: policy }),
+  );
+  await shows(edge, "services", /shop\/a .* 0 of 2 .* shop\/b .* [01] of 2 .* shop\/c .* 2 of 2/);
+  await shows(
+    edge,
+    "",
+    /Peer web rejected a push .* Missed changed WorkloadEntry shop\/vm, .* or 1 later change/,
   );
 });

@@ -1,6 +1,6 @@
 /** A running edge with a receiver and scripted peers, for tests of the status page. */
 import { discoveryRequestCodec, discoveryResponseCodec } from "../../../lib/wire/messages.ts";
-import { openStream, send } from "../../daemon/peer.ts";
+import { openStream } from "../../daemon/peer.ts";
 import { type Launcher, Running } from "../../daemon/running.ts";
 import { freePorts } from "../../interop/lib/ports.ts";
 import { until } from "../../interop/lib/wait.ts";
@@ -14,7 +14,7 @@ export function service(name: string, endpoints: readonly unknown[], more: objec
   return `  - ${JSON.stringify(entry)}`;
 }
 
-/** An ADS client for one type. It ACKs every push until `answer` says otherwise. */
+/** An ADS client, by default of ServiceEntries. It ACKs every push until `answer` says otherwise. */
 export interface ScriptedPeer extends Disposable {
   /** "ack", "silence", or the message of a NACK. */
   answer: string;
@@ -23,20 +23,29 @@ export interface ScriptedPeer extends Disposable {
 export async function connectPeer(
   address: string,
   node: { readonly id: string; readonly userAgentName?: string },
-  typeUrl = "networking.istio.io/v1/ServiceEntry",
+  ...subscriptions: { readonly typeUrl: string; readonly resourceNames?: string[] }[]
 ): Promise<ScriptedPeer> {
+  if (subscriptions.length === 0) {
+    subscriptions = [{ typeUrl: "networking.istio.io/v1/ServiceEntry" }];
+  }
   const stream = await openStream(address, ADS);
   const peer = { answer: "ack", [Symbol.dispose]: () => stream.end() };
-  const request = (more: object) =>
-    send(stream, discoveryRequestCodec.encode({ node, typeUrl, ...more }));
+  let written = Promise.resolve();
+  const request = (fields: object) => {
+    const bytes = discoveryRequestCodec.encode({ node, ...fields });
+    written = written.then(() => stream.write({ pieces: [bytes], length: bytes.length })).catch(
+      () => {},
+    );
+  };
   stream.onRequest((bytes) => {
-    const { nonce: responseNonce, versionInfo } = discoveryResponseCodec.decode(bytes);
-    if (peer.answer === "ack") request({ responseNonce, versionInfo });
+    const { nonce: responseNonce, versionInfo, typeUrl } = discoveryResponseCodec.decode(bytes);
+    const reply = { ...subscriptions.find((one) => one.typeUrl === typeUrl), responseNonce };
+    if (peer.answer === "ack") request({ ...reply, versionInfo });
     else if (peer.answer !== "silence") {
-      request({ responseNonce, errorDetail: { code: 3, message: peer.answer } });
+      request({ ...reply, errorDetail: { code: 3, message: peer.answer } });
     }
   });
-  request({});
+  for (const one of subscriptions) request(one);
   return peer;
 }
 
