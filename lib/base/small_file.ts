@@ -1,4 +1,6 @@
 /** Reads small, externally managed text files such as certificates, keys and tokens. */
+import { dirname, resolve } from "node:path";
+import { shellWord } from "./shell.ts";
 
 /**
  * The result of reading a file. `reason` is a phrase that follows the file name, such as `does not
@@ -6,7 +8,14 @@
  */
 export type SmallFile =
   | { readonly ok: true; readonly text: string }
-  | { readonly ok: false; readonly missing: boolean; readonly reason: string };
+  | {
+    readonly ok: false;
+    readonly missing: boolean;
+    readonly reason: string;
+    readonly remedy?: string;
+  };
+
+const DENIED = "is not readable by this user";
 
 export interface ReadOptions {
   /** Also accepts a pipe such as `/dev/stdin`. For commands only, as it waits for the writer. */
@@ -27,8 +36,26 @@ export async function readSmallFile(
     if (bytes === undefined) return failed(`is larger than ${maxBytes} bytes`);
     return { ok: true, text: new TextDecoder("utf-8", { fatal: true }).decode(bytes) };
   } catch (error) {
-    return readFailure(error);
+    return error instanceof Deno.errors.PermissionDenied ? await denial(path) : readFailure(error);
   }
+}
+
+/** Explains a denied read by the owner and mode of the file, or of the folder that hides it. */
+export async function denial(path: string): Promise<SmallFile & { readonly ok: false }> {
+  const file = resolve(path);
+  for (let at = file; at !== dirname(at) && Deno.build.os !== "windows"; at = dirname(at)) {
+    const info = await Deno.stat(at).catch(() => undefined);
+    if (info === undefined) continue;
+    const mode = (info.mode! & 0o777).toString(8).padStart(4, "0");
+    const facts = `owner uid ${info.uid}, group ${info.gid}, mode ${mode}`;
+    const [word, access] = [shellWord(at), info.isDirectory ? "g+rx" : "g+r"];
+    return {
+      ...failed(`${DENIED} (${at === file ? facts : `the folder ${at} has ${facts}`})`),
+      remedy: "run as its owner, or give access to the group that Pinnace runs as: " +
+        `chgrp GROUP ${word} && chmod ${access} ${word}`,
+    };
+  }
+  return failed(DENIED);
 }
 
 /** Reads a file of expected length `size`. Returns undefined if it has grown beyond `maxBytes`. */
@@ -56,13 +83,11 @@ function readFailure(error: unknown): SmallFile {
   if (error instanceof Deno.errors.NotFound) {
     return { ok: false, missing: true, reason: "does not exist" };
   }
-  if (error instanceof Deno.errors.PermissionDenied || error instanceof Deno.errors.NotCapable) {
-    return failed("is not readable by this user");
-  }
+  if (error instanceof Deno.errors.NotCapable) return failed(DENIED);
   if (error instanceof TypeError) return failed("is not valid UTF-8");
   return failed("cannot be read");
 }
 
-function failed(reason: string): SmallFile {
+function failed(reason: string): SmallFile & { readonly ok: false } {
   return { ok: false, missing: false, reason };
 }

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { readSmallFile } from "../../lib/base/small_file.ts";
+import { denial, readSmallFile } from "../../lib/base/small_file.ts";
 import { readSystemCas } from "../../lib/net/tls/system_roots.ts";
 import { TempFolder } from "../net/tls/certificates.ts";
 
@@ -94,4 +94,15 @@ Deno.test("small file: reads a pipe only on request, up to the limit", async () 
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
+});
+
+Deno.test("small file: a denied read names the owner, the mode and the remedy", async () => {
+  await using folder = await TempFolder.create();
+  const path = await folder.write("my key", "");
+  await Deno.chmod(path, 0o600);
+  const { uid, gid } = await Deno.stat(path);
+  const { reason, remedy } = await denial(path);
+  assertEquals(reason, `is not readable by this user (owner uid ${uid}, group ${gid}, mode 0600)`);
+  assert(remedy!.endsWith(`chgrp GROUP '${path}' && chmod g+r '${path}'`), remedy);
+  assert((await denial(folder.at("hidden/key"))).reason.includes(`the folder ${folder.path} has`));
 });

@@ -17,6 +17,7 @@ import {
   renewHint,
   TlsFilesError,
   type TlsMaterial,
+  tlsPaths,
 } from "./tls_files.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
 
@@ -34,6 +35,8 @@ export interface DefaultCas {
 export interface ClientTlsMaterial extends TlsMaterial, DefaultCas {
   /** The DNS name or IP address that the server's certificate must contain. */
   readonly serverName: string;
+  /** The path of `ca`, for errors. */
+  readonly caFile?: string | undefined;
   /** The ALPN protocol. Default: h2. */
   readonly protocol?: "h2" | "http/1.1";
 }
@@ -71,7 +74,8 @@ export async function readClientTls(
     throw new TlsFilesError(message, renewHint(files));
   }
   await loadX509(); // before connecting, so that no socket event is missed while it loads
-  return { ...material, ...await defaultCas(material), serverName: serverName ?? host };
+  const caFile = tlsPaths(files).ca;
+  return { ...material, ...await defaultCas(material), caFile, serverName: serverName ?? host };
 }
 
 async function systemUnlessCa({ ca }: TlsMaterial): Promise<DefaultCas> {
@@ -223,7 +227,7 @@ function handshake(secured: tls.TLSSocket): Promise<void> {
 /** Returns why the server is not trusted, as a phrase that follows "the server's certificate". */
 async function serverFault(
   secured: tls.TLSSocket,
-  { ca, system, systemProblem, runtimeRoots = false, serverName }: ClientTlsMaterial,
+  { ca, caFile, system, systemProblem, runtimeRoots = false, serverName }: ClientTlsMaterial,
 ): Promise<string | undefined> {
   const chain = peerChain(secured);
   const { certificateNames, matchesHostname, verifyChain } = await loadX509();
@@ -237,12 +241,14 @@ async function serverFault(
   if (fault !== undefined) {
     const unknown = ca === undefined
       ? `is signed by a CA that this system does not trust ${fault.detail}; set ca to that CA`
-      : `is signed by a CA that is not in ca ${fault.detail}`;
+      : `is signed by a CA that is not in ca${caFile ? ` file ${caFile}` : ""} ${fault.detail}`;
     return systemProblem === undefined ? unknown : `${unknown} (${systemProblem})`;
   }
   const names = certificateNames(chain[0]!);
   if (matchesHostname(names, serverName)) return undefined;
-  const listed = [...names.dnsNames, ...names.addresses, ...names.uris].slice(0, MAX_LISTED_NAMES);
+  const all = [...names.dnsNames, ...names.addresses, ...names.uris];
+  const more = all.length - MAX_LISTED_NAMES;
+  const listed = more > 0 ? [...all.slice(0, MAX_LISTED_NAMES), `and ${more} more`] : all;
   if (listed.length > 0) return `is for ${listed.join(", ")}, not for ${serverName}`;
   const name = `${net.isIP(serverName) === 0 ? "DNS" : "IP"}:${serverName}`;
   return `has no usable subject alternative name, and its common name is ignored; reissue it with subjectAltName=${name}`;

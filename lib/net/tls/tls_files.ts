@@ -3,15 +3,14 @@
  * instead of a failed handshake. The contents are not cached.
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
-import { basename, dirname, join } from "node:path";
+import { basename, join } from "node:path";
 import tls from "node:tls";
 import { errorMessage } from "../../base/error_message.ts";
-import { plainCommand } from "../../base/shell.ts";
 import type { TlsFiles } from "../../model/settings.ts";
 import { formatCertDate } from "./format_date.ts";
 import { loadX509 } from "./load_x509.ts";
 import { pemBlocks } from "./pem.ts";
-import { readSmallFile } from "../../base/small_file.ts";
+import { denial, readSmallFile } from "../../base/small_file.ts";
 
 /** The PEM contents of the files. Each is absent if it is not configured or not in the folder. */
 export interface TlsMaterial {
@@ -38,8 +37,8 @@ export const ISSUE_HINT = "to create one, see `pinnace certs issue --help`";
 export function renewHint(files: TlsFiles): string {
   const { cert = "" } = tlsPaths(files);
   if (basename(cert) !== "tls.crt") return "renew it";
-  const command = plainCommand("certs", "renew", dirname(cert));
-  return `renew it, for example with \`${command}\` where the CA is`;
+  return `renew it: copy ${cert} to the CA's machine, run \`pinnace certs renew tls.crt\` there, ` +
+    "and copy it back";
 }
 
 /** Maximum size of a file, in bytes. */
@@ -74,7 +73,10 @@ export async function readTlsFiles(files: TlsFiles): Promise<TlsMaterial> {
     const read = await readSmallFile(path, MAX_FILE_SIZE);
     if (read.ok) material[name] = read.text;
     else if (!read.missing || files.kind === "files") {
-      throw new TlsFilesError(`${path} ${read.reason}`, "it must be a readable PEM file");
+      throw new TlsFilesError(
+        `${path} ${read.reason}`,
+        read.remedy ?? "it must be a readable PEM file",
+      );
     }
   }
   return material;
@@ -85,6 +87,10 @@ async function requireFolder(folder: string): Promise<void> {
   try {
     if ((await Deno.stat(folder)).isDirectory) return;
   } catch (error) {
+    if (error instanceof Deno.errors.PermissionDenied) {
+      const { reason, remedy = "check its permissions" } = await denial(folder);
+      throw new TlsFilesError(`${folder} ${reason}`, remedy);
+    }
     why = error instanceof Deno.errors.NotFound ? "does not exist" : "cannot be read";
   }
   throw new TlsFilesError(

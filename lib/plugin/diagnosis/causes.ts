@@ -1,12 +1,17 @@
 /** Attributes the failure of a gRPC call to a step, and finds its remedy. */
 import { formatHostPort } from "../../base/host_port.ts";
+import { plainCommand } from "../../base/shell.ts";
 import type { Endpoint, Outcome } from "./endpoint.ts";
 import { connectFailure } from "./network.ts";
 import { explainOtherProtocol } from "./other_protocol.ts";
 import { failed, type Step } from "./step.ts";
 
 /** The first group of the pattern, if it has one, replaces the message, to drop its own advice. */
-type Cause = readonly [pattern: RegExp, step: string, remedy: string];
+type Cause = readonly [
+  pattern: RegExp,
+  step: string,
+  remedy: string | ((failure: string) => string),
+];
 
 const TUNNEL_CAUSES: readonly Cause[] = [
   [
@@ -43,11 +48,7 @@ const REISSUE = "use a client certificate that is valid now, allows client authe
 
 /** With TLS 1.3, a server rejects the client's certificate only after the handshake. */
 const TLS_CAUSES: readonly Cause[] = [
-  [
-    /^the server's certificate is for /,
-    "tls",
-    "dial one of the certificate's names, set `tls.serverName` to one, or reissue the certificate",
-  ],
+  [/^the server's certificate is for /, "tls", wrongNameRemedy],
   [
     /^(the server's certificate is signed by a CA that this system .*); set ca to that CA/s,
     "tls",
@@ -182,6 +183,19 @@ export async function explainFailure(endpoint: Endpoint, outcome: Outcome): Prom
   return failed(step, failure, remedy);
 }
 
+/** The command repeats the present names, because `certs issue` keeps none. */
+export function wrongNameRemedy(failure: string): string {
+  const [, listed = "", missing = ""] = / is for (.*), not for (\S+)/s.exec(failure) ?? [];
+  const present = listed.split(", ");
+  // The list may be cut short, and a server's name must not become a flag.
+  const isComplete = present.every((name) => /^[\w*:][\w.:/-]*$/.test(name));
+  const names = [...isComplete ? present : ["PRESENT_NAMES"], missing];
+  return "dial one of the certificate's names, set `tls.serverName` to one, or reissue it where " +
+    `the CA is: ${
+      plainCommand("certs", "issue", "SERVER_TLS_DIR", ...names, "--server", "--force")
+    }`;
+}
+
 function unauthenticated({ target }: Endpoint, failure: string): Step | undefined {
   if (!failure.startsWith("UNAUTHENTICATED")) return undefined;
   const hasToken = target.tokenFile !== undefined || "authorization" in target.headers;
@@ -196,7 +210,8 @@ function unauthenticated({ target }: Endpoint, failure: string): Step | undefine
 function find(causes: readonly Cause[], failure: string): Step | undefined {
   for (const [pattern, step, remedy] of causes) {
     const match = pattern.exec(failure);
-    if (match !== null) return failed(step, match[1] ?? failure, remedy);
+    if (match === null) continue;
+    return failed(step, match[1] ?? failure, typeof remedy === "string" ? remedy : remedy(failure));
   }
   return undefined;
 }

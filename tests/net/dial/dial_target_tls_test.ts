@@ -70,7 +70,7 @@ Deno.test("dial target: reports why a server certificate is invalid", async () =
     ],
     [
       await otherAuthority.issue({ names: "DNS:sink.example" }),
-      /^the server's certificate is signed by a CA that is not in ca \(Other Authority\); if that is an intermediate CA, the server must also send its/,
+      /^the server's certificate is signed by a CA that is not in ca file \S+ \(Other Authority\); if that is an intermediate CA, the server must also send its/,
     ],
     [
       await authority.issue({
@@ -81,7 +81,7 @@ Deno.test("dial target: reports why a server certificate is invalid", async () =
     ],
     [
       { cert: untrusted.cert + intermediate.cert, key: untrusted.key },
-      /not in ca \(Other Authority\)$/,
+      /not in ca file \S+ \(Other Authority\)$/,
     ],
     [
       await authority.issue({
@@ -230,8 +230,9 @@ Deno.test("dial target: rereads the TLS files on each attempt and reports their 
   await folder.writeTls(old);
   assertEquals(
     await reasonOf(dial(serving.port, { tls })),
-    "the client certificate me expired on 2021-01-01T00:00:00Z; renew it, " +
-      `for example with \`pinnace certs renew ${folder.path}\` where the CA is`,
+    "the client certificate me expired on 2021-01-01T00:00:00Z; renew it: " +
+      `copy ${folder.at("tls.crt")} to the CA's machine, run \`pinnace certs renew tls.crt\` ` +
+      "there, and copy it back",
   );
   stream.end();
   next.end();
