@@ -1,7 +1,7 @@
 /** Creates a CA, or reads one from its files. */
 import { randomBytes, type X509Certificate } from "node:crypto";
 import { dirname, format, join, parse } from "node:path";
-import { plainCommand } from "../../base/shell.ts";
+import { plainCommand, shellWord } from "../../base/shell.ts";
 import { formatCertDate } from "../../net/tls/format_date.ts";
 import { isSelfIssued } from "../../net/tls/x509/certificate.ts";
 import { CONFIG_FILE, TLS_FOLDER } from "../init/defaults.ts";
@@ -37,9 +37,23 @@ export interface Authority extends KeyPair {
   readonly trusted: readonly X509Certificate[];
   /** The CA's own certificate, then its issuers as far as the file has them. */
   readonly chain: readonly X509Certificate[];
+  /** The remedy if the CA cannot sign the certificate. */
+  readonly unusableHint: string;
 }
 
-export const NEW_CA_HINT = "use another CA, such as one from `pinnace certs ca new-ca`";
+/** The remedies for a CA that cannot be used. They depend on whether peers already trust it. */
+export interface CaHints {
+  readonly missing?: string;
+  readonly unusable?: string;
+}
+
+const NEW_CA_HINT = "use another CA, such as one from `pinnace certs ca new-ca`";
+
+/** Returns the remedy for a command that did not find the CA in `folder` by default. */
+export function useCaHint(folder: string): string {
+  const place = dirname(folder) === ".." ? "the parent folder" : dirname(folder);
+  return `run this in ${place}, or pass --ca ${shellWord(folder)}`;
+}
 
 /** Returns the arguments that select the same CA in a suggested command. */
 export function caArguments({ ca, caKey }: CaFlags): string[] {
@@ -78,15 +92,16 @@ export async function createAuthority(
   const copied = deployedFolderOf(dirname(paths.key));
   if (copied !== undefined) {
     throw new SetupError(
-      `the CA key ${paths.key} would be copied along with the folder ${copied}`,
-      "create the CA outside the folders that go to edges and receivers",
+      `a new CA's key in ${dirname(paths.key)} would be copied along with the folder ${copied}`,
+      "name the existing CA with --ca, or work outside the folders that go to edges and receivers",
     );
   }
   // Distinct names keep two CAs apart in messages, and in one file during a rotation.
   const commonName = name ?? `Pinnace CA ${randomBytes(4).toString("hex")}`;
   const { certificate, key } = await createRoot(commonName, validityFor(days, now));
+  const chain = [certificate];
   return {
-    authority: { certificate, key, paths, trusted: [certificate], chain: [certificate] },
+    authority: { certificate, key, paths, trusted: chain, chain, unusableHint: NEW_CA_HINT },
     files: [
       { path: paths.key, text: keyToPem(key), secret: true },
       { path: paths.cert, text: certificatesToPem([certificate]) },
@@ -95,17 +110,21 @@ export async function createAuthority(
 }
 
 /** Reads a CA, and checks that it can sign at `now`. */
-export async function readAuthority(flags: CaFlags, now: number): Promise<Authority> {
+export async function readAuthority(
+  flags: CaFlags,
+  now: number,
+  hints: CaHints = {},
+): Promise<Authority> {
   const paths = caPaths(flags);
   const folder = parse(paths.cert).dir;
   const create = plainCommand("certs", "ca", ...folder === CA_FOLDER ? [] : [folder || "."]);
   const trusted = await readCertificates(
     paths.cert,
-    `name the CA with --ca, or create one: ${create}`,
+    hints.missing ?? `name the CA with --ca, or create one: ${create}`,
   );
   const key = await readKey(paths.key, "run this where the CA's key is, or name it with --ca-key");
   if (signingAlgorithm(key) === undefined) {
-    const hint = "use a CA with an RSA, Ed25519, P-256, P-384 or P-521 key";
+    const hint = hints.unusable ?? "use a CA with an RSA, Ed25519, P-256, P-384 or P-521 key";
     throw new SetupError(`the type of the key ${paths.key} is not supported`, hint);
   }
   // A file may hold an old and a renewed certificate for the same key.
@@ -115,11 +134,12 @@ export async function readAuthority(flags: CaFlags, now: number): Promise<Author
     const message = `the key ${paths.key} does not match the certificate ${paths.cert}`;
     throw new SetupError(message, "name the CA's own key with --ca-key");
   }
-  const authority = { certificate, key, paths, trusted, chain: chainOf(certificate, trusted) };
+  const [chain, unusableHint] = [chainOf(certificate, trusted), hints.unusable ?? NEW_CA_HINT];
+  const authority = { certificate, key, paths, trusted, chain, unusableHint };
   if (expiryOf(authority) > now) return authority;
   throw new SetupError(
     `the CA in ${paths.cert} expired on ${formatCertDate(expiryOf(authority))}`,
-    `${NEW_CA_HINT}, and reissue the certificates`,
+    hints.unusable ?? `${NEW_CA_HINT}, and reissue the certificates`,
   );
 }
 
@@ -134,7 +154,7 @@ export function intermediatesOf({ chain }: Authority): X509Certificate[] {
 }
 
 /** Returns the TLS folder, or the folder written by `init`, that is `path` or its parent. */
-function deployedFolderOf(path: string): string | undefined {
+export function deployedFolderOf(path: string): string | undefined {
   return [realPath(path), dirname(realPath(path))].find((folder) => {
     const has = (...names: string[]) => exists(join(folder, ...names));
     return has("tls.key") || (has(CONFIG_FILE) && has(TLS_FOLDER, "tls.key"));

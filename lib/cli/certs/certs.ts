@@ -1,20 +1,33 @@
 /** Implements `pinnace certs ca`, `issue` and `renew`. */
+import type { X509Certificate } from "node:crypto";
 import { dirname, join } from "node:path";
 import { plainCommand } from "../../base/shell.ts";
+import { ISSUE_HINT } from "../../net/tls/tls_files.ts";
 import { CONFIG_FILE } from "../init/defaults.ts";
 import {
+  type Authority,
   caArguments,
   type CaFlags,
   caPathsIn,
   createAuthority,
   readAuthority,
+  useCaHint,
 } from "./authority.ts";
-import { CA_DAYS, CERTIFICATE_DAYS } from "./defaults.ts";
+import { CA_DAYS, CA_FOLDER, CERTIFICATE_DAYS } from "./defaults.ts";
+import { casNear, tlsFolderAt } from "./locate.ts";
 import { parseNames } from "./names.ts";
-import { tlsFolderAt } from "./pem_files.ts";
+import { readCertificates } from "./pem_files.ts";
 import { ArgumentError, linesToText, reportErrors } from "./setup_error.ts";
 import { summarize } from "./summary.ts";
-import { prepareIssue, prepareRenewal, refuseCaKeyIn, tlsFilesIn } from "./tls_folder.ts";
+import {
+  isSignedBy,
+  issuerHint,
+  leafIn,
+  prepareIssue,
+  prepareRenewal,
+  refuseCaKeyIn,
+  tlsFilesIn,
+} from "./tls_folder.ts";
 import { exists, isInside, realPath, refuseExisting, writeFiles } from "./write_files.ts";
 
 export interface CreateCaFlags {
@@ -31,6 +44,9 @@ export interface IssueFlags extends RenewFlags {
   readonly client?: boolean;
   readonly force?: boolean;
 }
+
+const ROTATION_HINT = "this CA cannot renew it, and peers reject any other until they trust it; " +
+  'see "Rotation" in docs/tls.md';
 
 /** Creates a CA. There is no way to replace one, because its key cannot be recovered. */
 export function createCa(folder: string, flags: CreateCaFlags, now = Date.now()): Promise<number> {
@@ -58,12 +74,12 @@ export function createCa(folder: string, flags: CreateCaFlags, now = Date.now())
 
 /** Writes a TLS folder with a new key. */
 export function issue(
-  folder: string,
+  path: string,
   texts: readonly string[],
   flags: IssueFlags,
   now = Date.now(),
 ): Promise<number> {
-  return reportErrors(async ({ out }) => {
+  return reportErrors(async ({ out, err }) => {
     const roles = (["server", "client"] as const).filter((role) => flags[role]);
     if (roles.length === 0) {
       const hint = "use --server for a receiver or a listener, and --client for an edge";
@@ -71,14 +87,16 @@ export function issue(
     }
     const names = parseNames(texts);
     if (flags.server && names.every(({ type }) => type === "url")) {
-      const hint = `after the folder ${folder}, add the name that clients dial`;
+      const hint = `after the folder ${path}, add the name that clients dial`;
       throw new ArgumentError("a server certificate needs a DNS name or an IP address", hint);
     }
     if (!flags.server && names.every(({ type }) => type === "ip")) {
       const hint = "peers do not identify a client by an IP address in its certificate";
       throw new ArgumentError("a client certificate needs a SPIFFE ID or a DNS name", hint);
     }
-    const ca = await readAuthority(flags, now);
+    const folder = tlsFolderAt(path);
+    const missing = await missingCaHint(folder, flags);
+    const ca = await readAuthority(flags, now, missing === undefined ? {} : { missing });
     const { days = CERTIFICATE_DAYS, force: replace = false } = flags;
     refuseCaKeyIn(folder, ca.paths.key);
     if (!replace) {
@@ -96,6 +114,7 @@ export function issue(
         ? [`If you copy the configuration's folder, leave out ${ca.paths.key}.`]
         : [],
     ]));
+    await err.write(linesToText(prepared.warnings.map((text) => `warning: ${text}`)));
   });
 }
 
@@ -106,17 +125,47 @@ export function renew(
   now = Date.now(),
 ): Promise<number> {
   return reportErrors(async ({ out }) => {
-    const ca = await readAuthority(flags, now);
+    const { days = CERTIFICATE_DAYS } = flags;
+    const unique = new Map(folders.map(tlsFolderAt).map((one) => [realPath(one), one]));
     const renewals = [];
-    for (
-      const folder of new Map(folders.map(tlsFolderAt).map((one) => [realPath(one), one])).values()
-    ) {
-      renewals.push(await prepareRenewal(ca, folder, flags.days ?? CERTIFICATE_DAYS, now));
+    const foundCas = new Set<string>();
+    // A CA file may be a pipe, which can be read only once.
+    const authorities = new Map<string | undefined, Authority>();
+    for (const folder of unique.values()) {
+      const [old] = await readCertificates(
+        tlsFilesIn(folder)[1],
+        `name a TLS folder; ${ISSUE_HINT}`,
+      );
+      const found = flags.ca ?? flags.caKey ? undefined : await issuerNear(folder, old!);
+      if (found !== undefined && found !== CA_FOLDER) foundCas.add(found);
+      const hints = { missing: issuerHint(old!), unusable: ROTATION_HINT };
+      const ca = authorities.get(found) ??
+        await readAuthority(found === undefined ? flags : { ca: found }, now, hints);
+      authorities.set(found, ca);
+      renewals.push(await prepareRenewal(ca, folder, old!, days, now));
     }
     await writeFiles(renewals.flatMap(({ files }) => files));
     await out.write(linesToText([
+      ...[...foundCas].map((folder) => `Used the CA in ${folder}.`),
       ...renewals.map(({ files, description }) => `Renewed ${files[0]!.path}: ${description}.`),
       "If the folder is used on another machine, copy tls.crt there. No restart is needed.",
     ]));
   });
+}
+
+/** Returns the folder of a nearby CA that signed `leaf`, the certificate in `folder`. */
+async function issuerNear(folder: string, leaf: X509Certificate): Promise<string | undefined> {
+  for (const ca of casNear(folder)) {
+    const certificates = await readCertificates(caPathsIn(ca).cert, "").catch(() => []);
+    if (certificates.some((one) => isSignedBy(leaf, one))) return ca;
+  }
+  return undefined;
+}
+
+/** Returns a better remedy for a missing CA than to create one, if there is any. */
+async function missingCaHint(folder: string, flags: CaFlags): Promise<string | undefined> {
+  const old = await leafIn(folder);
+  const near = old === undefined ? casNear(folder)[0] : await issuerNear(folder, old);
+  if (near !== undefined && (old !== undefined || flags.ca === undefined)) return useCaHint(near);
+  return old && `run this where its CA (${summarize(old).issuer}) is, or name that CA with --ca`;
 }

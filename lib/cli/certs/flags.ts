@@ -40,7 +40,7 @@ export function addCertsCommands(program: Command, exit: Exit): void {
       "With an existing CA",
       "certs issue tls/edge fra.example.org --client --ca root.pem --ca-key root-key.pem",
     ],
-  ).argument("<dir>", "Folder to write", notEmpty)
+  ).argument("<dir>", "Folder to write, or a folder from `init`", notEmpty)
     .argument("<name...>", "DNS names, IP addresses and at most one SPIFFE ID")
     .option("--server", "For a receiver or a listener")
     .option("--client", "For an edge or another client")
@@ -54,7 +54,7 @@ export function addCertsCommands(program: Command, exit: Exit): void {
     certs.command("renew").description("Renew certificates, keeping their keys and names"),
     ["Renew two certificates for a year", "certs renew receiver/tls fra/tls"],
     ["With a CA in another folder", "certs renew tls/edge --ca /secure/ca --days 90"],
-  ).argument("<dir...>", "TLS folders", allNotEmpty);
+  ).argument("<dir...>", "TLS folders, or folders from `init`", allNotEmpty);
   addCaOptions(renew).addOption(daysOption(CERTIFICATE_DAYS))
     .action(async (folders: string[], flags: RenewFlags) =>
       exit(await (await import("./certs.ts")).renew(folders, flags))

@@ -1,13 +1,10 @@
 /** Reads and formats the PEM files of certificates and keys. */
 import { Buffer } from "node:buffer";
 import type { KeyObject, X509Certificate } from "node:crypto";
-import { basename, dirname, join } from "node:path";
 import { readSmallFile } from "../../base/small_file.ts";
 import { certificatesOf, MAX_FILE_SIZE, privateKeyOf } from "../../net/tls/tls_files.ts";
 import { type Certificate, parseCertificate } from "../../net/tls/x509/certificate.ts";
-import { TLS_FOLDER } from "../init/defaults.ts";
 import { SetupError } from "./setup_error.ts";
-import { exists } from "./write_files.ts";
 
 /** Returns the certificates of a file, at least one. `hint` is the remedy if it is missing. */
 export async function readCertificates(
@@ -54,15 +51,9 @@ export function isFolder(path: string): boolean {
   }
 }
 
-/** Returns the TLS folder that `path` stands for: also its `tls.crt`, or a folder from `init`. */
-export function tlsFolderAt(path: string): string {
-  if (basename(path) === "tls.crt" && !isFolder(path)) return dirname(path);
-  const nested = join(path, TLS_FOLDER);
-  return !exists(join(path, "tls.crt")) && exists(join(nested, "tls.crt")) ? nested : path;
-}
-
 async function readText(path: string, hint: string): Promise<string> {
   const read = await readSmallFile(path, MAX_FILE_SIZE, { pipes: true });
   if (read.ok) return read.text;
-  throw new SetupError(`${path} ${read.reason}`, read.missing ? hint : "use a readable PEM file");
+  const remedy = read.missing ? hint : read.remedy ?? "use a readable PEM file";
+  throw new SetupError(`${path} ${read.reason}`, remedy);
 }

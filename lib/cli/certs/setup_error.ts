@@ -4,12 +4,12 @@ import { EXIT } from "../exit.ts";
 import { escapeControls } from "../../base/display.ts";
 import { type Screens, standardScreens } from "../output/terminal.ts";
 
-/** The message gives the cause, and `hint` the remedy. */
+/** The message gives the cause, and `hint` the remedy, or one line for each of several. */
 export class SetupError extends Error {
   override readonly name: string = "SetupError";
-  readonly hint: string;
+  readonly hint: string | readonly string[];
 
-  constructor(message: string, hint: string) {
+  constructor(message: string, hint: string | readonly string[]) {
     super(message);
     this.hint = hint;
   }
@@ -29,7 +29,8 @@ export async function reportErrors(
     return await command(screens) ?? EXIT.ok;
   } catch (error) {
     if (!(error instanceof SetupError || error instanceof TlsFilesError)) throw error;
-    await screens.err.write(linesToText([`error: ${error.message}`, `  hint: ${error.hint}`]));
+    const hints = [error.hint].flat().map((hint) => `  hint: ${hint}`);
+    await screens.err.write(linesToText([`error: ${error.message}`, ...hints]));
     return error instanceof ArgumentError ? EXIT.usage : EXIT.failure;
   }
 }

@@ -6,7 +6,8 @@ import { TlsFilesError } from "../../net/tls/tls_files.ts";
 import { EXIT } from "../exit.ts";
 import { safeJson } from "../output/terminal.ts";
 import { DAY } from "./defaults.ts";
-import { isFolder, readCertificates, readKey, tlsFolderAt } from "./pem_files.ts";
+import { tlsFolderAt } from "./locate.ts";
+import { isFolder, readCertificates, readKey } from "./pem_files.ts";
 import { linesToText, reportErrors, SetupError } from "./setup_error.ts";
 import { summarize, type Summary } from "./summary.ts";
 import { exists } from "./write_files.ts";
@@ -46,13 +47,12 @@ export function show(paths: readonly string[], format: string, now = Date.now())
 /** Returns the certificate files at `path`, each with the key that must match it. */
 function filesAt(path: string): { readonly file: string; readonly key?: string }[] {
   if (!isFolder(path)) return [{ file: path }];
-  const [cert, key, ca] = ["tls.crt", "tls.key", "ca.crt"].map((name) =>
-    join(tlsFolderAt(path), name)
-  );
+  const folder = tlsFolderAt(path);
+  const [cert, key, ca] = ["tls.crt", "tls.key", "ca.crt"].map((name) => join(folder, name));
   const files = [{ file: cert!, ...exists(key!) && { key: key! } }, { file: ca! }]
     .filter(({ file }) => exists(file));
   if (files.length > 0) return files;
-  throw new SetupError(`${path} contains neither tls.crt nor ca.crt`, PATH_HINT);
+  throw new SetupError(`${folder} contains neither tls.crt nor ca.crt`, PATH_HINT);
 }
 
 function dateProblems({ notBefore, notAfter }: Summary, now: number): string[] {

@@ -1,19 +1,12 @@
 /** Prepares the files of a new or renewed TLS folder. Writes nothing. */
 import type { X509Certificate } from "node:crypto";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { formatCertDate } from "../../net/tls/format_date.ts";
-import { ISSUE_HINT } from "../../net/tls/tls_files.ts";
 import { allowsRole, type Role } from "../../net/tls/x509/certificate.ts";
 import { signatureFault } from "../../net/tls/x509/signature.ts";
 import { verifyChain } from "../../net/tls/x509/verify_chain.ts";
-import {
-  type Authority,
-  expiryOf,
-  intermediatesOf,
-  NEW_CA_HINT,
-  validityFor,
-} from "./authority.ts";
+import { type Authority, expiryOf, intermediatesOf, validityFor } from "./authority.ts";
 import type { AltName } from "./names.ts";
 import { certificatesToPem, fieldsOf, keyToPem, readCertificates, readKey } from "./pem_files.ts";
 import { SetupError } from "./setup_error.ts";
@@ -34,11 +27,24 @@ export interface PreparedFolder {
   readonly files: readonly NewFile[];
   /** Describes the certificate in one line. */
   readonly description: string;
+  /** The ways in which peers of a replaced certificate will fail. */
+  readonly warnings: readonly string[];
 }
 
 /** Returns the paths of a TLS folder's files. */
 export function tlsFilesIn(folder: string): [key: string, cert: string, ca: string] {
   return [join(folder, "tls.key"), join(folder, "tls.crt"), join(folder, "ca.crt")];
+}
+
+/** Returns the certificate of a TLS folder, or undefined if it has no usable one. */
+export async function leafIn(folder: string): Promise<X509Certificate | undefined> {
+  const path = tlsFilesIn(folder)[1];
+  const isFile = (await Deno.stat(path).catch(() => undefined))?.isFile;
+  return isFile ? (await readCertificates(path, "").catch(() => []))[0] : undefined;
+}
+
+export function isSignedBy(leaf: X509Certificate, issuer: X509Certificate): boolean {
+  return signatureFault(fieldsOf(leaf), fieldsOf(issuer)) === undefined;
 }
 
 /** Throws if the CA's key is in a folder that is meant to be copied to another machine. */
@@ -48,7 +54,8 @@ export function refuseCaKeyIn(folder: string, caKey: string): void {
     : [join(folder, "ca.key"), join(folder, "ca", "ca.key")].find(exists);
   if (found === undefined) return;
   throw new SetupError(
-    `the CA key ${found} would be copied along with the folder ${folder}`,
+    `${exists(found) ? `the CA key ${found}` : `a CA key in ${dirname(found)}`} would be copied ` +
+      `along with the folder ${folder}`,
     "choose another folder, or keep the CA elsewhere and name it with --ca",
   );
 }
@@ -60,6 +67,7 @@ export async function prepareIssue(
   now: number,
 ): Promise<PreparedFolder> {
   const [keyPath, certPath, caPath] = tlsFilesIn(folder);
+  const old = await leafIn(folder);
   const { certificate, key } = await createLeaf(ca, names, roles, validityUnder(ca, days, now))
     .catch((error) => signingFailed(ca, error));
   return {
@@ -69,31 +77,46 @@ export async function prepareIssue(
       { path: caPath, text: certificatesToPem(ca.trusted), replace },
     ],
     description: describe(ca, certificate, days, now),
+    warnings: old === undefined ? [] : lossesOf(old, certificate, ca),
   };
 }
 
+function lossesOf(old: X509Certificate, replacement: X509Certificate, ca: Authority): string[] {
+  const [before, after] = [summarize(old), summarize(replacement)];
+  const names = before.names.filter((name) => !after.names.includes(name));
+  const usages = before.usages.filter((usage) => !after.usages.includes(usage));
+  return [
+    names.length > 0 &&
+    `the new certificate drops ${names.join(", ")}; peers that dial or allow a dropped name ` +
+      "will fail, so issue it again with every name that is still in use",
+    usages.length > 0 && `the new certificate drops the ${usages.join(" and ")} usage`,
+    !ca.trusted.some((one) => isSignedBy(old, one)) &&
+    `the replaced certificate was from another CA (${before.issuer}); peers that trust only ` +
+      "that CA will reject the new one",
+  ].filter((warning) => warning !== false);
+}
+
 /**
- * Renews the certificate of a folder. The key stays, so only one file changes and a running
+ * Renews `old`, the certificate of a folder. The key stays, so only one file changes and a running
  * instance never sees a mismatched pair. The key need not be present.
  */
 export async function prepareRenewal(
   ca: Authority,
   folder: string,
+  old: X509Certificate,
   days: number,
   now: number,
 ): Promise<PreparedFolder> {
   const [keyPath, certPath] = tlsFilesIn(folder);
   const reissue = "issue a new one with --force; see `pinnace certs issue --help`";
-  const missing = `name a TLS folder; ${ISSUE_HINT}`;
-  const old = (await readCertificates(certPath, missing))[0]!;
   if (fieldsOf(old).basicConstraints?.cA) {
     throw new SetupError(`${certPath} is a CA certificate`, reissue);
   }
   // Otherwise the CA would sign whatever names a returned folder claims.
-  if (signatureFault(fieldsOf(old), fieldsOf(ca.certificate)) !== undefined) {
+  if (!isSignedBy(old, ca.certificate)) {
     throw new SetupError(
       `${certPath} was not signed by the CA in ${ca.paths.cert}`,
-      `name its issuer (${summarize(old).issuer}) with --ca, or ${reissue}`,
+      issuerHint(old),
     );
   }
   if (exists(keyPath) && !old.checkPrivateKey(await readKey(keyPath, reissue))) {
@@ -108,7 +131,14 @@ export async function prepareRenewal(
   return {
     files: [{ path: certPath, text: verifiedChain(ca, certificate, now), replace: true }],
     description: describe(ca, certificate, days, now),
+    warnings: [],
   };
+}
+
+/** Returns the remedy if the CA of a certificate is not at hand. Peers would trust no other. */
+export function issuerHint(leaf: X509Certificate): string {
+  return `name its issuer (${summarize(leaf).issuer}) with --ca; if that CA is on another ` +
+    "machine, copy tls.crt there, run `pinnace certs renew tls.crt`, and copy it back";
 }
 
 function validityUnder(ca: Authority, days: number, now: number): Validity {
@@ -116,10 +146,10 @@ function validityUnder(ca: Authority, days: number, now: number): Validity {
   return { notBefore, notAfter: Math.min(notAfter, expiryOf(ca)) };
 }
 
-function signingFailed({ paths }: Authority, error: unknown): never {
+function signingFailed({ paths, unusableHint }: Authority, error: unknown): never {
   throw new SetupError(
     `cannot sign with the key ${paths.key}: ${errorMessage(error)}`,
-    NEW_CA_HINT,
+    unusableHint,
   );
 }
 
@@ -137,7 +167,7 @@ function verifiedChain(ca: Authority, leaf: X509Certificate, now: number): strin
     const problem = fault.kind === "invalid" ? fault.detail : "does not chain to that CA";
     throw new SetupError(
       `peers would reject a certificate from ${ca.paths.cert}: it ${problem}`,
-      NEW_CA_HINT,
+      ca.unusableHint,
     );
   }
   return certificatesToPem(chain);

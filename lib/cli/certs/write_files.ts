@@ -6,7 +6,7 @@ import { SetupError } from "./setup_error.ts";
 
 export interface NewFile {
   readonly path: string;
-  readonly text: string;
+  readonly text: string | Uint8Array;
   /** Whether only the owner may read the file, from its creation on. */
   readonly secret?: boolean;
   /** Whether an existing file may be replaced. */
@@ -55,15 +55,20 @@ export async function writeFiles(files: readonly NewFile[]): Promise<void> {
       await run();
     }
   } catch (error) {
-    const reason = errorMessage(error).replace(/ \(os error \d+\).*$/s, "");
-    const hint = "check the path, its permissions and the free space; nothing was changed";
-    failure = new SetupError(`cannot write ${current}: ${reason}`, hint);
+    failure = cannotWrite(current, error);
   }
   if (failure) await runAll(reverts.toReversed());
   await runAll(temporaries.map((path) => () => Deno.remove(path)));
   if (failure === undefined) return;
   await runAll(newFolders.toReversed().map((path) => () => Deno.remove(path)));
   throw failure;
+}
+
+/** Explains a failure that left all files as they were. */
+export function cannotWrite(path: string, error: unknown): SetupError {
+  const reason = errorMessage(error).replace(/ \(os error \d+\).*$/s, "");
+  const hint = "check the path, its permissions and the free space; nothing was changed";
+  return new SetupError(`cannot write ${path}: ${reason}`, hint);
 }
 
 /** Throws a {@link SetupError} with this hint if one of the paths exists. */
@@ -106,19 +111,21 @@ async function makeFolder(path: string, newFolders: string[]): Promise<void> {
   newFolders.push(path);
 }
 
-/** A replacement keeps the owner of the `old` file, so that a service can still read it. */
+/** A replacement keeps the owner and group access of the `old` file, for a service that reads it. */
 async function stage(path: string, { text, secret }: NewFile, old?: Deno.FileInfo): Promise<void> {
   using file = await Deno.open(path, {
     write: true,
     createNew: true,
     mode: secret ? 0o600 : 0o644,
   });
-  const bytes = new TextEncoder().encode(text);
+  const bytes = typeof text === "string" ? new TextEncoder().encode(text) : text;
   for (let at = 0; at < bytes.length;) at += await file.write(bytes.subarray(at));
   await file.sync();
   if (old === undefined || Deno.build.os === "windows") return;
   if (!secret) await Deno.chmod(path, old.mode! & 0o777);
-  await Deno.chown(path, old.uid, old.gid).catch(() => {}); // only root may give a file away
+  // Only root may give a file away.
+  const isSameGroup = await Deno.chown(path, old.uid, old.gid).then(() => true, () => false);
+  if (secret && isSameGroup && (old.mode! & 0o044) === 0o040) await Deno.chmod(path, 0o640);
 }
 
 /** Unlike a rename, a hard link fails if another process has created the file meanwhile. */

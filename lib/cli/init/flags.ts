@@ -17,12 +17,16 @@ export function addInitCommands(program: Command, exit: Exit): void {
     [`Write ./${CONFIG_FILE}, which serves one service on this machine`, "init"],
     ["Write receiver/, with its certificate and a CA", RECEIVER_EXAMPLE],
     ["Write fra/, an edge for that receiver", EDGE_EXAMPLE],
-  ).helpCommand(false).allowExcessArguments().enablePositionalOptions();
+  ).helpCommand(false).allowExcessArguments().enablePositionalOptions()
+    .passThroughOptions(); // so that a mistyped subcommand is reported before its flags
   addOutputOptions(command, "the working directory").action(async (flags: OutputFlags) => {
     const [extra] = command.args;
     if (extra !== undefined) {
+      const { nearest } = await import("../../base/nearest.ts");
+      const near = nearest(extra, command.commands.map((one) => one.name()));
       return command.error(
-        `error: unknown command '${extra}'; use edge or receiver, or --dir to choose a folder`,
+        `error: unknown command '${extra}'; use edge or receiver, or --dir to choose a folder` +
+          (near === undefined ? "" : `\n(Did you mean ${near}?)`),
       );
     }
     const { init, planStandalone } = await import("./init.ts");
@@ -66,7 +70,7 @@ export function addInitCommands(program: Command, exit: Exit): void {
 
 function addOutputOptions(command: Command, defaultFolder: string): Command {
   return command.option("--dir <dir>", `Folder to write (default: ${defaultFolder})`, notEmpty)
-    .option("--force", "Replace existing files")
+    .option("--force", "Replace existing files; a changed configuration is kept as *.bak")
     .option("--stdout", "Print the configuration, and write no files");
 }
 

@@ -4,13 +4,22 @@ import { plainCommand } from "../../base/shell.ts";
 import { ConfigReader } from "../../config/load.ts";
 import { istioConverter } from "../../daemon/config/converter.ts";
 import { registerKinds } from "../../daemon/config/kinds.ts";
-import { type Authority, caPaths, createAuthority, readAuthority } from "../certs/authority.ts";
-import { CA_DAYS, CERTIFICATE_DAYS } from "../certs/defaults.ts";
+import {
+  type Authority,
+  caPaths,
+  createAuthority,
+  deployedFolderOf,
+  readAuthority,
+  useCaHint,
+} from "../certs/authority.ts";
+import { CA_DAYS, CA_FOLDER, CERTIFICATE_DAYS } from "../certs/defaults.ts";
+import { casNear } from "../certs/locate.ts";
 import { certificatesToPem } from "../certs/pem_files.ts";
-import { ArgumentError, linesToText, reportErrors } from "../certs/setup_error.ts";
-import { prepareIssue, refuseCaKeyIn, tlsFilesIn } from "../certs/tls_folder.ts";
-import { exists, type NewFile, refuseExisting, writeFiles } from "../certs/write_files.ts";
+import { ArgumentError, linesToText, reportErrors, SetupError } from "../certs/setup_error.ts";
+import { prepareIssue, refuseCaKeyIn } from "../certs/tls_folder.ts";
+import { exists, type NewFile, writeFiles } from "../certs/write_files.ts";
 import { CONFIG_FILE, TLS_FOLDER } from "./defaults.ts";
+import { backupOf, refuseToReplace } from "./existing.ts";
 import type { Plan, SiteFlags } from "./plan.ts";
 import { meshConfig } from "./templates.ts";
 
@@ -21,8 +30,6 @@ interface Prepared {
   readonly files: readonly NewFile[];
   readonly report: readonly string[];
 }
-
-const OVERWRITE_HINT = "choose another name or --dir, or add --force to replace it";
 
 /** Writes the files of a plan, all or none, and prints the next steps. */
 export function init(
@@ -40,13 +47,17 @@ export function init(
       return await err.write(linesToText(issueNote(plan)));
     }
     const path = join(plan.folder, CONFIG_FILE);
-    if (!flags.force) refuseExisting([path], OVERWRITE_HINT);
+    if (!flags.force) await refuseToReplace(path, plan, flags);
     const tls = await prepareTls(plan, flags, now);
     const config = { path, text: plan.config, replace: flags.force ?? false };
-    await writeFiles([...tls?.files ?? [], config]);
+    const backup = await backupOf(path, plan.config);
+    await writeFiles([...backup ? [backup] : [], ...tls?.files ?? [], config]);
+    warnings.push(...tls?.warnings ?? []);
     await out.write(linesToText([
       ...tls?.report ?? [],
       `Wrote ${path}: ${plan.description}.`,
+      ...backup ? [`Kept the previous configuration, with its services, as ${backup.path}.`] : [],
+      ...plan.notes ?? [],
       ...plan.next.flatMap(([description, command]) => ["", `${description}:`, `  ${command}`]),
     ]));
     if (plan.xds !== undefined) {
@@ -75,21 +86,22 @@ async function prepareTls(
   { folder, certificate, addReceiver }: Plan,
   flags: SiteFlags,
   now: number,
-): Promise<Prepared & { readonly ca: Authority } | undefined> {
+): Promise<
+  Prepared & { readonly ca: Authority; readonly warnings: readonly string[] } | undefined
+> {
   if (certificate === undefined) return undefined;
   const { names, role } = certificate;
   const tls = join(folder, TLS_FOLDER);
   const replace = flags.force ?? false;
+  refuseSecondCa(tls, addReceiver !== undefined, flags);
   for (const copied of [folder, tls]) refuseCaKeyIn(copied, caPaths(flags).key);
-  if (!replace) {
-    refuseExisting(tlsFilesIn(tls), `${OVERWRITE_HINT}; to keep it, name it with --tls`);
-  }
   const { ca, files, report } = await prepareCa(flags, now);
   const request = { folder: tls, names, roles: [role], days: CERTIFICATE_DAYS, replace };
   const issued = await prepareIssue(ca, request, now);
   const isOrphan = files.length > 0 && addReceiver !== undefined;
   return {
     ca,
+    warnings: issued.warnings,
     files: [...files, ...issued.files],
     report: [
       ...report,
@@ -97,6 +109,7 @@ async function prepareTls(
         ? [
           "No existing receiver trusts this CA. To use one, run this command where its CA is.",
           `To create one that does: ${addReceiver}`,
+          "For an istiod on another machine, add --xds-host with the name that istiod dials.",
         ]
         : [],
       `Wrote ${tls}: ${issued.description}.`,
@@ -104,13 +117,28 @@ async function prepareTls(
   };
 }
 
-/** Creates the CA only in the default place, so that a mistyped --ca is an error. */
+/** The CA is created only in the default place, so that a mistyped --ca is an error. */
+function needsNewCa(flags: SiteFlags): boolean {
+  return !(flags.ca ?? flags.caKey ?? Object.values(caPaths(flags)).some(exists));
+}
+
+/** Throws if a new CA would be created where a nearby one is most likely meant. */
+function refuseSecondCa(tls: string, isEdge: boolean, flags: SiteFlags): void {
+  const [near] = needsNewCa(flags) ? casNear(tls) : [];
+  const isInSite = deployedFolderOf(CA_FOLDER) !== undefined;
+  if (near === undefined || !(isEdge || isInSite)) return;
+  throw new SetupError(`there is no CA in ./${CA_FOLDER}, but there is one in ${near}`, [
+    useCaHint(near),
+    ...isInSite ? [] : ["for a setup that is unrelated to it, first run: pinnace certs ca"],
+  ]);
+}
+
 async function prepareCa(
   flags: SiteFlags,
   now: number,
 ): Promise<Prepared & { readonly ca: Authority }> {
   const paths = caPaths(flags);
-  if (flags.ca ?? flags.caKey ?? [paths.cert, paths.key].some(exists)) {
+  if (!needsNewCa(flags)) {
     return { ca: await readAuthority(flags, now), files: [], report: [] };
   }
   const { authority: ca, files } = await createAuthority(paths, { days: CA_DAYS }, now);

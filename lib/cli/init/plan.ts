@@ -49,6 +49,10 @@ export interface Plan {
   readonly xds?: string;
   /** The command that writes the receiver of an edge. */
   readonly addReceiver?: string;
+  /** How to change an existing configuration instead of replacing it. */
+  readonly editHint?: string;
+  /** Lines that follow the description. */
+  readonly notes?: readonly string[];
   readonly warning?: string | undefined;
   /** Descriptions, each with its command. */
   readonly next: readonly (readonly [string, string])[];
@@ -80,6 +84,7 @@ export async function planEdge(name: string, flags: EdgeFlags): Promise<Plan> {
     folder,
     config: edgeConfig(siteOf(name, folder, adminPort, flags), address),
     description: `an edge that pushes to ${address}`,
+    editHint: "to only change the receiver, edit `address` under `sinks` in that file",
     next: [
       [
         isLoopback(host) ? "Start it" : `Copy ${folder} to the edge's machine, and start it there`,
@@ -119,6 +124,10 @@ export function planReceiver(name: string, flags: ReceiverFlags): Plan {
     folder,
     config: receiverConfig(site, addresses, `${edgePrefix(flags)}*`),
     description: `a receiver, for edges on ${addresses.receive} and istiod on ${addresses.listen}`,
+    editHint: "to only change its ports, edit `address` under `receive` or `listen` in that file",
+    notes: xdsHost === undefined && !hosts.every(isLoopback)
+      ? ["Only an istiod on the same machine can connect. For another, add --xds-host and --force."]
+      : [],
     warning: missingTls(flags),
     ...isIssuing && { certificate: { names, role: "server" } },
     ...xdsHost !== undefined && { xds: formatHostPort(xdsHost, defaults.XDS_PORT) },

@@ -1,4 +1,5 @@
 /** The text of the configurations that `init` writes. */
+import { createHash } from "node:crypto";
 import { dumpYaml } from "../output/dump_yaml.ts";
 import { safeJson } from "../output/terminal.ts";
 
@@ -15,18 +16,27 @@ export interface ReceiverAddresses {
   readonly listen: string;
 }
 
-const SERVICES = `# Replace the example. Pinnace reloads this file when you save it.
+function exampleServices(name: string): string {
+  return `# Replace the example. Pinnace reloads this file when you save it.
 services:
-  - name: example # the host is example.default.svc.cluster.local
+  - name: ${name} # the host is ${name}.default.svc.cluster.local
     ports: ["80:8080/HTTP"] # port:targetPort/PROTOCOL
     endpoints: [192.0.2.10]
 `;
+}
+
+/** Returns a DNS label that differs for each edge, because a receiver merges their services. */
+function exampleName(edge: string): string {
+  if (/^[a-z\d-]{0,54}[a-z\d]$/.test(edge)) return `example-${edge}`;
+  const label = edge.toLowerCase().replace(/[^a-z\d]/g, "-").slice(0, 46);
+  return `example-${label}-${createHash("sha256").update(edge).digest("hex").slice(0, 8)}`;
+}
 
 export const STANDALONE: string =
   `# istiod, Envoy and gRPC clients connect here. Any other than a loopback address needs \`tls\`.
 listen: [127.0.0.1:15010]
 
-${SERVICES}`;
+${exampleServices("example")}`;
 
 export function edgeConfig({ name, admin, tls }: Site, receiver: string): string {
   return `instance: ${scalar(name)}
@@ -38,7 +48,7 @@ sinks:
     address: ${scalar(receiver)}
     tls: ${scalar(tls)} # tls.crt, tls.key, and ca.crt for the receiver's certificate
 
-${SERVICES}`;
+${exampleServices(exampleName(name))}`;
 }
 
 /** `edges` is the pattern for the names of the edges. */

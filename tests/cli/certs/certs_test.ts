@@ -125,7 +125,7 @@ Deno.test("certs: only --force replaces a TLS folder, and nothing replaces a CA"
 Deno.test("certs: the CA key stays out of TLS folders", async () => {
   await using root = await withEdge();
   await Deno.symlink(root.at("ca"), root.at("link"));
-  const copied = [1, /CA key .* would be copied/] as const;
+  const copied = [1, /CA(?:'s)? key .* would be copied/] as const;
   for (const folder of [root.at("ca"), root.at("link"), root.path]) {
     const flags = ["--client", "--force", "--ca", root.at("ca")];
     await fails(root.path, copied, "certs", "issue", folder, EDGE, ...flags);
@@ -213,4 +213,50 @@ Deno.test("certs: the X.509 library is loaded only on use", () => {
     const local = [...text.matchAll(/^import (?!type).* from "\.\/(.*)";$/gm)];
     assertEquals(local.map(([, name]) => name), ["defaults.ts"]);
   }
+});
+
+Deno.test("certs: issue, renew and show use the TLS folder of a configuration", async () => {
+  await using root = await withEdge();
+  const [site, ca] = [root.at("r"), ["--ca", root.at("ca")]];
+  await succeeds("init", "receiver", "--dir", site, ...ca);
+  const issue = ["certs", "issue", site, "127.0.0.1", "localhost", "r.example", "--server", ...ca];
+  await fails(root.path, [1, /r\/tls\/tls.key already exists/], ...issue);
+  await Deno.remove(`${site}/tls`, { recursive: true });
+  await succeeds(...issue);
+  const files = ["pinnace.yaml", "tls", "tls/ca.crt", "tls/tls.crt", "tls/tls.key"];
+  assertEquals(Object.keys(contentOf(site)), files);
+  await Deno.copyFile(root.at("edge/tls.crt"), `${site}/tls.crt`);
+  assertEquals((await shown(site)).file, `${site}/tls/tls.crt`);
+  assertMatch(await succeeds("certs", "renew", site, ...ca), /Renewed \S+r\/tls\/tls.crt/);
+
+  await succeeds("init", "edge", "--dir", root.at("e"), "--tls", root.at("edge"));
+  const elsewhere = [1, /not a TLS folder.*\n.*uses: \S+\/edge\n/] as const;
+  await fails(root.path, elsewhere, "certs", "issue", root.at("e"), EDGE, "--client", ...ca);
+});
+
+Deno.test("certs: the issuing CA is found near a folder, and no new one is suggested", async () => {
+  await using root = await withEdge();
+  const renew = ["certs", "renew", root.at("edge")];
+  const reissue = ["certs", "issue", root.at("edge"), EDGE, "--client", "--force"];
+  assertMatch(await succeeds(...renew), /^Used the CA in \S+\/ca\.\nRenewed/);
+  await fails(root.path, [1, /hint: run this in .*, or pass --ca \S+\/ca\n$/], ...reissue);
+
+  await Deno.rename(root.at("ca"), root.at("moved"));
+  await succeeds("certs", "ca", root.at("ca"));
+  const issuer = /^(?!.*(?:certs ca|--force)).*hint: name its issuer \(Pinnace CA \w+\)/s;
+  for (const flags of [[], ["--ca", root.at("ca")], ["--ca", root.at("none")]]) {
+    await fails(root.path, [1, issuer], ...renew, ...flags);
+  }
+  await fails(root.path, [1, /hint: run this where its CA/], ...reissue);
+  assertMatch((await pinnace(...reissue, "--ca", root.at("ca"))).stderr, /from another CA/);
+});
+
+Deno.test("certs: --force reports what it drops, and keeps a group's access to the key", async () => {
+  await using root = await withEdge();
+  const issue = ["certs", "issue", root.at("r"), "--server", "--force", "--ca", root.at("ca")];
+  await succeeds(...issue, "a.example", "b.example", "::1", "--client");
+  await Deno.chmod(root.at("r/tls.key"), 0o640);
+  const { code, stderr } = await pinnace(...issue, "b.example", "new.example");
+  assertMatch(stderr, /^warning: .* drops a.example, ::1; .*\nwarning: .* the client usage\n$/);
+  assertEquals([code, modeOf(root.at("r/tls.key"))], [0, 0o640]);
 });

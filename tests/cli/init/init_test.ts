@@ -37,7 +37,7 @@ Deno.test("init: without arguments, writes one file that serves on loopback", as
   await Deno.writeTextFile(`${folder}/pinnace.yaml`, "mine");
   await fails(root.path, [1, /already exists\n.*--force/], "init", "--dir", folder);
   await succeeds("init", "--dir", folder, "--force");
-  assertEquals(contentOf(folder), { "pinnace.yaml": printed });
+  assertEquals(contentOf(folder), { "pinnace.yaml": printed, "pinnace.yaml.bak": "mine" });
 });
 
 Deno.test("init: edges and a receiver in one folder have their own files and ports", async () => {
@@ -57,7 +57,15 @@ Deno.test("init: edges and a receiver in one folder have their own files and por
   ]);
   for (const name of names) {
     const files = Object.keys(contentOf(root.at(name)));
-    assertEquals(files, ["pinnace.yaml", "tls", "tls/ca.crt", "tls/tls.crt", "tls/tls.key"]);
+    const backups = name === "fra" ? ["pinnace.yaml.bak"] : [];
+    assertEquals(files, [
+      "pinnace.yaml",
+      ...backups,
+      "tls",
+      "tls/ca.crt",
+      "tls/tls.crt",
+      "tls/tls.key",
+    ]);
     assertEquals(modeOf(root.at(`${name}/tls/tls.key`)), 0o600);
   }
   const renewed = await succeeds(
@@ -137,10 +145,48 @@ Deno.test("init: bad input is explained and writes nothing", async () => {
     await fails(root.path, [2, message], ...initArgs(root, role, name, ...flags));
   }
   await fails(root.path, [2, /use edge or receiver/], "init", "reciever", "--dir", root.path);
+  await fails(root.path, [2, /Did you mean receiver/], "init", "reciever", "--host", "x");
+  await fails(root.path, [1, /pass --ca \S+\/ca\n/], "init", "edge", "--dir", root.at("e"));
   await fails(root.path, [1, /CA key .* would be copied/], ...initArgs(root, "edge", "ca"));
   const mistyped = ["--dir", root.at("e"), "--ca", root.at("typo")];
   await fails(root.path, [1, /typo\/ca.crt does not exist/], "init", "edge", ...mistyped);
 
   await Deno.mkdir(root.at("e/pinnace.yaml"), { recursive: true });
   await fails(root.path, [1, /cannot write/], ...initArgs(root, "edge", "e", "--force"));
+});
+
+Deno.test("init: each edge has its own example service", async () => {
+  const names = ["fra", "Fra", "a-b", "a.b", "a_b", ...[55, 56, 63].map((n) => "a".repeat(n))];
+  const hosts = new Set<string>();
+  for (const name of names) {
+    const config = await succeeds("init", "edge", name, "--tls", "/t", "--stdout");
+    hosts.add(/name: ([a-z\d-]{1,63}) # the host/.exec(config)![1]!);
+  }
+  assertEquals(hosts.size, names.length);
+});
+
+Deno.test("init: --force keeps every replaced configuration, unread by the loader", async () => {
+  await using root = await withCa();
+  const init = initArgs(root, "edge", "fra");
+  await succeeds(...init);
+  const choices = /--force replaces .*backup.*\n.*change the receiver.*\n.*certs issue \S+ spiffe:/;
+  await fails(root.path, [1, choices], ...init);
+  await succeeds(...init, "--force");
+  const backups = { "pinnace.yaml.bak": [0xff, 1], "pinnace.yaml.2.bak": [0xff, 2] };
+  for (const [name, bytes] of Object.entries(backups)) {
+    await Deno.writeFile(root.at("fra/pinnace.yaml"), new Uint8Array(bytes));
+    assert((await succeeds(...init, "--force")).includes(`as ${root.at("fra")}/${name}.\n`));
+  }
+  for (const [name, bytes] of Object.entries(backups)) {
+    assertEquals([...Deno.readFileSync(root.at(`fra/${name}`))], bytes);
+  }
+  assertEquals(readConfig(root.at("fra")).findings, []);
+});
+
+Deno.test("init: a receiver's hints cover istiod and the names it already has", async () => {
+  await using root = await withCa();
+  const init = (host: string) => initArgs(root, "receiver", "r", "--host", host);
+  assertMatch(await succeeds(...init("a.example")), /add --xds-host/);
+  await fails(root.path, [1, /issue \S+ a.example b.example --server/], ...init("b.example"));
+  assertMatch((await pinnace(...init("b.example"), "--force")).stderr, /drops a.example;/);
 });

@@ -92,6 +92,12 @@ for (const [, line] of printed.matchAll(/^ {2}(pinnace [a-z].*)$/gm)) {
   await run(line!.includes("fra/") ? "edge" : "receiver", line!);
 }
 
+// In the wrong folder, `init` names the CA. The renewal that an edge suggests can be followed.
+const misplaced = "cd receiver; ! pinnace init edge par --receiver receiver.example.org 2>&1";
+assertStringIncludes(await run("receiver", misplaced), "parent folder, or pass --ca ../ca\n");
+await run("receiver", "cp ../edge/fra/tls/tls.crt . && pinnace certs renew tls.crt && rm tls.crt");
+assertStringIncludes(await run("alone", "pinnace init edge"), "add --xds-host");
+
 const [values, limit] = blocks(guide, "yaml") as [string, string];
 const ca = await Deno.readTextFile(root.at("receiver/ca/ca.crt"));
 const filled = values.replace(
@@ -106,7 +112,7 @@ const holds = (...names: string[]) =>
     assertEquals([...(await istiod.objects()).keys()].sort(), names);
     return true;
   });
-await holds("default/example");
+await holds("default/example-fra");
 
 // With the guide's limit, a push to another namespace is rejected, and the edge logs the reason.
 const [edge, receiver] = [servers.get("edge")!, servers.get("receiver")!];
