@@ -1,5 +1,6 @@
 /** Works out the flags that point an admin command at this instance from any working directory. */
 import { X509Certificate } from "node:crypto";
+import { dirname, join } from "node:path";
 import { reachableAddress } from "../admin/address.ts";
 import type { Suggest } from "../base/shell.ts";
 import { readSmallFile } from "../base/small_file.ts";
@@ -44,11 +45,22 @@ async function verificationFlags(host: string, tls: TlsFiles, folder: string): P
   const names = certificateNames(chain[0]!.raw);
   const name = names.dnsNames[0]?.replace("*", "admin") ?? names.addresses[0];
   // `ca` may sign only the certificates of clients.
-  const isIssuer = (await readCertificates(ca)).some((one) => chain.at(-1)!.checkIssued(one));
+  const trusted = await findIssuer(chain, [ca, cert, join(dirname(cert!), "ca.crt")]);
   return [
-    ...["--ca", isIssuer ? ca! : cert!],
+    ...trusted === undefined ? [] : ["--ca", trusted],
     ...name === undefined || matchesHostname(names, host) ? [] : ["--server-name", name],
   ];
+}
+
+/** Returns the first file with a certificate that has signed one of the chain. */
+async function findIssuer(
+  chain: readonly X509Certificate[],
+  paths: readonly (string | undefined)[],
+): Promise<string | undefined> {
+  const hasSigned = (issuer: X509Certificate) =>
+    chain.some((one) => one.issuer === issuer.subject && one.verify(issuer.publicKey));
+  for (const path of paths) if ((await readCertificates(path)).some(hasSigned)) return path;
+  return undefined;
 }
 
 async function readCertificates(path: string | undefined): Promise<X509Certificate[]> {
