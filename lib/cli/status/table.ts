@@ -152,7 +152,10 @@ function certificateLine(
   const expiry = left <= 0
     ? cell(`expired ${duration(-left)} ago`, "bad")
     : cell(`expires in ${duration(left)}`, left > EXPIRY_WARNING_MS ? "plain" : "warn");
-  const why = problem === undefined
+  const repeatsExpiry = ["expired", "expires"].some((verb) =>
+    problem?.startsWith(`the certificate ${subject} ${verb} on `)
+  );
+  const why = problem === undefined || repeatsExpiry
     ? ["; to renew it, see `pinnace certs renew --help`"]
     : [": ", cell(problem, "bad")];
   return [[`certificate for ${use} (${subject}) `, expiry, ...why]];

@@ -139,6 +139,15 @@ Deno.test("status table: shows certificates that expire soon or have expired", (
   assertEquals(shown([{ ...one, notAfter: after(-2) }]), [
     "certificate for listen (CN=a) expired 2d ago; to renew it, see `pinnace certs renew --help`",
   ]);
+  const expired = { ...one, notAfter: after(-2) };
+  const problem = "the certificate CN=a expired on 2020-01-01";
+  assertEquals(shown([{ ...expired, problem }]), shown([expired]));
+  const expiring = { ...one, notAfter: after(2) };
+  const soon = "the certificate CN=a expires on 2020-01-05";
+  assertEquals(shown([{ ...expiring, problem: soon }]), shown([expiring]));
+  assertEquals(shown([{ ...expired, problem: "no such file" }]), [
+    "certificate for listen (CN=a) expired 2d ago: no such file",
+  ]);
 });
 
 /** Returns 50 peers, of which two near the end have problems. */
