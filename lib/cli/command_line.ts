@@ -52,7 +52,6 @@ export function buildProgram(context: CommandContext, exit: Exit): Command {
     .enablePositionalOptions()
     .exitOverride()
     .hook("preAction", async (_, command) => {
-      inheritFlags(program, command);
       refusePipedConfig(command);
       for (const warning of (command as StrictCommand).overridden.values()) {
         await print(`${escapeControls(warning)}\n`, Deno.stderr);
@@ -64,6 +63,12 @@ export function buildProgram(context: CommandContext, exit: Exit): Command {
   for (const [heading, commands] of Object.entries(COMMANDS)) {
     program.commandsGroup(heading);
     for (const add of commands) add(program, exit, context);
+  }
+  // Before the command parses its own flags, so that values apply in the order typed.
+  for (const parent of commandTree(program)) {
+    parent.hook("preSubcommand", (_, command) => {
+      if (command.commands.length === 0) inheritFlags(program, command);
+    });
   }
   program.configureHelp({ subcommandTerm: (command) => command.name() });
   return withExamples(

@@ -1,12 +1,22 @@
 /** The `--config` flag of the commands that take one configuration. */
 import type { EventEmitter } from "node:events";
 import type { Command } from "commander";
+import { plainCommand } from "../base/shell.ts";
 import { emptyFlagError } from "./flags.ts";
-import { isPipe } from "./input/paths.ts";
+import { CONFIG_FILE } from "./init/defaults.ts";
+import { exists, isPipe, looksLikePath } from "./input/paths.ts";
 import { commandPath } from "./strict_command.ts";
 
 export function withConfig(command: Command): Command {
   return command.option("-c, --config <file|dir>", "Configuration file or directory");
+}
+
+/** Adds `-f`, so that the command accepts a file in the same ways as `validate`. */
+export function withFilenameAlias(command: Command): Command {
+  return command.option("-f, --filename <file|dir>", "Alias of --config", (path: string) => {
+    (command as Command & EventEmitter).emit("option:config", path);
+    return true; // A constant, so that only --config warns about a second value.
+  });
 }
 
 /**
@@ -15,6 +25,10 @@ export function withConfig(command: Command): Command {
  */
 export function requiredConfig(command: Command, file?: string): string {
   if (file !== undefined) {
+    const { config = file } = command.opts();
+    if (config !== file) {
+      command.error("error: pass the configuration as an argument or with --config, not both");
+    }
     (command as Command & EventEmitter).emit("option:config", file);
     refusePipedConfig(command);
   }
@@ -22,8 +36,8 @@ export function requiredConfig(command: Command, file?: string): string {
   // Commander would report a missing required option instead of a misspelt one, so check here.
   if (flags.config === undefined) {
     return command.error(
-      "error: --config is required, for example --config pinnace.yaml\n" +
-        "To create that file, run: pinnace init",
+      `error: --config is required, for example --config ${CONFIG_FILE}\n` +
+        missingConfigAdvice(command),
     );
   }
   const empty = emptyFlagError(flags);
@@ -38,4 +52,31 @@ export function refusePipedConfig(command: Command): void {
     `error: '${commandPath(command)}' cannot read its configuration from a pipe; ` +
       "save it to a file and pass that",
   );
+}
+
+/** Suggests the configuration in the working directory, or else how to create one. */
+export function missingConfigAdvice(command: Command): string {
+  return exists(CONFIG_FILE)
+    ? `To use the one in this directory, run: ${retryWith(command, CONFIG_FILE)}`
+    : `To create ${CONFIG_FILE}, run: pinnace init`;
+}
+
+/** Ends the command with a usage error for an argument, and suggests `--config` if it is a file. */
+export function refuseArgument(command: Command, stray: string): never {
+  const isConfig = command.opts()["config"] === undefined && !isPipe(stray) &&
+    (looksLikePath(stray) || exists(stray));
+  const advice = isConfig
+    ? `\nTo use it as the configuration, run: ${retryWith(command, stray, stray)}`
+    : "";
+  return command.error(`error: unexpected argument '${stray}'${advice}`);
+}
+
+/** Returns the command line as it was typed, with `--config` and without the argument `stray`. */
+function retryWith(command: Command, config: string, stray?: string): string {
+  if (command.parent) return retryWith(command.parent, config, stray);
+  const { rawArgs } = command as Command & { readonly rawArgs: readonly string[] };
+  const strayAt = rawArgs.findLastIndex((arg) => arg === stray);
+  const args = rawArgs.filter((_, at) => at !== strayAt);
+  const end = args.includes("--") ? args.indexOf("--") : args.length;
+  return plainCommand(...args.toSpliced(end, 0, "--config", config));
 }

@@ -49,7 +49,6 @@ export class StrictCommand extends Command {
 
 /** Hands the flags that precede the command's name to the command, as in `pinnace -c F status`. */
 export function inheritFlags(program: Command, command: Command): void {
-  if (command === program) return;
   for (const option of program.options) {
     const value: unknown = program.getOptionValue(option.attributeName());
     if (value === undefined) continue;

@@ -1,7 +1,9 @@
 /** Flags shared by the commands that call the admin API. */
 import { type Command, Option } from "commander";
+import { refuseArgument } from "../config_flags.ts";
 import type { Exit } from "../exit.ts";
 import { emptyFlagError } from "../flags.ts";
+import { looksLikePath } from "../input/paths.ts";
 import type { AdminOptions } from "./client.ts";
 import { addAdminTlsOptions } from "./tls_flags.ts";
 
@@ -28,8 +30,12 @@ export function adminCommand<Flags extends AdminOptions>(
   exit: Exit,
 ): Command {
   command.option("-c, --config <file|dir>", "Configuration file or directory")
-    .addOption(ADMIN).addOption(STORE).addOption(TOKEN_FILE)
+    .addOption(ADMIN).addOption(STORE).addOption(TOKEN_FILE).allowExcessArguments()
     .action(async (...args: unknown[]) => {
+      const excess = command.args.slice(command.registeredArguments.length);
+      if (excess.length > 0) {
+        refuseArgument(command, command.args.find(looksLikePath) ?? excess[0]!);
+      }
       const flags = command.opts() as Flags;
       const empty = emptyFlagError(flags);
       if (empty !== undefined) return command.error(`error: ${empty}`);

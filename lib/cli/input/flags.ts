@@ -1,5 +1,6 @@
 /** The flags and arguments of the commands that read any number of files once. */
 import type { Command } from "commander";
+import { missingConfigAdvice } from "../config_flags.ts";
 import { collect } from "../flags.ts";
 import { exists, looksLikePath } from "./paths.ts";
 
@@ -37,7 +38,8 @@ export function requiredFiles(
   if (files.length > 0) return files;
   const why = unused.length === 0 ? "" : ` (there is no file ${JSON.stringify(unused[0])})`;
   return command.error(
-    `error: no configuration given${why}; pass a file or directory, or - for standard input`,
+    `error: no configuration given${why}; pass a file or directory, or - for standard input\n` +
+      missingConfigAdvice(command),
   );
 }
 

@@ -1,9 +1,11 @@
 /** Subcommands and flags of `pinnace snapshots`. */
 import type { Command } from "commander";
 import { adminCommand } from "../admin/flags.ts";
+import { refuseArgument } from "../config_flags.ts";
 import { withExamples } from "../examples.ts";
 import type { Exit } from "../exit.ts";
 import { formatOption } from "../flags.ts";
+import { looksLikePath } from "../input/paths.ts";
 import type { SnapshotFlags } from "./snapshots.ts";
 
 const EXAMPLES = {
@@ -28,6 +30,8 @@ export function addSnapshotCommands(program: Command, exit: Exit): void {
     return adminCommand<SnapshotFlags>(command, async (flags, ids) => {
       // An unset shell variable expands to "", which is a prefix of every ID.
       if (ids.includes("")) return command.error("error: the snapshot ID must not be empty");
+      const file = ids.find((id) => id !== undefined && looksLikePath(id));
+      if (file !== undefined) refuseArgument(command, file);
       return await (await import("./snapshots.ts"))[name](flags, ids);
     }, exit);
   };
