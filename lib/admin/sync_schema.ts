@@ -14,6 +14,14 @@ export const syncSchema = z.object({
     "Whether every sink and connected peer has acknowledged the files as they are on disk.",
   ),
   waitingFor: z.array(obstacle).describe("The reasons that `synced` is false: up to 20 of a kind."),
+  warnings: z.array(z.object({
+    rule: z.string(),
+    subject: z.string().optional().describe("The affected resource."),
+    message: z.string(),
+  })).optional().describe(
+    "Run-time errors and conflicts between sources: up to 20. They do not affect `synced`.",
+  ),
+  moreWarnings: z.int().optional().describe("Number of findings that `warnings` omits."),
   snapshot: z.string().optional().describe("ID of the published snapshot."),
   sinks: z.int().describe("Number of configured sinks."),
   peers: z.int().describe("Number of streams that peers have opened to this instance."),

@@ -382,6 +382,10 @@ export class Daemon implements AsyncDisposable {
       allowed: (name, namespaces) => {
         if (this.#merge.allow(name, namespaces)) this.#publisher.mergeSettingsChanged();
       },
+      verdicts: {
+        held: () => this.#publisher.status().heldParts ?? [],
+        hidden: (name) => this.#merge.hidden(name),
+      },
       onEvent: this.#telemetry.sources,
       observer: this.#telemetry.receiver,
       tokenProblem: logTokenProblems(this.#log),

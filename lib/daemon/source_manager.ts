@@ -22,11 +22,13 @@ import { replicaSink } from "../model/kubernetes_sinks.ts";
 import { pluginOf } from "../plugin/plugin.ts";
 import { RunningSource, type Source, type SourceStreams } from "../plugin/source.ts";
 import * as kinds from "../sources/mod.ts";
+import { reportServing, type Verdicts } from "./serving_report.ts";
 import { sourceStatuses } from "./source_status.ts";
 import { ReceiverListener, type ReceiverListenerOptions } from "../sources/mcp/listener.ts";
 
 export interface SourceManagerOptions
-  extends Omit<ReceiverListenerOptions, "registry" | "validate"> {
+  extends Omit<ReceiverListenerOptions, "registry" | "validate" | "serving"> {
+  readonly verdicts: Verdicts;
   readonly store: SourceStore;
   readonly warmup: Omit<WarmupOptions, "clock" | "sources">;
   /** Publishes a source's resources; see `Publisher.offer`. */
@@ -77,7 +79,13 @@ export class SourceManager implements AsyncDisposable {
       createWorker: () => new Worker(workerUrl, { type: "module", name: "validate" }),
     });
     const { validate } = this.#validator;
-    this.#listener = new ReceiverListener({ ...options, registry: this.sources, validate });
+    this.#listener = new ReceiverListener({
+      ...options,
+      registry: this.sources,
+      validate,
+      serving: (name) =>
+        this.#isReplica ? undefined : reportServing(name, this.sources, options.verdicts),
+    });
     const { folder, sender, pullLog: log } = options;
     const streams = { ...options.streams, registry: this.sources, validate, sender };
     const host = { folder, log, streams, clock: monotonicClock, random: Math.random };

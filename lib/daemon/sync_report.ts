@@ -3,6 +3,7 @@ import type { Obstacle, Sync } from "../admin/sync_schema.ts";
 import type { Suggest } from "../base/shell.ts";
 import { truncate, withoutPrefix } from "../base/text.ts";
 import type { SinkStatus } from "../plugin/sink.ts";
+import { CONTESTED_NAME_RULE } from "../publish/merge/conflict_findings.ts";
 import type { Member } from "../rollout/member.ts";
 import type { Rollout } from "../rollout/rollout.ts";
 import { summarizeNames, type WaveStatus } from "../rollout/rollout_status.ts";
@@ -14,7 +15,7 @@ import type { Commands } from "./command_flags.ts";
 import type { DiskState } from "./config/config_follower.ts";
 import { checkAdvice } from "./sink_manager.ts";
 
-/** Obstacles listed per kind. */
+/** Warnings listed, and obstacles listed per kind. */
 const MAX_LISTED = 20;
 
 /** Longest text from a peer, in UTF-16 code units. */
@@ -34,6 +35,7 @@ export async function reportSync(sources: AdminServiceSources, commands: Command
   return {
     synced: all.length === 0 && snapshot !== undefined,
     waitingFor: [...byKind.values()].flatMap((some) => some.slice(0, MAX_LISTED)),
+    ...warningsOf(sources),
     ...(snapshot && { snapshot: snapshot.id }),
     sinks: snapshot?.settings.sinks.length ?? 0,
     peers: sources.sessions().filter(({ sink, desired }) => sink === undefined && desired).length,
@@ -42,6 +44,24 @@ export async function reportSync(sources: AdminServiceSources, commands: Command
     ...(disk.kind === "loaded" && snapshot &&
       { files: { ...disk.digest, include: snapshot.settings.include } }),
   };
+}
+
+/** Lists the run-time errors, then the contested names, which also leave resources unserved. */
+function warningsOf(
+  { findings, publisher }: AdminServiceSources,
+): Pick<Sync, "warnings" | "moreWarnings"> {
+  const all = [...publisher().status().store.findings, ...findings()];
+  const relevant = [
+    ...all.filter(({ severity }) => severity === "error"),
+    ...all.filter(({ rule }) => rule === CONTESTED_NAME_RULE),
+  ];
+  const warnings = relevant.slice(0, MAX_LISTED).map(({ rule, subject, message, hint }) => ({
+    rule,
+    ...(subject !== undefined && { subject }),
+    message: truncate(hint === undefined ? message : `${message}; ${hint}`, MAX_PEER_TEXT),
+  }));
+  const moreWarnings = relevant.length - warnings.length;
+  return { warnings, ...(moreWarnings > 0 && { moreWarnings }) };
 }
 
 function* configObstacles(

@@ -58,6 +58,20 @@ export class Sites {
     site.replace(active.set);
   }
 
+  /** Counts the resources that differ between a member and its site, unless it is the active one. */
+  standbyDifference(member: KnownSource): number | undefined {
+    const site = this.of(member);
+    if (site === undefined || this.#active.get(site) === member) return undefined;
+    const [own, served] = [member.set.collections, site.set.collections];
+    let count = 0;
+    for (const kind of new Set([...own.keys(), ...served.keys()])) {
+      const [a, b] = [own.get(kind), served.get(kind)];
+      const diff = a && b && a.diff(b);
+      count += diff ? diff.changed.length + diff.removed.length : (a ?? b)!.size;
+    }
+    return count;
+  }
+
   /** Returns the status of any source. A site has the connection state of its active member. */
   status(source: KnownSource): SourceStatus {
     const active = this.#active.get(source);

@@ -182,6 +182,12 @@ export class Sources implements SourceRegistry, AsyncDisposable {
     }));
   }
 
+  /** Returns the status of a known source. `differing` is set for a standby member of a site. */
+  standing(name: string): (SourceStatus & { readonly differing: number | undefined }) | undefined {
+    const source = this.#sources.get(name);
+    return source && { ...source.status(), differing: this.#sites.standbyDifference(source) };
+  }
+
   /** Returns the identity of a known source. */
   find(name: string): Pick<KnownSource, "name" | "namedBy" | "site"> | undefined {
     return this.#sources.get(name);

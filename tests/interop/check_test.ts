@@ -133,6 +133,15 @@ interopTest(
   },
 );
 
+/** Lists the files with their times. Omits folders, which the store's periodic probe touches. */
+function fileTimes(folder: string): unknown[] {
+  return Array.from(Deno.readDirSync(folder)).flatMap(({ name, isDirectory }) => {
+    const path = `${folder}/${name}`;
+    if (name === "probe.tmp") return [];
+    return isDirectory ? fileTimes(path) : [[path, Deno.statSync(path).mtime]];
+  });
+}
+
 interface Link {
   readonly state: string;
   readonly lastError?: string;
@@ -184,10 +193,7 @@ interopTest("check: a running edge and its receiver see no change", [], async ()
     return {
       receiver: { sources, alerts, withheld, snapshot },
       edge: (await active.status())["sinks"],
-      store: Array.from(Deno.readDirSync(store), ({ name }) => [
-        name,
-        Deno.statSync(`${store}/${name}`).mtime,
-      ]),
+      store: fileTimes(store),
       logs: [receiver, active].map(({ process }) =>
         process.objects.filter(({ level }) => !/debug/i.test(String(level)))
       ),
@@ -198,7 +204,7 @@ interopTest("check: a running edge and its receiver see no change", [], async ()
   assertEquals(own.code, 0, own.stdout + own.stderr);
   // A disconnected member, an unseen member, and the source that the warm-up waits for.
   for (const instance of ["b", "c", "late"]) {
-    await assertCases(folder, { one: [{ address }, /permissions$/] }, {
+    await assertCases(folder, { one: [{ address }, /permissions( serving)?$/] }, {
       instance,
       services: SERVICES,
     });

@@ -69,6 +69,7 @@ export async function check(options: CheckOptions, { out, err }: Screens): Promi
     if (isText) await out.write(describeEntry(reports.at(-1)!, out.colours));
   }
   const ok = snapshot !== undefined && errors.length === 0 &&
+    (reports.length > 0 || !options.strict) &&
     reports.every((report) => passes(report, options.strict));
   await out.write(
     isText

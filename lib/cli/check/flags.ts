@@ -1,6 +1,6 @@
 /** Flags of `pinnace check`. */
 import type { Command } from "commander";
-import { requiredConfig, withConfig } from "../config_flags.ts";
+import { requiredConfig, withConfig, withFilenameAlias } from "../config_flags.ts";
 import { withExamples } from "../examples.ts";
 import type { Exit } from "../exit.ts";
 import { collect, formatOption } from "../flags.ts";
@@ -17,12 +17,12 @@ interface CheckFlags {
 const MAX_TIMEOUT = 3_600_000;
 
 export function addCheckCommand(program: Command, exit: Exit): void {
-  const command = withConfig(program.command("check"))
+  const command = withFilenameAlias(withConfig(program.command("check")))
     .argument("[file]", "Configuration file or directory, instead of --config")
     .option("--sink <name>", "Check only this sink (repeatable)", collect)
     .option("--source <name>", "Check only this pulled source (repeatable)", collect)
     .option("--timeout <duration>", "Time for each connection and answer (default: as in run)")
-    .option("--strict", "Also fail on warnings and on steps that cannot be verified")
+    .option("--strict", "Also fail on warnings, on unverified steps, and if there are no sinks")
     .addOption(formatOption("json"))
     .description("Test the connection to each sink, step by step, without pushing");
   withExamples(

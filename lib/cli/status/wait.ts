@@ -38,6 +38,7 @@ export async function waitForSync(
   let sync: Sync;
   try {
     sync = await poll(options, clock, (now) => err.write(linesOf(now, "waiting: ")));
+    await err.write(warningLines(sync));
     if (!sync.synced) {
       const lead = `error: the configuration is not in effect after ${duration(options.timeout)}:`;
       await err.write(`${lead}\n${linesOf(sync, "  ")}`);
@@ -114,6 +115,14 @@ function withoutAnswer(message: string): Sync {
 
 function linesOf({ waitingFor }: Sync, lead: string): string {
   return waitingFor.map(({ message }: Obstacle) => `${lead}${escapeControls(message)}\n`).join("");
+}
+
+function warningLines({ warnings = [], moreWarnings }: Sync): string {
+  const lines = warnings.map(({ rule, subject = "", message }) =>
+    `${message.includes(subject) ? "" : `${subject}: `}${message} [${rule}]`
+  );
+  if (moreWarnings) lines.push(`${moreWarnings} more; \`pinnace status --verbose\` lists them`);
+  return lines.map((line) => `warning: ${escapeControls(line)}\n`).join("");
 }
 
 function describeSuccess({ snapshot, sinks, peers }: Sync): string {

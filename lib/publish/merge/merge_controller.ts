@@ -3,7 +3,7 @@ import type { Log } from "../../log/log.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { MergeMode, ReceiveSettings } from "../../model/settings.ts";
 import { Origins } from "./origins.ts";
-import { type Overlap, Union } from "./union.ts";
+import { type Hidden, type Overlap, Union } from "./union.ts";
 import type { Merger } from "../source_states.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { FindingLog } from "../../log/finding_log.ts";
@@ -69,6 +69,11 @@ export class MergeController implements Disposable {
   /** Counts the conflicts by pair of sources. */
   overlaps(): readonly Overlap[] {
     return this.#union?.overlaps() ?? [];
+  }
+
+  /** Returns a source's resources that lost a conflict. */
+  hidden(source: string): Iterable<Hidden> {
+    return this.#union?.hidden(source) ?? [];
   }
 
   /** Logs the conflicts, skipping those that were already logged and still exist. */

@@ -51,6 +51,14 @@ export interface Overlap {
   readonly different: number;
 }
 
+/** A resource that is not served because another source owns its name, or else its `host`. */
+export interface Hidden {
+  readonly kind: string;
+  readonly name: string;
+  readonly host?: string;
+  readonly winner: string;
+}
+
 /** Maximum number of findings listed per rule. The rest are only counted. */
 const MAX_FINDINGS = 50;
 
@@ -180,6 +188,24 @@ export class Union {
       for (const { leader, offer } of union.hostConflicts(Infinity)) count(leader, offer);
     }
     return this.#overlaps = [...pairs.values()];
+  }
+
+  /** Returns a source's resources that lost a conflict, unless an identical one is served. */
+  *hidden(source: string): Iterable<Hidden> {
+    for (const [kind, union] of this.#kinds) {
+      const identical = new Set<string>();
+      for (const { name, owner, others } of union.nameConflicts(Infinity)) {
+        const own = others.find((offer) => offer.source.name === source);
+        if (own === undefined) continue;
+        if (own.resource.version === owner.resource.version) identical.add(name);
+        else yield { kind, name, winner: owner.source.name };
+      }
+      for (const { offer, host, leader } of union.hostConflicts(Infinity)) {
+        const { name } = offer.resource;
+        if (offer.source.name !== source && !identical.has(name)) continue;
+        yield { kind, name, host, winner: leader.source.name };
+      }
+    }
   }
 
   /** Returns the source served under this name, if any. For a merged entry, it is the leader's. */

@@ -21,4 +21,29 @@ export interface AdmissionReport {
   readonly maxMessage?: number | undefined;
   /** The instance or address of another process that is connected under the source's name. */
   readonly usedBy?: string | undefined;
+  /** Absent if the source has never pushed, and on a replica, which NACKs what it cannot write. */
+  readonly serving?: ServingReport | undefined;
+}
+
+/** The state of the resources that a source last pushed. It names no other source or its data. */
+export interface ServingReport {
+  /** The NACK of a push that no later push has superseded. */
+  readonly refused?: string | undefined;
+  /** An update of the source or its site that the guard holds. */
+  readonly held?:
+    | { readonly id: string; readonly removed: number; readonly of: number }
+    | undefined;
+  /** Set for an inactive member of a site. `differing` counts the names on which they disagree. */
+  readonly standby?: { readonly site: string; readonly differing: number } | undefined;
+  /** The resources that lost a conflict, grouped by its cause. */
+  readonly conflicts: readonly LostConflicts[];
+}
+
+export interface LostConflicts {
+  readonly over: "name" | "host";
+  /** Whether the winner is the receiver's own configuration, and not another source. */
+  readonly toLocal: boolean;
+  readonly count: number;
+  /** The first few, as `Kind namespace/name`, followed by the host if that is contested. */
+  readonly examples: readonly string[];
 }

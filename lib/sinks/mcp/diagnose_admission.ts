@@ -15,6 +15,7 @@ import {
   warning,
 } from "../../plugin/diagnosis/step.ts";
 import type { AdmissionReport } from "../../server/services/admission.ts";
+import { servingSchema, servingSteps } from "./diagnose_serving.ts";
 
 const reportSchema: z.ZodType<AdmissionReport> = z.object({
   receiver: z.string(),
@@ -24,6 +25,7 @@ const reportSchema: z.ZodType<AdmissionReport> = z.object({
   collections: z.array(z.string()),
   maxMessage: z.number().optional(),
   usedBy: z.string().optional(),
+  serving: servingSchema.optional(),
 });
 
 const NAMED_BY: ReadonlyMap<string, string> = new Map([
@@ -46,8 +48,9 @@ export function admissionSteps(
 ): readonly Step[] | undefined {
   const report = parseReport(response);
   if (report === undefined) return undefined;
-  const { receiver, source, namedBy, usedBy } = report;
+  const { receiver, source, namedBy, usedBy, serving } = report;
   const accepted = `accepted as ${source}, ${NAMED_BY.get(namedBy) ?? `by ${namedBy}`}`;
+  const permissions = permissionsStep(report, config, context);
   return [
     usedBy === undefined ? ok("authorization", accepted) : warning(
       "authorization",
@@ -56,7 +59,8 @@ export function admissionSteps(
         "replacing each other",
     ),
     ok("protocol", `the Pinnace receiver ${receiver} serves MCP ResourceSink`),
-    permissionsStep(report, config, context),
+    permissions,
+    ...serving && permissions.status !== "failed" ? servingSteps(serving) : [],
   ];
 }
 

@@ -11,7 +11,7 @@ import type { SourceRegistry } from "../../ingest/registry.ts";
 import { monotonicClock } from "../../base/clock.ts";
 import { ListenError } from "../../net/listen/listener.ts";
 import type { DestinationSlot } from "../../plugin/destination.ts";
-import { Receiver } from "./receiver.ts";
+import { Receiver, type ReceiverOptions } from "./receiver.ts";
 import type { ReceivedStreamInfo } from "./receiver_observer.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
 import { PushServer } from "../../net/grpc/server.ts";
@@ -27,7 +27,7 @@ import { fixedPart } from "../../net/listen/live_access.ts";
 import { SourceAccess, type SourceAccessOptions } from "./source_access.ts";
 
 export interface ReceiverListenerOptions
-  extends Omit<ListenersOptions, "server">, SourceAccessOptions {
+  extends Omit<ListenersOptions, "server">, SourceAccessOptions, Pick<ReceiverOptions, "serving"> {
   readonly registry: SourceRegistry;
   readonly inbound: DestinationSlot;
   readonly validate: PushValidator;
@@ -133,6 +133,7 @@ export class ReceiverListener implements AsyncDisposable {
         collections: receive.collections.length > 0 ? receive.collections : ALL_COLLECTIONS,
         registry: rejectSelf(registry, instance),
         inbound,
+        serving: this.#options.serving,
         validate,
         sender,
         observer,

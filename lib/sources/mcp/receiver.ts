@@ -1,6 +1,10 @@
 /** The MCP ResourceSink service. Identifies and authorizes each source, and tracks its streams. */
 import { RESOURCE_SINK_PATH } from "../../server/services/method_paths.ts";
-import { ADMISSION_PATH, type AdmissionReport } from "../../server/services/admission.ts";
+import {
+  ADMISSION_PATH,
+  type AdmissionReport,
+  type ServingReport,
+} from "../../server/services/admission.ts";
 import { respond } from "../../net/grpc/one_request.ts";
 import { INSTANCE_HEADER } from "../../model/stream_headers.ts";
 import { scopeKey } from "../../model/access.ts";
@@ -43,6 +47,8 @@ export interface ReceiverOptions {
   readonly maxQueuedBytes?: number;
   /** The size limit of a push, in bytes, as reported to `pinnace check`. */
   readonly maxMessage?: number;
+  /** Returns the state of a source's resources, as reported to `pinnace check`. */
+  readonly serving?: ((source: string) => ServingReport | undefined) | undefined;
 }
 
 /** The maximum number of source histories. The least recently connected is evicted first. */
@@ -136,6 +142,7 @@ export class Receiver implements AsyncDisposable {
       ...{ receiver, source: name, namedBy, namespaces, maxMessage },
       collections: this.#collectionsOf(kinds),
       usedBy: other && (other.instance ?? other.address),
+      serving: this.#options.serving?.(name),
     };
     respond(stream, new TextEncoder().encode(JSON.stringify(report)));
   }

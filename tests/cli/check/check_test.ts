@@ -341,6 +341,14 @@ Deno.test("check: a configuration without sinks, or with errors, says so", async
     stdout: "nothing was checked: the configuration has no sinks\n",
     stderr: "",
   });
+  const strict = await pinnace(
+    "check",
+    "--strict",
+    "-f",
+    await writeConfig(folder, { services: [] }),
+  );
+  assertEquals([strict.code, strict.stderr], [1, ""]);
+  assertStringIncludes(strict.stdout, "has no sinks, which --strict does not allow");
   const path = await writeConfig(folder, { sinks: ["${PINNACE_TEST_UNSET}:9901"] });
   const text = await pinnace("check", path);
   assertEquals([text.code, text.stdout], [

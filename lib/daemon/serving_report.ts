@@ -1,0 +1,53 @@
+/** Tells a source which of its acknowledged resources this receiver does not serve. */
+import { truncate } from "../base/text.ts";
+import { siteSourceName } from "../ingest/source_rules.ts";
+import type { Sources } from "../ingest/sources.ts";
+import type { Hidden } from "../publish/merge/union.ts";
+import { LOCAL_PART } from "../publish/source_states.ts";
+import type { HeldCandidate } from "../publish/types.ts";
+import type { LostConflicts, ServingReport } from "../server/services/admission.ts";
+
+/** The publisher's decisions about the updates of sources. */
+export interface Verdicts {
+  readonly held: () => readonly HeldCandidate[];
+  readonly hidden: (source: string) => Iterable<Hidden>;
+}
+
+/** Resources named per cause. The rest are only counted. */
+const MAX_EXAMPLES = 5;
+
+/** In UTF-16 code units. */
+const MAX_TEXT = 500;
+
+/** Returns undefined for an unknown source. */
+export function reportServing(
+  name: string,
+  sources: Pick<Sources, "standing">,
+  verdicts: Verdicts,
+): ServingReport | undefined {
+  const standing = sources.standing(name);
+  if (standing === undefined) return undefined;
+  const { site, differing } = standing;
+  const refused = standing.refused && truncate(standing.refused.message, MAX_TEXT);
+  const standby = site === undefined || differing === undefined ? undefined : { site, differing };
+  // The site's holds and conflicts concern another member's resources unless the two sets are equal.
+  if (differing) return { refused, standby, conflicts: [] };
+  const part = site === undefined ? name : siteSourceName(site);
+  const hold = verdicts.held().find((one) => one.part === part);
+  const held = hold && { id: hold.id, removed: hold.verdict.removed, of: hold.verdict.of };
+  // During a hold, the conflicts are those of an earlier update.
+  return { refused, standby, held, conflicts: held ? [] : summarize(verdicts.hidden(part)) };
+}
+
+function summarize(hidden: Iterable<Hidden>): LostConflicts[] {
+  const causeOf = ({ host, winner }: Hidden) =>
+    ({ over: host === undefined ? "name" : "host", toLocal: winner === LOCAL_PART }) as const;
+  const groups = Map.groupBy(hidden, (one) => JSON.stringify(causeOf(one)));
+  return Array.from(groups.values(), (all) => ({
+    ...causeOf(all[0]!),
+    count: all.length,
+    examples: all.slice(0, MAX_EXAMPLES).map(({ kind, name, host }) =>
+      truncate(`${kind} ${name}${host === undefined ? "" : ` (${host})`}`, MAX_TEXT)
+    ),
+  }));
+}
