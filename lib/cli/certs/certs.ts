@@ -46,7 +46,7 @@ export interface IssueFlags extends RenewFlags {
 }
 
 const ROTATION_HINT = "this CA cannot renew it, and peers reject any other until they trust it; " +
-  'see "Rotation" in docs/tls.md';
+  "to change the CA, first add it to the ca.crt of every peer";
 
 /** Creates a CA. There is no way to replace one, because its key cannot be recovered. */
 export function createCa(folder: string, flags: CreateCaFlags, now = Date.now()): Promise<number> {

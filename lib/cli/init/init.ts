@@ -122,9 +122,16 @@ function needsNewCa(flags: SiteFlags): boolean {
   return !(flags.ca ?? flags.caKey ?? Object.values(caPaths(flags)).some(exists));
 }
 
-/** Throws if a new CA would be created where a nearby one is most likely meant. */
+/** Throws if a new CA would be created where an existing one is most likely meant. */
 function refuseSecondCa(tls: string, isEdge: boolean, flags: SiteFlags): void {
   const [near] = needsNewCa(flags) ? casNear(tls) : [];
+  // A new CA would cut this instance off from every peer that it has.
+  if (needsNewCa(flags) && exists(join(tls, "tls.crt"))) {
+    throw new SetupError(`there is no CA in ./${CA_FOLDER} to reissue the certificate in ${tls}`, [
+      near === undefined ? "name the CA that issued it with --ca" : useCaHint(near),
+      "to start again with a CA that no peer trusts yet, first run: pinnace certs ca",
+    ]);
+  }
   const isInSite = deployedFolderOf(CA_FOLDER) !== undefined;
   if (near === undefined || !(isEdge || isInSite)) return;
   throw new SetupError(`there is no CA in ./${CA_FOLDER}, but there is one in ${near}`, [

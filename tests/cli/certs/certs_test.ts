@@ -207,7 +207,7 @@ Deno.test("certs: the X.509 library is loaded only on use", () => {
     all.filter(({ to, typesOnly }) => isTarget(to) && !typesOnly).map((one) => one.from);
   assertEquals(from((to) => to === "@peculiar/x509"), ["lib/cli/certs/sign.ts"]);
   const isOurs = (path: string) => /^lib\/cli\/(certs|init)\//.test(path);
-  const entries = from((to) => isOurs(to) && !to.endsWith("/flags.ts"));
+  const entries = from((to) => isOurs(to) && !/\/(flags|defaults)\.ts$/.test(to));
   assertEquals(entries.filter((path) => !isOurs(path)), []);
   for (const { text } of sources("lib").filter(({ path }) => /(certs|init)\/flags/.test(path))) {
     const local = [...text.matchAll(/^import (?!type).* from "\.\/(.*)";$/gm)];

@@ -190,3 +190,17 @@ Deno.test("init: a receiver's hints cover istiod and the names it already has", 
   await fails(root.path, [1, /issue \S+ a.example b.example --server/], ...init("b.example"));
   assertMatch((await pinnace(...init("b.example"), "--force")).stderr, /drops a.example;/);
 });
+
+Deno.test("init: --force never replaces a certificate with one from a new CA", async () => {
+  await using root = await withCa();
+  await succeeds(...initArgs(root, "receiver", "r"));
+  await fails(
+    root.path,
+    [1, /no CA in \.\/ca to reissue/],
+    "init",
+    "receiver",
+    "--force",
+    "--dir",
+    root.at("r"),
+  );
+});
