@@ -2,6 +2,7 @@
 import type { Obstacle, Sync } from "../admin/sync_schema.ts";
 import type { Suggest } from "../base/shell.ts";
 import { truncate, withoutPrefix } from "../base/text.ts";
+import { FILE_MOUNT_RULE, findStaleMount } from "../config/files/file_mounts.ts";
 import type { SinkStatus } from "../plugin/sink.ts";
 import { CONTESTED_NAME_RULE } from "../publish/merge/conflict_findings.ts";
 import type { Member } from "../rollout/member.ts";
@@ -46,14 +47,15 @@ export async function reportSync(sources: AdminServiceSources, commands: Command
   };
 }
 
-/** Lists the run-time errors, then the contested names, which also leave resources unserved. */
+/** Lists the run-time errors, then the warnings that can also leave resources unserved. */
 function warningsOf(
-  { findings, publisher }: AdminServiceSources,
+  { findings, publisher, reload }: AdminServiceSources,
 ): Pick<Sync, "warnings" | "moreWarnings"> {
   const all = [...publisher().status().store.findings, ...findings()];
   const relevant = [
     ...all.filter(({ severity }) => severity === "error"),
     ...all.filter(({ rule }) => rule === CONTESTED_NAME_RULE),
+    ...reload()?.findings.filter(({ rule }) => rule === FILE_MOUNT_RULE) ?? [],
   ];
   const warnings = relevant.slice(0, MAX_LISTED).map(({ rule, subject, message, hint }) => ({
     rule,
@@ -66,7 +68,7 @@ function warningsOf(
 
 function* configObstacles(
   disk: DiskState,
-  { reload, publisher, withheld }: AdminServiceSources,
+  { config: path, reload, publisher, withheld }: AdminServiceSources,
   { offline }: Commands,
 ): Iterable<Obstacle> {
   const config = (message: string) => ({ kind: "config", message });
@@ -80,6 +82,8 @@ function* configObstacles(
     const error = first ? ` (${where}${first.message})` : "";
     yield config(`the files have errors${error}; to list them, run: ${offline("validate")}`);
   }
+  const stale = findStaleMount(path, reload()?.findings ?? []);
+  if (stale !== undefined) yield config(`${stale.message}; ${stale.hint}`);
   const { held, heldParts = [] } = publisher().status();
   for (const { part, message } of held ? [held, ...heldParts] : heldParts) {
     yield { kind: "held", ...(part !== undefined && { subject: part }), message };

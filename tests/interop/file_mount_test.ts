@@ -1,5 +1,5 @@
 /** Runs Pinnace on real bind mounts, as Docker and the kubelet make them. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { folder } from "../cli/command.ts";
 import { runArguments } from "./lib/pinnace.ts";
 import { Process } from "./lib/process.ts";
@@ -59,6 +59,9 @@ Deno.test("file mounts: a single-file mount is reported, and a folder mount is n
     await using process = serve("same.yaml");
     await logged(process, /status and metrics/);
     await Deno.rename(at("more.yaml"), at("host.yaml"));
+    const wait = start("status", "--wait", "--timeout", "0s", "--admin", "127.0.0.1:15014");
+    assertEquals((await wait.end()).code, 1);
+    assertMatch(wait.text.join("\n"), /since replaced, .*; mount the folder instead/);
     await logged(process, /since replaced, so the old content is in use: same\.yaml/);
   });
 });

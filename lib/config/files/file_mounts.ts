@@ -18,15 +18,33 @@ type MountState = "plain" | "mounted" | "replaced";
 /** The device of each folder, so that one pass looks it up once. */
 type Devices = Map<string, number>;
 
+export const FILE_MOUNT_RULE = "config/file-mount";
+
+const REPLACED = "mounted as a single file and since replaced, so the old content is in use";
+
+/**
+ * Returns the warning about a file that was replaced under its mount, if there is one. The `main`
+ * file is examined at once, because the `findings` of the last load may predate the replacement.
+ */
+export function findStaleMount(main: string, findings: readonly Finding[]): Finding | undefined {
+  return mountState(main, new Map()) === "replaced"
+    ? warning("replaced", [{ path: main, name: main }])
+    : findings.find(({ rule, message }) =>
+      rule === FILE_MOUNT_RULE && message.startsWith(REPLACED)
+    );
+}
+
 export class FileMounts {
   #states = new Map<string, MountState>();
+  #isOutdated = false;
 
-  /** Returns warnings for the mounted files. Examines only the paths that are new or changed. */
+  /** Returns warnings for the mounted files. Examines only new paths, unless `differ` saw a change. */
   findings(files: readonly ConfigFile[]): Finding[] {
     const devices: Devices = new Map();
-    const known = this.#states;
+    const known = this.#isOutdated ? undefined : this.#states;
+    this.#isOutdated = false;
     this.#states = new Map(
-      files.map(({ path }) => [path, known.get(path) ?? mountState(path, devices)]),
+      files.map(({ path }) => [path, known?.get(path) ?? mountState(path, devices)]),
     );
     return (["replaced", "mounted"] as const).flatMap((state) => {
       const found = files.filter(({ path }) => this.#states.get(path) === state);
@@ -37,22 +55,22 @@ export class FileMounts {
   /** Examines the known files again, and returns whether the findings would change. */
   differ(): boolean {
     const devices: Devices = new Map();
-    const count = this.#states.size;
-    for (const [path, state] of this.#states) {
-      if (mountState(path, devices) !== state) this.#states.delete(path);
-    }
-    return this.#states.size !== count;
+    return this.#isOutdated ||= this.#states.entries()
+      .some(([path, state]) => mountState(path, devices) !== state);
   }
 }
 
-function warning(state: "mounted" | "replaced", files: readonly ConfigFile[]): Finding {
+function warning(
+  state: "mounted" | "replaced",
+  files: readonly Pick<ConfigFile, "name" | "path">[],
+): Finding {
   const names = listFirst(files.map(({ name }) => name), 5);
   return {
     severity: "warning",
-    rule: "config/file-mount",
+    rule: FILE_MOUNT_RULE,
     message: state === "mounted"
       ? `mounted as a single file, so edits that replace the file are not seen: ${names}`
-      : `mounted as a single file and since replaced, so the old content is in use: ${names}`,
+      : `${REPLACED}: ${names}`,
     hint: "mount the folder instead (in Kubernetes, remove subPath), and restart",
     position: { file: files[0]!.path },
   };
