@@ -67,7 +67,7 @@ function inputNodes({ status, now }: PageInput): Node[] {
       url: href("peers", { q: source.name }),
       text: [
         count(source.resources["ServiceEntry"] ?? 0, "service"),
-        source.activeMember && ` from ${source.activeMember}`,
+        source.activeMember && `, active member ${source.activeMember}`,
         source.lastPushAt && [", last push ", age(source.lastPushAt, now), " ago"],
       ],
     })),

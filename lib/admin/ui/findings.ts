@@ -1,5 +1,6 @@
 /** The errors and warnings, with their file and line. */
 import { dirname, sep } from "node:path";
+import { FILE_MOUNT_RULE } from "../../config/files/file_mounts.ts";
 import type { Status } from "../status.ts";
 import {
   action,
@@ -35,7 +36,7 @@ export function findingsPage({ status, query }: PageInput): Page {
       findingTable(items, status),
       pager,
       action({ purpose: "Explain a rule", command: `pinnace rules ${first.rule}` }),
-      items.some(({ runtime }) => !runtime) &&
+      items.some(({ runtime, rule }) => !runtime && rule !== FILE_MOUNT_RULE) &&
       action({ purpose: "Check your fix", command: configCommand(status, "validate") }),
     ];
   return {

@@ -34,6 +34,9 @@ import { serviceLink } from "./service_summary.ts";
 const MAX_DETAILED = 5;
 const MAX_LISTED = 50;
 
+/** A lag that begins this soon after the start is taken to predate it. In milliseconds. */
+const STARTUP_MS = 10_000;
+
 export function overviewPage(input: PageInput): Page {
   const problems = problemsOf(input);
   const rest = problems.slice(MAX_DETAILED);
@@ -68,8 +71,9 @@ function alertCard(problem: Problem, input: PageInput): Markup {
   const lasting = since !== undefined && html`<span>for ${age(since, input.now)}</span>`;
   const details = facts({
     Why: brief(reason),
-    Lacks: consumers && lacking(consumers),
+    "Out of date": consumers && lacking(consumers),
     ...(consumers && relatedChange(consumers, since, input)),
+    Next: problem.advice,
     "Would remove": removes &&
       [commas(removes, removes.length), removes.length >= MAX_NAMED && ", …"],
   });
@@ -90,17 +94,20 @@ function lacking(consumers: readonly Consumer[]): Content {
 function relatedChange(
   consumers: readonly Consumer[],
   since: string | undefined,
-  { sources, now }: PageInput,
+  { status, sources, now }: PageInput,
 ): Record<string, Content> {
   const events = sources.events({});
   const had = consumers.map(({ acknowledged }) =>
     events.findIndex(({ id }) => id === acknowledged?.id)
   );
   const after = Math.max(-1, ...had);
+  // A sink that has been behind since the start may also have missed changes before it.
+  const isKnown = after >= 0 ||
+    (since !== undefined && Date.parse(since) > Date.parse(status.startedAt) + STARTUP_MS);
   const missed =
     (after >= 0 ? events.slice(0, after) : events.filter(({ at }) => since && at >= since))
       .filter(({ seq, resources }) =>
-        seq > 1 && Object.values(resources).some((some) => some.count)
+        isKnown && seq > 1 && Object.values(resources).some((some) => some.count)
       );
   const event = missed.at(-1) ?? events[0];
   if (event === undefined || event.seq === 1) return {};

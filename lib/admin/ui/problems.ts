@@ -4,6 +4,7 @@
  */
 import { duration } from "../../base/display.ts";
 import { forgetArguments } from "../../base/shell.ts";
+import { FILE_MOUNT_RULE } from "../../config/files/file_mounts.ts";
 import { ALERT_TITLES } from "../../publish/alert_titles.ts";
 import type { Alert } from "../../publish/types.ts";
 import type { Consumer } from "../consumer.ts";
@@ -22,6 +23,8 @@ export interface Problem {
   readonly since?: string | undefined;
   /** Set if a sink or peer lacks data. Empty for a sink that has no connection. */
   readonly consumers?: readonly Consumer[];
+  /** Advice that needs no command. */
+  readonly advice?: string;
   /** The first resources that a held change would remove. */
   readonly removes?: readonly string[] | undefined;
   readonly action?: Action | undefined;
@@ -62,6 +65,11 @@ function* collect(input: PageInput): Iterable<Problem> {
 /** Sinks and peers are reported from their state, which is sooner and names them. */
 const REPLACED_ALERTS = ["sinkBehind", "refused"];
 
+const RETRY = {
+  advice: "Change or revert what it rejected. If the fault was its own, make it reconnect: " +
+    "rejected content is not sent twice on a stream.",
+};
+
 const VERBS: Readonly<Record<string, string>> = {
   Connecting: "has not connected",
   Rejecting: "rejected a push",
@@ -90,7 +98,7 @@ function* sinkProblems(status: Status, states: States): Iterable<Problem> {
       since,
       consumers: states.streamsOf(name),
       more,
-      ...(label !== "Rejecting" && { action }),
+      ...(label === "Rejecting" ? RETRY : { action }),
     };
   }
 }
@@ -105,7 +113,15 @@ function* peerProblems({ peers }: Status, states: States): Iterable<Problem> {
     const more = others.length === 0 ? "" : `, like ${count(others.length, "other")}`;
     const title = `Peer ${name} ${verbOf(label)}${more}`;
     const consumers = [states.streamOf(key) ?? []].flat();
-    yield { tone, title, reason, since, consumers, more: "peers" };
+    yield {
+      tone,
+      title,
+      reason,
+      since,
+      consumers,
+      more: "peers",
+      ...(label === "Rejecting" && RETRY),
+    };
   }
 }
 
@@ -134,6 +150,9 @@ function* findingProblems(status: Status): Iterable<Problem> {
       action: { purpose: "Check your fix", command: configCommand(status, "validate") },
       more: "findings",
     };
+  }
+  for (const { message, hint } of status.findings.filter(({ rule }) => rule === FILE_MOUNT_RULE)) {
+    yield { tone: "warn", title: "Edits may go unseen", reason: `${message}; ${hint}` };
   }
   const others = errors.filter(({ runtime }) => runtime);
   if (others.length === 0) return;
@@ -197,7 +216,7 @@ function actionFor(
       const id = source?.held?.id ?? subject ?? status.held?.id;
       return id === undefined
         ? undefined
-        : run("Undo the edit, or confirm it", "snapshots", "confirm", id);
+        : run("Undo the cause, or confirm the removal", "snapshots", "confirm", id);
     }
     case "staleSource":
       return status.sources.some((one) => one.name === subject && canForget(one))

@@ -52,9 +52,9 @@ Deno.test("status page: follows a change to sinks and peers that are down, late 
     const text = textOf(overview);
     assertMatch(
       text,
-      /Alerts Sink prod-us is down for \S+ Details Why .*ECONNREFUSED.* Missed changed shop\/orders; added shop\/stock, \S+ ago, by pinnace.yaml/,
+      /Alerts Sink prod-us is down for \S+ Details Why .*ECONNREFUSED.* Last change changed shop\/orders; added shop\/stock, \S+ ago, by pinnace.yaml/,
     );
-    assertMatch(text, /rejected a push .* Lacks shop\/orders, shop\/stock /);
+    assertMatch(text, /rejected a push .* Out of date shop\/orders, shop\/stock /);
     assertMatch(text, /Delivery pinnace.yaml Loaded .* Pinnace Serving 3 services .* prod-us Down/);
     assertEquals(commandsOf(overview), [`pinnace check --sink prod-us --config ${edge.config}`]);
   });
