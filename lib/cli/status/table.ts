@@ -80,7 +80,7 @@ function section(
 
 /** A truncated command cannot be pasted, so the terminal wraps it, unless the height is limited. */
 function staysWhole(pieces: readonly Cell[], { rows }: StatusLayout): boolean {
-  return rows === undefined && /\b(?:pinnace|kubectl) [a-z-]/.test(pieces.map(textOf).join(""));
+  return rows === undefined && /\b(?:pinnace|kubectl) [a-z]/.test(pieces.map(textOf).join(""));
 }
 
 function lineOf(pieces: readonly Cell[], layout: StatusLayout): string {

@@ -42,11 +42,6 @@ export function problem(rule: RuleInfo, about: Named, message: string, hint: str
   return { kind, subject, rule: rule.id, severity: rule.severity, message, hint };
 }
 
-/** Replaces the program in the hint's command, which would otherwise use the current context. */
-export function withKubectl(one: Problem, kubectl: string): Problem {
-  return one.hint ? { ...one, hint: one.hint.replace(": kubectl ", () => `: ${kubectl} `) } : one;
-}
-
 /** Joins problems into one message. */
 export function describeProblems(problems: readonly Problem[]): string {
   const lines = problems.slice(0, MAX_QUOTED).map(({ subject, message, hint }) =>

@@ -8,8 +8,7 @@ import { ruleFor, sinkFacts } from "../../model/peer_rules.ts";
 import { hasStatus } from "./api/errors.ts";
 import type { Cluster } from "./cluster.ts";
 import { describeClusterHold } from "./deletion_guard.ts";
-import { describeProblems, RULES, withKubectl } from "./findings.ts";
-import { kubectlFor } from "./kubectl.ts";
+import { describeProblems, RULES } from "./findings.ts";
 import { ownerLabel } from "./objects.ts";
 import { Reconciler } from "./reconciler.ts";
 import { Removals } from "./removals.ts";
@@ -56,7 +55,6 @@ export async function runSingleOwner(
     name,
     (id) => removals.guard.confirm(id) && reconciler.wake(),
   );
-  const kubectl = kubectlFor(kubernetes, context.folder);
   const reconciler: Reconciler<State> = new Reconciler<State>({
     ...{ cluster, owner, namespaces, settings },
     log: context.log.with({ sink: name }),
@@ -71,10 +69,7 @@ export async function runSingleOwner(
         isUnproven: isNewStore,
         now: clock.now(),
       }),
-    onOutcome: ({ delivered }, outcome) => {
-      const problems = outcome.problems.map((one) => withKubectl(one, kubectl));
-      answers.report(delivered, { ...outcome, problems });
-    },
+    onOutcome: ({ delivered }, outcome) => answers.report(delivered, outcome),
   });
   const follow = async () => {
     while (true) {

@@ -77,7 +77,7 @@ export const CHECK: Scenarios = {
     await assertCases(s.folder, {
       absent: [
         sink,
-        /no namespace absent => run: kubectl --kubeconfig \S+ create namespace absent$/,
+        /no namespace absent => as an admin.* run: kubectl create namespace absent$/,
       ],
     }, { services: s.services({ a: A }, { namespace: "absent" }) });
     const replica = { receive: { address: `127.0.0.1:${freePort()}` } };

@@ -180,9 +180,7 @@ export const DELIVERY: Scenarios = {
     const replica = await startReplica(s, "one");
     const services = [s.service("a", A, { namespace: `${s.name}-new` })];
     const edge = await startEdge(s, "a", replica, services);
-    await edge.behind(
-      /the namespace does not exist; run: kubectl --kubeconfig .+ create namespace/,
-    );
+    await edge.behind(/the namespace does not exist; run: kubectl create namespace/);
     const namespace = await s.namespace("new");
     await edge.synced();
     assertEquals(await s.entries(namespace), { a: A });

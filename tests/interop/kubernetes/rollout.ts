@@ -93,9 +93,7 @@ export const ROLLOUT: Scenarios = {
     const { edge, later } = await withSecondWave(s, [await s.sink()]);
     const namespace = `${s.name}-new`;
     await edge.edit({ services: [s.service("a", B), s.service("b", A, { namespace })] });
-    await edge.behind(
-      new RegExp(`does not exist; run: kubectl --kubeconfig .+ create namespace ${namespace}$`),
-    );
+    await edge.behind(new RegExp(`does not exist; run: kubectl create namespace ${namespace}$`));
     await assertWaveWaits(edge, later);
     assertEquals(await s.entries(), { a: B });
     await s.namespace("new");

@@ -15,7 +15,6 @@ import {
   unverified,
   warning,
 } from "../../../plugin/diagnosis/step.ts";
-import { kubectlFor } from "../kubectl.ts";
 import { MAX_IN_FLIGHT } from "../api/client.ts";
 import { hasStatus } from "../api/errors.ts";
 import { pluralOf, resourceNameOf, type Scope } from "../api/resources.ts";
@@ -55,10 +54,9 @@ export async function permissionSteps(
   const scopes = [...new Map([...local, ...possible].map((one) => [keyOf(one), one])).values()];
   const leases = isReplica ? [kubernetes.leaseNamespace ?? ownNamespace] : [];
   const access = new AccessReviews(call);
-  const kubectl = kubectlFor(kubernetes, context.folder);
   const tests = [
     () => crdStep(scopes, call),
-    () => namespaceStep([...new Set([...namespacesOf(local), ...leases])], call, kubectl),
+    () => namespaceStep([...new Set([...namespacesOf(local), ...leases])], call),
     ...leases.map((namespace) => () => leaseStep(namespace, access)),
     () => objectStep(scopes, access),
   ];
@@ -97,7 +95,6 @@ async function crdStep(scopes: readonly Scope[], call: Call): Promise<Step[]> {
 async function namespaceStep(
   namespaces: readonly string[],
   call: Call,
-  kubectl: string,
 ): Promise<Step[]> {
   if (namespaces.length === 0) return [];
   const states = new Map<string, string | undefined>();
@@ -114,7 +111,9 @@ async function namespaceStep(
   const having = (state: string) => namespaces.filter((name) => states.get(name) === state);
   const [missing, ending, hidden] = [having("missing"), having("Terminating"), having("hidden")];
   if (missing.length > 0) {
-    const remedy = `${missing.length > 1 ? "for each, " : ""}run: ${kubectl} create namespace `;
+    // The sink's own account usually may not create namespaces.
+    const each = missing.length > 1 ? "for each, " : "";
+    const remedy = `${each}as an administrator of that cluster, run: kubectl create namespace `;
     return [
       failed("namespaces", `the cluster has no namespace ${listed(missing)}`, remedy + missing[0]),
     ];
