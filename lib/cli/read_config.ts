@@ -10,6 +10,7 @@ import { istioConverter } from "../daemon/config/converter.ts";
 import { inputName, isPipe } from "./input/paths.ts";
 import { readPipe } from "./input/read_pipe.ts";
 import { escapeControls } from "../base/display.ts";
+import { withoutPrefix } from "../base/text.ts";
 
 export interface ReadConfig {
   readonly result: LoadResult;
@@ -95,8 +96,7 @@ export function withShortPath<Found extends Finding>(finding: Found): Found {
 
 /** Makes a path relative to the working directory if it is inside it. */
 export function shortPath(path: string): string {
-  const cwd = Deno.cwd() + sep;
-  return path.startsWith(cwd) ? path.slice(cwd.length) : path;
+  return withoutPrefix(path, Deno.cwd() + sep);
 }
 
 function byPosition({ position: a }: Finding, { position: b }: Finding): number {

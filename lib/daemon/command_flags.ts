@@ -9,7 +9,7 @@ import { expandTlsFiles } from "../config/settings/expand_files.ts";
 import type { TlsFiles } from "../model/settings.ts";
 import { loadX509 } from "../net/tls/load_x509.ts";
 import { pemBlocks } from "../net/tls/pem.ts";
-import { tlsPaths } from "../net/tls/tls_files.ts";
+import { MAX_FILE_SIZE, tlsPaths } from "../net/tls/tls_files.ts";
 
 /** Builds the commands in messages for the operator. They have local paths, so no peer gets them. */
 export interface Commands {
@@ -18,9 +18,6 @@ export interface Commands {
   /** For the commands that read the configuration. */
   readonly offline: Suggest;
 }
-
-/** Maximum size of a certificate file, in bytes. */
-const MAX_FILE_SIZE = 1024 * 1024;
 
 /** Returns the flags that reach and verify the admin listener at the bound address. */
 export async function listenerFlags(

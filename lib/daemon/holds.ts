@@ -2,7 +2,8 @@
 import type { Suggest } from "../base/shell.ts";
 import { completeHold } from "../publish/guard.ts";
 import type { SinkHold } from "../plugin/sink_host.ts";
-import type { Alert, Publisher } from "../publish/publisher.ts";
+import type { Publisher } from "../publish/publisher.ts";
+import { heldAlert } from "../publish/publisher_status.ts";
 
 /** The publisher, as the admin API and the alerts see it. */
 export type Publishing = Pick<Publisher, "status" | "confirm" | "flushed">;
@@ -20,6 +21,7 @@ export function withSinkHolds(
     status() {
       const status = publisher.status();
       const all = holds();
+      const sinkAlerts = all.map((hold) => heldAlert(hold, hold.part ?? hold.id));
       const held = status.held ?? all.find(({ part }) => part === undefined);
       return {
         ...status,
@@ -27,7 +29,7 @@ export function withSinkHolds(
         heldParts: [...status.heldParts ?? [], ...all.filter(({ part }) => part !== undefined)].map(
           complete,
         ),
-        alerts: [...status.alerts, ...all.map(alertOf)].map((alert) =>
+        alerts: [...status.alerts, ...sinkAlerts].map((alert) =>
           alert.kind === "held" ? complete(alert) : alert
         ),
       };
@@ -41,8 +43,4 @@ export function withSinkHolds(
       return { ok: false, message: `${id} is not held; sinks wait for confirmation of: ${ids}` };
     },
   };
-}
-
-function alertOf({ id, part = id, since, message, verdict: { lost } }: SinkHold): Alert {
-  return { kind: "held", subject: part, since, message, ...(lost && { resources: lost }) };
 }

@@ -60,18 +60,8 @@ function alertsOf(input: PublisherStatusInput): Alert[] {
     alerts.push({ kind: "storeUnwritable", since, message: `${message}; ${hint}` });
   }
   if (input.restoreFailed !== undefined) alerts.push(input.restoreFailed);
-  for (
-    const { part, since, message, verdict: { lost } } of held === undefined
-      ? heldParts
-      : [held, ...heldParts]
-  ) {
-    alerts.push({
-      kind: "held",
-      ...(part !== undefined && { subject: part }),
-      since,
-      message,
-      ...(lost && { resources: lost }),
-    });
+  for (const hold of held === undefined ? heldParts : [held, ...heldParts]) {
+    alerts.push(heldAlert(hold, hold.part));
   }
   if (failing !== undefined) {
     const message = `${failing.message} (tried ${failing.failures} times; a restart would ` +
@@ -83,6 +73,19 @@ function alertsOf(input: PublisherStatusInput): Alert[] {
     alerts.push({ kind: "saveSlow", since: running.since, message });
   }
   return alerts;
+}
+
+export function heldAlert(
+  { since, message, verdict: { lost } }: HeldCandidate,
+  subject: string | undefined,
+): Alert {
+  return {
+    kind: "held",
+    ...(subject !== undefined && { subject }),
+    since,
+    message,
+    ...(lost && { resources: lost }),
+  };
 }
 
 /** Copies a held candidate without its resources. */

@@ -1,8 +1,10 @@
 /** The errors and warnings, with their file and line. */
 import { dirname, sep } from "node:path";
+import { withoutPrefix } from "../../base/text.ts";
 import { FILE_MOUNT_RULE } from "../../config/files/file_mounts.ts";
 import type { Status } from "../status.ts";
 import {
+  type Action,
   action,
   badge,
   code,
@@ -37,7 +39,7 @@ export function findingsPage({ status, query }: PageInput): Page {
       pager,
       action({ purpose: "Explain a rule", command: `pinnace rules ${first.rule}` }),
       items.some(({ runtime, rule }) => !runtime && rule !== FILE_MOUNT_RULE) &&
-      action({ purpose: "Check your fix", command: configCommand(status, "validate") }),
+      action(checkFix(status)),
     ];
   return {
     title: "Findings",
@@ -55,9 +57,13 @@ export function findingTable(findings: readonly Finding[], status: Status): Mark
   return table("Errors and warnings", ["Severity", "Location", "Problem", "Rule"], rows);
 }
 
+export function checkFix(status: Status): Action {
+  return { purpose: "Check your fix", command: configCommand(status, "validate") };
+}
+
 /** Returns `file:line:column` as far as it is known, without the configuration's folder. */
 export function locationOf({ file, line, column }: Finding, { config }: Status): string {
-  const folder = config === undefined ? undefined : dirname(config) + sep;
-  const path = folder !== undefined && file?.startsWith(folder) ? file.slice(folder.length) : file;
+  const folder = config === undefined ? "" : dirname(config) + sep;
+  const path = file && withoutPrefix(file, folder);
   return [path, line, column].filter((part) => part !== undefined).join(":");
 }

@@ -102,13 +102,14 @@ function relatedChange(
   );
   const after = Math.max(-1, ...had);
   // A sink that has been behind since the start may also have missed changes before it.
-  const isKnown = after >= 0 ||
-    (since !== undefined && Date.parse(since) > Date.parse(status.startedAt) + STARTUP_MS);
-  const missed =
-    (after >= 0 ? events.slice(0, after) : events.filter(({ at }) => since && at >= since))
-      .filter(({ seq, resources }) =>
-        isKnown && seq > 1 && Object.values(resources).some((some) => some.count)
-      );
+  const isKnown = since !== undefined &&
+    Date.parse(since) > Date.parse(status.startedAt) + STARTUP_MS;
+  const newer = after >= 0
+    ? events.slice(0, after)
+    : events.filter(({ at }) => isKnown && at >= since);
+  const missed = newer.filter(({ seq, resources }) =>
+    seq > 1 && Object.values(resources).some((some) => some.count)
+  );
   const event = missed.at(-1) ?? events[0];
   if (event === undefined || event.seq === 1) return {};
   const diff = link(href("change", { seq: event.seq, to: event.id }), "Show the diff");

@@ -10,7 +10,7 @@ import type { Alert } from "../../publish/types.ts";
 import type { Consumer } from "../consumer.ts";
 import type { Status } from "../status.ts";
 import { EXPIRY_WARNING_MS } from "../thresholds.ts";
-import { locationOf } from "./findings.ts";
+import { checkFix, locationOf } from "./findings.ts";
 import { type Action, byUrgency, count, href } from "./markup.ts";
 import { adminCommand, configCommand, type PageInput } from "./page.ts";
 import { canForget, filesState, peerName, sourceState, States } from "./states.ts";
@@ -147,7 +147,7 @@ function* findingProblems(status: Status): Iterable<Problem> {
       tone: "bad",
       title: `The configuration has ${count(Math.max(1, inFiles.length), "error")}`,
       reason: describe(inFiles[0]),
-      action: { purpose: "Check your fix", command: configCommand(status, "validate") },
+      action: checkFix(status),
       more: "findings",
     };
   }
@@ -230,7 +230,7 @@ function actionFor(
     case "waveStalled":
       return run("Promote it anyway", ...promote, "--force");
     case "configIncomplete":
-      return { purpose: "Check your fix", command: configCommand(status, "validate") };
+      return checkFix(status);
     default:
       return undefined;
   }

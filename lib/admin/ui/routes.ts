@@ -102,9 +102,8 @@ async function inputOf(
   const published = sources.published()?.snapshot;
   const { pin, waves } = status.rollout;
   const waveSnapshots = new Map(published && [[published.id, published]]);
-  for (
-    const id of published ? [pin?.snapshot ?? [], waves.map((one) => one.snapshot)].flat() : []
-  ) {
+  const ids = published ? [pin?.snapshot ?? [], waves.map((one) => one.snapshot)].flat() : [];
+  for (const id of ids) {
     const found = waveSnapshots.get(id) ?? await sources.rollout.find(id);
     if (typeof found !== "string") waveSnapshots.set(id, found);
   }

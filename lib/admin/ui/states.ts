@@ -1,4 +1,5 @@
 /** Classifies sinks, sources and peers for display. */
+import { isSite } from "../../ingest/source_rules.ts";
 import type { Consumer } from "../consumer.ts";
 import type { Status } from "../status.ts";
 import { ACK_OVERDUE_MS } from "../thresholds.ts";
@@ -118,5 +119,5 @@ export function peerName({ sink, node, address }: Peer): string {
 
 /** Whether `pinnace sources forget` applies. A site goes with its members. */
 export function canForget({ state, via, name }: Source): boolean {
-  return state === "stale" && via === "receive" && !name.startsWith("site://");
+  return state === "stale" && via === "receive" && !isSite(name);
 }

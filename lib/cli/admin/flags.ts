@@ -1,6 +1,6 @@
 /** Flags shared by the commands that call the admin API. */
 import { type Command, Option } from "commander";
-import { refuseArgument } from "../config_flags.ts";
+import { refuseArgument, withConfig } from "../config_flags.ts";
 import type { Exit } from "../exit.ts";
 import { emptyFlagError } from "../flags.ts";
 import { looksLikePath } from "../input/paths.ts";
@@ -29,7 +29,7 @@ export function adminCommand<Flags extends AdminOptions>(
   action: (flags: Flags, names: string[]) => Promise<number>,
   exit: Exit,
 ): Command {
-  command.option("-c, --config <file|dir>", "Configuration file or directory")
+  withConfig(command)
     .addOption(ADMIN).addOption(STORE).addOption(TOKEN_FILE).allowExcessArguments()
     .action(async (...args: unknown[]) => {
       const excess = command.args.slice(command.registeredArguments.length);

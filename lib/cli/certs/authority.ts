@@ -2,18 +2,12 @@
 import { randomBytes, type X509Certificate } from "node:crypto";
 import { dirname, format, join, parse } from "node:path";
 import { plainCommand, shellWord } from "../../base/shell.ts";
+import { isFolder } from "../../daemon/config/store_path.ts";
 import { formatCertDate } from "../../net/tls/format_date.ts";
 import { isSelfIssued } from "../../net/tls/x509/certificate.ts";
 import { CONFIG_FILE, TLS_FOLDER } from "../init/defaults.ts";
 import { CA_FOLDER, DAY } from "./defaults.ts";
-import {
-  certificatesToPem,
-  fieldsOf,
-  isFolder,
-  keyToPem,
-  readCertificates,
-  readKey,
-} from "./pem_files.ts";
+import { certificatesToPem, fieldsOf, keyToPem, readCertificates, readKey } from "./pem_files.ts";
 import { SetupError } from "./setup_error.ts";
 import { createRoot, type KeyPair, signingAlgorithm, type Validity } from "./sign.ts";
 import { exists, type NewFile, realPath } from "./write_files.ts";

@@ -1,11 +1,11 @@
 /** Finds the TLS folder that an argument stands for, and the CAs near it. */
 import { basename, dirname, join, relative, resolve } from "node:path";
+import { isFolder } from "../../daemon/config/store_path.ts";
 import type { TlsFiles } from "../../model/settings.ts";
 import { tlsPaths } from "../../net/tls/tls_files.ts";
 import { CONFIG_FILE, TLS_FOLDER } from "../init/defaults.ts";
 import { readConfig } from "../read_config.ts";
 import { CA_FOLDER } from "./defaults.ts";
-import { isFolder } from "./pem_files.ts";
 import { SetupError } from "./setup_error.ts";
 import { exists, isInside, realPath } from "./write_files.ts";
 

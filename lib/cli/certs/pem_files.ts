@@ -43,14 +43,6 @@ export function keyToPem(key: KeyObject): string {
   return key.export({ type: "pkcs8", format: "pem" }).toString();
 }
 
-export function isFolder(path: string): boolean {
-  try {
-    return Deno.statSync(path).isDirectory;
-  } catch {
-    return false; // The code that reads the path reports the error.
-  }
-}
-
 async function readText(path: string, hint: string): Promise<string> {
   const read = await readSmallFile(path, MAX_FILE_SIZE, { pipes: true });
   if (read.ok) return read.text;

@@ -2,12 +2,13 @@
 import type { X509Certificate } from "node:crypto";
 import { join } from "node:path";
 import { plural } from "../../base/text.ts";
+import { isFolder } from "../../daemon/config/store_path.ts";
 import { TlsFilesError } from "../../net/tls/tls_files.ts";
 import { EXIT } from "../exit.ts";
 import { safeJson } from "../output/terminal.ts";
 import { DAY } from "./defaults.ts";
 import { tlsFolderAt } from "./locate.ts";
-import { isFolder, readCertificates, readKey } from "./pem_files.ts";
+import { readCertificates, readKey } from "./pem_files.ts";
 import { linesToText, reportErrors, SetupError } from "./setup_error.ts";
 import { summarize, type Summary } from "./summary.ts";
 import { exists } from "./write_files.ts";

@@ -1,4 +1,4 @@
-/** Terminal output: escapes control characters, applies colours and formats durations. */
+/** Terminal output: writes to the standard streams and applies colours. */
 import { escapeControls } from "../../base/display.ts";
 
 /** A text style, rendered as an ANSI attribute or colour. */

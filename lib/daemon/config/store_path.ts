@@ -20,7 +20,7 @@ export function folderOf(config: string): string {
   return isFolder(config) ? config : dirname(config);
 }
 
-function isFolder(path: string): boolean {
+export function isFolder(path: string): boolean {
   try {
     return Deno.statSync(path).isDirectory;
   } catch {
