@@ -42,3 +42,30 @@ export interface RegistryFeed {
    */
   unreadable(service: Omit<RegistryService, "instances">, reason: string): void;
 }
+
+/** The selection of one entry, and the advice that depends on its kind. */
+export interface RegistrySelection {
+  /**
+   * Whether the kind's own keys select a service with these names. A stored service that is no
+   * longer selected is removed without a grace period. `services` is checked by the caller.
+   */
+  selects(names: RegistryService["names"]): boolean;
+  /**
+   * The part of the selection that names do not show, such as tags, in a canonical form. When it
+   * changes, missing services and instances are removed without a grace period.
+   */
+  readonly filter?: string | undefined;
+  /** The likely causes of an answer without services, as a remedy: "check that …". */
+  readonly emptyHint: string;
+}
+
+/** The part of a source that speaks a registry's protocol. */
+export interface RegistryClient extends RegistrySelection {
+  /** The servers, with variables expanded and without secrets. They are tried in turn. */
+  readonly addresses: readonly string[];
+  /**
+   * Connects to one server and feeds its state until `signal` is aborted. Rejects, with a message
+   * for the status, if the connection fails. The feed ignores calls after that.
+   */
+  follow(address: string, feed: RegistryFeed, signal: AbortSignal): Promise<void>;
+}

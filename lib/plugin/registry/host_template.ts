@@ -1,0 +1,53 @@
+/** The syntax of the `host` key: a host name with variables such as `{service}`. */
+import { nearest } from "../../base/nearest.ts";
+
+export const VARIABLE = /\{([^{}]*)\}/g;
+
+/** Bounds the literal text, so that the variables of any service fit into a host name. */
+const MAX_TEMPLATE_LENGTH = 160;
+const MAX_VARIABLES = 6;
+
+export interface TemplateProblem {
+  readonly message: string;
+  readonly hint: string;
+}
+
+/** Returns the reason that a template does not give every service a valid host, if there is one. */
+export function templateProblem(
+  template: string,
+  variables: readonly string[],
+): TemplateProblem | undefined {
+  const hint = "write a template such as {service}.registry.internal";
+  if (template.length > MAX_TEMPLATE_LENGTH) {
+    return { message: `must be at most ${MAX_TEMPLATE_LENGTH} characters long`, hint };
+  }
+  if (/\$\{|\{\{/.test(template)) {
+    return { message: "must write a variable as {service}, with no $ and single braces", hint };
+  }
+  const used = Array.from(template.matchAll(VARIABLE), ([, name]) => name!);
+  const unknown = used.find((name) => !variables.includes(name));
+  if (unknown !== undefined) {
+    const closest = nearest(unknown, variables);
+    return {
+      message: `has the unknown variable ${JSON.stringify(`{${unknown}}`)}`,
+      hint: closest === undefined
+        ? `valid variables: ${variables.map((name) => `{${name}}`).join(", ")}`
+        : `did you mean {${closest}}?`,
+    };
+  }
+  if (!used.includes("service")) {
+    return { message: "must contain {service}, or all services would have one host", hint };
+  }
+  if (used.length > MAX_VARIABLES) {
+    return { message: `must have at most ${MAX_VARIABLES} variables`, hint };
+  }
+  const labels = template.replace(VARIABLE, "x").split(".");
+  if (!labels.every((label) => /^[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?$/.test(label))) {
+    return {
+      message: "must be a host name of lower-case letters, digits, '-' and '.', with variables",
+      hint,
+    };
+  }
+  if (/^\d+$/.test(labels.at(-1)!)) return { message: "must not end in a number", hint };
+  return undefined;
+}
