@@ -4,7 +4,7 @@
  * @module
  */
 import { BIN, binary } from "./binaries.ts";
-import { CONDA_PEERS, type CondaPeer, fetchConda, RELEASE_TOOLS } from "./conda.ts";
+import { CONDA_PEERS, type CondaPeer, CONSUL_PEER, fetchConda, RELEASE_TOOLS } from "./conda.ts";
 import { install, type InstalledPeer, INSTALLS, toolVersion } from "./installs.ts";
 import { copyModuleFile, ISTIO_CRDS, type ModuleFile } from "./module_files.ts";
 import { type BuiltPeer, type Peer, PEERS } from "./peers.ts";
@@ -28,7 +28,7 @@ export const KUBERNETES: Wanted = { conda: CONDA_PEERS, files: [ISTIO_CRDS] };
 
 const ALL: Wanted = {
   ...KUBERNETES,
-  conda: [...CONDA_PEERS, ...RELEASE_TOOLS],
+  conda: [...CONDA_PEERS, CONSUL_PEER, ...RELEASE_TOOLS],
   wheels: WHEELS,
   installs: INSTALLS,
   built: PEERS,

@@ -20,6 +20,12 @@ export const CONDA_PEERS: readonly CondaPeer[] = [
   { binary: "helm", spec: "kubernetes-helm=4.2.0", what: "Helm, to render the chart" },
 ];
 
+export const CONSUL_PEER: CondaPeer = {
+  binary: "consul",
+  spec: "consul=1.7.3",
+  what: "Consul, a service registry",
+};
+
 /** The linters of the release workflow and its scripts. */
 export const RELEASE_TOOLS: readonly CondaPeer[] = [
   { binary: "actionlint", spec: "actionlint=1.7.12", what: "the linter for GitHub workflows" },
