@@ -12,7 +12,7 @@ const LAYERS = [
   ["rollout", "ingest"],
   ["server", "admin"],
   ["plugin"],
-  ["sources", "sinks"],
+  ["sources", "sinks", "health"],
   ["daemon"],
   ["cli"],
   ["main.ts"],

@@ -2,6 +2,7 @@
  * The normalised form of a configured service, with short forms expanded and defaults applied.
  * Conversion, views and rules read only this form.
  */
+import type { HealthCheck } from "./health_check.ts";
 
 /** Istio's ServiceEntry.Location. */
 export const LOCATIONS = ["MESH_EXTERNAL", "MESH_INTERNAL"] as const;
@@ -66,6 +67,8 @@ export interface Service {
   readonly failover?: readonly string[];
   /** Draining endpoints are used too if the share in service (0 to 1) is below this. Default 0. */
   readonly minHealthy?: number;
+  /** Set only on local services that have something to check. It is not part of a ServiceEntry. */
+  readonly healthCheck?: HealthCheck;
 }
 
 /** The fields of a service or a ServiceEntry manifest that can conflict with other services. */

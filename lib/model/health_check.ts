@@ -1,0 +1,27 @@
+/** The normalised `healthCheck` of a service. */
+import type { ClientTlsSettings } from "./settings.ts";
+
+/** The request that a check makes. An empty gRPC `service` asks about the whole server. */
+export type ProbeKind =
+  | { readonly kind: "tcp" }
+  | { readonly kind: "http"; readonly path: string; readonly http2?: true }
+  | { readonly kind: "grpc"; readonly service: string };
+
+export interface CheckTiming {
+  /** Milliseconds between the starts of two checks. */
+  readonly interval: number;
+  /** Milliseconds. At most `interval`. */
+  readonly timeout: number;
+  /** The number of consecutive failures after which an endpoint is unhealthy. */
+  readonly unhealthyAfter: number;
+  /** The number of consecutive passes after which an unhealthy endpoint is healthy. */
+  readonly healthyAfter: number;
+}
+
+/** A health check with all defaults applied. */
+export type HealthCheck = ProbeKind & CheckTiming & {
+  /** The name of a port of the service, or a port number on the endpoints. */
+  readonly port: string | number;
+  /** Its paths are as written: unexpanded, and relative to the configuration folder. */
+  readonly tls?: ClientTlsSettings;
+};
