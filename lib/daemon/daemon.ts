@@ -3,54 +3,44 @@
  * invalid, and from the files otherwise, then follows changes to the files.
  */
 import type { SinkStatus } from "../plugin/sink.ts";
-import { combineObservers } from "../server/session/session_info.ts";
 import { AdminListenError } from "../admin/http.ts";
 import { makeSeed } from "../config/worker/seed.ts";
 import type { Log } from "../log/log.ts";
 import { boundsOf } from "../model/bounds.ts";
 import type { Settings } from "../model/settings.ts";
-import type { SourceStore } from "../ingest/received.ts";
-import type { WarmupMarker } from "../ingest/store/warmup_marker.ts";
 import { monotonicClock, systemClock } from "../base/clock.ts";
-import { Publisher, type PublisherEvent } from "../publish/publisher.ts";
-import type { RolloutStore } from "../rollout/rollout_store.ts";
+import type { Publisher } from "../publish/publisher.ts";
 import { type Publication, SnapshotCache } from "../snapshot/cache.ts";
-import type { SnapshotStore } from "../store/store.ts";
 import { ConnectionLimiter } from "../net/listen/connection_limiter.ts";
 import { ListenError } from "../net/listen/listener.ts";
-import { hasAdsClient } from "../sources/xds/node.ts";
 import { Sender } from "../net/grpc/sender.ts";
 import { ServingState } from "../net/grpc/serving_state.ts";
 import { Alerting } from "./alerting.ts";
 import { ClientCertificates, clientUses } from "./client_certificates.ts";
-import { collectionsFor } from "../server/collections.ts";
 import { ConfigFollower } from "./config/config_follower.ts";
 import { ConfigState, type ConfigStateOptions } from "./config/config_state.ts";
-import { dialWith, resolveHost } from "../net/dial/dial_target.ts";
-import { DiscoveryServer } from "../server/discovery_server.ts";
-import { SourceManager } from "./source_manager.ts";
-import { createTelemetry, type Telemetry } from "./telemetry/telemetry.ts";
+import { dialWith } from "../net/dial/dial_target.ts";
+import type { DiscoveryServer } from "../server/discovery_server.ts";
+import type { SourceManager } from "./source_manager.ts";
+import { createTelemetry } from "./telemetry/telemetry.ts";
 import { AdminService } from "./admin_service.ts";
-import { sinkAlerts, SinkManager } from "./sink_manager.ts";
-import { logPorts } from "./telemetry/port_log.ts";
-import { logTokenProblems, reportWarmup } from "./telemetry/source_log.ts";
-import { RolloutController } from "./rollout_controller.ts";
+import { sinkAlerts, type SinkManager } from "./sink_manager.ts";
+import type { RolloutController } from "./rollout_controller.ts";
 import { folderOf } from "./config/store_path.ts";
-import { MergeController } from "../publish/merge/merge_controller.ts";
+import type { MergeController } from "../publish/merge/merge_controller.ts";
 import { openAddresses, throwIfIdle } from "../net/listen/waiting_port.ts";
-import { logUnresolved } from "./telemetry/peer_log.ts";
 import { DestinationSlot } from "../plugin/destination.ts";
 import { type Publishing, withSinkHolds } from "./holds.ts";
 import { SettingsFollower } from "./config/settings_follower.ts";
+import { Delivery, type DeliveryOptions } from "./delivery.ts";
+import { Intake, type IntakeOptions } from "./intake.ts";
+import { portOptions, type SharedParts } from "./shared_parts.ts";
 
-export interface DaemonOptions extends Pick<ConfigStateOptions, "config" | "record" | "records"> {
-  readonly store: SnapshotStore;
-  /** Stores the resources received from other sources. */
-  readonly sources: SourceStore;
-  readonly warmup: WarmupMarker;
-  /** Stores the snapshot that each wave is served. */
-  readonly rollouts: RolloutStore;
-  readonly workerUrl: string;
+export interface DaemonOptions
+  extends
+    Pick<ConfigStateOptions, "config" | "record" | "records">,
+    IntakeOptions,
+    DeliveryOptions {
   readonly log: Log;
 }
 
@@ -82,18 +72,12 @@ export class Daemon implements AsyncDisposable {
   ];
   readonly #files: ConfigFollower;
   readonly #configState: ConfigState;
-  /** Connection limit shared by the discovery and receiver ports. */
-  readonly #limiter = new ConnectionLimiter();
-  readonly #sender = new Sender({ now: () => performance.now() });
-  readonly #serving = new ServingState();
+  readonly #shared: SharedParts;
   readonly #discovery: DiscoveryServer;
   readonly #sinks: SinkManager;
   readonly #sources: SourceManager;
   readonly #adminService: AdminService;
-  readonly #telemetry: Telemetry;
   readonly #settingsFollower: SettingsFollower;
-  readonly #dial = dialWith(() => this.#settings!.limits);
-  readonly #collections = () => collectionsFor(this.#settings!.unknownCollection);
   readonly #merge: MergeController;
   readonly #clientCertificates = new ClientCertificates(systemClock);
   #settings: Settings | undefined;
@@ -114,23 +98,37 @@ export class Daemon implements AsyncDisposable {
         this.#applyLive(settings);
       },
     });
-    this.#merge = new MergeController(log);
     this.#adminService = this.#makeAdminService();
     const { commands, metrics } = this.#adminService;
-    this.#telemetry = createTelemetry(log, metrics, this.#cache, commands);
-    this.#cache.subscribe(() => this.#serving.set(true));
-    this.#publisher = this.#makePublisher();
-    this.#publishing = withSinkHolds(this.#publisher, () => this.#sinks.holds(), commands.admin);
-    this.#rollouts = new RolloutController({
+    const shared = this.#shared = {
       log,
-      suggest: commands.admin,
-      store: options.rollouts,
-      history: options.store,
-      sessions: () => this.#discovery.sessions.list(),
-      sinks: () => this.#sinks.members(),
-      cache: this.#cache,
       folder: this.#folder,
+      cache: this.#cache,
+      commands,
+      telemetry: createTelemetry(log, metrics, this.#cache, commands),
+      limiter: new ConnectionLimiter(),
+      sender: new Sender({ now: () => performance.now() }),
+      serving: new ServingState(),
+      inbound: this.#inbound,
+      dial: dialWith(() => this.#settings!.limits),
+      settings: () => this.#settings!,
+    };
+    this.#cache.subscribe(() => shared.serving.set(true));
+    const delivery = new Delivery(shared, options, {
+      incomplete: () => this.#incompleteReason(),
+      namespaces: () => this.#configState.namespaces,
     });
+    this.#rollouts = delivery.rollouts;
+    this.#discovery = delivery.discovery;
+    this.#sinks = delivery.sinks;
+    const intake = new Intake(shared, options, {
+      sessions: this.#discovery.sessions,
+      onEvent: (event) => this.#configState.observe(event),
+    });
+    this.#merge = intake.merge;
+    this.#publisher = intake.publisher;
+    this.#sources = intake.sources;
+    this.#publishing = withSinkHolds(this.#publisher, () => this.#sinks.holds(), commands.admin);
     this.#alerting = new Alerting({ log, folder: this.#folder, alerts: this.#alerts });
     this.#configState = new ConfigState({
       ...options,
@@ -157,20 +155,6 @@ export class Daemon implements AsyncDisposable {
       },
       read: (settings) => this.#settingsFollower.read(settings),
     });
-    this.#discovery = new DiscoveryServer({
-      ...this.#portOptions("listen"),
-      log,
-      suggest: commands.offline,
-      targets: this.#rollouts.rollout,
-      sender: this.#sender,
-      observer: combineObservers(this.#telemetry.sessions, this.#rollouts.observer),
-      collections: this.#collections,
-      state: this.#serving,
-    });
-    const { withholding } = this.#discovery.sessions;
-    withholding.subscribe(() => this.#rollouts.rollout.bypass(withholding.active));
-    this.#sinks = this.#makeSinkManager();
-    this.#sources = this.#makeSourceManager();
   }
 
   /** Reloads the configuration even if no file appears to have changed. Does not reject. */
@@ -202,7 +186,7 @@ export class Daemon implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#serving.set(false);
+    this.#shared.serving.set(false);
     await Promise.all([
       this.#rollouts[Symbol.asyncDispose](),
       this.#alerting[Symbol.asyncDispose](),
@@ -215,8 +199,8 @@ export class Daemon implements AsyncDisposable {
       this.#publisher[Symbol.asyncDispose](),
     ]);
     await this.#discovery[Symbol.asyncDispose]();
-    this.#sender[Symbol.dispose]();
-    this.#telemetry[Symbol.dispose]();
+    this.#shared.sender[Symbol.dispose]();
+    this.#shared.telemetry[Symbol.dispose]();
     this.#merge[Symbol.dispose]();
   }
 
@@ -271,8 +255,8 @@ export class Daemon implements AsyncDisposable {
   async #apply(settings: Settings): Promise<void> {
     this.#applyLive(settings);
     const { connections, stalled } = this.#bounds = boundsOf(settings.limits);
-    this.#limiter.resize(connections);
-    this.#sender.cutAfter(stalled);
+    this.#shared.limiter.resize(connections);
+    this.#shared.sender.cutAfter(stalled);
     await this.#discovery.open(settings);
     await this.#sources.open(settings);
     throwIfIdle({ listen: this.#discovery.ports, receive: this.#sources.ports }, settings);
@@ -302,7 +286,7 @@ export class Daemon implements AsyncDisposable {
     return new AdminService({
       config: this.#options.config,
       listenerOptions: () => ({
-        ...this.#portOptions("admin"),
+        ...portOptions(this.#shared, "admin"),
         connections: () => this.#bounds.adminConnections,
       }),
       cache: this.#cache,
@@ -322,7 +306,7 @@ export class Daemon implements AsyncDisposable {
       clientCertificates: () => this.#clientCertificates.list(),
       sources: () => this.#sources.statuses(this.#publishing.status().heldParts ?? []),
       forget: (name) => this.#sources.sources.forget(name),
-      events: () => this.#telemetry.events,
+      events: () => this.#shared.telemetry.events,
       findings: () => [
         ...this.#sources.isReplica ? [] : this.#merge.findings(),
         ...this.#sinks.findings(),
@@ -331,72 +315,8 @@ export class Daemon implements AsyncDisposable {
         ...this.#discovery.findings(),
       ],
       connections: () => this.#discovery.connections,
-      pushLoop: () => this.#sender.state,
+      pushLoop: () => this.#shared.sender.state,
       warn: (message) => this.#log.logger("admin").warn(message),
-    });
-  }
-
-  #makePublisher(): Publisher {
-    const onEvent = (event: PublisherEvent) => {
-      if (event.kind === "restored") this.#log.configure(event.stored.snapshot.settings.log);
-      if (event.kind === "released" && event.why === "confirmed" && event.part !== undefined) {
-        this.#sources.sources.confirmed(event.part);
-      }
-      this.#configState.observe(event);
-      this.#telemetry.publisher(event);
-      if (event.kind === "published" && !this.#sources.isReplica) this.#merge.logFindings();
-    };
-    return new Publisher({
-      cache: this.#cache,
-      store: this.#options.store,
-      clock: monotonicClock,
-      createMerger: this.#merge.createMerger,
-      onEvent,
-    });
-  }
-
-  #portOptions(use: "listen" | "receive" | "admin") {
-    return {
-      folder: this.#folder,
-      hooks: this.#telemetry.listeners,
-      ports: logPorts(this.#log, use),
-      limiter: this.#limiter,
-    };
-  }
-
-  #makeSourceManager(): SourceManager {
-    return new SourceManager({
-      ...this.#portOptions("receive"),
-      store: this.#options.sources,
-      suggest: this.#adminService.commands.admin,
-      inbound: this.#inbound,
-      warmup: {
-        marker: this.#options.warmup,
-        flushed: () => this.#publisher.flushed(),
-        withhold: reportWarmup(this.#log, this.#discovery.sessions.withholding),
-      },
-      workerUrl: this.#options.workerUrl,
-      sender: this.#sender,
-      offer: (name, collections, options) => this.#publisher.offer(name, collections, options),
-      pause: () => this.#publisher.pause(),
-      allowed: (name, namespaces) => {
-        if (this.#merge.allow(name, namespaces)) this.#publisher.mergeSettingsChanged();
-      },
-      verdicts: {
-        held: () => this.#publisher.status().heldParts ?? [],
-        hidden: (name) => this.#merge.hidden(name),
-      },
-      onEvent: this.#telemetry.sources,
-      observer: this.#telemetry.receiver,
-      tokenProblem: logTokenProblems(this.#log),
-      state: this.#serving,
-      pullLog: this.#log.logger("pull"),
-      streams: {
-        dial: this.#dial,
-        resolve: resolveHost,
-        observer: this.#telemetry.pulls,
-        hasClient: (node, address) => hasAdsClient(this.#discovery.sessions.list(), node, address),
-      },
     });
   }
 
@@ -405,28 +325,5 @@ export class Daemon implements AsyncDisposable {
     return this.#configState.isClean
       ? undefined
       : "the configuration has not loaded without errors";
-  }
-
-  #makeSinkManager(): SinkManager {
-    return new SinkManager({
-      log: this.#log.logger("sink"),
-      folder: this.#folder,
-      clock: monotonicClock,
-      random: Math.random,
-      onNack: (member) => this.#rollouts.rollout.refused(member),
-      observe: this.#telemetry.sink,
-      settings: () => this.#settings!,
-      incomplete: () => this.#incompleteReason(),
-      namespaces: this.#configState.namespaces,
-      inbound: this.#inbound,
-      streams: {
-        sessions: this.#discovery.sessions,
-        dial: this.#dial,
-        resolve: resolveHost,
-        collections: this.#collections,
-        observer: this.#telemetry.links,
-        unresolved: logUnresolved(this.#log, this.#adminService.commands.offline),
-      },
-    });
   }
 }

@@ -1,0 +1,82 @@
+/** Wires the parts that take published snapshots to peers and sinks. */
+import { monotonicClock } from "../base/clock.ts";
+import { resolveHost } from "../net/dial/dial_target.ts";
+import type { NamespaceRecord, StatefulSinkServices } from "../plugin/sink_host.ts";
+import type { RolloutStore } from "../rollout/rollout_store.ts";
+import { collectionsFor } from "../server/collections.ts";
+import { DiscoveryServer } from "../server/discovery_server.ts";
+import { combineObservers } from "../server/session/session_info.ts";
+import type { SnapshotStore } from "../store/store.ts";
+import { RolloutController } from "./rollout_controller.ts";
+import { portOptions, type SharedParts } from "./shared_parts.ts";
+import { SinkManager } from "./sink_manager.ts";
+import { logUnresolved } from "./telemetry/peer_log.ts";
+
+export interface DeliveryOptions {
+  readonly store: SnapshotStore;
+  /** Stores the snapshot that each wave is served. */
+  readonly rollouts: RolloutStore;
+}
+
+interface DeliveryHooks extends Pick<StatefulSinkServices, "incomplete"> {
+  /** A function, because the record is created after the delivery. */
+  readonly namespaces: () => NamespaceRecord;
+}
+
+/** Holds the rollout, the discovery server and the sinks. The daemon starts and disposes of them. */
+export class Delivery {
+  readonly rollouts: RolloutController;
+  readonly discovery: DiscoveryServer;
+  readonly sinks: SinkManager;
+
+  constructor(shared: SharedParts, options: DeliveryOptions, hooks: DeliveryHooks) {
+    const { log, folder, commands, telemetry } = shared;
+    const collections = () => collectionsFor(shared.settings().unknownCollection);
+    const { rollout, observer } = this.rollouts = new RolloutController({
+      log,
+      suggest: commands.admin,
+      store: options.rollouts,
+      history: options.store,
+      sessions: () => this.discovery.sessions.list(),
+      sinks: () => this.sinks.members(),
+      cache: shared.cache,
+      folder,
+    });
+    const { sessions } = this.discovery = new DiscoveryServer({
+      ...portOptions(shared, "listen"),
+      log,
+      suggest: commands.offline,
+      targets: rollout,
+      sender: shared.sender,
+      observer: combineObservers(telemetry.sessions, observer),
+      collections,
+      state: shared.serving,
+    });
+    sessions.withholding.subscribe(() => rollout.bypass(sessions.withholding.active));
+    this.sinks = new SinkManager({
+      incomplete: hooks.incomplete,
+      namespaces: {
+        get known() {
+          return hooks.namespaces().known;
+        },
+        add: (added) => hooks.namespaces().add(added),
+      },
+      log: log.logger("sink"),
+      folder,
+      clock: monotonicClock,
+      random: Math.random,
+      onNack: (member) => rollout.refused(member),
+      observe: telemetry.sink,
+      settings: shared.settings,
+      inbound: shared.inbound,
+      streams: {
+        sessions,
+        dial: shared.dial,
+        resolve: resolveHost,
+        collections,
+        observer: telemetry.links,
+        unresolved: logUnresolved(log, commands.offline),
+      },
+    });
+  }
+}

@@ -1,0 +1,87 @@
+/** Wires the parts that turn the configuration and remote sources into published snapshots. */
+import { monotonicClock } from "../base/clock.ts";
+import type { SourceStore } from "../ingest/received.ts";
+import type { WarmupMarker } from "../ingest/store/warmup_marker.ts";
+import { resolveHost } from "../net/dial/dial_target.ts";
+import { MergeController } from "../publish/merge/merge_controller.ts";
+import { Publisher, type PublisherEvent } from "../publish/publisher.ts";
+import type { Sessions } from "../server/session/sessions.ts";
+import { hasAdsClient } from "../sources/xds/node.ts";
+import type { SnapshotStore } from "../store/store.ts";
+import { portOptions, type SharedParts } from "./shared_parts.ts";
+import { SourceManager } from "./source_manager.ts";
+import { logTokenProblems, reportWarmup } from "./telemetry/source_log.ts";
+
+export interface IntakeOptions {
+  readonly store: SnapshotStore;
+  /** Stores the resources received from other sources. */
+  readonly sources: SourceStore;
+  readonly warmup: WarmupMarker;
+  readonly workerUrl: string;
+}
+
+interface IntakeHooks {
+  /** The discovery streams, whose responses a warm-up withholds. */
+  readonly sessions: Sessions;
+  readonly onEvent: (event: PublisherEvent) => void;
+}
+
+/** Holds the publisher, the merge and the sources. The daemon starts and disposes of them. */
+export class Intake {
+  readonly merge: MergeController;
+  readonly publisher: Publisher;
+  readonly sources: SourceManager;
+
+  constructor(shared: SharedParts, options: IntakeOptions, hooks: IntakeHooks) {
+    const { log, telemetry } = shared;
+    const merge = this.merge = new MergeController(log);
+    const publisher = this.publisher = new Publisher({
+      cache: shared.cache,
+      store: options.store,
+      clock: monotonicClock,
+      createMerger: merge.createMerger,
+      onEvent: (event) => {
+        if (event.kind === "restored") log.configure(event.stored.snapshot.settings.log);
+        if (event.kind === "released" && event.why === "confirmed" && event.part !== undefined) {
+          this.sources.sources.confirmed(event.part);
+        }
+        hooks.onEvent(event);
+        telemetry.publisher(event);
+        if (event.kind === "published" && !this.sources.isReplica) merge.logFindings();
+      },
+    });
+    this.sources = new SourceManager({
+      ...portOptions(shared, "receive"),
+      store: options.sources,
+      suggest: shared.commands.admin,
+      inbound: shared.inbound,
+      warmup: {
+        marker: options.warmup,
+        flushed: () => publisher.flushed(),
+        withhold: reportWarmup(log, hooks.sessions.withholding),
+      },
+      workerUrl: options.workerUrl,
+      sender: shared.sender,
+      offer: (name, collections, options) => publisher.offer(name, collections, options),
+      pause: () => publisher.pause(),
+      allowed: (name, namespaces) => {
+        if (merge.allow(name, namespaces)) publisher.mergeSettingsChanged();
+      },
+      verdicts: {
+        held: () => publisher.status().heldParts ?? [],
+        hidden: (name) => merge.hidden(name),
+      },
+      onEvent: telemetry.sources,
+      observer: telemetry.receiver,
+      tokenProblem: logTokenProblems(log),
+      state: shared.serving,
+      pullLog: log.logger("pull"),
+      streams: {
+        dial: shared.dial,
+        resolve: resolveHost,
+        observer: telemetry.pulls,
+        hasClient: (node, address) => hasAdsClient(hooks.sessions.list(), node, address),
+      },
+    });
+  }
+}
