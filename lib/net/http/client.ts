@@ -1,7 +1,7 @@
 /**
- * The HTTP client of the webhook, `verify` and the admin commands. It replaces `fetch`, which sends
- * loopback requests to a proxy and does not let us verify the server's chain. It follows no
- * redirects, because they would take a token to a server that was not configured.
+ * The HTTP/1.1 client. It replaces `fetch`, which sends loopback requests to a proxy and does not
+ * let us verify the server's chain. It follows no redirects, because they would take a token to a
+ * server that was not configured.
  */
 import http from "node:http";
 import { formatHostPort } from "../../base/host_port.ts";
@@ -16,6 +16,10 @@ export interface HttpRequest {
   readonly token?: string;
   /** The body, already serialized. */
   readonly json?: string;
+  /** Sent as a URL-encoded body, instead of `json`. */
+  readonly form?: Readonly<Record<string, string>>;
+  /** More headers, by lower-case name. They replace the defaults, such as `host`. */
+  readonly headers?: Readonly<Record<string, string>>;
   /** Also limits the time for reading the response. */
   readonly signal: AbortSignal;
 }
@@ -27,6 +31,8 @@ export interface HttpResponse extends Disposable {
   readonly ok: boolean;
   /** The `Date` header in milliseconds since the epoch, if there is a valid one. */
   readonly date: number | undefined;
+  /** Returns a header by lower-case name. */
+  header(name: string): string | undefined;
   /** The body as UTF-8. Iteration throws if it is cut short. */
   readonly body: AsyncGenerator<string, void, void>;
 }
@@ -34,60 +40,88 @@ export interface HttpResponse extends Disposable {
 /** Maximum size of a JSON response, in UTF-16 code units. */
 const MAX_JSON = 256 * 1024 * 1024;
 
+/** The server closed the connection before the first byte of a response. */
+export class NoResponseError extends Error {}
+
 /** Sends a request on a new connection. No error repeats the URL's path or query. */
 export async function sendRequest(route: HttpRoute, request: HttpRequest): Promise<HttpResponse> {
   const closing = new AbortController();
   const signal = AbortSignal.any([request.signal, closing.signal]);
   try {
     const connection = await openRoute(route, signal);
-    const response = await untilAborted(
-      exchange(connection, route.url, { ...request, signal }),
-      signal,
-    );
-    const status = response.statusCode!;
-    return {
-      status,
-      ok: status >= 200 && status < 300,
-      date: Date.parse(response.headers.date ?? "") || undefined,
-      body: readBody(response, signal),
-      [Symbol.dispose]: () => closing.abort(),
-    };
+    const response = await sendOn(connection, route.url, { ...request, signal });
+    return { ...response, [Symbol.dispose]: () => closing.abort() };
   } catch (error) {
     closing.abort();
     request.signal.throwIfAborted();
-    throw error instanceof TlsFilesError ? new Error(`${error.message}; ${error.hint}`) : error;
+    throw withHint(error);
   }
+}
+
+/** Sends a request on an open connection. The caller closes it if the request's signal aborts. */
+export async function sendOn(
+  connection: HttpConnection,
+  url: URL,
+  request: HttpRequest,
+): Promise<Omit<HttpResponse, typeof Symbol.dispose>> {
+  const response = await untilAborted(exchange(connection, url, request), request.signal);
+  const status = response.statusCode!;
+  return {
+    status,
+    ok: status >= 200 && status < 300,
+    date: Date.parse(response.headers.date ?? "") || undefined,
+    header: (name) => response.headers[name]?.toString(),
+    body: readBody(response, request.signal),
+  };
+}
+
+/** Moves the remedy of an error about TLS files into its message. */
+export function withHint(error: unknown): unknown {
+  return error instanceof TlsFilesError ? new Error(`${error.message}; ${error.hint}`) : error;
 }
 
 /** Describes an error status of `server`. A proxy that forwards the request may have sent it. */
 export function describeStatus(
   server: string,
   { url, proxy }: HttpRoute,
-  { status }: HttpResponse,
+  { status }: Pick<HttpResponse, "status">,
 ): string {
   const isForwarded = url.protocol === "http:" && proxy?.scheme.startsWith("http");
   const via = isForwarded ? `, or the proxy ${formatHostPort(proxy!.host, proxy!.port)},` : "";
   return `${server}${via} returned HTTP ${status}`;
 }
 
-/** Reads and parses a JSON body of bounded size. */
-export async function readJson({ body }: HttpResponse): Promise<unknown> {
+/** Reads a body of at most `limit` UTF-16 code units. */
+export async function readText(
+  { body }: Pick<HttpResponse, "body">,
+  limit: number,
+): Promise<string> {
   let text = "";
   for await (const piece of body) {
     text += piece;
-    if (text.length > MAX_JSON) throw new RangeError(`the response exceeds ${MAX_JSON} bytes`);
+    if (text.length > limit) throw new RangeError(`the response exceeds ${limit} bytes`);
   }
+  return text;
+}
+
+/** Reads and parses a JSON body of bounded size. */
+export async function readJson(response: HttpResponse, limit = MAX_JSON): Promise<unknown> {
+  return parseJson(await readText(response, limit));
+}
+
+/** Parses a response body. Unlike the parser's own error, this one does not quote the body. */
+export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    throw new SyntaxError("the response is not JSON"); // the parser's error quotes the body
+    throw new SyntaxError("the response is not JSON");
   }
 }
 
 function exchange(
-  { socket, path, tls, ...connection }: HttpConnection,
-  { host }: URL,
-  { method, token, json, signal }: HttpRequest,
+  { socket, prefix, tls, ...connection }: HttpConnection,
+  { host, pathname, search }: URL,
+  { method, token, json, form, signal, ...more }: HttpRequest,
 ): Promise<http.IncomingMessage> {
   const headers = {
     host,
@@ -96,26 +130,34 @@ function exchange(
     ...connection.headers,
     ...(token !== undefined && { authorization: `Bearer ${token}` }),
     ...(json !== undefined && { "content-type": "application/json" }),
+    ...(form !== undefined && { "content-type": "application/x-www-form-urlencoded" }),
+    ...more.headers,
   };
   return new Promise((resolve, reject) => {
     const request = http.request(
-      { method, path, headers, createConnection: () => socket },
+      { method, path: prefix + pathname + search, headers, createConnection: () => socket },
       resolve,
     );
-    signal.addEventListener("abort", () => request.destroy(), { once: true });
-    request.on("error", (error: NodeJS.ErrnoException) => reject(new Error(describe(error, tls))));
-    request.end(json);
+    const abort = () => request.destroy();
+    signal.addEventListener("abort", abort, { once: true });
+    request.once("close", () => signal.removeEventListener("abort", abort));
+    request.on("error", (error: NodeJS.ErrnoException) => reject(explain(error, tls)));
+    request.end(form === undefined ? json : new URLSearchParams(form).toString());
   });
 }
 
-function describe(error: NodeJS.ErrnoException, tls: HttpConnection["tls"]): string {
+function explain(error: NodeJS.ErrnoException, tls: HttpConnection["tls"]): Error {
   // With TLS 1.3, a server refuses our certificate only after our handshake has completed.
-  if (tls !== undefined && error.message.includes("fatal alert")) return explainTls(error, tls);
+  if (tls !== undefined && error.message.includes("fatal alert")) {
+    return new Error(explainTls(error, tls));
+  }
   if (error.code?.startsWith("HPE_")) {
     const hint = tls === undefined ? "; if the port uses TLS, use https://" : "";
-    return `the response is not valid HTTP/1.1 (${error.code})${hint}`;
+    return new Error(`the response is not valid HTTP/1.1 (${error.code})${hint}`);
   }
-  return error.code === "ECONNRESET" ? "the connection closed without a response" : error.message;
+  return error.code === "ECONNRESET" || error.code === "EPIPE"
+    ? new NoResponseError("the connection closed without a response")
+    : new Error(error.message);
 }
 
 async function* readBody(

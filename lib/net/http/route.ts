@@ -24,11 +24,11 @@ export interface HttpRoute {
   readonly proxy?: ProxyServer;
 }
 
-/** A connection that is ready for one request. */
+/** A connection that is ready for a request to any URL of the route's origin. */
 export interface HttpConnection {
   readonly socket: Socket;
-  /** The request target: a whole URL if a proxy forwards the request. */
-  readonly path: string;
+  /** Precedes the path in a request: the origin if a proxy forwards it, and otherwise empty. */
+  readonly prefix: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly tls?: ClientTlsMaterial;
 }
@@ -37,7 +37,6 @@ export interface HttpConnection {
 export async function openRoute(route: HttpRoute, signal: AbortSignal): Promise<HttpConnection> {
   const { url, proxy } = route;
   const target = urlAddress(url);
-  const path = url.pathname + url.search;
   const tls = url.protocol === "https:" ? await readTls(target.host, route, signal) : undefined;
   const socket = await (proxy ? connectToProxy(proxy, signal) : connect(target, signal));
   if (proxy?.scheme.startsWith("socks")) {
@@ -47,12 +46,12 @@ export async function openRoute(route: HttpRoute, signal: AbortSignal): Promise<
     const authorization = credentials && basicAuthorization(credentials.user, credentials.password);
     if (tls === undefined) {
       const headers = authorization ? { "proxy-authorization": authorization } : {};
-      return { socket, path: url.origin + path, headers };
+      return { socket, prefix: url.origin, headers };
     }
     await connectThrough(socket, target, authorization ? { authorization } : {}, signal);
   }
-  if (tls === undefined) return { socket, path, headers: {} };
-  return { socket: await secureClient(socket, tls, signal), path, headers: {}, tls };
+  if (tls === undefined) return { socket, prefix: "", headers: {} };
+  return { socket: await secureClient(socket, tls, signal), prefix: "", headers: {}, tls };
 }
 
 async function readTls(

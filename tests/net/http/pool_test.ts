@@ -1,0 +1,86 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import { once } from "node:events";
+import http from "node:http";
+import https from "node:https";
+import type { AddressInfo, Socket } from "node:net";
+import { readText, sendRequest } from "../../../lib/net/http/client.ts";
+import { HttpPool } from "../../../lib/net/http/pool.ts";
+import { until } from "../sockets.ts";
+import { TempFolder } from "../tls/certificates.ts";
+import { authority, server as pair } from "../tls/tls_bench.ts";
+
+const NEVER = new AbortController().signal;
+const request = (path: string, signal = NEVER) => ({ path, limit: 100, signal });
+
+async function serve(handle: http.RequestListener, secure = false) {
+  const server = secure ? https.createServer(pair, handle) : http.createServer(handle);
+  const sockets: Socket[] = [];
+  server.on("connection", (socket: Socket) => sockets.push(socket));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const { port } = server.address() as AddressInfo;
+  return {
+    url: new URL(`${secure ? "https" : "http"}://127.0.0.1:${port}`),
+    sockets,
+    async [Symbol.asyncDispose]() {
+      server.closeAllConnections();
+      await once(server.close(), "close");
+    },
+  };
+}
+
+const echoPath: http.RequestListener = ({ url }, response) => response.end(url);
+
+Deno.test("HTTP client: posts a form with extra headers", async () => {
+  await using peer = await serve((incoming, response) => {
+    const { "content-type": type, "x-extra": extra } = incoming.headers;
+    incoming.pipe(response.setHeader("x-seen", `${type} ${extra}`));
+  });
+  const post = { method: "POST", form: { a: "b &c" }, headers: { "x-extra": "1" }, signal: NEVER };
+  using response = await sendRequest(peer, post);
+  assertEquals(response.header("x-seen"), "application/x-www-form-urlencoded 1");
+  assertEquals(await readText(response, 100), "a=b+%26c");
+});
+
+for (const secure of [false, true]) {
+  Deno.test(`HTTP pool: reuses one connection${secure ? " with TLS" : ""}`, async () => {
+    await using peer = await serve(echoPath, secure);
+    await using folder = await (await TempFolder.create()).writeTls({ ca: authority.cert });
+    const files = { kind: "files", ca: folder.at("ca.crt") } as const;
+    using pool = new HttpPool({ url: peer.url, tls: { files, serverName: "localhost" } });
+    for (let at = 0; at < 30; at++) {
+      assertEquals((await pool.get(request(`/${at}?a%2Fb`))).text, `/${at}?a%2Fb`);
+    }
+    assertEquals(peer.sockets.length, 1);
+  });
+}
+
+Deno.test("HTTP pool: replaces a connection that the server has closed", async () => {
+  await using peer = await serve(({ url }, response) => {
+    if (url === "/close") response.setHeader("connection", "close");
+    response.end(url);
+  });
+  using pool = new HttpPool(peer);
+  await pool.get(request("/close"));
+  await pool.get(request("/a"));
+  peer.sockets[1]!.destroy();
+  assertEquals((await pool.get(request("/b"))).text, "/b");
+  assertEquals(peer.sockets.length, 3);
+});
+
+Deno.test("HTTP pool: an abort, an oversized body and disposal close the connection", async () => {
+  const waiting = Promise.withResolvers<void>();
+  await using peer = await serve(({ url }, response) => {
+    if (url === "/wait") waiting.resolve();
+    else response.end("x".repeat(url === "/large" ? 101 : 1));
+  });
+  {
+    using pool = new HttpPool(peer);
+    const stop = new AbortController();
+    waiting.promise.then(() => stop.abort(new Error("stopped")));
+    await assertRejects(() => pool.get(request("/wait", stop.signal)), Error, "stopped");
+    await assertRejects(() => pool.get(request("/large")), RangeError, "exceeds 100 bytes");
+    await pool.get(request("/"));
+  }
+  const closed = () => peer.sockets.filter((socket) => socket.destroyed).length;
+  await until(() => closed() === 3, "all connections are closed");
+});
