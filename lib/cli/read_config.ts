@@ -83,8 +83,20 @@ export function describeRemoteSources({ result: { settings } }: ReadConfig): str
     ...(more > 0 ? [`${more} more`] : []),
   ];
   if (sources.length === 0) return "";
-  const others = sources.join(", ");
+  const others = escapeControls(sources.join(", "));
   return `only local files were read; resources from ${others} are not included\n`;
+}
+
+/** Returns the lines that say what a running instance would serve differently, or "". */
+export function describeOffline(read: ReadConfig): string {
+  const health = hasHealthChecks(read)
+    ? "no health checks were run; unhealthy endpoints are included\n"
+    : "";
+  return describeRemoteSources(read) + health;
+}
+
+export function hasHealthChecks({ services }: ReadConfig): boolean {
+  return services.some(({ service }) => service.healthCheck !== undefined);
 }
 
 /** Returns the finding with its file path shortened by {@link shortPath}. */

@@ -54,9 +54,9 @@ export async function servicePage(input: PageInput): Promise<Page> {
       pinNote(status),
       spec === undefined && note("This release cannot decode the service."),
       definition(spec ?? {}, originOf(snapshot, name)),
-      isLocal && action({
+      action({
         purpose: "See what each client type receives",
-        command: configCommand(status, "explain", name),
+        command: configCommand(status, "explain", name, ...(isLocal ? [] : ["--running"])),
       }),
       findings.length > 0 && section("Findings", findingTable(findings, status)),
       section("Who has it", await sliced(holders({ entry, spec }, input))),

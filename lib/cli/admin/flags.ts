@@ -23,14 +23,18 @@ const TOKEN_FILE = new Option(
   "File with the admin token (default: the token in the store)",
 );
 
+/** Adds the flags that locate an instance and its credentials. */
+export function addConnectionOptions(command: Command): Command {
+  return addAdminTlsOptions(command.addOption(ADMIN).addOption(STORE).addOption(TOKEN_FILE));
+}
+
 /** Adds the connection flags and the action, which returns the exit code. */
 export function adminCommand<Flags extends AdminOptions>(
   command: Command,
   action: (flags: Flags, names: string[]) => Promise<number>,
   exit: Exit,
 ): Command {
-  withConfig(command)
-    .addOption(ADMIN).addOption(STORE).addOption(TOKEN_FILE).allowExcessArguments()
+  return addConnectionOptions(withConfig(command)).allowExcessArguments()
     .action(async (...args: unknown[]) => {
       const excess = command.args.slice(command.registeredArguments.length);
       if (excess.length > 0) {
@@ -41,5 +45,4 @@ export function adminCommand<Flags extends AdminOptions>(
       if (empty !== undefined) return command.error(`error: ${empty}`);
       exit(await action(flags, (args.slice(0, -2) as (string | string[])[]).flat()));
     });
-  return addAdminTlsOptions(command);
 }

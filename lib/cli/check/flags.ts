@@ -22,7 +22,10 @@ export function addCheckCommand(program: Command, exit: Exit): void {
     .option("--sink <name>", "Check only this sink (repeatable)", collect)
     .option("--source <name>", "Check only this pulled source (repeatable)", collect)
     .option("--timeout <duration>", "Time for each connection and answer (default: as in run)")
-    .option("--strict", "Also fail on warnings, on unverified steps, and if there are no sinks")
+    .option(
+      "--strict",
+      "Also fail on warnings, on unverified steps, and if there is nothing to check",
+    )
     .addOption(formatOption("json"))
     .description("Test the connection to each sink, step by step, without pushing");
   withExamples(

@@ -60,7 +60,8 @@ export function describeTotals(
 ): string {
   const broken = errors > 0 ? [`the configuration has ${plural(errors, "error")}`] : [];
   if (reports.length === 0) {
-    const none = `the configuration has no sinks${strict ? ", which --strict does not allow" : ""}`;
+    const none = "the configuration has no sinks or remote sources" +
+      (strict ? ", which --strict does not allow" : "");
     return `nothing was checked: ${broken[0] ?? none}\n`;
   }
   const results = Object.entries(RESULTS).flatMap(([result, [label]]) => {

@@ -21,7 +21,7 @@ import type { DiffReport } from "../diff/report.ts";
 import { readValidConfig, SideError } from "../diff/side.ts";
 import { inputName } from "../input/paths.ts";
 import type { Screens } from "../output/terminal.ts";
-import { describeRemoteSources } from "../read_config.ts";
+import { describeOffline, describeRemoteSources } from "../read_config.ts";
 import { changesOf } from "./changes.ts";
 import { ClusterError, MAX_NAMES, type Target, targetOf, warn, withCluster } from "./connection.ts";
 import type { ClusterFlags } from "./flags.ts";
@@ -78,7 +78,7 @@ async function compare(options: ClusterDiffOptions, screens: Screens): Promise<D
     ...warnings,
     ...doubts,
   ]);
-  await screens.err.write(describeRemoteSources(read));
+  await screens.err.write(describeOffline(read));
   return { old: { label: server, owner }, new: { label: inputName(config) }, ...changes };
 }
 

@@ -25,7 +25,13 @@ export function compare(
   format: DiffOptions["format"],
   screens: Screens,
 ): Promise<number> {
-  return printReport(async () => diffReport(await read("old"), await read("new")), format, screens);
+  const make = async () => {
+    const sides = [await read("old"), await read("new")] as const;
+    const remarks = sides.flatMap(({ remarks = "" }) => remarks.split(/(?<=\n)/));
+    await screens.err.write([...new Set(remarks)].join(""));
+    return diffReport(...sides);
+  };
+  return printReport(make, format, screens);
 }
 
 /** Prints a report, or the SideError or AdminError of `make`. Returns one of {@link DIFF_EXIT}. */

@@ -8,7 +8,7 @@ import { isSnapshotFile, readSnapshotFile, storedFiles } from "../../store/store
 import { AdminError, type AdminOptions, streamAdminLines } from "../admin/client.ts";
 import { objectsOf } from "../config_objects.ts";
 import { inputName, isPipe } from "../input/paths.ts";
-import { describeFindings, type ReadConfig, readConfig } from "../read_config.ts";
+import { describeFindings, describeOffline, type ReadConfig, readConfig } from "../read_config.ts";
 
 /** An Istio object and its source. */
 export interface SideObject {
@@ -27,6 +27,8 @@ export interface DiffSide {
   readonly objects: readonly SideObject[];
   /** Whether the side contains only objects from local files. */
   readonly localOnly: boolean;
+  /** Lines on what a running instance of this configuration would serve differently. */
+  readonly remarks?: string;
 }
 
 /** A side cannot be read. The message is shown to the user and may span several lines. */
@@ -73,7 +75,9 @@ export async function readSide(
 }
 
 function configSide(config: string): DiffSide {
-  return { label: inputName(config), objects: objectsOf(readValidConfig(config)), localOnly: true };
+  const read = readValidConfig(config);
+  const remarks = describeOffline(read);
+  return { label: inputName(config), objects: objectsOf(read), localOnly: true, remarks };
 }
 
 /** Reads a configuration. Throws a {@link SideError} if it has errors. */

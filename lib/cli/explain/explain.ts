@@ -1,19 +1,17 @@
 /** `pinnace explain`: shows what each client type receives for a service, and why. */
 import type { ClientKind } from "../../model/settings.ts";
+import { AdminError, type AdminOptions } from "../admin/client.ts";
 import { snapshotOf } from "../config_snapshot.ts";
+import { SideError } from "../diff/side.ts";
 import { EXIT } from "../exit.ts";
 import { findService, knownServices } from "./find.ts";
+import { type RunningState, withRunning } from "./running.ts";
 import { explainService } from "./service.ts";
 import { explanationLines } from "./text.ts";
-import {
-  type ConfigPaths,
-  describeFindings,
-  describeRemoteSources,
-  readConfig,
-} from "../read_config.ts";
+import { type ConfigPaths, describeFindings, describeOffline, readConfig } from "../read_config.ts";
 import { rulesHint } from "../validate/rule_docs.ts";
 import { escapeControls } from "../../base/display.ts";
-import { safeJson, type Screens } from "../output/terminal.ts";
+import { errorText, safeJson, type Screens } from "../output/terminal.ts";
 
 /** Client types in output order. */
 const CLIENT_KINDS: readonly ClientKind[] = ["istio", "envoy", "grpc", "dubbo"];
@@ -25,6 +23,8 @@ export interface ExplainOptions {
   /** The client type to explain. Defaults to all. */
   readonly as?: ClientKind;
   readonly format: "text" | "json";
+  /** If set, the state of this instance is included. */
+  readonly running?: AdminOptions;
 }
 
 /**
@@ -32,26 +32,39 @@ export interface ExplainOptions {
  * served. Returns 1 if the service is not found or the configuration has errors, otherwise 0.
  */
 export async function explain(
-  { config, service: query, as, format }: ExplainOptions,
+  { config, service: query, as, format, running }: ExplainOptions,
   { out, err }: Screens,
 ): Promise<number> {
   const read = readConfig(config);
   const errors = read.findings.filter(({ severity }) => severity === "error");
   await err.write(describeFindings(errors));
-  const snapshot = snapshotOf(read);
-  if (snapshot === undefined) return EXIT.failure;
+  const local = snapshotOf(read);
+  if (local === undefined) return EXIT.failure;
+  let state: RunningState = { snapshot: local, remote: [] };
+  try {
+    if (running !== undefined) state = await withRunning(local, running);
+  } catch (error) {
+    if (!(error instanceof SideError || error instanceof AdminError)) throw error;
+    await err.write(errorText(error));
+    return EXIT.failure;
+  }
+  const { snapshot, remote } = state;
+  const offline = running === undefined ? describeOffline(read) : "";
+  const remarks = offline &&
+    `${offline}add --running to include the state of the running instance\n`;
   const found = findService(query, knownServices(snapshot));
   if (typeof found === "string") {
     if ((await import("../rules/catalog.ts")).findRule(query) !== undefined) {
       const { showRules } = await import("../rules/rules.ts");
       return await showRules({ ids: [query], format }, { out, err });
     }
-    await err.write(`error: ${escapeControls(found)}\n${describeRemoteSources(read)}`);
+    await err.write(`error: ${escapeControls(found)}\n${remarks}`);
     return EXIT.failure;
   }
   const explained = explainService(found, {
     read,
     snapshot,
+    remote,
     kinds: as === undefined ? CLIENT_KINDS : [as],
   });
   const text = format === "json"
@@ -60,6 +73,6 @@ export async function explain(
   await out.write(`${text}\n`);
   const rules = [...errors, ...explained.findings].map(({ rule }) => rule);
   if (format === "text") await err.write(rulesHint(rules));
-  await err.write(describeRemoteSources(read));
+  await err.write(remarks);
   return errors.length === 0 ? EXIT.ok : EXIT.failure;
 }

@@ -1,14 +1,17 @@
 /** Flags of `pinnace explain`. */
 import type { Command } from "commander";
 import type { ClientKind } from "../../model/settings.ts";
+import type { AdminOptions } from "../admin/client.ts";
+import { addConnectionOptions } from "../admin/flags.ts";
 import { withExamples } from "../examples.ts";
 import type { Exit } from "../exit.ts";
-import { choiceOption, formatOption } from "../flags.ts";
+import { choiceOption, emptyFlagError, formatOption } from "../flags.ts";
 import { flaggedFiles, requiredFiles, sortArguments, withFiles } from "../input/flags.ts";
-import { exists, looksLikePath } from "../input/paths.ts";
+import { exists, isPipe, looksLikePath } from "../input/paths.ts";
 import { standardScreens } from "../output/terminal.ts";
 
-interface ExplainFlags {
+interface ExplainFlags extends Omit<AdminOptions, "config"> {
+  readonly running?: true;
   readonly format?: "text" | "json";
   readonly as?: ClientKind;
 }
@@ -29,14 +32,20 @@ export function addExplainCommand(program: Command, exit: Exit): void {
       ]),
     )
     .addOption(formatOption("json"))
+    .option("--running", "Include the remote sources and health checks of the running instance")
     .description("Explain what each client type receives for a service, and why");
+  addConnectionOptions(command);
   withExamples(
     command,
     ["Explain a service", "explain pinnace.yaml shop/orders"],
     ["Show only what Envoy receives for a host", "explain pinnace.yaml api.example.com --as envoy"],
+    ["Explain a service from a registry", "explain pinnace.yaml orders.service.consul --running"],
     ["Explain the rule of a finding", "explain istio/port-protocol"],
   );
-  command.action(async (args: string[], { as, format = "text" }: ExplainFlags) => {
+  command.action(async (args: string[], flags: ExplainFlags) => {
+    const { as, format = "text" } = flags;
+    const empty = emptyFlagError(flags);
+    if (empty !== undefined) return command.error(`error: ${empty}`);
     const { files, service } = readArguments(command, args);
     if (files.length + flaggedFiles(command).length === 0 && await isRuleId(service)) {
       const { showRules } = await import("../rules/rules.ts");
@@ -44,8 +53,30 @@ export function addExplainCommand(program: Command, exit: Exit): void {
     }
     const config = requiredFiles(command, files);
     const { explain } = await import("./explain.ts");
-    exit(await explain({ config, service, format, ...(as && { as }) }, standardScreens()));
+    const running = runningOptions(flags, config[0]!);
+    const options = { config, service, format, ...(as && { as }), ...(running && { running }) };
+    exit(await explain(options, standardScreens()));
   });
+}
+
+const CONNECTION_FLAGS = [
+  "admin",
+  "store",
+  "tokenFile",
+  "ca",
+  "cert",
+  "key",
+  "serverName",
+] as const;
+
+/** Any connection flag implies `--running`. A pipe cannot be read again for its admin address. */
+function runningOptions(flags: ExplainFlags, config: string): AdminOptions | undefined {
+  const given = CONNECTION_FLAGS.filter((name) => flags[name] !== undefined);
+  if (!flags.running && given.length === 0) return undefined;
+  return {
+    ...Object.fromEntries(given.map((name) => [name, flags[name]])),
+    ...(!isPipe(config) && { config }),
+  };
 }
 
 function readArguments(

@@ -72,7 +72,7 @@ const client = z.object({
 /** Schema of `pinnace explain --format json`. */
 export const explanationSchema = z.object({
   service: z.string().describe("namespace/name"),
-  file: z.string(),
+  file: z.string().describe("The file that defines the service, or the name of its source."),
   line: z.int().optional(),
   column: z.int().optional(),
   hosts: z.array(z.object({

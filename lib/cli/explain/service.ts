@@ -22,13 +22,15 @@ import { type ReadConfig, shortPath, withShortPath } from "../read_config.ts";
 export interface ExplainSources {
   readonly read: ReadConfig;
   readonly snapshot: Snapshot;
+  /** The objects in `snapshot` that come from a running instance's sources. */
+  readonly remote?: readonly ConfigObject[];
   /** The client types to explain. */
   readonly kinds: readonly ClientKind[];
 }
 
 /** Explains a service of a configuration. */
 export function explainService(known: KnownService, sources: ExplainSources): Explanation {
-  const { read, snapshot } = sources;
+  const { read, snapshot, remote = [] } = sources;
   const { key, service } = known;
   const revision = service.labels[REVISION_LABEL];
   const served = forRevision(snapshot, revision);
@@ -36,7 +38,7 @@ export function explainService(known: KnownService, sources: ExplainSources): Ex
   const rules = new TrafficRules();
   rules.update(served.collections, catalogue.context);
   const traffic = [...rules.statuses(inLowerCase(service))];
-  const objects = objectsOf(read).filter((one) =>
+  const objects = [...objectsOf(read), ...remote].filter((one) =>
     (ownerOf(one) === key && (one.kind === "ServiceEntry" || one.service !== undefined)) ||
     traffic.some(({ kind, name }) => kind === one.kind && name === one.resource.name)
   );
@@ -70,8 +72,12 @@ function inLowerCase(service: Service): Service {
 
 function positionOf(
   key: string,
-  { read }: ExplainSources,
+  { read, remote = [] }: ExplainSources,
 ): Pick<Explanation, "file" | "line" | "column"> {
+  const pulled = remote.find(({ kind, resource }) =>
+    kind === "ServiceEntry" && resource.name === key
+  );
+  if (pulled !== undefined) return { file: pulled.file };
   const { folder } = read;
   const from = read.services.find(({ name }) => name === key) ??
     read.manifests.find(({ kind, name }) => kind === "ServiceEntry" && name === key);

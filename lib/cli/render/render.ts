@@ -7,12 +7,7 @@ import { type ConfigObject, objectsOf, ownerOf } from "../config_objects.ts";
 import { EXIT } from "../exit.ts";
 import { exists } from "../input/paths.ts";
 import type { ProbeFormat } from "../probe/flags.ts";
-import {
-  type ConfigPaths,
-  describeFindings,
-  describeRemoteSources,
-  readConfig,
-} from "../read_config.ts";
+import { type ConfigPaths, describeFindings, describeOffline, readConfig } from "../read_config.ts";
 import { escapeControls } from "../../base/display.ts";
 import { print, safeJson } from "../output/terminal.ts";
 import { dumpYaml } from "../output/dump_yaml.ts";
@@ -53,7 +48,7 @@ export async function render(options: RenderOptions): Promise<number> {
     : [...new Set(names.flatMap((name) => all.filter((one) => isNamed(name, one))))];
   for (const one of wanted) await print(formatObject(one, format), Deno.stdout);
   if (names.length === 0 || unknown.length > 0) {
-    await print(describeRemoteSources(read), Deno.stderr);
+    await print(describeOffline(read), Deno.stderr);
   }
   const failed = unknown.length > 0 || findings.some(({ severity }) => severity === "error");
   return failed ? EXIT.failure : EXIT.ok;

@@ -338,7 +338,7 @@ Deno.test("check: a configuration without sinks, or with errors, says so", async
   await using folder = await TempFolder.create();
   assertEquals(await pinnace("check", await writeConfig(folder, { services: [service("a")] })), {
     code: 0,
-    stdout: "nothing was checked: the configuration has no sinks\n",
+    stdout: "nothing was checked: the configuration has no sinks or remote sources\n",
     stderr: "",
   });
   const strict = await pinnace(
@@ -348,7 +348,10 @@ Deno.test("check: a configuration without sinks, or with errors, says so", async
     await writeConfig(folder, { services: [] }),
   );
   assertEquals([strict.code, strict.stderr], [1, ""]);
-  assertStringIncludes(strict.stdout, "has no sinks, which --strict does not allow");
+  assertStringIncludes(
+    strict.stdout,
+    "has no sinks or remote sources, which --strict does not allow",
+  );
   const path = await writeConfig(folder, { sinks: ["${PINNACE_TEST_UNSET}:9901"] });
   const text = await pinnace("check", path);
   assertEquals([text.code, text.stdout], [
