@@ -20,7 +20,10 @@ import type { Logger } from "../log/log.ts";
 import { shortHostDomain } from "../model/full_host.ts";
 import { replicaSink } from "../model/kubernetes_sinks.ts";
 import { pluginOf } from "../plugin/plugin.ts";
-import { RunningSource, type Source, type SourceStreams } from "../plugin/source.ts";
+import { RunningSource } from "../plugin/running_source.ts";
+import type { SinkHold as Hold } from "../plugin/sink_host.ts";
+import type { Source, SourceDefaults, SourceStreams } from "../plugin/source.ts";
+import type { Finding } from "../model/finding.ts";
 import * as kinds from "../sources/mod.ts";
 import { reportServing, type Verdicts } from "./serving_report.ts";
 import { sourceStatuses } from "./source_status.ts";
@@ -46,6 +49,16 @@ export interface SourceManagerOptions
 /** How long a replica keeps a disconnected source's set, to resume from it. Milliseconds. */
 const REPLICA_KEEP = 60_000;
 
+/** The settings whose change restarts an entry of `include`. */
+interface PullKey {
+  readonly config: SourceSettings;
+  readonly instance: string;
+  readonly defaults: SourceDefaults;
+}
+
+/** Stands in for the defaults of an `xds` entry, which ignores them and must not reconnect. */
+const UNUSED_DEFAULTS: SourceDefaults = { namespace: "", exportTo: [] };
+
 /** Receives resources from remote sources. Disposing it closes all streams. */
 export class SourceManager implements AsyncDisposable {
   readonly sources: Sources;
@@ -53,7 +66,8 @@ export class SourceManager implements AsyncDisposable {
   readonly #warmup: Warmup;
   readonly #validator: ValidationWorker;
   readonly #listener: ReceiverListener;
-  readonly #pulls: Supervisor<{ config: SourceSettings; instance: string }, RunningSource>;
+  readonly #pulls: Supervisor<PullKey, RunningSource>;
+  #guardLimit = 1;
   /** On a replica, the cluster is the guard's baseline and decides conflicts. */
   #isReplica = false;
 
@@ -88,10 +102,11 @@ export class SourceManager implements AsyncDisposable {
     });
     const { folder, sender, pullLog: log } = options;
     const streams = { ...options.streams, registry: this.sources, validate, sender };
-    const host = { folder, log, streams, clock: monotonicClock, random: Math.random };
-    this.#pulls = new Supervisor(({ config, instance }) => {
+    const guardLimit = () => this.#guardLimit;
+    const host = { folder, log, streams, guardLimit, clock: monotonicClock, random: Math.random };
+    this.#pulls = new Supervisor(({ config, ...settings }) => {
       const source = pluginOf<Source>(kinds, config.kind ?? "xds");
-      return new RunningSource(source, config, { ...host, instance });
+      return new RunningSource(source, config, { ...host, ...settings });
     });
   }
 
@@ -119,6 +134,16 @@ export class SourceManager implements AsyncDisposable {
     });
   }
 
+  /** Returns the findings of the `include` entries. */
+  findings(): Finding[] {
+    return this.#pulls.tasks.flatMap(({ findings }) => findings);
+  }
+
+  /** Returns the removals that `include` entries hold for confirmation. */
+  holds(): Hold[] {
+    return this.#pulls.tasks.flatMap(({ holds }) => holds);
+  }
+
   /** Returns the alerts about sources. `overlaps` counts their conflicts. */
   alerts(overlaps: () => readonly Overlap[]): Alert[] {
     if (this.#isReplica) return [];
@@ -141,12 +166,19 @@ export class SourceManager implements AsyncDisposable {
 
   /** Applies the settings that can change at run time: the pulls and the write permissions. */
   configure(settings: Settings): void {
-    const { pull, instance } = settings;
+    const { pull, instance, push, defaults: { namespace, exportTo } } = settings;
+    const isNewLimit = push.guard !== this.#guardLimit;
+    this.#guardLimit = push.guard;
     this.#isReplica = replicaSink(settings) !== undefined;
     this.sources.configure(rulesOf(settings));
     this.#warmup.configure(rulesOf(settings));
     // A change of `warmup` alone must not reconnect.
-    this.#pulls.configure(pull.map(({ warmup: _, ...config }) => ({ config, instance })));
+    this.#pulls.configure(pull.map(({ warmup: _, ...config }) => ({
+      config,
+      instance,
+      defaults: config.kind === undefined ? UNUSED_DEFAULTS : { namespace, exportTo },
+    })));
+    if (isNewLimit) { for (const source of this.#pulls.tasks) source.guardLimitChanged(); }
   }
 
   /** Sets the receiver's access rules. They also apply to open streams. */

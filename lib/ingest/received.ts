@@ -52,15 +52,9 @@ export interface AcceptedPush {
   readonly findings: readonly Finding[];
 }
 
-/** Stands for an item of a plugin's services that does not have the shape of a `Service`. */
-export interface MalformedService {
-  readonly label: string;
-  readonly problem: string;
-}
-
 export interface ValidationOptions {
-  /** The encoding of the push. `services` is a JSON array of `Service` and `MalformedService`. */
-  readonly protocol: "mcp" | "sotw" | "delta" | "services";
+  /** The encoding of the push. */
+  readonly protocol: "mcp" | "sotw" | "delta";
   /** Patterns of the namespaces that the source may write to. Empty allows all. */
   readonly namespaces: readonly string[];
   /**

@@ -1,6 +1,5 @@
 /** The interface between source streams, inbound or pulled, and the registry of their resources. */
 import type { AcceptedPush, RejectedPush, SourceSet } from "./received.ts";
-import type { SyncProgress } from "./sync_progress.ts";
 
 /** Describes a source that has opened a stream. */
 export interface SourceStreamInfo {
@@ -22,16 +21,6 @@ export interface SourceStreamInfo {
   readonly tentative?: boolean;
   /** Closes the stream with a human-readable reason. Called at most once. */
   readonly end: (reason: string) => void;
-}
-
-/** The registry's state of a source's current stream. */
-export interface ActiveStream {
-  readonly info: SourceStreamInfo;
-  readonly since: number;
-  /** Whether the stream counts as connected. If so, the `connected` event was emitted. */
-  connected: boolean;
-  synced?: boolean;
-  progress?: SyncProgress;
 }
 
 /** The outcome of applying a valid push. */
@@ -62,11 +51,24 @@ export interface SourceConnection extends Disposable {
   refused(result: RejectedPush): void;
 }
 
+/** The connection of a source that reports its outages and guards its removals itself. */
+export interface ManagedConnection extends SourceConnection {
+  /** Like `take`, but bypasses the guard and does not mark the source as connected. */
+  patch(result: AcceptedPush, signal: AbortSignal): Promise<TakeResult>;
+  setConnected(isConnected: boolean): void;
+}
+
 export interface SourceRegistry {
   /** Registers a source's stream, and closes any earlier stream with the same name. */
   connect(source: SourceStreamInfo): SourceConnection | { readonly refused: string };
   /** Returns the reason for which `connect` would refuse the stream, if any. Changes nothing. */
   refusal?(source: SourceStreamInfo): string | undefined;
+}
+
+/** The registry as the host of the `include` entries sees it. */
+export interface PullRegistry extends SourceRegistry {
+  connect(source: SourceStreamInfo): ManagedConnection | { readonly refused: string };
+  has(name: string): boolean;
 }
 
 /** Whether the registry accepted the source. */

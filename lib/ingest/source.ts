@@ -6,7 +6,8 @@ import type {
   SourceState,
   StoredSource,
 } from "./received.ts";
-import type { ActiveStream, SourceConnection, SourceStreamInfo, TakeResult } from "./registry.ts";
+import { ActiveStream } from "./active_stream.ts";
+import type { ManagedConnection, SourceStreamInfo, TakeResult } from "./registry.ts";
 import { Expiry } from "./expiry.ts";
 import { HostCompletion } from "./host_completion.ts";
 import type { OfferOptions } from "../publish/types.ts";
@@ -17,7 +18,6 @@ import { RejectedPushes } from "./rejected_pushes.ts";
 import { SetSaver } from "./store/set_saver.ts";
 import { addMissing, applyPush, byteLengthOf, initialVersions, sizeProblem } from "./source_set.ts";
 import type { SourceContext } from "./source_context.ts";
-import { SyncProgress } from "./sync_progress.ts";
 
 /** A registered source, connected or not. */
 export class KnownSource {
@@ -93,12 +93,12 @@ export class KnownSource {
   }
 
   get isConnected(): boolean {
-    return this.#stream?.connected === true;
+    return this.#stream?.connectedSince !== undefined;
   }
 
   /** Whether the current stream has delivered every requested collection. */
   get isSynced(): boolean {
-    return this.#stream?.synced === true;
+    return this.#stream?.isSynced === true;
   }
 
   /** Whether the current state is in the store. */
@@ -196,13 +196,13 @@ export class KnownSource {
   }
 
   /** Registers a new stream and closes the previous one. */
-  connect(info: SourceStreamInfo): SourceConnection {
+  connect(info: SourceStreamInfo): ManagedConnection {
     this.end("replaced by a newer stream from the same source");
-    const stream: ActiveStream = { info, since: this.#context.clock.now(), connected: false };
+    const stream = new ActiveStream(info, this.#context);
     this.#stream = stream;
     if (!isAuthenticated(this.#namedBy) && info.namedBy !== undefined) this.#namedBy = info.namedBy;
     this.#expiry.stop();
-    if (info.tentative !== true) this.#markConnected(stream);
+    if (info.tentative !== true) stream.markConnected();
     // deno-lint-ignore no-this-alias
     const source = this;
     return {
@@ -214,12 +214,14 @@ export class KnownSource {
         return source.hosts.complete(source.#set.collections);
       },
       cautious: info.resumes !== true,
-      requested: (types, isReceiving) => this.#trackSync(stream, types, isReceiving),
+      requested: (types, isReceiving) => stream.trackSync(types, isReceiving, () => this.#synced()),
       // Includes a set that the guard holds, because the source got an ACK for it.
       initialVersions: (type) => initialVersions(this.#set, type),
       take: (result, signal) => this.#take(stream, result, signal),
+      patch: (result, signal) => this.#take(stream, result, signal, true),
+      setConnected: (is) => stream === this.#stream && this.#setConnected(stream, is),
       refused: (result) => {
-        this.#markConnected(stream);
+        if (stream === this.#stream) stream.markConnected();
         this.#recordRejection(result);
       },
       [Symbol.dispose]: () => this.#disconnect(stream),
@@ -248,8 +250,8 @@ export class KnownSource {
     const refused = this.#rejected.latest;
     return {
       name,
-      state: this.#stream?.connected === true ? "connected" : "stale",
-      since: this.#stream?.connected === true ? this.#stream.since : this.#staleSince,
+      state: this.isConnected ? "connected" : "stale",
+      since: this.#stream?.connectedSince ?? this.#staleSince,
       ...(address === undefined ? {} : { address }),
       ...(instance === undefined ? {} : { instance }),
       ...(this.#site === undefined ? {} : { site: this.#site }),
@@ -281,13 +283,18 @@ export class KnownSource {
     await this.#saver.idle();
   }
 
-  async #take(stream: ActiveStream, push: AcceptedPush, signal: AbortSignal): Promise<TakeResult> {
+  async #take(
+    stream: ActiveStream,
+    push: AcceptedPush,
+    signal: AbortSignal,
+    isManaged = false,
+  ): Promise<TakeResult> {
     // Only the newest stream of a source may push.
     if (stream !== this.#stream) return { ok: false, message: "replaced by a newer stream" };
     if (signal.aborted || this.#context.signal.aborted) {
       return { ok: false, message: "the stream is closed" };
     }
-    this.#markConnected(stream);
+    if (!isManaged) stream.markConnected();
     const { head, resources, removed } = push;
     const { clock, onEvent } = this.#context;
     this.#lastPushAt = clock.now();
@@ -305,7 +312,8 @@ export class KnownSource {
     this.#set = next;
     // Save before publishing, so that a restart does not serve less than was served before.
     const pause = this.#context.pause();
-    this.#offer({ changedAt: this.#lastPushAt });
+    // A trusted offer would release a hold that a change of the settings has caused.
+    this.#offer({ changedAt: this.#lastPushAt, trusted: isManaged && !this.#held });
     this.#context.changed(this);
     onEvent({
       kind: "pushed",
@@ -353,40 +361,22 @@ export class KnownSource {
     this.#context.onEvent({ kind: "refused", name: this.name, type: head.type, message });
   }
 
-  #trackSync(stream: ActiveStream, types: readonly string[], isReceiving?: () => boolean): void {
-    const { clock, signal, changed, onEvent } = this.#context;
-    const onSynced = () => {
-      stream.synced = true;
-      changed(this);
-      // A source without resources has no file yet, and a restart would wait for it again.
-      if (byteLengthOf(this.#set) === 0) void this.#save();
-      onEvent({ kind: "synced", name: this.name });
-    };
-    const answersAll = stream.info.resumes === true;
-    stream.progress = new SyncProgress({ types, answersAll, isReceiving, clock, signal, onSynced });
+  #synced(): void {
+    this.#context.changed(this);
+    // A source without resources has no file yet, and a restart would wait for it again.
+    if (byteLengthOf(this.#set) === 0) void this.#save();
   }
 
-  #markConnected(stream: ActiveStream): void {
-    if (stream.connected) return;
-    stream.connected = true;
-    const { name, address, instance, namedBy } = stream.info;
-    this.#context.onEvent({
-      kind: "connected",
-      name,
-      address,
-      ...(instance === undefined ? {} : { instance }),
-      ...(namedBy === undefined ? {} : { namedBy }),
-    });
+  #setConnected(stream: ActiveStream, isConnected: boolean): void {
+    if (isConnected) stream.markConnected();
+    else if (stream.markDisconnected()) this.#staleSince = this.#context.clock.now();
   }
 
   #disconnect(stream: ActiveStream): void {
     if (stream !== this.#stream) return;
     this.#stream = undefined;
     stream.progress?.[Symbol.dispose]();
-    if (stream.connected) {
-      this.#staleSince = this.#context.clock.now();
-      this.#context.onEvent({ kind: "disconnected", name: this.name });
-    }
+    this.#setConnected(stream, false);
     this.#context.changed(this);
     this.#updateExpiry();
   }

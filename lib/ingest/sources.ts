@@ -9,7 +9,7 @@ import type { Outcome } from "../publish/types.ts";
 import type { SourceStore, StoredSource } from "./received.ts";
 import { servedBySource } from "../publish/merge/origins.ts";
 import { countByKind, limitToNames } from "./limit_set.ts";
-import type { SourceConnection, SourceRegistry, SourceStreamInfo } from "./registry.ts";
+import type { ManagedConnection, PullRegistry, SourceStreamInfo } from "./registry.ts";
 import { emptySet } from "./source_set.ts";
 import { MAX_SOURCES } from "./store/source_store.ts";
 import { isAuthenticated, isPulled, isSite, policyOf, type SourceRules } from "./source_rules.ts";
@@ -41,7 +41,7 @@ const MAX_SET_BYTES = 128 * 1024 * 1024;
 const CLOSE_TIMEOUT = 2000;
 
 /** The registry of sources. Disposal stops timers and saves sets; owners must close streams. */
-export class Sources implements SourceRegistry, AsyncDisposable {
+export class Sources implements PullRegistry, AsyncDisposable {
   readonly #options: SourcesOptions;
   readonly #context: SourceContext<KnownSource>;
   readonly #sources = new Map<string, KnownSource>();
@@ -134,7 +134,7 @@ export class Sources implements SourceRegistry, AsyncDisposable {
     for (const source of this.#sources.values()) this.#sites.update(source);
   }
 
-  connect(info: SourceStreamInfo): SourceConnection | { readonly refused: string } {
+  connect(info: SourceStreamInfo): ManagedConnection | { readonly refused: string } {
     const refused = this.refusal(info);
     if (refused !== undefined) return { refused };
     const { name } = info;
@@ -186,6 +186,10 @@ export class Sources implements SourceRegistry, AsyncDisposable {
   standing(name: string): (SourceStatus & { readonly differing: number | undefined }) | undefined {
     const source = this.#sources.get(name);
     return source && { ...source.status(), differing: this.#sites.standbyDifference(source) };
+  }
+
+  has(name: string): boolean {
+    return this.#sources.has(name);
   }
 
   /** Returns the identity of a known source. */

@@ -104,6 +104,12 @@ export class PluginTask implements AsyncDisposable {
     this.#observer.up(this.name, this.address);
   }
 
+  /** Records a failure that the current attempt retries itself. */
+  down(reason: string, retryInMs: number): void {
+    this.loop.down(reason, retryInMs);
+    this.#observer.down(this.name, this.address, reason, retryInMs);
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.#abort.abort();
     const timer = new AbortController();

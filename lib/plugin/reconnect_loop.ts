@@ -1,5 +1,5 @@
 /** The reconnect loop of all sources and sinks. */
-import { backoffDelay, DIAL_BACKOFF } from "../base/backoff.ts";
+import { type Backoff, backoffDelay, DIAL_BACKOFF } from "../base/backoff.ts";
 import type { Clock } from "../base/clock.ts";
 import { errorMessage } from "../base/error_message.ts";
 
@@ -39,13 +39,22 @@ export interface Timing {
 /** Repeats an attempt with exponential backoff, and tracks the state of the link. */
 export class ReconnectLoop {
   readonly #timing: Timing;
+  readonly #backoff: Backoff;
   #state: LinkState;
+  #downSince: number | undefined;
   #failures = 0;
   #lastError: string | undefined;
 
-  constructor(timing: Timing) {
+  constructor(timing: Timing, backoff: Backoff = DIAL_BACKOFF) {
     this.#timing = timing;
-    this.#state = { kind: "dialling", since: timing.clock.now() };
+    this.#backoff = backoff;
+    this.#downSince = timing.clock.now();
+    this.#state = { kind: "dialling", since: this.#downSince };
+  }
+
+  /** When the link was last up, or else when it was created. Undefined while it is up. */
+  get downSince(): number | undefined {
+    return this.#downSince;
   }
 
   get isUp(): boolean {
@@ -68,7 +77,15 @@ export class ReconnectLoop {
   /** Records that the peer has answered. */
   up(): void {
     this.#state = { kind: "up", since: this.#timing.clock.now() };
-    this.#lastError = undefined;
+    this.#lastError = this.#downSince = undefined;
+  }
+
+  /** Records a failure within an attempt that does its own retrying. */
+  down(reason: string, retryInMs: number): void {
+    this.#leaveUp();
+    this.#failures++;
+    this.#lastError = reason;
+    this.#state = { kind: "waiting", retryAt: this.#timing.clock.now() + retryInMs };
   }
 
   /** Runs until aborted. `attempt` connects and stays connected; it may throw, `onDown` must not. */
@@ -88,11 +105,17 @@ export class ReconnectLoop {
   /** Marks the link as down and waits for `retry` milliseconds, or else for the next backoff. */
   async wait(signal: AbortSignal, retry?: number, onWait?: (delay: number) => void): Promise<void> {
     const { clock, random } = this.#timing;
-    if (this.#state.kind === "up" && clock.now() - this.#state.since >= STABLE) this.#failures = 0;
-    const delay = retry ?? backoffDelay(++this.#failures, random(), DIAL_BACKOFF);
+    this.#leaveUp();
+    const delay = retry ?? backoffDelay(++this.#failures, random(), this.#backoff);
     this.#state = { kind: "waiting", retryAt: clock.now() + delay };
     onWait?.(delay);
     await clock.sleep(delay, signal);
     this.#state = { kind: "dialling", since: clock.now() };
+  }
+
+  #leaveUp(): void {
+    const now = this.#timing.clock.now();
+    if (this.#state.kind === "up" && now - this.#state.since >= STABLE) this.#failures = 0;
+    this.#downSince ??= now;
   }
 }

@@ -1,27 +1,64 @@
-/** The Source interface, and code that gives each source its status, backoff and persistence. */
+/** The Source interface. `running_source.ts` runs it. */
 import type { PushValidator } from "../ingest/received.ts";
-import type { SourceConnection, SourceRegistry, TakeResult } from "../ingest/registry.ts";
-import { kindByName } from "../model/kind.ts";
-import type { SourceSettings } from "../model/settings.ts";
+import type { SourceRegistry, TakeResult } from "../ingest/registry.ts";
+import type { DefaultSettings, SourceSettings } from "../model/settings.ts";
 import type { Dial, Resolve } from "../net/dial/dial_target.ts";
 import type { Sender } from "../net/grpc/sender.ts";
-import { type LinkObserver, type Plugin, type PluginContext, PluginTask } from "./plugin.ts";
+import type { LinkObserver, Plugin, PluginContext } from "./plugin.ts";
 import type { LinkStatus } from "./reconnect_loop.ts";
-import type { SourceService } from "./source_service.ts";
+import type { SinkProblems as Problems } from "./sink_host.ts";
+import type { SourceService, StoredService } from "./source_service.ts";
 
 /** A supplier of services besides the local files: an entry of `include`. */
 export type Source<Config = object> = Plugin<Config, SourceSettings, SourceContext>;
 
 export interface SourceContext extends PluginContext {
+  /** The name of the source in logs, metrics and status. */
+  readonly name: string;
+  /** The `defaults` section. `run` is restarted when these change. */
+  readonly defaults: SourceDefaults;
   /**
    * Replaces all services of this source, and resolves when they are saved. They are validated,
    * limited to the entry's `namespaces` and subject to the guard. If one is invalid, none is taken.
    * The last set stays during an outage and after a restart. Await each call before the next.
    */
   replace(services: readonly SourceService[]): Promise<TakeResult>;
+  /** Opens the stored services, for a source that sends changes and guards its removals itself. */
+  services(): Promise<ServiceSet>;
+  /** Reports that the server at `address` answers. `replace` implies it; `patch` does not. */
+  up(address: string): void;
+  /** Reports a failure that `run` retries itself. An outage of a minute raises an alert. */
+  down(address: string, reason: string, retryInMs: number): void;
+  /** Replaces the findings and held removals of this source. They are cleared when `run` ends. */
+  problems(problems: Problems): void;
+  /** Returns the current `push.guard`. */
+  guardLimit(): number;
+  /** Calls `listener` after each change of `push.guard`, until `run` ends. */
+  onGuardLimit(listener: () => void): void;
   /** Replaces the default status. */
   report(status: () => PullStatus): void;
   readonly streams: SourceStreams;
+}
+
+export type SourceDefaults = Pick<DefaultSettings, "namespace" | "exportTo">;
+
+/** The services of one source, including those stored before a restart, by `namespace/name`. */
+export interface ServiceSet {
+  names(): Iterable<string>;
+  /** Decodes the service on each call. */
+  get(name: string): StoredService | undefined;
+  /**
+   * Adds, replaces and removes services, bypassing the guard, and resolves when they are saved. A
+   * service that is invalid or outside `namespaces` keeps its last good state, and is a finding
+   * until it is patched again. The first call, even without changes, ends the source's warm-up.
+   * Await each call before the next.
+   */
+  patch(changed: readonly SourceService[], removed: readonly string[]): Promise<PatchResult>;
+}
+
+export interface PatchResult {
+  /** The reason for each service that was not taken, by name. */
+  readonly rejected: ReadonlyMap<string, string>;
 }
 
 /** The services for sources that speak MCP or xDS. */
@@ -47,81 +84,4 @@ export interface PullStatus extends Omit<LinkStatus, "address"> {
   readonly address?: string;
   /** The answers on the latest connection, by resource type. */
   readonly types: readonly { readonly acks: number; readonly nacks: number }[];
-}
-
-export interface SourceHost extends PluginContext {
-  readonly streams: SourceStreams;
-}
-
-/** Runs one configured source. */
-export class RunningSource implements AsyncDisposable {
-  readonly #task: PluginTask;
-  readonly #streams: SourceStreams;
-  #reported: (() => PullStatus) | undefined;
-  /** Opened by the first `replace` of a run. */
-  #connection: SourceConnection | undefined;
-  #answers = { acks: 0, nacks: 0 };
-
-  constructor(source: Source, config: SourceSettings, host: SourceHost) {
-    this.#streams = host.streams;
-    this.#task = new PluginTask(config.url, config.address, host, host.streams.observer);
-    this.#task.start(async (outer) => {
-      const evicted = new AbortController();
-      const signal = AbortSignal.any([outer, evicted.signal]);
-      const end = (reason: string) => evicted.abort(new Error(reason));
-      const context: SourceContext = {
-        ...host,
-        replace: (services) => this.#replace(services, end, signal),
-        report: (status) => this.#reported = status,
-      };
-      try {
-        await source.run(config, context, signal);
-        signal.throwIfAborted();
-      } finally {
-        this.#connection?.[Symbol.dispose]();
-        this.#connection = this.#reported = undefined;
-        this.#answers = { acks: 0, nacks: 0 };
-      }
-    });
-  }
-
-  status(): PullStatus {
-    const { name: url, address, loop } = this.#task;
-    return this.#reported?.() ?? { url, ...loop.status(address), types: [this.#answers] };
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.#task[Symbol.asyncDispose]();
-  }
-
-  async #replace(
-    services: readonly SourceService[],
-    end: (reason: string) => void,
-    signal: AbortSignal,
-  ): Promise<TakeResult> {
-    // Imported late, so that this thread loads zod only if such a source is configured.
-    const { normaliseServices } = await import("./source_service.ts");
-    signal.throwIfAborted();
-    const bytes = new TextEncoder().encode(JSON.stringify(normaliseServices(services)));
-    const connection = this.#connection ??= this.#connect(end);
-    const { name: queue, namespaces } = connection;
-    const options = { protocol: "services", namespaces, queue } as const;
-    const result = await this.#streams.validate(bytes, options, signal);
-    if (result.kind === "unreadable") throw new TypeError(result.message);
-    this.#task.up();
-    if (result.kind === "refused") connection.refused(result);
-    const taken = result.kind === "refused"
-      ? { ok: false, message: result.message }
-      : await connection.take(result, signal);
-    this.#answers[taken.ok ? "acks" : "nacks"]++;
-    return taken;
-  }
-
-  #connect(end: (reason: string) => void): SourceConnection {
-    const { name, address } = this.#task;
-    const connection = this.#streams.registry.connect({ name, address, end });
-    if (!("take" in connection)) throw new Error(connection.refused);
-    connection.requested?.([kindByName("ServiceEntry")!.collection]);
-    return connection;
-  }
 }

@@ -1,7 +1,18 @@
-/** Checks the shape of a source's services, which may be parsed JSON, and applies defaults. */
+/** Converts between a source's services, which may be parsed JSON, and their ServiceEntries. */
 import * as z from "zod";
-import type { MalformedService } from "../ingest/received.ts";
-import { LOCATIONS, RESOLUTIONS, type Service } from "../model/service.ts";
+import { matchesAny } from "../base/pattern.ts";
+import { convertService } from "../convert/convert.ts";
+import { subjectOf } from "../ingest/validate/validate_resource.ts";
+import type { Finding } from "../model/finding.ts";
+import type { Resource } from "../model/resource.ts";
+import {
+  type Location,
+  LOCATIONS,
+  type Resolution,
+  RESOLUTIONS,
+  type Service,
+} from "../model/service.ts";
+import { mcpResourceCodec, serviceEntryCodec } from "../wire/messages.ts";
 
 const strings = z.array(z.string()).readonly();
 const labels = z.record(z.string(), z.string()).readonly().default({});
@@ -44,16 +55,57 @@ const identity = z.object({ namespace: z.string(), name: z.string() });
 /** A service of a source. Only its ServiceEntry is kept, so it has no traffic rules or aliases. */
 export type SourceService = Readonly<z.input<typeof service>>;
 
-export function normaliseServices(inputs: readonly unknown[]): (Service | MalformedService)[] {
-  if (!Array.isArray(inputs)) throw new TypeError("`replace` takes an array of services");
-  return inputs.map((input, index) => {
-    const { data, error } = service.safeParse(input);
-    if (data) return { ...data, aliases: [] };
-    const { data: id } = identity.safeParse(input);
+/** A service as it is served. It is also a valid {@link SourceService}. */
+export type StoredService = Pick<Service, keyof SourceService>;
+
+/** The outcome for one service. `name` is `namespace/name`, or the index if it has none. */
+export type CheckedService =
+  | { readonly name: string; readonly resource: Resource }
+  | { readonly name: string; readonly error: Finding };
+
+/** Validates and encodes a service. `namespaces` are those that the source may write to. */
+export function checkService(
+  input: unknown,
+  index: number,
+  namespaces: readonly string[],
+): CheckedService {
+  const { data, error } = service.safeParse(input);
+  const id = data ?? identity.safeParse(input).data;
+  const name = id ? `${id.namespace}/${id.name}` : `services[${index}]`;
+  const rejected = (finding: Omit<Finding, "severity">): CheckedService => (
+    { name, error: { ...finding, severity: "error", subject: subjectOf(name) } }
+  );
+  if (data === undefined) {
     const { path, message } = error.issues[0]!;
-    return {
-      label: id ? `${id.namespace}/${id.name}` : `services[${index}]`,
-      problem: path.length === 0 ? message : `${z.core.toDotPath(path)}: ${message}`,
-    };
-  });
+    const field = path.length === 0 ? "" : `${z.core.toDotPath(path)}: `;
+    return rejected({ rule: "receive/resource", message: field + message });
+  }
+  if (namespaces.length > 0 && !matchesAny(namespaces, data.namespace)) {
+    return rejected({
+      rule: "receive/namespace",
+      message: `this source may not write to namespace ${subjectOf(data.namespace)}`,
+      hint: `its \`namespaces\` allows ${namespaces.slice(0, 10).join(", ")}`,
+    });
+  }
+  const { resource, findings } = convertService({ ...data, aliases: [] });
+  if (resource !== undefined) return { name, resource };
+  return rejected(findings.find(({ severity }) => severity === "error")!);
+}
+
+/** Reverses {@link checkService}. A `targetPort` also appears in the `ports` of each endpoint. */
+export function decodeService({ name: fullName, bytes }: Resource): StoredService {
+  const { metadata, body } = mcpResourceCodec.decode(bytes);
+  const [namespace, name] = fullName.split("/") as [string, string];
+  const { ports, endpoints, workloadSelector: _, ...spec } = serviceEntryCodec.decode(body!.value);
+  return {
+    ...spec,
+    name,
+    namespace,
+    location: spec.location as Location,
+    resolution: spec.resolution as Resolution,
+    ports: ports.map(({ targetPort, ...port }) => targetPort ? { ...port, targetPort } : port),
+    endpoints: endpoints.map(({ weight, ...rest }) => weight ? { ...rest, weight } : rest),
+    labels: metadata!.labels,
+    annotations: metadata!.annotations,
+  };
 }

@@ -143,7 +143,8 @@ function nameLosses(before: Collections, after: Collections): string[] {
   return [...services.slice(0, MAX_NAMED), ...rest].slice(0, MAX_NAMED);
 }
 
-function isExcessive({ removed, of, limit }: Omit<Verdict, "pass">): boolean {
+/** Whether a loss is large enough to need confirmation. */
+export function isExcessive({ removed, of, limit }: Omit<Verdict, "pass">): boolean {
   return limit < 1 && of >= GUARD_MIN_RESOURCES && removed > 0 && removed >= limit * of;
 }
 

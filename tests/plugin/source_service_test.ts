@@ -1,6 +1,5 @@
-import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
-import { validatePush } from "../../lib/ingest/validate/validate_push.ts";
-import { normaliseServices } from "../../lib/plugin/source_service.ts";
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { checkService, decodeService } from "../../lib/plugin/source_service.ts";
 
 const GOOD = {
   name: "a",
@@ -11,18 +10,29 @@ const GOOD = {
   endpoints: [{ address: "192.0.2.1" }],
 };
 
-function validate(...services: unknown[]) {
-  const bytes = new TextEncoder().encode(JSON.stringify(normaliseServices(services)));
-  return validatePush(bytes, { protocol: "services", namespaces: [] });
-}
-
 Deno.test("source services: an endpoint needs only an address", () => {
-  const result = validate(GOOD);
-  assert(result.kind === "accepted");
-  assertEquals(result.resources.map(({ resource }) => resource.name), ["shop/a"]);
+  const checked = checkService(GOOD, 0, []);
+  assert("resource" in checked);
+  assertEquals(checked.resource.name, "shop/a");
 });
 
-Deno.test("source services: a malformed service rejects the set and names the field", () => {
+Deno.test("source services: a decoded service encodes to the same resource", () => {
+  const checked = checkService(
+    {
+      ...GOOD,
+      ports: [{ name: "http", number: 80, protocol: "HTTP", targetPort: 8080 }],
+      endpoints: [{ address: "192.0.2.1", weight: 3, locality: "a/b", labels: { v: "1" } }],
+      location: "MESH_INTERNAL",
+      annotations: { "example.com/id": "A b" },
+    },
+    0,
+    [],
+  );
+  assert("resource" in checked);
+  assertEquals(checkService(decodeService(checked.resource), 0, []), checked);
+});
+
+Deno.test("source services: a malformed service is rejected with the field", () => {
   const cases: [object, RegExp][] = [
     [{ resolution: undefined }, /shop\/a: resolution: .*STATIC/],
     [{ resolution: "static" }, /shop\/a: resolution: /],
@@ -37,10 +47,9 @@ Deno.test("source services: a malformed service rejects the set and names the fi
     [{ name: undefined }, /services\[1\]: name: /],
   ];
   for (const [change, expected] of cases) {
-    const result = validate({ ...GOOD, name: "b" }, { ...GOOD, ...change });
-    assert(result.kind === "refused", JSON.stringify(change));
-    assertMatch(result.message, expected);
+    const checked = checkService({ ...GOOD, ...change }, 1, []);
+    assert("error" in checked, JSON.stringify(change));
+    assertMatch(`${checked.name}: ${checked.error.message}`, expected);
   }
-  assertEquals(validate(null).kind, "refused");
-  assertThrows(() => normaliseServices(GOOD as never), TypeError, "array of services");
+  assert("error" in checkService(null, 0, []));
 });

@@ -28,6 +28,11 @@ export interface KindSchema<Config = object> {
   keys?(tools: SchemaTools): { readonly [Key in keyof Config]-?: z.ZodType<Config[Key]> };
   /** Checks that involve several keys or the environment. `path` leads to the entry. */
   check?(config: Config, path: Path, environment: Environment, tools: SchemaTools): Problem[];
+  /**
+   * The hosts that a source may supply, as lower-case patterns in which `*` is any text. Rules for
+   * them are not reported as dangling.
+   */
+  hosts?(config: Config): readonly string[];
 }
 
 /** Describes the entries of one list. */
@@ -125,6 +130,10 @@ export class Kinds<Entry extends SinkSettings | SourceSettings> {
     if (typeof input === "string") return undefined;
     const kind = this.#kinds.keys().find((key) => Object.hasOwn(input, key));
     return kind === undefined ? undefined : this.#kinds.get(kind)!.schema.parse(input);
+  }
+
+  hostsOf(entry: Entry): readonly string[] {
+    return this.#kinds.get(entry.kind ?? "")?.plugin.hosts?.(entry) ?? [];
   }
 
   check(entry: Entry, path: Path, environment: Environment): Problem[] {

@@ -1,11 +1,8 @@
-/** Decodes MCP pushes, delta and state-of-the-world xDS and plugin services into one form. */
-import { convertService } from "../../convert/convert.ts";
-import type { Service } from "../../model/service.ts";
+/** Decodes MCP pushes, and delta and state-of-the-world xDS, into one form. */
 import { quote } from "../../convert/rules/names.ts";
 import {
   type Kind,
   kindByCollection,
-  kindByName,
   kindByTypeUrl,
   MCP_RESOURCE_TYPE_URL,
 } from "../../model/kind.ts";
@@ -18,7 +15,7 @@ import {
   resourcesCodec,
 } from "../../wire/messages.ts";
 import { WireError } from "../../wire/wire_error.ts";
-import type { MalformedService, PushHead, ValidationOptions } from "../received.ts";
+import type { PushHead, ValidationOptions } from "../received.ts";
 
 /** A resource of a push, or the reason why it cannot be decoded. */
 export interface PushItem {
@@ -57,34 +54,9 @@ const MIN_FIELD_LIMIT = 10_000;
 
 /** Decodes a push. Throws `WireError` if the bytes are not a valid message of the protocol. */
 export function readPush(bytes: Uint8Array, protocol: ValidationOptions["protocol"]): Push {
-  if (protocol === "services") return readServices(bytes);
   const fields = Math.max(MIN_FIELD_LIMIT, Math.ceil(bytes.length / BYTES_PER_FIELD));
   if (protocol === "mcp") return readMcp(bytes, fields);
   return protocol === "sotw" ? readSotw(bytes, fields) : readDelta(bytes, fields);
-}
-
-/** Converts the services of a plugin to a full push of ServiceEntries. */
-function readServices(bytes: Uint8Array): Push {
-  const services: readonly (Service | MalformedService)[] = JSON.parse(
-    new TextDecoder().decode(bytes),
-  );
-  const kind = kindByName("ServiceEntry")!;
-  return {
-    head: { type: kind.collection, nonce: "", version: "", incremental: false },
-    kind,
-    count: services.length,
-    items: mapLazily(services, itemFromService),
-    removed: [],
-  };
-}
-
-function itemFromService(service: Service | MalformedService, index: number): PushItem {
-  if ("problem" in service) return { ...service, upstreamVersion: "" };
-  const { resource, findings } = convertService(service);
-  if (resource) return itemFromResource(mcpResourceCodec.decode(resource.bytes), index);
-  const { message, rule } = findings.find(({ severity }) => severity === "error")!;
-  const label = `${service.namespace}/${service.name}`;
-  return { label, upstreamVersion: "", problem: `${message} [${rule}]` };
 }
 
 function readMcp(bytes: Uint8Array, fields: number): Push {

@@ -1,0 +1,159 @@
+/** Gives each source its status, backoff, findings and persistence. */
+import type { ManagedConnection, PullRegistry } from "../ingest/registry.ts";
+import type { Finding } from "../model/finding.ts";
+import { kindByName } from "../model/kind.ts";
+import type { SourceSettings } from "../model/settings.ts";
+import { type PluginContext, PluginTask } from "./plugin.ts";
+import type { StoredServices } from "./service_set.ts";
+import type { SinkHold as Hold, SinkProblems as Problems } from "./sink_host.ts";
+import { ProblemReport } from "./sink_problems.ts";
+import type { PullStatus, Source, SourceContext, SourceDefaults, SourceStreams } from "./source.ts";
+
+export interface SourceHost extends PluginContext {
+  readonly streams: SourceStreams & { readonly registry: PullRegistry };
+  readonly defaults: SourceDefaults;
+  readonly guardLimit: () => number;
+}
+
+/** The state of one call of `run`. */
+interface Attempt {
+  readonly signal: AbortSignal;
+  /** Ends the attempt with an error. */
+  readonly end: (reason: string) => void;
+  readonly guardListeners: (() => void)[];
+  connection?: ManagedConnection;
+  services?: StoredServices;
+  reported?: () => PullStatus;
+  problems?: Problems;
+  /** The errors of the services that `patch` has rejected. */
+  rejections?: readonly Finding[];
+}
+
+/** Runs one configured source. */
+export class RunningSource implements AsyncDisposable {
+  readonly config: SourceSettings;
+  readonly #task: PluginTask;
+  readonly #host: SourceHost;
+  readonly #problems: ProblemReport;
+  #attempt: Attempt | undefined;
+
+  constructor(source: Source, config: SourceSettings, host: SourceHost) {
+    this.config = config;
+    this.#host = host;
+    this.#problems = new ProblemReport(host.log.with({ source: config.url }));
+    this.#task = new PluginTask(config.url, config.address, host, host.streams.observer);
+    this.#task.start(async (outer) => {
+      const evicted = new AbortController();
+      const signal = AbortSignal.any([outer, evicted.signal]);
+      const end = (reason: string) => evicted.abort(new Error(reason));
+      const attempt: Attempt = this.#attempt = { signal, end, guardListeners: [] };
+      try {
+        await source.run(config, this.#contextOf(attempt), signal);
+        signal.throwIfAborted();
+      } finally {
+        attempt.connection?.[Symbol.dispose]();
+        this.#attempt = undefined;
+        this.#problems.set({ findings: [], holds: [] });
+      }
+    });
+  }
+
+  get findings(): readonly Finding[] {
+    return this.#problems.findings;
+  }
+
+  get holds(): readonly Hold[] {
+    return this.#problems.holds;
+  }
+
+  /** When the source was last up, or else started. Undefined while it is up or reports itself. */
+  get downSince(): number | undefined {
+    return this.config.kind === undefined ? undefined : this.#task.loop.downSince;
+  }
+
+  status(): PullStatus {
+    const { name: url, address, loop } = this.#task;
+    const answers = this.#attempt?.services?.answers ?? { acks: 0, nacks: 0 };
+    return this.#attempt?.reported?.() ?? { url, ...loop.status(address), types: [answers] };
+  }
+
+  guardLimitChanged(): void {
+    for (const listener of this.#attempt?.guardListeners ?? []) listener();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#task[Symbol.asyncDispose]();
+  }
+
+  #contextOf(attempt: Attempt): SourceContext {
+    const task = this.#task;
+    return {
+      ...this.#host,
+      name: task.name,
+      replace: async (services) => {
+        const set = await this.#open(attempt);
+        task.up();
+        return await set.replace(services);
+      },
+      services: () => this.#open(attempt),
+      up: (address) => {
+        if (attempt.signal.aborted) return;
+        task.address = address;
+        task.up();
+        this.#connect(attempt).setConnected(true);
+      },
+      down: (address, reason, retryInMs) => {
+        if (attempt.signal.aborted) return;
+        task.address = address;
+        task.down(reason, retryInMs);
+        attempt.connection?.setConnected(false);
+      },
+      problems: (problems) => this.#report(attempt, { problems }),
+      onGuardLimit: (listener) => void attempt.guardListeners.push(listener),
+      report: (status) => attempt.reported = status,
+    };
+  }
+
+  async #open(attempt: Attempt): Promise<StoredServices> {
+    // Imported late, so that this thread loads zod only if such a source is configured.
+    const { StoredServices } = await import("./service_set.ts");
+    attempt.signal.throwIfAborted();
+    // A source without stored services is not registered before it answers, so it shows as waiting.
+    if (this.#host.streams.registry.has(this.#task.name)) this.#connect(attempt);
+    return attempt.services ??= new StoredServices({
+      current: () => attempt.connection,
+      connect: () => this.#connect(attempt),
+      onFindings: (rejections) => this.#report(attempt, { rejections }),
+      signal: attempt.signal,
+    });
+  }
+
+  #report(attempt: Attempt, change: Pick<Attempt, "problems" | "rejections">): void {
+    if (attempt.signal.aborted) return;
+    const { problems, rejections = [] } = Object.assign(attempt, change);
+    this.#problems.set({
+      findings: [...rejections, ...problems?.findings ?? []],
+      holds: (problems?.holds ?? []).map((hold) => (
+        { ...hold, part: this.#task.name, confirm: () => hold.confirm() }
+      )),
+    });
+  }
+
+  #connect(attempt: Attempt): ManagedConnection {
+    // A stopped attempt must not take the connection from the one that has replaced it.
+    attempt.signal.throwIfAborted();
+    if (attempt.connection !== undefined) return attempt.connection;
+    const task = this.#task;
+    const connection = this.#host.streams.registry.connect({
+      name: task.name,
+      get address() {
+        return task.address;
+      },
+      tentative: true,
+      end: attempt.end,
+    });
+    if (!("take" in connection)) throw new Error(connection.refused);
+    connection.requested?.([kindByName("ServiceEntry")!.collection]);
+    return attempt.connection = connection;
+  }
+}
