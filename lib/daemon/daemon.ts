@@ -30,7 +30,7 @@ import { folderOf } from "./config/store_path.ts";
 import type { MergeController } from "../publish/merge/merge_controller.ts";
 import { openAddresses, throwIfIdle } from "../net/listen/waiting_port.ts";
 import { DestinationSlot } from "../plugin/destination.ts";
-import { type Publishing, withSinkHolds } from "./holds.ts";
+import { type Publishing, withPluginHolds } from "./holds.ts";
 import { SettingsFollower } from "./config/settings_follower.ts";
 import { Delivery, type DeliveryOptions } from "./delivery.ts";
 import { Intake, type IntakeOptions } from "./intake.ts";
@@ -128,7 +128,11 @@ export class Daemon implements AsyncDisposable {
     this.#merge = intake.merge;
     this.#publisher = intake.publisher;
     this.#sources = intake.sources;
-    this.#publishing = withSinkHolds(this.#publisher, () => this.#sinks.holds(), commands.admin);
+    this.#publishing = withPluginHolds(
+      this.#publisher,
+      () => [...this.#sources.holds(), ...this.#sinks.holds()],
+      commands.admin,
+    );
     this.#alerting = new Alerting({ log, folder: this.#folder, alerts: this.#alerts });
     this.#configState = new ConfigState({
       ...options,
@@ -309,6 +313,7 @@ export class Daemon implements AsyncDisposable {
       events: () => this.#shared.telemetry.events,
       findings: () => [
         ...this.#sources.isReplica ? [] : this.#merge.findings(),
+        ...this.#sources.findings(),
         ...this.#sinks.findings(),
         ...this.#options.sources.findings(),
         ...this.#options.rollouts.findings(),

@@ -1,4 +1,4 @@
-/** Presents the deletions that sinks hold like those that the publisher holds. */
+/** Presents the deletions that sources and sinks hold like those that the publisher holds. */
 import type { Suggest } from "../base/shell.ts";
 import { completeHold } from "../publish/guard.ts";
 import type { SinkHold } from "../plugin/sink_host.ts";
@@ -8,7 +8,7 @@ import { heldAlert } from "../publish/publisher_status.ts";
 /** The publisher, as the admin API and the alerts see it. */
 export type Publishing = Pick<Publisher, "status" | "confirm" | "flushed">;
 
-export function withSinkHolds(
+export function withPluginHolds(
   publisher: Publisher,
   holds: () => readonly SinkHold[],
   suggest: Suggest,
@@ -21,7 +21,7 @@ export function withSinkHolds(
     status() {
       const status = publisher.status();
       const all = holds();
-      const sinkAlerts = all.map((hold) => heldAlert(hold, hold.part ?? hold.id));
+      const pluginAlerts = all.map((hold) => heldAlert(hold, hold.part ?? hold.id));
       const held = status.held ?? all.find(({ part }) => part === undefined);
       return {
         ...status,
@@ -29,18 +29,18 @@ export function withSinkHolds(
         heldParts: [...status.heldParts ?? [], ...all.filter(({ part }) => part !== undefined)].map(
           complete,
         ),
-        alerts: [...status.alerts, ...sinkAlerts].map((alert) =>
+        alerts: [...status.alerts, ...pluginAlerts].map((alert) =>
           alert.kind === "held" ? complete(alert) : alert
         ),
       };
     },
     confirm(id) {
       const hold = holds().find((one) => one.id === id);
-      hold?.confirm();
-      const result = hold ? { ok: true } as const : publisher.confirm(id);
-      if (result.ok || holds().length === 0) return result;
-      const ids = holds().map((one) => one.id).join(", ");
-      return { ok: false, message: `${id} is not held; sinks wait for confirmation of: ${ids}` };
+      if (hold !== undefined) {
+        hold.confirm();
+        return { ok: true };
+      }
+      return publisher.confirm(id, holds().map((one) => one.id));
     },
   };
 }

@@ -10,7 +10,7 @@ import { ProblemReport } from "./sink_problems.ts";
 import type { PullStatus, Source, SourceContext, SourceDefaults, SourceStreams } from "./source.ts";
 
 export interface SourceHost extends PluginContext {
-  readonly streams: SourceStreams & { readonly registry: PullRegistry };
+  readonly streams: Omit<SourceStreams, "registry"> & { readonly registry: PullRegistry };
   readonly defaults: SourceDefaults;
   readonly guardLimit: () => number;
 }

@@ -177,8 +177,8 @@ export class Publisher implements AsyncDisposable {
     return offered;
   }
 
-  /** Confirms the held change with this ID. */
-  confirm(id: string): Confirmation {
+  /** Confirms the held change with this ID. An error also lists `otherIds`, held elsewhere. */
+  confirm(id: string, otherIds: readonly string[] = []): Confirmation {
     if (this.#local.confirm(id)) {
       this.#start();
       return { ok: true };
@@ -193,7 +193,7 @@ export class Publisher implements AsyncDisposable {
     }
     const { held } = this.#local;
     const waiting = [...(held === undefined ? [] : [held]), ...this.#sources.held];
-    const ids = waiting.map((one) => one.id);
+    const ids = [...waiting.map((one) => one.id), ...otherIds];
     const cause = ids.some((one) => one.startsWith(id))
       ? `the full snapshot ID is required, not the prefix ${id}`
       : `snapshot ${id} is not held`;

@@ -1,5 +1,6 @@
 /** The `include` section: service files, xDS servers, and sources of other registered kinds. */
 import * as z from "zod";
+import { nearest } from "../../base/nearest.ts";
 import type { SourceSettings, XdsSourceSettings } from "../../model/settings.ts";
 import { type Path, type Problem, problem } from "../problem.ts";
 import { parseHostPort } from "./address.ts";
@@ -12,6 +13,7 @@ import {
   mapping,
   namespacePatterns,
   orEmpty,
+  plainName,
   text,
   toModel,
   toWarmupLimit,
@@ -27,15 +29,34 @@ const sourceKeys = {
   warmup: warmup.transform(toWarmupLimit).optional(),
 };
 
-/** The value of a kind's own key is its address, from which the source gets its name. */
+/** The value of a kind's own key is its address, or a list of them. */
 export const sourceKinds: Kinds<SourceSettings> = new Kinds({
   builtInKey: "xds",
-  keys: () => sourceKeys,
+  keys: () => ({
+    name: plainName.describe(
+      "Name of the source in logs, metrics and status. Default: its first address.",
+    ).optional(),
+    ...sourceKeys,
+  }),
   toEntry: (kind, entry) => {
-    const location = String(entry[kind]).replace(/^\w+:\/\//, "");
-    return { kind, url: `${kind}://${location}`, ...entry } as SourceSettings;
+    const name = entry.name ?? locationOf(String([entry[kind]].flat()[0]));
+    return { kind, url: `${kind}://${name}`, ...entry } as SourceSettings;
   },
 });
+
+/** Matches the user name and password in an address. */
+const CREDENTIALS = /^\w+:\/\/[^/]*@|^(?:\w+:\/\/)?[^/$]*:(?!\/\/).*@/;
+
+/** Returns an address without its scheme, credentials, query and trailing slash. */
+function locationOf(address: string): string {
+  return address.replace(CREDENTIALS, "").replace(/^\w+:\/\//, "").replace(/\/*(?:\?.*)?$/, "");
+}
+
+/** Returns the long form of `kind://address`, if that is a registered kind. */
+function expandShortForm(item: IncludeInput): object | undefined {
+  const [, kind, address] = typeof item === "string" && /^(\w+):\/\/(.*)$/s.exec(item) || [];
+  return kind !== undefined && sourceKinds.names.includes(kind) ? { [kind]: address } : undefined;
+}
 
 /** One `xds` entry in its long form. `xds://host:port` is short for `{ xds: "host:port" }`. */
 const xdsIncludeSchema = mapping({
@@ -74,7 +95,8 @@ export const includeSchema = z.array(
   sourceKinds.entrySchema([
     withVariables(
       text(
-        "A file, a folder (its *.yaml, *.yml and *.json files), a glob pattern, or xds://host:port.",
+        "A file, a folder (its *.yaml, *.yml and *.json files), a glob pattern, or a server " +
+          "such as xds://host:port.",
       ),
       (entry) => !isFile(entry),
     ),
@@ -85,7 +107,8 @@ export const includeSchema = z.array(
   .optional();
 
 function isFile(item: IncludeInput): boolean {
-  return typeof item === "string" && !item.startsWith(SCHEME);
+  return typeof item === "string" && !item.startsWith(SCHEME) &&
+    expandShortForm(item) === undefined;
 }
 
 /** Returns the entries that name files, folders and patterns, each with its index in `include`. */
@@ -98,36 +121,65 @@ export function includedFiles(
 /** Returns the settings of the entries that name servers. They must have passed {@link checkInclude}. */
 export function includedServers(items: readonly IncludeInput[]): readonly SourceSettings[] {
   return items.filter((item) => !isFile(item))
-    .map((item) => sourceKinds.parse(item) ?? xdsIncludeSchema.parse(serverOf(item)));
+    .map((item) =>
+      sourceKinds.parse(expandShortForm(item) ?? item) ?? xdsIncludeSchema.parse(serverOf(item))
+    );
 }
 
 /** Validates each entry and rejects duplicate servers. Does not access the file system. */
 export function checkInclude(items: readonly IncludeInput[], environment: Environment): Problem[] {
   const firsts = new Map<string, number>();
+  /** Returns the start of an error message if an earlier item has the same key. */
+  const findDuplicate = (key: string, index: number) => {
+    const first = firsts.get(key);
+    firsts.set(key, first ?? index);
+    return first === undefined ? undefined : `items ${first + 1} and ${index + 1} of \`include\``;
+  };
   return items.flatMap((item, index) => {
     const path = ["include", index];
     if (isFile(item)) return checkScheme(item as string, path);
-    const plugin = sourceKinds.parse(item);
-    const problems = plugin === undefined
-      ? checkXdsInclude(item, path, environment)
-      : sourceKinds.check(plugin, path, environment);
-    const name = plugin?.url ?? serverOf(item).xds;
-    const expanded = expandAddress(name, environment);
-    const server = expanded.ok ? expanded.text : name;
-    const first = firsts.get(server);
-    firsts.set(server, first ?? index);
-    if (first === undefined) return problems;
-    const message = `items ${first + 1} and ${index + 1} of \`include\` refer to the same server`;
-    return [
-      ...problems,
-      problem(
-        "config/duplicate",
-        plugin ? path : xdsPath(item, path),
-        message,
-        "remove one of them",
-      ),
-    ];
+    const long = expandShortForm(item);
+    const invalid = long && sourceKinds.firstIssue(long);
+    if (invalid) return [problem("config/value", path, `invalid address: ${invalid}`)];
+    const entry = sourceKinds.parse(long ?? item);
+    if (entry !== undefined) {
+      const problems = checkPluginEntry(entry, path, environment);
+      const both = findDuplicate(entry.url, index);
+      const hint = "give each its own `name`, or remove one of them";
+      return [
+        ...long === undefined ? problems : problems.map((one) => ({ ...one, path })),
+        ...both
+          ? [problem("config/duplicate", path, `${both} are both named ${entry.url}`, hint)]
+          : [],
+      ];
+    }
+    const problems = checkXdsInclude(item, path, environment);
+    const { xds } = serverOf(item);
+    const expanded = expandAddress(xds, environment);
+    const both = findDuplicate(expanded.ok ? expanded.text : xds, index);
+    if (both === undefined) return problems;
+    const message = `${both} refer to the same server`;
+    const duplicate = problem(
+      "config/duplicate",
+      xdsPath(item, path),
+      message,
+      "remove one of them",
+    );
+    return [...problems, duplicate];
   });
+}
+
+/** Rejects credentials first, because the kind's own messages may quote the address. */
+function checkPluginEntry(entry: SourceSettings, path: Path, environment: Environment): Problem[] {
+  const kind = entry.kind!;
+  const addresses = [(entry as unknown as Record<string, unknown>)[kind]].flat();
+  if (!addresses.some((one) => CREDENTIALS.test(String(one)))) {
+    return sourceKinds.check(entry, path, environment);
+  }
+  const message = "an address must not contain credentials, because it is stored and logged";
+  const files = sourceKinds.keysOf(kind).filter((key) => key.endsWith("File"));
+  const hint = files.length === 0 ? "remove them" : `use \`${files.join("` or `")}\``;
+  return [problem("config/value", [...path, kind], message, hint)];
 }
 
 function checkScheme(pattern: string, path: Path): Problem[] {
@@ -135,8 +187,13 @@ function checkScheme(pattern: string, path: Path): Problem[] {
   if (scheme === undefined) return [];
   const message = `unsupported scheme ${scheme}:// in \`include\``;
   const server = pattern.slice(`${scheme}://`.length).replace(/\/$/, "");
-  const hint = /^(?:grpc|tcp|mcp|ads|xds)$/i.test(scheme) && parseHostPort(server) !== undefined
+  const kind = nearest(scheme.toLowerCase(), sourceKinds.names);
+  const isXds = /^(?:grpc|tcp|mcp|ads|xds)$/i.test(scheme) && parseHostPort(server) !== undefined;
+  const others = sourceKinds.names.map((name) => `{ ${name}: ADDRESS }, `).join("");
+  const hint = isXds
     ? `to pull from an MCP-over-xDS server, write ${SCHEME}${server}`
-    : "use xds://host:port for an MCP-over-xDS server, or a path for files";
+    : kind !== undefined
+    ? `write ${kind}://${locationOf(pattern)}`
+    : `use xds://host:port for an MCP-over-xDS server, ${others}or a path for files`;
   return [problem("config/value", path, message, hint)];
 }

@@ -79,6 +79,15 @@ export class Kinds<Entry extends SinkSettings | SourceSettings> {
     }
   }
 
+  get names(): string[] {
+    return [...this.#kinds.keys()];
+  }
+
+  /** Returns the keys that a kind declares. */
+  keysOf(kind: string): string[] {
+    return Object.keys(this.#kinds.get(kind)!.plugin.keys!(TOOLS));
+  }
+
   /** The mappings under the kinds' own keys, as `neighbours` of the built-in kind. */
   get sections(): Readonly<Record<string, z.ZodObject>> {
     return Object.fromEntries(
@@ -130,6 +139,12 @@ export class Kinds<Entry extends SinkSettings | SourceSettings> {
     if (typeof input === "string") return undefined;
     const kind = this.#kinds.keys().find((key) => Object.hasOwn(input, key));
     return kind === undefined ? undefined : this.#kinds.get(kind)!.schema.parse(input);
+  }
+
+  /** Returns the reason for which {@link parse} would throw, if it would. */
+  firstIssue(input: object): string | undefined {
+    const kind = this.#kinds.values().find(({ name }) => Object.hasOwn(input, name));
+    return kind?.schema.safeParse(input).error?.issues[0]?.message;
   }
 
   hostsOf(entry: Entry): readonly string[] {
