@@ -58,16 +58,17 @@ export class Istiod implements AsyncDisposable {
 
   /**
    * Starts istiod with `xds://<source>` as its only source, and waits until all its requests are
-   * answered. `more` adds keys to the source, such as `tlsSettings`, and `env` adds environment
-   * variables.
+   * answered. `more` adds keys to the source, such as `tlsSettings`, `env` adds environment
+   * variables, and `mesh` adds to its MeshConfig.
    */
   static start(
     source: string,
     more: Readonly<Record<string, unknown>> = {},
     env: Readonly<Record<string, string>> = {},
+    mesh: object = {},
   ): Promise<Istiod> {
-    const mesh = { configSources: [{ address: `xds://${source}`, ...more }] };
-    return Istiod.#start(new EmptyKube(), mesh, env);
+    const configSources = [{ address: `xds://${source}`, ...more }];
+    return Istiod.#start(new EmptyKube(), { configSources, ...mesh }, env);
   }
 
   /** Starts istiod with a folder of manifests as its only source. `mesh` adds to its MeshConfig. */
