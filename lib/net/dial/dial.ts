@@ -16,6 +16,7 @@ import { keepAlive, type Ping } from "../http2/keepalive.ts";
 import { PieceStream } from "../grpc/piece_stream.ts";
 import type { PushStream } from "../grpc/push_stream.ts";
 import { connectTcp } from "./tcp.ts";
+import { unaryCall } from "./unary_call.ts";
 import { type HttpCall, unframedClient } from "./unframed_client.ts";
 
 export interface DialAddress {
@@ -51,6 +52,14 @@ export interface DialOptions {
   readonly proxy?: Proxy;
 }
 
+export interface DialledStream extends PushStream {
+  /**
+   * Makes a unary call on the stream's connection, for servers that identify a client by it.
+   * Rejects with a `CallError` or with the signal's reason. The signal must abort eventually.
+   */
+  call(path: string, request: Uint8Array, signal: AbortSignal): Promise<Uint8Array>;
+}
+
 /** A stream could not be opened. The message says why. */
 export class DialError extends Error {
   override readonly name = "DialError";
@@ -58,7 +67,7 @@ export class DialError extends Error {
 
 export type { Ping };
 
-/** The HTTP/2 id of the only stream on a dialled connection. */
+/** The HTTP/2 id of the first stream on a dialled connection. */
 const STREAM_ID = 1;
 
 /** Go servers close the connection of a client that pings more often than every 5 minutes. */
@@ -73,7 +82,7 @@ export async function dialStream(
   address: DialAddress,
   path: string,
   options: DialOptions,
-): Promise<PushStream> {
+): Promise<DialledStream> {
   options.signal.throwIfAborted();
   const call = new DialledCall(address, path, options);
   const abort = () => call.abort(options.signal.reason);
@@ -85,7 +94,7 @@ export async function dialStream(
 /** Manages one outbound call, from the first connection attempt until it closes. */
 class DialledCall {
   /** Resolves when the stream is usable, and rejects if it cannot be opened. */
-  readonly opened: Promise<PushStream>;
+  readonly opened: Promise<DialledStream>;
   readonly #address: DialAddress;
   readonly #options: DialOptions;
   /** Aborted when the call ends. */
@@ -93,7 +102,7 @@ class DialledCall {
   readonly #client: grpc.Client;
   readonly #call: grpc.ClientDuplexStream<Uint8Array, Uint8Array>;
   readonly #closeCallbacks: (() => void)[] = [];
-  readonly #opening = Promise.withResolvers<PushStream>();
+  readonly #opening = Promise.withResolvers<DialledStream>();
   #stream: PieceStream | undefined;
   #filter: Http2Filter | undefined;
   #reason: string | undefined;
@@ -116,7 +125,7 @@ class DialledCall {
       "grpc.max_receive_message_length": options.maxReceive ?? 16 * 1024 * 1024,
       "grpc.default_authority": formatHostPort(authority.host, authority.port),
       "grpc-node.flow_control_window": RECEIVE_WINDOW,
-    }, (call) => this.#http = call);
+    }, (call) => this.#http ??= call);
     const identity = (bytes: Uint8Array) => bytes;
     this.#call = this.#client.makeBidiStreamRequest(path, asBuffer, identity, metadata);
     this.#call.on("error", () => {}); // "status" follows
@@ -221,7 +230,8 @@ class DialledCall {
       peerReports: true,
       now: this.#options.now,
     });
-    this.#opening.resolve(this.#stream);
+    const call: DialledStream["call"] = (...args) => unaryCall(this.#client, ...args);
+    this.#opening.resolve(Object.assign(this.#stream, { call }));
   }
 
   #end(status: grpc.StatusObject): void {

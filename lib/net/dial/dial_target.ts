@@ -5,7 +5,7 @@
 import type { ClientTlsSettings, LimitSettings } from "../../model/settings.ts";
 import { readClientTls } from "../tls/client_tls.ts";
 import type { Proxy } from "./connect_proxy.ts";
-import { DialError, type DialStage, dialStream, type Ping } from "./dial.ts";
+import { DialError, type DialledStream, type DialStage, dialStream, type Ping } from "./dial.ts";
 import type { PushStream } from "../grpc/push_stream.ts";
 import { TlsFilesError } from "../tls/tls_files.ts";
 import { readToken, TokenFileError } from "../../base/token_file.ts";
@@ -49,7 +49,7 @@ export async function dialTarget(
   { host }: { readonly host?: string },
   path: string,
   { signal, ...options }: DialTargetOptions,
-): Promise<PushStream> {
+): Promise<DialledStream> {
   signal.throwIfAborted();
   const { tls, tokenFile, proxy, headers } = target;
   try {

@@ -16,10 +16,10 @@ export interface DialTimeoutOptions {
  * not open yet, and whenever `signal` aborts. Rejects with the error of `dial`, the signal's reason
  * or a timeout error. A stream that opens after that is cancelled.
  */
-export async function dialWithTimeout(
-  dial: (signal: AbortSignal) => Promise<PushStream>,
+export async function dialWithTimeout<Stream extends PushStream>(
+  dial: (signal: AbortSignal) => Promise<Stream>,
   { deadline, clock, signal }: DialTimeoutOptions,
-): Promise<PushStream> {
+): Promise<Stream> {
   const timeout = new AbortController();
   const cancelTimer = new AbortController();
   clock.sleep(deadline, cancelTimer.signal).then(() => {
