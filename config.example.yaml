@@ -39,7 +39,15 @@ services:
     # subsets: { blue: { app: billing } } # endpoint labels by subset name
     # split: { blue: 100 }         # traffic weights; a name not in subsets selects by the label version
     # failover: [eu/fra, eu]       # localities in order of preference; default: no preference
-    # minHealthy: 0                # drain is ignored if less than this share would remain, e.g. 50%
+    # minHealthy: 0                # share that drain and health checks leave in service, e.g. 50%
+    # healthCheck:                 # withdraws failing endpoints; default: defaults.healthCheck; false: none
+    #   http: /healthz             # or tcp: true, or grpc: true for the whole server, or grpc: SERVICE
+    #   port: http                 # name or number; default: the first port with a suitable protocol
+    #   tls: false                 # as for sinks; default: on for HTTPS and TLS ports, except with tcp
+    #   interval: 10s
+    #   timeout: 2s
+    #   unhealthyAfter: 3          # consecutive failures
+    #   healthyAfter: 2            # consecutive passes
 
   # Without endpoints, the host is resolved through DNS.
   - name: search
@@ -131,6 +139,7 @@ services:
 #   domain: svc.cluster.local
 #   clusterDomain: cluster.local   # completes short hosts in manifests, and sets the default `domain`
 #   exportTo: ["*"]
+#   healthCheck: false             # or the keys of a service's healthCheck, for all local services
 
 # The name that peers see. Default: the host name.
 # instance: edge-${NUMBER:-1}      # an environment variable with a default

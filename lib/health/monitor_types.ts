@@ -59,8 +59,8 @@ export interface MonitorOptions {
 export interface Monitor {
   /**
    * Starts checking a target, or counts one more user of it. A new target starts as unhealthy if it
-   * was restored, or if all other checks of its address and port are unhealthy. So, when a check is
-   * edited, add the new targets before removing the old ones.
+   * was restored, or if an unhealthy target at its address and port makes the same request or
+   * cannot connect. So, when a check is edited, add the new targets before removing the old ones.
    */
   add(target: CheckTarget): void;
   /** Undoes one `add`. The last one stops the checks and forgets the state. */

@@ -1,6 +1,6 @@
 /** Derives from a service the addresses to check, and the request for each. */
 import { formatHostPort } from "../base/host_port.ts";
-import type { HealthCheck } from "../model/health_check.ts";
+import { type HealthCheck, isCheckable } from "../model/health_check.ts";
 import type { Endpoint, Service } from "../model/service.ts";
 
 /** One check of one address. */
@@ -35,15 +35,20 @@ export function checkedEndpoints(service: Service): readonly CheckedEndpoint[] {
     }));
   }
   return endpoints.flatMap((endpoint, index) => {
-    const { address } = endpoint;
-    if (address === "" || address.startsWith("unix://")) return [];
-    return [{ target: targetOf(service, check, endpoint, names[0] ?? address), index }];
+    if (!isCheckable(endpoint)) return [];
+    return [{ target: targetOf(service, check, endpoint, names[0] ?? endpoint.address), index }];
   });
 }
 
 /** Returns the `host:port` of a target's key. */
 export function addressOfKey(key: string): string {
   return key.split(" ", 1)[0]!;
+}
+
+/** Whether two keys differ at most in their timing. */
+export function isSameRequest(key: string, other: string): boolean {
+  const withoutTiming = (text: string) => text.replace(/ \S+/, "");
+  return withoutTiming(key) === withoutTiming(other);
 }
 
 function targetOf(

@@ -25,3 +25,8 @@ export type HealthCheck = ProbeKind & CheckTiming & {
   /** Its paths are as written: unexpanded, and relative to the configuration folder. */
   readonly tls?: ClientTlsSettings;
 };
+
+/** Whether an endpoint has a network address. A Unix socket is on the machine of each client. */
+export function isCheckable({ address }: { readonly address: string }): boolean {
+  return address !== "" && !address.startsWith("unix://");
+}

@@ -205,7 +205,21 @@ export interface LogSettings {
   readonly format: "text" | "json";
 }
 
+/** A `healthCheck` mapping as written, with durations in milliseconds. */
+export interface HealthCheckSettings {
+  readonly tcp?: true;
+  readonly http?: string;
+  readonly grpc?: string | true;
+  readonly port?: string | number;
+  readonly tls?: ClientTlsSettings | false;
+  readonly interval?: number;
+  readonly timeout?: number;
+  readonly unhealthyAfter?: number;
+  readonly healthyAfter?: number;
+}
+
 export interface DefaultSettings {
+  readonly healthCheck?: HealthCheckSettings;
   readonly namespace: string;
   readonly domain: string;
   readonly clusterDomain?: string;

@@ -38,6 +38,9 @@ function uncommented(): string {
     .map((line) => line.replace(isKey, "$1$2")).join("\n");
 }
 
+const BRIEF_CHECK = "{ name: a, ports: { name: http, number: 80, protocol: HTTP }, " +
+  "endpoints: [127.0.0.1], healthCheck: { http: /healthz } }";
+
 const ENVIRONMENT: Readonly<Record<string, string>> = { SITE: "fra", PROXY_PASSWORD: "secret" };
 
 Deno.test("example config: commented-out settings are valid and show the defaults", () => {
@@ -86,10 +89,12 @@ Deno.test("example config: commented-out settings are valid and show the default
   assertEquals(verify, normalise(`verify: { istiod: "${url}", tokenFile: ${tokenFile} }`).verify);
   assertEquals(webhook?.url, "https://alerts.example/${SITE}");
   const directed = all.services.map(({ service }) => {
-    const { subsets, split, failover, minHealthy, ...rest } = service;
-    return { directing: { subsets, split, failover, minHealthy }, rest };
+    const { subsets, split, failover, minHealthy, healthCheck, ...rest } = service;
+    return { directing: { subsets, split, failover, minHealthy }, healthCheck, rest };
   });
   assertEquals(directed.map(({ rest }) => rest), plain.services.map((s) => s.service));
+  const brief = folder.write("h.yaml", `services: [${BRIEF_CHECK}]`);
+  assertEquals(directed[1]!.healthCheck, loadOnce(brief, options).services[0]!.service.healthCheck);
   assertEquals(directed[1]!.directing, {
     subsets: { blue: { app: "billing" } },
     split: { blue: 100 },

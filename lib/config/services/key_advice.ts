@@ -19,6 +19,9 @@ type Mapping = Readonly<Record<string, unknown>>;
 const BACKEND_KEY = /^(?:address|(?:ip|url|backend|server|target|upstream|instance)s?)$/;
 const ADDRESS_KEY = /^(?:host|hostname|ip|url|addresses)$/;
 
+/** Keys that other tools use for a health check. */
+const CHECK_KEY = /^(?:health|(?:health[-_]?)?checks?|(?:readiness|liveness)?probe)$/i;
+
 /** Returns `problems` with better hints for the misplaced keys of `service`, as written. */
 export function withKeyAdvice(
   service: unknown,
@@ -64,6 +67,7 @@ function serviceKey(service: Mapping, key: string): string | undefined {
   }
   if (isHost) return `${into("hosts")}, the names that clients call; backends go in \`endpoints\``;
   if (key === "endpoint" || key === "port") return into(`${key}s`);
+  if (CHECK_KEY.test(key)) return "write `healthCheck`, as in `healthCheck: { http: /healthz }`";
   if (key === "alias") return into("aliases");
   if (key === "selector") return "rename it to `workloadSelector`, with the labels under `labels`";
   if (key === "protocol" || key === "targetPort") {
@@ -107,6 +111,7 @@ function endpointKey(service: Mapping, endpoint: Mapping, key: string): string |
       ? "remove it; an endpoint has one `address`"
       : "rename it to `address`";
   }
+  if (CHECK_KEY.test(key)) return "move it to `healthCheck` of the service, for all its endpoints";
   if (key === "name") return "remove it; endpoints have no names";
   if (key === "protocol") return "remove it; the protocol belongs in the service's `ports`";
   if (key === "zone" || key === "region") return "write `locality: region/zone` instead";

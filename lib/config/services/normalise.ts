@@ -8,6 +8,7 @@ import type { Endpoint, Resolution, Service, ServicePort } from "../../model/ser
 import type { DefaultSettings } from "../../model/settings.ts";
 import { type Environment, processEnvironment } from "../settings/expand.ts";
 import { readAddress } from "./endpoint_address.ts";
+import { normaliseHealth } from "./normalise_health.ts";
 import { normaliseTraffic, sorted } from "./normalise_traffic.ts";
 import { type Problem, warning } from "../problem.ts";
 import { type EndpointInput, type PortInput, type ServiceInput, SHORT_PORT } from "./schema.ts";
@@ -65,7 +66,14 @@ export function normaliseService(
     aliases: input.aliases ?? [],
     ...traffic.fields,
   };
-  return { service, problems: [...problems, ...traffic.problems] };
+  // A refused address would look like an endpoint that cannot be checked.
+  const { healthCheck, problems: unchecked } = problems.some(({ severity }) => severity === "error")
+    ? { problems: [] }
+    : normaliseHealth(input.healthCheck, defaults.healthCheck, service, environment);
+  return {
+    service: healthCheck === undefined ? service : { ...service, healthCheck },
+    problems: [...problems, ...traffic.problems, ...unchecked],
+  };
 }
 
 /** Normalises a port written as `443`, `443:8443/GRPC` or a mapping. */

@@ -3,6 +3,7 @@ import * as z from "zod";
 import { LOCATIONS, RESOLUTIONS } from "../../model/service.ts";
 import { expandable, mapping, portNumber, text, texts } from "../settings/fields.ts";
 import { advised } from "../settings/traits.ts";
+import { healthCheckSchema } from "./health_schema.ts";
 import { failoverSchema, minHealthySchema, splitSchema, subsetsSchema } from "./traffic_schema.ts";
 import {
   addressAdvice,
@@ -154,6 +155,9 @@ export const serviceSchema = mapping({
   split: advised(splitSchema, mappingAdvice("{ v1: 80%, v2: 20% }")).optional(),
   failover: failoverSchema.optional(),
   minHealthy: minHealthySchema.optional(),
+  healthCheck: healthCheckSchema.describe(
+    "Checks the endpoints and withdraws those that fail. `false` turns off defaults.healthCheck.",
+  ).optional(),
 }, { neighbours: () => ({ "an endpoint": longEndpoint, "a port": longPort }) });
 
 function enclosingService(): Readonly<Record<string, z.ZodObject>> {

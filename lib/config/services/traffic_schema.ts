@@ -94,7 +94,7 @@ export const minHealthySchema = z.union([
   ),
   z.string().regex(PERCENT_PATTERN, FRACTION_RANGE),
 ]).meta({
-  description: "Minimum fraction of endpoints that are not draining. Below it, `drain` is ignored.",
+  description: "Minimum fraction of endpoints that `drain` and health checks leave in service.",
   default: 0,
   examples: ["50%", 0.5],
 });

@@ -1,6 +1,8 @@
 /** Schemas of `--config` files, included files, and sections without checks of their own. */
 import * as z from "zod";
 import type { DefaultSettings, LogSettings, WatchSettings } from "../../model/settings.ts";
+import { healthCheckSchema } from "../services/health_schema.ts";
+import { toHealthSettings } from "../services/normalise_health.ts";
 import { namespaceName, serviceSchema } from "../services/schema.ts";
 import { adminSchema } from "./admin.ts";
 import { envoySchema } from "./envoy.ts";
@@ -49,10 +51,14 @@ export const settingsSchema = mapping({
       ).optional(),
     exportTo: z.array(text("A namespace, . for the service's namespace, or * for all."))
       .describe("Namespaces in which a service is visible.").default(["*"]),
+    healthCheck: healthCheckSchema.describe(
+      "Health check of the local services. Their own `healthCheck` overrides it key by key.",
+    ).optional(),
   }).describe("Default values for services.")
     .transform((defaults) => ({
       ...defaults,
       domain: defaults.domain ?? `svc.${defaults.clusterDomain ?? "cluster.local"}`,
+      healthCheck: defaults.healthCheck ? toHealthSettings(defaults.healthCheck) : undefined,
     }))
     .transform(toModel<DefaultSettings>()).prefault({}),
   include: includeSchema,

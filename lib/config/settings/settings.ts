@@ -1,6 +1,7 @@
 /** Validates the settings of a configuration and converts them to the model. */
 import type { Settings } from "../../model/settings.ts";
 import type { Problem } from "../problem.ts";
+import { checkDefaultHealth } from "../services/normalise_health.ts";
 import { checkAdmin } from "./admin.ts";
 import { checkEnvoy } from "./envoy.ts";
 import type { Environment } from "./expand.ts";
@@ -75,6 +76,7 @@ export function normaliseSettings(
 export function checkSettings(input: SettingsInput, environment: Environment): readonly Problem[] {
   return [
     ...checkInstance(input.instance, environment),
+    ...checkDefaultHealth(input.defaults?.healthCheck, environment),
     ...checkInclude(input.include ?? [], environment),
     ...checkListen(input.listen ?? [], environment),
     ...checkAdmin(input.admin, environment),

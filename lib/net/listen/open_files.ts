@@ -22,6 +22,16 @@ export function maxConnectionsForFileLimit(limits: () => string = readLimits): n
   );
 }
 
+/**
+ * Returns how many descriptors remain when all connections are in use and the minimum reserve is
+ * set aside. Returns undefined if the limit is unknown.
+ */
+export function spareDescriptors(limits: () => string = readLimits): number | undefined {
+  const limit = openFileLimit(limits);
+  if (limit === Infinity) return undefined;
+  return Math.max(0, limit - maxConnectionsForFileLimit(limits) - MIN_RESERVED);
+}
+
 function openFileLimit(limits: () => string): number {
   let text: string;
   try {

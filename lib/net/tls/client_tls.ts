@@ -35,10 +35,12 @@ export interface DefaultCas {
 export interface ClientTlsMaterial extends TlsMaterial, DefaultCas {
   /** The DNS name or IP address that the server's certificate must contain. */
   readonly serverName: string;
+  /** DNS names, IP addresses and URIs that the certificate may contain instead. */
+  readonly otherNames?: readonly string[];
   /** The path of `ca`, for errors. */
   readonly caFile?: string | undefined;
   /** The ALPN protocol. Default: h2. */
-  readonly protocol?: "h2" | "http/1.1";
+  readonly protocol?: "h2" | "http/1.1" | "none";
 }
 
 /** The handshake failed. The message explains why. */
@@ -123,7 +125,7 @@ export async function secureClient(
     // An IP address is not sent as SNI, but the certificate must still contain it.
     ...(net.isIP(serverName) === 0 ? { servername: serverName } : {}),
     host: serverName,
-    ALPNProtocols: [protocol],
+    ...(protocol === "none" ? {} : { ALPNProtocols: [protocol] }),
     rejectUnauthorized: false, // `serverFault` verifies the chain and the name
     checkServerIdentity: () => undefined,
   });
@@ -227,8 +229,9 @@ function handshake(secured: tls.TLSSocket): Promise<void> {
 /** Returns why the server is not trusted, as a phrase that follows "the server's certificate". */
 async function serverFault(
   secured: tls.TLSSocket,
-  { ca, caFile, system, systemProblem, runtimeRoots = false, serverName }: ClientTlsMaterial,
+  material: ClientTlsMaterial,
 ): Promise<string | undefined> {
+  const { ca, caFile, system, systemProblem, runtimeRoots = false, serverName } = material;
   const chain = peerChain(secured);
   const { certificateNames, matchesHostname, verifyChain } = await loadX509();
   const fault = verifyChain(chain, {
@@ -246,6 +249,8 @@ async function serverFault(
   }
   const names = certificateNames(chain[0]!);
   if (matchesHostname(names, serverName)) return undefined;
+  const isNamed = (name: string) => names.uris.includes(name) || matchesHostname(names, name);
+  if (material.otherNames?.some(isNamed)) return undefined;
   const all = [...names.dnsNames, ...names.addresses, ...names.uris];
   const more = all.length - MAX_LISTED_NAMES;
   const listed = more > 0 ? [...all.slice(0, MAX_LISTED_NAMES), `and ${more} more`] : all;

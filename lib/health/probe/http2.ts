@@ -1,0 +1,122 @@
+/** A gRPC check, or an HTTP check of an HTTP/2 port, on a connection of its own. */
+import { Buffer } from "node:buffer";
+import http2, { type ClientHttp2Stream, type IncomingHttpHeaders } from "node:http2";
+import type { Socket } from "node:net";
+import { status as GrpcStatus } from "@grpc/grpc-js";
+import { monotonicNow } from "../../base/monotonic_time.ts";
+import { drainReason, violationReason } from "../../net/dial/dial_failure.ts";
+import { Http2Filter } from "../../net/http2/filter.ts";
+import { healthCheckRequestCodec, healthCheckResponseCodec } from "../../wire/grpc_messages.ts";
+import type { CheckTarget } from "../target.ts";
+import { authorityOf, closedEarly, resultOfStatus, USER_AGENT } from "./http1.ts";
+import { failed, PASSED, type ProbeResult } from "./result.ts";
+
+/** Bytes before a gRPC message: a compression flag and a length. */
+const PREFIX = 5;
+
+/** The largest gRPC response, in bytes. A valid one has 7. */
+const MAX_RESPONSE = 1024;
+
+type Finish = (result: ProbeResult) => void;
+
+/** Makes the request. The session ends when the caller destroys the socket. */
+export function http2Request(socket: Socket, target: CheckTarget): Promise<ProbeResult> {
+  const { check } = target;
+  return new Promise((resolve, reject) => {
+    let cause: string | undefined;
+    const filter = new Http2Filter(socket, {
+      side: "client",
+      now: monotonicNow,
+      hooks: {
+        drain: (notice) => cause = drainReason(notice),
+        violation: (violation) => cause = violationReason(violation),
+      },
+    });
+    const scheme = check.tls === undefined ? "http" : "https";
+    const session = http2.connect(`${scheme}://localhost`, {
+      createConnection: () => filter,
+      settings: { enablePush: false },
+    });
+    socket.on("error", reject);
+    session.on("error", () => {}); // the stream closes too
+    filter.on("close", () => session.destroy());
+    const stream = session.request({
+      ":authority": authorityOf(target),
+      "user-agent": USER_AGENT,
+      ...(check.kind === "http" ? { ":path": check.path } : GRPC_HEADERS),
+    });
+    stream.on("error", () => {}); // "close" follows
+    stream.on("close", () => {
+      if (filter.greeting.startsWith("\x15\x03")) cause = "the port requires TLS; set `tls`";
+      const reset = `the server reset the stream (code ${stream.rstCode})`;
+      resolve(failed(cause ?? (filter.greeting === "" ? closedEarly(target) : reset)));
+    });
+    if (check.kind === "grpc") return call(stream, check.service, resolve);
+    stream.on("response", (headers) => resolve(resultOfStatus(Number(headers[":status"]))));
+  });
+}
+
+const GRPC_HEADERS = {
+  ":method": "POST",
+  ":path": "/grpc.health.v1.Health/Check",
+  "content-type": "application/grpc",
+  te: "trailers",
+} as const;
+
+function call(stream: ClientHttp2Stream, service: string, finish: Finish): void {
+  let body = Buffer.alloc(0);
+  let trailers: IncomingHttpHeaders | undefined;
+  let hasEnded = false;
+  // The runtime emits the body, its end and the trailers in any order.
+  const conclude = () => {
+    if (trailers !== undefined && hasEnded) finish(resultOfCall(trailers, body, service));
+  };
+  stream.on("response", (headers) => {
+    if (headers["grpc-status"] !== undefined) return finish(resultOfCall(headers, body, service));
+    if (headers[":status"] === 200 && headers["content-type"]?.startsWith("application/grpc")) {
+      return;
+    }
+    finish(failed(`the response is not gRPC (HTTP status ${headers[":status"]})`));
+  });
+  stream.on("data", (chunk: Buffer) => {
+    if (body.length + chunk.length <= MAX_RESPONSE) body = Buffer.concat([body, chunk]);
+    else finish(failed("the response is too long for a gRPC health check"));
+  });
+  stream.on("trailers", (headers) => {
+    trailers = headers;
+    conclude();
+  });
+  stream.on("end", () => {
+    hasEnded = true;
+    conclude();
+  });
+  const message = healthCheckRequestCodec.encode({ service });
+  const frame = Buffer.concat([Buffer.alloc(PREFIX), message]);
+  frame.writeUInt32BE(message.length, 1);
+  stream.end(frame);
+}
+
+function resultOfCall(trailers: IncomingHttpHeaders, body: Buffer, service: string): ProbeResult {
+  const code = Number(trailers["grpc-status"] ?? GrpcStatus.UNKNOWN);
+  if (code === GrpcStatus.UNIMPLEMENTED) return failed("the server does not serve grpc.health.v1");
+  if (code === GrpcStatus.NOT_FOUND) {
+    return failed(`the server has no health status for the service "${service}"`);
+  }
+  if (code !== GrpcStatus.OK) {
+    const message = String(trailers["grpc-message"] ?? "").replaceAll("%20", " ");
+    return failed(`gRPC status ${GrpcStatus[code] ?? code}${message && `: ${message}`}`);
+  }
+  const status = servingStatus(body);
+  if (status === undefined) return failed("the gRPC response is malformed");
+  return status === "SERVING" ? PASSED : failed(`the server reports ${status}`);
+}
+
+function servingStatus(body: Buffer): string | undefined {
+  const isFramed = body.length >= PREFIX && body[0] === 0 &&
+    body.readUInt32BE(1) === body.length - PREFIX;
+  try {
+    return isFramed ? healthCheckResponseCodec.decode(body.subarray(PREFIX)).status : undefined;
+  } catch {
+    return undefined;
+  }
+}
