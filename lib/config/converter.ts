@@ -12,6 +12,7 @@ import type {
 import type { Finding } from "../model/finding.ts";
 import type { Resource } from "../model/resource.ts";
 import type { Service } from "../model/service.ts";
+import type { SuppliedHosts } from "../model/supplied_hosts.ts";
 import type { KindName } from "../wire/istio.ts";
 
 /** Converts services and manifests to resources. All functions must be pure. */
@@ -37,7 +38,7 @@ export interface Converter {
   /** Returns warnings about dangling references and conflicting objects. */
   readonly analyse: (
     objects: readonly AnyObject[],
-    context: { readonly domain: string },
+    context: { readonly domain: string; readonly supplied: readonly SuppliedHosts[] },
   ) => readonly AnalysisFinding[];
 }
 

@@ -11,6 +11,7 @@ import type { Path } from "./problem.ts";
 import type { LoadedService } from "./services/services.ts";
 import { checkListenerPorts } from "./settings/envoy.ts";
 import type { SourceFile } from "./source_file.ts";
+import { suppliedHosts } from "./supplied_hosts.ts";
 
 /** Returns warnings about the effective content. They have paths only in files that are current. */
 export function checkAcrossFiles(decision: Decision, converter: Converter): Finding[] {
@@ -72,7 +73,8 @@ function analyseObjects({ choices, settings }: Decision, converter: Converter): 
   if (choices.every(({ content }) => content.manifests.length === 0)) return [];
   const located = choices.flatMap(objectsOf);
   const domain = shortHostDomain(settings.defaults);
-  const found = converter.analyse(located.map(({ object }) => object), { domain });
+  const context = { domain, supplied: suppliedHosts(settings) };
+  const found = converter.analyse(located.map(({ object }) => object), context);
   return found.map(({ object, finding: { path: within, ...finding } }) => {
     const { file, name, path, spec } = located[object]!;
     const at = spec === undefined ? path : [...spec, ...(within ?? [])];

@@ -19,12 +19,8 @@ import type { ProbeFormat } from "../probe/flags.ts";
 import type { ProbedResource } from "../probe/push.ts";
 import { resourceLabel, resourceObject, resourceText, resourceYaml } from "../probe/resource.ts";
 import { Progress } from "../output/progress.ts";
-import {
-  type ConfigPaths,
-  describeFindings,
-  describeRemoteSources,
-  readConfig,
-} from "../read_config.ts";
+import { type ConfigPaths, describeFindings, describeOffline, readConfig } from "../read_config.ts";
+import { RegistryStandIns } from "../validate/registry_stand_ins.ts";
 import { escapeControls } from "../../base/display.ts";
 import { paint, safeJson, type Screens, standardScreens } from "../output/terminal.ts";
 import { interruptSignal } from "../interrupt.ts";
@@ -96,7 +92,11 @@ export async function renderAsWith(
   if (snapshot === undefined) return EXIT.failure;
   const { view, notes } = await viewOf(snapshot, options, context);
   for (const note of notes) await err.write(`${escapeControls(note)}\n`);
-  await err.write(describeFindings(findingsOf(view, options.as)));
+  const standIns = new RegistryStandIns(snapshot);
+  const certain = findingsOf(view, options.as).filter(({ message }) =>
+    !standIns.isNamedIn(message)
+  );
+  await err.write(describeFindings(certain));
   const all = types.map((type) => ({ type, found: resourcesOf(view, type, options.resources) }));
   for (const { type, found } of all) {
     await out.write(formatResources(type, found, options, out.colours));
@@ -107,7 +107,7 @@ export async function renderAsWith(
     const what = types.length === 1 ? types[0]!.name : "resource";
     await err.write(`${what} ${escapeControls(name)} not found for ${CLIENT_NAMES[options.as]}\n`);
   }
-  await err.write(describeRemoteSources(read));
+  await err.write(describeOffline(read));
   const failed = unknown.length > 0 || read.findings.some(({ severity }) => severity === "error");
   return failed ? EXIT.failure : EXIT.ok;
 }

@@ -15,6 +15,7 @@ import type { ReportedFinding } from "./findings_report.ts";
 import { LossOrigins } from "./loss_origins.ts";
 import { LOSS_RULES } from "./loss_rules.ts";
 import { type Loss, lossesOf, NOT_SERVED } from "./losses.ts";
+import { RegistryStandIns } from "./registry_stand_ins.ts";
 import { sampleOf } from "./sample.ts";
 
 /** The number of notes listed per rule, or per kind of ignored object. */
@@ -36,7 +37,9 @@ export function clientFindings(
   const audiences = settings === undefined ? [] : audiencesOf(settings, read.written, chosen);
   if (audiences.length === 0) return { findings: [], remarks: [] };
   const declared = new Set(audiences.filter((one) => one.declared).map(({ kind }) => kind));
-  const snapshot = snapshotOf(read)!;
+  const local = snapshotOf(read)!;
+  const standIns = new RegistryStandIns(local);
+  const snapshot = standIns.addTo(local);
   const { losses, unchecked, sampled } = lossesOf(snapshot, sampleOf(snapshot, read), audiences);
   const origins = new LossOrigins(read, folder);
   const findings: ReportedFinding[] = [];
@@ -47,6 +50,7 @@ export function clientFindings(
     // A loader rule has already reported it for all clients.
     const { sameAs = loss.rule.replace("view/", "pinnace/") } = LOSS_RULES[loss.rule] ?? {};
     if (reported.has(`${sameAs} ${loss.key}`)) continue;
+    if (dependsOnRegistry(loss, standIns, origins)) continue;
     const isWarning = !loss.kinds.isDisjointFrom(declared);
     const group = loss.ignored?.kind ?? loss.rule;
     const count = listed.get(group) ?? 0;
@@ -68,6 +72,13 @@ export function clientFindings(
     );
   }
   return { findings, remarks };
+}
+
+/** Only the losses of the local rules are certain, since a registry's ports and endpoints are not. */
+function dependsOnRegistry(loss: Loss, standIns: RegistryStandIns, origins: LossOrigins): boolean {
+  const isStandIn = standIns.has(loss.key);
+  if (loss.rule === "view/missing-target") return isStandIn || standIns.isNamedIn(loss.message);
+  return isStandIn && origins.of(loss).position === undefined;
 }
 
 /** Envoy can call any service. gRPC clients are likely on a gRPC port, and possible on HTTP. */

@@ -28,15 +28,16 @@ export function sampleOf(snapshot: Snapshot, { services, manifests }: ObjectSour
   return applyChanges(snapshot, changes, snapshot.settings, { full: false });
 }
 
-function hostsInRules({ collections, settings }: Snapshot): ReadonlySet<string> {
+/** Returns each host that traffic rules name, with the namespace of one such rule. */
+export function hostsInRules({ collections, settings }: Snapshot): ReadonlyMap<string, string> {
   const context = { domain: shortHostDomain(settings.defaults) };
-  const hosts = new Set<string>();
+  const hosts = new Map<string, string>();
   for (const kind of ["VirtualService", "DestinationRule"] as const) {
     for (const resource of collections.get(kind) ?? []) {
-      const { route, policy } = factsOf(kind, resource, context);
-      if (policy !== undefined) hosts.add(policy.host.text);
-      for (const { text } of route?.hosts ?? []) hosts.add(text);
-      for (const { host } of route?.targets ?? []) hosts.add(host);
+      const { route, policy, namespace } = factsOf(kind, resource, context);
+      if (policy !== undefined) hosts.set(policy.host.text, namespace);
+      for (const { text } of route?.hosts ?? []) hosts.set(text, namespace);
+      for (const { host } of route?.targets ?? []) hosts.set(host, namespace);
     }
   }
   return hosts;

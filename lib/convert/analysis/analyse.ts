@@ -10,7 +10,12 @@ import { factsOf } from "./read_facts.ts";
 import { REFERENCE_RULES } from "./references.ts";
 import { UNUSED_RULES } from "./unused_rules.ts";
 import { OBJECT_CONFLICT_RULES } from "./object_conflicts.ts";
-import { type AnalysedObject, type AnalysisIndex, buildAnalysisIndex } from "./analysis_index.ts";
+import {
+  type AnalysedObject,
+  type AnalysisContext,
+  type AnalysisIndex,
+  buildAnalysisIndex,
+} from "./analysis_index.ts";
 
 export interface AnalysisInput {
   readonly kind: KindName;
@@ -42,7 +47,7 @@ export class Analysis {
    * namespaces, labels and destinations, regardless of how many objects share a host. The exception
    * is selectors: each distinct one is compared with the distinct label sets in its namespace.
    */
-  run(objects: readonly AnalysisInput[], context: FactContext): AnalysisFinding[] {
+  run(objects: readonly AnalysisInput[], context: AnalysisContext): AnalysisFinding[] {
     // Cached facts contain fully qualified hosts, so a new domain invalidates them.
     if (context.domain !== this.#domain) this.#facts = new WeakMap();
     this.#domain = context.domain;

@@ -1,4 +1,5 @@
 /** Indexes the objects under analysis for the lookups that rules need. */
+import type { SuppliedHosts } from "../../model/supplied_hosts.ts";
 import { type FactContext, type Facts, fullName } from "./facts.ts";
 import { LabelIndex } from "./label_index.ts";
 import { type Group, VisibilityIndex } from "./visibility_index.ts";
@@ -9,8 +10,13 @@ export interface AnalysedObject {
   readonly facts: Facts;
 }
 
+export interface AnalysisContext extends FactContext {
+  /** The hosts that may appear at run time. Default: none. */
+  readonly supplied?: readonly SuppliedHosts[];
+}
+
 /** The objects under analysis, with the indexes that all rules share. */
-export interface AnalysisIndex extends FactContext {
+export interface AnalysisIndex extends Required<AnalysisContext> {
   readonly members: readonly AnalysedObject[];
   /** ServiceEntries by host. */
   readonly entries: VisibilityIndex<Facts, EntryGroup>;
@@ -46,7 +52,7 @@ export class PolicyGroup implements Group<Facts> {
   }
 }
 
-export function buildAnalysisIndex(all: readonly Facts[], context: FactContext): AnalysisIndex {
+export function buildAnalysisIndex(all: readonly Facts[], context: AnalysisContext): AnalysisIndex {
   const entries = new VisibilityIndex<Facts, EntryGroup>(() => new EntryGroup());
   const policies = new VisibilityIndex<Facts, PolicyGroup>(() => new PolicyGroup());
   const byName = new Map<string, Facts>();
@@ -56,5 +62,5 @@ export function buildAnalysisIndex(all: readonly Facts[], context: FactContext):
     byName.set(`${facts.kind} ${fullName(facts)}`, facts);
     return { index, facts };
   });
-  return { ...context, members, entries, policies, byName };
+  return { supplied: [], ...context, members, entries, policies, byName };
 }

@@ -1,4 +1,6 @@
 /** Rules for destinations that refer to an unknown host, port, subset or delegate. */
+import { nearest } from "../../base/nearest.ts";
+import { type SuppliedHosts, supplierOf } from "../../model/supplied_hosts.ts";
 import { formatNames, quote } from "../rules/names.ts";
 import { type AnalysisRule, isClusterHost, type ReportProblem } from "./analysis_rule.ts";
 import { isVisibleTo } from "../../model/audience.ts";
@@ -17,7 +19,7 @@ const unknownHost: AnalysisRule = {
       }
       if (policy !== undefined) {
         const { path, text } = policy.host;
-        if (!text.startsWith("*")) checkHost(text, text, path, member, objects, report);
+        if (!text.startsWith("*")) checkHost(text, policy.written, path, member, objects, report);
       }
     }
   },
@@ -41,14 +43,32 @@ function checkHost(
         `namespace ${namespace}`,
       hint: `add ${namespace} to its \`exportTo\``,
     }));
-  } else if (!isClusterHost(host, objects)) {
-    report(member, () => ({
-      path,
-      message: `unknown host ${quote(written)}`,
-      hint:
-        "correct the host, or add a service or ServiceEntry for it unless it is defined elsewhere",
-    }));
+    return;
   }
+  // Istio compares these hosts exactly, so a capital letter misses a registry's lower-case host.
+  const isSupplied = supplierOf(host, objects.supplied) !== undefined;
+  if (isSupplied ? written === written.toLowerCase() : isClusterHost(host, objects)) return;
+  report(member, () => ({
+    path,
+    message: `unknown host ${quote(written)}`,
+    hint: suppliedHint(host, objects.supplied) ??
+      "correct the host, or add a service or ServiceEntry for it unless it is defined elsewhere",
+  }));
+}
+
+/** Returns a hint if the host was probably meant to be one of a registry's. */
+function suppliedHint(host: string, supplied: readonly SuppliedHosts[]): string | undefined {
+  const cleaned = host.replace(/[^a-z0-9.-]+/g, "-");
+  const supplier = supplierOf(cleaned, supplied);
+  if (supplier !== undefined) {
+    return `did you mean ${cleaned}? The hosts from ${supplier.source} are lower-case DNS names`;
+  }
+  const lastLabel = (name: string) => name.slice(name.lastIndexOf(".") + 1);
+  const ending = nearest(lastLabel(host), supplied.map(({ pattern }) => lastLabel(pattern)));
+  const similar = supplied.filter(({ pattern }) => lastLabel(pattern) === ending);
+  if (similar.length === 0) return undefined;
+  const patterns = formatNames(similar.map(({ pattern }) => pattern));
+  return `correct the host; the registries in \`include\` supply only ${patterns}`;
 }
 
 const unknownPort: AnalysisRule = {
@@ -82,7 +102,9 @@ const unknownSubset: AnalysisRule = {
       const groups = objects.policies.visibleFrom(host, member.facts.namespace);
       if (groups.some(({ subsets }) => subsets.has(subset))) continue;
       // If the host is unknown and has no DestinationRule, both may be defined in the cluster.
-      if (groups.length === 0 && objects.entries.any(host) === undefined) continue;
+      const isKnown = objects.entries.any(host) !== undefined ||
+        (supplierOf(host, objects.supplied) !== undefined && !isClusterHost(host, objects));
+      if (groups.length === 0 && !isKnown) continue;
       report(member, () => {
         const known = [...new Set(groups.flatMap(({ subsets }) => [...subsets]))];
         return {

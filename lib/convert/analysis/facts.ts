@@ -63,6 +63,8 @@ export interface RouteFacts {
 /** Facts about a DestinationRule. */
 export interface PolicyFacts {
   readonly host: SpecString;
+  /** The host in the spec, which keeps its letter case. */
+  readonly written: string;
   readonly subsets: readonly SubsetFacts[];
 }
 

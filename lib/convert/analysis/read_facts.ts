@@ -46,6 +46,7 @@ const READERS: Readers = {
     exportTo,
     policy: {
       host: { path: ["host"], text: qualifyHost(host) },
+      written: host,
       subsets: subsets.map(({ name, labels }) => ({ name, labels })),
     },
   }),

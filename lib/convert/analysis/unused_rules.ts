@@ -1,5 +1,6 @@
 /** Rules for traffic rules that probably miss the service that they were written for. */
 import { editDistance } from "../../base/nearest.ts";
+import { supplierOf } from "../../model/supplied_hosts.ts";
 import { quote } from "../rules/names.ts";
 import type { AnalysisIndex } from "./analysis_index.ts";
 import { type AnalysisRule, isClusterHost } from "./analysis_rule.ts";
@@ -19,7 +20,9 @@ const similarHost: AnalysisRule = {
       for (const { path, text } of hostsOf(member.facts)) {
         if (seen.has(text) || text.startsWith("*") || !isClusterHost(text, objects)) continue;
         seen.add(text);
-        if (objects.entries.any(text) !== undefined) continue;
+        if ((objects.entries.any(text) ?? supplierOf(text, objects.supplied)) !== undefined) {
+          continue;
+        }
         const similar = (known ??= new SimilarHosts(objects)).find(text);
         if (similar === undefined) continue;
         report(member, () => ({
