@@ -24,7 +24,7 @@ const MAX_NAME_LENGTH = 512;
 export interface EventLogOptions {
   /** Returns milliseconds since the epoch. */
   readonly now: () => number;
-  /** Maximum events to keep; the oldest is evicted first. Default: {@link DEFAULT_EVENT_LIMIT}. */
+  /** Maximum events to keep. Default: {@link DEFAULT_EVENT_LIMIT}. */
   readonly limit?: number;
 }
 
@@ -54,6 +54,7 @@ interface Difference {
 interface Entry {
   readonly event: Omit<ChangeEvent, "answers">;
   readonly changedAt: number;
+  readonly isRoutine: boolean;
   /** The kinds that have changed resources. */
   readonly kinds: ReadonlySet<string>;
   readonly answers: { acks: number; nacks: number; lost: number; pending: number };
@@ -64,8 +65,8 @@ interface Entry {
 export class EventLog {
   readonly #now: () => number;
   readonly #limit: number;
-  /** Oldest first, with consecutive sequence numbers. */
-  readonly #entries: Entry[] = [];
+  /** By sequence number, oldest first. */
+  readonly #entries = new Map<number, Entry>();
   #newest = 0;
   #published: Snapshot | undefined;
 
@@ -83,7 +84,7 @@ export class EventLog {
    * Records a publication and returns its event. Call this before pushing to any peer, or the first
    * responses are attributed to the previous event.
    */
-  published({ snapshot, changedAt, causes = [] }: Publication): ChangeEvent {
+  published({ snapshot, changedAt, causes = [], routine }: Publication): ChangeEvent {
     // Taken first: the diff counts as push time, as the push reuses it.
     const at = timestampOf(this.#now());
     const [services, resources] = [emptyDifference(), emptyDifference()];
@@ -105,9 +106,10 @@ export class EventLog {
       resources,
     };
     const answers = { acks: 0, nacks: 0, lost: 0, pending: 0 };
-    const entry: Entry = { event, changedAt, kinds, answers, slowest: undefined };
-    this.#entries.push(entry);
-    if (this.#entries.length > this.#limit) this.#entries.shift();
+    const isRoutine = routine === true;
+    const entry: Entry = { event, changedAt, isRoutine, kinds, answers, slowest: undefined };
+    this.#entries.set(event.seq, entry);
+    if (this.#entries.size > this.#limit) this.#evict();
     return toChangeEvent(entry);
   }
 
@@ -117,9 +119,11 @@ export class EventLog {
    * last updated at `seq`.
    */
   since(seq: number, kind?: string): readonly number[] {
-    const first = this.#newest - this.#entries.length + 1;
-    return this.#entries.slice(Math.max(0, seq + 1 - first))
-      .filter(({ kinds }) => kind === undefined || kinds.has(kind))
+    // Most peers lack only the newest event, and a push to thousands must not scan the log for each.
+    const later = this.#newest - seq <= this.#limit
+      ? this.#entriesFor(Array.from({ length: this.#newest - seq }, (_, index) => seq + 1 + index))
+      : [...this.#entries.values()].filter(({ event }) => event.seq > seq);
+    return later.filter(({ kinds }) => kind === undefined || kinds.has(kind))
       .map(({ event }) => event.seq);
   }
 
@@ -128,7 +132,9 @@ export class EventLog {
    * newest event if no retained event matches.
    */
   seqOf(id: string | undefined): number {
-    return this.#entries.findLast(({ event }) => event.id === id)?.event.seq ?? this.#newest;
+    if (id === this.#published?.id) return this.#newest;
+    const last = [...this.#entries.values()].findLast(({ event }) => event.id === id);
+    return last?.event.seq ?? this.#newest;
   }
 
   /** Records that a push containing these events was sent. */
@@ -150,14 +156,20 @@ export class EventLog {
 
   /** Returns the matching events, newest first. */
   list({ after = 0, limit = this.#limit }: EventQuery = {}): readonly ChangeEvent[] {
-    const matching = this.#entries.filter(({ event }) => event.seq > after);
+    const matching = [...this.#entries.values()].filter(({ event }) => event.seq > after);
     return matching.slice(Math.max(0, matching.length - limit)).reverse().map(toChangeEvent);
   }
 
   /** Returns the entries for `seqs`, skipping evicted ones. */
   #entriesFor(seqs: readonly number[]): Entry[] {
-    const first = this.#newest - this.#entries.length + 1;
-    return seqs.map((seq) => this.#entries[seq - first]).filter((entry) => entry !== undefined);
+    return seqs.map((seq) => this.#entries.get(seq)).filter((entry) => entry !== undefined);
+  }
+
+  /** Drops the oldest event, or the oldest routine one if those fill more than half of the log. */
+  #evict(): void {
+    const routine = this.#entries.values().filter(({ isRoutine }) => isRoutine).toArray();
+    const [oldest] = routine.length > this.#limit / 2 ? routine : this.#entries.values();
+    this.#entries.delete(oldest!.event.seq);
   }
 }
 

@@ -40,6 +40,7 @@ export const SEVERITIES: Readonly<Record<Alert["kind"], "critical" | "warning" |
   rolloutUnsaved: "warning",
   saveFailed: "warning",
   saveSlow: "warning",
+  sourceDown: "warning",
   staleSource: "warning",
   storeUnwritable: "warning",
   verifyFailed: "warning",

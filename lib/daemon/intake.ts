@@ -54,6 +54,7 @@ export class Intake {
       ...portOptions(shared, "receive"),
       store: options.sources,
       suggest: shared.commands.admin,
+      offline: shared.commands.offline,
       inbound: shared.inbound,
       warmup: {
         marker: options.warmup,

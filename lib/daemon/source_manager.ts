@@ -41,6 +41,8 @@ export interface SourceManagerOptions
   readonly allowed: SourcesOptions["allowed"];
   readonly onEvent: (event: SourceEvent) => void;
   readonly suggest: Suggest;
+  /** Builds commands that read the configuration. */
+  readonly offline: Suggest;
   readonly workerUrl: string;
   readonly pullLog: Logger;
   readonly streams: Omit<SourceStreams, "registry" | "validate" | "sender">;
@@ -63,6 +65,7 @@ const UNUSED_DEFAULTS: SourceDefaults = { namespace: "", exportTo: [] };
 export class SourceManager implements AsyncDisposable {
   readonly sources: Sources;
   readonly #suggest: Suggest;
+  readonly #offline: Suggest;
   readonly #warmup: Warmup;
   readonly #validator: ValidationWorker;
   readonly #listener: ReceiverListener;
@@ -73,6 +76,7 @@ export class SourceManager implements AsyncDisposable {
 
   constructor(options: SourceManagerOptions) {
     this.#suggest = options.suggest;
+    this.#offline = options.offline;
     this.sources = new Sources({
       suggest: options.suggest,
       store: options.store,
@@ -153,7 +157,8 @@ export class SourceManager implements AsyncDisposable {
       monotonicClock.now(),
       this.#suggest,
     );
-    return [...this.#warmup.alerts(this.#suggest), ...stale];
+    const down = this.#pulls.tasks.flatMap((one) => one.alerts(this.#offline));
+    return [...this.#warmup.alerts(this.#suggest), ...stale, ...down];
   }
 
   /** Loads and publishes the stored sources. `restored` is the snapshot served in the meantime. */

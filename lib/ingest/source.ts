@@ -16,14 +16,22 @@ import type { SourceStatus } from "./source_events.ts";
 import { isAuthenticated } from "./source_rules.ts";
 import { RejectedPushes } from "./rejected_pushes.ts";
 import { SetSaver } from "./store/set_saver.ts";
-import { addMissing, applyPush, byteLengthOf, initialVersions, sizeProblem } from "./source_set.ts";
+import type { Collection } from "../snapshot/collection.ts";
+import {
+  addMissing,
+  applyPush,
+  byteLengthOf,
+  initialVersions,
+  sizeProblem,
+  withEntries,
+} from "./source_set.ts";
 import type { SourceContext } from "./source_context.ts";
 
 /** A registered source, connected or not. */
 export class KnownSource {
   readonly name: string;
   readonly #context: SourceContext<KnownSource>;
-  readonly #firstSeen: number;
+  readonly firstSeen: number;
   /** The strongest method that has established the name. */
   #namedBy: string | undefined;
   #set: SourceSet;
@@ -46,7 +54,7 @@ export class KnownSource {
   constructor(stored: StoredSource, context: SourceContext<KnownSource>) {
     this.name = stored.name;
     this.#context = context;
-    this.#firstSeen = stored.firstSeen;
+    this.firstSeen = stored.firstSeen;
     this.#namedBy = stored.namedBy;
     this.#accepted = stored.set;
     this.#set = stored.held ?? stored.set;
@@ -65,7 +73,7 @@ export class KnownSource {
         this.#retired ? Promise.resolve() : context.save({
           name,
           ...state,
-          firstSeen: this.#firstSeen,
+          firstSeen: this.firstSeen,
           ...(this.#namedBy === undefined ? {} : { namedBy: this.#namedBy }),
         }),
       failed: (error) => context.onEvent({ kind: "saveFailed", name, error }),
@@ -163,7 +171,7 @@ export class KnownSource {
     void this.#saver.commit(this.#state, pause);
   }
 
-  /** Saves a set that was rebuilt from the snapshot after its file was lost. */
+  /** Saves a set that has no file: one rebuilt from the snapshot, or taken over. */
   recovered(): void {
     void this.#save();
   }
@@ -334,10 +342,11 @@ export class KnownSource {
   }
 
   #offer(options: OfferOptions): void {
+    const onPassed = (entries: Collection) => this.#accepted = withEntries(this.#accepted, entries);
+    const collections = () => this.hosts.complete(this.#set.collections);
     // The set of a site member is offered, and guarded, by its site.
     this.#held = this.#site === undefined &&
-      this.#context.offer(this.name, this.hosts.complete(this.#set.collections), options) ===
-        "held";
+      this.#context.offer(this.name, collections(), { ...options, onPassed }) === "held";
     if (!this.#held) this.#accepted = this.#set;
   }
 

@@ -33,9 +33,10 @@ export type SourceEvent =
   | { readonly kind: "forgotten"; readonly name: string; readonly why: ForgetReason };
 
 /**
- * The reason for removing a source: no rule allows it, it was disconnected too long, or a command.
+ * The reason for removing a source: no rule allows it, another `include` entry has taken over its
+ * resources, it was disconnected too long, or a command.
  */
-export type ForgetReason = "unconfigured" | "expired" | "requested";
+export type ForgetReason = "unconfigured" | "replaced" | "expired" | "requested";
 
 /** The status of a source. Times are in milliseconds since the epoch. */
 export interface SourceStatus {

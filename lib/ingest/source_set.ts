@@ -61,6 +61,11 @@ export function addMissing(set: SourceSet, others: SourceSet["collections"]): So
   return collections === set.collections ? set : { ...set, collections };
 }
 
+/** Returns the set with other versions of the same ServiceEntries. */
+export function withEntries(set: SourceSet, entries: Collection): SourceSet {
+  return { ...set, collections: new Map(set.collections).set("ServiceEntry", entries) };
+}
+
 /** Returns the total size of all resources, in bytes. */
 export function byteLengthOf(set: SourceSet): number {
   let bytes = 0;

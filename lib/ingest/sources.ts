@@ -16,6 +16,7 @@ import { isAuthenticated, isPulled, isSite, policyOf, type SourceRules } from ".
 import { KnownSource } from "./source.ts";
 import type { SourceContext, SourceServices } from "./source_context.ts";
 import type { ForgetReason, SourceStatus } from "./source_events.ts";
+import { findSuccessor } from "./successors.ts";
 import { canReplace, Sites } from "./sites.ts";
 
 export interface SourcesOptions extends SourceServices {
@@ -108,8 +109,10 @@ export class Sources implements PullRegistry, AsyncDisposable {
   /** Applies new rules. Removes the sources that they do not allow, subject to the guard. */
   configure(rules: SourceRules): void {
     if (this.#end.signal.aborted) return;
+    const before = this.#rules;
     this.#rules = rules;
     using _ = this.#options.pause(); // resources move between sources and sites in one snapshot
+    this.#handOver(before);
     const replaced = new Set<KnownSource>();
     const unconfigured: KnownSource[] = [];
     for (const source of this.#sources.values()) {
@@ -249,6 +252,20 @@ export class Sources implements PullRegistry, AsyncDisposable {
     return this.#sources.values().find(({ name, isIdle }) => isIdle && !isSite(name));
   }
 
+  /** Moves the resources of each edited `include` entry to its new name, where they stay served. */
+  #handOver(before: SourceRules): void {
+    for (const source of [...this.#sources.values()]) {
+      if (policyOf(source, this.#rules) !== undefined) continue;
+      const name = findSuccessor(source, this.#sources, before.pull, this.#rules.pull);
+      if (name === undefined) continue;
+      void this.#remove(source, "replaced");
+      if (this.#sources.has(name)) continue;
+      const successor = this.#restore({ name, set: source.accepted, firstSeen: source.firstSeen });
+      successor.offerAccepted();
+      successor.recovered();
+    }
+  }
+
   #restore(stored: StoredSource): KnownSource {
     const namespaces = policyOf(stored, this.#rules)?.namespaces;
     if (namespaces !== undefined) this.#options.allowed(stored.name, namespaces);
@@ -337,7 +354,7 @@ export class Sources implements PullRegistry, AsyncDisposable {
     const { allowed, onEvent, store } = this.#options;
     this.#sources.delete(name);
     source.retire(
-      why === "unconfigured"
+      why === "unconfigured" || why === "replaced"
         ? "the source was removed from the configuration"
         : "the source was forgotten",
     );

@@ -1,4 +1,6 @@
 /** Gives each source its status, backoff, findings and persistence. */
+import type { Suggest } from "../base/shell.ts";
+import type { Alert } from "../publish/types.ts";
 import type { ManagedConnection, PullRegistry } from "../ingest/registry.ts";
 import type { Finding } from "../model/finding.ts";
 import { kindByName } from "../model/kind.ts";
@@ -8,6 +10,9 @@ import type { StoredServices } from "./service_set.ts";
 import type { SinkHold as Hold, SinkProblems as Problems } from "./sink_host.ts";
 import { ProblemReport } from "./sink_problems.ts";
 import type { PullStatus, Source, SourceContext, SourceDefaults, SourceStreams } from "./source.ts";
+
+/** How long a source may be down before it raises an alert. Milliseconds. */
+const ALERT_AFTER = 60_000;
 
 export interface SourceHost extends PluginContext {
   readonly streams: Omit<SourceStreams, "registry"> & { readonly registry: PullRegistry };
@@ -31,14 +36,14 @@ interface Attempt {
 
 /** Runs one configured source. */
 export class RunningSource implements AsyncDisposable {
-  readonly config: SourceSettings;
+  readonly #config: SourceSettings;
   readonly #task: PluginTask;
   readonly #host: SourceHost;
   readonly #problems: ProblemReport;
   #attempt: Attempt | undefined;
 
   constructor(source: Source, config: SourceSettings, host: SourceHost) {
-    this.config = config;
+    this.#config = config;
     this.#host = host;
     this.#problems = new ProblemReport(host.log.with({ source: config.url }));
     this.#task = new PluginTask(config.url, config.address, host, host.streams.observer);
@@ -66,9 +71,14 @@ export class RunningSource implements AsyncDisposable {
     return this.#problems.holds;
   }
 
-  /** When the source was last up, or else started. Undefined while it is up or reports itself. */
-  get downSince(): number | undefined {
-    return this.config.kind === undefined ? undefined : this.#task.loop.downSince;
+  /** Returns an alert for a lasting outage. An `xds` source tracks its link itself, and has none. */
+  alerts(offline: Suggest): Alert[] {
+    const { name, loop: { downSince: since, lastError = "no answer" } } = this.#task;
+    if (this.#config.kind === undefined || since === undefined) return [];
+    if (this.#host.clock.now() - since < ALERT_AFTER) return [];
+    const message = `source ${name} is unreachable, so its services may be out of date: ` +
+      `${lastError}; to find the cause, run: ${offline("check", "--source", name)}`;
+    return [{ kind: "sourceDown", subject: name, since, message }];
   }
 
   status(): PullStatus {

@@ -5,6 +5,7 @@ export const ALERT_TITLES: Readonly<Record<Alert["kind"], string>> = {
   held: "A change is held for confirmation",
   configIncomplete: "The configuration is incomplete",
   sinkBehind: "A sink lacks the current data",
+  sourceDown: "A source is unreachable",
   warmupExpired: "A source missed the warm-up",
   staleSource: "A disconnected source hides newer resources",
   refused: "A peer rejected a push",

@@ -10,6 +10,8 @@ import type { Publication, SnapshotCache } from "../snapshot/cache.ts";
 import { localCollections, makeSnapshot, type Snapshot } from "../snapshot/snapshot.ts";
 import type { SnapshotStore, StoredSnapshot } from "../store/store.ts";
 import type { Clock } from "../base/clock.ts";
+import { isRoutineSnapshot } from "../snapshot/routine_change.ts";
+import { DeferredSaves } from "./deferred_saves.ts";
 import { LocalConfigState, mergePending, type PendingChange } from "./local_config_state.ts";
 import {
   type Collections,
@@ -62,6 +64,7 @@ export class Publisher implements AsyncDisposable {
   readonly #clock: Clock;
   readonly #onEvent: (event: PublisherEvent) => void;
   readonly #saver: Saver;
+  readonly #deferred: DeferredSaves;
   readonly #sources: SourceStates;
   readonly #createMerger: (stored: Snapshot | undefined) => Merger;
   #merger: Merger | undefined;
@@ -100,6 +103,7 @@ export class Publisher implements AsyncDisposable {
       },
       saveFailed: (id, error, failing) => onEvent({ kind: "saveFailed", id, error, failing }),
     });
+    this.#deferred = new DeferredSaves(clock, (snapshot) => void this.#saver.enqueue(snapshot));
   }
 
   /**
@@ -170,6 +174,9 @@ export class Publisher implements AsyncDisposable {
       limit,
       strict,
       now: this.#clock.now(),
+    }, (passed) => {
+      this.#change(part, passed, { causes, changedAt });
+      options.onPassed?.(passed.get("ServiceEntry")!);
     });
     if (offered === "accepted") {
       this.#change(part, collections, { causes, changedAt });
@@ -244,6 +251,7 @@ export class Publisher implements AsyncDisposable {
       held: this.#local.held,
       heldParts: this.#sources.held,
       save: this.#saver.status,
+      deferred: this.#deferred.id,
       store: this.#store,
       created: this.#createdAt,
       restoreFailed: this.#restoreFailed,
@@ -261,7 +269,9 @@ export class Publisher implements AsyncDisposable {
     try {
       for (let next = this.#next(); next !== undefined; next = this.#next()) {
         const waiters = this.#flushWaiters.length;
-        const save = await this.#saver.save(next.snapshot, SAVE_TIMEOUT);
+        const save = this.#deferred.defer(next)
+          ? await Promise.resolve("deferred" as const) // subscribers must not run within `offer`
+          : await this.#saver.save(next.snapshot, SAVE_TIMEOUT);
         if (this.#closed) return;
         this.#publish(next, save);
         for (const resolve of this.#flushWaiters.splice(0, waiters)) resolve();
@@ -298,8 +308,9 @@ export class Publisher implements AsyncDisposable {
     const { collections, origins } = this.#merged;
     const parts = { collections, services, ...(manifests && { manifests }), settings };
     const snapshot = makeSnapshot(origins === undefined ? parts : { ...parts, origins });
-    if (snapshot.id === this.#cache.current?.snapshot.id) return undefined;
-    return { snapshot, ...due };
+    const before = this.#cache.current?.snapshot;
+    if (snapshot.id === before?.id) return undefined;
+    return { snapshot, ...due, ...(isRoutineSnapshot(before, snapshot) && { routine: true }) };
   }
 
   get #merged(): Merger {
@@ -313,7 +324,7 @@ export class Publisher implements AsyncDisposable {
     this.#start();
   }
 
-  #publish(publication: Publication, outcome: SaveOutcome): void {
+  #publish(publication: Publication, outcome: SaveOutcome | "deferred"): void {
     const save = this.#store.durable ? outcome : "memory";
     const before = this.#cache.current?.snapshot;
     this.#publishedAt = this.#clock.now();
@@ -324,6 +335,7 @@ export class Publisher implements AsyncDisposable {
   /** Stops publishing. Makes one last attempt, for up to 2 s, to save an unsaved snapshot. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closed = true;
+    this.#deferred.flush();
     await this.#saver[Symbol.asyncDispose]();
     await this.idle();
     for (const resolve of this.#flushWaiters.splice(0)) resolve();

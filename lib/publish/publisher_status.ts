@@ -15,6 +15,8 @@ export interface PublisherStatusInput {
   readonly held: HeldCandidate | undefined;
   readonly heldParts: readonly HeldCandidate[];
   readonly save: SaverStatus;
+  /** The ID of the snapshot whose save is deferred. */
+  readonly deferred: string | undefined;
   readonly store: SnapshotStore;
   /** When the publisher was created. */
   readonly created: number;
@@ -31,7 +33,8 @@ export function describePublishing(input: PublisherStatusInput): PublisherStatus
         changedAt: current.changedAt,
         publishedAt,
         resources: resourceCount(current.snapshot),
-        saved: store.durable && save.saved?.id === current.snapshot.id,
+        saved: store.durable && (save.saved?.id === current.snapshot.id ||
+          (input.deferred === current.snapshot.id && save.failing === undefined)),
       },
     }),
     ...(held && { held: withoutResources(held) }),

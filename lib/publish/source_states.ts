@@ -3,6 +3,7 @@
  * faulty source does not block the others.
  */
 import type { Collection } from "../snapshot/collection.ts";
+import { isLargeLoss, isRoutineChange, withEndpointChanges } from "../snapshot/routine_change.ts";
 import { collectionsId } from "../snapshot/snapshot.ts";
 import { describeHold, Guard, type GuardOptions } from "./guard.ts";
 import type { HeldCandidate } from "./types.ts";
@@ -27,7 +28,13 @@ export interface Merger {
 interface SourceState {
   readonly accepted: Collections;
   readonly guard: Guard;
-  readonly held?: HeldCandidate & { readonly collections: Collections };
+  readonly held?: HeldUpdate;
+}
+
+interface HeldUpdate extends HeldCandidate {
+  readonly collections: Collections;
+  /** The number of losses when the hold got its ID. */
+  readonly firstRemoved: number;
 }
 
 /** The result of an offer. `same` means that nothing changed. */
@@ -54,31 +61,43 @@ export class SourceStates {
     return [...this.#states.values()].flatMap(({ held }) => held === undefined ? [] : [held]);
   }
 
-  /** Accepts an update from a source unless its guard holds it. */
+  /**
+   * Accepts an update from a source unless its guard holds it. Endpoint changes that follow a held
+   * update pass on their own, and `onPassed` gets the accepted resources that result.
+   */
   offer(
     name: string,
     collections: Collections | undefined,
     options: GuardOptions,
+    onPassed: (accepted: Collections) => void = () => {},
   ): OfferResult {
     const part = this.#states.get(name);
-    const before = part?.accepted ?? NONE;
+    const { accepted: before = NONE, held: earlier, guard = new Guard() } = part ?? {};
     const after = collections ?? NONE;
-    const id = collectionsId(name, after);
-    if (part?.held?.id === id) return "held";
-    this.#release(name, "replaced");
-    const guard = part?.guard ?? new Guard();
+    const contentId = collectionsId(name, after);
+    if (earlier && collectionsId(name, earlier.collections) === contentId) return "held";
     const verdict = guard.check(before, after, options);
-    const isPresenceUnchanged = (part !== undefined) === (collections !== undefined);
-    if (isPresenceUnchanged && collectionsId(name, before) === id) return "same";
     if (verdict.pass) {
+      this.#release(name, "replaced");
+      const isPresenceUnchanged = (part !== undefined) === (collections !== undefined);
+      if (isPresenceUnchanged && collectionsId(name, before) === contentId) return "same";
       this.#accept(name, collections, guard);
       return "accepted";
     }
+    // The ID outlasts routine changes, or a busy source could never be confirmed.
+    const isSameHold = earlier !== undefined && isRoutineChange(earlier.collections, after) &&
+      !isLargeLoss(verdict.removed - earlier.firstRemoved, verdict.of);
+    if (!isSameHold) this.#release(name, "replaced");
+    const { id, since, firstRemoved } = isSameHold
+      ? earlier
+      : { id: contentId, since: options.now, firstRemoved: verdict.removed };
     const subject = collections ? `source ${name}` : `${name} is no longer configured, which`;
     const message = `${subject} ${describeHold(id, verdict)}`;
-    const held = { id, part: name, verdict, since: options.now, message, collections: after };
-    this.#states.set(name, { accepted: before, guard, held });
-    this.#hooks.held(held);
+    const held = { id, part: name, verdict, since, message, collections: after, firstRemoved };
+    const accepted = earlier ? withLaterEndpoints(before, earlier.collections, after) : before;
+    this.#states.set(name, { accepted, guard, held });
+    if (!isSameHold) this.#hooks.held(held);
+    if (accepted !== before) onPassed(accepted);
     return "held";
   }
 
@@ -107,6 +126,17 @@ export class SourceStates {
     this.#states.set(name, { accepted: part.accepted, guard: part.guard });
     this.#hooks.released(part.held, why);
   }
+}
+
+/** Returns `accepted` with the endpoint changes between two held updates. */
+function withLaterEndpoints(
+  accepted: Collections,
+  from: Collections,
+  to: Collections,
+): Collections {
+  const [base, before, after] = [accepted, from, to].map((one) => one.get("ServiceEntry"));
+  const entries = base && before && after && withEndpointChanges(base, before, after);
+  return !entries || entries === base ? accepted : new Map(accepted).set("ServiceEntry", entries);
 }
 
 /** Returns a merger that supports only the local configuration. */

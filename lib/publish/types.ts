@@ -4,6 +4,7 @@ import type { CollectionChange } from "../model/change.ts";
 import type { Finding } from "../model/finding.ts";
 import type { Settings } from "../model/settings.ts";
 import type { Publication } from "../snapshot/cache.ts";
+import type { Collection } from "../snapshot/collection.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { SaveReport, StoredSnapshot } from "../store/store.ts";
 import type { Verdict } from "./guard.ts";
@@ -34,6 +35,8 @@ export interface OfferOptions {
   readonly trusted?: boolean;
   /** Restores a stored hold: any loss is held, unless `push.guard` is 1. Default: false. */
   readonly held?: boolean;
+  /** Called with the accepted ServiceEntries if endpoint changes in a held update have passed. */
+  readonly onPassed?: (entries: Collection) => void;
   /** Default: the source. */
   readonly causes?: readonly Cause[];
 }
@@ -48,7 +51,7 @@ export type PublisherEvent =
     /** The previously published snapshot, if any. */
     readonly before?: Snapshot;
     /** The state of the save at publication, or `memory` if the store is not durable. */
-    readonly save: SaveOutcome | "memory";
+    readonly save: SaveOutcome | "deferred" | "memory";
   }
   | {
     readonly kind: "held";
@@ -92,7 +95,7 @@ export interface HeldCandidate {
 export const LOGGED_ALERTS = [
   ...["pinned", "refused", "rolloutLost", "rolloutUnsaved", "verifyFailed"],
   ...["waveStalled", "waveStopped", "waveWaiting"],
-  ...["configIncomplete", "sinkBehind", "staleSource", "warmupExpired"],
+  ...["configIncomplete", "sinkBehind", "sourceDown", "staleSource", "warmupExpired"],
 ] as const;
 
 /** All alert kinds, described in docs/operations.md. */
@@ -120,7 +123,7 @@ export interface PublisherStatus {
     readonly changedAt: number;
     readonly publishedAt: number;
     readonly resources: number;
-    /** Whether this is the newest snapshot in a durable store. */
+    /** Whether a durable store has this snapshot, or the sources' sets that make it. */
     readonly saved: boolean;
   };
   readonly held?: HeldCandidate;

@@ -9,6 +9,8 @@ export interface Publication {
   readonly changedAt: number;
   /** The causes of the publication, if known. */
   readonly causes?: readonly Cause[];
+  /** Set if only endpoints of sources, or services of registries, have changed. */
+  readonly routine?: true;
   /** This content's sequence number within its wave. Set only when served through a rollout. */
   readonly step?: number;
   /** The same publication without the wave's parked changes. Set only if this one includes them. */

@@ -12,7 +12,8 @@ import type { Finding } from "../model/finding.ts";
 import { type FileSystem, makeFolders } from "./file_system.ts";
 import { type Lineage, missingBasesMessage, planSave } from "./lineage.ts";
 import { probeFolder } from "./probe_folder.ts";
-import { nextRestorePoints, type RestorePoint, withinHistory } from "./restore_points.ts";
+import { nextRestorePoints, withinHistory } from "./restore_points.ts";
+import { isRoutineSnapshot } from "../snapshot/routine_change.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import {
   decodeHead,
@@ -194,8 +195,10 @@ export class FileStore implements SnapshotStore, WatchedStore {
     const name = `${String(sequence).padStart(12, "0")}-${snapshot.id}.snapshot`;
     const { patch, lineage } = planSave(await this.#intactLineage(), snapshot, name);
     const [savedAt, previous] = [this.#options.now(), this.#previous];
-    const points = nextRestorePoints(previous?.restorePoints ?? [], previous, snapshot, savedAt);
-    const encodeOptions = { sequence, savedAt, patch, restorePoints: points };
+    const routine = isRoutineSnapshot(previous?.snapshot, snapshot) || undefined;
+    const next = { snapshot, savedAt, routine };
+    const points = nextRestorePoints(previous?.restorePoints ?? [], previous, next);
+    const encodeOptions = { sequence, savedAt, patch, restorePoints: points, routine };
     const { mayWrite } = this.#options;
     let bytes: number;
     try {
@@ -214,7 +217,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
     this.#previous = { ...entry, snapshot };
     this.#lineage = lineage;
     this.#newest = snapshot.id;
-    await this.#prune(this.#options.keep ?? DEFAULT_KEEP, points);
+    await this.#prune(withinHistory(this.#entries, this.#options.keep ?? DEFAULT_KEEP, points));
     return { written: true, bytes };
   }
 
@@ -324,21 +327,15 @@ export class FileStore implements SnapshotStore, WatchedStore {
 
   /** Frees space by dropping the history, then the second base. Returns false if it cannot. */
   async #freeSpace(): Promise<boolean> {
-    if (await this.#prune(1, [])) return true;
+    if (await this.#prune(this.#entries.slice(-1))) return true;
     if (this.#basesOf(this.#entries.at(-1) ?? {}).length < 2) return false;
     await this.load(); // the remaining base must be verified first
-    return await this.#prune(1, [], 1);
+    return await this.#prune(this.#entries.slice(-1), 1);
   }
 
-  /**
-   * Removes all but the newest `keep` snapshots, the restore points and up to `bases` bases of
-   * each. Returns whether anything was removed.
-   */
-  async #prune(keep: number, points: readonly RestorePoint[], bases = Infinity): Promise<boolean> {
-    const kept = new Set(
-      withinHistory(this.#entries, keep, points)
-        .flatMap((one) => [one, ...this.#basesOf(one).slice(0, bases)]),
-    );
+  /** Removes all but `keep` and up to `bases` bases of each. Returns whether it removed any. */
+  async #prune(keep: readonly Entry[], bases = Infinity): Promise<boolean> {
+    const kept = new Set(keep.flatMap((one) => [one, ...this.#basesOf(one).slice(0, bases)]));
     const old = this.#entries.filter((one) => !kept.has(one));
     this.#entries = this.#entries.filter((one) => kept.has(one));
     for (const { name } of old.reverse()) await this.#folder.removeQuietly(name);

@@ -1,6 +1,7 @@
 /** An in-memory snapshot store, used when the folder is not writable and in tests. */
 import type { Finding } from "../model/finding.ts";
 import { nextRestorePoints, type RestorePoint, withinHistory } from "./restore_points.ts";
+import { isRoutineSnapshot } from "../snapshot/routine_change.ts";
 import { resourceCount, type Snapshot } from "../snapshot/snapshot.ts";
 import type {
   SaveOptions,
@@ -43,8 +44,14 @@ export class MemoryStore implements SnapshotStore {
     const newest = this.#stored.at(-1);
     if (newest?.snapshot.id !== snapshot.id) {
       const sequence = (newest?.sequence ?? 0) + 1;
-      const stored = { snapshot, savedAt: this.#options.now(), sequence };
-      this.#points = nextRestorePoints(this.#points, newest, snapshot, stored.savedAt);
+      const routine = isRoutineSnapshot(newest?.snapshot, snapshot);
+      const stored = {
+        snapshot,
+        savedAt: this.#options.now(),
+        sequence,
+        ...routine && { routine },
+      };
+      this.#points = nextRestorePoints(this.#points, newest, stored);
       this.#stored = withinHistory([...this.#stored, stored], this.#options.keep, this.#points);
     }
     return Promise.resolve({ written: false, bytes: 0 });

@@ -78,6 +78,8 @@ export interface SnapshotHead {
   readonly bases?: readonly string[];
   /** Earlier snapshots that pruning keeps. Optional within format 5: a reader may ignore it. */
   readonly restorePoints?: readonly RestorePoint[];
+  /** See {@link StoredSnapshot.routine}. Optional like `restorePoints`. */
+  readonly routine?: true | undefined;
 }
 
 /** The content and the dependencies of a patch file. */
@@ -89,7 +91,7 @@ export interface Patch {
 }
 
 export interface EncodeOptions
-  extends Pick<SnapshotHead, "sequence" | "savedAt" | "restorePoints"> {
+  extends Pick<SnapshotHead, "sequence" | "savedAt" | "restorePoints" | "routine"> {
   /** Absent for a full file. */
   readonly patch?: Patch | undefined;
 }
@@ -127,7 +129,7 @@ export function storedParts(
 }
 
 export function headOf(snapshot: Snapshot, options: EncodeOptions): SnapshotHead {
-  const { sequence, savedAt, patch, restorePoints = [] } = options;
+  const { sequence, savedAt, patch, restorePoints = [], routine } = options;
   return {
     id: snapshot.id,
     sequence,
@@ -135,6 +137,7 @@ export function headOf(snapshot: Snapshot, options: EncodeOptions): SnapshotHead
     resources: resourceCount(snapshot),
     ...(patch && { bases: patch.bases }),
     ...(restorePoints.length > 0 && { restorePoints }),
+    ...(routine && { routine }),
   };
 }
 

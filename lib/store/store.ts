@@ -13,6 +13,8 @@ export interface StoredSnapshot {
   readonly savedAt: number;
   /** Increases with each save. The highest is the newest, regardless of `savedAt`. */
   readonly sequence: number;
+  /** Set if it differs from the snapshot before it only by a routine change. */
+  readonly routine?: true | undefined;
   /** Set by `load` if a newer snapshot was saved but is unusable. */
   readonly superseded?: true;
 }

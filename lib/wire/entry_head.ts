@@ -1,6 +1,7 @@
 /** Reads single fields of a ServiceEntry or WorkloadEntry without decoding the far larger rest. */
+import { Buffer } from "node:buffer";
 import { errorMessage } from "../base/error_message.ts";
-import { forEachDelimited } from "./field_reader.ts";
+import { forEachDelimited, readerOf } from "./field_reader.ts";
 import { WireError } from "./wire_error.ts";
 
 /** The hosts and visibility of a ServiceEntry. */
@@ -24,6 +25,11 @@ const METADATA = 1;
 const SELECTOR_LABELS = 1;
 const WORKLOAD_LABELS = 3;
 const METADATA_LABELS = 4;
+
+/** Other field numbers in `istio.mcp.v1alpha1.Metadata`. */
+const METADATA_CREATE_TIME = 2;
+const METADATA_VERSION = 3;
+const METADATA_ANNOTATIONS = 5;
 
 /**
  * Reads `hosts` and `exportTo` from an `istio.mcp.v1alpha1.Resource` that holds a ServiceEntry.
@@ -70,13 +76,36 @@ export function readEndpointSource(bytes: Uint8Array): EndpointSource {
 /** Reads the labels of a WorkloadEntry. As in Istio, metadata labels override spec labels. */
 export function readWorkloadLabels(bytes: Uint8Array): Labels {
   try {
-    const metadata = fieldValues(bytes, METADATA).at(-1) ?? EMPTY;
     return new Map([
       ...mapEntries(specOf(bytes), WORKLOAD_LABELS),
-      ...mapEntries(metadata, METADATA_LABELS),
+      ...mapEntries(metadataOf(bytes), METADATA_LABELS),
     ]);
   } catch {
     return new Map(); // not a WorkloadEntry
+  }
+}
+
+/** Whether a resource has this annotation. Malformed bytes have none. */
+export function hasAnnotation(bytes: Uint8Array, key: string): boolean {
+  try {
+    return fieldValues(metadataOf(bytes), METADATA_ANNOTATIONS)
+      .some((entry) => decoder.decode(fieldValues(entry, 1).at(-1)) === key);
+  } catch {
+    return false;
+  }
+}
+
+/** Whether two ServiceEntries are equal apart from `endpoints`. False for malformed bytes. */
+export function differsOnlyInEndpoints(a: Uint8Array, b: Uint8Array): boolean {
+  const rest = (bytes: Uint8Array) =>
+    Buffer.concat([
+      ...fieldsExcept(metadataOf(bytes), [METADATA_CREATE_TIME, METADATA_VERSION]),
+      ...fieldsExcept(specOf(bytes), [ENDPOINTS]),
+    ]);
+  try {
+    return rest(a).equals(rest(b));
+  } catch {
+    return false;
   }
 }
 
@@ -90,6 +119,21 @@ function mapEntries(bytes: Uint8Array, number: number): [string, string][] {
 }
 
 const EMPTY = new Uint8Array();
+
+function metadataOf(resource: Uint8Array): Uint8Array {
+  return fieldValues(resource, METADATA).at(-1) ?? EMPTY;
+}
+
+/** Returns the encoded fields, with their tags, that have none of these numbers. */
+function* fieldsExcept(bytes: Uint8Array, numbers: readonly number[]): Generator<Uint8Array, void> {
+  const reader = readerOf(bytes);
+  while (reader.pos < reader.len) {
+    const start = reader.pos;
+    const tag = reader.uint32();
+    reader.skipType(tag & 7);
+    if (!numbers.includes(tag >>> 3)) yield bytes.subarray(start, reader.pos);
+  }
+}
 
 function specOf(resource: Uint8Array): Uint8Array {
   return fieldValues(fieldValues(resource, BODY).at(-1) ?? EMPTY, VALUE).at(-1) ?? EMPTY;

@@ -54,7 +54,9 @@ const HEALTHY: Series = {
 };
 
 /** The rule of each kind in `pinnace_alerts`, and its delay in minutes. */
-const KINDS: Readonly<Record<Exclude<keyof typeof SEVERITIES, "sinkBehind">, [string, number]>> = {
+const KINDS: Readonly<
+  Record<Exclude<keyof typeof SEVERITIES, "sinkBehind" | "sourceDown">, [string, number]>
+> = {
   configIncomplete: ["ConfigIncomplete", 1],
   held: ["Held", 0],
   notDurable: ["StoreFailing", 5],
@@ -92,6 +94,11 @@ const CASES: readonly Case[] = [
   { series: { pinnace_config_reload_success: outage(1, 0) }, fires: ["ConfigInvalid", 25, 89] },
   { series: { pinnace_unacked_age_seconds: outage(0, 61) }, fires: ["PeerUnresponsive", 22, 89] },
   { series: { [CONNECTED]: outage(1, 0) }, fires: ["SourceDown", 30, 89] },
+  {
+    series: { [CONNECTED]: outage(1, 0), 'pinnace_alerts{kind="sourceDown"}': outage(0, 1) },
+    fires: ["SourceDown", 30, 89],
+    severity: SEVERITIES.sourceDown,
+  },
   { series: { [CERTIFICATE]: outage(2 * WEEK, WEEK) }, fires: ["CertificateExpiring", 25, 89] },
   { series: { [CERTIFICATE]: outage(2 * WEEK, 0) }, fires: ["CertificateExpired", 20, 89] },
   { series: { [REFUSALS]: EVENT }, fires: ["SourceRejected", 20, 34] },

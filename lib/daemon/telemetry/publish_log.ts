@@ -79,8 +79,11 @@ type Published = Extract<PublisherEvent, { kind: "published" }>;
 
 function logPublished(logger: Logger, { publication, before, save }: Published): void {
   const { snapshot, causes = [] } = publication;
+  // A registry can change many times a second.
+  const level = save === "deferred" ? "debug" : "info";
+  if (!logger.enabled(level)) return;
   const change = before === undefined ? "" : formatChange(before, snapshot);
-  logger.info("published", {
+  logger[level]("published", {
     id: snapshot.id,
     resources: resourceCount(snapshot),
     services: snapshot.services.size,
