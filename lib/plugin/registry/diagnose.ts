@@ -1,16 +1,44 @@
 /** The last steps of `pinnace check` for a registry: the services that the entry would serve. */
+import { listFirst, plural } from "../../base/text.ts";
 import type { SourceSettings } from "../../model/settings.ts";
-import { type DiagnosisContext, ok, type Step, warning } from "../diagnosis/step.ts";
+import { type DiagnosisContext, failed, ok, type Step, warning } from "../diagnosis/step.ts";
+import { byClaim, Catalogue, type EntryStore, hostIn } from "./catalogue.ts";
+import { entryOptions, namespaceProblem } from "./entries.ts";
 import type { RegistrySelection, RegistryService } from "./feed.ts";
-import type { RegistryKeys } from "./keys.ts";
+import { type RegistryKeys, selectsService } from "./keys.ts";
+
+/** The hosts, and the findings of each rule, that are shown. */
+const MAX_SHOWN = 3;
+
+const NO_STORE: EntryStore = { names: () => [], get: () => undefined, set() {}, delete() {} };
 
 /** Describes the selected services, as a client would pass them to `sync`. */
 export function serviceSteps(
-  _config: RegistryKeys & SourceSettings,
-  _context: Pick<DiagnosisContext, "settings">,
+  config: RegistryKeys & SourceSettings,
+  context: Pick<DiagnosisContext, "settings">,
   services: readonly RegistryService[],
   { emptyHint }: Pick<RegistrySelection, "emptyHint">,
 ): Step[] {
-  if (services.length === 0) return [warning("services", "found no services", emptyHint)];
-  return [ok("services", `found ${services.length}`)];
+  const options = entryOptions(config, context.settings.defaults);
+  const problem = namespaceProblem(config, options);
+  if (problem !== undefined) return [failed("services", problem.message, problem.hint)];
+  const selected = services.filter(({ names }) => selectsService(config, names.service ?? ""));
+  if (selected.length === 0) return [warning("services", "found no services", emptyHint)];
+  const instances = selected.reduce((sum, { instances }) => sum + instances.length, 0);
+  const found = `found ${plural(selected.length, "service")} with ${plural(instances, "instance")}`;
+  if (instances === 0) return [warning("services", found, emptyHint)];
+  const catalogue = new Catalogue(NO_STORE, options);
+  for (const service of selected.sort(byClaim)) catalogue.write(service);
+  const hosts = catalogue.slots()
+    .flatMap(({ key, ports }) => ports.map(({ number }) => `${hostIn(key)}:${number}`))
+    .toArray().sort();
+  const remedy = "check the health, weight, address and port of the instances in the registry";
+  const summary = catalogue.endpoints === 0
+    ? warning("services", `${found}, but none can take traffic`, remedy)
+    : ok(
+      "services",
+      `${found} (${catalogue.endpoints} in service): ${listFirst(hosts, MAX_SHOWN)}`,
+    );
+  const findings = catalogue.findings.list(MAX_SHOWN);
+  return [summary, ...findings.map(({ message, hint }) => warning("services", message, hint!))];
 }

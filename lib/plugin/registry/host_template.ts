@@ -51,3 +51,36 @@ export function templateProblem(
   if (/^\d+$/.test(labels.at(-1)!)) return { message: "must not end in a number", hint };
   return undefined;
 }
+
+/** Lower-cases an ASCII name, and replaces or drops the characters that a host cannot have. */
+export function toHostText(name: string): string {
+  return name.replace(/[^-.A-Za-z0-9]/g, "-").toLowerCase().split(".")
+    .map((label) => label.replace(/^-+/, "").replace(/(?<!-)-+$/, ""))
+    .filter((label) => label !== "").join(".");
+}
+
+/** A name or pattern that is short and plain enough to appear in a host without a hash. */
+const PLAIN_PATTERN = /^[A-Za-z0-9*](?:[\w.*-]{0,38}[A-Za-z0-9*])?$/;
+const MAX_PATTERNS = 1000;
+
+/**
+ * Returns patterns that match every host of an entry, for `KindSchema.hosts`. `selected` has the
+ * names or patterns to which the entry limits a variable; a variable without any is unlimited.
+ */
+export function hostPatterns(
+  template: string,
+  selected: Readonly<Record<string, readonly string[] | undefined>>,
+): string[] {
+  let patterns = [template];
+  for (const [variable, name] of template.matchAll(VARIABLE)) {
+    const values = selected[name!] ?? [];
+    const isExact = values.length > 0 && values.length * patterns.length <= MAX_PATTERNS &&
+      values.every((value) => PLAIN_PATTERN.test(value) && !/[-_.]\.|\.[-_]/.test(value));
+    // A separator beside a wildcard is dropped from the host if the wildcard matches nothing.
+    const texts = isExact
+      ? values.map((value) => value.split("*").map(toHostText).join("*"))
+      : ["*"];
+    patterns = patterns.flatMap((pattern) => texts.map((text) => pattern.replace(variable, text)));
+  }
+  return [...new Set(patterns)];
+}

@@ -5,11 +5,11 @@
 import type * as z from "zod";
 import { matchesAny } from "../../base/pattern.ts";
 import type { SchemaTools } from "../../config/settings/kinds.ts";
+import { type Location, LOCATIONS } from "../../model/service.ts";
 import type { ClientTlsSettings } from "../../model/settings.ts";
 import { templateProblem } from "./host_template.ts";
 
 export interface RegistryKeys {
-  readonly name: string | undefined;
   /** Patterns of service names. Empty selects all. */
   readonly services: readonly string[];
   readonly namespace: string | undefined;
@@ -18,6 +18,7 @@ export interface RegistryKeys {
   readonly port: number | undefined;
   /** Upper case, as Istio writes it. */
   readonly protocol: string | undefined;
+  readonly location: Location;
   readonly tls: ClientTlsSettings | undefined;
   /** Milliseconds. */
   readonly grace: number;
@@ -46,10 +47,9 @@ export function registryKeys(
   tools: SchemaTools,
   { host, variables }: HostOptions,
 ): { readonly [Key in keyof RegistryKeys]-?: z.ZodType<RegistryKeys[Key]> } {
-  const { z, text, rules, orEmpty, duration, plainName, portNumber, dialKeys } = tools;
+  const { z, text, rules, orEmpty, duration, portNumber, dialKeys } = tools;
   const protocols = [...PROTOCOLS.keys()];
   return {
-    name: plainName.describe("Name of this source. Default: its first address.").optional(),
     services: orEmpty(
       rules(text("A service name, with * as a wildcard."))
         .min(1, "must not be empty; list services, or omit it to select all")
@@ -74,9 +74,11 @@ export function registryKeys(
       new RegExp(`^(?:${protocols.map(inAnyCase).join("|")})$`),
       `must be one of ${protocols.join(", ")}`,
     ).meta({
-      description: "Protocol of instances that declare none. Default: HTTP.",
+      description: "Protocol of every service. Default: as the instances declare, or else HTTP.",
       examples: ["HTTP", "GRPC", "TCP"],
     }).transform((name) => PROTOCOLS.get(name.toLowerCase())!).optional(),
+    location: z.enum(LOCATIONS).describe("Whether the services are part of the mesh.")
+      .default("MESH_EXTERNAL"),
     tls: dialKeys.tls,
     grace: duration(
       "How long a service that is missing after a reconnect keeps its endpoints.",

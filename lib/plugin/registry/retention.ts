@@ -1,0 +1,293 @@
+/**
+ * Decides when the answers of a registry remove endpoints and services. It is a state machine
+ * without I/O or clock. Its time, in milliseconds, must advance only while the registry is
+ * connected, so that nothing expires during an outage.
+ */
+import type { Finding } from "../../model/finding.ts";
+import { byClaim, type Catalogue, type Slot } from "./catalogue.ts";
+import type { RegistryService } from "./feed.ts";
+import { describeUnreadable, emptyFinding, missingFinding } from "./findings.ts";
+import { checkInstances, type Instance, placeOf, type PortKeys, toInstances } from "./instances.ts";
+import { type Fate, type Fates, type HeldLoss, Losses } from "./losses.ts";
+
+/** The time for the other instances of a service to register again after its first has. */
+export const RETURN_TIME = 10_000;
+
+/**
+ * The time that an unlisted service stays without endpoints. A pinned wave keeps a removed service
+ * as it last was, which must not be with dead endpoints.
+ */
+export const LEAVE_TIME = 1000;
+
+export interface RetentionOptions extends PortKeys {
+  readonly grace: number;
+  /** The value of `push.guard`. */
+  readonly guardLimit: number;
+  readonly emptyHint: string;
+  selects(names: RegistryService["names"]): boolean;
+}
+
+interface Timed {
+  readonly until: number;
+}
+
+interface Awaited extends Timed {
+  fate: Fate;
+}
+
+interface Returning extends Timed {
+  latest: RegistryService;
+  /** The last good instances that the registry has not reported again. */
+  unseen: readonly Instance[];
+}
+
+export class Retention {
+  readonly #catalogue: Catalogue;
+  readonly #options: RetentionOptions;
+  readonly #losses: Losses;
+  // A slot is in at most one of these maps, or held. Each is in the order of its deadlines.
+  /** Services that have been missing or empty since a sync. */
+  readonly #awaited = new Map<Slot, Awaited>();
+  readonly #returning = new Map<Slot, Returning>();
+  readonly #leaving = new Map<Slot, Timed>();
+  /** The losses of the current step, and the number of services before it. */
+  readonly #lost = new Map<Slot, Fate>();
+  #services = 0;
+  #now = 0;
+  /** Whether any known service, and any service at all, has had instances since the last sync. */
+  #hasAnyReturned = false;
+  #isEmpty = false;
+
+  /** Starts from the stored entries, and drops those that the config no longer selects. */
+  constructor(catalogue: Catalogue, options: RetentionOptions) {
+    this.#catalogue = catalogue;
+    this.#options = options;
+    this.#losses = new Losses(catalogue, options.guardLimit);
+    const deselected = catalogue.load(options.selects);
+    this.#step(0, () => deselected.forEach((slot) => this.#lose(slot, "deselected")));
+  }
+
+  get held(): HeldLoss | undefined {
+    return this.#losses.held;
+  }
+
+  /** The time at which {@link tick} is due, or Infinity. */
+  get deadline(): number {
+    const maps = [this.#awaited, this.#returning, this.#leaving];
+    const firsts = maps.map((map) => map.values().next().value?.until ?? Infinity);
+    return Math.min(this.#losses.deadline, ...firsts);
+  }
+
+  /** Changes whenever {@link findings} or {@link held} may have. */
+  get problemsVersion(): string {
+    const { findings } = this.#catalogue;
+    const { held } = this.#losses;
+    const [missing] = this.#awaited.keys();
+    return JSON.stringify([findings.version, this.#isEmpty, missing?.id, held]);
+  }
+
+  findings(): Finding[] {
+    const [missing] = this.#awaited.keys();
+    return [
+      ...(this.#isEmpty ? [emptyFinding(this.#options.emptyHint)] : []),
+      ...(missing ? [missingFinding(missing.id, this.#options.grace)] : []),
+      ...this.#catalogue.findings.list(),
+    ];
+  }
+
+  /** See `RegistryFeed.sync`. */
+  sync(services: readonly RegistryService[], now: number): void {
+    this.#step(now, () => {
+      const { present, empty } = this.#sort(services);
+      const emptyIds = new Set(empty.map(({ id }) => id));
+      const presentIds = new Set(present.map(({ id }) => id));
+      this.#catalogue.withdrawAll();
+      this.#hasAnyReturned = false;
+      this.#isEmpty = present.length === 0;
+      for (const slot of [...this.#catalogue.slots()]) {
+        const { id } = slot;
+        const fate = emptyIds.has(id) && this.#catalogue.slotOf(id) === slot
+          ? "emptied"
+          : "unlisted";
+        if (presentIds.has(id) || this.#losses.amend(slot, fate)) continue;
+        const isFilteredOut = slot.hasOldFilter && !this.#isEmpty && !this.#isUnreadable(slot);
+        if (isFilteredOut) this.#lose(slot, fate === "emptied" ? fate : "deselected");
+        else this.#await(slot, fate);
+      }
+      for (const service of present) this.#serve(service, true);
+    });
+  }
+
+  /** See `RegistryFeed.update`. */
+  update(changed: readonly RegistryService[], removed: readonly string[], now: number): void {
+    this.#step(now, () => {
+      for (const id of removed) {
+        this.#catalogue.findings.unreadable.set(id);
+        this.#miss(id, "unlisted");
+      }
+      const { present, empty } = this.#sort(changed);
+      for (const { id } of empty) this.#miss(id, "emptied");
+      for (const service of present) this.#serve(service, false);
+    });
+  }
+
+  /** See `RegistryFeed.unreadable`. */
+  unreadable({ id, names }: Omit<RegistryService, "instances">, reason: string): void {
+    if (!this.#options.selects(names)) return;
+    this.#catalogue.findings.unreadable.set(id, describeUnreadable(reason));
+  }
+
+  /** Forgets the read errors of a connection that has ended. */
+  disconnected(): void {
+    this.#catalogue.findings.unreadable.clear();
+  }
+
+  tick(now: number): void {
+    this.#step(now, () => {
+      for (const [slot] of takeDue(this.#leaving, now)) this.#catalogue.remove(slot);
+      for (const [, { latest }] of takeDue(this.#returning, now)) this.#catalogue.write(latest);
+      const expired = takeDue(this.#awaited, now);
+      const isStrict = !this.#hasAnyReturned && expired.some(([slot]) => slot.endpoints > 0);
+      for (const [slot, { fate }] of expired) {
+        if (this.#isUnreadable(slot)) this.#await(slot, fate);
+        else if (isStrict) this.#lost.set(slot, fate);
+        else this.#lose(slot, fate);
+      }
+      this.#settle(isStrict);
+    });
+  }
+
+  /** Applies the held losses. Without a connection no time passes, so removals cannot wait. */
+  confirm(now: number, isConnected: boolean): void {
+    this.#step(now, () => this.#applyAll(this.#losses.release(), !isConnected));
+  }
+
+  setGuardLimit(limit: number, now: number, isConnected: boolean): void {
+    this.#step(now, () => {
+      this.#losses.limit = limit;
+      this.#applyAll(this.#losses.review(this.#hasAnyReturned) ?? new Map(), !isConnected);
+    });
+  }
+
+  #step(now: number, change: () => void): void {
+    this.#now = now;
+    this.#services = this.#catalogue.size;
+    change();
+    this.#settle(false);
+    // Once enough services have returned, the others get the grace period to follow.
+    for (const [slot, fate] of this.#losses.review(this.#hasAnyReturned) ?? []) {
+      if (fate === "deselected") this.#apply(slot, fate);
+      else this.#await(slot, fate);
+    }
+  }
+
+  #settle(isStrict: boolean): void {
+    const held = this.#losses.check(this.#lost, this.#services, this.#now, isStrict);
+    if (held.length === 0) this.#applyAll(this.#lost, false);
+    for (const slot of held) this.#clear(slot);
+    this.#lost.clear();
+  }
+
+  /** Returns the selected services, in an order that does not depend on the registry's. */
+  #sort(services: readonly RegistryService[]): Record<"present" | "empty", RegistryService[]> {
+    const latest = new Map(services.map((service) => [service.id, service]));
+    const selected = [...latest.values()].filter(({ names }) => this.#options.selects(names));
+    for (const { id } of selected) this.#catalogue.findings.unreadable.set(id);
+    const { present = [], empty = [] } = Object.groupBy(
+      selected,
+      ({ instances }) => instances.length > 0 ? "present" : "empty",
+    );
+    return { present: present.sort(byClaim), empty };
+  }
+
+  #serve(service: RegistryService, isSync: boolean): void {
+    this.#isEmpty = false;
+    const slot = this.#catalogue.slotOf(service.id);
+    const unseen = slot === undefined ? [] : this.#resume(slot, service, isSync);
+    this.#catalogue.write({ ...service, instances: [...service.instances, ...unseen] });
+    const created = slot === undefined ? this.#catalogue.slotOf(service.id) : undefined;
+    if (created !== undefined) this.#losses.cancel(created);
+    for (const former of this.#catalogue.formerSlotsOf(service.id)) {
+      this.#hasAnyReturned = true;
+      if (!this.#losses.amend(former, "deselected")) this.#lose(former, "deselected");
+    }
+  }
+
+  /** Ends the absence of a service, and returns its last good instances that stay for now. */
+  #resume(slot: Slot, service: RegistryService, isSync: boolean): readonly Instance[] {
+    const isBack = this.#losses.cancel(slot) || isSync || this.#awaited.has(slot);
+    this.#lost.delete(slot);
+    this.#leaving.delete(slot);
+    if (isBack) {
+      this.#hasAnyReturned = true;
+      this.#clear(slot);
+      const unseen = slot.hasOldFilter ? [] : this.#catalogue.entriesOf(slot).flatMap(toInstances);
+      const until = this.#now + Math.min(RETURN_TIME, this.#options.grace);
+      this.#returning.set(slot, { until, latest: service, unseen });
+    }
+    const returning = this.#returning.get(slot);
+    if (returning === undefined) return [];
+    const seen = new Set(checkInstances(service.instances, this.#options).valid.map(placeOf));
+    returning.latest = service;
+    returning.unseen = returning.unseen.filter((one) => !seen.has(placeOf(one)));
+    if (returning.unseen.length === 0) this.#returning.delete(slot);
+    return returning.unseen;
+  }
+
+  /** Handles a service that the registry reports without instances, or no longer lists. */
+  #miss(id: string, fate: Fate): void {
+    this.#catalogue.withdraw(id);
+    const slot = this.#catalogue.slotOf(id);
+    if (slot === undefined || this.#losses.amend(slot, fate)) return;
+    const awaited = this.#awaited.get(slot);
+    if (awaited !== undefined) awaited.fate = fate;
+    else if (fate !== "unlisted" || !this.#leaving.has(slot)) this.#lose(slot, fate);
+  }
+
+  /** Keeps a service as it is. A reconnect does not extend a grace period that has begun. */
+  #await(slot: Slot, fate: Fate): void {
+    const until = this.#awaited.get(slot)?.until ?? this.#now + this.#options.grace;
+    this.#returning.delete(slot);
+    this.#leaving.delete(slot);
+    if (slot.endpoints === 0 && fate === "emptied") this.#awaited.delete(slot);
+    else this.#awaited.set(slot, { until, fate });
+  }
+
+  #lose(slot: Slot, fate: Fate): void {
+    this.#clear(slot);
+    if (slot.endpoints > 0 || fate === "deselected") this.#lost.set(slot, fate);
+    else this.#apply(slot, fate);
+  }
+
+  #applyAll(fates: Fates, isImmediate: boolean): void {
+    for (const [slot, fate] of fates) this.#apply(slot, fate, isImmediate);
+  }
+
+  #apply(slot: Slot, fate: Fate, isImmediate = false): void {
+    if (fate === "emptied") return this.#catalogue.empty(slot);
+    if (fate === "deselected" || isImmediate || slot.endpoints === 0) {
+      return this.#catalogue.remove(slot);
+    }
+    this.#catalogue.empty(slot);
+    this.#leaving.set(slot, { until: this.#now + LEAVE_TIME });
+  }
+
+  #clear(slot: Slot): void {
+    for (const map of [this.#awaited, this.#returning, this.#leaving]) map.delete(slot);
+  }
+
+  #isUnreadable({ id }: Slot): boolean {
+    return this.#catalogue.findings.unreadable.has(id);
+  }
+}
+
+/** Removes and returns the entries whose time has come. */
+function takeDue<Value extends Timed>(map: Map<Slot, Value>, now: number): [Slot, Value][] {
+  const due: [Slot, Value][] = [];
+  for (const entry of map) {
+    if (entry[1].until > now) break;
+    due.push(entry);
+    map.delete(entry[0]);
+  }
+  return due;
+}
