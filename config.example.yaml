@@ -132,6 +132,10 @@ services:
 #   - xds: tier-b.example:15012    # tls, tokenFile, proxy and headers as for a sink
 #     tls: true
 #     namespaces: [shop]           # namespaces that the server may write to; default: all
+#   - consul: https://consul.example:8501  # or a list; see docs/consul.md and docs/registries.md
+#     tokenFile: consul.token      # an ACL token that may read services and nodes
+#     datacenter: dc1              # default: that of the agent
+#     tags: [mesh]                 # take only instances with all of these; default: all instances
 
 # Defaults for services.
 # defaults:

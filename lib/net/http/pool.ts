@@ -1,11 +1,14 @@
-/** GET requests to one origin, on connections that are kept open and reused. */
+/** Requests to one origin, on connections that are kept open and reused. */
 import { type HttpResponse, NoResponseError, readText, sendOn, withHint } from "./client.ts";
 import { type HttpConnection, type HttpRoute, openRoute } from "./route.ts";
 
+/** A request that changes nothing, so that it can be repeated. */
 export interface PooledRequest {
   /** The path and query, already escaped. */
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
+  /** The body, already serialized. It makes the request a POST. */
+  readonly json?: string;
   /** The maximum size of the body, in UTF-16 code units. */
   readonly limit: number;
   readonly signal: AbortSignal;
@@ -34,18 +37,18 @@ export class HttpPool implements Disposable {
   }
 
   /** Sends a request and reads the response. No error repeats the path or query. */
-  async get(request: PooledRequest): Promise<WholeResponse> {
+  async send(request: PooledRequest): Promise<WholeResponse> {
     for (let idle; (idle = this.#idle.pop()) !== undefined;) {
       if (idle.closing.signal.aborted) continue;
       try {
-        return await this.#send(request, idle);
+        return await this.#exchange(request, idle);
       } catch (error) {
         // A server may close an idle connection just as the request is sent.
         if (!(error instanceof NoResponseError)) throw error;
         break;
       }
     }
-    return await this.#send(request);
+    return await this.#exchange(request);
   }
 
   [Symbol.dispose](): void {
@@ -53,7 +56,7 @@ export class HttpPool implements Disposable {
     for (const closing of this.#open) closing.abort(new Error("the connection was closed"));
   }
 
-  async #send({ path, headers, limit, signal }: PooledRequest, idle?: Pooled) {
+  async #exchange({ path, headers, json, limit, signal }: PooledRequest, idle?: Pooled) {
     const closing = idle?.closing ?? this.#track();
     const abort = () => closing.abort(signal.reason);
     signal.addEventListener("abort", abort, { once: true });
@@ -61,7 +64,7 @@ export class HttpPool implements Disposable {
       signal.throwIfAborted();
       const connection = idle?.connection ?? await this.#connect(closing);
       const response = await sendOn(connection, new URL(this.#route.url.origin + path), {
-        method: "GET",
+        ...(json === undefined ? { method: "GET" } : { method: "POST", json }),
         headers: { ...headers, connection: "keep-alive" },
         signal: closing.signal,
       });

@@ -183,6 +183,11 @@ export async function explainFailure(endpoint: Endpoint, outcome: Outcome): Prom
   return failed(step, failure, remedy);
 }
 
+/** Returns the failed step if `failure` is about a certificate. */
+export function explainCertificate(failure: string): Step | undefined {
+  return find(TLS_CAUSES, failure);
+}
+
 /** The command repeats the present names, because `certs issue` keeps none. */
 export function wrongNameRemedy(failure: string): string {
   const [, listed = "", missing = ""] = / is for (.*), not for (\S+)/s.exec(failure) ?? [];

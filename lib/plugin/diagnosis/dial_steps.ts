@@ -98,8 +98,9 @@ function slowConnection(time: number, deadline: number): Step {
   );
 }
 
-async function readFiles(
-  { tls, tokenFile, host }: DialTarget,
+/** Returns the step that reads the TLS files and the token, if there are any. */
+export async function readFiles(
+  { tls, tokenFile, host }: Pick<DialTarget, "tls" | "tokenFile" | "host">,
   context: DiagnosisContext,
 ): Promise<Step[]> {
   try {

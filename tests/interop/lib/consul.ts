@@ -107,6 +107,12 @@ export class Consul implements AsyncDisposable {
     await this.process.end(30_000);
   }
 
+  /** Does as `consul leave`, and waits until the process has exited. */
+  async leave(): Promise<void> {
+    await this.call("PUT", "agent/leave").catch(() => {}); // it may exit before it answers
+    await this.process.end(30_000);
+  }
+
   /** Calls `/v1/PATH` with all permissions, and returns the JSON response. */
   async call<T>(method: string, path: string, body?: unknown): Promise<T> {
     const response = await fetch(`${this.url}/v1/${path}`, {

@@ -48,7 +48,7 @@ for (const secure of [false, true]) {
     const files = { kind: "files", ca: folder.at("ca.crt") } as const;
     using pool = new HttpPool({ url: peer.url, tls: { files, serverName: "localhost" } });
     for (let at = 0; at < 30; at++) {
-      assertEquals((await pool.get(request(`/${at}?a%2Fb`))).text, `/${at}?a%2Fb`);
+      assertEquals((await pool.send(request(`/${at}?a%2Fb`))).text, `/${at}?a%2Fb`);
     }
     assertEquals(peer.sockets.length, 1);
   });
@@ -60,10 +60,10 @@ Deno.test("HTTP pool: replaces a connection that the server has closed", async (
     response.end(url);
   });
   using pool = new HttpPool(peer);
-  await pool.get(request("/close"));
-  await pool.get(request("/a"));
+  await pool.send(request("/close"));
+  await pool.send(request("/a"));
   peer.sockets[1]!.destroy();
-  assertEquals((await pool.get(request("/b"))).text, "/b");
+  assertEquals((await pool.send(request("/b"))).text, "/b");
   assertEquals(peer.sockets.length, 3);
 });
 
@@ -77,9 +77,9 @@ Deno.test("HTTP pool: an abort, an oversized body and disposal close the connect
     using pool = new HttpPool(peer);
     const stop = new AbortController();
     waiting.promise.then(() => stop.abort(new Error("stopped")));
-    await assertRejects(() => pool.get(request("/wait", stop.signal)), Error, "stopped");
-    await assertRejects(() => pool.get(request("/large")), RangeError, "exceeds 100 bytes");
-    await pool.get(request("/"));
+    await assertRejects(() => pool.send(request("/wait", stop.signal)), Error, "stopped");
+    await assertRejects(() => pool.send(request("/large")), RangeError, "exceeds 100 bytes");
+    await pool.send(request("/"));
   }
   const closed = () => peer.sockets.filter((socket) => socket.destroyed).length;
   await until(() => closed() === 3, "all connections are closed");

@@ -1,0 +1,65 @@
+/** Serves the services of a Consul catalog. See docs/consul.md. */
+import { isLoopback } from "../../base/loopback.ts";
+import { urlAddress } from "../../base/url_address.ts";
+import { problem, warning } from "../../config/problem.ts";
+import { checkPath } from "../../config/settings/checks.ts";
+import { checkParsedClientTls } from "../../config/settings/tls.ts";
+import { hostPatterns } from "../../plugin/registry/host_template.ts";
+import { addressList, registryKeys } from "../../plugin/registry/keys.ts";
+import type { Source } from "../../plugin/source.ts";
+import { type ConsulConfig, parseAddress } from "./config.ts";
+
+const source: Source<ConsulConfig> = {
+  keys(tools) {
+    const { z, advised, expandable, path, text, rules, orEmpty } = tools;
+    const address = advised(
+      expandable("URL or host:port of a Consul agent's HTTP API."),
+      (value) => typeof value === "number" ? `write http://127.0.0.1:${value}` : undefined,
+    ).meta({ examples: ["http://127.0.0.1:8500"] });
+    return {
+      consul: addressList(tools, address, "Consul agent, or a list of agents to try in turn."),
+      ...registryKeys(tools, {
+        host: "{service}.service.consul",
+        variables: ["service", "datacenter"],
+      }),
+      tokenFile: path("File with an ACL token. It may be replaced at any time.").optional(),
+      datacenter: z.string().regex(/^[\w-]{1,64}$/, "must be letters, digits, - and _")
+        .describe("Datacenter to read. Default: that of the agent.").optional(),
+      tags: orEmpty(
+        rules(text("A tag, in any case."))
+          .min(1, "must not be empty; list tags, or omit it to select all instances")
+          .describe("Takes only the instances that have all of these tags."),
+      ),
+    };
+  },
+
+  check({ consul, tls, tokenFile }, entry, environment) {
+    const parsed = consul.map((text) => parseAddress(text, tls !== undefined, environment));
+    const exposed = parsed.flatMap((one) => one.ok ? [new URL(one.address)] : [])
+      .find((url) => url.protocol === "http:" && !isLoopback(urlAddress(url).host));
+    return [
+      ...parsed.flatMap((one, at) => {
+        if (one.ok) return [];
+        const rule = one.unset === undefined ? "config/value" : "config/environment";
+        const path = [...entry, "consul", ...(consul.length > 1 ? [at] : [])];
+        return [problem(rule, path, one.message, one.hint)];
+      }),
+      ...checkParsedClientTls(tls, [...entry, "tls"], environment),
+      ...checkPath(tokenFile, [...entry, "tokenFile"], environment),
+      ...(exposed === undefined || tokenFile === undefined ? [] : [warning(
+        "config/security",
+        [...entry, "tokenFile"],
+        `token for ${exposed.origin} is sent in plaintext and can be intercepted`,
+        "use https://, or a Consul agent on this machine",
+      )]),
+    ];
+  },
+
+  hosts: ({ host, services, datacenter }) =>
+    hostPatterns(host, { service: services, datacenter: datacenter ? [datacenter] : [] }),
+
+  run: async (...args) => await (await import("./run.ts")).run(...args),
+  diagnose: async (...args) => await (await import("./diagnose.ts")).diagnose(...args),
+};
+
+export default source;

@@ -1,0 +1,197 @@
+/** The routes of Consul's HTTP API that the source reads, and the parts of them that it uses. */
+import { isMapping } from "../../base/is_mapping.ts";
+
+/** A GET request. `parse` throws if the body has another shape, which must not count as empty. */
+export interface Query<T> {
+  /** Relative to `/v1/`. */
+  readonly path: string;
+  readonly params?: Readonly<Record<string, string>>;
+  parse(body: unknown): T;
+}
+
+export interface Check {
+  readonly node: string;
+  readonly id: string;
+  /** The ID of the instance. Empty for a check of the whole node. */
+  readonly instance: string;
+  readonly status: string;
+  /** For example `http` or `ttl`. Empty unless an agent runs the check. */
+  readonly type: string;
+  readonly hasOutput: boolean;
+}
+
+/** An instance with its node and the checks of both. */
+export interface Registration {
+  readonly id: string;
+  readonly node: string;
+  readonly datacenter: string;
+  /** The Raft indexes of the last change of the instance, and of its node. */
+  readonly index: number;
+  readonly nodeIndex: number;
+  /** Empty except for Connect proxies and gateways. */
+  readonly kind: string;
+  readonly address: string;
+  readonly port: number;
+  readonly weights: { readonly passing: number; readonly warning: number };
+  readonly tags: readonly string[];
+  readonly meta: Readonly<Record<string, string>>;
+  readonly nodeMeta: Readonly<Record<string, string>>;
+  /** `region` and `zone` of the instance or its node, from Consul 1.17 on. */
+  readonly locality: readonly string[];
+  readonly checks: readonly Check[];
+}
+
+/** Something that an ACL rule applies to, as the API writes it. */
+export interface Resource {
+  readonly Resource: "service" | "node";
+  readonly Segment: string;
+}
+
+/** Consul compares the names of services and nodes, and tags, without regard to case. */
+export function fold(name: string): string {
+  return name.toLowerCase();
+}
+
+/** The tags of all instances by service name. Its index changes with any instance. */
+export const SERVICES: Query<ReadonlyMap<string, readonly string[]>> = {
+  path: "catalog/services",
+  parse: (body) =>
+    new Map(Object.entries(mapping(body)).map(([name, tags]) => [name, texts(tags)])),
+};
+
+/** The index of {@link SERVICES} or a higher one. It selects no node, so it costs almost nothing. */
+export const PULSE: Query<unknown> = {
+  path: "catalog/services",
+  params: { "node-meta": "pinnace-no-such-key:none" },
+  parse: mapping,
+};
+
+/** A mark for each server that the token can see. A server that starts without data has a new one. */
+export const SERVERS: Query<readonly string[]> = {
+  path: "catalog/service/consul",
+  parse: (body) => mappings(body).map((one) => `${one.Node} ${one.ID} ${one.CreateIndex}`),
+};
+
+/** The index of each node's last change, by folded name. */
+export const NODES: Query<ReadonlyMap<string, number>> = {
+  path: "catalog/nodes",
+  parse: (body) =>
+    new Map(mappings(body).map((one) => [fold(name(one.Node)), num(one.ModifyIndex)])),
+};
+
+/**
+ * The {@link stampOf} each service, by folded name. This route of Consul's UI is the only one that
+ * has all instances. It is undocumented, so it only tells which services to read.
+ */
+export const STAMPS: Query<ReadonlyMap<string, string>> = {
+  path: "internal/ui/nodes",
+  parse(body) {
+    const instances = mappings(body).filter((node) => !node.PeerName)
+      .flatMap((node) => mappings(node.Services));
+    const services = Map.groupBy(instances, (one) => fold(name(one.Service)));
+    return new Map(
+      services.entries().map(([id, list]) => [
+        id,
+        stampOf(list.map(({ ModifyIndex: index }) => typeof index === "number" ? index : fail())),
+      ]),
+    );
+  },
+};
+
+/** Summarizes the indexes of a service's instances. It changes if one is added, edited or removed. */
+export function stampOf(indexes: readonly number[]): string {
+  return `${indexes.length} ${indexes.reduce((sum, index) => sum + index, 0)}`;
+}
+
+/** The checks that are not passing are few, and the output of the others is not in these lists. */
+export function checksIn(status: "warning" | "critical"): Query<readonly Check[]> {
+  return { path: `health/state/${status}`, parse: (body) => mappings(body).map(toCheck) };
+}
+
+/** The instances of a service, under every spelling of its name. */
+export function instancesOf(service: string): Query<readonly Registration[]> {
+  return {
+    path: `health/service/${encodeURIComponent(service.toWellFormed())}`,
+    parse: (body) => mappings(body).map(toRegistration),
+  };
+}
+
+export function parseDenials(body: unknown): Resource[] {
+  return mappings(body).filter(({ Allow }) => Allow !== true).map((one) => ({
+    Resource: one.Resource === "node" ? "node" : "service",
+    Segment: text(one.Segment),
+  }));
+}
+
+function toRegistration(entry: Mapping): Registration {
+  const [node, service] = [mapping(entry.Node), mapping(entry.Service)];
+  const weights = mapping(service.Weights ?? {});
+  const { Region, Zone } = mapping(service.Locality ?? node.Locality ?? {});
+  return {
+    id: text(service.ID),
+    node: name(node.Node),
+    datacenter: text(node.Datacenter),
+    index: num(service.ModifyIndex),
+    nodeIndex: num(node.ModifyIndex),
+    kind: text(service.Kind),
+    address: text(service.Address) || text(node.Address),
+    port: num(service.Port),
+    weights: { passing: num(weights.Passing ?? 1), warning: num(weights.Warning ?? 1) },
+    tags: texts(service.Tags),
+    meta: textsByKey(service.Meta),
+    nodeMeta: textsByKey(node.Meta),
+    locality: [text(Region), text(Zone)],
+    checks: mappings(entry.Checks).map(toCheck),
+  };
+}
+
+function toCheck(check: Mapping): Check {
+  return {
+    node: text(check.Node),
+    id: text(check.CheckID),
+    instance: text(check.ServiceID),
+    status: text(check.Status),
+    type: text(check.Type),
+    hasOutput: text(check.Output) !== "",
+  };
+}
+
+type Mapping = Readonly<Record<string, unknown>>;
+
+function fail(): never {
+  throw new TypeError("the response does not have the format of Consul's API");
+}
+
+function mapping(value: unknown): Mapping {
+  return isMapping(value) ? value : fail();
+}
+
+/** Go writes an empty list as null. */
+function list(value: unknown): readonly unknown[] {
+  return Array.isArray(value ?? []) ? (value ?? []) as unknown[] : fail();
+}
+
+function mappings(value: unknown): Mapping[] {
+  return list(value).map(mapping);
+}
+
+function name(value: unknown): string {
+  return typeof value === "string" ? value : fail();
+}
+
+function text(value: unknown): string {
+  return name(value ?? "");
+}
+
+function texts(value: unknown): string[] {
+  return list(value).map(text);
+}
+
+function textsByKey(value: unknown): Record<string, string> {
+  const entries = Object.entries(mapping(value ?? {}));
+  return Object.fromEntries(entries.map(([key, one]) => [key, text(one)]));
+}
+
+function num(value: unknown): number {
+  return typeof (value ?? 0) === "number" ? (value ?? 0) as number : fail();
+}
