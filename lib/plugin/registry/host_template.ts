@@ -59,8 +59,8 @@ export function toHostText(name: string): string {
     .filter((label) => label !== "").join(".");
 }
 
-/** A name or pattern that is short and plain enough to appear in a host without a hash. */
-const PLAIN_PATTERN = /^[A-Za-z0-9*](?:[\w.*-]{0,38}[A-Za-z0-9*])?$/;
+/** A name, or a prefix and `*`, that is short and plain enough to appear unchanged in a host. */
+const PLAIN_PATTERN = /^[A-Za-z0-9](?:[\w.-]{0,38}[A-Za-z0-9*])?$/;
 const MAX_PATTERNS = 1000;
 
 /**

@@ -3,9 +3,8 @@
  * entry, and is all the state that a registry source has after a restart.
  */
 import { isMapping } from "../../base/is_mapping.ts";
+import { REGISTRY_ANNOTATION } from "../../model/registry_annotation.ts";
 import type { RegistryService } from "./feed.ts";
-
-export const ORIGIN_ANNOTATION = "pinnace-registry";
 
 export interface Origin extends Omit<RegistryService, "instances"> {
   /** `RegistrySelection.filter` when the entry was written. */
@@ -15,12 +14,12 @@ export interface Origin extends Omit<RegistryService, "instances"> {
 }
 
 export function writeOrigin({ id, names, filter, port }: Origin): Record<string, string> {
-  return { [ORIGIN_ANNOTATION]: JSON.stringify({ id, names, filter, port }) };
+  return { [REGISTRY_ANNOTATION]: JSON.stringify({ id, names, filter, port }) };
 }
 
 export function readOrigin(annotations: Readonly<Record<string, string>> = {}): Origin | undefined {
   try {
-    const origin = JSON.parse(annotations[ORIGIN_ANNOTATION] ?? "");
+    const origin = JSON.parse(annotations[REGISTRY_ANNOTATION] ?? "");
     const isValid = typeof origin.id === "string" && isMapping(origin.names) &&
       Object.values(origin.names).every((name) => typeof name === "string");
     return isValid ? origin : undefined;

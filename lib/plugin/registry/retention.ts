@@ -220,9 +220,11 @@ export class Retention {
     this.#leaving.delete(slot);
     if (isBack) {
       this.#hasAnyReturned = true;
-      this.#clear(slot);
+      this.#awaited.delete(slot);
       const unseen = slot.hasOldFilter ? [] : this.#catalogue.entriesOf(slot).flatMap(toInstances);
-      const until = this.#now + Math.min(RETURN_TIME, this.#options.grace);
+      // A connection that keeps failing must not keep dead instances for ever.
+      const until = this.#returning.get(slot)?.until ??
+        this.#now + Math.min(RETURN_TIME, this.#options.grace);
       this.#returning.set(slot, { until, latest: service, unseen });
     }
     const returning = this.#returning.get(slot);
