@@ -18,9 +18,9 @@ export function hostOf(template: string, names: RegistryService["names"]): strin
 }
 
 function expand(template: string, valueOf: (variable: string) => string): string {
-  return template.replace(VARIABLE, (_, name) => valueOf(name)).split(".")
-    .map((label) => shorten(label, MAX_LABEL_LENGTH)).join(".")
-    .replace(/(?<=^|\.)\d+$/, "x$&");
+  return template.replace(VARIABLE, (_, name) => valueOf(name))
+    .replace(/(?<=^|\.)\d+$/, "x$&")
+    .split(".").map((label) => shorten(label, MAX_LABEL_LENGTH)).join(".");
 }
 
 /** A name that would lose letters gets a hash, so that two Chinese names stay distinct. */

@@ -136,7 +136,12 @@ export class Bridge implements AsyncDisposable {
           signal.addEventListener("abort", () => resolve());
         }),
     };
-    this.done = runRegistry({ ...CONFIG, ...options }, this.#context(), client, this.#abort.signal);
+    this.done = runRegistry(
+      Object.assign({}, CONFIG, options),
+      this.#context(),
+      client,
+      this.#abort.signal,
+    );
     this.done.catch(() => {});
     await settle();
   }
