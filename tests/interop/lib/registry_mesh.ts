@@ -127,7 +127,7 @@ export async function followThroughMesh(registry: MeshRegistry): Promise<void> {
 
   await registry.deregister(b);
   await expectShares({ a: 1, c: 1 });
-  await upstreamB!.end();
+  await upstreamB![Symbol.asyncDispose]();
   await expectShares({ a: 1, c: 1 });
   const { failures } = await load.stop();
   assertEquals(Object.fromEntries(failures), {});
