@@ -4,6 +4,7 @@ import { wallTimeOf } from "../base/monotonic_time.ts";
 import { type Alert, ALERT_KINDS, type PublisherStatus } from "../publish/types.ts";
 import type { RolloutStatus } from "../rollout/rollout_status.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
+import { addCheckMetrics, type CheckResults } from "./checks.ts";
 import type { Meters, Reading } from "./meters.ts";
 import type { StatusCertificate, StatusSource } from "./status.ts";
 import { PROTOCOL_NAMES, truncateLabel } from "./counters.ts";
@@ -45,6 +46,7 @@ export interface MetricSources {
   readonly snapshot: () => Snapshot | undefined;
   readonly publisher: () => PublisherStatus;
   readonly rollout: () => RolloutStatus;
+  readonly checks?: () => CheckResults | undefined;
   /** Returns the findings for names and hosts that more than one source claims. */
   readonly conflicts: () => readonly Finding[];
   /** Returns whether responses and pushes are withheld. */
@@ -69,7 +71,7 @@ const LINK_STATES = ["dialling", "up", "waiting"];
 /** States of a source. A state with no sources reports 0. */
 const SOURCE_STATES = ["connected", "stale", "waiting"];
 
-/** Registers the process, peer, source, snapshot, configuration and rollout metrics. */
+/** Registers the process, peer, source, snapshot, configuration, rollout and health metrics. */
 export function addGauges(meters: Meters, sources: MetricSources): void {
   addProcess(meters, sources);
   addPeers(meters, sources);
@@ -77,6 +79,7 @@ export function addGauges(meters: Meters, sources: MetricSources): void {
   addSnapshot(meters, sources);
   addConfig(meters, sources);
   addRollout(meters, sources);
+  addCheckMetrics(meters, () => sources.checks?.());
 }
 
 function addProcess(meters: Meters, { version, startedAt, loopDelay }: MetricSources): void {

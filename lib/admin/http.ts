@@ -40,6 +40,7 @@ const PATHS = [
   "/api/v1/sync",
   "/api/v1/peers",
   "/api/v1/findings",
+  "/api/v1/checks?service=NAMESPACE/NAME",
   "/api/v1/events?after=SEQ&limit=N",
   "/api/v1/resources?kind=KIND&snapshot=ID",
   "/api/v1/snapshots",
@@ -79,6 +80,10 @@ export function adminApp({ host, token, rules, sources }: AdminOptions): Hono {
   if (sync) app.get("/api/v1/sync", async (context) => context.json(await sync()));
   app.get("/api/v1/peers", (context) => context.json({ peers: sources.status().peers }));
   app.get("/api/v1/findings", (context) => context.json({ findings: sources.status().findings }));
+  app.get(
+    "/api/v1/checks",
+    (context) => context.json({ endpoints: sources.checks?.(context.req.query("service")) ?? [] }),
+  );
   app.get("/api/v1/events", (context) => {
     const query = parseEventQuery(context.req.query());
     if (typeof query === "string") return context.json({ error: query }, 400);

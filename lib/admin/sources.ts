@@ -1,5 +1,7 @@
 /** The interface between the admin routes and the daemon. */
 import type { Outcome } from "../publish/types.ts";
+import type { Snapshot } from "../snapshot/snapshot.ts";
+import type { EndpointHealth } from "./checks_schema.ts";
 import type { Consumer } from "./consumer.ts";
 import type { ChangeEvent, EventQuery } from "./events.ts";
 import type { Health } from "./health.ts";
@@ -26,6 +28,10 @@ export interface AdminSources {
   readonly status: () => Status;
   /** Reports whether the files on disk have reached every sink and peer. */
   readonly sync?: () => Promise<Sync>;
+  /** Returns the endpoints that have a health check, of one service or of all. */
+  readonly checks?: (service?: string) => readonly EndpointHealth[];
+  /** Returns a wave's snapshot with the live endpoints that its peers get. */
+  readonly served?: (id: string) => Snapshot | undefined;
   /** Returns the published changes, newest first. */
   readonly events: (query: EventQuery) => readonly ChangeEvent[];
   /** Returns the current snapshot and instance name, or undefined before the first publication. */

@@ -110,6 +110,7 @@ export interface StatusSources {
   readonly rollout: RolloutStatus;
   /** The reasons that discovery responses and pushes are withheld. */
   readonly withheld?: Readonly<Status["withheld"]>;
+  readonly health?: Status["health"];
   /** The firing alerts. */
   readonly alerts: readonly Alert[];
   readonly reload: StatusReload | undefined;
@@ -135,6 +136,7 @@ export function buildStatus(sources: StatusSources): Status {
     ...describeHeld(publisher),
     ...(sources.withheld?.length ? { withheld: [...sources.withheld] } : {}),
     rollout: describeRollout(sources.rollout),
+    ...omitUndefined({ health: sources.health }),
     alerts: sources.alerts.map(withIsoSince),
     ...describeReload(sources),
     findings: describeFindings(sources),

@@ -1,5 +1,6 @@
 /** Schema of `/api/v1/status`. docs/api/status.schema.json is generated from it. */
 import * as z from "zod";
+import { healthSummarySchema } from "./checks_schema.ts";
 import { eventSchema, time } from "./event_schema.ts";
 import { PHASES } from "../rollout/wave.ts";
 
@@ -178,6 +179,9 @@ export const statusSchema = z.object({
       "Reasons for withholding discovery responses and pushes. Absent while peers are served.",
     ),
   rollout,
+  health: healthSummarySchema.optional().describe(
+    "Counts of the endpoints that have a health check. Absent if there are none.",
+  ),
   alerts: z.array(
     z.object({
       kind: z.string(),

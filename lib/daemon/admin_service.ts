@@ -51,6 +51,7 @@ export class AdminService implements AsyncDisposable {
       snapshot: () => sources.cache.current?.snapshot,
       publisher: () => sources.publisher().status(),
       rollout: () => sources.rollout().status(),
+      checks: sources.checks,
       alerts: sources.alerts,
       notices: sources.notices,
       reload: sources.reload,
@@ -127,6 +128,8 @@ export class AdminService implements AsyncDisposable {
           status: () => this.#status(),
           sync: async () =>
             (await import("./sync_report.ts")).reportSync(this.#sources, this.commands),
+          checks: (service) => this.#sources.checks()?.endpoints(service) ?? [],
+          served: this.#sources.served,
           events: (query) => this.#sources.events().list(query),
           consumers: this.#sources.consumers,
           published: () => this.#published(),
@@ -207,6 +210,7 @@ export class AdminService implements AsyncDisposable {
       publisher: publishing,
       withheld: this.#sources.withheld(),
       rollout: this.#sources.rollout().status(),
+      health: this.#sources.checks()?.summary(),
       alerts: this.#sources.alerts(),
       reload: reload(),
       findings: [

@@ -1,4 +1,5 @@
 /** The daemon's state and actions, as the admin service sees them. */
+import type { CheckResults } from "../admin/checks.ts";
 import type { EventLog } from "../admin/events.ts";
 import type { PushLoop } from "../admin/health.ts";
 import type { AdminSources } from "../admin/sources.ts";
@@ -27,6 +28,8 @@ export interface AdminServiceSources {
   readonly store: SnapshotStore;
   readonly publisher: () => Publishing;
   readonly rollout: () => Rollout;
+  readonly checks: () => CheckResults | undefined;
+  readonly served: NonNullable<AdminSources["served"]>;
   /** The reasons that discovery responses and pushes are withheld. */
   readonly withheld: () => readonly WithholdingReason[];
   readonly inbound: Pick<DestinationSlot, "destination" | "problem">;

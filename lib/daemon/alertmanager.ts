@@ -30,9 +30,11 @@ const RETRY: Backoff = { initial: 1000, max: REPEAT };
 /** The `severity` label. The rules in packaging/monitoring/alerts.yaml use the same values. */
 export const SEVERITIES: Readonly<Record<Alert["kind"], "critical" | "warning" | "info">> = {
   configIncomplete: "critical",
+  failingOpen: "critical",
   held: "critical",
   sinkBehind: "critical",
   waveStopped: "critical",
+  checksBlocked: "warning",
   notDurable: "warning",
   refused: "warning",
   restoreFailed: "warning",

@@ -34,6 +34,7 @@ import { type Publishing, withPluginHolds } from "./holds.ts";
 import { SettingsFollower } from "./config/settings_follower.ts";
 import { Delivery, type DeliveryOptions } from "./delivery.ts";
 import { Intake, type IntakeOptions } from "./intake.ts";
+import type { LiveEndpoints } from "./live_endpoints.ts";
 import { portOptions, type SharedParts } from "./shared_parts.ts";
 
 export interface DaemonOptions
@@ -62,10 +63,12 @@ export class Daemon implements AsyncDisposable {
   readonly #publishing: Publishing;
   readonly #inbound = new DestinationSlot();
   readonly #rollouts: RolloutController;
+  readonly #live: LiveEndpoints;
   readonly #alerting: Alerting;
   readonly #alerts = () => [
     ...this.#publishing.status().alerts,
     ...this.#rollouts.alerts(),
+    ...this.#live.alerts(),
     ...this.#configState.alerts(),
     ...sinkAlerts(this.sinks, monotonicClock.now(), this.#adminService.commands.offline),
     ...this.#sources.alerts(() => this.#merge.overlaps()),
@@ -119,6 +122,7 @@ export class Daemon implements AsyncDisposable {
       namespaces: () => this.#configState.namespaces,
     });
     this.#rollouts = delivery.rollouts;
+    this.#live = delivery.live;
     this.#discovery = delivery.discovery;
     this.#sinks = delivery.sinks;
     const intake = new Intake(shared, options, {
@@ -193,6 +197,7 @@ export class Daemon implements AsyncDisposable {
     this.#shared.serving.set(false);
     await Promise.all([
       this.#rollouts[Symbol.asyncDispose](),
+      this.#live[Symbol.asyncDispose](),
       this.#alerting[Symbol.asyncDispose](),
       this.#files[Symbol.asyncDispose](),
       this.#configState[Symbol.asyncDispose](),
@@ -229,12 +234,13 @@ export class Daemon implements AsyncDisposable {
     this.#cache.subscribe(({ snapshot }) => this.#settingsFollower.published(snapshot.settings));
     // Apply anything published while the ports were opening.
     this.#settingsFollower.published(this.#cache.current!.snapshot.settings);
+    this.#live.configLoaded();
     this.#started = true;
   }
 
   /** Restores the store. Its ports, sinks and credentials are used only if the files are unchanged. */
   async #restore(): Promise<void> {
-    await this.#rollouts.rollout.restore();
+    await Promise.all([this.#rollouts.rollout.restore(), this.#live.restore()]);
     const stored = await this.#publisher.restore({ held: this.#options.record?.held ?? false });
     await this.#configState.begin(stored);
     {
@@ -298,6 +304,8 @@ export class Daemon implements AsyncDisposable {
       publisher: () => this.#publishing,
       inbound: this.#inbound,
       rollout: () => this.#rollouts.rollout,
+      checks: () => this.#live.results,
+      served: (id) => this.#live.overlay.find(id),
       withheld: () => this.#discovery.sessions.withholding.reasons,
       alerts: this.#alerts,
       notices: () => this.#alerting.webhook.counts,
@@ -317,6 +325,7 @@ export class Daemon implements AsyncDisposable {
         ...this.#sinks.findings(),
         ...this.#options.sources.findings(),
         ...this.#options.rollouts.findings(),
+        ...this.#options.health.findings(),
         ...this.#discovery.findings(),
       ],
       connections: () => this.#discovery.connections,

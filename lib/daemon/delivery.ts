@@ -7,6 +7,8 @@ import { collectionsFor } from "../server/collections.ts";
 import { DiscoveryServer } from "../server/discovery_server.ts";
 import { combineObservers } from "../server/session/session_info.ts";
 import type { SnapshotStore } from "../store/store.ts";
+import type { HealthFile } from "../store/health_file.ts";
+import { LiveEndpoints } from "./live_endpoints.ts";
 import { RolloutController } from "./rollout_controller.ts";
 import { portOptions, type SharedParts } from "./shared_parts.ts";
 import { SinkManager } from "./sink_manager.ts";
@@ -16,6 +18,7 @@ export interface DeliveryOptions {
   readonly store: SnapshotStore;
   /** Stores the snapshot that each wave is served. */
   readonly rollouts: RolloutStore;
+  readonly health: HealthFile;
 }
 
 interface DeliveryHooks extends Pick<StatefulSinkServices, "incomplete"> {
@@ -23,9 +26,10 @@ interface DeliveryHooks extends Pick<StatefulSinkServices, "incomplete"> {
   readonly namespaces: () => NamespaceRecord;
 }
 
-/** Holds the rollout, the discovery server and the sinks. The daemon starts and disposes of them. */
+/** Holds the rollout, its overlay, the discovery server and the sinks. The daemon runs them. */
 export class Delivery {
   readonly rollouts: RolloutController;
+  readonly live: LiveEndpoints;
   readonly discovery: DiscoveryServer;
   readonly sinks: SinkManager;
 
@@ -42,11 +46,12 @@ export class Delivery {
       cache: shared.cache,
       folder,
     });
+    this.live = new LiveEndpoints(shared, rollout, options.health);
     const { sessions } = this.discovery = new DiscoveryServer({
       ...portOptions(shared, "listen"),
       log,
       suggest: commands.offline,
-      targets: rollout,
+      targets: this.live.overlay,
       sender: shared.sender,
       observer: combineObservers(telemetry.sessions, observer),
       collections,

@@ -5,7 +5,7 @@ import type { Clock } from "../base/clock.ts";
 import { untilAborted } from "../base/until_aborted.ts";
 import type { SinkSettings } from "../model/settings.ts";
 import type { Member, Nack } from "../rollout/member.ts";
-import type { DesiredState } from "../server/session/membership.ts";
+import { type DesiredState, needsUnparked } from "../server/session/membership.ts";
 import type { Sessions } from "../server/session/sessions.ts";
 
 /** Longest NACK message that is kept, in characters. */
@@ -143,8 +143,10 @@ export class SinkMember implements Disposable {
   }
 
   #update(): void {
-    const spare = this.#withoutParked || this.#nack?.total === true;
-    const { wave, withoutParked, state } = this.#sessions.assignSink(this.#config, spare);
+    const { wave, withoutParked, state } = this.#sessions.assignSink(
+      this.#config,
+      (publication) => this.#withoutParked || needsUnparked(publication, this.#nack),
+    );
     this.#wave = wave;
     this.#withoutParked = withoutParked;
     const old = this.#desired;

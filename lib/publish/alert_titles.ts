@@ -6,6 +6,8 @@ export const ALERT_TITLES: Readonly<Record<Alert["kind"], string>> = {
   configIncomplete: "The configuration is incomplete",
   sinkBehind: "A sink lacks the current data",
   sourceDown: "A source is unreachable",
+  failingOpen: "A service has too few healthy endpoints",
+  checksBlocked: "Health checks cannot run",
   warmupExpired: "A source missed the warm-up",
   staleSource: "A disconnected source hides newer resources",
   refused: "A peer rejected a push",

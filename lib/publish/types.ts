@@ -94,6 +94,7 @@ export interface HeldCandidate {
 /** Alerts that are logged when they fire and resolve. The others are logged at their origin. */
 export const LOGGED_ALERTS = [
   ...["pinned", "refused", "rolloutLost", "rolloutUnsaved", "verifyFailed"],
+  ...["checksBlocked", "failingOpen"],
   ...["waveStalled", "waveStopped", "waveWaiting"],
   ...["configIncomplete", "sinkBehind", "sourceDown", "staleSource", "warmupExpired"],
 ] as const;

@@ -127,7 +127,7 @@ export class Plan {
     const busy = this.#waves.filter(({ phase }) => phase !== "settled");
     const matching = busy.filter((wave) =>
       (number ?? wave.number) === wave.number &&
-      [promotable(wave), wave.target].some((one) => one.id.startsWith(id))
+      (promotable(wave).id.startsWith(id) || wave.isServed(id))
     );
     const wave = matching.find(({ trial }) => force || trial !== undefined) ?? matching[0];
     if (wave === undefined) {

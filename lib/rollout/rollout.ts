@@ -1,6 +1,6 @@
 /**
  * Runs a rollout: follows publications, polls the members, and saves each step of the plan before
- * serving it. Sessions get their snapshot from {@link Rollout.of}.
+ * serving it. Sessions get their snapshot from {@link Rollout.of}, through the overlay.
  */
 import { errorMessage } from "../base/error_message.ts";
 import { viewSettings } from "../snapshot/difference.ts";
@@ -16,7 +16,7 @@ import type { Outcome } from "../publish/types.ts";
 import { RolloutReporter, type RolloutStatus, type RolloutStatusInput } from "./rollout_status.ts";
 import type { RolloutStore } from "./rollout_store.ts";
 import { Saver } from "../store/saver.ts";
-import { NO_STATE, recordOf, type StateRecord } from "./state_file.ts";
+import { NO_STATE, recordOf, resumesAlike, type StateRecord } from "./state_file.ts";
 
 /** Member polling intervals in milliseconds, during a trial and otherwise. */
 const POLL_INTERVAL = { busy: 100, idle: 1000 };
@@ -63,6 +63,8 @@ export class Rollout implements AsyncDisposable {
   #plan: Plan | undefined;
   /** ID of the last record passed to the saver. */
   #lastRecordId = recordOf(NO_STATE).id;
+  /** The state of that record, or a later one that needed no save. */
+  #lastState: RolloutState | undefined;
   #saving: Promise<void> | undefined;
   #served: readonly (WaveTarget & { readonly publication: Publication })[] = [];
   /** The publication whose settings were applied to `#served`. */
@@ -93,6 +95,11 @@ export class Rollout implements AsyncDisposable {
    */
   of(wave: number): Publication | undefined {
     return this.#served.find(({ number }) => number === wave)?.publication;
+  }
+
+  /** The numbers of the waves that have a publication. */
+  get waves(): readonly number[] {
+    return this.#served.map(({ number }) => number);
   }
 
   /** Calls `changed`, which must not throw, when {@link of} may have changed, until disposed. */
@@ -269,9 +276,14 @@ export class Rollout implements AsyncDisposable {
     if (this.#isIdle && this.#isBusy) this.#wake.abort();
     if (this.#saving !== undefined) return;
     const waveTargets = waveTargetsOf(this.#plan!);
-    const record = recordOf(this.#plan!.state);
-    if (record.id === this.#lastRecordId) return this.#serve(waveTargets);
+    const { state } = this.#plan!;
+    const record = recordOf(state);
+    // A save copies whole snapshots, which is too much for each change of an instance.
+    const isSaved = record.id === this.#lastRecordId ||
+      (this.#lastState !== undefined && resumesAlike(this.#lastState, state));
     this.#lastRecordId = record.id;
+    this.#lastState = state;
+    if (isSaved) return this.#serve(waveTargets);
     const bypasses = this.#bypasses;
     this.#saving = this.#saver.save(record, SAVE_TIMEOUT).then(() => {
       this.#saving = undefined;

@@ -4,6 +4,8 @@
  *     pinnace-rollout 1 <hash of the JSON>
  *     {"pin":…,"waves":[…]}
  */
+import { canonicalJson } from "../base/canonical_json.ts";
+import { sameContent } from "../snapshot/difference.ts";
 import { decodeJsonFile, encodeJsonFile } from "../store/json_file.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { RolloutState } from "./plan.ts";
@@ -44,6 +46,19 @@ export function recordOf(state: RolloutState): StateRecord {
     return snapshot.id;
   });
   return { id: JSON.stringify(byId), snapshots };
+}
+
+/** Whether a restart would resume alike from both: at most the instances of registries differ. */
+export function resumesAlike(a: RolloutState, b: RolloutState): boolean {
+  const [first, second] = [a, b].map((state) => {
+    const snapshots: Snapshot[] = [];
+    return { outline: JSON.stringify(mapState(state, (one) => snapshots.push(one))), snapshots };
+  });
+  return first!.outline === second!.outline && first!.snapshots.every((one, index) => {
+    const other = second!.snapshots[index]!;
+    return one.id === other.id ||
+      (sameContent(one, other) && canonicalJson(one.settings) === canonicalJson(other.settings));
+  });
 }
 
 /** Encodes a record as the chunks of a state file. */

@@ -17,6 +17,9 @@ export const RECONNECT_TIMEOUT = 60_000;
 /** A NACK can be this many steps late and still park its change immediately. */
 const MAX_NACK_LAG = 16;
 
+/** The number of earlier IDs of the same content by which an operator can still promote it. */
+const MAX_ALIASES = 1000;
+
 export interface WavePolicy extends WaveSettings {
   /** Whether a change that one member rejects is rolled back for the whole wave. */
   readonly rollback: boolean;
@@ -62,6 +65,8 @@ export class Wave {
   #passed: Snapshot;
   #stop: StopReason | undefined;
   #target: Snapshot;
+  /** IDs that the target had before changes of instances, oldest first. */
+  #aliases: string[] = [];
   #step = 1;
   #trial: Trial | undefined;
   /** Keyed by {@link Member.key}. */
@@ -90,6 +95,11 @@ export class Wave {
   /** The snapshot served to the members. */
   get target(): Snapshot {
     return this.#target;
+  }
+
+  /** Whether the target has this ID prefix, or had it with the same content. */
+  isServed(prefix: string): boolean {
+    return [this.#target.id, ...this.#aliases].some((id) => id.startsWith(prefix));
   }
 
   /** Increases whenever members have new content to respond to. See {@link Member.answered}. */
@@ -275,7 +285,12 @@ export class Wave {
   #updateTarget(now: number): void {
     const candidate = this.#candidate;
     const target = this.#policy.rollback ? candidate : this.#input;
-    if (!sameContent(target, this.#target)) this.#step++;
+    if (!sameContent(target, this.#target)) {
+      this.#step++;
+      this.#aliases = [];
+    } else if (target.id !== this.#target.id && this.#trial !== undefined) {
+      if (this.#aliases.push(this.#target.id) > MAX_ALIASES) this.#aliases.shift();
+    }
     this.#target = target;
     if (sameContent(candidate, this.#passed)) {
       this.#passed = this.#acked = candidate;

@@ -15,6 +15,8 @@ export interface Publication {
   readonly step?: number;
   /** The same publication without the wave's parked changes. Set only if this one includes them. */
   readonly unparked?: Publication;
+  /** Set if endpoints of a parked service changed, which a peer that rejects it would miss. */
+  readonly hasParkedEndpoints?: true;
 }
 
 /** Called synchronously with each publication, in subscription order. Must not throw. */

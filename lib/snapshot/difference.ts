@@ -1,11 +1,12 @@
 /**
  * Compares the content of two snapshots and reverts the difference. Content is everything that
  * affects peers: resources, the records that views are built from, and the settings that shape
- * views.
+ * views. The instances of a registry's services are not content.
  */
 import { canonicalJson } from "../base/canonical_json.ts";
 import type { Settings } from "../model/settings.ts";
 import type { Collection } from "./collection.ts";
+import { sameButForInstances, SERVICE_ENTRY } from "./instances.ts";
 import { makeSnapshot, NO_MANIFESTS, NO_ORIGINS, type Snapshot } from "./snapshot.ts";
 
 const SERVICES = "services";
@@ -19,8 +20,11 @@ export function viewSettings({ envoy, defaults }: Settings): Pick<Settings, "env
 /** Whether both snapshots serve the same content to every peer. */
 export function sameContent(a: Snapshot, b: Snapshot): boolean {
   if (a.id === b.id) return true;
-  return sameViewSettings(a, b) &&
-    partsOf(a).every((part) => partOf(a, part).version === partOf(b, part).version);
+  return sameViewSettings(a, b) && partsOf(a).every((part) => {
+    if (partOf(a, part).version === partOf(b, part).version) return true;
+    const mayBeInstances = part === SERVICE_ENTRY && a.origins && b.origins;
+    return mayBeInstances && changedNames(part, a, b).next().done;
+  });
 }
 
 /** The additions, updates and removals between two snapshots. */
@@ -37,10 +41,7 @@ export class Difference {
     this.#to = to;
     this.#settings = !sameViewSettings(from, to);
     this.#names = new Map(
-      partsOf(to).map((part) => {
-        const { changed, removed } = partOf(to, part).diff(partOf(from, part));
-        return [part, [...changed.map(({ name }) => name), ...removed]];
-      }),
+      partsOf(to).map((part) => [part, [...changedNames(part, from, to)]]),
     );
   }
 
@@ -58,7 +59,10 @@ export class Difference {
     if (this.#settings && !sameViewSettings(this.#to, later)) return false;
     return this.#names.entries().every(([part, names]) => {
       const [made, now] = [partOf(this.#to, part), partOf(later, part)];
-      return names.every((name) => made.get(name)?.version === now.get(name)?.version);
+      return names.every((name) =>
+        made.get(name)?.version === now.get(name)?.version ||
+        (part === SERVICE_ENTRY && sameButForInstances(this.#to, later, name))
+      );
     });
   }
 
@@ -81,6 +85,14 @@ export class Difference {
       settings: { ...later.settings, ...(this.#settings && viewSettings(from.settings)) },
     });
   }
+}
+
+function* changedNames(part: string, from: Snapshot, to: Snapshot): Generator<string, void> {
+  const { changed, removed } = partOf(to, part).diff(partOf(from, part));
+  for (const { name } of changed) {
+    if (part !== SERVICE_ENTRY || !sameButForInstances(from, to, name)) yield name;
+  }
+  yield* removed;
 }
 
 function partsOf(snapshot: Snapshot): string[] {

@@ -176,6 +176,38 @@ groups:
             Peers get no changes until `pinnace snapshots unpin`. For the snapshot,
             run: pinnace status --admin {{ $labels.instance }}
 
+  - name: pinnace-health-checks
+    rules:
+      - alert: PinnaceFailingOpen
+        expr: pinnace_alerts{kind="failingOpen"} > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "A service of {{ $labels.instance }} has too few healthy endpoints"
+          description: >-
+            Unhealthy or draining endpoints get its traffic. Repair them, or the check. For the
+            service and the error, run: pinnace status --admin {{ $labels.instance }}
+
+      - alert: PinnaceEndpointWithdrawn
+        expr: pinnace_health_withdrawn_endpoints > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has withdrawn unhealthy endpoints for 15 minutes"
+          description: >-
+            Repair them, or remove them from the configuration. For the endpoints and their errors,
+            run: pinnace status --admin {{ $labels.instance }}
+
+      - alert: PinnaceChecksBlocked
+        expr: pinnace_alerts{kind="checksBlocked"} > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot run some health checks"
+          description: >-
+            Their endpoints keep their last state. For the cause,
+            run: pinnace status --admin {{ $labels.instance }}
+
   - name: pinnace-sources
     rules:
       - alert: PinnaceSourceDown

@@ -1,8 +1,23 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import type { CheckResults } from "../../lib/admin/checks.ts";
 import { Metrics, type MetricSources } from "../../lib/admin/metrics.ts";
 import { statusSources } from "./statuses.ts";
 
 const EDGE = "spiffe://example.org/edge/fra";
+
+const CHECKS: CheckResults = {
+  summary: () => ({ healthy: 1, unhealthy: 500, unknown: 0, withdrawn: 250, endpoints: [] }),
+  endpoints: () => [],
+  ailing: () =>
+    Array.from({ length: 250 }, (_, n) => (
+      { name: `shop/s${n}`, unhealthy: 2, withdrawn: 1, isFailingOpen: n === 0 }
+    )),
+  counters: () => ({
+    results: { passed: 5, failed: 4, blocked: 0 },
+    changes: { healthy: 0, unhealthy: 1 },
+    waiting: 0,
+  }),
+};
 
 function sources(changed: Partial<MetricSources> = {}): MetricSources {
   const { snapshot, publisher, now } = statusSources();
@@ -24,6 +39,7 @@ function sources(changed: Partial<MetricSources> = {}): MetricSources {
     sources: () => statusSources().sources,
     certificates: () => statusSources().certificates,
     connections: () => 2,
+    checks: () => CHECKS,
     conflicts: () => [],
     withholding: () => false,
     loopDelay: () => 0.25,
@@ -64,6 +80,16 @@ Deno.test("metrics: docs/metrics.md documents exactly the exported metrics", asy
   const docs = await Deno.readTextFile("docs/metrics.md");
   const explained = [...docs.matchAll(/^\| `(\w+)` +\|/gm)].map(([, name]) => name!);
   assertEquals(named.toSorted(), explained.toSorted());
+});
+
+Deno.test("metrics: health has a bounded number of series, and none without checks", async () => {
+  await using metrics = new Metrics(sources());
+  const text = await metrics.render();
+  assertEquals(text.match(/^pinnace_health_service_unhealthy_endpoints/gm)!.length, 201);
+  assertStringIncludes(text, 'pinnace_health_service_unhealthy_endpoints{service="other"} 100\n');
+  assertStringIncludes(text, "pinnace_health_withdrawn_endpoints 250\n");
+  await using unused = new Metrics(sources({ checks: () => undefined }));
+  assert(!(await unused.render()).includes("pinnace_health"));
 });
 
 Deno.test("metrics: exports labelled values in seconds and bytes", async () => {

@@ -57,7 +57,9 @@ const HEALTHY: Series = {
 const KINDS: Readonly<
   Record<Exclude<keyof typeof SEVERITIES, "sinkBehind" | "sourceDown">, [string, number]>
 > = {
+  checksBlocked: ["ChecksBlocked", 5],
   configIncomplete: ["ConfigIncomplete", 1],
+  failingOpen: ["FailingOpen", 1],
   held: ["Held", 0],
   notDurable: ["StoreFailing", 5],
   pinned: ["Pinned", 60],
@@ -101,6 +103,10 @@ const CASES: readonly Case[] = [
   },
   { series: { [CERTIFICATE]: outage(2 * WEEK, WEEK) }, fires: ["CertificateExpiring", 25, 89] },
   { series: { [CERTIFICATE]: outage(2 * WEEK, 0) }, fires: ["CertificateExpired", 20, 89] },
+  {
+    series: { pinnace_health_withdrawn_endpoints: outage(0, 1) },
+    fires: ["EndpointWithdrawn", 35, 89],
+  },
   { series: { [REFUSALS]: EVENT }, fires: ["SourceRejected", 20, 34] },
   // The first push of a new source is rejected, on an old process and then on a new one.
   { series: { [REFUSALS]: "_x20 1x80" }, fires: ["SourceRejected", 20, 34] },

@@ -51,7 +51,12 @@ Deno.test("prometheus: the rules and the dashboard work on an edge and a receive
   const listen = [{ address: `127.0.0.1:${freePort()}`, tls }];
   const { config, dialled } = receiving("127.0.0.1", {}, { listen });
   await using receiver = await Pinnace.start(config);
-  const services = Array.from({ length: 20 }, (_, n) => simple(`s${n}`));
+  const [host, adminPort] = receiver.admin.split(":");
+  const checked = {
+    ...{ name: "checked", ports: [`${adminPort}/HTTP`], endpoints: [host] },
+    healthCheck: { tcp: true, interval: "1s", unhealthyAfter: 100 },
+  };
+  const services = [checked, ...Array.from({ length: 20 }, (_, n) => simple(`s${n}`))];
   await using edge = await Pinnace.start(edgeConfig("fra", dialled, services));
   const port = freePort();
   await using prometheus = await startPrometheus(folder.path, port, [edge.admin, receiver.admin]);

@@ -73,7 +73,7 @@ export class ModelSink {
   }
 
   /** Receives and answers all pending pushes. */
-  follow(rollout: Rollout): void {
+  follow(rollout: Pick<Rollout, "of"> & Partial<Pick<Rollout, "refused">>): void {
     const whole = rollout.of(this.wave)!;
     const { snapshot, step } = this.#membership.shouldOmitParked(whole) ? whole.unparked! : whole;
     this.#machine.retarget(snapshot);
@@ -85,7 +85,7 @@ export class ModelSink {
       this.#sendRequest(push.nonce, isNack);
       if (isNack) {
         this.#membership.recordNack(step);
-        rollout.refused(this.member);
+        rollout.refused?.(this.member);
       } else if (text !== this.had.at(-1)) this.had.push(text);
     }
   }

@@ -5,6 +5,7 @@ import { MAX_NAMED } from "../../publish/guard.ts";
 import type { Consumer } from "../consumer.ts";
 import type { Status } from "../status.ts";
 import { diagram } from "./diagram.ts";
+import { healthOverview } from "./health.ts";
 import { changedNames, changeTable } from "./history.ts";
 import { lackingServices } from "./holders.ts";
 import {
@@ -56,6 +57,7 @@ export function overviewPage(input: PageInput): Page {
         rest.length > 0 && html`<details>${others}</details>`,
       ),
       section("Delivery", diagram(input)),
+      healthOverview(input),
       rolloutSection(input.status.rollout),
       section(
         "Latest changes",

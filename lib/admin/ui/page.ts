@@ -13,7 +13,7 @@ export interface PageInput {
   /** The snapshots that the waves are served, by ID. */
   readonly waveSnapshots: ReadonlyMap<string, Snapshot>;
   readonly consumers: readonly Consumer[];
-  readonly sources: Pick<AdminSources, "events" | "snapshots" | "rollout">;
+  readonly sources: Pick<AdminSources, "events" | "snapshots" | "rollout" | "checks">;
   readonly query: Readonly<Record<string, string>>;
   /** Milliseconds since the epoch. */
   readonly now: number;
@@ -68,7 +68,11 @@ export function searchForm(page: string, label: string, { q = "" }: PageInput["q
 /** Explains, during a pin, that a page does not show the published snapshot. */
 export function pinNote({ rollout: { pin } }: Status): Content {
   return pin &&
-    note(["This is the pinned snapshot ", code(pin.snapshot), ". Later changes are not served."]);
+    note([
+      "This is the pinned snapshot ",
+      code(pin.snapshot),
+      ". Later changes are not served, apart from health and registry instances.",
+    ]);
 }
 
 export interface PagedList<Item> {

@@ -182,6 +182,7 @@ function* certificateProblems({ status, now }: PageInput): Iterable<Problem> {
 const SEVERE_ALERTS = [
   "held",
   "configIncomplete",
+  "failingOpen",
   "waveStopped",
   "storeUnwritable",
   "restoreFailed",
@@ -197,7 +198,9 @@ function alertProblem(alert: Status["alerts"][number], status: Status): Problem 
     : alert.message.replaceAll(`\`${action.command}\``, () => action.command)
       .replaceAll(`run: ${action.command}`, () => `run ${action.command}`)
       .replaceAll(action.command, "the command below");
-  return { tone, title, reason, since: alert.since, removes: alert.resources, action };
+  const { kind, subject: name, since, resources: removes } = alert;
+  const link = kind === "failingOpen" && name !== undefined && { more: href("service", { name }) };
+  return { tone, title, reason, since, removes, action, ...link };
 }
 
 function actionFor(

@@ -4,6 +4,9 @@ import { secureHeaders } from "hono/secure-headers";
 import { errorMessage } from "../../base/error_message.ts";
 import { Semaphore } from "../../base/semaphore.ts";
 import { type Slices, systemSlices } from "../../base/slices.ts";
+import { entriesOf } from "../../rollout/overlay.ts";
+import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
+import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { UI_PATH } from "../authorization.ts";
 import type { AdminSources } from "../sources.ts";
 import { changePage } from "./change.ts";
@@ -105,7 +108,9 @@ async function inputOf(
   const ids = published ? [pin?.snapshot ?? [], waves.map((one) => one.snapshot)].flat() : [];
   for (const id of ids) {
     const found = waveSnapshots.get(id) ?? await sources.rollout.find(id);
-    if (typeof found !== "string") waveSnapshots.set(id, found);
+    if (typeof found !== "string") {
+      waveSnapshots.set(id, withInstances(found, sources.served?.(id)));
+    }
   }
   return {
     status,
@@ -117,6 +122,20 @@ async function inputOf(
     now: Date.now(),
     sliced: (work) => slices.finish(work),
   };
+}
+
+/**
+ * Returns a wave's snapshot with the registry instances that its peers get. Unhealthy endpoints
+ * stay in it, because the pages show them with their state.
+ */
+function withInstances(snapshot: Snapshot, served: Snapshot | undefined): Snapshot {
+  if (served === undefined) return snapshot;
+  const entries = entriesOf(snapshot);
+  const live = entriesOf(served).diff(entries).changed
+    .filter(({ name }) => snapshot.services.get(name) === undefined);
+  if (live.length === 0) return snapshot;
+  const collections = new Map(snapshot.collections).set(SERVICE_ENTRY, entries.patch(live, []));
+  return { ...snapshot, collections };
 }
 
 function notFound(): Page {

@@ -4,6 +4,7 @@ import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { readWorkloadLabels } from "../../wire/entry_head.ts";
 import { selects, type Service } from "./changed_services.ts";
 import { findingTable } from "./findings.ts";
+import { healthSection } from "./health.ts";
 import { changeTable } from "./history.ts";
 import { holdersOf, type Holding, holdingOf } from "./holders.ts";
 import {
@@ -46,7 +47,9 @@ export async function servicePage(input: PageInput): Promise<Page> {
   const spec = specOf(entry);
   const findings = status.findings.filter(({ subject }) => subject === name).slice(0, PAGE_SIZE);
   const endpoints = await sliced(endpointsOf(name, spec ?? {}, snapshot));
-  const isLocal = snapshot.origins?.get("ServiceEntry")?.get(name) === undefined;
+  const checks = input.sources.checks?.(name) ?? [];
+  const isLive = checks.length > 0 ||
+    snapshot.origins?.get("ServiceEntry")?.get(name) !== undefined;
   return {
     title: name,
     content: [
@@ -56,10 +59,11 @@ export async function servicePage(input: PageInput): Promise<Page> {
       definition(spec ?? {}, originOf(snapshot, name)),
       action({
         purpose: "See what each client type receives",
-        command: configCommand(status, "explain", name, ...(isLocal ? [] : ["--running"])),
+        command: configCommand(status, "explain", name, ...(isLive ? ["--running"] : [])),
       }),
       findings.length > 0 && section("Findings", findingTable(findings, status)),
       section("Who has it", await sliced(holders({ entry, spec }, input))),
+      healthSection(checks, input),
       section("Endpoints", endpointList(endpoints, query)),
       changesOf([name, ...endpoints.flatMap(({ workload }) => workload ?? [])], input),
     ],

@@ -2,6 +2,7 @@
 import type { Resource } from "../../model/resource.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { Service } from "./changed_services.ts";
+import { unhealthyDetail } from "./health.ts";
 import { HAS_IT, holdersOf, holdingOf } from "./holders.ts";
 import { badge, commas, type Content, count, detail, html, note, table } from "./markup.ts";
 import { type Page, paged, type PageInput, pinNote, searchFor, searchForm } from "./page.ts";
@@ -76,7 +77,7 @@ function* rowsOf(
     return [
       [serviceLink(name), detail(commas(spec.hosts ?? [], 2))],
       commas(portsOf(spec), 3),
-      endpointsCell(row.spec),
+      [endpointsCell(row.spec), unhealthyDetail(input.sources.checks?.(name) ?? [])],
       originOf(snapshot, name),
       holdersCell(row),
     ];

@@ -5,6 +5,7 @@ import { snapshotOf } from "../config_snapshot.ts";
 import { SideError } from "../diff/side.ts";
 import { EXIT } from "../exit.ts";
 import { findService, knownServices } from "./find.ts";
+import { withHealth } from "./health.ts";
 import { type RunningState, withRunning } from "./running.ts";
 import { explainService } from "./service.ts";
 import { explanationLines } from "./text.ts";
@@ -61,12 +62,19 @@ export async function explain(
     await err.write(`error: ${escapeControls(found)}\n${remarks}`);
     return EXIT.failure;
   }
-  const explained = explainService(found, {
+  let explained = explainService(found, {
     read,
     snapshot,
     remote,
     kinds: as === undefined ? CLIENT_KINDS : [as],
   });
+  try {
+    if (running !== undefined) explained = await withHealth(explained, found.service, running);
+  } catch (error) {
+    if (!(error instanceof AdminError)) throw error;
+    await err.write(errorText(error));
+    return EXIT.failure;
+  }
   const text = format === "json"
     ? safeJson(explained, 2)
     : explanationLines(explained, out.colours).join("\n");

@@ -1,5 +1,6 @@
 /** Output schema of `pinnace explain`. docs/api/explain.schema.json is generated from it. */
 import * as z from "zod";
+import { endpointHealthSchema } from "../../admin/checks_schema.ts";
 import { findingSchema } from "../../admin/status_schema.ts";
 
 const port = z.object({
@@ -16,7 +17,9 @@ const endpoint = z.object({
   locality: z.string().optional(),
   network: z.string().optional(),
   weight: z.int().optional(),
-  state: z.enum(["in service", "draining"]),
+  state: z.enum(["in service", "draining", "withdrawn"]).describe(
+    "`withdrawn` appears only with --running.",
+  ),
   why: z.string().optional().describe(
     "The reason that the endpoint has this state, if it is not obvious.",
   ),
@@ -88,6 +91,9 @@ export const explanationSchema = z.object({
   resolution: z.string(),
   selector: z.record(z.string(), z.string()).optional(),
   endpoints: z.array(endpoint),
+  health: z.array(endpointHealthSchema).optional().describe(
+    "With --running, the results of the service's health checks, if it has any.",
+  ),
   objects: z.array(object),
   traffic: z.array(rule).describe("The traffic rules for the service, in order of precedence."),
   exportTo: z.array(z.string()),

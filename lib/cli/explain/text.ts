@@ -1,5 +1,6 @@
 /** Formats an explanation as text. */
 import type { ViewKind } from "../../view/client_views.ts";
+import { HEALTH_COLUMNS, healthRow } from "../status/health.ts";
 import { clientLines, sinkLines } from "./client_text.ts";
 import type { Explanation } from "./schema.ts";
 import { escapeControls } from "../../base/display.ts";
@@ -13,6 +14,7 @@ export function explanationLines(explained: Explanation, colours: boolean): read
   const layout = { colours };
   const sections: readonly (readonly [string, readonly string[]])[] = [
     ["ENDPOINTS", endpointLines(explained, layout)],
+    ["HEALTH", healthLines(explained, layout)],
     ["ISTIO OBJECTS", objectLines(explained, layout)],
     ["VISIBLE TO", audienceLines(explained, styled)],
     ["FINDINGS", findingLines(explained, styled)],
@@ -79,6 +81,12 @@ function endpointLines({ endpoints }: Explanation, layout: { colours: boolean })
     cell(stateText(one), one.why === undefined ? "plain" : "warn"),
   ]);
   return tableLines(ENDPOINT_COLUMNS, rows, layout);
+}
+
+function healthLines({ health }: Explanation, layout: { colours: boolean }): string[] {
+  if (health === undefined) return [];
+  const rows = health.map((one) => healthRow(one, Date.now()).slice(1));
+  return tableLines(HEALTH_COLUMNS.slice(1), rows, layout);
 }
 
 function pairs(map: Readonly<Record<string, string | number>>): string {

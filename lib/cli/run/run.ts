@@ -11,6 +11,7 @@ import { monotonicClock } from "../../base/clock.ts";
 import { RolloutStore } from "../../rollout/rollout_store.ts";
 import { ConfigRecordStore, type StoredConfigRecord } from "../../store/config_record.ts";
 import { disk } from "../../store/file_system.ts";
+import { HealthFile } from "../../store/health_file.ts";
 import { resourceCount } from "../../snapshot/snapshot.ts";
 import { type OpenedStore, openStore } from "../../store/open_store.ts";
 import { type SnapshotStore, StoreError } from "../../store/store.ts";
@@ -67,6 +68,7 @@ interface Stores extends AsyncDisposable {
   readonly snapshots: SnapshotStore;
   readonly sources: SourceStore;
   readonly rollouts: RolloutStore;
+  readonly health: HealthFile;
   readonly record: StoredConfigRecord | undefined;
   readonly records: ConfigRecordStore;
   readonly warmup: WarmupMarker;
@@ -98,15 +100,18 @@ async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
     await openSourceStore(place, { files, durable, onFinding, mayWrite }),
   );
   const rollouts = new RolloutStore(place, { files, now: Date.now, onFinding, mayWrite });
+  const health = new HealthFile(place, { files, onFinding, mayWrite });
   const records = new ConfigRecordStore(place, files, mayWrite);
   const warmup = new WarmupMarker(place, { files, onFinding, mayWrite });
   if (record?.copied) await warmup.save([]); // peers may have newer data than a backup
-  opening.use(watchStore(place, { snapshots, others: [sources, records, rollouts, warmup], log }));
+  const others = [sources, records, rollouts, health, warmup];
+  opening.use(watchStore(place, { snapshots, others, log }));
   const opened = opening.move();
   return {
     snapshots: snapshots.store,
     sources,
     rollouts,
+    health,
     record,
     records,
     warmup,

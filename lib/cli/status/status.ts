@@ -120,7 +120,10 @@ function changeKeyOf(status: Status): string {
     ...rest,
     links: links.map(({ address, state, lastError }) => [address, state === "up", lastError]),
   }));
-  return JSON.stringify({ ...status, peers, sinks });
+  const endpoints = status.health?.endpoints.map((one) => (
+    { ...one, failures: one.failures > 0, lastErrorAt: undefined, dampedUntil: undefined }
+  ));
+  return JSON.stringify({ ...status, peers, sinks, health: { ...status.health, endpoints } });
 }
 
 interface Answer {

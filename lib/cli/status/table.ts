@@ -3,6 +3,7 @@ import { EXPIRY_WARNING_MS } from "../../admin/thresholds.ts";
 import type { Status } from "../../admin/status.ts";
 import { formatCauses } from "../../model/cause.ts";
 import { configLine, FINDING_COLUMNS, findingRows, runtimeLine } from "./findings.ts";
+import { HEALTH_COLUMNS, healthLine, healthRow } from "./health.ts";
 import { peerLines } from "./peers.ts";
 import { type Section, sectionLines } from "./sections.ts";
 import { summarizeNames } from "../../rollout/rollout_status.ts";
@@ -38,8 +39,10 @@ const ROTATION_MS = 4000;
 /** Formats the status to fit within the layout's `width` and `rows`. */
 export function statusLines(status: Status, layout: StatusLayout): string[] {
   const findings = findingRows(status.findings, layout.verbose);
+  const failing = status.health?.endpoints.map((one) => healthRow(one, layout.now)) ?? [];
   const sections: readonly Section[] = [
     { title: "FINDINGS", ...section(FINDING_COLUMNS, findings, layout) },
+    { title: "HEALTH", ...section(HEALTH_COLUMNS, failing, layout) },
     { title: "WAVES", ...section(WAVE_COLUMNS, waveRows(status.rollout), layout) },
     { title: "PEERS", ...peerLines(status.peers, layout) },
     { title: "SINKS", ...section(SINK_COLUMNS, sinkRows(status, layout), layout) },
@@ -101,6 +104,7 @@ function headLines(status: Status, layout: StatusLayout): string[] {
     snapshotLine(status, layout),
     ...(status.withheld ?? []).map(({ message }) => [cell("not serving", "warn"), `: ${message}`]),
     configLine(status, reload && `configuration loaded ${age(reload.at, layout)} ago`),
+    healthLine(status.health),
     runtimeLine(findings, layout.verbose),
     ...alerts.map(({ kind, since, message }) => [
       cell(`alert: ${kind}`, "bad"),

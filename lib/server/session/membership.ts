@@ -17,6 +17,14 @@ export interface DesiredState {
 /** The last step that a stream fully answered, and its NACK, if any. */
 export type AckState = Pick<Member, "answered" | "refusal">;
 
+/** Whether a peer with this NACK would miss more than the parked changes if it were sent them. */
+export function needsUnparked(
+  { hasParkedEndpoints }: Publication,
+  refusal: { readonly total: boolean } | undefined,
+): boolean {
+  return refusal !== undefined && (refusal.total || hasParkedEndpoints === true);
+}
+
 const NO_ACKS: AckState = { answered: 0 };
 
 /** Holds the {@link AckState} of one stream. It is computed only on demand or on a NACK. */
@@ -46,9 +54,9 @@ export class Membership {
    * omits parked changes. A peer that connects while a change is parked, and rejects the whole push
    * because of it, would otherwise have no resources and could not test later changes.
    */
-  shouldOmitParked({ unparked }: Pick<Publication, "unparked"> = {}): boolean {
-    const withoutParked = unparked !== undefined &&
-      (this.#withoutParked || this.#answers().refusal?.total === true);
+  shouldOmitParked(publication?: Publication): boolean {
+    const withoutParked = publication?.unparked !== undefined &&
+      (this.#withoutParked || needsUnparked(publication, this.#answers().refusal));
     // Earlier ACKs were for the other variant.
     if (withoutParked !== this.#withoutParked) this.#desired = undefined;
     return this.#withoutParked = withoutParked;

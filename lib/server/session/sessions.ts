@@ -4,6 +4,7 @@ import { WITHHELD_HEADER } from "../../model/stream_headers.ts";
 import type { ClientKind, SinkSettings } from "../../model/settings.ts";
 import type { StreamMachine } from "../../protocol/stream.ts";
 import type { Clock } from "../../base/clock.ts";
+import type { Publication } from "../../snapshot/cache.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { type PeerFacts, sinkFacts } from "../../model/peer_rules.ts";
 import type { Message } from "../../wire/compose.ts";
@@ -128,18 +129,18 @@ export class Sessions implements Disposable {
   }
 
   /**
-   * Returns the wave and the desired state of a sink that has no stream. With `omitParked`, the
-   * state leaves out parked changes. There is no state before the first publication or while
+   * Returns the wave and the desired state of a sink that has no stream. If `omitParked` agrees,
+   * the state leaves out parked changes. There is no state before the first publication or while
    * withholding.
    */
   assignSink(
     { name, wave: configured }: Pick<SinkSettings, "name" | "wave">,
-    omitParked: boolean,
+    omitParked: (publication: Publication) => boolean,
   ): { readonly wave: number; readonly withoutParked: boolean; readonly state?: DesiredState } {
     const assignment = this.#assignments.assign(sinkFacts(name), configured);
     const wave = assignment.wave ?? configured;
-    const withoutParked = omitParked &&
-      this.#assignments.of(wave).publication?.unparked !== undefined;
+    const { publication } = this.#assignments.of(wave);
+    const withoutParked = publication?.unparked !== undefined && omitParked(publication);
     const assignments = this.#assignments.of(wave, withoutParked);
     const view = this.withholding.active ? undefined : assignments.snapshotOf(assignment);
     if (view === undefined) return { wave, withoutParked };

@@ -49,13 +49,16 @@ export interface MeshRegistry {
 }
 
 /** Turns off the filters that only Istio's build of Envoy has. None of them routes. */
-const ISTIOD_ENV = { PILOT_ENABLE_METADATA_EXCHANGE: "false", PILOT_ENABLE_ALPN_FILTER: "false" };
+export const ISTIOD_ENV = {
+  PILOT_ENABLE_METADATA_EXCHANGE: "false",
+  PILOT_ENABLE_ALPN_FILTER: "false",
+};
 
 /** There is no agent to supply certificates. */
-const MESH = { enableAutoMtls: false };
+export const MESH = { enableAutoMtls: false };
 
 /** Without interception, the sidecar listens on 127.0.0.1 at the port of each service. */
-const SIDECAR = {
+export const SIDECAR = {
   id: "sidecar~127.0.0.1~web-1.default~default.svc.cluster.local",
   metadata: { NAMESPACE: "default", INTERCEPTION_MODE: "NONE", ISTIO_VERSION: "1.31.0" },
 };

@@ -1,0 +1,37 @@
+/** Schemas of `/api/v1/checks`, and of `health` in the status. */
+import * as z from "zod";
+import { time } from "./event_schema.ts";
+
+export const endpointHealthSchema = z.object({
+  service: z.string().describe("namespace/name."),
+  address: z.string().describe(
+    "The endpoint's address, or a host if the service has no endpoints.",
+  ),
+  port: z.int().describe("The port that is checked."),
+  check: z.string().describe("The kind of check, with its path or gRPC service."),
+  state: z.enum(["healthy", "unhealthy", "unknown"]).describe(
+    "An endpoint is unknown until it passes one check or fails enough. It is served meanwhile.",
+  ),
+  since: time,
+  withdrawn: z.boolean().describe("False for an unhealthy endpoint whose service fails open."),
+  failures: z.int().describe("Number of consecutive failed checks."),
+  lastError: z.string().optional().describe("Kept after a recovery."),
+  lastErrorAt: time.optional(),
+  dampedUntil: time.optional().describe("When a flapping endpoint that passes may return."),
+  blocked: z.string().optional().describe("Why Pinnace could not run the latest check."),
+});
+
+export const healthSummarySchema = z.object({
+  healthy: z.int(),
+  unhealthy: z.int(),
+  unknown: z.int(),
+  withdrawn: z.int(),
+  endpoints: z.array(endpointHealthSchema).describe(
+    "The first 100 endpoints that are unhealthy or did not pass their latest check.",
+  ),
+});
+
+export const checksSchema = z.object({ endpoints: z.array(endpointHealthSchema) });
+
+export type EndpointHealth = z.infer<typeof endpointHealthSchema>;
+export type HealthSummary = z.infer<typeof healthSummarySchema>;

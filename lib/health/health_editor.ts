@@ -1,0 +1,153 @@
+/**
+ * Withdraws unhealthy endpoints from the served snapshots. The monitor's results are collected
+ * briefly, saved, and only then served, so that a restart resumes with the state that peers have.
+ */
+import type { Clock } from "../base/clock.ts";
+import { SAVE_TIMEOUT } from "../publish/publisher_status.ts";
+import {
+  type EndpointEditor,
+  entriesOf,
+  type OverlayInput,
+  type ServiceEdit,
+} from "../rollout/overlay.ts";
+import type { Snapshot } from "../snapshot/snapshot.ts";
+import type { HealthFile } from "../store/health_file.ts";
+import { CheckedServices } from "./checked_services.ts";
+import type { Monitor } from "./monitor_types.ts";
+import { withdraw } from "./withdraw.ts";
+
+/** Milliseconds for which results are collected into one save and one push. */
+export const COLLECT = 50;
+
+/** Each save writes all unhealthy targets, so this many of them add a millisecond to the wait. */
+const TARGETS_PER_MS = 20;
+
+/** Milliseconds that a shutdown waits for the last save. */
+const CLOSE_TIMEOUT = 2000;
+
+export interface HealthEditorOptions {
+  readonly monitor: Monitor;
+  readonly file: Pick<HealthFile, "save">;
+  readonly clock: Clock;
+  /** Makes the overlay ask again about these services. */
+  readonly refresh: (names: Iterable<string>, changedAt: number) => void;
+  /** Called with the keys of the targets whose new state has just been served. */
+  readonly onServed: (keys: readonly string[]) => void;
+}
+
+export class HealthEditor implements EndpointEditor, AsyncDisposable {
+  readonly services: CheckedServices;
+  readonly #options: HealthEditorOptions;
+  /** When each target became unhealthy, as far as it is served. It trails the monitor by a save. */
+  readonly #unhealthy = new Map<string, number>();
+  readonly #ailing = new Set<string>();
+  readonly #closed = new AbortController();
+  #pending = new Set<string>();
+  /** When the first unsaved change happened. */
+  #unsavedSince: number | undefined;
+  #loop: Promise<void> | undefined;
+  #saving: Promise<void> | undefined;
+
+  constructor(options: HealthEditorOptions) {
+    this.#options = options;
+    this.services = new CheckedServices(options.monitor);
+  }
+
+  /** The services with an unhealthy endpoint in some version, in the order in which they got it. */
+  get ailing(): ReadonlySet<string> {
+    return this.#ailing;
+  }
+
+  /** Whether a target is unhealthy in the state that is served. */
+  isUnhealthy(key: string): boolean {
+    return this.#unhealthy.has(key);
+  }
+
+  /** Saves and then serves the monitor's state of these targets. */
+  changed(keys: Iterable<string>): void {
+    for (const key of keys) this.#pending.add(key);
+    this.#unsavedSince ??= this.#options.clock.now();
+    if (!this.#closed.signal.aborted) this.#loop ??= this.#run();
+  }
+
+  follow(input: OverlayInput, names: ReadonlySet<string>): void {
+    // A target that starts as unhealthy is withdrawn at once, or it would be served until the save.
+    const keys = this.services.update(input, names);
+    if (keys.filter((key) => this.#adopt(key, this.#sinceOf(key))).length > 0) this.changed([]);
+    for (const name of names) {
+      const isAiling = this.services.versionsOf(name).some(({ endpoints }) =>
+        endpoints.some(({ target }) => this.#unhealthy.has(target.key))
+      );
+      if (isAiling) this.#ailing.add(name);
+      else this.#ailing.delete(name);
+    }
+  }
+
+  edit(name: string, snapshot: Snapshot): ServiceEdit | undefined {
+    if (!this.#ailing.has(name)) return undefined;
+    const record = snapshot.services.get(name);
+    const service = this.services.versionsOf(name).find((one) => one.version === record?.version);
+    const failed = new Map<number, number>();
+    for (const { index, target } of service?.endpoints ?? []) {
+      const since = this.#unhealthy.get(target.key);
+      if (index !== undefined && since !== undefined) failed.set(index, since);
+    }
+    if (failed.size === 0) return undefined;
+    const { decision, edit } = withdraw(record!, entriesOf(snapshot).get(name), failed);
+    service!.decision = decision;
+    return edit;
+  }
+
+  /** Saves the results that are not saved yet, and serves no more. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#closed.abort();
+    await this.#loop;
+    if (this.#unsavedSince !== undefined || this.#saving) await this.#save(CLOSE_TIMEOUT);
+  }
+
+  async #run(): Promise<void> {
+    const { clock, refresh, onServed } = this.#options;
+    const { signal } = this.#closed;
+    do {
+      await clock.sleep(COLLECT + this.#unhealthy.size / TARGETS_PER_MS, signal);
+      if (signal.aborted) break;
+      const changedAt = this.#unsavedSince!;
+      const batch = Array.from(this.#pending, (key) => [key, this.#sinceOf(key)] as const);
+      this.#pending = new Set();
+      await this.#save(SAVE_TIMEOUT);
+      if (signal.aborted) break;
+      const keys = batch.filter(([key, since]) => this.#adopt(key, since)).map(([key]) => key);
+      const names = new Set(keys.flatMap((key) => [...this.services.usersOf(key)]));
+      if (names.size > 0) refresh(names, changedAt);
+      onServed(keys);
+    } while (this.#unsavedSince !== undefined);
+    this.#loop = undefined;
+  }
+
+  /** Saves the monitor's state, but waits at most `budget` milliseconds. */
+  async #save(budget: number): Promise<void> {
+    const { clock, file, monitor } = this.#options;
+    this.#unsavedSince = undefined;
+    const saving: Promise<void> = this.#saving = file.save(monitor.saved()).then(() => {
+      if (this.#saving === saving) this.#saving = undefined;
+    });
+    const done = new AbortController();
+    await Promise.race([saving, clock.sleep(budget, done.signal)]);
+    done.abort();
+  }
+
+  #sinceOf(key: string): number | undefined {
+    const health = this.#options.monitor.healthOf(key);
+    return health?.state === "unhealthy" ? health.since : undefined;
+  }
+
+  /** Makes this the served state of a target. Returns whether that changed it. */
+  #adopt(key: string, since: number | undefined): boolean {
+    if (since === undefined || this.services.usersOf(key).size === 0) {
+      return this.#unhealthy.delete(key);
+    }
+    const isNew = this.#unhealthy.get(key) !== since;
+    this.#unhealthy.set(key, since);
+    return isNew;
+  }
+}

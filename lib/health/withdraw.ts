@@ -1,0 +1,98 @@
+/** Removes unhealthy endpoints from a service's record and from its ServiceEntry. */
+import { canonicalJson } from "../base/canonical_json.ts";
+import { endpointsInService } from "../convert/drain.ts";
+import { encodeResource } from "../convert/encode_resource.ts";
+import { withFailoverLabels } from "../convert/failover.ts";
+import { dropLabels } from "../convert/labels.ts";
+import { completeServiceEntry } from "../convert/messages.ts";
+import { toServiceEntry } from "../convert/service_entry.ts";
+import { prioritiesOf } from "../model/in_service.ts";
+import type { Resource } from "../model/resource.ts";
+import type { Endpoint, Service, ServiceRecord } from "../model/service.ts";
+import type { ServiceEdit } from "../rollout/overlay.ts";
+import { onAllPorts, toEndpoint } from "../view/service_of_entry.ts";
+import { type DecodedEntry, decodeEntry } from "../wire/decode_entry.ts";
+import { contentHash } from "../wire/hash.ts";
+import { serviceEntryCodec, type WorkloadEntry } from "../wire/messages.ts";
+import { decide, type Decision } from "./fail_open.ts";
+
+export interface Withdrawal {
+  readonly decision: Decision;
+  readonly edit: ServiceEdit | undefined;
+}
+
+/** Records come from the store or the loader, which have already validated them. */
+export function parseRecord({ bytes }: Resource): ServiceRecord {
+  return JSON.parse(new TextDecoder().decode(bytes));
+}
+
+/** `failed` is as for {@link decide}. `entry` is absent if another source's service hides it. */
+export function withdraw(
+  record: Resource,
+  entry: Resource | undefined,
+  failed: ReadonlyMap<number, number>,
+): Withdrawal {
+  const { file, service } = parseRecord(record);
+  const decoded = entry && decodeEntry(entry);
+  // Endpoints that were merged in from other sources are not checked, but they do take traffic.
+  const own = new Set(service.endpoints.map(({ address }) => address));
+  const merged = (decoded?.entry.endpoints ?? []).filter(({ address }) => !own.has(address))
+    .map((one) => onAllPorts(toEndpoint(one), service.ports));
+  const decision = decide({ ...service, endpoints: [...service.endpoints, ...merged] }, failed);
+  if (decision.withdrawn.size === 0) return { decision, edit: undefined };
+  const endpoints = service.endpoints.filter((_, index) => !decision.withdrawn.has(index))
+    .map((one) => decision.ignoresDrain ? withoutDrain(one) : one);
+  const json = JSON.stringify({ file, service: { ...service, endpoints } });
+  const bytes = new TextEncoder().encode(json);
+  const edit = {
+    record: { name: record.name, version: contentHash([json]), bytes },
+    entry: decoded && editEntry(decoded, service, endpoints),
+  };
+  return { decision, edit };
+}
+
+function withoutDrain({ drain: _, ...endpoint }: Endpoint): Endpoint {
+  return endpoint;
+}
+
+/**
+ * Edits the entry instead of converting the service again, which would lose merged endpoints and
+ * renumber the failover labels that its DestinationRule refers to.
+ */
+function editEntry(
+  { entry, labels, annotations, createTime }: DecodedEntry,
+  service: Service,
+  remaining: readonly Endpoint[],
+): Resource | undefined {
+  const keysOf = (some: readonly Endpoint[]) => messagesOf(service, some).map(keyOf);
+  const before = endpointsInService(service).endpoints;
+  const after = endpointsInService({ ...service, endpoints: remaining }).endpoints;
+  const [had, afterKeys] = [new Set(keysOf(before)), keysOf(after)];
+  const gone = had.difference(new Set(afterKeys));
+  const undrained = after.filter((_, index) => !had.has(afterKeys[index]!))
+    .map((one) => withLabelsAmong(one, before, service));
+  const endpoints = [
+    ...entry.endpoints.filter((one) => !gone.has(keyOf(one))),
+    ...messagesOf(service, undrained),
+  ];
+  if (endpoints.length === 0) return undefined; // the entry is another source's
+  const { name, namespace } = service;
+  const body = serviceEntryCodec.pack({ ...entry, endpoints });
+  return encodeResource({ name, namespace, labels, annotations }, body, createTime);
+}
+
+function messagesOf(service: Service, endpoints: readonly Endpoint[]): readonly WorkloadEntry[] {
+  const clean = dropLabels({ ...service, endpoints }).service;
+  return completeServiceEntry(toServiceEntry(clean)).endpoints;
+}
+
+function keyOf({ address, ports, network }: WorkloadEntry): string {
+  return `${address} ${network} ${canonicalJson(ports)}`;
+}
+
+/** Gives an endpoint the failover labels of its rank among those that were converted without it. */
+function withLabelsAmong(one: Endpoint, others: readonly Endpoint[], service: Service): Endpoint {
+  const [own, ...ranks] = prioritiesOf([one, ...others], service.failover);
+  const notPreferred = others.filter((_, index) => ranks[index]! >= own!);
+  return withFailoverLabels([one, ...notPreferred], service)[0]!;
+}

@@ -1,0 +1,221 @@
+/**
+ * Lays the live state of endpoints over the snapshots that the rollout gives to the waves. The
+ * result keeps the ID and the step of each snapshot, so the rollout and the history never see it.
+ * The work of an update is proportional to the services that it concerns.
+ */
+import type { Resource } from "../model/resource.ts";
+import type { Publication, SnapshotCache } from "../snapshot/cache.ts";
+import type { Collection } from "../snapshot/collection.ts";
+import { SERVICE_ENTRY } from "../snapshot/instances.ts";
+import { NO_ORIGINS, type Snapshot } from "../snapshot/snapshot.ts";
+import type { Rollout } from "./rollout.ts";
+
+/** Replacements for the ServiceEntry and the record of a service. */
+export interface ServiceEdit {
+  readonly entry?: Resource | undefined;
+  readonly record?: Resource | undefined;
+}
+
+/** The snapshots that an overlay works on. */
+export interface OverlayInput {
+  readonly newest: Snapshot;
+  /** The snapshots that the rollout gives to the waves. */
+  readonly served: readonly Snapshot[];
+}
+
+/** A supplier of live endpoints. */
+export interface EndpointEditor {
+  /** Receives each new input before any `edit`. `names` are the services that may have changed. */
+  follow(input: OverlayInput, names: ReadonlySet<string>): void;
+  /** Returns the replacements for a service of one of the served snapshots, if it needs any. */
+  edit(name: string, snapshot: Snapshot): ServiceEdit | undefined;
+}
+
+export interface OverlayOptions {
+  readonly rollout: Pick<Rollout, "of" | "waves" | "subscribe">;
+  readonly cache: Pick<SnapshotCache, "current">;
+  /** The first editor that has an edit for a service decides. */
+  readonly editors: readonly EndpointEditor[];
+}
+
+/** One publication of the rollout, and its edited form. */
+interface Lane {
+  readonly given: Publication;
+  readonly served: Publication;
+}
+
+/** Provides each wave's publication. Create it before the first publication. */
+export class Overlay {
+  readonly #options: OverlayOptions;
+  readonly #subscribers = new Set<() => void>();
+  /** Keyed by wave. The key `-wave` holds the variant without parked changes. */
+  #lanes = new Map<number, Lane>();
+  #newest: Snapshot | undefined;
+
+  constructor(options: OverlayOptions) {
+    this.#options = options;
+    options.rollout.subscribe(() => this.refresh([], options.cache.current!.changedAt));
+  }
+
+  /** Returns the publication for a wave, or undefined if the rollout has none. */
+  of(wave: number): Publication | undefined {
+    return this.#lanes.get(wave)?.served;
+  }
+
+  /** Returns the edited form of the snapshot with this ID, if a wave is served it. */
+  find(id: string): Snapshot | undefined {
+    return this.#lanes.values().find(({ given }) => given.snapshot.id === id)?.served.snapshot;
+  }
+
+  /** Calls `changed`, which must not throw, when {@link of} may have changed, until disposed. */
+  subscribe(changed: () => void): Disposable {
+    this.#subscribers.add(changed);
+    return { [Symbol.dispose]: () => void this.#subscribers.delete(changed) };
+  }
+
+  /**
+   * Follows the rollout, and asks the editors again about the services in `stale`. `changedAt` is
+   * when their endpoints changed, in milliseconds since the epoch.
+   */
+  refresh(stale: Iterable<string>, changedAt: number): void {
+    const given = this.#given();
+    const newest = this.#options.cache.current!.snapshot;
+    const before = this.#lanes;
+    const names = this.#changedNames(given, newest);
+    for (const name of stale) names.add(name);
+    const input = { newest, served: Array.from(given.values(), ({ snapshot }) => snapshot) };
+    for (const editor of this.#options.editors) editor.follow(input, names);
+    const edited = new Map<Snapshot, Snapshot>();
+    const lanes = new Map<number, Lane>();
+    for (const [key, publication] of given) {
+      const snapshot = edited.get(publication.snapshot) ??
+        this.#edit(publication.snapshot, before.get(key) ?? before.get(1), names);
+      edited.set(publication.snapshot, snapshot);
+      const parts = { snapshot, unparked: key > 0 ? lanes.get(-key) : undefined, changedAt };
+      lanes.set(key, nextLane(before.get(key), publication, parts));
+    }
+    this.#newest = newest;
+    this.#lanes = lanes;
+    const isSame = lanes.size === before.size &&
+      lanes.entries().every(([key, lane]) => lane === before.get(key));
+    if (!isSame) { for (const changed of [...this.#subscribers]) changed(); }
+  }
+
+  /** Returns the rollout's publications, each after its variant without parked changes. */
+  #given(): Map<number, Publication> {
+    const { rollout } = this.#options;
+    const given = new Map<number, Publication>();
+    for (const wave of rollout.waves) {
+      const publication = rollout.of(wave)!;
+      if (publication.unparked) given.set(-wave, publication.unparked);
+      given.set(wave, publication);
+    }
+    return given;
+  }
+
+  /** A lane that appears or disappears is compared with wave 1, which always exists. */
+  #changedNames(given: ReadonlyMap<number, Publication>, newest: Snapshot): Set<string> {
+    const names = new Set<string>();
+    const before = this.#lanes;
+    addChanges(names, this.#newest, newest);
+    for (const key of new Set([...given.keys(), ...before.keys()])) {
+      const from = (before.get(key) ?? before.get(1))?.given.snapshot ?? newest;
+      const to = (given.get(key) ?? given.get(1))!.snapshot;
+      if (from !== this.#newest || to !== newest) addChanges(names, from, to);
+    }
+    return names;
+  }
+
+  /** Returns `given` with all edits, by updating `names` in the lane's previous result. */
+  #edit(given: Snapshot, lane: Lane | undefined, names: ReadonlySet<string>): Snapshot {
+    const edits = new Map<string, ServiceEdit>();
+    for (const name of names) {
+      for (const editor of this.#options.editors) {
+        const edit = editor.edit(name, given);
+        if (edit === undefined) continue;
+        edits.set(name, edit);
+        break;
+      }
+    }
+    const previous = lane?.served.snapshot === lane?.given.snapshot ? undefined : lane;
+    const update = (part: (snapshot: Snapshot) => Collection, field: keyof ServiceEdit) => {
+      const plain = part(given);
+      const replaced = Array.from(edits.values(), (edit) => edit[field] ?? []).flat();
+      if (previous === undefined) return replaced.length === 0 ? plain : plain.patch(replaced, []);
+      const reset = Array.from(names, (name) => plain.get(name) ?? []).flat();
+      const next = part(previous.served.snapshot).patch([...reset, ...replaced], names);
+      return next.version === plain.version ? plain : next;
+    };
+    const entries = update(entriesOf, "entry");
+    const services = update(({ services }) => services, "record");
+    if (entries === entriesOf(given) && services === given.services) return given;
+    const last = previous?.given.snapshot === given ? previous.served.snapshot : undefined;
+    if (last && entries === entriesOf(last) && services === last.services) return last;
+    const collections = new Map(given.collections).set(SERVICE_ENTRY, entries);
+    return { ...given, collections, services };
+  }
+}
+
+export function entriesOf({ collections }: Snapshot): Collection {
+  return collections.get(SERVICE_ENTRY)!;
+}
+
+interface LaneParts {
+  readonly snapshot: Snapshot;
+  readonly unparked: Lane | undefined;
+  readonly changedAt: number;
+}
+
+/** Returns `before` itself if peers have nothing new to get. */
+function nextLane(before: Lane | undefined, given: Publication, parts: LaneParts): Lane {
+  const { snapshot, unparked } = parts;
+  const { served: last } = before ?? {};
+  if (before?.given === given && last!.snapshot === snapshot) {
+    if (last!.unparked === unparked?.served) return before;
+  }
+  // Without a new step, only live endpoints can have changed, and their latency starts later.
+  const isSameStep = last !== undefined && last.step === given.step;
+  const liveAt = isSameStep && entriesOf(last.snapshot) !== entriesOf(snapshot)
+    ? parts.changedAt
+    : isSameStep
+    ? last.changedAt
+    : -Infinity;
+  const served: Publication = {
+    ...given,
+    snapshot,
+    changedAt: Math.max(given.changedAt, liveAt),
+    ...(unparked && { unparked: unparked.served }),
+    ...(unparked && editsParked(given.snapshot, unparked) && { hasParkedEndpoints: true }),
+  };
+  return { given, served };
+}
+
+/** Whether a service that differs from its parked version in `whole` has an edit. */
+function editsParked(whole: Snapshot, { given, served }: Lane): boolean {
+  const [plain, edited] = [entriesOf(given.snapshot), entriesOf(served.snapshot)];
+  return plain !== edited &&
+    plain.diff(entriesOf(whole)).changed.some(({ name, version }) =>
+      edited.get(name)?.version !== version
+    );
+}
+
+/** Adds the services whose ServiceEntry, record or source differs. Without `from`, all local ones. */
+function addChanges(names: Set<string>, from: Snapshot | undefined, to: Snapshot): void {
+  if (from === to) return;
+  if (from === undefined) {
+    for (const { name } of to.services) names.add(name);
+    return;
+  }
+  for (const part of PARTS) {
+    if (part(from) === part(to)) continue;
+    const { changed, removed } = part(to).diff(part(from));
+    for (const { name } of changed) names.add(name);
+    for (const name of removed) names.add(name);
+  }
+}
+
+const PARTS: readonly ((snapshot: Snapshot) => Collection)[] = [
+  entriesOf,
+  ({ services }) => services,
+  ({ origins }) => origins?.get(SERVICE_ENTRY) ?? NO_ORIGINS,
+];

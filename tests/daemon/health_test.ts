@@ -1,0 +1,48 @@
+import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { statusSchema } from "../../lib/admin/status_schema.ts";
+import { explanationSchema } from "../../lib/cli/explain/schema.ts";
+import { pinnace } from "../cli/command.ts";
+import { freePort } from "../interop/lib/ports.ts";
+import { Peer, PEER_PROTOCOLS } from "./peer.ts";
+import { quickLaunch, Running } from "./running.ts";
+
+Deno.test("health: a dead endpoint is withdrawn, reported, and stays out over a restart", async () => {
+  const port = freePort();
+  const config = `services:
+  - name: a
+    ports: [${port}]
+    endpoints: [127.0.0.2, 127.0.0.3]
+    healthCheck: { tcp: true, interval: 200ms, unhealthyAfter: 1, healthyAfter: 1 }`;
+  using _live = Deno.listen({ hostname: "127.0.0.2", port });
+  await using running = await Running.start(await quickLaunch(), config);
+  const flags = ["--config", running.config];
+  {
+    using peer = await Peer.open(running.address, PEER_PROTOCOLS.mcp);
+    await peer.holds({ "default/a": ["127.0.0.2"] });
+    assertEquals((await pinnace("status", "--wait", ...flags)).code, 0);
+  }
+  await running.logged(/endpoint is unhealthy.*127\.0\.0\.3.*connection refused/);
+  const { health, events } = statusSchema.parse(await running.status());
+  assertEquals([health!.withdrawn, events.length], [1, 1]);
+
+  const row = /127\.0\.0\.3:\d+ +tcp +unhealthy, withdrawn .*connection refused/;
+  assertMatch((await pinnace("status", ...flags)).stdout, row);
+  const explain = ["explain", running.config, "a", "--running", "--as", "istio"];
+  assertMatch((await pinnace(...explain)).stdout, row);
+  const json = JSON.parse((await pinnace(...explain, "--format", "json")).stdout);
+  const { endpoints } = explanationSchema.parse(json);
+  assertEquals(endpoints.map(({ state }) => state), ["in service", "withdrawn"]);
+  assertStringIncludes((await running.get("/metrics")).text, "health_withdrawn_endpoints 1\n");
+  for (const page of ["", "service?name=default/a"]) {
+    assertMatch((await running.get(`/ui/${page}`)).text, /Unhealthy, withdrawn[^]*refused/);
+  }
+  assertStringIncludes((await running.get("/ui/services")).text, "1 of 2 unhealthy");
+
+  await running.end("SIGTERM");
+  await running.run();
+  using peer = await Peer.open(running.address, PEER_PROTOCOLS.delta);
+  await running.process.expect("the peer has a response", () => peer.held.size > 0);
+  assert(!peer.held.get("default/a")!.includes("127.0.0.3"));
+  using _back = Deno.listen({ hostname: "127.0.0.3", port });
+  await peer.holds({ "default/a": ["127.0.0.2", "127.0.0.3"] });
+});

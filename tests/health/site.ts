@@ -1,0 +1,200 @@
+/** A rollout with its overlay and health checks, on a fake clock, network and disk. */
+import { convertService } from "../../lib/convert/convert.ts";
+import { HealthChecks } from "../../lib/health/health_checks.ts";
+import { HealthMonitor } from "../../lib/health/monitor.ts";
+import { CANNOT_CONNECT, failed, PASSED } from "../../lib/health/probe/result.ts";
+import { parseRecord } from "../../lib/health/withdraw.ts";
+import { Log } from "../../lib/log/log.ts";
+import type { HealthCheck } from "../../lib/model/health_check.ts";
+import type { Endpoint, Service } from "../../lib/model/service.ts";
+import type { Settings } from "../../lib/model/settings.ts";
+import type { Member } from "../../lib/rollout/member.ts";
+import { NewestInstances } from "../../lib/rollout/newest_instances.ts";
+import { entriesOf, Overlay } from "../../lib/rollout/overlay.ts";
+import type { Rollout } from "../../lib/rollout/rollout.ts";
+import { RolloutStore } from "../../lib/rollout/rollout_store.ts";
+import { SnapshotCache } from "../../lib/snapshot/cache.ts";
+import {
+  emptySnapshot,
+  makeSnapshot,
+  NO_ORIGINS,
+  type Snapshot,
+} from "../../lib/snapshot/snapshot.ts";
+import { makeFolders } from "../../lib/store/file_system.ts";
+import { HealthFile } from "../../lib/store/health_file.ts";
+import { MemoryStore } from "../../lib/store/memory_store.ts";
+import { decodeEntry } from "../../lib/wire/decode_entry.ts";
+import { FakeClock } from "../base/fake_clock.ts";
+import { rolloutOn } from "../rollout/site.ts";
+import { resource, SETTINGS } from "../snapshot/snapshots.ts";
+import { SimulatedDisk } from "../store/simulated_disk.ts";
+
+export const CHECK: HealthCheck = {
+  ...{ kind: "tcp", port: "http" },
+  ...{ interval: 1000, timeout: 100, unhealthyAfter: 3, healthyAfter: 1 },
+};
+
+/** Milliseconds in which {@link CHECK} notices a change, and the result is served. */
+export const NOTICED = 4000;
+
+export const REGISTRY = "consul://registry";
+
+/** Returns an endpoint at 127.0.0.`n`. */
+export function endpoint(n: number, more: Partial<Endpoint> = {}): Endpoint {
+  const blank = { ports: {}, labels: {}, network: "", locality: "", serviceAccount: "" };
+  return { address: `127.0.0.${n}`, ...blank, ...more };
+}
+
+/** Returns a service without a check. */
+export function plain(
+  name: string,
+  ns: readonly (number | Endpoint)[],
+  more: Partial<Service> = {},
+): Service {
+  return {
+    ...{ name, namespace: "default", hosts: [`${name}.example`], addresses: [] },
+    ...{ location: "MESH_INTERNAL", resolution: "STATIC", exportTo: [], subjectAltNames: [] },
+    ...{ labels: {}, annotations: {}, aliases: [] },
+    ports: [{ name: "http", number: 80, protocol: "HTTP" }],
+    endpoints: ns.map((one) => typeof one === "number" ? endpoint(one) : one),
+    ...more,
+  };
+}
+
+export function checked(...[name, ns, more]: Parameters<typeof plain>): Service {
+  return plain(name, ns, { healthCheck: CHECK, ...more });
+}
+
+export function recordOf(service: Service) {
+  return resource(`default/${service.name}`, JSON.stringify({ file: "p.yaml", service }));
+}
+
+export class HealthSite implements AsyncDisposable {
+  readonly clock = new FakeClock();
+  readonly history = new MemoryStore({ keep: 50, now: () => 0 });
+  /** The last numbers of the addresses whose checks fail. */
+  readonly dead = new Set<number>();
+  readonly logged: string[] = [];
+  members: readonly Member[] = [];
+  disk = new SimulatedDisk();
+  /** The number of times that the overlay has notified its subscribers. */
+  pushes = 0;
+  /** The names that the overlay has asked its editors about. */
+  asked: string[] = [];
+  rollout!: Rollout;
+  overlay!: Overlay;
+  checks!: HealthChecks;
+  file!: HealthFile;
+  newest!: Snapshot;
+  #cache!: SnapshotCache;
+
+  private constructor(readonly settings: Settings) {}
+
+  static async start(settings: Settings = SETTINGS): Promise<HealthSite> {
+    const pull = [{ kind: "consul", url: REGISTRY, namespaces: [] }];
+    const site = new HealthSite({ ...settings, pull });
+    await makeFolders("/store", site.disk);
+    await site.#open();
+    return site;
+  }
+
+  /** Publishes local services and those of a source. Returns the snapshot's ID. */
+  async publish(
+    local: readonly Service[],
+    remote: readonly Service[] = [],
+    source = REGISTRY,
+  ): Promise<string> {
+    const empty = emptySnapshot(this.settings);
+    const entries = [...local, ...remote].map((one) => convertService(one).resource!);
+    const origins = remote.map(({ name }) => ({
+      ...resource(`default/${name}`, ""),
+      version: source,
+    }));
+    this.newest = makeSnapshot({
+      ...empty,
+      collections: new Map(empty.collections).set(
+        "ServiceEntry",
+        entriesOf(empty).patch(entries, []),
+      ),
+      services: empty.services.patch(local.map(recordOf), []),
+      origins: new Map([["ServiceEntry", NO_ORIGINS.patch(origins, [])]]),
+    });
+    await this.history.save(this.newest, { signal: new AbortController().signal });
+    this.#cache.publish({ snapshot: this.newest, changedAt: this.clock.now() });
+    await this.clock.advance(0);
+    return this.newest.id;
+  }
+
+  /** Returns the last numbers of a service's served addresses. Its record must have the same. */
+  served(name: string, wave = 1): number[] | undefined {
+    const { snapshot } = wave < 0 ? this.overlay.of(-wave)!.unparked! : this.overlay.of(wave)!;
+    const entry = entriesOf(snapshot).get(`default/${name}`);
+    const record = snapshot.services.get(`default/${name}`);
+    const [forIstio, forClients] = [
+      entry && decodeEntry(entry)!.entry.endpoints,
+      record && parseRecord(record).service.endpoints,
+    ].map((some) => some?.map(({ address }) => Number(address.split(".")[3])));
+    if (forClients !== undefined && `${forClients}` !== `${forIstio}`) {
+      throw new Error(`the entry has ${forIstio}, but the record has ${forClients}`);
+    }
+    return forIstio;
+  }
+
+  get phases(): string[] {
+    return this.rollout.status().waves.map(({ phase }) => phase);
+  }
+
+  /** Makes exactly these endpoints fail, and waits until that is served. */
+  async fail(...ns: number[]): Promise<void> {
+    this.dead.clear();
+    for (const n of ns) this.dead.add(n);
+    await this.clock.advance(NOTICED);
+  }
+
+  /** Restarts on `disk`, which by default is the disk as a power loss would leave it. */
+  async restart(disk = this.disk.afterPowerLoss(() => 0)): Promise<void> {
+    await this[Symbol.asyncDispose]();
+    this.disk = disk;
+    await this.#open();
+    this.#cache.publish({ snapshot: this.newest, changedAt: this.clock.now() });
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.rollout[Symbol.asyncDispose]();
+    await this.checks[Symbol.asyncDispose]();
+  }
+
+  async #open(): Promise<void> {
+    const { clock, history, disk: files } = this;
+    const cache = this.#cache = new SnapshotCache();
+    const store = new RolloutStore("/store", { files, now: () => 0 });
+    this.rollout = rolloutOn(cache, { clock, history, store, members: () => this.members });
+    await this.rollout.restore();
+    const file = this.file = new HealthFile("/store", { files });
+    const log = new Log({
+      level: "info",
+      format: "text",
+      sink: (line) => void this.logged.push(line),
+      colours: false,
+    });
+    const { editor } = this.checks = new HealthChecks({
+      ...{ folder: "/", clock, file, saved: await file.load(), log: log.logger("health") },
+      refresh: (names, at) => this.overlay.refresh(names, at),
+      createMonitor: (options) =>
+        new HealthMonitor(options, {
+          sockets: 1000,
+          random: () => 0.5,
+          probe: ({ address }) =>
+            Promise.resolve(
+              this.dead.has(Number(address.split(".")[3]))
+                ? failed(`${CANNOT_CONNECT}refused`)
+                : PASSED,
+            ),
+        }),
+    });
+    const spy = { follow() {}, edit: (name: string) => void this.asked.push(name) };
+    const editors = [spy, editor, new NewestInstances()];
+    this.overlay = new Overlay({ rollout: this.rollout, cache, editors });
+    this.overlay.subscribe(() => this.pushes++);
+  }
+}
