@@ -132,6 +132,14 @@ services:
 #   - xds: tier-b.example:15012    # tls, tokenFile, proxy and headers as for a sink
 #     tls: true
 #     namespaces: [shop]           # namespaces that the server may write to; default: all
+#   - nacos: nacos.example:8848    # or a list; see docs/nacos.md and docs/registries.md
+#     nacosNamespaces: [public]    # namespace IDs
+#     groups: [DEFAULT_GROUP]
+#     username: pinnace            # or usernameFile: nacos/username
+#     passwordFile: nacos/password
+#     grpcPort: 9848               # default: the HTTP port + 1000
+#     contextPath: /nacos
+#     listInterval: 5s             # how often to look for new and removed services
 #   - consul: https://consul.example:8501  # or a list; see docs/consul.md and docs/registries.md
 #     tokenFile: consul.token      # an ACL token that may read services and nodes
 #     datacenter: dc1              # default: that of the agent

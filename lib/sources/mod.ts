@@ -3,4 +3,5 @@
  * `include`. The receiver in `mcp/` is not a kind: it owns a port and accepts many sources.
  */
 export { default as consul } from "./consul/mod.ts";
+export { default as nacos } from "./nacos/mod.ts";
 export { default as xds } from "./xds/mod.ts";

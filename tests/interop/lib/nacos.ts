@@ -49,10 +49,10 @@ export class Nacos implements AsyncDisposable {
     const nacos = new Nacos(await Deno.makeTempDir({ prefix: "pinnace-nacos-" }), options);
     try {
       await nacos.#configure();
-      await nacos.restart();
+      await nacos.#launch();
       const { password } = options.auth ?? {};
       if (password !== undefined) await nacos.http("POST", "v3/auth/user/admin", { password });
-      await nacos.#process!.expect("a login", async () => (await nacos.token(), true));
+      await nacos.#awaitLogin();
       return nacos;
     } catch (error) {
       await nacos[Symbol.asyncDispose]();
@@ -74,6 +74,15 @@ export class Nacos implements AsyncDisposable {
   /** Kills any running server and starts another. It keeps its users, but no ephemeral instance. */
   async restart(): Promise<void> {
     await this.kill();
+    await this.#launch();
+    await this.#awaitLogin();
+  }
+
+  async #awaitLogin(): Promise<void> {
+    await this.#process!.expect("a login", async () => (await this.token(), true));
+  }
+
+  async #launch(): Promise<void> {
     const properties = {
       "nacos.standalone": true,
       "nacos.home": this.#home,

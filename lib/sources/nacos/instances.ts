@@ -1,0 +1,82 @@
+/** Converts Nacos's instances, with the metadata that Dubbo and Spring Cloud add. */
+import { isMapping } from "../../base/is_mapping.ts";
+import type { RegistryInstance } from "../../plugin/registry/feed.ts";
+import type { Body } from "./payload.ts";
+
+type Metadata = RegistryInstance["metadata"];
+type Port = Pick<RegistryInstance, "port" | "protocol">;
+
+/** Bounds the instances that one registration can turn into. */
+const MAX_DUBBO_PORTS = 16;
+
+/** The metadata keys of each level of a locality, most specific spelling first. */
+const LOCALITY_KEYS = [
+  ["topology.kubernetes.io/region", "region"],
+  ["topology.kubernetes.io/zone", "zone"],
+  ["topology.istio.io/subzone", "subzone"],
+];
+
+/** Whether a name is Dubbo's record of an interface's callers, which serve nothing. */
+export function isConsumerRecord(service: string): boolean {
+  return service.startsWith("consumers:");
+}
+
+/** Identifies an instance within its service. */
+export function hostKey({ ip, port, clusterName }: Body): string {
+  return JSON.stringify([ip, port, clusterName]);
+}
+
+/** Returns one instance for each port of each enabled host. */
+export function instancesOf(hosts: readonly Body[]): RegistryInstance[] {
+  // Servers up to 2.0.3 include disabled instances in some answers.
+  return hosts.filter(({ enabled }) => enabled !== false).flatMap((host) => {
+    const { ip, port, weight, healthy, clusterName: cluster } = host;
+    const own = stringsOf(host.metadata);
+    const shared = {
+      // Spring Cloud registers an IPv6 address in brackets.
+      address: typeof ip === "string" ? ip.replace(/^\[(.*)\]$/, "$1") : "",
+      weight: typeof weight === "number" ? weight : 1,
+      healthy: healthy !== false,
+      locality: localityOf(own),
+      metadata: typeof cluster === "string" && cluster !== "" ? { ...own, cluster } : own,
+    };
+    return portsOf(typeof port === "number" ? port : 0, own).map((one) => ({ ...shared, ...one }));
+  });
+}
+
+function stringsOf(metadata: unknown): Metadata {
+  const entries = Object.entries(isMapping(metadata) ? metadata : {});
+  return Object.fromEntries(entries.filter(([, value]) => typeof value === "string")) as Metadata;
+}
+
+/** Returns the registered port first, and then the others of a Dubbo application. */
+function portsOf(port: number, metadata: Metadata): Port[] {
+  const declared = metadata.protocol ?? (metadata.secure === "true" ? "https" : undefined);
+  const protocols = new Map([[port, declared], ...dubboPorts(metadata["dubbo.endpoints"])]);
+  return Array.from(protocols, ([port, protocol]) => ({
+    port,
+    protocol: protocol === "rest" ? "http" : protocol,
+  }));
+}
+
+/** Reads `[{"port":20880,"protocol":"dubbo"}]`. Anything else counts as no further ports. */
+function dubboPorts(json: string | undefined): [port: number, protocol: string][] {
+  if (json === undefined) return [];
+  try {
+    const endpoints: unknown[] = JSON.parse(json);
+    return endpoints.filter(isMapping).slice(0, MAX_DUBBO_PORTS).flatMap(({ port, protocol }) =>
+      typeof port === "number" && port > 0 && typeof protocol === "string" ? [[port, protocol]] : []
+    );
+  } catch {
+    return [];
+  }
+}
+
+function localityOf(metadata: Metadata): string | undefined {
+  // Istio's own label separates the levels with dots, because a label cannot contain slashes.
+  const label = metadata["istio-locality"];
+  if (label) return label.includes("/") ? label : label.replaceAll(".", "/");
+  const levels = LOCALITY_KEYS.map((keys) => keys.map((key) => metadata[key]).find(Boolean));
+  const missing = levels.indexOf(undefined);
+  return (missing < 0 ? levels : levels.slice(0, missing)).join("/") || undefined;
+}

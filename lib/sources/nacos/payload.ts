@@ -1,0 +1,53 @@
+/** The one message of Nacos's gRPC API: a type name, headers and a JSON body. */
+import protobuf from "protobufjs/light.js";
+import { isMapping } from "../../base/is_mapping.ts";
+import { DELIMITED, forEachDelimited } from "../../wire/field_reader.ts";
+
+export type Body = Readonly<Record<string, unknown>>;
+
+export interface Payload {
+  /** The simple name of a Java class, such as `ServiceListRequest`. */
+  readonly type: string;
+  readonly body: Body;
+}
+
+/** The field numbers of `Payload`, its `Metadata`, a map entry and `google.protobuf.Any`. */
+const FIELD = { metadata: 2, body: 3, type: 3, headers: 7, key: 1, value: 2 } as const;
+
+export function encodePayload(
+  { type, body }: Payload,
+  headers: Readonly<Record<string, string>> = {},
+): Uint8Array {
+  const writer = new protobuf.Writer();
+  const field = (name: keyof typeof FIELD) => writer.uint32(FIELD[name] << 3 | DELIMITED);
+  field("metadata").fork();
+  field("type").string(type);
+  for (const [key, value] of Object.entries(headers)) {
+    field("headers").fork();
+    field("key").string(key);
+    field("value").string(value).ldelim();
+  }
+  writer.ldelim();
+  field("body").fork();
+  return field("value").string(JSON.stringify(body)).ldelim().finish();
+}
+
+/** Throws if the bytes are not a payload with a JSON object as its body. */
+export function decodePayload(bytes: Uint8Array): Payload {
+  const text = (outer: number, inner: number) =>
+    new TextDecoder().decode(fieldOf(fieldOf(bytes, outer), inner));
+  try {
+    const body: unknown = JSON.parse(text(FIELD.body, FIELD.value));
+    if (isMapping(body)) return { type: text(FIELD.metadata, FIELD.type), body };
+  } catch { /* the parser's error would quote the body */ }
+  throw new Error("the server sent a message that is not in Nacos's format");
+}
+
+function fieldOf(message: Uint8Array, number: number): Uint8Array {
+  let found: Uint8Array = new Uint8Array();
+  forEachDelimited(message, (field, reader) => {
+    if (field === number) found = reader.bytes();
+    return field === number;
+  });
+  return found;
+}
