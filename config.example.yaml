@@ -144,6 +144,14 @@ services:
 #     tokenFile: consul.token      # an ACL token that may read services and nodes
 #     datacenter: dc1              # default: that of the agent
 #     tags: [mesh]                 # take only instances with all of these; default: all instances
+#     name: vms                    # this key and the following apply to both registries
+#     services: [orders, "pay-*"]  # default: all
+#     namespace: shop              # of the ServiceEntries; default: defaults.namespace
+#     host: "{service}.service.consul"
+#     port: 80                     # default: the most common port of the first instances
+#     protocol: HTTP               # default: as the instances declare, or else HTTP
+#     location: MESH_EXTERNAL
+#     grace: 5m                    # how long a service that is missing after a reconnect stays
 
 # Defaults for services.
 # defaults:

@@ -19,7 +19,7 @@ export interface RegistryKeys {
   /** Upper case, as Istio writes it. */
   readonly protocol: string | undefined;
   readonly location: Location;
-  readonly tls: ClientTlsSettings | undefined;
+  readonly tls?: ClientTlsSettings | undefined;
   /** Milliseconds. */
   readonly grace: number;
 }

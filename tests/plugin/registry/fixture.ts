@@ -27,15 +27,18 @@ import { FakeClock, settle } from "../../base/fake_clock.ts";
 
 export const GRACE = 300_000;
 
-export const CONFIG = {
+export const CONFIG: RegistryKeys & SourceSettings = {
   kind: "test",
   url: "test://registry",
   namespaces: [],
   services: [],
+  namespace: undefined,
   host: "{service}.test",
+  port: undefined,
+  protocol: undefined,
   location: "MESH_EXTERNAL",
   grace: GRACE,
-} as unknown as RegistryKeys & SourceSettings;
+};
 
 export const DEFAULTS = { namespace: "default", exportTo: ["*"] };
 
@@ -137,7 +140,7 @@ export class Bridge implements AsyncDisposable {
         }),
     };
     this.done = runRegistry(
-      Object.assign({}, CONFIG, options),
+      { ...CONFIG, ...options },
       this.#context(),
       client,
       this.#abort.signal,

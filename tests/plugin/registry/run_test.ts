@@ -78,7 +78,7 @@ Deno.test("registry run: a target namespace outside `namespaces` changes nothing
 Deno.test("registry check: the last steps describe the services", () => {
   const context = { settings: { defaults: DEFAULTS } as unknown as Settings };
   const check = (all: RegistryService[], keys = {}) =>
-    serviceSteps(Object.assign({}, CONFIG, keys), context, all, { emptyHint: "check the token" })
+    serviceSteps({ ...CONFIG, ...keys }, context, all, { emptyHint: "check the token" })
       .map(({ status, detail, remedy }) => `${status}: ${detail}${remedy ? `; ${remedy}` : ""}`);
   assertEquals(check([...services(0, 4, 1, 2), service("x", { healthy: false }), service("y")]), [
     "ok: found 6 services with 9 instances (8 in service): " +
