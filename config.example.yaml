@@ -133,6 +133,7 @@ services:
 #     tls: true
 #     namespaces: [shop]           # namespaces that the server may write to; default: all
 #   - nacos: nacos.example:8848    # or a list; see docs/nacos.md and docs/registries.md
+#     tls: true
 #     nacosNamespaces: [public]    # namespace IDs
 #     groups: [DEFAULT_GROUP]
 #     username: pinnace            # or usernameFile: nacos/username

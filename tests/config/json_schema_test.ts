@@ -65,7 +65,11 @@ Deno.test("example config: commented-out settings are valid and show the default
     .settings!;
   assertEquals(adminAccess!.allow, [{ identity: "ops.example.org", act: true }]);
   assertEquals(instance, "edge-1");
-  assertEquals(pull.map(({ url }) => url), ["xds://tier-b.example:15012"]);
+  assertEquals(pull.map(({ url }) => url), [
+    "xds://tier-b.example:15012",
+    "nacos://nacos.example:8848",
+    "consul://vms",
+  ]);
   assertEquals([listen.slice(0, 1), listen.length], [plain.settings!.listen, 2]);
   assertEquals(listen[1]!.insecure, listen[0]!.insecure);
   const [short, long] = sinks as readonly McpSinkSettings[];
