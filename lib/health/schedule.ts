@@ -27,8 +27,14 @@ const JITTER = 0.1;
 /** First checks are spread over this many milliseconds per job, up to their interval. */
 const SPREAD = 10;
 
-/** The fewest sockets after running out of descriptors. One more is allowed each second. */
+/** The fewest sockets after running out of descriptors. */
 const MIN_SOCKETS = 8;
+
+/**
+ * The reduced limit holds for this many milliseconds per check that was running, so it holds long
+ * only if checks caused the shortage. Then it grows by one socket a second.
+ */
+const HOLD_PER_SOCKET = 5000;
 
 /** The most checks that start in one tick, and the least while the event loop is behind. */
 const [MAX_STARTS, MIN_STARTS] = [512, 8];
@@ -54,6 +60,7 @@ export interface ScheduleOptions {
 }
 
 interface Lane {
+  readonly isFast: boolean;
   readonly waiting: Set<Slot>;
   /** In order of start. */
   readonly running: Set<Slot>;
@@ -66,6 +73,8 @@ interface Slot {
   /** The lane in which it waits or runs. */
   lane: Lane | undefined;
   wasSlow: boolean;
+  /** The tick time at which its last check ended. */
+  endedAt: number;
   run: Run | undefined;
 }
 
@@ -78,17 +87,19 @@ interface Run {
   isDeferred: boolean;
 }
 
-const newLane = (): Lane => ({ waiting: new Set(), running: new Set() });
+const newLane = (isFast: boolean): Lane => ({ isFast, waiting: new Set(), running: new Set() });
 
 export class Schedule {
   readonly #options: ScheduleOptions;
   readonly #slots = new Map<Job, Slot>();
   readonly #due = new DueQueue<Slot>();
-  readonly #fast = newLane();
-  readonly #slow = newLane();
+  /** Fast since the sockets became scarce, so not among many that have just stopped answering. */
+  readonly #proven = newLane(true);
+  readonly #fast = newLane(true);
+  readonly #slow = newLane(false);
   /** Slow and already unhealthy. Thousands of these must not delay the verdict on another. */
-  readonly #dead = newLane();
-  readonly #lanes: readonly Lane[] = [this.#fast, this.#slow, this.#dead];
+  readonly #dead = newLane(false);
+  readonly #lanes: readonly Lane[] = [this.#proven, this.#fast, this.#slow, this.#dead];
   /** New jobs, which get their first time once their number is known. */
   readonly #added = new Set<Slot>();
   #loop: Promise<void> | undefined;
@@ -100,7 +111,9 @@ export class Schedule {
   #tickedAt = 0;
   #startsPerTick = MAX_STARTS / 8;
   #startsLeft = 0;
-  #shortage: { readonly at: number; readonly sockets: number } | undefined;
+  /** The tick time since which the fast lane has had a queue. */
+  #congestedAt = Infinity;
+  #shortage: { readonly at: number; readonly until: number; readonly sockets: number } | undefined;
   #drained: PromiseWithResolvers<void> | undefined;
 
   constructor(options: ScheduleOptions) {
@@ -108,15 +121,15 @@ export class Schedule {
   }
 
   get running(): number {
-    return this.#fast.running.size + this.#slow.running.size + this.#dead.running.size;
+    return this.#lanes.reduce((sum, { running }) => sum + running.size, 0);
   }
 
   get waiting(): number {
-    return this.#fast.waiting.size + this.#slow.waiting.size + this.#dead.waiting.size;
+    return this.#lanes.reduce((sum, { waiting }) => sum + waiting.size, 0);
   }
 
   add(job: Job): void {
-    const slot: Slot = { job, due: 0, lane: undefined, wasSlow: false, run: undefined };
+    const slot: Slot = { job, due: 0, lane: undefined, wasSlow: false, endedAt: 0, run: undefined };
     this.#slots.set(job, slot);
     this.#added.add(slot);
     if (this.#isIdle) this.#wake.abort();
@@ -163,6 +176,7 @@ export class Schedule {
     this.#active += Math.min(elapsed, MAX_TICK);
     this.#pace(!this.#isIdle && elapsed > MAX_TICK);
     this.#isIdle = false;
+    this.#congestedAt = this.#fast.waiting.size > 0 ? Math.min(this.#congestedAt, now) : Infinity;
     for (const slot of this.#added) {
       const spread = Math.min(slot.job.timing.interval, this.#added.size * SPREAD);
       this.#plan(slot, now + this.#options.random() * spread);
@@ -189,19 +203,21 @@ export class Schedule {
   }
 
   #enqueue(slot: Slot): void {
-    slot.lane = !slot.wasSlow ? this.#fast : slot.job.isUnhealthy ? this.#dead : this.#slow;
+    if (slot.wasSlow) slot.lane = slot.job.isUnhealthy ? this.#dead : this.#slow;
+    else slot.lane = slot.endedAt >= this.#congestedAt ? this.#proven : this.#fast;
     slot.lane.waiting.add(slot);
   }
 
-  /** Ends the checks that are over their timeout, and those that block the fast lane. */
+  /** Ends the checks that are over their timeout, and those that block the fast lanes. */
   #expire(): void {
-    let needed = this.#fast.waiting.size - (this.#sockets() - this.running);
+    const free = this.#sockets() - this.running;
+    let needed = this.#proven.waiting.size + this.#fast.waiting.size - free;
     for (const lane of this.#lanes) {
       for (const { job, run } of lane.running) {
         // A check may start just before a tick, so the first tick after its start does not count.
         const age = this.#active - run!.activeAt - TICK;
         if (age >= Math.max(MAX_TICK, job.timing.timeout)) run!.controller.abort();
-        else if (lane === this.#fast && age >= SLOW && needed-- > 0) {
+        else if (lane.isFast && age >= SLOW && needed-- > 0) {
           run!.isDeferred = true;
           run!.controller.abort();
         }
@@ -212,17 +228,17 @@ export class Schedule {
   #sockets(): number {
     const { sockets } = this.#options;
     if (this.#shortage === undefined) return sockets;
-    const regained = Math.floor((this.#tickedAt - this.#shortage.at) / 1000);
+    const regained = Math.max(0, Math.floor((this.#tickedAt - this.#shortage.until) / 1000));
     return Math.min(sockets, this.#shortage.sockets + regained);
   }
 
   #startWaiting(): void {
     const sockets = this.#sockets();
     while (this.#startsLeft > 0 && this.running < sockets) {
-      const mayBeSlow = this.running - this.#fast.running.size < sockets * SLOW_SHARE;
+      const mayBeSlow = this.#slow.running.size + this.#dead.running.size < sockets * SLOW_SHARE;
       let next: Lane | undefined;
       for (const lane of this.#lanes) {
-        if (lane.waiting.size === 0 || (lane !== this.#fast && !mayBeSlow)) continue;
+        if (lane.waiting.size === 0 || !(lane.isFast || mayBeSlow)) continue;
         if (next === undefined || lane.running.size < next.running.size) next = lane;
       }
       if (next === undefined) return;
@@ -253,6 +269,7 @@ export class Schedule {
     if (this.#slots.get(job) !== slot) return;
     const age = this.#active - run.activeAt;
     slot.wasSlow = age > SLOW || run.controller.signal.aborted;
+    slot.endedAt = this.#tickedAt;
     if (run.isDeferred && result.outcome !== "passed") this.#enqueue(slot);
     else {
       // A server may have given up on a connection that this process neglected during a stall.
@@ -269,7 +286,11 @@ export class Schedule {
   #noteShortage(): void {
     if (this.#shortage?.at === this.#tickedAt) return;
     const sockets = Math.max(MIN_SOCKETS, Math.floor(this.running / 2));
-    this.#shortage = { at: this.#tickedAt, sockets };
+    this.#shortage = {
+      at: this.#tickedAt,
+      until: this.#tickedAt + this.running * HOLD_PER_SOCKET,
+      sockets,
+    };
   }
 }
 

@@ -57,7 +57,7 @@ export function httpRequest(socket: Socket, target: CheckTarget): Promise<ProbeR
 function readHead(head: string): ProbeResult | undefined {
   // A TLS alert record: content type 21, major version 3 (RFC 8446, section 5.1).
   if (head.startsWith("\x15\x03")) return failed("the port requires TLS; set `tls`");
-  for (const response of head.split(/\r?\n\r?\n/)) {
+  for (const response of head.split(/(?<=\n\r?\n)/)) {
     const status = Number(STATUS_LINE.exec(response)?.[1] ?? NaN);
     if (Number.isNaN(status)) {
       const mayFollow = response.length < STATUS_LENGTH &&

@@ -27,6 +27,7 @@ export function http2Request(socket: Socket, target: CheckTarget): Promise<Probe
     const filter = new Http2Filter(socket, {
       side: "client",
       now: monotonicNow,
+      singleStream: true,
       hooks: {
         drain: (notice) => cause = drainReason(notice),
         violation: (violation) => cause = violationReason(violation),
@@ -48,7 +49,9 @@ export function http2Request(socket: Socket, target: CheckTarget): Promise<Probe
     stream.on("error", () => {}); // "close" follows
     stream.on("close", () => {
       if (filter.greeting.startsWith("\x15\x03")) cause = "the port requires TLS; set `tls`";
-      const reset = `the server reset the stream (code ${stream.rstCode})`;
+      const reset = stream.rstCode
+        ? `the server reset the stream (code ${stream.rstCode})`
+        : "the server ended the stream without a status";
       resolve(failed(cause ?? (filter.greeting === "" ? closedEarly(target) : reset)));
     });
     if (check.kind === "grpc") return call(stream, check.service, resolve);

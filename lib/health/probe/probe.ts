@@ -5,7 +5,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
 import { systemLookups } from "../../net/dns/shared_lookups.ts";
 import type { CheckTarget } from "../target.ts";
-import { httpRequest } from "./http1.ts";
+import { closedEarly, httpRequest } from "./http1.ts";
 import {
   type Attempt,
   blocked,
@@ -50,6 +50,17 @@ export function networkProbe(
     return { secure, request: check.kind === "http" ? httpRequest : undefined };
   }
 
+  /** Returns no addresses if the name does not exist. Rejects if the resolver does not work. */
+  async function addressesOf(name: string): Promise<readonly string[]> {
+    const find = () =>
+      resolve(name).catch((error) => codeOf(error) === "ENOTFOUND" ? [] : Promise.reject(error));
+    const found = await find();
+    if (found.length > 0) return found.toSorted();
+    // Without a free file descriptor, the system resolver reports every name as unknown.
+    await resolve("localhost");
+    return (await find()).toSorted();
+  }
+
   /** A name passes if any of its addresses does, because clients try the others too. */
   async function checkName(
     target: CheckTarget,
@@ -58,14 +69,13 @@ export function networkProbe(
   ): Promise<ProbeResult> {
     let addresses: readonly string[];
     try {
-      addresses = (await untilAborted(resolve(target.address), attempt.signal)).toSorted();
+      addresses = await untilAborted(addressesOf(target.address), attempt.signal);
     } catch (error) {
-      if (codeOf(error) === "ENOTFOUND") return failed(`${CANNOT_CONNECT}the name does not exist`);
       const cause = attempt.signal.aborted ? "timed out" : codeOf(error) || errorMessage(error);
-      return blocked(`the DNS lookup failed (${cause})`);
+      return blocked(`the DNS resolver does not work (${cause})`);
     }
     const first = Math.max(0, addresses.indexOf(preferred.get(target) ?? ""));
-    let worst = blocked("the name has no address");
+    let worst = failed(`${CANNOT_CONNECT}the name does not exist`);
     for (let tried = 0; tried < addresses.length && !attempt.signal.aborted; tried++) {
       const address = addresses[(first + tried) % addresses.length]!;
       const result = await checkAddress(address, target, prepared, attempt);
@@ -144,9 +154,11 @@ function checkAddress(
       const isSelf = port >= FIRST_EPHEMERAL_PORT && socket.localPort === port &&
         socket.localAddress === socket.remoteAddress;
       if (isSelf) return finish(connectFailure({ code: "ECONNREFUSED" }));
-      exchange().catch((error) =>
-        finish(failed(secured === undefined ? errorMessage(error) : secure!.explain(error)))
-      );
+      exchange().catch((error) => {
+        const isCut = stage === "request" && ["EPIPE", "ECONNRESET"].includes(codeOf(error));
+        if (isCut) return finish(failed(closedEarly(target)));
+        finish(failed(secured === undefined ? errorMessage(error) : secure!.explain(error)));
+      });
     });
     try {
       socket.connect(port, address);

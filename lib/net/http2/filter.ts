@@ -47,6 +47,8 @@ export interface Http2FilterOptions {
    * Server only. Whether {@link Http2Filter.data} sends all DATA; the runtime must then send none.
    */
   readonly sendsData?: boolean;
+  /** Client only. Whether the session opens one stream, which may finish after a graceful GOAWAY. */
+  readonly singleStream?: boolean;
   readonly hooks?: Http2FilterHooks;
 }
 
@@ -87,6 +89,7 @@ export class Http2Filter extends Duplex {
       writing: (frames) => this.#scanner.outbound(frames),
     });
     this.#scanner = new FrameScanner(options.side, options.limits, this.data?.frames, this.traffic);
+    if (options.singleStream === true) this.#scanner.onlyStream = 1;
     this.#side = options.side;
     const { inbound: perSecond } = options;
     if (perSecond !== undefined) {

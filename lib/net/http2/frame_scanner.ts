@@ -68,6 +68,8 @@ export class FrameScanner {
   #mode: "pass" | "drop" | "goaway" = "pass";
   #goaway: number[] = [];
   #terminal: Pick<ScanResult, "drain" | "violation"> | undefined;
+  /** Client only. A graceful GOAWAY that leaves this stream open is dropped, and ends nothing. */
+  onlyStream: number | undefined;
 
   /** Pass `data` if it sends this connection's DATA in place of the runtime. */
   constructor(
@@ -158,9 +160,14 @@ export class FrameScanner {
     if (this.#mode === "goaway") {
       const missing = 8 + DEBUG_BYTES - this.#goaway.length;
       this.#goaway.push(...chunk.subarray(at, at + Math.min(count, missing)));
-      if (this.#payload === 0) this.#terminal = { drain: readGoaway(this.#goaway) };
+      if (this.#payload === 0) this.#goneAway(readGoaway(this.#goaway.splice(0)));
     }
     return count;
+  }
+
+  #goneAway(drain: DrainNotice): void {
+    const isSpared = drain.code === 0 && drain.lastStream >= (this.onlyStream ?? Infinity);
+    if (!isSpared) this.#terminal = { drain };
   }
 
   /** Handles a frame header. The bytes from `start` to `end` are its part in this chunk. */
