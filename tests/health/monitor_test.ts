@@ -211,7 +211,7 @@ Deno.test("monitor: endpoints that time out do not starve the others", async () 
   await rig.clock.advance(11_000);
   rig.answer = (target) => live.includes(target) ? PASSED : "hang";
   // At first, a live endpoint cannot be told from the others, and waits behind some of them.
-  for (const [period, longest] of [[8000, 5000], [50_000, 2000]] as const) {
+  for (const [period, longest] of [[8000, 5000], [90_000, 2000]] as const) {
     rig.starts.clear();
     await rig.clock.advance(period);
     assert(Math.max(...rig.gaps(live)) <= longest, String(rig.gaps(live)));

@@ -95,11 +95,15 @@ export function normaliseHealth(
   if (obstacle !== undefined) {
     // A default is not meant for every service, but selected workloads look as if they were checked.
     const isExpected = input === undefined && service.workloadSelector === undefined;
-    return isExpected ? UNCHECKED : { problems: [notChecked(input, obstacle)] };
+    return isExpected
+      ? UNCHECKED
+      : { problems: [notChecked(input, obstacle, "list `endpoints` to check")] };
   }
   const port = selectPort(service.ports, kind, settings.port);
   if (typeof port === "string") {
-    if (input?.port === undefined) return { problems: [notChecked(input, port)] };
+    if (input?.port === undefined) {
+      return { problems: [notChecked(input, port, "set another `port` in its `healthCheck`")] };
+    }
     const names = listFirst(service.ports.filter(isTcp).map(({ name }) => name), 10);
     return { problems: [problem("config/value", [...AT, "port"], port, `use one of: ${names}`)] };
   }
@@ -139,12 +143,12 @@ function obstacleOf(service: Service): string | undefined {
     : "the service has no endpoints";
 }
 
-function notChecked(input: HealthCheckInput | undefined, reason: string): Problem {
+function notChecked(input: HealthCheckInput | undefined, reason: string, remedy: string): Problem {
   return warning(
     RULE,
     input === undefined ? ["name"] : AT,
     `\`${input === undefined ? "defaults." : ""}healthCheck\` has no effect here: ${reason}`,
-    "write `healthCheck: false` on the service, or give it `endpoints` and a port to check",
+    `write \`healthCheck: false\` on the service, or ${remedy}`,
   );
 }
 
@@ -199,7 +203,8 @@ function checkPort(
 ): Problem[] {
   if (typeof port === "number") {
     if (input?.port === undefined) return [];
-    const message = `the service has no port ${port}, so the check uses that port of each endpoint`;
+    const message =
+      `the service has no TCP port ${port}, so the check uses that port of each endpoint`;
     const hint = "correct the number, unless the endpoints have a separate port for health checks";
     return [{ ...warning(RULE, [...AT, "port"], message, hint), severity: "note" }];
   }
