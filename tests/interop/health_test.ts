@@ -1,10 +1,12 @@
 /** Tests health checks under traffic: through a receiver, istiod and Envoy, and to direct clients. */
 import { assert, assertEquals } from "@std/assert";
 import { statusSchema } from "../../lib/admin/status_schema.ts";
-import { interopTest } from "./lib/binaries.ts";
+import { binary, interopTest } from "./lib/binaries.ts";
 import { edge, receiving } from "./lib/edges.ts";
 import { Envoy } from "./lib/envoy.ts";
 import { bootstrapFor } from "./lib/envoy_bootstrap.ts";
+import { GrpcClient } from "./lib/grpc_client.ts";
+import { HOST as GRPC_HOST, orders, Servers, TARGET } from "./lib/grpc_world.ts";
 import { Istiod } from "./lib/istiod.ts";
 import { Load, respondingUpstreams } from "./lib/load.ts";
 import { Pinnace } from "./lib/pinnace.ts";
@@ -107,4 +109,41 @@ interopTest("health: a mesh and a direct Envoy follow a backend", MESH_PEERS, as
     backends.c = start("c");
     await trafficReaches("c");
   });
+});
+
+interopTest("health: a gRPC client, a fetch and CSDS lose an endpoint", [
+  "grpc-go",
+  "grpc-backend",
+  "grpcurl",
+], async () => {
+  await using servers = await Servers.start();
+  const healthCheck = { tcp: true, interval: "200ms" };
+  const services = [orders([servers.at("a"), servers.at("b")], { healthCheck })];
+  await using pinnace = await Pinnace.start({ services });
+  await using client = await GrpcClient.start("grpc-go", { server: pinnace.address });
+  await client.start(TARGET);
+  await client.settlesOn(["a", "b"]);
+  const fetchRequest = {
+    node: { id: "fetcher", userAgentName: "envoy" },
+    resourceNames: [`outbound|443||${GRPC_HOST}`],
+  };
+  const calls = [
+    ["envoy.service.endpoint.v3.EndpointDiscoveryService/FetchEndpoints", fetchRequest],
+    ["envoy.service.status.v3.ClientStatusDiscoveryService/FetchClientStatus", {}],
+  ] as const;
+  const listed = async (...names: ("a" | "b")[]) => {
+    for (const [method, request] of calls) {
+      await pinnace.process.expect(`${method} lists ${names}`, async () => {
+        const args = ["-plaintext", "-d", JSON.stringify(request), pinnace.address, method];
+        const { stdout } = await new Deno.Command(binary("grpcurl"), { args }).output();
+        const ports = new TextDecoder().decode(stdout).match(/(?<="portValue": )\d+/g);
+        assertEquals(new Set(ports), new Set(names.map((name) => `${servers.port(name)}`)));
+        return true;
+      });
+    }
+  };
+  await listed("a", "b");
+  await servers.close("b");
+  await listed("a");
+  await client.settlesOn(["a"]);
 });

@@ -1,5 +1,6 @@
 /** Scenarios with waves, pins and peer filters. */
 import { assertEquals, assertMatch } from "@std/assert";
+import { freePort } from "../lib/ports.ts";
 import type { Config, Instance } from "./instance.ts";
 import { A, B, C, many, type Receiver, type Scenario, type Scenarios } from "./scenario.ts";
 
@@ -62,6 +63,25 @@ export const ROLLOUT: Scenarios = {
     await s.publish(edge, { a: A, bad: C, good: A, more: A });
     await receives(later, ["a", "bad", "good", "more"]);
     await edge.noFindings();
+  },
+
+  async "health reaches the cluster, also for a service whose edit it rejected"(s) {
+    const [first, second, banned] = ["127.0.0.2", "127.0.0.3", "127.0.0.9"];
+    const port = freePort();
+    const listen = (hostname: string) => s.stack.use(Deno.listen({ hostname, port }));
+    const healthCheck = { tcp: true, port, interval: "200ms", healthyAfter: 1 };
+    const services = (...endpoints: string[]) => [s.service("a", "", { endpoints, healthCheck })];
+    [first, banned].forEach(listen);
+    const later = await s.receiver("later", { sinks: [] });
+    const sinks = [await s.sink(), { ...later.sink, wave: 2 }];
+    const edge = await s.start({ services: services(first, second), sinks, push: NO_HOLD });
+    await s.holds({ a: first });
+    await s.banAddress(banned);
+    await edge.edit({ services: services(first, second, banned) });
+    await edge.expect("parked", async () => (await firstWave(edge)).parked);
+    listen(second);
+    await s.holds({ a: `${first},${second}` });
+    assertEquals((await firstWave(edge)).phase, "stopped");
   },
 
   async "with automatic rollback, a rejection reverts the rest of its change in the cluster"(s) {
