@@ -27,7 +27,10 @@ interface MeteredSink {
 }
 
 /** The source fields that metrics read. */
-export type MeteredSource = Pick<StatusSource, "name" | "state" | "resources" | "held">;
+export type MeteredSource = Pick<
+  StatusSource,
+  "name" | "state" | "resources" | "held" | "findings"
+>;
 
 /** The result of the last configuration load. Times are in milliseconds. */
 interface MeteredReload {
@@ -178,6 +181,11 @@ function addSources(meters: Meters, { sources, certificates }: MetricSources): v
     "pinnace_source_held",
     "Whether an update from the source is held for confirmation.",
     perSource(({ held }) => Number(held !== undefined)),
+  );
+  meters.gauge(
+    "pinnace_source_findings",
+    "Errors and warnings that are listed for a source, such as skipped services of a registry.",
+    perSource(({ findings }) => findings?.count ?? 0),
   );
   meters.gauge(
     "pinnace_certificate_not_after_seconds",

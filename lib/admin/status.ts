@@ -272,6 +272,10 @@ function describeSource(one: StatusSource): Status["sources"][number] {
         ({ at, message }) => ({ at: timestampOf(at), message: truncateError(message) }),
       ),
       held: mapDefined(held, ({ id, message }) => ({ id, message })),
+      findings: mapDefined(
+        one.findings,
+        ({ count, first }) => ({ count, first: truncateError(first) }),
+      ),
       lastError: mapDefined(lastError, truncateError),
     }),
     streams: streams.map(({ address, openedAt, pushes, nacks }) => ({

@@ -74,7 +74,7 @@ const link = z.object({
 
 const source = z.object({
   name: z.string().describe(
-    "Identity, token name, instance or address of an inbound source, or the xds:// URL of a pull.",
+    "Identity, token name, instance or address of an inbound source, or KIND://NAME of a pull.",
   ),
   via: z.enum(["receive", "pull"]).describe(
     "Whether the source connects to Pinnace (receive) or Pinnace connects to it (pull).",
@@ -99,6 +99,8 @@ const source = z.object({
     .describe("The last rejected push. Cleared when a push is accepted."),
   held: z.object({ id: z.string(), message: z.string() }).optional()
     .describe("An update that is held for confirmation."),
+  findings: z.object({ count: z.int(), first: z.string() }).optional()
+    .describe("The source's errors and warnings. `findings` lists them with its name as subject."),
   lastError: z.string().optional(),
   streams: z.array(z.object({
     address: z.string(),

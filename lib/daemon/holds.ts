@@ -1,7 +1,7 @@
 /** Presents the deletions that sources and sinks hold like those that the publisher holds. */
 import type { Suggest } from "../base/shell.ts";
 import { completeHold } from "../publish/guard.ts";
-import type { SinkHold } from "../plugin/sink_host.ts";
+import type { Hold } from "../plugin/problem_report.ts";
 import type { Publisher } from "../publish/publisher.ts";
 import { heldAlert } from "../publish/publisher_status.ts";
 
@@ -10,7 +10,7 @@ export type Publishing = Pick<Publisher, "status" | "confirm" | "flushed">;
 
 export function withPluginHolds(
   publisher: Publisher,
-  holds: () => readonly SinkHold[],
+  holds: () => readonly Hold[],
   suggest: Suggest,
 ): Publishing {
   const complete = <T extends { readonly message: string }>(one: T): T => (

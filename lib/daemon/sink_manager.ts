@@ -5,7 +5,7 @@ import { Supervisor } from "../base/supervisor.ts";
 import type { PeerRule, Settings, SinkSettings } from "../model/settings.ts";
 import type { Finding } from "../model/finding.ts";
 import { replicaSink } from "../model/kubernetes_sinks.ts";
-import type { SinkHold } from "../plugin/sink_host.ts";
+import type { Hold } from "../plugin/problem_report.ts";
 import { ruleFor, sinkFacts } from "../model/peer_rules.ts";
 import { pluginOf } from "../plugin/plugin.ts";
 import { RunningSink, type Sink, type SinkHost, type SinkStatus } from "../plugin/sink.ts";
@@ -62,7 +62,7 @@ export class SinkManager implements AsyncDisposable {
   }
 
   /** Returns the deletions that sinks hold for confirmation. */
-  holds(): SinkHold[] {
+  holds(): Hold[] {
     return this.#sinks.tasks.flatMap(({ holds }) => holds);
   }
 

@@ -21,7 +21,7 @@ import { shortHostDomain } from "../model/full_host.ts";
 import { replicaSink } from "../model/kubernetes_sinks.ts";
 import { pluginOf } from "../plugin/plugin.ts";
 import { RunningSource } from "../plugin/running_source.ts";
-import type { SinkHold as Hold } from "../plugin/sink_host.ts";
+import type { Hold } from "../plugin/problem_report.ts";
 import type { Source, SourceDefaults, SourceStreams } from "../plugin/source.ts";
 import type { Finding } from "../model/finding.ts";
 import * as kinds from "../sources/mod.ts";
@@ -135,6 +135,7 @@ export class SourceManager implements AsyncDisposable {
       streams: this.#listener.streams,
       pulls: this.#pulls.tasks.map((source) => source.status()),
       held,
+      findings: this.findings(),
     });
   }
 

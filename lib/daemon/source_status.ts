@@ -1,5 +1,6 @@
 /** Builds the status of each source from its registry entry and its streams or pull. */
 import type { StatusSource } from "../admin/status.ts";
+import { type Finding, isProblem } from "../model/finding.ts";
 import { kindByCollection } from "../model/kind.ts";
 import type { SourceStatus } from "../ingest/source_events.ts";
 import type { HeldCandidate } from "../publish/types.ts";
@@ -12,10 +13,13 @@ export interface SourceStatusInput {
   readonly streams: readonly ReceivedStreamInfo[];
   readonly pulls: readonly PullStatus[];
   readonly held: readonly HeldCandidate[];
+  /** The findings of the pulls, each with its source's name as `subject`. */
+  readonly findings?: readonly Finding[];
 }
 
 /** Returns the status of every registered source and each pull that has delivered nothing yet. */
-export function sourceStatuses({ known, streams, pulls, held }: SourceStatusInput): StatusSource[] {
+export function sourceStatuses(input: SourceStatusInput): StatusSource[] {
+  const { known, streams, pulls, held, findings = [] } = input;
   const byName: SourceIndex = {
     streams: Map.groupBy(streams, ({ source }) => source),
     pulls: new Map(pulls.map((pull) => [pull.url, pull])),
@@ -23,10 +27,14 @@ export function sourceStatuses({ known, streams, pulls, held }: SourceStatusInpu
   };
   const names = new Set(known.map(({ name }) => name));
   const unregistered = pulls.filter(({ url }) => !names.has(url));
+  const problems = Map.groupBy(findings.filter(isProblem), ({ subject }) => subject);
   return [
     ...known.map((source) => registeredStatus(source, byName)),
     ...unregistered.map(pullStatus),
-  ];
+  ].map((status) => {
+    const own = problems.get(status.name);
+    return own ? { ...status, findings: { count: own.length, first: own[0]!.message } } : status;
+  });
 }
 
 /** Indexed by source name, because there may be a thousand sources with a stream each. */

@@ -7,8 +7,7 @@ import { kindByName } from "../model/kind.ts";
 import type { SourceSettings } from "../model/settings.ts";
 import { type PluginContext, PluginTask } from "./plugin.ts";
 import type { StoredServices } from "./service_set.ts";
-import type { SinkHold as Hold, SinkProblems as Problems } from "./sink_host.ts";
-import { ProblemReport } from "./sink_problems.ts";
+import { type Hold, ProblemReport, type Problems } from "./problem_report.ts";
 import type { PullStatus, Source, SourceContext, SourceDefaults, SourceStreams } from "./source.ts";
 
 /** How long a source may be down before it raises an alert. Milliseconds. */
@@ -45,7 +44,7 @@ export class RunningSource implements AsyncDisposable {
   constructor(source: Source, config: SourceSettings, host: SourceHost) {
     this.#config = config;
     this.#host = host;
-    this.#problems = new ProblemReport(host.log.with({ source: config.url }));
+    this.#problems = new ProblemReport(host.log);
     this.#task = new PluginTask(config.url, config.address, host, host.streams.observer);
     this.#task.start(async (outer) => {
       const evicted = new AbortController();
@@ -142,7 +141,11 @@ export class RunningSource implements AsyncDisposable {
     if (attempt.signal.aborted) return;
     const { problems, rejections = [] } = Object.assign(attempt, change);
     this.#problems.set({
-      findings: [...rejections, ...problems?.findings ?? []],
+      findings: [...rejections, ...problems?.findings ?? []].map((one) => ({
+        ...one,
+        subject: this.#task.name,
+        message: one.subject === undefined ? one.message : `${one.subject}: ${one.message}`,
+      })),
       holds: (problems?.holds ?? []).map((hold) => (
         { ...hold, part: this.#task.name, confirm: () => hold.confirm() }
       )),

@@ -9,9 +9,9 @@ import type { DesiredState } from "../server/session/membership.ts";
 import type { Sessions } from "../server/session/sessions.ts";
 import { type LinkObserver, type Plugin, type PluginContext, PluginTask } from "./plugin.ts";
 import type { LinkStatus } from "./reconnect_loop.ts";
-import type { SinkHold, SinkProblems, StatefulSinkServices } from "./sink_host.ts";
+import type { StatefulSinkServices } from "./sink_host.ts";
 import { type Lag, type NackOptions, SinkMember } from "./sink_member.ts";
-import { ProblemReport } from "./sink_problems.ts";
+import { type Hold, ProblemReport, type Problems } from "./problem_report.ts";
 
 /** A destination for the published resources: an entry of `sinks`. */
 export interface Sink<Config = object> extends Plugin<Config, SinkSettings, SinkContext> {
@@ -37,7 +37,7 @@ export interface SinkContext extends PluginContext, StatefulSinkServices {
   /** Shows the sink as up at this address, before it has answered. */
   connected(address: string): void;
   /** Replaces the sink's findings and held deletions. New ones are logged. */
-  problems(problems: SinkProblems): void;
+  problems(problems: Problems): void;
   /** Replaces the default status, for a sink that has several connections. */
   report(status: () => SinkStatus): void;
   readonly streams: SinkStreams;
@@ -145,7 +145,7 @@ export class RunningSink implements AsyncDisposable {
     return this.#problems.findings;
   }
 
-  get holds(): readonly SinkHold[] {
+  get holds(): readonly Hold[] {
     return this.#problems.holds;
   }
 

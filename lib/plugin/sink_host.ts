@@ -1,7 +1,5 @@
 /** The services for sinks whose destination keeps its state while Pinnace is stopped. */
-import type { Finding } from "../model/finding.ts";
 import type { Settings } from "../model/settings.ts";
-import type { HeldCandidate } from "../publish/types.ts";
 import type { DestinationSlot } from "./destination.ts";
 
 /** Remembers the namespaces written to, for an account that cannot search all namespaces. */
@@ -22,17 +20,6 @@ export function withNamespaces(
 ): string[] | undefined {
   if (new Set(added.slice(0, MAX_RECORDED)).isSubsetOf(new Set(known))) return undefined;
   return [...new Set([...added, ...known ?? []])].slice(0, MAX_RECORDED);
-}
-
-/** A deletion that a sink's own guard holds. `part` names the source, if it concerns only one. */
-export interface SinkHold extends HeldCandidate {
-  confirm(): void;
-}
-
-/** The findings and held deletions of a sink. */
-export interface SinkProblems {
-  readonly findings: readonly Finding[];
-  readonly holds: readonly SinkHold[];
 }
 
 export interface StatefulSinkServices {

@@ -6,7 +6,7 @@ import type { Dial, Resolve } from "../net/dial/dial_target.ts";
 import type { Sender } from "../net/grpc/sender.ts";
 import type { LinkObserver, Plugin, PluginContext } from "./plugin.ts";
 import type { LinkStatus } from "./reconnect_loop.ts";
-import type { SinkProblems as Problems } from "./sink_host.ts";
+import type { Problems } from "./problem_report.ts";
 import type { SourceService, StoredService } from "./source_service.ts";
 
 /** A supplier of services besides the local files: an entry of `include`. */
@@ -29,7 +29,10 @@ export interface SourceContext extends PluginContext {
   up(address: string): void;
   /** Reports a failure that `run` retries itself. An outage of a minute raises an alert. */
   down(address: string, reason: string, retryInMs: number): void;
-  /** Replaces the findings and held removals of this source. They are cleared when `run` ends. */
+  /**
+   * Replaces the findings and held removals of this source, until `run` ends. They are shown under
+   * its name. Call it again after a hold's `confirm`.
+   */
   problems(problems: Problems): void;
   /** Returns the current `push.guard`. */
   guardLimit(): number;

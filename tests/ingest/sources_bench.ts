@@ -84,9 +84,17 @@ export class Bench implements AsyncDisposable {
       onEvent: (event) => this.events.push(event),
       pause: () => ({ [Symbol.dispose]: () => {} }),
       allowed: (name, namespaces) => this.allowed.push(`${name}: ${namespaces.join(" ")}`),
-      offer: (name, collections, { trusted = false, held = false }) => {
+      offer: (name, collections, { trusted = false, held = false, onPassed }) => {
         const limit = trusted ? 1 : 0.5;
-        const offered = this.parts.offer(name, collections, { limit, strict: held, now: 0 });
+        const offered = this.parts.offer(
+          name,
+          collections,
+          { limit, strict: held, now: 0 },
+          (passed) => {
+            this.#put(name, passed);
+            onPassed?.(passed.get("ServiceEntry")!);
+          },
+        );
         if (offered === "accepted") this.#put(name, collections);
         this.offers.push(`${name}: ${this.names(name).join(" ")}`);
         return offered;

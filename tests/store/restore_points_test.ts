@@ -33,6 +33,7 @@ Deno.test("history: restore points fit in the header that every release reads", 
     sequence,
     savedAt,
     patch: { bases: [name, name], names: new Map() },
+    routine: true,
     restorePoints: Array(MAX_RESTORE_POINTS).fill([sequence, savedAt]),
   });
   assert(head!.length + 10 < MAX_HEAD, `${head!.length} bytes`);

@@ -221,6 +221,11 @@ function actionFor(
         ? undefined
         : run("Undo the cause, or confirm the removal", "snapshots", "confirm", id);
     }
+    case "sourceDown":
+      return {
+        purpose: "Test the connection and credentials",
+        command: configCommand(status, "check", "--source", subject!),
+      };
     case "staleSource":
       return status.sources.some((one) => one.name === subject && canForget(one))
         ? run("If it is gone for good", ...forgetArguments(subject!))

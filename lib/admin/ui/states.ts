@@ -1,4 +1,5 @@
 /** Classifies sinks, sources and peers for display. */
+import { plural } from "../../base/text.ts";
 import { isSite } from "../../ingest/source_rules.ts";
 import type { Consumer } from "../consumer.ts";
 import type { Status } from "../status.ts";
@@ -88,12 +89,16 @@ export class States {
 
 const SYNCING: State = { tone: "idle", label: "Syncing" };
 
-export function sourceState({ state, since, refused, held, lastError, site }: Source): Condition {
+export function sourceState(source: Source): Condition {
+  const { state, since, refused, held, findings, lastError, site } = source;
   if (refused) {
     return { tone: "bad", label: "Rejected", reason: refused.message, since: refused.at };
   }
   if (held) return { tone: "warn", label: "Held", reason: held.message };
-  if (state === "connected") return { tone: "good", label: "Connected", since };
+  if (state === "connected") {
+    const reason = findings && `${plural(findings.count, "finding")}: ${findings.first}`;
+    return { tone: "good", label: "Connected", since, ...reason && { reason } };
+  }
   if (site !== undefined && state === "stale") {
     const reason = `no connection; see its site ${site} for the member in use`;
     return { tone: "warn", label: "Disconnected", reason, since };

@@ -248,10 +248,11 @@ function sourceRows({ sources }: Pick<Status, "sources">, layout: StatusLayout):
   });
 }
 
-function problemOf({ held, refused, lastError }: Status["sources"][number]): Cell {
+function problemOf({ held, refused, findings, lastError }: Status["sources"][number]): Cell {
   if (refused !== undefined) return cell(`rejected: ${refused.message}`, "bad");
   if (held !== undefined) return cell(`held ${held.id}: ${held.message}`, "warn");
-  return lastError ?? "";
+  if (lastError !== undefined || findings === undefined) return lastError ?? "";
+  return cell(`${plural(findings.count, "finding")}: ${findings.first}`, "warn");
 }
 
 const EVENT_COLUMNS: readonly Column[] = [

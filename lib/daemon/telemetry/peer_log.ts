@@ -136,6 +136,8 @@ function pushFields(session: SessionInfo, push: Push): Fields {
 /** Returns a function that logs when all peers have answered a change, or some have timed out. */
 export function logSummaries(log: Log): (summary: Summary) => void {
   const logger = log.logger("peer");
+  // Instance changes can come many times a second.
+  const routine = new Throttle({ period: THROTTLE_PERIOD, burst: 20 });
   return ({ acks, nacks, lost, waiting, late, slowest }) => {
     const fields = { acks, ...(nacks > 0 ? { nacks } : {}), ...(lost > 0 ? { lost } : {}) };
     const ms = Math.round(slowest);
@@ -143,7 +145,14 @@ export function logSummaries(log: Log): (summary: Summary) => void {
       logger.warn("some peers have not responded to the change", { ...fields, waiting, ms });
     } else if (late) {
       logger.info("slow peers have responded or disconnected", { ...fields, ms });
-    } else logger.info("all peers have responded to the change", { ...fields, ms });
+    } else {
+      const write = (suppressed: number) => {
+        const all = { ...fields, ms, ...suppressedField(suppressed) };
+        logger.info("all peers have responded to the change", all);
+      };
+      if (nacks + lost > 0) write(0);
+      else routine.run("", write);
+    }
   };
 }
 

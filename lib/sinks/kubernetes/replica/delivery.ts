@@ -3,7 +3,7 @@ import { errorMessage } from "../../../base/error_message.ts";
 import type { Logger } from "../../../log/log.ts";
 import type { Settings } from "../../../model/settings.ts";
 import type { Delivery } from "../../../plugin/destination.ts";
-import type { SinkProblems } from "../../../plugin/sink_host.ts";
+import type { Problems } from "../../../plugin/problem_report.ts";
 import type { Select } from "../../../view/select.ts";
 import type { Cluster } from "../cluster.ts";
 import type { Leases } from "./lease.ts";
@@ -22,7 +22,7 @@ export interface ReplicaContext {
 
 /** A delivery, with what the replica needs to report on it and to stop. */
 export interface RunningDelivery extends Delivery {
-  readonly problems: SinkProblems;
+  readonly problems: Problems;
   /** Resolves when it has ended and released its Lease. */
   readonly done: Promise<void>;
 }
@@ -30,7 +30,7 @@ export interface RunningDelivery extends Delivery {
 /** The interval at which a Lease is renewed, or read by a standby. Milliseconds. */
 export const RENEW_INTERVAL = 5000;
 
-export const NO_PROBLEMS: SinkProblems = { findings: [], holds: [] };
+export const NO_PROBLEMS: Problems = { findings: [], holds: [] };
 
 /** Returns the message for the source when its delivery has ended with `error`. */
 export function describeEnd(error: unknown): string {

@@ -3,7 +3,7 @@ import { matchesAny } from "../../../base/pattern.ts";
 import { policyOf } from "../../../ingest/source_rules.ts";
 import type { Settings } from "../../../model/settings.ts";
 import type { DeliveryReport } from "../../../plugin/destination.ts";
-import type { SinkProblems } from "../../../plugin/sink_host.ts";
+import type { Problems } from "../../../plugin/problem_report.ts";
 import type { Collections } from "../../../publish/source_states.ts";
 import { emptySnapshot } from "../../../snapshot/snapshot.ts";
 import { SnapshotViews } from "../../../view/select.ts";
@@ -34,7 +34,7 @@ const RELEASE_TIMEOUT = 2000;
 export class SourceDelivery implements RunningDelivery {
   readonly lost: Promise<string>;
   readonly done: Promise<void>;
-  problems: SinkProblems = NO_PROBLEMS;
+  problems: Problems = NO_PROBLEMS;
   readonly #context: ReplicaContext;
   readonly #claim: Claim;
   readonly #abort = new AbortController();

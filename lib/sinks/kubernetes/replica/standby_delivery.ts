@@ -3,7 +3,7 @@
  * data that is requested after the Lease is taken is known to be current.
  */
 import type { DeliveryReport } from "../../../plugin/destination.ts";
-import type { SinkProblems } from "../../../plugin/sink_host.ts";
+import type { Problems } from "../../../plugin/problem_report.ts";
 import type { Collections } from "../../../publish/source_states.ts";
 import {
   describeEnd,
@@ -17,7 +17,7 @@ import type { Claim } from "./lease_rules.ts";
 export class StandbyDelivery implements RunningDelivery {
   readonly lost: Promise<string>;
   readonly done: Promise<void>;
-  readonly problems: SinkProblems = NO_PROBLEMS;
+  readonly problems: Problems = NO_PROBLEMS;
   readonly #abort = new AbortController();
   #hasData = false;
 
