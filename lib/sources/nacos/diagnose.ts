@@ -40,7 +40,9 @@ export async function diagnose(
   const options = { clock: context.clock, timeout: context.timeout, signal: over.signal };
   try {
     const { credentials } = targets[0]!;
-    if (credentials !== undefined) context.hide((await readCredentials(credentials)).password);
+    // The password is not passed to `hide`: no login response is quoted, and masking a common one
+    // such as "nacos" throughout the report would reveal it.
+    if (credentials !== undefined) await readCredentials(credentials);
     const results = await Promise.all(targets.map(async (target) => {
       const login = new Login(target, options);
       return { target, login, steps: await serverSteps(target, config, login, context) };

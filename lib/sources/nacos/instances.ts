@@ -53,10 +53,7 @@ function stringsOf(metadata: unknown): Metadata {
 function portsOf(port: number, metadata: Metadata): Port[] {
   const declared = metadata.protocol ?? (metadata.secure === "true" ? "https" : undefined);
   const protocols = new Map([[port, declared], ...dubboPorts(metadata["dubbo.endpoints"])]);
-  return Array.from(protocols, ([port, protocol]) => ({
-    port,
-    protocol: protocol === "rest" ? "http" : protocol,
-  }));
+  return Array.from(protocols, ([port, protocol]) => ({ port, protocol }));
 }
 
 /** Reads `[{"port":20880,"protocol":"dubbo"}]`. Anything else counts as no further ports. */

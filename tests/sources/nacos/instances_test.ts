@@ -27,7 +27,7 @@ Deno.test("nacos instances: take protocols and ports from Dubbo and Spring Cloud
   const endpoints = '[{"port":50051,"protocol":"tri"},{"port":20880,"protocol":"dubbo"}]';
   assertEquals(ports({ "dubbo.endpoints": endpoints }), ["20880/dubbo", "50051/tri"]);
   const beside = '[{"port":8081,"protocol":"rest"},{"port":-1,"protocol":"tri"},null]';
-  assertEquals(ports({ "dubbo.endpoints": beside }), ["20880/undefined", "8081/http"]);
+  assertEquals(ports({ "dubbo.endpoints": beside }), ["20880/undefined", "8081/rest"]);
   for (const invalid of ["", "{", "{}", "null", '"x"']) {
     assertEquals(ports({ "dubbo.endpoints": invalid }), ["20880/undefined"]);
   }
