@@ -34,6 +34,16 @@ export const MAVEN: Pick<InstalledPeer, "tool" | "missing" | "steps"> = {
   ]],
 };
 
+/** Run it only through `nacos.ts`, which keeps it off the network. */
+export const NACOS: InstalledPeer = {
+  binary: "nacos",
+  what: "Nacos 3.1.0, a third party's build (152 MB of libraries)",
+  folder: "peers/nacos",
+  ...MAVEN,
+  // Two jars contain Hessian's classes, and Nacos needs those of the newer one.
+  run: ["java", "-cp", "@/target/classes:@/lib/hessian-4.0.63.jar:@/lib/*"],
+};
+
 export const INSTALLS: readonly InstalledPeer[] = [
   {
     binary: "grpc-python",
@@ -73,6 +83,7 @@ export const INSTALLS: readonly InstalledPeer[] = [
     ...MAVEN,
     run: ["java", "-XX:TieredStopAtLevel=1", "-Xmx256m", "-cp", "@/target/classes:@/lib/*"],
   },
+  NACOS,
 ];
 
 /** Returns the output of a version command, or undefined if the tool is unavailable. */
