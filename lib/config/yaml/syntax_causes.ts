@@ -98,6 +98,10 @@ const MISTAKES: readonly Mistake[] = [
     explain: (value) => [`unquoted ${value} is read as a YAML list`, `quote it: "${value}"`],
   },
   {
+    pattern: /(?<=: {1,20})\{\w+\}(?:[-.\w]|\{\w+\})+/,
+    explain: (value) => [`unquoted ${value} is read as a YAML mapping`, `quote it: "${value}"`],
+  },
+  {
     pattern: /,(?=\s*,)|(?<=^\S.*[}\]]|^[}\]]),(?=\s*$)/m,
     reason: /^expected the node content|^end of the stream/,
     explain: () => ["unexpected comma", "remove it"],

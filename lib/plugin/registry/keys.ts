@@ -63,7 +63,7 @@ export function registryKeys(
       z.string().superRefine((template, context) => {
         const problem = templateProblem(template, variables);
         if (problem === undefined) return;
-        const { message, hint } = problem;
+        const [message, hint] = [`\`host\` ${problem.message}`, problem.hint];
         context.addIssue({ code: "custom", message, params: { rule: "config/value", hint } });
       }),
       (value) => typeof value === "object" ? `quote the template: host: "${host}"` : undefined,

@@ -122,7 +122,8 @@ export class Edge implements AsyncDisposable {
 
   /** Waits for a held removal, and confirms it. */
   async confirm(): Promise<void> {
-    const args = ["snapshots", "confirm", await this.held(), "--admin", this.running.admin];
+    const { admin, store } = this.running;
+    const args = ["snapshots", "confirm", await this.held(), "--admin", admin, "--store", store];
     const command = new InProcess(args);
     assertEquals(await command.exited, 0, command.stderr);
   }
