@@ -6,7 +6,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { networkProbe } from "../../lib/health/probe/probe.ts";
 import { connectFailure, type Probe } from "../../lib/health/probe/result.ts";
 import { FrameFlag, FrameType, writeHeader } from "../../lib/net/http2/frames.ts";
-import { until } from "../net/sockets.ts";
+import { socketPair, until } from "../net/sockets.ts";
 import { Authority, TempFolder } from "../net/tls/certificates.ts";
 import { targetsOf } from "./targets.ts";
 
@@ -33,9 +33,9 @@ class Server implements AsyncDisposable {
     this.#server.on("tlsClientError", () => {});
   }
 
-  static async start(options?: tls.TlsOptions): Promise<Server> {
+  static async start(options?: tls.TlsOptions, host = "127.0.0.1", port = 0): Promise<Server> {
     const server = new Server(options);
-    await once(server.#server.listen(0, "127.0.0.1"), "listening");
+    await once(server.#server.listen(port, host), "listening");
     return server;
   }
 
@@ -72,7 +72,9 @@ const OK = "HTTP/1.1 200 OK\r\n\r\n";
 Deno.test("probe: TCP passes on an open port, and fails on a closed one", async () => {
   await using server = await Server.start();
   assertEquals(await check(server.port, "tcp: true"), "passed");
-  assertEquals(await check(1, "tcp: true"), "failed: cannot connect: connection refused");
+  await using pair = await socketPair(); // its client port is taken, but accepts nothing
+  const refused = await check(pair.far.localPort!, "tcp: true");
+  assertEquals(refused, "failed: cannot connect: connection refused");
   assertEquals(server.errors, []);
   server.respond = (socket) => socket.write(OK);
   assertEquals(await check(server.port, "http: /", { reset: true }), "passed");
@@ -209,7 +211,8 @@ Deno.test("probe: TLS verifies the chain and a name of the service", async () =>
 });
 
 Deno.test("probe: a name fails only if it does not exist or all its addresses fail", async () => {
-  await using server = await Server.start();
+  await using pair = await socketPair(); // the port refuses connections over IPv4
+  await using server = await Server.start(undefined, "::1", pair.far.localPort);
   const unknown = (code: string) => Promise.reject(Object.assign(new Error(code), { code }));
   const withResolver = (
     resolve: (host: string) => Promise<readonly string[]>,
