@@ -30,6 +30,8 @@ import { NamespaceWatch } from "./watch.ts";
 
 type Config = NacosConfig & SourceSettings;
 
+const CONSOLE_PORT = 8080;
+
 /** Implements `Source.diagnose`. Its subscriptions end with its connections. */
 export async function diagnose(
   config: Config,
@@ -136,10 +138,13 @@ async function explainClosedPort(
   const isHttpOpen = await within(timeout, context.clock, (end) => connectTcp({ host, port }, end))
     .then((socket) => (socket.destroy(), true), () => false);
   if (!isHttpOpen) return { ...step, detail: `${detail}; neither is the HTTP port ${port}` };
+  const otherwise = port === CONSOLE_PORT
+    ? `if ${port} is the console of Nacos 3, give the server's port, ${DEFAULT_PORT}`
+    : "Nacos 1.x has no gRPC port";
   return failed(
     "tcp",
     `${detail}; the HTTP port ${port} is open`,
-    `open or publish port ${grpcPort} too, or set \`grpcPort\`; Nacos 1.x has no gRPC port`,
+    `open or publish port ${grpcPort} too, or set \`grpcPort\`; ${otherwise}`,
   );
 }
 

@@ -4,7 +4,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import { isMapping } from "../../base/is_mapping.ts";
 import { readSmallFile } from "../../base/small_file.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
-import { type HttpRequest, readJson, sendRequest } from "../../net/http/client.ts";
+import { type HttpRequest, parseJson, readText, sendRequest } from "../../net/http/client.ts";
 import { within } from "../../plugin/diagnosis/network.ts";
 import { type ConnectionOptions, TIMEOUT } from "./connection.ts";
 import type { Body } from "./payload.ts";
@@ -14,6 +14,8 @@ import type { Credentials, Target } from "./targets.ts";
 const LOGIN_PATHS = ["v3/auth/user/login", "v1/auth/login"];
 /** Nacos answers a wrong password with 403 or 500, depending on its version. */
 const REJECTED = [401, 403, 500];
+/** The console of 3.x answers an unknown path with 500 and this text. */
+const UNKNOWN_PATH = /No static resource/;
 
 /** The pause after a failed renewal, and between logins after a 403. Milliseconds. */
 const RETRY_INTERVAL = 10_000;
@@ -124,6 +126,7 @@ export class Login {
 }
 
 export interface HttpAnswer {
+  /** 404 for any answer which says that the path is unknown. */
   readonly status: number;
   /** Absent unless the answer is a success with a JSON object. */
   readonly body: Body | undefined;
@@ -139,10 +142,20 @@ export function callHttp(
   const call = async (signal: AbortSignal): Promise<HttpAnswer> => {
     const route = { ...http, url: new URL(path, http.url) };
     using response = await sendRequest(route, { ...request, signal });
-    const body = response.ok && await readJson(response, MAX_RESPONSE).catch(() => undefined);
-    return { status: response.status, body: isMapping(body) ? body : undefined };
+    const text = await readText(response, MAX_RESPONSE);
+    if (response.ok) return { status: response.status, body: parseObject(text) };
+    return { status: UNKNOWN_PATH.test(text) ? 404 : response.status, body: undefined };
   };
   return within(timeout, clock, (signal) => untilAborted(call(signal), closed));
+}
+
+function parseObject(text: string): Body | undefined {
+  try {
+    const value = parseJson(text);
+    return isMapping(value) ? value : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 /** Reads the files anew, so that a rotated password applies. Rejects with a {@link LoginError}. */

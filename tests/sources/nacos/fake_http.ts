@@ -84,6 +84,8 @@ export class FakeHttp implements AsyncDisposable {
       );
       return guarded(isV3 ? { data: { pageItems: items } } : { serviceList: items });
     }
-    return new Response(null, { status: 404 });
+    return isV3
+      ? new Response(`caused: No static resource ${pathname}.;`, { status: 500 })
+      : new Response(null, { status: 404 });
   }
 }
