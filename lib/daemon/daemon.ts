@@ -82,6 +82,7 @@ export class Daemon implements AsyncDisposable {
   readonly #adminService: AdminService;
   readonly #settingsFollower: SettingsFollower;
   readonly #merge: MergeController;
+  readonly #rules: Intake["rules"];
   readonly #clientCertificates = new ClientCertificates(systemClock);
   #settings: Settings | undefined;
   #bounds = boundsOf();
@@ -130,6 +131,7 @@ export class Daemon implements AsyncDisposable {
       onEvent: (event) => this.#configState.observe(event),
     });
     this.#merge = intake.merge;
+    this.#rules = intake.rules;
     this.#publisher = intake.publisher;
     this.#sources = intake.sources;
     this.#publishing = withPluginHolds(
@@ -211,6 +213,7 @@ export class Daemon implements AsyncDisposable {
     this.#shared.sender[Symbol.dispose]();
     this.#shared.telemetry[Symbol.dispose]();
     this.#merge[Symbol.dispose]();
+    this.#rules[Symbol.dispose]();
   }
 
   /**
@@ -322,6 +325,7 @@ export class Daemon implements AsyncDisposable {
       findings: () => [
         ...this.#sources.isReplica ? [] : this.#merge.findings(),
         ...this.#sources.findings(),
+        ...this.#rules.findings(),
         ...this.#sinks.findings(),
         ...this.#options.sources.findings(),
         ...this.#options.rollouts.findings(),

@@ -8,6 +8,7 @@ import { Publisher, type PublisherEvent } from "../publish/publisher.ts";
 import type { Sessions } from "../server/session/sessions.ts";
 import { hasAdsClient } from "../sources/xds/node.ts";
 import type { SnapshotStore } from "../store/store.ts";
+import { RegistryRuleFindings } from "./registry_rule_findings.ts";
 import { portOptions, type SharedParts } from "./shared_parts.ts";
 import { SourceManager } from "./source_manager.ts";
 import { logTokenProblems, reportWarmup } from "./telemetry/source_log.ts";
@@ -30,11 +31,13 @@ interface IntakeHooks {
 export class Intake {
   readonly merge: MergeController;
   readonly publisher: Publisher;
+  readonly rules: RegistryRuleFindings;
   readonly sources: SourceManager;
 
   constructor(shared: SharedParts, options: IntakeOptions, hooks: IntakeHooks) {
     const { log, telemetry } = shared;
     const merge = this.merge = new MergeController(log);
+    this.rules = new RegistryRuleFindings(log);
     const publisher = this.publisher = new Publisher({
       cache: shared.cache,
       store: options.store,
@@ -47,7 +50,9 @@ export class Intake {
         }
         hooks.onEvent(event);
         telemetry.publisher(event);
-        if (event.kind === "published" && !this.sources.isReplica) merge.logFindings();
+        if (event.kind !== "published" || this.sources.isReplica) return;
+        merge.logFindings();
+        this.rules.published(event.publication.snapshot);
       },
     });
     this.sources = new SourceManager({

@@ -34,8 +34,9 @@ export function describeEntry(report: EntryReport, colours: boolean): string {
   const style = createStyler(colours);
   const failure = steps.find(({ status }) => status === "failed");
   const [verdict, verdictStyle] = RESULTS[result];
+  const isInName = name.endsWith(address) || name.startsWith(`${address}://`);
   const lines = [
-    `${style(`${role} ${name}${name.endsWith(address) ? "" : ` (${address})`}`, "bold")}: ` +
+    `${style(`${role} ${name}${isInName ? "" : ` (${address})`}`, "bold")}: ` +
     style(failure ? `${verdict} at ${nameOf(failure)}` : verdict, verdictStyle),
   ];
   steps.forEach((step, at) => {

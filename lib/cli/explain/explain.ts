@@ -1,5 +1,7 @@
 /** `pinnace explain`: shows what each client type receives for a service, and why. */
+import { suppliedHosts } from "../../config/supplied_hosts.ts";
 import type { ClientKind } from "../../model/settings.ts";
+import { supplierOf } from "../../model/supplied_hosts.ts";
 import { AdminError, type AdminOptions } from "../admin/client.ts";
 import { snapshotOf } from "../config_snapshot.ts";
 import { SideError } from "../diff/side.ts";
@@ -59,7 +61,11 @@ export async function explain(
       const { showRules } = await import("../rules/rules.ts");
       return await showRules({ ids: [query], format }, { out, err });
     }
-    await err.write(`error: ${escapeControls(found)}\n${remarks}`);
+    const supplier = running ? undefined : supplierOf(query, suppliedHosts(snapshot.settings));
+    const message = supplier === undefined
+      ? found
+      : `service ${query} is not in the files; ${supplier.source} may supply it`;
+    await err.write(`error: ${escapeControls(message)}\n${remarks}`);
     return EXIT.failure;
   }
   let explained = explainService(found, {

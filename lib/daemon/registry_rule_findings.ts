@@ -1,0 +1,62 @@
+/** Checks the local traffic rules against the services of registries, soon after each change. */
+import { FindingLog } from "../log/finding_log.ts";
+import type { Log } from "../log/log.ts";
+import type { Finding } from "../model/finding.ts";
+import type { SuppliedHosts } from "../model/supplied_hosts.ts";
+import { pluginOf } from "../plugin/plugin.ts";
+import type { DanglingRules } from "../plugin/registry/dangling_rules.ts";
+import type { Source } from "../plugin/source.ts";
+import type { Snapshot } from "../snapshot/snapshot.ts";
+import * as kinds from "../sources/mod.ts";
+
+/** Milliseconds. A check reads every service, so it must neither precede a push nor follow each. */
+const DELAY = 500;
+
+export class RegistryRuleFindings implements Disposable {
+  readonly #log: FindingLog;
+  #rules: DanglingRules | undefined;
+  #latest: Snapshot | undefined;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #findings: readonly Finding[] = [];
+
+  constructor(log: Log) {
+    this.#log = new FindingLog(log, { category: "source" });
+  }
+
+  findings(): readonly Finding[] {
+    return this.#findings;
+  }
+
+  /** Without a registry and a manifest, this loads nothing and starts no timer. */
+  published(snapshot: Snapshot): void {
+    const isNeeded = snapshot.manifests !== undefined && suppliedIn(snapshot).length > 0;
+    this.#latest = isNeeded ? snapshot : undefined;
+    if (isNeeded) this.#timer ??= setTimeout(() => this.#check(), DELAY);
+    else this.#report([]);
+  }
+
+  [Symbol.dispose](): void {
+    clearTimeout(this.#timer);
+    this.#latest = undefined;
+    this.#log[Symbol.dispose]();
+  }
+
+  async #check(): Promise<void> {
+    this.#rules ??= new (await import("../plugin/registry/dangling_rules.ts")).DanglingRules();
+    this.#timer = undefined;
+    if (this.#latest === undefined) return;
+    this.#report(this.#rules.findings(this.#latest, suppliedIn(this.#latest)));
+  }
+
+  #report(findings: readonly Finding[]): void {
+    this.#log.logNow(this.#findings = findings);
+  }
+}
+
+function suppliedIn({ settings }: Snapshot): SuppliedHosts[] {
+  return settings.pull.flatMap((entry) => {
+    const patterns = pluginOf<Pick<Source, "hosts">>(kinds, entry.kind ?? "xds").hosts?.(entry) ??
+      [];
+    return patterns.map((pattern) => ({ source: entry.url, pattern }));
+  });
+}
