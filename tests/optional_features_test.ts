@@ -1,0 +1,32 @@
+/** Checks that the code of health checks and registries is imported only on use. */
+import { assert, assertEquals } from "@std/assert";
+import { imports, type SourceFile, sources } from "./source_files.ts";
+
+/** Every thread that reads a configuration needs the keys of the registries. */
+const KEYS =
+  /^lib\/(sources\/\w+\/(mod|keys|config|servers)|plugin\/registry\/(keys|host_template))\.ts$/;
+
+/** Tells whether a snapshot has a health check. */
+const MARKER = "lib/health/check_marker.ts";
+
+/** Commands other than `run` are themselves imported on use. */
+const COMMANDS = /^lib\/cli\/(?!run\/)\w+\/(?!flags\.ts)/;
+
+function isOptional(path: string): boolean {
+  return /^lib\/(health|plugin\/registry|sources\/(nacos|consul))\//.test(path) &&
+    !KEYS.test(path) && path !== MARKER;
+}
+
+/** Returns the files that load with this one. `import { type A }` loads its module too. */
+function loadedWith({ path, text }: SourceFile): string[] {
+  const eager = text.replace(/\bimport\(|^(?:import|export) type\b/gm, "_");
+  return imports({ path, text: eager }).map(({ to }) => to);
+}
+
+Deno.test("optional features: no other code loads health checks or registries with itself", () => {
+  const files = sources("lib");
+  assert(files.some(({ path }) => isOptional(path)));
+  const eager = files.filter(({ path }) => !isOptional(path) && !COMMANDS.test(path))
+    .flatMap((file) => loadedWith(file).filter(isOptional).map((to) => `${file.path} → ${to}`));
+  assertEquals(eager, []);
+});
