@@ -49,7 +49,7 @@ interface Host {
   record(entry: Entry, result: ProbeResult): void;
 }
 
-/** A target and its state. Times are on the monitor's clock, except `since`. */
+/** A target and its state. Times are on the monitor's clock, except `since` and `goodUntil`. */
 class Entry implements Job {
   users = 1;
   state: CheckState = UNKNOWN;
@@ -63,6 +63,7 @@ class Entry implements Job {
     readonly destination: Destination,
     readonly host: Host,
     public since: number,
+    public goodUntil: number = since,
   ) {}
 
   get timing(): CheckTiming {
@@ -156,13 +157,14 @@ export class HealthMonitor implements Monitor {
   healthOf(key: string): TargetHealth | undefined {
     const entry = this.#entries.get(key);
     if (entry === undefined) return undefined;
-    const { since, checkedAt, lastError, lastErrorAt, blocked, timing } = entry;
+    const { since, goodUntil, checkedAt, lastError, lastErrorAt, blocked, timing } = entry;
     const { state, failures, passes, flaps } = entry.state;
     const remaining = (passesNeeded(flaps, timing) - passes) * timing.interval;
     const isDamped = entry.isUnhealthy && passes >= timing.healthyAfter;
     return {
       state,
       since,
+      goodUntil,
       failures,
       ...(checkedAt === undefined ? {} : { checkedAt: this.#wallTime(checkedAt) }),
       ...(lastError === undefined ? {} : { lastError }),
@@ -207,6 +209,7 @@ export class HealthMonitor implements Monitor {
       : { passes: entry.timing.healthyAfter - 1 };
     entry.state = { ...UNKNOWN, state: "unhealthy", ...recovery };
     entry.since = saved.since;
+    entry.goodUntil = Number.isFinite(saved.goodUntil) ? saved.goodUntil! : saved.since;
     entry.lastError = oneLine(saved.lastError);
   }
 
@@ -233,6 +236,7 @@ export class HealthMonitor implements Monitor {
     }
     const before = entry.state.state;
     entry.state = afterCheck(entry.state, result.outcome === "passed", entry.timing);
+    if (result.outcome === "passed" && !entry.isUnhealthy) entry.goodUntil = this.#wallTime(now);
     if (entry.state.state === before) return;
     entry.since = this.#wallTime(now);
     if (before !== "unhealthy" && !entry.isUnhealthy) return;
@@ -257,8 +261,8 @@ export class HealthMonitor implements Monitor {
 
 function toSaved(target: Entry | SavedTarget): SavedTarget {
   if (!(target instanceof Entry)) return target;
-  const { since, lastError = "", state } = target;
-  return { key: target.target.key, since, lastError, flaps: state.flaps };
+  const { since, goodUntil, lastError = "", state } = target;
+  return { key: target.target.key, since, goodUntil, lastError, flaps: state.flaps };
 }
 
 function oneLine(error: string): string {

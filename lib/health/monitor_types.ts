@@ -8,6 +8,11 @@ export interface TargetHealth {
   readonly state: "unknown" | "healthy" | "unhealthy";
   /** When the target entered this state. */
   readonly since: number;
+  /**
+   * The last pass before the target became unhealthy, or else when it was added. Unlike `since`, it
+   * is close for targets that fail together, even if their checks then have to queue.
+   */
+  readonly goodUntil: number;
   /** When the latest check with a result ended. */
   readonly checkedAt?: number;
   /** The number of consecutive failures. */
@@ -26,6 +31,8 @@ export interface SavedTarget {
   readonly key: string;
   /** Milliseconds since the epoch. */
   readonly since: number;
+  /** Default: `since`. */
+  readonly goodUntil?: number;
   readonly lastError: string;
   /** The number of recent relapses, which lengthens the next recovery. */
   readonly flaps: number;

@@ -136,7 +136,7 @@ Deno.test("monitor: a new target is checked soon while others wait for an hour",
 
 Deno.test("monitor: restores unhealthy targets, and drops no other check of the address", async () => {
   const [sick, neighbour] = ["a", "b"].map((name) => targets(1, 1, "http: /", name)[0]!);
-  const saved = { key: sick!.key, since: 7, lastError: "HTTP status 503", flaps: 0 };
+  const saved = { key: sick!.key, since: 7, goodUntil: 3, lastError: "HTTP status 503", flaps: 0 };
   const gone = { ...saved, key: targets(2)[0]!.key };
   await using rig = new Rig({ restored: [saved, gone] });
   rig.add([sick!, neighbour!]);
@@ -218,6 +218,19 @@ Deno.test("monitor: endpoints that time out do not starve the others", async () 
   }
   assertEquals(rig.mostRunning, 16);
   assert(dark.every(({ key }) => rig.monitor.healthOf(key)!.failures > 0));
+});
+
+Deno.test("monitor: targets that fail together were good until the same round", async () => {
+  await using rig = new Rig();
+  rig.add(targets(1, 100));
+  await rig.clock.advance(3000);
+  rig.answer = () => "hang";
+  await rig.clock.advance(40_000);
+  const saved = rig.monitor.saved();
+  const spread = (times: readonly number[]) => Math.max(...times) - Math.min(...times);
+  assertEquals(saved.length, 100);
+  assert(spread(saved.map(({ since }) => since)) > 5000);
+  assert(spread(saved.map(({ goodUntil }) => goodUntil!)) <= 1200);
 });
 
 Deno.test("monitor: long-dead endpoints do not delay the verdict on another", async () => {
