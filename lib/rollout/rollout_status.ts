@@ -114,7 +114,8 @@ function* generalAlerts(
     yield { kind: "rolloutUnsaved", since: failing.since, message };
   }
   if (pin !== undefined) {
-    const message = `${pin.snapshot} is pinned; peers receive no changes until you run ` +
+    const message =
+      `${pin.snapshot} is pinned; peers receive no configuration changes until you run ` +
       `\`${suggest("snapshots", "unpin")}\``;
     yield { kind: "pinned", subject: pin.snapshot, since: pin.since, message };
   }

@@ -11,7 +11,7 @@ import { Collection } from "./collection.ts";
 export interface Snapshot {
   /**
    * A content hash of the collections, services, manifests and settings. Stable across instances
-   * and restarts.
+   * and restarts. The overlay of live endpoints keeps it, so it does not identify served content.
    */
   readonly id: string;
   /** Resources by Kubernetes kind, such as `ServiceEntry`. Has every known kind, even if empty. */

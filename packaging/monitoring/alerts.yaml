@@ -173,7 +173,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has served a pinned snapshot for an hour"
           description: >-
-            Peers get no changes until `pinnace snapshots unpin`. For the snapshot,
+            Peers get no configuration changes until `pinnace snapshots unpin`. For the snapshot,
             run: pinnace status --admin {{ $labels.instance }}
 
   - name: pinnace-health-checks

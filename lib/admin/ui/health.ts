@@ -9,7 +9,7 @@ import { serviceLink } from "./service_summary.ts";
 /** Maximum endpoints listed on the overview. */
 const MAX_LISTED = 10;
 
-const COLUMNS = ["Endpoint", "Check", "State", "Since", "Last error"];
+const COLUMNS = ["Endpoint", "Check", "State", "For", "Last error"];
 
 export function healthOverview({ status: { health }, now }: PageInput): Content {
   if (health === undefined) return false;
@@ -59,6 +59,6 @@ function cellsOf(one: EndpointHealth, now: number): Content[] {
     check,
     badge({ tone, label: describeHealth(one).replace(/^./, (first) => first.toUpperCase()) }),
     age(since, now),
-    blocked ?? [lastError, lastErrorAt !== undefined && detail(age(lastErrorAt, now))],
+    blocked ?? [lastError, lastErrorAt !== undefined && detail([age(lastErrorAt, now), " ago"])],
   ];
 }

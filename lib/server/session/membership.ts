@@ -8,7 +8,7 @@ import type { Snapshot } from "../../snapshot/snapshot.ts";
 export interface DesiredState {
   readonly wave: number;
   readonly step: number;
-  /** The id of the wave's snapshot. */
+  /** The id of the wave's snapshot. It stays the same when only live endpoints change. */
   readonly id: string;
   /** This peer's view of that snapshot. */
   readonly view: Snapshot;
