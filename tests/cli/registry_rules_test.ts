@@ -142,7 +142,7 @@ Deno.test("registry rules: a running instance applies them", async (t) => {
       await edge.serves(ORDERS, []);
       for (const kind of ["envoy", "grpc", "dubbo"]) {
         const got = await probe("--as", kind, ...kind === "grpc" ? ["--resource", ORDERS] : []);
-        assertMatch(got, /outbound\|8080\|\w*\|orders\S+  no endpoints/);
+        assertMatch(got, /outbound\|8080\|\w*\|orders\S+ +no endpoints/);
         if (kind !== "dubbo") assertStringIncludes(got, split);
       }
       nacos.set("orders", INSTANCES);
