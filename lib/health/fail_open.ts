@@ -19,7 +19,7 @@ interface Floor {
 }
 
 /**
- * `failed` has the time at which each unhealthy endpoint became so, by index, in milliseconds.
+ * `failed` has the time of the last pass of each unhealthy endpoint, by index, in milliseconds.
  *
  * Where too few would remain, the endpoints that failed last stay, because they are the most likely
  * to work. If none is healthy, all that failed in the same round of checks stay too: the check or

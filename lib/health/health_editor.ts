@@ -38,7 +38,7 @@ export interface HealthEditorOptions {
 export class HealthEditor implements EndpointEditor, AsyncDisposable {
   readonly services: CheckedServices;
   readonly #options: HealthEditorOptions;
-  /** When each target became unhealthy, as far as it is served. It trails the monitor by a save. */
+  /** The `goodUntil` of each target that is served as unhealthy. It trails the monitor by a save. */
   readonly #unhealthy = new Map<string, number>();
   readonly #ailing = new Set<string>();
   readonly #closed = new AbortController();
@@ -73,7 +73,7 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
   follow(input: OverlayInput, names: ReadonlySet<string>): void {
     // A target that starts as unhealthy is withdrawn at once, or it would be served until the save.
     const keys = this.services.update(input, names);
-    if (keys.filter((key) => this.#adopt(key, this.#sinceOf(key))).length > 0) this.changed([]);
+    if (keys.filter((key) => this.#adopt(key, this.#goodUntilOf(key))).length > 0) this.changed([]);
     for (const name of names) {
       const isAiling = this.services.versionsOf(name).some(({ endpoints }) =>
         endpoints.some(({ target }) => this.#unhealthy.has(target.key))
@@ -89,8 +89,8 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
     const service = this.services.versionsOf(name).find((one) => one.version === record?.version);
     const failed = new Map<number, number>();
     for (const { index, target } of service?.endpoints ?? []) {
-      const since = this.#unhealthy.get(target.key);
-      if (index !== undefined && since !== undefined) failed.set(index, since);
+      const goodUntil = this.#unhealthy.get(target.key);
+      if (index !== undefined && goodUntil !== undefined) failed.set(index, goodUntil);
     }
     if (failed.size === 0) return undefined;
     const { decision, edit } = withdraw(record!, entriesOf(snapshot).get(name), failed);
@@ -112,11 +112,13 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
       await clock.sleep(COLLECT + this.#unhealthy.size / TARGETS_PER_MS, signal);
       if (signal.aborted) break;
       const changedAt = this.#unsavedSince!;
-      const batch = Array.from(this.#pending, (key) => [key, this.#sinceOf(key)] as const);
+      const batch = Array.from(this.#pending, (key) => [key, this.#goodUntilOf(key)] as const);
       this.#pending = new Set();
       await this.#save(SAVE_TIMEOUT);
       if (signal.aborted) break;
-      const keys = batch.filter(([key, since]) => this.#adopt(key, since)).map(([key]) => key);
+      const keys = batch.filter(([key, goodUntil]) => this.#adopt(key, goodUntil)).map(([key]) =>
+        key
+      );
       const names = new Set(keys.flatMap((key) => [...this.services.usersOf(key)]));
       if (names.size > 0) refresh(names, changedAt);
       onServed(keys);
@@ -136,18 +138,18 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
     done.abort();
   }
 
-  #sinceOf(key: string): number | undefined {
+  #goodUntilOf(key: string): number | undefined {
     const health = this.#options.monitor.healthOf(key);
-    return health?.state === "unhealthy" ? health.since : undefined;
+    return health?.state === "unhealthy" ? health.goodUntil : undefined;
   }
 
   /** Makes this the served state of a target. Returns whether that changed it. */
-  #adopt(key: string, since: number | undefined): boolean {
-    if (since === undefined || this.services.usersOf(key).size === 0) {
+  #adopt(key: string, goodUntil: number | undefined): boolean {
+    if (goodUntil === undefined || this.services.usersOf(key).size === 0) {
       return this.#unhealthy.delete(key);
     }
-    const isNew = this.#unhealthy.get(key) !== since;
-    this.#unhealthy.set(key, since);
+    const isNew = this.#unhealthy.get(key) !== goodUntil;
+    this.#unhealthy.set(key, goodUntil);
     return isNew;
   }
 }
