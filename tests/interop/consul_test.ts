@@ -147,7 +147,8 @@ interopTest("Consul: ACLs that hide services or nodes remove nothing", [CONSUL],
 
 interopTest("Consul: is read and checked over mutual TLS", [CONSUL], async () => {
   await using authority = await Authority.create("consul");
-  const [server, client] = [await authority.issue(), await authority.issue()];
+  const server = await authority.issue({ names: "DNS:localhost" });
+  const client = await authority.issue({ names: "DNS:edge" });
   await using consul = await Consul.start({ tls: { ...server, ca: authority.cert } });
   await consul.register(at(2));
   const files = { "ca.crt": authority.cert, "tls.crt": client.cert, "tls.key": client.key };

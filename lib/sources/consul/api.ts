@@ -17,8 +17,8 @@ export const PARALLEL_READS = 4;
 /** The time for a request, or for a blocking query after its wait. Milliseconds. */
 export const TIMEOUT = 10_000;
 
-/** How long a blocking query waits, in milliseconds. It is below the usual 60 s limit of proxies. */
-const WAIT = 30_000;
+/** How long a blocking query waits, in milliseconds. Some proxies allow only 15 s by default. */
+const WAIT = 12_000;
 
 /** The size limit of a response, in bytes. */
 const MAX_RESPONSE = 64 * 1024 * 1024;

@@ -43,24 +43,31 @@ export interface FollowerParts {
   readonly onSlowSurveys: (reason: string) => void;
 }
 
+type List = Answer<ReadonlyMap<string, readonly string[]>>;
+
+/** Returns the services to read. It is called between reads, so it sees their results. */
+type Hint = () => readonly string[];
+
 /** Serves one connection. */
 export class Follower {
   readonly #parts: FollowerParts;
   readonly #continuity: Continuity;
   readonly #over = new AbortController();
-  /** The latest unprocessed answer of each query, as a function that returns services to read. */
-  readonly #hints = new Map<string, () => readonly string[]>();
-  readonly #surveyTime = new TokenBucket(SURVEY_RATE);
-  #wake = Promise.withResolvers<void>();
-  #list = { index: 0, size: 0 };
-  /** A survey finds the services whose instances have changed, which the list does not tell. */
-  #survey = { dueAt: 0, allowedAt: 0 };
+  /** The latest unprocessed hint of each origin. */
+  readonly #hints = new Map<string, Hint>();
+  #workWanted = Promise.withResolvers<void>();
+  /** Resolves when the present hints have been processed. */
+  #worked = Promise.withResolvers<void>();
+  #surveyWanted = Promise.withResolvers<void>();
+  #surveyedAt: number;
   /** The time until which {@link STAMPS} is not tried. 0 while it works. */
   #noStampsUntil = 0;
+  #list = { index: 0, size: 0 };
 
   constructor(parts: FollowerParts) {
     this.#parts = parts;
     this.#continuity = new Continuity(parts.api);
+    this.#surveyedAt = parts.clock.now();
   }
 
   /** Rejects when the connection fails, Consul loses its state, or `signal` is aborted. */
@@ -69,120 +76,125 @@ export class Follower {
       await untilAborted(this.#follow(), signal);
     } finally {
       this.#over.abort();
-      this.#wake.resolve();
     }
   }
 
   async #follow(): Promise<void> {
     const { api, mirror } = this.#parts;
+    const { versions } = mirror;
     await api.loadToken();
     await this.#continuity.verify();
-    const list = await api.read(SERVICES);
-    this.#takeList(list);
-    const { versions } = mirror;
+    const { value, index } = await api.read(SERVICES);
+    this.#list = { index, size: value.size };
+    this.#continuity.saw(index);
+    mirror.list(value);
     await Promise.all([
-      this.#watch(SERVICES, list.index, (answer) => this.#takeList(answer)),
-      this.#watch(NODES, 0, ({ value }) => versions.differFromNodes(value)),
+      this.#watch(SERVICES, index, (list) => this.#takeList(list)),
+      this.#watch(NODES, 0, (nodes) => () => versions.differFromNodes(nodes.value)),
       ...(["warning", "critical"] as const).map((status) =>
-        this.#watch(checksIn(status), 0, ({ value }) => versions.differFromChecks(status, value))
+        this.#watch(
+          checksIn(status),
+          0,
+          (all) => () => versions.differFromChecks(status, all.value),
+        )
       ),
       this.#beat(),
+      this.#survey(),
       this.#work(),
     ]);
   }
 
-  async #watch<T>(
-    query: Query<T>,
-    index: number,
-    hint: (answer: Answer<T>) => readonly string[],
-  ): Promise<void> {
+  async #watch<T>(query: Query<T>, index: number, take: (answer: Answer<T>) => Hint) {
     const { api, clock } = this.#parts;
     const budget = new TokenBucket(WATCH_RATE);
-    while (!this.#over.signal.aborted) {
+    while (true) {
       const answer = await api.watch(query, index);
       assertNotLower(answer.index, index);
       index = answer.index;
-      this.#hints.set(query.path, () => hint(answer));
-      this.#wake.resolve();
-      const pause = budget.borrow(answer.size + ANSWER_OVERHEAD, clock.now());
-      if (pause > 0) await clock.sleep(pause, this.#over.signal);
+      this.#addHint(query.path, take(answer));
+      await this.#pause(budget.borrow(answer.size + ANSWER_OVERHEAD, clock.now()));
     }
   }
 
-  async #beat(): Promise<void> {
-    while (true) {
-      await this.#parts.clock.sleep(HEARTBEAT, this.#over.signal);
-      if (this.#over.signal.aborted) return;
-      await this.#continuity.verify();
-      this.#wake.resolve();
-    }
-  }
-
-  async #work(): Promise<void> {
-    const { api, mirror, feed, clock } = this.#parts;
-    feed.sync((await this.#read(mirror.ids)).changed);
-    this.#survey.dueAt = clock.now() + SURVEY_INTERVAL;
-    while (true) {
-      await this.#wake.promise;
-      if (this.#over.signal.aborted) return;
-      this.#wake = Promise.withResolvers();
-      const ids = mirror.due(clock.now());
-      if (await api.loadToken()) await this.#relist();
-      const hints = [...this.#hints.values()];
-      this.#hints.clear();
-      await this.#update([...ids, ...hints.flatMap((hint) => hint())]);
-      const { dueAt, allowedAt } = this.#survey;
-      if (clock.now() >= Math.max(dueAt, allowedAt)) await this.#runSurvey();
-    }
-  }
-
-  /** A new token may see more, while the blocking queries still wait with the old one. */
-  async #relist(): Promise<void> {
-    const list = await this.#parts.api.read(SERVICES);
-    this.#hints.set("new token", () => this.#takeList(list));
-    this.#survey.dueAt = 0;
-  }
-
-  #takeList({ value, index }: Answer<ReadonlyMap<string, readonly string[]>>): string[] {
+  #takeList({ value, index }: List): Hint {
     const { mirror } = this.#parts;
     const hasMoved = index !== this.#list.index;
     this.#list = { index, size: value.size };
     this.#continuity.saw(index);
-    if (hasMoved) this.#survey.dueAt = 0;
-    return [...mirror.list(value), ...(hasMoved ? mirror.recent : [])];
+    if (hasMoved) this.#surveyWanted.resolve();
+    return () => [...mirror.list(value), ...(hasMoved ? mirror.recent : [])];
   }
 
-  async #runSurvey(): Promise<void> {
+  async #beat(): Promise<void> {
+    const { mirror, clock } = this.#parts;
+    while (true) {
+      await this.#pause(HEARTBEAT);
+      await this.#continuity.verify();
+      this.#addHint("retries", () => mirror.due(clock.now()));
+      if (clock.now() >= this.#surveyedAt + SURVEY_INTERVAL) this.#surveyWanted.resolve();
+    }
+  }
+
+  /** Finds the services whose instances have changed. The list tells only that some have. */
+  async #survey(): Promise<void> {
     const { clock } = this.#parts;
-    const start = clock.now();
-    await this.#update(await this.#findEdited());
-    const now = clock.now();
-    const pause = this.#surveyTime.borrow(now - start, now);
-    this.#survey = { dueAt: now + SURVEY_INTERVAL, allowedAt: now + pause };
-    if (pause > 0) void clock.sleep(pause + 1, this.#over.signal).then(() => this.#wake.resolve());
+    const budget = new TokenBucket(SURVEY_RATE);
+    while (true) {
+      await untilAborted(this.#surveyWanted.promise, this.#over.signal);
+      this.#surveyWanted = Promise.withResolvers();
+      this.#surveyedAt = clock.now();
+      this.#addHint("survey", await this.#findEdited());
+      await untilAborted(this.#worked.promise, this.#over.signal);
+      await this.#pause(budget.borrow(clock.now() - this.#surveyedAt, clock.now()));
+    }
   }
 
-  /** Returns the services whose instances may have changed. */
-  async #findEdited(): Promise<readonly string[]> {
+  async #findEdited(): Promise<Hint> {
     const { api, mirror, clock, onSlowSurveys } = this.#parts;
-    const { ids } = mirror;
-    const isFew = ids.length <= Math.max(FEW_SERVICES, this.#list.size / SURVEY_GAIN);
-    if (isFew || clock.now() < this.#noStampsUntil) return ids;
+    const all = () => mirror.ids;
+    const isFew = mirror.size <= Math.max(FEW_SERVICES, this.#list.size / SURVEY_GAIN);
+    if (isFew || clock.now() < this.#noStampsUntil) return all;
     try {
       const { value } = await api.read(STAMPS);
       this.#noStampsUntil = 0;
-      return mirror.versions.differFromStamps(value);
+      return () => mirror.versions.differFromStamps(value);
     } catch (error) {
       await this.#continuity.verify();
       if (this.#noStampsUntil === 0) onSlowSurveys(errorMessage(error));
       this.#noStampsUntil = clock.now() + SURVEY_INTERVAL;
-      return ids;
+      return all;
     }
   }
 
-  async #update(ids: readonly string[]): Promise<void> {
-    const { changed, removed } = await this.#read(ids);
-    if (changed.length + removed.length > 0) this.#parts.feed.update(changed, removed);
+  #addHint(origin: string, hint: Hint): void {
+    this.#hints.set(origin, hint);
+    this.#workWanted.resolve();
+  }
+
+  async #work(): Promise<void> {
+    const { api, mirror, feed } = this.#parts;
+    feed.sync((await this.#read(mirror.ids)).changed);
+    while (true) {
+      await untilAborted(this.#workWanted.promise, this.#over.signal);
+      // A new token may see more, while the blocking queries still wait with the old one.
+      if (await api.loadToken()) {
+        this.#addHint("token", this.#takeList(await api.read(SERVICES)));
+        this.#surveyWanted.resolve();
+      }
+      const [ids, worked] = [[...this.#hints.values()].flatMap((hint) => hint()), this.#worked];
+      this.#hints.clear();
+      this.#workWanted = Promise.withResolvers();
+      this.#worked = Promise.withResolvers();
+      const { changed, removed } = await this.#read(ids);
+      if (changed.length + removed.length > 0) feed.update(changed, removed);
+      worked.resolve();
+    }
+  }
+
+  /** Rejects once the connection has ended, which ends the calling loop. */
+  async #pause(ms: number): Promise<void> {
+    if (ms > 0) await this.#parts.clock.sleep(ms, this.#over.signal);
+    this.#over.signal.throwIfAborted();
   }
 
   /** Reads services, and reports those that are unreadable. */

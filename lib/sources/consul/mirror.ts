@@ -57,6 +57,10 @@ export class Mirror {
     return [...this.#tracked.keys()];
   }
 
+  get size(): number {
+    return this.#tracked.size;
+  }
+
   /** The services that changed last. A deployment changes one service many times. */
   get recent(): readonly string[] {
     return this.#recent;

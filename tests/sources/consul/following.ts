@@ -1,0 +1,117 @@
+/**
+ * Follows a fake Consul on a manual clock, and records the calls of the feed.
+ *
+ * @module
+ */
+import { errorMessage } from "../../../lib/base/error_message.ts";
+import type { RegistryFeed, RegistryService } from "../../../lib/plugin/registry/feed.ts";
+import { ConsulApi } from "../../../lib/sources/consul/api.ts";
+import { Follower } from "../../../lib/sources/consul/follower.ts";
+import { Mirror, type Served } from "../../../lib/sources/consul/mirror.ts";
+import type { Selector } from "../../../lib/sources/consul/selection.ts";
+import { FakeClock } from "../../base/fake_clock.ts";
+import { until } from "../../net/sockets.ts";
+import { FakeConsul, type FakeInstance } from "./fake_consul.ts";
+
+export class Following implements AsyncDisposable {
+  readonly consul: FakeConsul;
+  readonly clock: FakeClock;
+  readonly services = new Map<string, RegistryService>();
+  /** The reasons by service ID. */
+  readonly unreadable = new Map<string, string>();
+  /** `sync`, `update ID` and `remove ID`, in order. */
+  readonly calls: string[] = [];
+  readonly slowSurveys: string[] = [];
+  /** The reason that the last connection ended. */
+  failure: string | undefined;
+  readonly #selector: Selector;
+  readonly #served = new Map<string, Served>();
+  readonly #stop = new AbortController();
+  #ended: Promise<void> | undefined;
+
+  private constructor(consul: FakeConsul, clock: FakeClock, selector: Partial<Selector>) {
+    this.consul = consul;
+    this.clock = clock;
+    this.#selector = { services: [], tags: [], datacenter: undefined, ...selector };
+  }
+
+  /** Starts the server only. */
+  static async prepare(instances: FakeInstance[], selector: Partial<Selector> = {}) {
+    const clock = new FakeClock();
+    return new Following(await FakeConsul.start(instances, clock), clock, selector);
+  }
+
+  static async start(instances: FakeInstance[], selector: Partial<Selector> = {}) {
+    const following = await Following.prepare(instances, selector);
+    await following.connect();
+    return following;
+  }
+
+  /** Opens a connection, and waits until it has failed, or has synced and is idle. */
+  async connect(): Promise<void> {
+    const { consul, clock, calls } = this;
+    this.failure = undefined;
+    calls.length = 0;
+    this.#ended = this.#follow().catch((error) => void (this.failure = errorMessage(error)));
+    const isIdle = () => calls.includes("sync") && consul.waiting === 4;
+    await until(() => this.failure !== undefined || isIdle(), `connected at ${clock.now()}`);
+  }
+
+  /** Returns the healthy instances of a service as `at` or `at*weight`, or undefined. */
+  healthy(id: string): string | undefined {
+    return this.services.get(id)?.instances.filter(({ healthy }) => healthy)
+      .map(({ address, weight }) => address.slice(8) + (weight === 1 ? "" : `*${weight}`)).join(
+        " ",
+      );
+  }
+
+  /** Waits for {@link healthy} while the clock stands still, so only a watch can have caused it. */
+  async becomes(id: string, expected: string | undefined): Promise<void> {
+    await until(() => this.healthy(id) === expected, `${id} is ${expected}`);
+  }
+
+  /** Advances the clock in steps, between which requests complete, until the condition holds. */
+  async advanceUntil(condition: () => boolean, step = 250): Promise<void> {
+    await until(() => condition() || (void this.clock.advance(step), false), String(condition));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stop.abort();
+    await this.#ended;
+    await this.consul[Symbol.asyncDispose]();
+  }
+
+  async #follow(): Promise<void> {
+    const { clock, services, unreadable, calls } = this;
+    const { datacenter, tokenFile } = this.#selector;
+    const target = { url: new URL(this.consul.url), ...(tokenFile && { tokenFile }) };
+    using api = new ConsulApi(target, { datacenter, clock });
+    const take = (service: RegistryService) => {
+      services.set(service.id, service);
+      unreadable.delete(service.id);
+    };
+    const feed: RegistryFeed = {
+      sync(all) {
+        calls.push("sync");
+        all.forEach(take);
+      },
+      update(changed, removed = []) {
+        calls.push(
+          ...changed.map(({ id }) => `update ${id}`),
+          ...removed.map((id) => `remove ${id}`),
+        );
+        changed.forEach(take);
+        for (const id of removed) [services, unreadable].forEach((map) => map.delete(id));
+      },
+      unreadable: ({ id }, reason) => void unreadable.set(id, reason),
+    };
+    const mirror = new Mirror(this.#selector, this.#served);
+    const onSlowSurveys = (reason: string) => void this.slowSurveys.push(reason);
+    await new Follower({ api, mirror, feed, clock, onSlowSurveys }).run(this.#stop.signal);
+  }
+}
+
+/** Returns `count` services s0, s1, … with one instance each. */
+export function many(count: number): FakeInstance[] {
+  return Array.from({ length: count }, (_, n) => ({ service: `s${n}`, at: 2 }));
+}
