@@ -16,7 +16,7 @@ import { isAuthenticated, isPulled, isSite, policyOf, type SourceRules } from ".
 import { KnownSource } from "./source.ts";
 import type { SourceContext, SourceServices } from "./source_context.ts";
 import type { ForgetReason, SourceStatus } from "./source_events.ts";
-import { findSuccessor } from "./successors.ts";
+import { findSuccessor, wasTakenOver } from "./successors.ts";
 import { canReplace, Sites } from "./sites.ts";
 
 export interface SourcesOptions extends SourceServices {
@@ -87,7 +87,10 @@ export class Sources implements PullRegistry, AsyncDisposable {
     const stored = await this.#options.store.load();
     for (const one of [...stored].sort((a, b) => a.firstSeen - b.firstSeen)) this.#restore(one);
     for (const [name, collections] of bySource) {
-      if (!this.#sources.has(name)) this.#recover(name, collections);
+      if (this.#sources.has(name)) continue;
+      if (!wasTakenOver(name, collections, this.#sources, this.#rules.pull)) {
+        this.#recover(name, collections);
+      }
     }
     const options = {
       changedAt: this.#options.clock.now(),

@@ -3,6 +3,7 @@
  * An `xds` entry is exempt, because the next server need not answer for every kind.
  */
 import type { SourceSettings } from "../model/settings.ts";
+import type { Collections } from "../publish/source_states.ts";
 import { coversNames } from "./limit_set.ts";
 import type { KnownSource } from "./source.ts";
 
@@ -18,7 +19,7 @@ export function findSuccessor(
   before: readonly SourceSettings[],
   after: readonly SourceSettings[],
 ): string | undefined {
-  const entries = after.filter(({ kind }) => kind && source.name.startsWith(`${kind}://`));
+  const entries = entriesOfKind(source.name, after);
   const complete = entries.find(({ url }) => {
     const other = known.get(url);
     return other && coversNames(other.accepted.collections, source.accepted.collections);
@@ -31,6 +32,27 @@ export function findSuccessor(
     !known.has(url) && (wasInterrupted || !before.some((one) => one.url === url))
   );
   return added.toSorted((a, b) => countEqualKeys(old, b) - countEqualKeys(old, a))[0]?.url;
+}
+
+/**
+ * Whether the resources that a snapshot attributes to a removed entry are stored under another one.
+ * A takeover changes no resource, so it is not saved in a snapshot until the next change.
+ */
+export function wasTakenOver(
+  name: string,
+  served: Collections,
+  known: ReadonlyMap<string, Predecessor>,
+  pull: readonly SourceSettings[],
+): boolean {
+  const services = [...served.get("ServiceEntry") ?? []];
+  return !pull.some(({ url }) => url === name) && entriesOfKind(name, pull).some(({ url }) => {
+    const others = known.get(url)?.accepted.collections.get("ServiceEntry");
+    return services.some((one) => others?.get(one.name));
+  });
+}
+
+function entriesOfKind(name: string, pull: readonly SourceSettings[]): SourceSettings[] {
+  return pull.filter(({ kind }) => kind && name.startsWith(`${kind}://`));
 }
 
 function countEqualKeys(a: object | undefined, b: object): number {

@@ -31,17 +31,18 @@ export function nextRestorePoints(
 }
 
 /**
- * Returns the newest `keep` entries, the newest `keep` that are not routine, and the restore points,
- * in their original order.
+ * Returns the newest `keep` entries, the restore points, and the first and last entry of the newest
+ * `keep` configurations, in their original order. A configuration lasts through routine changes.
  */
 export function withinHistory<T extends Pick<StoredSnapshot, "sequence" | "routine">>(
   entries: readonly T[],
   keep: number,
   points: readonly RestorePoint[],
 ): T[] {
-  const configuration = new Set(entries.filter(({ routine }) => !routine).slice(-keep));
-  return entries.filter((entry, index) =>
-    index >= entries.length - keep || configuration.has(entry) ||
-    points.some(([kept]) => kept === entry.sequence)
+  const starts = entries.flatMap(({ routine }, index) => routine ? [] : [index]).slice(-keep);
+  const ends = starts.slice(1).map((index) => index - 1);
+  return entries.filter(({ sequence }, index) =>
+    index >= entries.length - keep || starts.includes(index) || ends.includes(index) ||
+    points.some(([kept]) => kept === sequence)
   );
 }

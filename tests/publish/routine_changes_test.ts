@@ -88,7 +88,7 @@ class Hub implements AsyncDisposable {
   }
 }
 
-Deno.test("routine changes: leave configuration in the history, also after a restart", async () => {
+Deno.test("routine changes: leave the first and last state of each configuration in the history", async () => {
   const files = new SimulatedDisk();
   const memory = new MemoryStore({ keep: 3, now: () => 0 });
   const onDisk = () => FileStore.open("/store", { files, now: () => 0, keep: 3 });
@@ -104,10 +104,11 @@ Deno.test("routine changes: leave configuration in the history, also after a res
     for (let port = 81; port <= 84; port++) {
       configured.unshift(await save(entry("a", 1, { port })));
       // Every other change loses the endpoint, which must not leave a restore point.
-      for (let at = 2; at < 8; at++) await save(entry("a", at % 2 && at, { port }));
+      for (let at = 2; at < 7; at++) await save(entry("a", at % 2 && at, { port }));
+      configured.unshift(await save(entry("a", 7, { port })));
     }
     const ids = (await (await open()).list()).map(({ id }) => id);
-    assertEquals(ids.slice(3), configured.slice(0, 3));
+    assertEquals([ids[0], ...ids.slice(3)], configured.slice(0, 6));
   }
 });
 
@@ -132,6 +133,19 @@ Deno.test("routine changes: are saved at a limited rate, and at shutdown", async
   assertNotEquals(await newest(), id);
   await hub[Symbol.asyncDispose]();
   assertEquals(await newest(), id);
+});
+
+Deno.test("origins: follow resources that move unchanged to another source", async () => {
+  await using hub = new Hub(new MemoryStore({ keep: 1, now: () => 0 }));
+  await hub.offer(entry("a", 1), entry("b", 1));
+  {
+    using _ = hub.publisher.pause();
+    hub.publisher.offer("edge", undefined, { changedAt: 0 });
+    hub.publisher.offer("next", setOf(entry("a", 1), entry("b", 2)), { changedAt: 0 });
+  }
+  await hub.publisher.idle();
+  const origins = hub.cache.current!.snapshot.origins!.get("ServiceEntry")!;
+  assertEquals(Array.from(origins, ({ version }) => version), ["next", "next"]);
 });
 
 Deno.test("routine changes: take at most half of a full event log", async () => {

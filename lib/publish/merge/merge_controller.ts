@@ -28,7 +28,10 @@ export class MergeController implements Disposable {
     this.#union = union;
     const origins = new Origins(union);
     return {
-      set: (source, collections) => union.set(source, collections),
+      set(source, collections) {
+        union.set(source, collections);
+        if (collections === undefined) origins.removed(source);
+      },
       get collections() {
         return union.collections;
       },

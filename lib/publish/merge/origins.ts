@@ -28,9 +28,16 @@ export class Origins {
   #served: Collections = new Map();
   #contested = new Map<string, readonly string[]>();
   #origins: ReadonlyMap<string, Collection> = new Map();
+  /** The sources that were removed since the last update. */
+  readonly #removed = new Set<string>();
 
   constructor(union: Ownership) {
     this.#union = union;
+  }
+
+  /** Records the removal of a source, whose resources another may take over unchanged. */
+  removed(source: string): void {
+    this.#removed.add(source);
   }
 
   /**
@@ -48,6 +55,7 @@ export class Origins {
       origins.set(kind, next);
     }
     this.#served = collections;
+    this.#removed.clear();
     if (!same) this.#origins = origins;
     return this.#origins;
   }
@@ -58,9 +66,14 @@ export class Origins {
     const contested = [...this.#union.contested(kind)];
     const earlier = this.#contested.get(kind) ?? [];
     this.#contested.set(kind, contested);
+    const orphaned = this.#removed.size === 0
+      ? []
+      : [...origins].filter(({ version }) => this.#removed.has(version));
     const assigned: Resource[] = [];
     const gone = [...removed];
-    for (const name of [...changed.map((one) => one.name), ...earlier, ...contested]) {
+    for (
+      const name of [...[...changed, ...orphaned].map((one) => one.name), ...earlier, ...contested]
+    ) {
       const owner = this.#union.owner(kind, name);
       if (owner === undefined || owner === LOCAL_PART) gone.push(name);
       else assigned.push({ name, version: owner, bytes: NO_BYTES });
