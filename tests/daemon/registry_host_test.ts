@@ -28,14 +28,20 @@ Deno.test("registry host: a daemon waits for a registry, and keeps its services"
     assertMatch(text, /^pinnace_source_findings\{source="nacos:\/\/first"\} 1$/m);
   });
 
+  await t.step("a conflict with a local service suggests the registry's keys", async () => {
+    const local = `{ name: own, hosts: [${ORDERS}], ports: [80/HTTP], endpoints: [127.0.0.9] }`;
+    await edge.configure(entry, `services: [${local}]`);
+    assertMatch((await edge.finding("receive/contested-host")).hint!, /`services`$/);
+  });
+
   await t.step("a change of the defaults applies", async () => {
-    await edge.configure(entry, "defaults: { exportTo: [.] }");
+    await edge.configure(entry, "defaults: { exportTo: [.] }\nservices: []");
     await edge.until("it applies", async () => (await edge.services())[0]!.exportTo[0] === ".");
   });
 
   await t.step("a renamed entry keeps its services in an outage and over a restart", async () => {
     await nacos.closeGrpc();
-    await edge.configure({ ...entry, name: "second" }, "defaults: { exportTo: [.] }");
+    await edge.configure({ ...entry, name: "second" }, "defaults: { exportTo: [.] }\nservices: []");
     await edge.until("it is renamed", async () => (await edge.source()).name === "nacos://second");
     await edge.restart();
     const { sources, withheld } = await edge.status();
