@@ -71,17 +71,6 @@ export function checkTlsFiles(
   );
 }
 
-/** Validates a client's `tls` key after its conversion, which is how a kind's `check` gets it. */
-export function checkParsedClientTls(
-  tls: ClientTlsSettings | undefined,
-  path: Path,
-  environment: Environment,
-): Problem[] {
-  if (tls === undefined) return [];
-  const { kind: _, ...written } = tls.files;
-  return checkClientTls(written, path, environment);
-}
-
 /** Validates a client's `tls` key. */
 export function checkClientTls(
   tls: z.input<ReturnType<typeof clientTls>> | undefined,

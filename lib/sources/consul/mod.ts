@@ -3,7 +3,6 @@ import { isLoopback } from "../../base/loopback.ts";
 import { urlAddress } from "../../base/url_address.ts";
 import { problem, warning } from "../../config/problem.ts";
 import { checkPath } from "../../config/settings/checks.ts";
-import { checkParsedClientTls } from "../../config/settings/tls.ts";
 import { hostPatterns } from "../../plugin/registry/host_template.ts";
 import { addressList, registryKeys } from "../../plugin/registry/keys.ts";
 import type { Source } from "../../plugin/source.ts";
@@ -33,7 +32,8 @@ const source: Source<ConsulConfig> = {
     };
   },
 
-  check({ consul, tls, tokenFile }, entry, environment) {
+  check({ consul, tls, tokenFile }, entry, environment, tools) {
+    const { kind: _, ...files } = tls?.files ?? {};
     const parsed = consul.map((text) => parseAddress(text, tls !== undefined, environment));
     const exposed = parsed.flatMap((one) => one.ok ? [new URL(one.address)] : [])
       .find((url) => url.protocol === "http:" && !isLoopback(urlAddress(url).host));
@@ -44,7 +44,7 @@ const source: Source<ConsulConfig> = {
         const path = [...entry, "consul", ...(consul.length > 1 ? [at] : [])];
         return [problem(rule, path, one.message, one.hint)];
       }),
-      ...checkParsedClientTls(tls, [...entry, "tls"], environment),
+      ...tools.checkDial({ tls: files }, { name: "Consul", address: "" }, entry, environment),
       ...checkPath(tokenFile, [...entry, "tokenFile"], environment),
       ...(exposed === undefined || tokenFile === undefined ? [] : [warning(
         "config/security",

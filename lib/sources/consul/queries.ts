@@ -14,6 +14,8 @@ export interface Check {
   readonly id: string;
   /** The ID of the instance. Empty for a check of the whole node. */
   readonly instance: string;
+  /** The name of the instance's service. */
+  readonly service: string;
   readonly status: string;
   /** For example `http` or `ttl`. Empty unless an agent runs the check. */
   readonly type: string;
@@ -80,27 +82,27 @@ export const NODES: Query<ReadonlyMap<string, number>> = {
 };
 
 /**
- * The {@link stampOf} each service, by folded name. This route of Consul's UI is the only one that
+ * The sum of the stamps of each service, by folded name. This route of Consul's UI is the only one that
  * has all instances. It is undocumented, so it only tells which services to read.
  */
-export const STAMPS: Query<ReadonlyMap<string, string>> = {
+export const STAMPS: Query<ReadonlyMap<string, number>> = {
   path: "internal/ui/nodes",
   parse(body) {
-    const instances = mappings(body).filter((node) => !node.PeerName)
-      .flatMap((node) => mappings(node.Services));
-    const services = Map.groupBy(instances, (one) => fold(name(one.Service)));
-    return new Map(
-      services.entries().map(([id, list]) => [
-        id,
-        stampOf(list.map(({ ModifyIndex: index }) => typeof index === "number" ? index : fail())),
-      ]),
-    );
+    const stamps = new Map<string, number>();
+    for (const node of mappings(body)) {
+      if (node.PeerName) continue;
+      for (const { Service, ModifyIndex: index } of mappings(node.Services)) {
+        const id = fold(name(Service));
+        stamps.set(id, (stamps.get(id) ?? 0) + stampOf(typeof index === "number" ? index : fail()));
+      }
+    }
+    return stamps;
   },
 };
 
-/** Summarizes the indexes of a service's instances. It changes if one is added, edited or removed. */
-export function stampOf(indexes: readonly number[]): string {
-  return `${indexes.length} ${indexes.reduce((sum, index) => sum + index, 0)}`;
+/** The stamp of an instance. Their sum changes if an instance is added, edited or removed. */
+export function stampOf(index: number): number {
+  return 2 ** 32 + index;
 }
 
 /** The checks that are not passing are few, and the output of the others is not in these lists. */
@@ -150,6 +152,7 @@ function toCheck(check: Mapping): Check {
     node: text(check.Node),
     id: text(check.CheckID),
     instance: text(check.ServiceID),
+    service: text(check.ServiceName),
     status: text(check.Status),
     type: text(check.Type),
     hasOutput: text(check.Output) !== "",

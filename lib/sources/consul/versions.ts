@@ -13,60 +13,63 @@ interface Version extends Readonly<Record<Failing, string>> {
   readonly node: string;
   /** The key of its own checks. */
   readonly place: string;
-  readonly index: number;
   readonly nodeIndex: number;
 }
 
 /** Services are identified by their folded names. */
 export class Versions {
-  readonly #services = new Map<string, readonly Version[]>();
+  readonly #services = new Map<string, { stamp: number; instances: readonly Version[] }>();
+  /** The services that have a check that is not passing. */
+  readonly #failing = new Set<string>();
 
   set(id: string, registrations: readonly Registration[]): void {
-    this.#services.set(id, registrations.map(toVersion));
+    const instances = registrations.map(toVersion);
+    const stamp = registrations.reduce((sum, { index }) => sum + stampOf(index), 0);
+    this.#services.set(id, { stamp, instances });
+    if (instances.some(({ warning, critical }) => warning || critical)) this.#failing.add(id);
+    else this.#failing.delete(id);
   }
 
   delete(id: string): void {
     this.#services.delete(id);
+    this.#failing.delete(id);
   }
 
   /** Returns the services with an added, edited or removed instance. */
-  differFromStamps(stamps: ReadonlyMap<string, string>): string[] {
-    return this.#find((versions, id) =>
-      stampOf(versions.map(({ index }) => index)) !== (stamps.get(id) ?? stampOf([]))
-    );
+  differFromStamps(stamps: ReadonlyMap<string, number>): string[] {
+    const found: string[] = [];
+    this.#services.forEach(({ stamp }, id) => stamp !== (stamps.get(id) ?? 0) && found.push(id));
+    return found;
   }
 
   /** Returns the services with an instance on a node that has changed. */
   differFromNodes(indexes: ReadonlyMap<string, number>): string[] {
-    return this.#find((versions) =>
-      versions.some((one) => indexes.get(one.node) !== one.nodeIndex)
-    );
+    return this.#find(this.#services.keys(), (one) => indexes.get(one.node) !== one.nodeIndex);
   }
 
   /** Returns the services with a check that has entered or left `status`, given all that have it. */
   differFromChecks(status: Failing, checks: readonly Check[]): string[] {
     const places = Map.groupBy(checks, ({ node, instance }) => placeOf(node, instance));
-    return this.#find((versions) =>
-      versions.some((version) => {
-        const [ofNode, own] = [places.get(version.node), places.get(version.place)];
-        return version[status] !== (ofNode || own ? marksOf([...ofNode ?? [], ...own ?? []]) : "");
-      })
-    );
+    const candidates = checks.some(({ instance }) => instance === "")
+      ? this.#services.keys()
+      : new Set([...this.#failing, ...checks.map(({ service }) => fold(service))]);
+    return this.#find(candidates, (version) => {
+      const ofNode = places.get(version.node);
+      const own = places.get(version.place);
+      return version[status] !== (ofNode || own ? marksOf([...ofNode ?? [], ...own ?? []]) : "");
+    });
   }
 
-  #find(differs: (versions: readonly Version[], id: string) => boolean): string[] {
-    const found: string[] = [];
-    this.#services.forEach((versions, id) => differs(versions, id) && found.push(id));
-    return found;
+  #find(ids: Iterable<string>, differs: (version: Version) => boolean): string[] {
+    return [...ids].filter((id) => this.#services.get(id)?.instances.some(differs));
   }
 }
 
-function toVersion({ id, node, index, nodeIndex, checks }: Registration): Version {
+function toVersion({ id, node, nodeIndex, checks }: Registration): Version {
   const marks = (wanted: Failing) => marksOf(checks.filter(({ status }) => status === wanted));
   return {
     node: fold(node),
     place: placeOf(node, id),
-    index,
     nodeIndex,
     warning: marks("warning"),
     critical: marks("critical"),

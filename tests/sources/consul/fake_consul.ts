@@ -201,7 +201,9 @@ export class FakeConsul implements AsyncDisposable {
       },
       Checks: [
         { Node, CheckID: "serfHealth", ServiceID: "", Status: isDown ? "critical" : "passing" },
-        ...(check ? [{ Node, CheckID: `service:${ID}`, ServiceID: ID, ...check }] : []),
+        ...(check
+          ? [{ Node, CheckID: `service:${ID}`, ServiceID: ID, ServiceName: service, ...check }]
+          : []),
       ],
     };
   }
