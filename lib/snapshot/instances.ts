@@ -3,25 +3,29 @@
  * the world, so a rollout neither tests nor delays them.
  */
 import { canonicalJson } from "../base/canonical_json.ts";
+import { REGISTRY_ANNOTATION } from "../model/registry_annotation.ts";
 import type { Resource } from "../model/resource.ts";
-import type { Settings } from "../model/settings.ts";
 import { decodeEntry } from "../wire/decode_entry.ts";
+import { hasAnnotation } from "../wire/entry_head.ts";
 import { contentHash } from "../wire/hash.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 export const SERVICE_ENTRY = "ServiceEntry";
 
-const REGISTRY_KINDS: readonly (string | undefined)[] = ["nacos", "consul"];
-
-/** Whether the source with this name is a service registry. */
-export function isRegistry({ pull }: Settings, source: string): boolean {
-  return pull.some(({ url, kind }) => url === source && REGISTRY_KINDS.includes(kind));
+/** Whether a ServiceEntry was made from a registry's service, by this instance or by another. */
+export function isOfRegistry({ bytes }: Resource): boolean {
+  return hasAnnotation(bytes, REGISTRY_ANNOTATION);
 }
 
-/** Returns the name of the registry that supplies a ServiceEntry, if one does. */
-export function registryOf({ origins, settings }: Snapshot, name: string): string | undefined {
-  const source = origins?.get(SERVICE_ENTRY)?.get(name)?.version;
-  return source !== undefined && isRegistry(settings, source) ? source : undefined;
+/**
+ * Returns the name of the registry that supplies a ServiceEntry, if this instance reads it itself.
+ * Edges and xDS servers have no `kind`, so they cannot use the annotation to bypass a rollout.
+ */
+export function registryOf(snapshot: Snapshot, name: string): string | undefined {
+  const source = snapshot.origins?.get(SERVICE_ENTRY)?.get(name)?.version;
+  if (!snapshot.settings.pull.some(({ url, kind }) => url === source && kind)) return undefined;
+  const entry = snapshot.collections.get(SERVICE_ENTRY)!.get(name);
+  return entry && isOfRegistry(entry) ? source : undefined;
 }
 
 /** Whether both snapshots have this ServiceEntry from one registry, equal but for its instances. */

@@ -3,10 +3,9 @@
  * changes must not displace configuration from the history, or wait behind a held deletion.
  */
 import { canonicalJson } from "../base/canonical_json.ts";
-import { REGISTRY_ANNOTATION } from "../model/registry_annotation.ts";
-import type { Resource } from "../model/resource.ts";
-import { differsOnlyInEndpoints, hasAnnotation, readEndpointSource } from "../wire/entry_head.ts";
+import { differsOnlyInEndpoints, readEndpointSource } from "../wire/entry_head.ts";
 import type { Collection } from "./collection.ts";
+import { isOfRegistry } from "./instances.ts";
 import { countLosses } from "./loss.ts";
 import type { Snapshot } from "./snapshot.ts";
 
@@ -65,8 +64,4 @@ function areRoutine(before: Collection, after: Collection): boolean {
     const old = before.get(entry.name);
     return isOfRegistry(entry) || (old && differsOnlyInEndpoints(old.bytes, entry.bytes));
   });
-}
-
-function isOfRegistry({ bytes }: Resource): boolean {
-  return hasAnnotation(bytes, REGISTRY_ANNOTATION);
 }

@@ -1,4 +1,5 @@
 /** A rollout with its overlay and health checks, on a fake clock, network and disk. */
+import { REGISTRY_ANNOTATION } from "../../lib/model/registry_annotation.ts";
 import { convertService } from "../../lib/convert/convert.ts";
 import { HealthChecks } from "../../lib/health/health_checks.ts";
 import { HealthMonitor } from "../../lib/health/monitor.ts";
@@ -105,7 +106,10 @@ export class HealthSite implements AsyncDisposable {
     source = REGISTRY,
   ): Promise<string> {
     const empty = emptySnapshot(this.settings);
-    const entries = [...local, ...remote].map((one) => convertService(one).resource!);
+    const marked = remote.map((one) => (
+      { ...one, annotations: { ...one.annotations, [REGISTRY_ANNOTATION]: "{}" } }
+    ));
+    const entries = [...local, ...marked].map((one) => convertService(one).resource!);
     const origins = remote.map(({ name }) => ({
       ...resource(`default/${name}`, ""),
       version: source,

@@ -2,8 +2,7 @@
 import { formatNames, quote } from "../../convert/rules/names.ts";
 import type { RuleInfo } from "../../convert/rules/rule.ts";
 import type { Finding } from "../../model/finding.ts";
-import { REGISTRY_ANNOTATION } from "../../model/registry_annotation.ts";
-import { hasAnnotation } from "../../wire/entry_head.ts";
+import { isOfRegistry } from "../../snapshot/instances.ts";
 import type { NameConflict } from "./kind_union.ts";
 import type { HostConflict, MergeBlocker, MergeSource, Offer } from "./offer.ts";
 import { LOCAL_PART } from "../source_states.ts";
@@ -34,7 +33,7 @@ export function nameFinding(kind: string, { name, owner, others }: NameConflict)
     severity: "warning",
     rule: CONTESTED_NAME_RULE,
     message,
-    hint: owner.source.name === LOCAL_PART && others.every(isOfRegistry)
+    hint: owner.source.name === LOCAL_PART && others.every(({ resource }) => isOfRegistry(resource))
       ? REGISTRY_HINT
       : NAME_HINT,
     subject: name,
@@ -47,10 +46,6 @@ const NAME_HINT =
 const REGISTRY_HINT =
   "change the other entry or the registry's `host`, or leave the service out with its `services`";
 
-function isOfRegistry({ resource }: Pick<Offer, "resource">): boolean {
-  return hasAnnotation(resource.bytes, REGISTRY_ANNOTATION);
-}
-
 /** Returns the finding for a host conflict, naming the owner, the rejected entry and a remedy. */
 export function hostFinding({ offer, host, leader, difference }: HostConflict): Finding {
   const owner = `${leader.resource.name} from ${sourceText(leader.source)}`;
@@ -59,7 +54,7 @@ export function hostFinding({ offer, host, leader, difference }: HostConflict): 
     rule: CONTESTED_HOST_RULE,
     message: `${offer.resource.name} from ${sourceText(offer.source)} is not served: ` +
       `its host ${quote(host)} belongs to ${owner}${reasonText(offer, difference)}`,
-    hint: difference === undefined && [offer, leader].some(isOfRegistry)
+    hint: difference === undefined && [offer, leader].some(({ resource }) => isOfRegistry(resource))
       ? REGISTRY_HINT
       : HOST_HINTS[difference?.kind ?? "refused"],
     subject: offer.resource.name,
