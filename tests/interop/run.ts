@@ -28,14 +28,12 @@ const options = Deno.args.filter((arg) => arg.startsWith("-"));
 const files = Deno.args.filter((arg) => !arg.startsWith("-"));
 const folder = fileURLToPath(new URL(".", import.meta.url));
 
-/** These mostly wait for timers and slow links, so a full run executes them in parallel. */
-const PARALLEL_FILES = [
-  "network_test.ts",
-  "operator_test.ts",
-  "reach_test.ts",
-  "store_disk_test.ts",
-]
-  .map((file) => folder + file);
+/** These mostly wait for timers and slow links, so a full run executes each group in parallel. */
+const PARALLEL_GROUPS = [
+  ["network_test.ts", "operator_test.ts", "reach_test.ts", "store_disk_test.ts"],
+  ["grpc_test.ts", "grpc_faults_test.ts", "grpc_routes_test.ts", "envoy_operation_test.ts"],
+  ["nacos_test.ts", "consul_test.ts", "health_test.ts"],
+].map((group) => group.map((file) => folder + file));
 
 /**
  * These start hundreds of workers in the test process. In a long-lived process, Deno has been seen
@@ -52,8 +50,10 @@ async function test(args: readonly string[], env: Record<string, string> = {}): 
 }
 
 if (files.length > 0) Deno.exit(await test(files.map((file) => folder + file)));
-const ignored = [...PARALLEL_FILES, ...SEPARATE_FILES, `${folder}bin`];
+const ignored = [...PARALLEL_GROUPS.flat(), ...SEPARATE_FILES, `${folder}bin`];
 const codes = [await test([`--ignore=${ignored}`, folder])];
 for (const file of SEPARATE_FILES) codes.push(await test([file]));
-codes.push(await test(["--parallel", ...PARALLEL_FILES], { DENO_JOBS: "3" }));
+for (const group of PARALLEL_GROUPS) {
+  codes.push(await test(["--parallel", ...group], { DENO_JOBS: "3" }));
+}
 Deno.exit(codes.find((code) => code !== 0) ?? 0);
