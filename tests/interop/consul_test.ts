@@ -1,5 +1,6 @@
 /** Tests the Consul source against a real Consul. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { instancesOf, stampOf, STAMPS } from "../../lib/sources/consul/queries.ts";
 import { InProcess } from "../cli/in_process.ts";
 import { Authority } from "../net/tls/certificates.ts";
 import { type Edge, startEdge } from "../plugin/registry/harness.ts";
@@ -196,6 +197,12 @@ interopTest("Consul: 1,000 services are followed on 8 connections", [CONSUL], as
   await edge.serves("s2.service.consul", ["127.1.1.3:80", "127.1.2.3:80"]);
   const used = connectionsTo(consul.url) - own;
   assert(used >= 4 && used <= 8, `${used} connections`);
+
+  // A survey that disagreed with the services would still work, but would read all of them.
+  const text = async (path: string) => JSON.stringify(await consul.call("GET", path), null, 1);
+  const instances = instancesOf("s2").parse(await text("health/service/s2"));
+  const stamp = instances.reduce((sum, { index }) => sum + stampOf(index), 0);
+  assertEquals(STAMPS.parse(await text(STAMPS.path)).get("s2"), stamp);
 });
 
 interopTest("Consul: a graceful stop and a restart change nothing", [CONSUL], async () => {

@@ -5,7 +5,7 @@ import { escapeControls } from "../../base/display.ts";
 import { Semaphore } from "../../base/semaphore.ts";
 import { truncate } from "../../base/text.ts";
 import { readToken } from "../../base/token_file.ts";
-import { describeStatus, parseJson } from "../../net/http/client.ts";
+import { describeStatus } from "../../net/http/client.ts";
 import type { HttpTarget } from "../../net/http/json_call.ts";
 import { HttpPool, type WholeResponse } from "../../net/http/pool.ts";
 import { within } from "../../plugin/diagnosis/network.ts";
@@ -108,7 +108,7 @@ export class ConsulApi implements Disposable {
       using _slot = await this.#slots.acquire(this.#closed.signal);
       try {
         const { text } = await this.#send("internal/acl/authorize", {}, { json });
-        denied.push(...parseDenials(parseJson(text)));
+        denied.push(...parseDenials(text));
       } catch (error) {
         if (error instanceof ResponseError && !isTransient(error.status)) return undefined;
         throw error;
@@ -178,8 +178,7 @@ function toAnswer<T>(query: Query<T>, { status, header, text }: WholeResponse): 
   const isFiltered = header("x-consul-results-filtered-by-acls") === "true";
   try {
     // A blocking query with index 0 would not block.
-    const value = query.parse(parseJson(text));
-    return { value, index: Math.max(1, index), isFiltered, size: text.length };
+    return { value: query.parse(text), index: Math.max(1, index), isFiltered, size: text.length };
   } catch (error) {
     throw fail((error as Error).message);
   }

@@ -1,12 +1,13 @@
 /** The routes of Consul's HTTP API that the source reads, and the parts of them that it uses. */
 import { isMapping } from "../../base/is_mapping.ts";
+import { parseJson } from "../../net/http/client.ts";
 
 /** A GET request. `parse` throws if the body has another shape, which must not count as empty. */
 export interface Query<T> {
   /** Relative to `/v1/`. */
   readonly path: string;
   readonly params?: Readonly<Record<string, string>>;
-  parse(body: unknown): T;
+  parse(body: string): T;
 }
 
 export interface Check {
@@ -58,43 +59,46 @@ export function fold(name: string): string {
 export const SERVICES: Query<ReadonlyMap<string, readonly string[]>> = {
   path: "catalog/services",
   parse: (body) =>
-    new Map(Object.entries(mapping(body)).map(([name, tags]) => [name, texts(tags)])),
+    new Map(Object.entries(mapping(parseJson(body))).map(([name, tags]) => [name, texts(tags)])),
 };
 
 /** The index of {@link SERVICES} or a higher one. It selects no node, so it costs almost nothing. */
 export const PULSE: Query<unknown> = {
   path: "catalog/services",
   params: { "node-meta": "pinnace-no-such-key:none" },
-  parse: mapping,
+  parse: (body) => mapping(parseJson(body)),
 };
 
 /** A mark for each server that the token can see. A server that starts without data has a new one. */
 export const SERVERS: Query<readonly string[]> = {
   path: "catalog/service/consul",
-  parse: (body) => mappings(body).map((one) => `${one.Node} ${one.ID} ${one.CreateIndex}`),
+  parse: (body) =>
+    mappings(parseJson(body)).map((one) => `${one.Node} ${one.ID} ${one.CreateIndex}`),
 };
 
 /** The index of each node's last change, by folded name. */
 export const NODES: Query<ReadonlyMap<string, number>> = {
   path: "catalog/nodes",
   parse: (body) =>
-    new Map(mappings(body).map((one) => [fold(name(one.Node)), num(one.ModifyIndex)])),
+    new Map(mappings(parseJson(body)).map((one) => [fold(name(one.Node)), num(one.ModifyIndex)])),
 };
 
+/** The name and index of an instance. Quotes inside JSON strings are escaped, and do not match. */
+const INSTANCE = /"Service":\s*("(?:[^"\\]|\\.)*")[^]*?(?:"ModifyIndex":\s*(\d+)|$)/g;
+
 /**
- * The sum of the stamps of each service, by folded name. This route of Consul's UI is the only one that
- * has all instances. It is undocumented, so it only tells which services to read.
+ * The sum of the stamps of each service, by folded name. This route of Consul's UI is the only one
+ * that has all instances. It is undocumented, so it only tells which services to read. Its text is
+ * scanned, which is several times faster than parsing it: a wrong match costs only a needless read.
  */
 export const STAMPS: Query<ReadonlyMap<string, number>> = {
   path: "internal/ui/nodes",
   parse(body) {
+    if (!body.startsWith("[")) fail();
     const stamps = new Map<string, number>();
-    for (const node of mappings(body)) {
-      if (node.PeerName) continue;
-      for (const { Service, ModifyIndex: index } of mappings(node.Services)) {
-        const id = fold(name(Service));
-        stamps.set(id, (stamps.get(id) ?? 0) + stampOf(typeof index === "number" ? index : fail()));
-      }
+    for (const [, quoted, index] of body.matchAll(INSTANCE)) {
+      const id = fold(quoted!.includes("\\") ? name(parseJson(quoted!)) : quoted!.slice(1, -1));
+      stamps.set(id, (stamps.get(id) ?? 0) + stampOf(Number(index ?? fail())));
     }
     return stamps;
   },
@@ -107,19 +111,22 @@ export function stampOf(index: number): number {
 
 /** The checks that are not passing are few, and the output of the others is not in these lists. */
 export function checksIn(status: "warning" | "critical"): Query<readonly Check[]> {
-  return { path: `health/state/${status}`, parse: (body) => mappings(body).map(toCheck) };
+  return {
+    path: `health/state/${status}`,
+    parse: (body) => mappings(parseJson(body)).map(toCheck),
+  };
 }
 
 /** The instances of a service, under every spelling of its name. */
 export function instancesOf(service: string): Query<readonly Registration[]> {
   return {
     path: `health/service/${encodeURIComponent(service.toWellFormed())}`,
-    parse: (body) => mappings(body).map(toRegistration),
+    parse: (body) => mappings(parseJson(body)).map(toRegistration),
   };
 }
 
-export function parseDenials(body: unknown): Resource[] {
-  return mappings(body).filter(({ Allow }) => Allow !== true).map((one) => ({
+export function parseDenials(body: string): Resource[] {
+  return mappings(parseJson(body)).filter(({ Allow }) => Allow !== true).map((one) => ({
     Resource: one.Resource === "node" ? "node" : "service",
     Segment: text(one.Segment),
   }));

@@ -33,6 +33,24 @@ Deno.test("Consul case 11: 250 services are followed on 8 connections", () => fo
 
 fullTest("Consul case 11: 1,000 services are followed on 8 connections", () => followsMany(1000));
 
+Deno.test("Consul: names and metadata that look like its JSON hide no change", async () => {
+  const service = 'a"Service":"s1","ModifyIndex":1\\';
+  const meta = { Service: "s2", ModifyIndex: "3", note: '"Service":"s3"' };
+  await using run = await Following.prepare([...many(20), { service, at: 3, meta }, web(4)]);
+  run.consul.editNode(4, { meta });
+  await run.connect();
+  for (const weight of [2, 3]) {
+    for (const name of ["s1", "s3", "s10", "s11", "s12"]) {
+      run.consul.register({ service: name, at: 2, weight });
+      await run.becomes(name, `2*${weight}`);
+    }
+    run.consul.register({ service, at: 3, meta, weight });
+    run.consul.register(web(4, { weight }));
+    await run.becomes(service.toLowerCase(), `3*${weight}`);
+    await run.becomes("web", `4*${weight}`);
+  }
+});
+
 Deno.test("Consul: a check's status costs one read, and its output none", async () => {
   const failing = (Output: string) => web(3, { check: { Status: "critical", Output } });
   await using run = await Following.start([...many(20), web(2, { check: PASSING }), failing("0")]);
@@ -80,6 +98,15 @@ Deno.test("Consul: without the UI's route, it reads every service and says so on
   run.consul.deregister({ service: "s15", at: 2 });
   await run.becomes("s15", undefined);
   assertEquals([run.slowSurveys, surveysOf(run)], [["Consul returned HTTP 404"], 1]);
+});
+
+Deno.test("Consul: a survey in another format counts as unavailable", async () => {
+  await using run = await Following.start(many(20));
+  const body = JSON.stringify(Array(50_000).fill({ Service: "s1" }));
+  run.consul.intercept = (route) => route.startsWith("internal/ui") ? { body } : undefined;
+  run.consul.register({ service: "s10", at: 3 });
+  await run.becomes("s10", "2 3");
+  assertEquals(run.slowSurveys, ["the response does not have the format of Consul's API"]);
 });
 
 Deno.test("Consul: health and the service that changed last do not wait for a survey", async () => {

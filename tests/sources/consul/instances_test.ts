@@ -4,7 +4,7 @@ import { instancesOf } from "../../../lib/sources/consul/queries.ts";
 
 function registration(Service: object, Node: object = {}, Checks: object[] = []) {
   const entry = { Node: { Node: "vm", Address: "127.0.0.2", ...Node }, Service, Checks };
-  return instancesOf("web").parse([entry])[0]!;
+  return instancesOf("web").parse(JSON.stringify([entry]))[0]!;
 }
 
 const convert = (...parts: Parameters<typeof registration>) =>
