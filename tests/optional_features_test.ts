@@ -30,3 +30,13 @@ Deno.test("optional features: no other code loads health checks or registries wi
     .flatMap((file) => loadedWith(file).filter(isOptional).map((to) => `${file.path} → ${to}`));
   assertEquals(eager, []);
 });
+
+Deno.test("optional features: their keys do not load zod, which costs the daemon 10 MB", () => {
+  const loaded = new Set(["lib/sources/mod.ts", "lib/sinks/mod.ts"]);
+  for (const path of loaded) {
+    for (const to of loadedWith(sources(path)[0]!)) {
+      assert(to !== "zod", `${path} imports zod`);
+      if (to.startsWith("lib/")) loaded.add(to);
+    }
+  }
+});
