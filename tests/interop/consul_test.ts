@@ -85,6 +85,11 @@ interopTest("Consul: health, maintenance, nodes and odd names carry over", [CONS
     await consul.call("PUT", `${route}?enable=false`);
     await edge.serves(WEB, both);
   }
+  // An instance that takes another name does not raise the index of its old service.
+  await consul.register(at(5));
+  await edge.serves(WEB, [...both, "127.0.0.5:80"]);
+  await consul.register({ ...at(5), service: "db" });
+  await edge.serves(WEB, both);
   await consul.call("PUT", "catalog/deregister", { Node: "vm-2" });
   await consul.call("PUT", "agent/check/fail/service:web");
   await edge.serves(WEB, []);

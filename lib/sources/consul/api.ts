@@ -42,6 +42,8 @@ export interface Answer<T> {
   readonly size: number;
 }
 
+export type Denials = readonly Resource[] | "no ACLs" | "unknown";
+
 /** The server answered, but not with a usable value. */
 export class ResponseError extends Error {
   override readonly name = "ResponseError";
@@ -96,11 +98,8 @@ export class ConsulApi implements Disposable {
     return toAnswer(query, await this.#send(query.path, params, { wait }));
   }
 
-  /**
-   * Returns the resources that the token may not read. Resolves to undefined if Consul does not
-   * say: ACLs are disabled, or this route, which its UI uses, is not reachable.
-   */
-  async denied(resources: readonly Resource[]): Promise<readonly Resource[] | undefined> {
+  /** Asks which of the resources the token may not read, on a route that Consul's UI uses. */
+  async denied(resources: readonly Resource[]): Promise<Denials> {
     const denied: Resource[] = [];
     for (let at = 0; at < resources.length; at += MAX_RESOURCES) {
       const part = resources.slice(at, at + MAX_RESOURCES);
@@ -110,8 +109,8 @@ export class ConsulApi implements Disposable {
         const { text } = await this.#send("internal/acl/authorize", {}, { json });
         denied.push(...parseDenials(text));
       } catch (error) {
-        if (error instanceof ResponseError && !isTransient(error.status)) return undefined;
-        throw error;
+        if (!(error instanceof ResponseError) || isTransient(error.status)) throw error;
+        return error.message.includes("ACL support disabled") ? "no ACLs" : "unknown";
       }
     }
     return denied;

@@ -117,7 +117,7 @@ async function catalogSteps(
   try {
     await api.loadToken();
     const ids = mirror.list((await api.read(SERVICES)).value);
-    const readings = await readServices(api, new Continuity(api), mirror.wanted(ids));
+    const readings = await readServices(api, new Continuity(api), mirror.wanted(ids, clock.now()));
     const { changed, unreadable } = mirror.apply(readings, clock.now());
     if (unreadable.length === 0) {
       const services = serviceSteps(config, context, changed, selectionOf(config));

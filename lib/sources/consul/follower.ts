@@ -200,7 +200,8 @@ export class Follower {
   /** Reads services, and reports those that are unreadable. */
   async #read(ids: readonly string[]): Promise<Changes> {
     const { api, mirror, feed, clock } = this.#parts;
-    const read = (ids: Iterable<string>) => readServices(api, this.#continuity, mirror.wanted(ids));
+    const read = (ids: Iterable<string>) =>
+      readServices(api, this.#continuity, mirror.wanted(ids, clock.now()));
     const readings = await read(ids);
     // A single failure, or a registration between two requests, is not worth a finding.
     const surprises = readings.keys()

@@ -31,7 +31,9 @@ interface Tracked {
   /** The index of the last good read. */
   index?: number;
   /** Set while the service is unreadable. */
-  problem?: { readonly reason: string; readonly attempts: number } | undefined;
+  problem?:
+    | { readonly reason: string; readonly attempts: number; readonly since: number }
+    | undefined;
   /** When to read the service again without any sign of a change. */
   dueAt?: number | undefined;
 }
@@ -94,17 +96,14 @@ export class Mirror {
     return this.#tracked.get(id)?.problem !== undefined;
   }
 
-  /** Returns how to read those of the services that are still followed. */
-  wanted(ids: Iterable<string>): Wanted[] {
+  /** Returns how to read each service, unless it is no longer followed. */
+  wanted(ids: Iterable<string>, now: number): Wanted[] {
     return [...new Set(ids)].flatMap((id) => {
       const tracked = this.#tracked.get(id);
       if (tracked === undefined) return [];
-      return {
-        id,
-        name: tracked.name,
-        index: tracked.index,
-        served: this.#served.get(id)?.members,
-      };
+      const { name, index, problem } = tracked;
+      const unreadableFor = now - (problem?.since ?? now);
+      return { id, name, index, unreadableFor, served: this.#served.get(id)?.members };
     });
   }
 
@@ -116,7 +115,7 @@ export class Mirror {
       const { problem } = tracked;
       if (reading.kind === "unreadable") {
         const [{ reason }, attempts] = [reading, (problem?.attempts ?? 0) + 1];
-        tracked.problem = { reason, attempts };
+        tracked.problem = { reason, attempts, since: problem?.since ?? now };
         tracked.dueAt = now + backoffDelay(attempts, 0, RETRY);
         // Its old checks would disagree with every answer of a watch.
         this.versions.set(id, []);

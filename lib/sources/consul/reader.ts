@@ -17,12 +17,17 @@ export interface Wanted {
   readonly served?: readonly { readonly id: string; readonly node: string }[] | undefined;
   /** The index of the last read, if that was on this connection. */
   readonly index?: number | undefined;
+  /** How long it has been unreadable, in milliseconds. */
+  readonly unreadableFor: number;
 }
 
 export type Reading =
   | { readonly kind: "found"; readonly answer: Answer<readonly Registration[]> }
   | { readonly kind: "gone" }
   | { readonly kind: "unreadable"; readonly reason: string };
+
+/** An agent may judge by an old policy for 30 s after the servers have a new one. Milliseconds. */
+const POLICY_CACHE = 45_000;
 
 const GRANT = `give the token ${RIGHTS}`;
 
@@ -55,7 +60,8 @@ export async function readServices(
   ]);
   const evidence = {
     listed: new Set(list?.value.keys().map(fold)),
-    denied: denied && new Set(denied.map(keyOf)),
+    hasAcls: denied !== "no ACLs",
+    denied: typeof denied === "string" ? undefined : new Set(denied.map(keyOf)),
   };
   for (const doubt of doubts) readings.set(doubt.wanted.id, judge(doubt, evidence));
   return readings;
@@ -71,23 +77,26 @@ interface Doubt {
 
 interface Evidence {
   readonly listed: ReadonlySet<string>;
+  readonly hasAcls: boolean;
   /** Keys of resources. Undefined if Consul does not tell the token's permissions. */
   readonly denied: ReadonlySet<string> | undefined;
 }
 
-function judge(doubt: Doubt, { listed, denied }: Evidence): Reading {
+function judge(doubt: Doubt, { listed, hasAcls, denied }: Evidence): Reading {
   const { wanted, answer, lost } = doubt;
   const unreadable = (reason: string) => ({ kind: "unreadable", reason }) as const;
   const refused = resourcesOf(doubt).map(keyOf).find((key) => denied?.has(key));
   if (refused !== undefined) return unreadable(`the token may not read ${refused}; ${GRANT}`);
-  // A deregistration raises the index of its service, and a change of permissions does not.
-  if (lost.length > 0 && answer.index <= (wanted.index ?? 0)) {
+  // A deregistration raises the index of its service, and a change of permissions does not. Nor
+  // does an instance that takes another service's name, so known permissions count for more.
+  const isCleared = !hasAcls || (denied !== undefined && wanted.unreadableFor >= POLICY_CACHE);
+  if (lost.length > 0 && answer.index <= (wanted.index ?? 0) && !isCleared) {
     return unreadable(`instances are missing, though none was deregistered; ${GRANT}`);
   }
   if (answer.value.length > 0) return { kind: "found", answer };
   // A name goes with its last instance, so some instance is hidden if the name is listed.
   if (!listed.has(wanted.id) && !answer.isFiltered) return { kind: "gone" };
-  if (lost.length > 0 && denied !== undefined) return { kind: "found", answer };
+  if (lost.length > 0 && (denied !== undefined || !hasAcls)) return { kind: "found", answer };
   return unreadable(`it is listed, but the token sees none of its nodes; ${GRANT}`);
 }
 

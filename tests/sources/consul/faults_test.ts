@@ -108,6 +108,17 @@ for (const canAsk of [true, false]) {
   });
 }
 
+Deno.test("Consul: a loss at the same index counts once cached permissions have expired", async () => {
+  await using run = await Following.start(CATALOG);
+  run.consul.intercept = (route) => /authorize/.test(route) ? { body: "[]" } : undefined;
+  run.consul.hidden.add("vm-3");
+  run.consul.register(db(5));
+  await until(() => run.unreadable.has("web"), "it is in doubt");
+  const start = run.clock.now();
+  await run.advanceUntil(() => run.healthy("web") === "2", 1000);
+  assert(run.clock.now() - start >= 45_000);
+});
+
 Deno.test("Consul: rights that are lost during an outage remove nothing", async () => {
   await using run = await Following.start(CATALOG);
   run.consul.restart({ index: 100 });
