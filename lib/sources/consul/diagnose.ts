@@ -21,7 +21,7 @@ import { serviceSteps } from "../../plugin/registry/diagnose.ts";
 import { ConsulApi, ResponseError, TIMEOUT } from "./api.ts";
 import type { ConsulConfig } from "./config.ts";
 import { Continuity } from "./continuity.ts";
-import { Mirror } from "./mirror.ts";
+import { type Changes, Mirror } from "./mirror.ts";
 import { SERVICES, STAMPS } from "./queries.ts";
 import { readServices } from "./reader.ts";
 import { RIGHTS, selectionOf } from "./selection.ts";
@@ -119,19 +119,22 @@ async function catalogSteps(
     const ids = mirror.list((await api.read(SERVICES)).value);
     const readings = await readServices(api, new Continuity(api), mirror.wanted(ids, clock.now()));
     const { changed, unreadable } = mirror.apply(readings, clock.now());
-    if (unreadable.length === 0) {
-      const services = serviceSteps(config, context, changed, selectionOf(config));
-      return [...await surveySteps(api), ...services];
-    }
-    const names = listFirst(unreadable.map(([{ names }]) => names.service!), 3);
-    const [cause, remedy = "check these services in Consul"] = unreadable[0]![1].split("; ");
-    const detail = `cannot read ${plural(unreadable.length, "service")} (${names}): ${cause}`;
-    if (changed.length === 0) return [failed("services", detail, remedy)];
+    const problems = unreadableSteps(unreadable, changed.length === 0 ? failed : warning);
+    if (hasFailure(problems)) return problems;
     const services = serviceSteps(config, context, changed, selectionOf(config));
-    return [...await surveySteps(api), ...services, warning("services", detail, remedy)];
+    return [...await surveySteps(api), ...services, ...problems];
   } catch (error) {
     return [explain(error)];
   }
+}
+
+function unreadableSteps(unreadable: Changes["unreadable"], toStep: typeof failed): Step[] {
+  const [first] = unreadable;
+  if (first === undefined) return [];
+  const names = listFirst(unreadable.map(([{ names }]) => names.service!), 3);
+  const [cause, remedy = "check these services in Consul"] = first[1].split("; ");
+  const detail = `cannot read ${plural(unreadable.length, "service")} (${names}): ${cause}`;
+  return [toStep("services", detail, remedy)];
 }
 
 async function surveySteps(api: ConsulApi): Promise<Step[]> {

@@ -1,6 +1,6 @@
 /**
- * Follows a catalog of any size on four blocking queries. They only hint at the services that have
- * changed. One loop reads those, so that an older read never overtakes a newer one.
+ * Follows a catalog of any size on four blocking queries. Their answers only hint at the changed
+ * services. One loop reads the services, so that an older read never overtakes a newer one.
  */
 import type { Clock } from "../../base/clock.ts";
 import { errorMessage } from "../../base/error_message.ts";
