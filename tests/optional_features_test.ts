@@ -31,7 +31,7 @@ Deno.test("optional features: no other code loads health checks or registries wi
   assertEquals(eager, []);
 });
 
-Deno.test("optional features: their keys do not load zod, which costs the daemon 10 MB", () => {
+Deno.test("optional features: their keys do not load zod into the main thread", () => {
   const loaded = new Set(["lib/sources/mod.ts", "lib/sinks/mod.ts"]);
   for (const path of loaded) {
     for (const to of loadedWith(sources(path)[0]!)) {

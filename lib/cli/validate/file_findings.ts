@@ -1,7 +1,8 @@
 /**
- * Validates the certificate, key, token and kubeconfig files that a configuration refers to. They
- * are read with the same code that the daemon uses.
+ * Validates the certificate, key, token, password and kubeconfig files that a configuration refers
+ * to. They are read with the same code that the daemon uses.
  */
+import { resolve } from "node:path";
 import { parseHostPort } from "../../config/settings/address.ts";
 import { expandFile, expandTlsFiles } from "../../config/settings/expand_files.ts";
 import type { WrittenSettings } from "../../config/load.ts";
@@ -23,6 +24,8 @@ import { readToken, TokenFileError } from "../../base/token_file.ts";
 import { Keyring } from "../../net/auth/keyring.ts";
 import { KubeconfigError } from "../../sinks/kubernetes/api/kubeconfig.ts";
 import { portOf } from "../../sources/mcp/listener.ts";
+import { LoginError, readLine } from "../../sources/nacos/login.ts";
+import type { ReadConfig } from "../read_config.ts";
 import { checkKubeconfig } from "./kubeconfig_check.ts";
 
 type Path = NonNullable<Finding["path"]>;
@@ -54,6 +57,31 @@ export async function fileFindings(
   return findings;
 }
 
+/** Validates the TLS files of health checks. Equal settings are reported at their first service. */
+export async function healthCheckFindings(
+  { services, folder, pathOf }: ReadConfig,
+): Promise<readonly Finding[]> {
+  const findings: Finding[] = [];
+  const seen = new Set<string>();
+  for (const loaded of services) {
+    const tls = loaded.service.healthCheck?.tls;
+    if (tls === undefined || seen.has(JSON.stringify(tls))) continue;
+    seen.add(JSON.stringify(tls));
+    const position = { file: resolve(folder, loaded.file) };
+    const path = [...pathOf(loaded) ?? [], "healthCheck"];
+    for (const problem of await checkDialFiles({ tls }, path, folder)) {
+      findings.push({
+        severity: "warning",
+        rule: "config/files",
+        subject: loaded.name,
+        position,
+        ...problem,
+      });
+    }
+  }
+  return findings;
+}
+
 async function checkFiles(
   written: WrittenSettings["settings"],
   folder: string,
@@ -74,6 +102,9 @@ async function checkFiles(
     ),
   ];
   for (const [path, dial] of outbound) problems.push(...await checkDialFiles(dial, path, folder));
+  for (const [path, entry] of outbound) {
+    problems.push(...await checkLoginFiles(entry, path, folder));
+  }
   const calls = [
     ...verify.map((one, index) =>
       [Array.isArray(written.verify) ? ["verify", index] : ["verify"], one] as const
@@ -135,6 +166,25 @@ async function checkDialFiles(
       await readToken(token.path);
     } catch (error) {
       problems.push({ path: [...path, "tokenFile"], ...describeError(error) });
+    }
+  }
+  return problems;
+}
+
+const LOGIN_FILES = [["usernameFile", "username"], ["passwordFile", "password"]] as const;
+
+/** Returns the file problems that would fail a login to Nacos. */
+async function checkLoginFiles(entry: object, path: Path, folder: string): Promise<FileProblem[]> {
+  const problems: FileProblem[] = [];
+  for (const [key, what] of LOGIN_FILES) {
+    const written = (entry as Partial<Record<typeof key, string>>)[key];
+    const file = written === undefined ? undefined : expandFile(written, { folder });
+    if (!file?.ok) continue;
+    try {
+      await readLine(file.path, what);
+    } catch (error) {
+      if (!(error instanceof LoginError)) throw error;
+      problems.push({ path: [...path, key], message: error.detail, hint: error.remedy });
     }
   }
   return problems;

@@ -6,7 +6,7 @@ import { resolve } from "node:path";
 import type { ClientKind } from "../../model/settings.ts";
 import { EXIT } from "../exit.ts";
 import { clientFindings } from "./client_findings.ts";
-import { fileFindings } from "./file_findings.ts";
+import { fileFindings, healthCheckFindings } from "./file_findings.ts";
 import { type FindingsReport, findingsReport, type ReportedFinding } from "./findings_report.ts";
 import {
   describeFindings,
@@ -63,6 +63,7 @@ async function check(config: string, as: ValidateOptions["as"]): Promise<Checked
   const clients = clientFindings(read, folder, as);
   const findings = read.withFindings<ReportedFinding>([
     ...await fileFindings(written, folder),
+    ...await healthCheckFindings(read),
     ...clients.findings,
   ]).map(withShortPath);
   return {

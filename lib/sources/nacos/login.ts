@@ -166,7 +166,8 @@ export async function readCredentials(
   return { username, password: await readLine(passwordFile, "password") };
 }
 
-async function readLine(file: string, what: "username" | "password"): Promise<string> {
+/** Reads one credential. Rejects with a {@link LoginError}. */
+export async function readLine(file: string, what: "username" | "password"): Promise<string> {
   const read = await readSmallFile(file, MAX_FILE_BYTES);
   const fail = (reason: string, remedy?: string) =>
     new LoginError(

@@ -153,3 +153,21 @@ Deno.test("validate: warns about an unusable kubeconfig", async () => {
     assertMatch(line, message);
   }
 });
+
+Deno.test("validate: warns about the files of registries and health checks", async () => {
+  await using files = await TempFolder.create();
+  await files.write("user", "two words\n");
+  const lines = await validate(
+    files,
+    `include:
+  - { nacos: "127.0.0.1:8848", usernameFile: user, passwordFile: password }
+  - { consul: "127.0.0.1:8500", tokenFile: token }
+defaults: { healthCheck: { tcp: true, tls: { ca: ca.pem } } }
+`,
+  );
+  assertEquals(lines.map((line) => line.split(";")[0]), [
+    "p.yaml:2:52: warning: the password file password does not exist",
+    "p.yaml:3:33: warning: the token file token does not exist [config/files]",
+    "p.yaml:6:5: warning: default/orders: ca.pem does not exist",
+  ]);
+});
