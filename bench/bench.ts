@@ -13,7 +13,7 @@ import { FIGURES, type Figures, rounded, spreadsOf } from "./figures.ts";
 import { startCluster } from "./kubernetes.ts";
 import { type BenchContext, PinnaceServer } from "./pinnace_server.ts";
 import { buildPrograms, tidyAtSignals } from "./programs.ts";
-import { growthTables, type Results, targetTable, withTables } from "./report.ts";
+import { growthTables, type Results, targetTable, tenfoldTable, withTables } from "./report.ts";
 import { checkTarget, committedVerdicts, compare, type Result } from "./verdicts.ts";
 import { PINNACE, QUICK, type Workload, WORKLOADS } from "./workloads.ts";
 
@@ -21,6 +21,8 @@ const RESULTS = fileURLToPath(new URL("results.json", import.meta.url));
 const PAGE = fileURLToPath(new URL("../docs/performance.md", import.meta.url));
 const MACHINE = `${navigator.hardwareConcurrency} cores of ${cpus()[0]?.model.trim()}, ` +
   `Deno ${Deno.version.deno}`;
+
+const DEFAULT_RUNS = 5;
 
 interface Flags {
   readonly quick?: boolean;
@@ -39,16 +41,18 @@ async function measure(
   name: string,
   workload: Workload,
   context: BenchContext,
-  runs: number,
+  runs?: number,
 ): Promise<Result> {
   await using kube = workload.needsKube ? await startCluster(context) : undefined;
   const all = Object.entries(workload.contenders).map(([contender, run]) => ({
     who: contender,
     run,
+    rounds: runs ?? workload.runs?.[contender] ?? DEFAULT_RUNS,
     got: [] as Figures[],
   }));
-  for (let round = 0; round < runs; round++) {
-    for (const { who: contender, run, got: samples } of all) {
+  for (let round = 0; all.some(({ rounds }) => round < rounds); round++) {
+    for (const { who: contender, run, rounds, got: samples } of all) {
+      if (round >= rounds) continue;
       samples.push(await run({ ...context, kube }));
       const shown = Object.entries(samples[round]!).map(([key, value]) =>
         `${key} ${rounded(value)}`
@@ -114,16 +118,20 @@ async function runWorkloads(
     const workload = flags.alone
       ? { ...whole, contenders: { [PINNACE]: whole.contenders[PINNACE]! }, targets: [] }
       : whole;
-    results[name] = await measure(name, workload, context, flags.runs ?? 5);
+    results[name] = await measure(name, workload, context, flags.runs);
     if (Object.keys(flags).length === 0) await record(name, results[name]);
   }
-  if (!flags.alone) print(`\n${targetTable(results)}\n\n${growthTables(results)}`);
+  if (!flags.alone) {
+    const tables = [targetTable, growthTables, tenfoldTable].map((table) => table(results));
+    print(`\n${tables.filter(Boolean).join("\n\n")}`);
+  }
 }
 
 async function main(chosen: readonly string[], flags: Flags): Promise<void> {
   const names = chosen.length > 0 ? chosen : flags.quick ? QUICK : Object.keys(WORKLOADS);
   const kube = names.some((name) => WORKLOADS[name]!.needsKube);
-  await buildPrograms({ all: !flags.quick && !flags.alone, kube }, print);
+  const registries = new Set(names.flatMap((name) => WORKLOADS[name]!.needsRegistry ?? []));
+  await buildPrograms({ all: !flags.quick && !flags.alone, kube, registries }, print);
   await using cleanUp = new AsyncDisposableStack();
   const folder = await Deno.makeTempDir({ prefix: "pinnace-bench-" });
   cleanUp.defer(() => Deno.remove(folder, { recursive: true }));
@@ -161,7 +169,11 @@ await new Command("deno task bench")
       "alone",
     ]),
   )
-  .option("--runs <count>", "runs of each contender (default: 5)", count)
+  .option(
+    "--runs <count>",
+    "runs of each contender (default: 5, or fewer for slow workloads)",
+    count,
+  )
   .option("--alone", "run only Pinnace")
   .option("--profile <dir>", "write V8 CPU profiles of Pinnace to this directory")
   .option("--bundle <file>", "measure the bundle with this entry point, e.g. from another commit")

@@ -29,6 +29,23 @@ export const FIGURES = {
   rewrites: ["writes after a restart", "requests"],
   added: ["memory added by the sink", "MB"],
   addedPeak: ["peak memory added by the sink", "MB"],
+  bare: ["change → bare subscriber", "ms"],
+  acked: ["change → ACK", "ms"],
+  slower: ["change → ACK, relative to the bare subscriber", "times"],
+  joined: ["new instance: ACK after the bare subscriber", "ms"],
+  weighted: ["new weight: ACK after the bare subscriber", "ms"],
+  failed: ["unhealthy instance: ACK after the bare subscriber", "ms"],
+  left: ["removed instance: ACK after the bare subscriber", "ms"],
+  lost: ["not delivered in 10 s, of 12", "changes"],
+  served: ["served at the end", "services"],
+  usable: ["served with endpoints and the right port", "services"],
+  ended: ["ended by the server", "streams"],
+  synced: ["start → all services served", "ms"],
+  extra: ["memory beyond the same services from a file", "MB"],
+  core: ["CPU", "% of a core"],
+  bareCore: ["CPU of a bare connect loop", "% of a core"],
+  overhead: ["CPU, relative to the bare loop", "times"],
+  checks: ["made in 10 s", "checks"],
 } as const;
 
 export type Figure = keyof typeof FIGURES;

@@ -37,6 +37,8 @@ export interface GeneratedConfig {
   /** Number of files to spread the services over. Default: 1. */
   readonly files?: number;
   readonly settings?: Readonly<Record<string, unknown>>;
+  /** Returns an item of `services`, which must differ for each revision. */
+  readonly serviceYaml?: (number: number, revision: number) => string;
 }
 
 /** A Pinnace instance with its own files and store. */
@@ -121,7 +123,7 @@ export class PinnaceServer implements Server {
 
   /** Replaces a service file atomically and returns the time of the rename. */
   #write(file: number, every: boolean): number {
-    const { services, files = 1, first = 0 } = this.#site;
+    const { services, files = 1, first = 0, serviceYaml = usualService } = this.#site;
     const length = services / files;
     const items = Array.from({ length }, (_, at) => {
       const isChanged = every || at === length >> 1;
@@ -141,7 +143,7 @@ export function denoRun(args: readonly string[]): Process {
 }
 
 /** Returns the YAML of a service, which is about 300 bytes both as YAML and on the wire. */
-function serviceYaml(number: number, revision: number): string {
+function usualService(number: number, revision: number): string {
   const name = `svc-${String(number).padStart(5, "0")}`;
   const net = `${number >> 16}.${(number >> 8) & 255}.${number & 255}`;
   return `

@@ -5,19 +5,24 @@
  */
 import { binary } from "../tests/interop/lib/binaries.ts";
 import { buildPeers, KUBERNETES } from "../tests/interop/lib/build.ts";
-import { MAVEN } from "../tests/interop/lib/installs.ts";
-import { PEERS } from "../tests/interop/lib/peers.ts";
+import { CONSUL_PEER } from "../tests/interop/lib/conda.ts";
+import { INSTALLS, MAVEN } from "../tests/interop/lib/installs.ts";
+import { type Peer, PEERS } from "../tests/interop/lib/peers.ts";
 import { Process } from "../tests/interop/lib/process.ts";
 
 /** A long deadline and a polling interval that is slow enough not to affect the measurements. */
 export const LONG_WAIT = { deadline: 300_000, every: 20 } as const;
 
 /**
- * Builds the missing programs, including istiod and java-control-plane if `all` is set, and the
- * Kubernetes API if `kube` is. Throws if a build fails.
+ * Builds the missing programs, including istiod and java-control-plane if `all` is set, the
+ * Kubernetes API if `kube` is, and the `registries`. Throws if a build fails.
  */
 export async function buildPrograms(
-  { all, kube }: { readonly all: boolean; readonly kube: boolean },
+  { all, kube, registries }: {
+    readonly all: boolean;
+    readonly kube: boolean;
+    readonly registries: ReadonlySet<string>;
+  },
   print: (line: string) => void,
 ): Promise<void> {
   const what = "a benchmark program";
@@ -30,7 +35,11 @@ export async function buildPrograms(
   ];
   const run = ["java", "-cp", "@/target/classes:@/lib/*", "bench.Rival"];
   const java = { ...MAVEN, binary: "bench-java", folder: "../../bench/java", what, run };
-  const wanted = { ...(kube && KUBERNETES), installs: all ? [java] : [], built };
+  const cluster = kube ? KUBERNETES : {};
+  const isWanted = ({ binary }: Peer) => registries.has(binary);
+  const conda = [...cluster.conda ?? [], ...[CONSUL_PEER].filter(isWanted)];
+  const installs = [...(all ? [java] : []), ...INSTALLS.filter(isWanted)];
+  const wanted = { ...cluster, conda, installs, built };
   for (const result of await buildPeers(print, wanted)) {
     if (result.kind === "failed") throw new Error(`${result.peer.binary}: ${result.reason}`);
   }

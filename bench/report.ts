@@ -5,14 +5,19 @@
  */
 import { exponent, type Figure, FIGURES, rounded, type Spread } from "./figures.ts";
 import type { Result, Verdict } from "./verdicts.ts";
-import { GROWTH, PINNACE, WORKLOADS } from "./workloads.ts";
+import { GROWTH, PINNACE, TENFOLD, WORKLOADS } from "./workloads.ts";
 
 /** Results by workload name. */
 export type Results = Readonly<Record<string, Result>>;
 
 /** Regenerates the content between each `<!-- bench:NAME -->` and `<!-- /bench -->` in `page`. */
 export function withTables(page: string, results: Results): string {
-  const parts = { targets: targetTable, growth: growthTables, figures: figureTables };
+  const parts = {
+    targets: targetTable,
+    growth: growthTables,
+    tenfold: tenfoldTable,
+    figures: figureTables,
+  };
   return page.replace(
     /(<!-- bench:(\w+) -->).*?(<!-- \/bench -->)/gs,
     (_, open, name: keyof typeof parts, close) => [open, parts[name](results), close].join("\n\n"),
@@ -46,6 +51,21 @@ export function growthTables(results: Results): string {
     });
     return table([of, ...sizes, "fitted exponent", "steepest step"], rows);
   }).join("\n\n");
+}
+
+/** Renders the figures of each workload beside those at ten times its size, or "" if it has none. */
+export function tenfoldTable(results: Results): string {
+  const rows = Object.entries(TENFOLD).flatMap(([name, figures]) => {
+    const [small, large] = [name, `${name}-10x`].map((one) => results[one]?.measured[PINNACE]);
+    if (small === undefined || large === undefined) return [];
+    return figures.map((figure, at) => {
+      const [before, after] = [small[figure]!.median, large[figure]!.median];
+      const factor = before > 0 && after > 0 ? rounded(after / before) : "";
+      return [at === 0 ? `\`${name}\`` : "", FIGURES[figure].join(", "), before, after, factor];
+    });
+  });
+  const head = ["workload", "figure", "1,000 services", "10,000 services", "factor"];
+  return rows.length === 0 ? "" : table(head, rows);
 }
 
 function figureTables(results: Results): string {

@@ -38,15 +38,20 @@ export function checkTarget(target: Target, measured: Measured): Verdict {
   return { ...target, ours, best: { ...best, ratio: rounded(ratio) }, met: ratio <= target.most };
 }
 
+/** The figures that a run derives from a baseline that it measures at the same time. */
+const RELATIVE: ReadonlySet<Figure> = new Set(["joined", "weighted", "failed", "left", "overhead"]);
+
 /**
- * Returns the verdicts of a workload. Throws if none has a ratio, because absolute times depend on
- * the machine.
+ * Returns the verdicts of a workload. Throws if none is relative to another program, because
+ * absolute times depend on the machine.
  */
 export function committedVerdicts(
   workload: string,
   result: Result | undefined,
 ): readonly Verdict[] {
-  if (result?.verdicts.some(({ best }) => best !== undefined)) return result.verdicts;
+  if (result?.verdicts.some(({ best, figure }) => best !== undefined || RELATIVE.has(figure))) {
+    return result.verdicts;
+  }
   throw new Error(
     `bench/results.json has no ratio for ${workload}; ` +
       "--quick needs a recorded workload that is compared with another server",

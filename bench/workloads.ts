@@ -15,6 +15,7 @@ import {
 } from "./standalone.ts";
 import type { Figure, Figures } from "./figures.ts";
 import { measureKubectl, measureSink } from "./kubernetes.ts";
+import { isolated, type Measurement } from "./live/isolated.ts";
 import { type BenchContext, type GeneratedConfig, PinnaceServer } from "./pinnace_server.ts";
 import { measurePushes, type PushWorkload } from "./push_workload.ts";
 import { type Alternative, ALTERNATIVES, type Starter } from "./alternatives.ts";
@@ -23,6 +24,7 @@ import { type Alternative, ALTERNATIVES, type Starter } from "./alternatives.ts"
 export const PINNACE = "Pinnace";
 
 const KUBECTL = "kubectl";
+const ISTIO_MODULE = "Nacos's Istio module";
 
 /**
  * An upper bound on one of Pinnace's figures. `most` is absolute or, if `of` is set, a ratio to the
@@ -43,6 +45,10 @@ export interface Workload {
   readonly targets: readonly Target[];
   /** Whether all its runs share a Kubernetes API. */
   readonly needsKube?: boolean;
+  /** The registry to install. */
+  readonly needsRegistry?: "nacos" | "consul";
+  /** The runs of each contender, if fewer than usual because they are slow. */
+  readonly runs?: Readonly<Record<string, number>>;
 }
 
 const LINEAR: readonly Alternative[] = ["go-control-plane linear"];
@@ -63,6 +69,15 @@ export const GROWTH = {
   services: [1000, 10_000, 100_000],
   streams: [10, 100, 1000, 5000],
 } as const;
+
+const REGISTRY_TARGETS = { joined: 100, weighted: 100, failed: 100, left: 100, extra: 40 };
+
+/** The figures whose growth is reported, for each workload that has a twin named `NAME-10x`. */
+export const TENFOLD: Readonly<Record<string, readonly Figure[]>> = {
+  nacos: ["joined", "weighted", "failed", "left", "cpu", "synced", "memory", "extra"],
+  consul: ["joined", "weighted", "failed", "left", "cpu", "synced", "memory", "extra"],
+  checks: ["core", "overhead", "memory"],
+};
 
 /** The workloads by name. */
 export const WORKLOADS: Readonly<Record<string, Workload>> = {
@@ -145,6 +160,23 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
       ...atMost({ writes: 1, rewrites: 0, added: 25 }),
     ],
   },
+  ...withTenfold("nacos", {
+    title: "1,000 services and 3,000 instances in Nacos",
+    needsRegistry: "nacos",
+    contenders: { [ISTIO_MODULE]: isolated("istioModule", 1000) },
+    targets: atMost(REGISTRY_TARGETS),
+  }),
+  ...withTenfold("consul", {
+    title: "1,000 services and 3,000 instances in Consul",
+    needsRegistry: "consul",
+    contenders: {},
+    targets: atMost(REGISTRY_TARGETS),
+  }),
+  ...withTenfold("checks", {
+    title: "3,000 TCP health checks every 10 s",
+    contenders: {},
+    targets: atMost({ core: 10, overhead: 2 }),
+  }),
   "istiod": pushWorkload(
     "10,000 entries, 100 SotW streams",
     { ...SOTW, changes: 1 },
@@ -170,7 +202,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
 };
 
 /** The workloads for `--quick`. Those that take only a few milliseconds vary by more than 50%. */
-export const QUICK = ["sotw", "delta", "kubernetes"];
+export const QUICK = ["sotw", "delta", "kubernetes", "consul", "checks"];
 
 function atMost(bounds: Figures, of?: Target["of"]): Target[] {
   return Object.entries(bounds).map(([figure, most]) => (
@@ -201,6 +233,24 @@ function standalone(title: string, run: Run, bounds: Figures, floor?: Run): Work
     title,
     targets: atMost(bounds),
     contenders: { [PINNACE]: run, ...(floor && { [DENO]: floor }) },
+  };
+}
+
+/** Adds Pinnace to a workload of 1,000 services, and a twin in which it runs alone with 10,000. */
+function withTenfold(name: Measurement, workload: Workload): Record<string, Workload> {
+  return {
+    [name]: {
+      ...workload,
+      contenders: { [PINNACE]: isolated(name, 1000), ...workload.contenders },
+      runs: { [PINNACE]: 3, [ISTIO_MODULE]: 1 },
+    },
+    [`${name}-10x`]: {
+      ...workload,
+      title: `ten times ${workload.title}`,
+      contenders: { [PINNACE]: isolated(name, 10_000) },
+      targets: [],
+      runs: { [PINNACE]: 1 },
+    },
   };
 }
 

@@ -76,6 +76,13 @@ Deno.test("bench: the check rejects a workload without a ratio", () => {
   }
 });
 
+Deno.test("bench: the check takes a figure that a run derives from its own baseline", () => {
+  const verdicts = [{ figure: "joined", most: 100, ours: 20, met: true }] as const;
+  assertEquals(committedVerdicts("consul", { machine: "", measured: {}, verdicts }), verdicts);
+  const passes = (ours: number) => compare(verdicts, [[{ ...verdicts[0], ours }]])[0]!.ok;
+  assertEquals([passes(150), passes(151)], [true, false]);
+});
+
 Deno.test(
   "bench: a signal cleans up child processes and the temporary folder",
   { ignore: Deno.build.os !== "linux" },
@@ -102,13 +109,14 @@ Deno.test(
 );
 
 fullTest(
-  "bench: the bundle runs no code of the Kubernetes sink unless one is configured",
+  "bench: the bundle runs no code of the Kubernetes sink, health checks or registries unless they are configured",
   async () => {
     await using folder = await TempFolder.create();
     const built = await bundle(folder.at("bundle"));
     assert(built.ok, built.output);
-    // The bundler puts a comment before each module. mod.ts holds only the sink's config keys.
-    const comment = /^\/\/ (lib\/sinks\/kubernetes\/(?!mod\.ts)\S+)$/gm;
+    // The bundler puts a comment before each module. The excepted files only declare config keys or detect their use.
+    const comment =
+      /^\/\/ (lib\/(?:sinks\/kubernetes|health|plugin\/registry|sources\/(?:nacos|consul))\/(?!(?:mod|keys|config|servers|host_template|check_marker)\.ts)\S+)$/gm;
     for (const { name } of Deno.readDirSync(folder.at("bundle"))) {
       const path = folder.at(`bundle/${name}`);
       const traced = Deno.readTextFileSync(path).replace(comment, 'console.error("evaluated $1");');
