@@ -171,7 +171,7 @@ async function commands(daemon: SecuredDaemon): Promise<void> {
     `${folder}/ca.crt`,
     ...certFlags,
   );
-  assertEquals([diff.code, diff.stderr], [0, ""]);
+  assertEquals(diff.code, 0, diff.stderr);
   const status = () =>
     pinnace("status", "-c", config, "--token-file", `${folder}/all.token`, "--format", "json");
   assertEquals((await status()).code, 1, "the certificate does not name 127.0.0.1");

@@ -1,4 +1,4 @@
-import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { statusSchema } from "../../lib/admin/status_schema.ts";
 import { explanationSchema } from "../../lib/cli/explain/schema.ts";
 import { pinnace } from "../cli/command.ts";
@@ -7,25 +7,25 @@ import { Peer, PEER_PROTOCOLS } from "./peer.ts";
 import { quickLaunch, Running } from "./running.ts";
 
 Deno.test("health: a dead endpoint is withdrawn, reported, and stays out over a restart", async () => {
-  const port = freePort();
+  const [live, dead] = [freePort(), freePort()];
   const config = `services:
   - name: a
-    ports: [${port}]
-    endpoints: [127.0.0.2, 127.0.0.3]
+    ports: [80]
+    endpoints: ["127.0.0.1:${live}", "127.0.0.1:${dead}"]
     healthCheck: { tcp: true, interval: 200ms, unhealthyAfter: 1, healthyAfter: 1 }`;
-  using _live = Deno.listen({ hostname: "127.0.0.2", port });
+  using _live = Deno.listen({ hostname: "127.0.0.1", port: live });
   await using running = await Running.start(await quickLaunch(), config);
   const flags = ["--config", running.config];
   {
     using peer = await Peer.open(running.address, PEER_PROTOCOLS.mcp);
-    await peer.holds({ "default/a": ["127.0.0.2"] });
+    await peer.holds({ "default/a": ["127.0.0.1"] });
     assertEquals((await pinnace("status", "--wait", ...flags)).code, 0);
   }
-  await running.logged(/endpoint is unhealthy.*127\.0\.0\.3.*connection refused/);
+  await running.logged(new RegExp(`endpoint is unhealthy.*:${dead}.*connection refused`));
   const { health, events } = statusSchema.parse(await running.status());
   assertEquals([health!.withdrawn, events.length], [1, 1]);
 
-  const row = /127\.0\.0\.3:\d+ +tcp +unhealthy, withdrawn .*connection refused/;
+  const row = new RegExp(`:${dead} +tcp +unhealthy, withdrawn .*connection refused`);
   assertMatch((await pinnace("status", ...flags)).stdout, row);
   const explain = ["explain", running.config, "a", "--running", "--as", "istio"];
   assertMatch((await pinnace(...explain)).stdout, row);
@@ -42,7 +42,7 @@ Deno.test("health: a dead endpoint is withdrawn, reported, and stays out over a 
   await running.run();
   using peer = await Peer.open(running.address, PEER_PROTOCOLS.delta);
   await running.process.expect("the peer has a response", () => peer.held.size > 0);
-  assert(!peer.held.get("default/a")!.includes("127.0.0.3"));
-  using _back = Deno.listen({ hostname: "127.0.0.3", port });
-  await peer.holds({ "default/a": ["127.0.0.2", "127.0.0.3"] });
+  assertEquals(peer.held.get("default/a"), ["127.0.0.1"]);
+  using _back = Deno.listen({ hostname: "127.0.0.1", port: dead });
+  await peer.holds({ "default/a": ["127.0.0.1", "127.0.0.1"] });
 });
