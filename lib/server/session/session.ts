@@ -5,7 +5,7 @@
 import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import { shortTypeName } from "../../model/kind.ts";
-import type { ClientKind, PeerRule } from "../../model/settings.ts";
+import type { ClientKind } from "../../model/settings.ts";
 import type { Event, StreamMachine, SubscriptionStatus } from "../../protocol/stream.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Member } from "../../rollout/member.ts";
@@ -69,8 +69,8 @@ export class Session<Request> implements SessionInfo {
   /** The types requested so far. The state machine limits their number. */
   readonly #requestedTypes = new Set<string>();
   #assignment: Assignment = UNASSIGNED;
-  /** The rules that produced the assignment. Undefined before the first request. */
-  #rules: readonly PeerRule[] | undefined;
+  /** The version of the rules behind the assignment. Undefined before the first request. */
+  #rulesVersion: number | undefined;
   #publication: Publication | undefined;
   #peer: PeerIntroduction | undefined;
   #firstType: string | undefined;
@@ -170,7 +170,7 @@ export class Session<Request> implements SessionInfo {
   }
 
   member(): Member | undefined {
-    if (this.#rules === undefined) return undefined;
+    if (this.#rulesVersion === undefined) return undefined;
     const { key, wave } = this;
     const name = this.sink ?? (this.#peer?.id.slice(0, 256) || this.address);
     return { key, name, wave, ...this.#membership.ackStateFor(wave) };
@@ -191,8 +191,8 @@ export class Session<Request> implements SessionInfo {
 
   /** Sets the peer's desired state to its view of the current publication. */
   retarget(): void {
-    if (this.#rules === undefined) return; // the view depends on the peer's first request
-    if (this.#rules !== this.#options.assignments.of(this.wave).rules && !this.#reassign()) return;
+    if (this.#rulesVersion === undefined) return; // the view depends on the peer's first request
+    if (this.#rulesVersion !== this.#options.assignments.rulesVersion && !this.#reassign()) return;
     if (this.#options.withholding.active) return;
     const waves = this.#options.assignments;
     const assignments = waves.of(
@@ -282,7 +282,7 @@ export class Session<Request> implements SessionInfo {
     const { codec } = this.#options;
     this.#peer ??= codec.identify(request);
     this.#firstType ??= codec.typeOf?.(request);
-    if (this.#rules !== undefined && this.#peer === known) return;
+    if (this.#rulesVersion !== undefined && this.#peer === known) return;
     this.#assign();
     this.retarget();
   }
@@ -293,7 +293,7 @@ export class Session<Request> implements SessionInfo {
       factsOf({ protocol, peer, introduction: this.#peer, sink, firstType: this.#firstType }),
       this.#options.wave,
     );
-    this.#rules = assignments.of(this.wave).rules;
+    this.#rulesVersion = assignments.rulesVersion;
   }
 
   /**

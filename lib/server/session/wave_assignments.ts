@@ -26,10 +26,19 @@ export class WaveAssignments {
   readonly #selected = new SnapshotViews();
   /** Keyed by wave. The key `-wave` holds the variant without parked changes. */
   readonly #byWave = new Map<number, Assignments>();
+  #rulesVersion = 0;
 
   constructor(targets: Targets, views: ClientViews | undefined) {
     this.#targets = targets;
     this.#views = views;
+  }
+
+  /**
+   * Changes whenever an assignment may have changed. It covers all waves, because a wave that was
+   * removed gets no more publications, and so never learns of the rules that removed it.
+   */
+  get rulesVersion(): number {
+    return this.#rulesVersion;
   }
 
   /** Returns the assignments of a wave, optionally for the variant without parked changes. */
@@ -56,7 +65,10 @@ export class WaveAssignments {
     for (const [key, assignments] of this.#byWave) {
       const whole = this.#targets.of(Math.abs(key));
       const publication = key < 0 ? whole?.unparked ?? whole : whole;
-      if (publication && publication !== assignments.publication) assignments.update(publication);
+      if (publication === undefined || publication === assignments.publication) continue;
+      const { rules } = assignments;
+      assignments.update(publication);
+      if (assignments.rules !== rules) this.#rulesVersion++;
     }
   }
 
