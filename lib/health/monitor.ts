@@ -38,6 +38,9 @@ const MAX_CLOSES = 50;
 
 const MAX_ERROR_LENGTH = 299;
 
+/** The `goodUntil` of a target that only damping keeps out. A service that fails open prefers it. */
+const STILL_PASSING = Number.MAX_SAFE_INTEGER;
+
 /** The checks of one address and port. */
 interface Destination {
   checks: number;
@@ -200,6 +203,8 @@ export class HealthMonitor implements Monitor {
     if (failing === undefined) {
       // Another request fails there, so the first failure of this one is enough.
       entry.state = { ...UNKNOWN, failures: entry.timing.unhealthyAfter - 1 };
+      const lastPasses = Array.from(others.values(), ({ since, goodUntil = since }) => goodUntil);
+      entry.goodUntil = Math.min(entry.goodUntil, ...lastPasses.filter(Number.isFinite));
       return;
     }
     const saved = toSaved(failing);
@@ -234,13 +239,17 @@ export class HealthMonitor implements Monitor {
       entry.lastError = oneLine(result.error);
       entry.lastErrorAt = now;
     }
-    const before = entry.state.state;
+    const [before, wasPassing] = [entry.state.state, entry.goodUntil === STILL_PASSING];
     entry.state = afterCheck(entry.state, result.outcome === "passed", entry.timing);
-    if (result.outcome === "passed" && !entry.isUnhealthy) entry.goodUntil = this.#wallTime(now);
+    if (result.outcome === "failed") {
+      if (wasPassing) entry.goodUntil = this.#wallTime(now) - entry.timing.interval;
+    } else if (!entry.isUnhealthy) entry.goodUntil = this.#wallTime(now);
+    else if (entry.state.passes >= entry.timing.healthyAfter) entry.goodUntil = STILL_PASSING;
+    const { key } = entry.target;
+    if (wasPassing !== (entry.goodUntil === STILL_PASSING)) this.#changed.add(key);
     if (entry.state.state === before) return;
     entry.since = this.#wallTime(now);
     if (before !== "unhealthy" && !entry.isUnhealthy) return;
-    const { key } = entry.target;
     this.#index(key, entry.isUnhealthy ? entry : undefined);
     this.#changed.add(key);
   }

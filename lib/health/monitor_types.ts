@@ -10,7 +10,8 @@ export interface TargetHealth {
   readonly since: number;
   /**
    * The last pass before the target became unhealthy, or else when it was added. Unlike `since`, it
-   * is close for targets that fail together, even if their checks then have to queue.
+   * is close for targets that fail together, even if their checks then have to queue. It is
+   * later than any real time while only flap damping keeps the target out.
    */
   readonly goodUntil: number;
   /** When the latest check with a result ended. */

@@ -162,6 +162,8 @@ Deno.test("monitor: an edited check does not bring a dead endpoint back", async 
   assertEquals(unhealthy(), [true, true, false]);
   await rig.clock.advance(200);
   assertEquals(unhealthy(), [true, true, true]);
+  // With a later last pass, the endpoint would return if the new check failed everywhere.
+  assertEquals(new Set(edits.map((key) => rig.monitor.healthOf(key)!.goodUntil)).size, 1);
 });
 
 Deno.test("monitor: a fault on our side changes no state", async () => {

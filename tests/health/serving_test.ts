@@ -46,6 +46,44 @@ Deno.test("health: a pin has its own checks, and the newest endpoints are known 
   assertEquals(site.served("a"), [1]);
 });
 
+Deno.test("health: a wave or a pin that serves a dead endpoint unchecked raises an alert", async () => {
+  await using site = await HealthSite.start(MANUAL);
+  const alerts = () => site.checks.alerts().map(({ message }) => message).join();
+  const expected = /^default\/a: a pin or a wave .* without `healthCheck`.*127\.0\.0\.2:80 is unh/;
+  const unchecked = await site.publish([plain("a", [1, 2])]);
+  await site.publish([checked("a", [3, 2, 1])]);
+  await site.fail(3);
+  assertEquals(alerts(), "");
+  await site.fail(2, 3);
+  assertMatch(alerts(), expected);
+  await site.rollout.promote({});
+  assertEquals(alerts(), "");
+  await site.rollout.pin(unchecked);
+  assertMatch(alerts(), expected);
+  await site.fail();
+  assertEquals(alerts(), "");
+});
+
+Deno.test("health: a flapping endpoint that passes is preferred to a dead one", async () => {
+  await using site = await HealthSite.start();
+  await site.publish([checked("a", [1, 2])]);
+  for (let flap = 0; flap < 4; flap++) {
+    await site.fail(2);
+    while (site.served("a")!.length < 2) await site.fail();
+  }
+  await site.fail(2);
+  const logged = site.logged.length;
+  await site.fail();
+  assertEquals([site.served("a"), site.logged.length], [[1], logged]);
+  await site.fail(1);
+  assertEquals([site.served("a"), site.checks.alerts().length], [[2], 1]);
+  await site.restart();
+  assertEquals(site.served("a"), [2]);
+  await site.fail(2);
+  await site.fail(1, 2);
+  assertEquals(site.served("a"), [1]);
+});
+
 Deno.test("health: a peer that rejects a parked service still gets its health", async () => {
   await using site = await HealthSite.start(wavesOf([1, 2]));
   const sink = new ModelSink(1, "strict");
