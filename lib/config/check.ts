@@ -155,7 +155,9 @@ function wrongEnumValue(path: Path, value: unknown, choices: readonly string[]):
   return problem(
     "config/value",
     path,
-    `${name} must be one of ${choices.join(", ")}, not ${describe(value)}`,
+    `${name} must be ${choices.length > 1 ? "one of " : ""}${choices.join(", ")}, not ${
+      describe(value)
+    }`,
     typeof value === "string" ? didYouMean(value, choices) : undefined,
   );
 }

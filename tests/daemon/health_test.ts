@@ -11,7 +11,7 @@ Deno.test("health: a dead endpoint is withdrawn, reported, and stays out over a 
   const config = `services:
   - name: a
     ports: [80]
-    endpoints: ["127.0.0.1:${live}", "127.0.0.1:${dead}"]
+    endpoints: [{ address: "127.0.0.1:${live}", drain: true }, "127.0.0.1:${dead}"]
     healthCheck: { tcp: true, interval: 200ms, unhealthyAfter: 1, healthyAfter: 1 }`;
   using _live = Deno.listen({ hostname: "127.0.0.1", port: live });
   await using running = await Running.start(await quickLaunch(), config);
@@ -32,6 +32,9 @@ Deno.test("health: a dead endpoint is withdrawn, reported, and stays out over a 
   const json = JSON.parse((await pinnace(...explain, "--format", "json")).stdout);
   const { endpoints } = explanationSchema.parse(json);
   assertEquals(endpoints.map(({ state }) => state), ["in service", "withdrawn"]);
+  assertMatch(endpoints[0]!.why!, /^drain ignored/);
+  const forEnvoy = await pinnace("explain", running.config, "a", "--running", "--as", "envoy");
+  assertStringIncludes(forEnvoy.stdout, ` 1 endpoint: 127.0.0.1:${live}\n`);
   assertStringIncludes((await running.get("/metrics")).text, "health_withdrawn_endpoints 1\n");
   for (const page of ["", "service?name=default/a"]) {
     assertMatch((await running.get(`/ui/${page}`)).text, /Unhealthy, withdrawn[^]*refused/);
@@ -44,5 +47,7 @@ Deno.test("health: a dead endpoint is withdrawn, reported, and stays out over a 
   await running.process.expect("the peer has a response", () => peer.held.size > 0);
   assertEquals(peer.held.get("default/a"), ["127.0.0.1"]);
   using _back = Deno.listen({ hostname: "127.0.0.1", port: dead });
+  await running.write(config.replace("drain: true", "drain: false"));
   await peer.holds({ "default/a": ["127.0.0.1", "127.0.0.1"] });
+  assertMatch((await pinnace(...explain)).stdout, new RegExp(`:${dead} +tcp +healthy `));
 });

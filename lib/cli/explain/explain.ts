@@ -7,8 +7,9 @@ import { snapshotOf } from "../config_snapshot.ts";
 import { SideError } from "../diff/side.ts";
 import { EXIT } from "../exit.ts";
 import { findService, knownServices } from "./find.ts";
-import { withHealth } from "./health.ts";
+import { explainWithHealth } from "./health.ts";
 import { type RunningState, withRunning } from "./running.ts";
+import type { Explanation } from "./schema.ts";
 import { explainService } from "./service.ts";
 import { explanationLines } from "./text.ts";
 import { type ConfigPaths, describeFindings, describeOffline, readConfig } from "../read_config.ts";
@@ -68,14 +69,12 @@ export async function explain(
     await err.write(`error: ${escapeControls(message)}\n${remarks}`);
     return EXIT.failure;
   }
-  let explained = explainService(found, {
-    read,
-    snapshot,
-    remote,
-    kinds: as === undefined ? CLIENT_KINDS : [as],
-  });
+  const sources = { read, snapshot, remote, kinds: as === undefined ? CLIENT_KINDS : [as] };
+  let explained: Explanation;
   try {
-    if (running !== undefined) explained = await withHealth(explained, found.service, running);
+    explained = running === undefined
+      ? explainService(found, sources)
+      : await explainWithHealth(found, sources, running);
   } catch (error) {
     if (!(error instanceof AdminError)) throw error;
     await err.write(errorText(error));

@@ -1,28 +1,60 @@
 /** Adds the results of a running instance's health checks to an explanation. */
 import { checksSchema, type EndpointHealth } from "../../admin/checks_schema.ts";
 import { checkedEndpoints } from "../../health/target.ts";
+import { parseRecord, withdraw } from "../../health/withdraw.ts";
 import type { Service } from "../../model/service.ts";
+import { entriesOf } from "../../rollout/overlay.ts";
+import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
+import { makeSnapshot } from "../../snapshot/snapshot.ts";
 import { AdminError, type AdminOptions, requestAdmin } from "../admin/client.ts";
+import type { KnownService } from "./find.ts";
 import type { Explanation } from "./schema.ts";
+import { explainService, type ExplainSources } from "./service.ts";
 
-/** Rejects with an {@link AdminError}. */
-export async function withHealth(
-  explained: Explanation,
-  service: Service,
+/** Explains a service as it is served, without its withdrawn endpoints. Rejects with an AdminError. */
+export async function explainWithHealth(
+  known: KnownService,
+  sources: ExplainSources,
   options: AdminOptions,
 ): Promise<Explanation> {
-  const health = await fetchHealth(explained.service, options);
-  if (health.length === 0) return explained;
+  const health = await fetchHealth(known.key, options);
+  const configured = { ...explainService(known, sources), ...(health.length > 0 && { health }) };
+  const { snapshot } = sources;
+  const [record, entries] = [snapshot.services.get(known.key), entriesOf(snapshot)];
+  const failed = withdrawnOf(known.service, health);
+  if (record === undefined || failed.size === 0) return configured;
+  const { decision, edit } = withdraw(record, entries.get(known.key), failed);
+  if (edit?.record === undefined) return configured;
+  const served = explainService({ ...known, service: parseRecord(edit.record).service }, {
+    ...sources,
+    snapshot: makeSnapshot({
+      ...snapshot,
+      services: snapshot.services.patch([edit.record], []),
+      collections: new Map(snapshot.collections)
+        .set(SERVICE_ENTRY, entries.patch(edit.entry ? [edit.entry] : [], [])),
+    }),
+  });
+  const remaining = served.endpoints.values();
+  const endpoints = configured.endpoints.map((one, index): typeof one => {
+    if (decision.withdrawn.has(index)) {
+      return { ...one, state: "withdrawn", why: "unhealthy; not sent to any sink or client" };
+    }
+    const { state } = remaining.next().value ?? one;
+    const why = "drain ignored because too few other endpoints are healthy";
+    return state === one.state ? one : { ...one, state, why };
+  });
+  return { ...configured, endpoints, clients: served.clients };
+}
+
+/** Returns the withdrawn endpoints, in the form that {@link withdraw} takes. */
+function withdrawnOf(service: Service, health: readonly EndpointHealth[]): Map<number, number> {
   const ports = new Map(checkedEndpoints(service).map(({ index, target }) => [index, target.port]));
   const byAddress = Map.groupBy(health.filter(({ withdrawn }) => withdrawn), (one) => one.address);
-  const endpoints = explained.endpoints.map((endpoint, index) => {
+  return new Map(service.endpoints.flatMap(({ address }, index) => {
     // The files may have lost the check that the instance still runs.
-    const isWithdrawn = byAddress.get(endpoint.address)
-      ?.some(({ port }) => port === (ports.get(index) ?? port));
-    const why = "unhealthy; not sent to any sink or client";
-    return isWithdrawn ? { ...endpoint, state: "withdrawn" as const, why } : endpoint;
-  });
-  return { ...explained, endpoints, health };
+    const found = byAddress.get(address)?.find(({ port }) => port === (ports.get(index) ?? port));
+    return found === undefined ? [] : [[index, Date.parse(found.since)]];
+  }));
 }
 
 async function fetchHealth(service: string, options: AdminOptions): Promise<EndpointHealth[]> {

@@ -19,13 +19,15 @@ export const HEALTH_COLUMNS: readonly Column[] = [
 export function healthRow(one: EndpointHealth, now: number): Cell[] {
   const { service, address, port, check, state, since, failures, blocked, lastError = "" } = one;
   const isFine = failures === 0 && blocked === undefined;
+  const isPast = isFine && one.lastErrorAt !== undefined;
+  const age = isPast ? `${duration(now - Date.parse(one.lastErrorAt!))} ago: ` : "";
   return [
     service,
     formatHostPort(address, port),
     check,
     cell(describeHealth(one), state === "unhealthy" ? "bad" : isFine ? "plain" : "warn"),
     duration(now - Date.parse(since)),
-    blocked ?? lastError,
+    blocked ?? age + lastError,
   ];
 }
 
