@@ -7,7 +7,7 @@ import type { OverlayInput } from "../rollout/overlay.ts";
 import { mayHaveCheck } from "./check_marker.ts";
 import type { Decision } from "./fail_open.ts";
 import type { Monitor } from "./monitor_types.ts";
-import { type CheckedEndpoint, checkedEndpoints } from "./target.ts";
+import { addressOfKey, type CheckedEndpoint, checkedEndpoints } from "./target.ts";
 import { parseRecord } from "./withdraw.ts";
 
 /** One version of a service that has a check. */
@@ -15,6 +15,8 @@ export interface CheckedService {
   readonly name: string;
   readonly version: string;
   readonly endpoints: readonly CheckedEndpoint[];
+  /** Whether it has no check of its own, and uses the results of the newest version. */
+  readonly isBorrowed: boolean;
   /** Whether a wave has this version. Otherwise it is checked so that it is known when released. */
   isServed: boolean;
   /** Set while the version is served and has unhealthy endpoints. */
@@ -53,16 +55,21 @@ export class CheckedServices {
     const removed: CheckedService[] = [];
     for (const name of names) {
       const before = this.versionsOf(name);
-      const records = [...served, newest].map(({ services }) => services.get(name));
+      const own = (record: Resource | undefined) =>
+        before.find(({ version, isBorrowed }) => version === record?.version && !isBorrowed) ??
+          (record && read(record));
+      const latest = own(newest.services.get(name));
       const after: CheckedService[] = [];
-      for (const [index, record] of records.entries()) {
+      for (const [index, { services }] of [...served, newest].entries()) {
+        const record = services.get(name);
         if (record === undefined || after.some(({ version }) => version === record.version)) {
           continue;
         }
-        const known = before.find(({ version }) => version === record.version);
-        const service = known ?? read(record);
+        const service = record.version === latest?.version
+          ? latest
+          : own(record) ?? (latest && borrow(record, latest));
         if (service === undefined) continue;
-        if (known === undefined) added.push(service);
+        if (!before.includes(service)) added.push(service);
         service.isServed = index < served.length;
         service.decision = undefined;
         after.push(service);
@@ -96,10 +103,32 @@ export class CheckedServices {
 }
 
 function read(record: Resource): CheckedService | undefined {
-  const endpoints = mayHaveCheck(record) ? checkedEndpoints(parseRecord(record).service) : [];
+  if (!mayHaveCheck(record)) return undefined;
+  return versionOf(record, checkedEndpoints(parseRecord(record).service), false);
+}
+
+/**
+ * Applies the results of `latest` to an older version without a check, so that a pin or a later wave
+ * does not serve an endpoint that is known to be dead. It starts no further checks.
+ */
+function borrow(record: Resource, latest: CheckedService): CheckedService | undefined {
+  const targets = new Map(targetsOf(latest).map((target) => [addressOfKey(target.key), target]));
+  const healthCheck = latest.endpoints[0]!.target.check;
+  const endpoints = checkedEndpoints({ ...parseRecord(record).service, healthCheck })
+    .flatMap((endpoint) => {
+      const target = targets.get(addressOfKey(endpoint.target.key));
+      return target === undefined ? [] : [{ ...endpoint, target }];
+    });
+  return versionOf(record, endpoints, true);
+}
+
+function versionOf(
+  { name, version }: Resource,
+  endpoints: readonly CheckedEndpoint[],
+  isBorrowed: boolean,
+): CheckedService | undefined {
   if (endpoints.length === 0) return undefined;
-  const { name, version } = record;
-  return { name, version, endpoints, isServed: false, decision: undefined };
+  return { name, version, endpoints, isBorrowed, isServed: false, decision: undefined };
 }
 
 function targetsOf({ endpoints }: CheckedService) {

@@ -3,8 +3,6 @@
  * briefly, saved, and only then served, so that a restart resumes with the state that peers have.
  */
 import type { Clock } from "../base/clock.ts";
-import { endpointsInService } from "../convert/drain.ts";
-import type { Resource } from "../model/resource.ts";
 import { SAVE_TIMEOUT } from "../publish/publisher_status.ts";
 import {
   type EndpointEditor,
@@ -16,8 +14,7 @@ import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { HealthFile } from "../store/health_file.ts";
 import { CheckedServices } from "./checked_services.ts";
 import type { Monitor } from "./monitor_types.ts";
-import { addressOfKey, checkedEndpoints, type CheckTarget } from "./target.ts";
-import { parseRecord, withdraw } from "./withdraw.ts";
+import { withdraw } from "./withdraw.ts";
 
 /** Milliseconds for which results are collected into one save and one push. */
 export const COLLECT = 50;
@@ -44,8 +41,6 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
   /** The `goodUntil` of each target that is served as unhealthy. It trails the monitor by a save. */
   readonly #unhealthy = new Map<string, number>();
   readonly #ailing = new Set<string>();
-  /** By service, an unhealthy target that is served because a wave's version has no check. */
-  readonly #unchecked = new Map<string, CheckTarget>();
   readonly #closed = new AbortController();
   #pending = new Set<string>();
   /** When the first unsaved change happened. */
@@ -68,11 +63,6 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
     return this.#unhealthy.has(key);
   }
 
-  /** Returns an unhealthy target that a pin or a wave serves in a version without a check. */
-  servedUnchecked(name: string): CheckTarget | undefined {
-    return this.#unchecked.get(name);
-  }
-
   /** Saves and then serves the monitor's state of these targets. */
   changed(keys: Iterable<string>): void {
     for (const key of keys) this.#pending.add(key);
@@ -85,7 +75,6 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
     const keys = this.services.update(input, names);
     if (keys.filter((key) => this.#adopt(key, this.#goodUntilOf(key))).length > 0) this.changed([]);
     for (const name of names) {
-      this.#unchecked.delete(name);
       const isAiling = this.services.versionsOf(name).some(({ endpoints }) =>
         endpoints.some(({ target }) => this.#unhealthy.has(target.key))
       );
@@ -98,14 +87,15 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
     if (!this.#ailing.has(name)) return undefined;
     const record = snapshot.services.get(name);
     const service = this.services.versionsOf(name).find((one) => one.version === record?.version);
-    if (record !== undefined && service === undefined) this.#findUnchecked(record);
+
     const failed = new Map<number, number>();
     for (const { index, target } of service?.endpoints ?? []) {
       const goodUntil = this.#unhealthy.get(target.key);
       if (index !== undefined && goodUntil !== undefined) failed.set(index, goodUntil);
     }
     if (failed.size === 0) return undefined;
-    const { decision, edit } = withdraw(record!, entriesOf(snapshot).get(name), failed);
+    const { check } = service!.endpoints[0]!.target;
+    const { decision, edit } = withdraw(record!, entriesOf(snapshot).get(name), failed, check);
     service!.decision = decision;
     return edit;
   }
@@ -115,22 +105,6 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
     this.#closed.abort();
     await this.#loop;
     if (this.#unsavedSince !== undefined || this.#saving) await this.#save(CLOSE_TIMEOUT);
-  }
-
-  #findUnchecked(record: Resource): void {
-    const { service } = parseRecord(record);
-    const { endpoints } = endpointsInService(service);
-    for (const checked of this.services.versionsOf(record.name)) {
-      const healthCheck = checked.endpoints[0]!.target.check;
-      const served = checkedEndpoints({ ...service, endpoints, healthCheck });
-      const addresses = new Set(served.map(({ target }) => addressOfKey(target.key)));
-      for (const { index, target } of checked.endpoints) {
-        const isDead = index !== undefined && this.isUnhealthy(target.key);
-        if (isDead && addresses.has(addressOfKey(target.key))) {
-          this.#unchecked.set(record.name, target);
-        }
-      }
-    }
   }
 
   async #run(): Promise<void> {

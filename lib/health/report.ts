@@ -15,9 +15,6 @@ export const MAX_ALERTS = 20;
 
 const NOTHING_TO_WITHDRAW = "it has no endpoints that could be withdrawn";
 
-const UNCHECKED = "a pin or a wave serves a version without `healthCheck`, so nothing is " +
-  "withdrawn from it until you unpin or promote";
-
 /** An endpoint, however many versions of its service have it. */
 interface Row {
   readonly target: CheckTarget;
@@ -92,7 +89,6 @@ export class HealthReport implements CheckResults {
   }
 
   #failOpenReason(name: string): string | undefined {
-    if (this.#editor.servedUnchecked(name) !== undefined) return UNCHECKED;
     for (const { isServed, decision, endpoints } of this.#editor.services.versionsOf(name)) {
       if (decision?.failOpen !== undefined) return decision.failOpen;
       const hasDeadHost = isServed && endpoints[0]!.index === undefined &&
@@ -104,8 +100,7 @@ export class HealthReport implements CheckResults {
 
   #exampleOf(name: string): string {
     const rows = this.#unhealthyRowsOf(name);
-    const { key, address, port } = this.#editor.servedUnchecked(name) ??
-      (rows.find(({ withdrawn }) => !withdrawn) ?? rows[0]!).target;
+    const { key, address, port } = (rows.find(({ withdrawn }) => !withdrawn) ?? rows[0]!).target;
     return `; ${formatHostPort(address, port)} is unhealthy: ` +
       (this.#monitor.healthOf(key)?.lastError ?? "no details");
   }

@@ -6,6 +6,7 @@ import { withFailoverLabels } from "../convert/failover.ts";
 import { dropLabels } from "../convert/labels.ts";
 import { completeServiceEntry } from "../convert/messages.ts";
 import { toServiceEntry } from "../convert/service_entry.ts";
+import type { HealthCheck } from "../model/health_check.ts";
 import { prioritiesOf } from "../model/in_service.ts";
 import type { Resource } from "../model/resource.ts";
 import type { Endpoint, Service, ServiceRecord } from "../model/service.ts";
@@ -26,11 +27,15 @@ export function parseRecord({ bytes }: Resource): ServiceRecord {
   return JSON.parse(new TextDecoder().decode(bytes));
 }
 
-/** `failed` is as for {@link decide}. `entry` is absent if another source's service hides it. */
+/**
+ * `failed` is as for {@link decide}, and comes from `check`, by default the service's own. `entry` is
+ * absent if another source's service hides it.
+ */
 export function withdraw(
   record: Resource,
   entry: Resource | undefined,
   failed: ReadonlyMap<number, number>,
+  check?: HealthCheck,
 ): Withdrawal {
   const { file, service } = parseRecord(record);
   const decoded = entry && decodeEntry(entry);
@@ -38,7 +43,11 @@ export function withdraw(
   const own = new Set(service.endpoints.map(({ address }) => address));
   const merged = (decoded?.entry.endpoints ?? []).filter(({ address }) => !own.has(address))
     .map((one) => onAllPorts(toEndpoint(one), service.ports));
-  const decision = decide({ ...service, endpoints: [...service.endpoints, ...merged] }, failed);
+  const healthCheck = check ?? service.healthCheck;
+  const decision = decide(
+    { ...service, ...healthCheck && { healthCheck }, endpoints: [...service.endpoints, ...merged] },
+    failed,
+  );
   if (decision.withdrawn.size === 0) return { decision, edit: undefined };
   const endpoints = service.endpoints.filter((_, index) => !decision.withdrawn.has(index))
     .map((one) => decision.ignoresDrain ? withoutDrain(one) : one);

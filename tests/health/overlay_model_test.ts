@@ -37,11 +37,14 @@ function verify(site: HealthSite): void {
   for (const [wave, snapshot] of given) {
     for (const name of "abrs") {
       const own = addressesOf(snapshot, name);
-      const record = snapshot.services.get(`default/${name}`);
-      const hasCheck = new TextDecoder().decode(record?.bytes).includes("healthCheck");
+      const hasCheck = ({ services }: Snapshot) =>
+        new TextDecoder().decode(services.get(`default/${name}`)?.bytes).includes("healthCheck");
+      const isChecked = (n: number) =>
+        hasCheck(snapshot) ||
+        (hasCheck(site.newest) && addressesOf(site.newest, name)!.includes(n));
       const expected = isRemote(name)
         ? own && addressesOf(site.newest, name)
-        : own?.filter((n) => !hasCheck || !site.dead.has(n));
+        : own?.filter((n) => !isChecked(n) || !site.dead.has(n));
       const isRemoved = own !== undefined && expected === undefined;
       if (!isRemoved) assertEquals(site.served(name, wave), expected, `${name} in wave ${wave}`);
     }

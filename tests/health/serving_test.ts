@@ -46,22 +46,18 @@ Deno.test("health: a pin has its own checks, and the newest endpoints are known 
   assertEquals(site.served("a"), [1]);
 });
 
-Deno.test("health: a wave or a pin that serves a dead endpoint unchecked raises an alert", async () => {
+Deno.test("health: a wave or a pin from before the check gets the newest results", async () => {
   await using site = await HealthSite.start(MANUAL);
-  const alerts = () => site.checks.alerts().map(({ message }) => message).join();
-  const expected = /^default\/a: a pin or a wave .* without `healthCheck`.*127\.0\.0\.2:80 is unh/;
-  const unchecked = await site.publish([plain("a", [1, 2])]);
+  const unchecked = await site.publish([plain("a", [1, 2, 4])]);
   await site.publish([checked("a", [3, 2, 1])]);
-  await site.fail(3);
-  assertEquals(alerts(), "");
-  await site.fail(2, 3);
-  assertMatch(alerts(), expected);
-  await site.rollout.promote({});
-  assertEquals(alerts(), "");
+  await site.fail(2, 3, 4);
+  assertEquals([site.served("a", 1), site.served("a", 2)], [[1], [1, 4]]);
   await site.rollout.pin(unchecked);
-  assertMatch(alerts(), expected);
-  await site.fail();
-  assertEquals(alerts(), "");
+  assertEquals([site.served("a", 1), site.checks.alerts()], [[1, 4], []]);
+  await site.restart();
+  assertEquals(site.served("a"), [1, 4]);
+  await site.publish([plain("a", [3, 2, 1])]);
+  assertEquals(site.served("a"), [1, 2, 4]);
 });
 
 Deno.test("health: a flapping endpoint that passes is preferred to a dead one", async () => {
