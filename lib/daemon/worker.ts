@@ -1,10 +1,14 @@
 /**
  * The entry point of worker threads. The worker's name selects its role, and only that role's
- * modules are imported, to save memory.
+ * modules are imported, to save memory. It is apart from `main.ts` because `deno run` gives each thread
+ * a copy of the source of every module that its entry point can reach.
  */
 
+/** The URL to start workers from. In the bundle it is that of this module's chunk. */
+export const WORKER_URL: string = import.meta.url;
+
 /** The used subset of a worker's global scope. */
-export interface WorkerThread {
+interface WorkerThread {
   /** The worker's role. */
   readonly name: string;
   addEventListener(type: "message", listener: (event: MessageEvent) => void): void;
@@ -17,7 +21,7 @@ export interface WorkerThread {
 export type WorkerRole = "load" | "validate" | "watch";
 
 /** Imports a role and returns its start function. Throws a TypeError for an unknown role. */
-export async function loadWorkerRole(role: string): Promise<(thread: WorkerThread) => void> {
+async function loadWorkerRole(role: string): Promise<(thread: WorkerThread) => void> {
   switch (role as WorkerRole) {
     case "load": {
       const [{ startWorker }, { istioConverter }, { registerKinds }] = await Promise.all([
@@ -34,4 +38,15 @@ export async function loadWorkerRole(role: string): Promise<(thread: WorkerThrea
       return (await import("../config/watch/watch_thread.ts")).startWatching;
   }
   throw new TypeError(`unknown worker role ${role}`);
+}
+
+if ("WorkerGlobalScope" in globalThis) {
+  const thread = globalThis as unknown as WorkerThread;
+  const early: MessageEvent[] = []; // Buffers messages that arrive before the worker is listening.
+  const hold = (event: MessageEvent) => void early.push(event);
+  thread.addEventListener("message", hold);
+  const start = await loadWorkerRole(thread.name);
+  thread.removeEventListener("message", hold);
+  start(thread);
+  for (const { data } of early) thread.dispatchEvent(new MessageEvent("message", { data }));
 }

@@ -6,9 +6,8 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import process from "node:process";
 import { runCommandLine } from "../../lib/cli/command_line.ts";
+import { WORKER_URL } from "../../lib/daemon/worker.ts";
 import { AbortWaitError, DEADLINE, until, type WaitOptions } from "../interop/lib/wait.ts";
-
-const MAIN = new URL("../../main.ts", import.meta.url).href;
 
 /** Collects one output stream. */
 class Output {
@@ -81,7 +80,7 @@ export class InProcess implements AsyncDisposable {
 
   constructor(args: readonly string[], input: Uint8Array = new Uint8Array()) {
     this.#context.input = input;
-    this.exited = current.run(this.#context, () => runCommandLine(args, { workerUrl: MAIN }));
+    this.exited = current.run(this.#context, () => runCommandLine(args, { workerUrl: WORKER_URL }));
     this.exited.catch((error) => {
       this.#context.stderr.text += `${Deno.inspect(error)}\n`;
       return 1;

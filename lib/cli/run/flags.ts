@@ -9,7 +9,7 @@ import { exists, looksLikePath } from "../input/paths.ts";
 
 /** Values that the entry point passes to commands. */
 export interface CommandContext {
-  /** URL of the module to start workers from, which is the entry point itself. */
+  /** URL of the module to start workers from. */
   readonly workerUrl: string;
 }
 
