@@ -87,7 +87,7 @@ export class Catalogue {
   }
 
   /** Takes over the stored entries. Returns the slots of the services that are not selected. */
-  load(selects: (names: RegistryService["names"]) => boolean): Slot[] {
+  *load(selects: (names: RegistryService["names"]) => boolean): Generator<void, Slot[]> {
     const { port, filter } = this.#options;
     const deselected: Slot[] = [];
     for (const name of this.#store.names()) {
@@ -108,6 +108,7 @@ export class Catalogue {
       const isUnset = stored.isMain && origin?.port !== undefined && port === undefined;
       slot.ports = [...slot.ports, isUnset ? { ...stored, isUnset } : stored];
       this.#count(slot, slot.endpoints + (entry.endpoints?.length ?? 0));
+      yield;
     }
     return deselected;
   }

@@ -25,6 +25,10 @@ export class FindingList {
     return this.#version;
   }
 
+  get size(): number {
+    return this.#messages.size;
+  }
+
   has(id: string): boolean {
     return this.#messages.has(id);
   }

@@ -5,7 +5,7 @@ import type { ServiceSet, SourceContext } from "../source.ts";
 import { Alarm } from "./alarm.ts";
 import { Catalogue } from "./catalogue.ts";
 import { entryOptions } from "./entries.ts";
-import type { RegistryFeed, RegistrySelection } from "./feed.ts";
+import type { RegistryFeed, RegistrySelection, RegistryService } from "./feed.ts";
 import { type RegistryKeys, selectsService } from "./keys.ts";
 import type { HeldLoss } from "./losses.ts";
 import { Outbox } from "./outbox.ts";
@@ -13,6 +13,12 @@ import { Retention } from "./retention.ts";
 
 /** The least time between reports, so that a hold that grows by the service floods no log. */
 export const REPORT_INTERVAL = 250;
+
+/** The services that are handled before other work gets a turn: about 10 ms. */
+export const SLICE_SIZE = 200;
+
+/** Changes the state. A long change is a generator that yields after each service. */
+type Change = (now: number) => Generator<void, void> | void;
 
 export type MirrorContext = Pick<
   SourceContext,
@@ -31,7 +37,9 @@ export class Mirror implements AsyncDisposable {
   #upSince: number | undefined;
   #reported = { version: "", time: -Infinity };
   #heldSince: number | undefined;
-  #isDisposed = false;
+  /** The change in progress, and those that have arrived between its slices. */
+  readonly #changes: Change[] = [];
+  readonly #disposed = new AbortController();
 
   /** `onError` is called if a change cannot be applied. The mirror must then be replaced. */
   constructor(
@@ -57,7 +65,7 @@ export class Mirror implements AsyncDisposable {
     context.onGuardLimit(() =>
       this.#step((now) => this.#retention.setGuardLimit(context.guardLimit(), now, this.#isUp))
     );
-    this.#step();
+    this.#step(() => this.#retention.load());
   }
 
   get #isUp(): boolean {
@@ -72,16 +80,12 @@ export class Mirror implements AsyncDisposable {
   connect(onSync: () => void): RegistryFeed & Disposable {
     const retention = this.#retention;
     let isOpen = true;
-    const step = (change: (now: number) => void) => isOpen ? this.#step(change) : undefined;
+    const step = (change: Change) => isOpen ? this.#step(change) : undefined;
     return {
-      sync: (services) =>
-        step((now) => {
-          this.#upSince ??= this.#context.clock.now();
-          onSync();
-          retention.sync(services, now);
-          // The first save ends the warm-up, even if the registry is empty.
-          this.#outbox.flush(true);
-        }),
+      sync: (services) => {
+        if (isOpen && !this.#disposed.signal.aborted) onSync();
+        step((now) => this.#sync(services, now));
+      },
       update: (changed, removed = []) =>
         step((now) => {
           if (!this.#isUp) throw new TypeError("a registry client must call sync before update");
@@ -99,21 +103,42 @@ export class Mirror implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#isDisposed = true;
+    this.#disposed.abort();
     this.#expiry.set(Infinity);
     this.#nextReport.set(Infinity);
     await this.#outbox.settled();
   }
 
-  #step(change?: (now: number) => void): void {
-    if (this.#isDisposed) return;
+  *#sync(services: readonly RegistryService[], now: number): Generator<void, void> {
+    this.#upSince ??= this.#context.clock.now();
+    yield* this.#retention.sync(services, now);
+    // The first save ends the warm-up, even if the registry is empty.
+    this.#outbox.flush(true);
+  }
+
+  /** Applies a change at once, unless it or an earlier one takes several slices. */
+  #step(change: Change = () => {}): void {
+    if (!this.#disposed.signal.aborted && this.#changes.push(change) === 1) void this.#applyAll();
+  }
+
+  async #applyAll(): Promise<void> {
+    const { signal } = this.#disposed;
     try {
-      change?.(this.#now);
-      this.#outbox.flush();
-      this.#expiry.set((this.#upSince ?? Infinity) + this.#retention.deadline - this.#uptime);
-      this.#report();
+      for (const change of this.#changes) {
+        let count = 0;
+        for (const _ of change(this.#now) ?? []) {
+          if (++count % SLICE_SIZE !== 0) continue;
+          await this.#context.clock.sleep(0, signal);
+          if (signal.aborted) return;
+        }
+        this.#outbox.flush();
+        this.#expiry.set((this.#upSince ?? Infinity) + this.#retention.deadline - this.#uptime);
+        this.#report();
+      }
     } catch (error) {
       this.#onError(error);
+    } finally {
+      this.#changes.length = 0;
     }
   }
 
@@ -141,7 +166,10 @@ export class Mirror implements AsyncDisposable {
       message: `source ${name} ${describeHold(id, verdict, why)}`,
       confirm: () => {
         this.#reported.time = -Infinity;
-        this.#step((now) => this.#retention.confirm(now, this.#isUp));
+        this.#step((now) => {
+          // The hold may have grown since it was reported.
+          if (this.#retention.held?.digest === digest) this.#retention.confirm(now, this.#isUp);
+        });
       },
     };
   }

@@ -1,7 +1,8 @@
 /**
  * Decides when the answers of a registry remove endpoints and services. It is a state machine
  * without I/O or clock. Its time, in milliseconds, must advance only while the registry is
- * connected, so that nothing expires during an outage.
+ * connected, so that nothing expires during an outage. Its generators yield after each service, and
+ * must finish before any other method is called.
  */
 import type { Finding } from "../../model/finding.ts";
 import { byClaim, type Catalogue, type Slot } from "./catalogue.ts";
@@ -58,12 +59,15 @@ export class Retention {
   #hasAnyReturned = false;
   #isEmpty = false;
 
-  /** Starts from the stored entries, and drops those that the config no longer selects. */
   constructor(catalogue: Catalogue, options: RetentionOptions) {
     this.#catalogue = catalogue;
     this.#options = options;
     this.#losses = new Losses(catalogue, options.guardLimit);
-    const deselected = catalogue.load(options.selects);
+  }
+
+  /** Starts from the stored entries, and drops those that the config no longer selects. */
+  *load(): Generator<void, void> {
+    const deselected = yield* this.#catalogue.load(this.#options.selects);
     this.#step(0, () => deselected.forEach((slot) => this.#lose(slot, "deselected")));
   }
 
@@ -82,40 +86,41 @@ export class Retention {
   get problemsVersion(): string {
     const { findings } = this.#catalogue;
     const { held } = this.#losses;
-    const [missing] = this.#awaited.keys();
-    return JSON.stringify([findings.version, this.#isEmpty, missing?.id, held]);
+    const [first] = this.#awaited.keys();
+    const missing = first && this.#isUnreadable(first) ? this.#awaited.size : first?.id;
+    return JSON.stringify([findings.version, this.#isEmpty, missing, held]);
   }
 
   findings(): Finding[] {
-    const [missing] = this.#awaited.keys();
+    // An unreadable service has a finding of its own, and outlasts the grace period.
+    const missing = this.#awaited.keys().find((slot) => !this.#isUnreadable(slot));
+    const isEmpty = this.#isEmpty && this.#catalogue.findings.unreadable.size === 0;
     return [
-      ...(this.#isEmpty ? [emptyFinding(this.#options.emptyHint)] : []),
+      ...(isEmpty ? [emptyFinding(this.#options.emptyHint)] : []),
       ...(missing ? [missingFinding(missing.id, this.#options.grace)] : []),
       ...this.#catalogue.findings.list(),
     ];
   }
 
   /** See `RegistryFeed.sync`. */
-  sync(services: readonly RegistryService[], now: number): void {
-    this.#step(now, () => {
-      const { present, empty } = this.#sort(services);
-      const emptyIds = new Set(empty.map(({ id }) => id));
-      const presentIds = new Set(present.map(({ id }) => id));
-      this.#catalogue.withdrawAll();
-      this.#hasAnyReturned = false;
-      this.#isEmpty = present.length === 0;
-      for (const slot of [...this.#catalogue.slots()]) {
-        const { id } = slot;
-        const fate = emptyIds.has(id) && this.#catalogue.slotOf(id) === slot
-          ? "emptied"
-          : "unlisted";
-        if (presentIds.has(id) || this.#losses.amend(slot, fate)) continue;
-        const isFilteredOut = slot.hasOldFilter && !this.#isEmpty && !this.#isUnreadable(slot);
-        if (isFilteredOut) this.#lose(slot, fate === "emptied" ? fate : "deselected");
-        else this.#await(slot, fate);
-      }
-      for (const service of present) this.#serve(service, true);
-    });
+  *sync(services: readonly RegistryService[], now: number): Generator<void, void> {
+    this.#begin(now);
+    const { present, empty } = this.#sort(services);
+    const emptyIds = new Set(empty.map(({ id }) => id));
+    const presentIds = new Set(present.map(({ id }) => id));
+    this.#catalogue.withdrawAll();
+    this.#hasAnyReturned = false;
+    this.#isEmpty = present.length === 0;
+    for (const slot of [...this.#catalogue.slots()]) {
+      const { id } = slot;
+      const fate = emptyIds.has(id) && this.#catalogue.slotOf(id) === slot ? "emptied" : "unlisted";
+      if (presentIds.has(id) || this.#losses.amend(slot, fate)) continue;
+      const isFilteredOut = slot.hasOldFilter && !this.#isEmpty && !this.#isUnreadable(slot);
+      if (isFilteredOut) this.#lose(slot, fate === "emptied" ? fate : "deselected");
+      else this.#await(slot, fate);
+    }
+    for (const service of present) yield this.#serve(service, true);
+    this.#end();
   }
 
   /** See `RegistryFeed.update`. */
@@ -170,9 +175,17 @@ export class Retention {
   }
 
   #step(now: number, change: () => void): void {
+    this.#begin(now);
+    change();
+    this.#end();
+  }
+
+  #begin(now: number): void {
     this.#now = now;
     this.#services = this.#catalogue.size;
-    change();
+  }
+
+  #end(): void {
     this.#settle(false);
     // Once enough services have returned, the others get the grace period to follow.
     for (const [slot, fate] of this.#losses.review(this.#hasAnyReturned) ?? []) {

@@ -73,7 +73,7 @@ class World {
         for (const id of step.ids) registry.delete(id);
         retention.disconnected();
         if (step.isOurRestart) this.retention = this.#start();
-        return this.retention.sync([...registry.values()], this.#now);
+        return void this.retention.sync([...registry.values()], this.#now).toArray();
       case "wait": {
         const end = this.#now + step.time;
         while (retention.deadline <= end) {
@@ -97,7 +97,9 @@ class World {
       delete: (name: string) => void entries.delete(name),
     };
     const options = { ...CONFIG, guardLimit: 0.5, emptyHint: "", selects: () => true };
-    return new Retention(new Catalogue(store, entryOptions(CONFIG, DEFAULTS)), options);
+    const retention = new Retention(new Catalogue(store, entryOptions(CONFIG, DEFAULTS)), options);
+    retention.load().toArray();
+    return retention;
   }
 }
 

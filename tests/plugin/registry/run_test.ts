@@ -2,6 +2,7 @@ import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import type { Settings } from "../../../lib/model/settings.ts";
 import { serviceSteps } from "../../../lib/plugin/registry/diagnose.ts";
 import type { RegistryService } from "../../../lib/plugin/registry/feed.ts";
+import { SLICE_SIZE } from "../../../lib/plugin/registry/mirror.ts";
 import { settle } from "../../base/fake_clock.ts";
 import { Bridge, CONFIG, DEFAULTS, service, services } from "./fixture.ts";
 
@@ -40,6 +41,59 @@ Deno.test("registry run: changes during a save are merged into the next", async 
   save.resolve();
   await settle();
   assertEquals([bridge.set.patches, bridge.served], [[3, 2, 2], { s0: [9], s1: [], s2: [1] }]);
+});
+
+Deno.test("registry run: a large sync is sliced, saved whole, and followed by later changes", async () => {
+  const size = 2 * SLICE_SIZE + 1;
+  await using bridge = await Bridge.start(services(0, size, 1));
+  await bridge.update(service("s99", 2));
+  await bridge.unlist("s98");
+  assertEquals(bridge.set.patches, []);
+  await bridge.disconnect();
+  assertEquals(bridge.events, ["up a", "down a 250 connection reset"]);
+  assertEquals([bridge.set.patches, bridge.served.s99, bridge.served.s98], [[size], [2], []]);
+});
+
+Deno.test("registry run: a large stored set is loaded in slices, before the first sync", async () => {
+  const size = 2 * SLICE_SIZE + 1;
+  await using bridge = await Bridge.start(services(0, size, 1));
+  await bridge.clock.advance(0);
+  bridge.set.reads = 0;
+  await bridge.restart();
+  await bridge.sync(service("s99", { port: 9090 }));
+  assertEquals(bridge.set.reads, SLICE_SIZE);
+  await bridge.clock.advance(0);
+  assertEquals(bridge.entry("s99").ports[0]!.number, 8080);
+  bridge.assertCounts(size, size);
+});
+
+Deno.test("registry run: a stop between slices saves nothing", async () => {
+  const bridge = await Bridge.start(services(0, 2 * SLICE_SIZE, 1));
+  await bridge[Symbol.asyncDispose]();
+  await bridge.clock.advance(0);
+  assertEquals(bridge.set.patches, []);
+});
+
+Deno.test("registry run: a confirmation does not cover services that joined the hold later", async () => {
+  await using bridge = await Bridge.start(services(0, 30, 1));
+  await bridge.update(...services(0, 20));
+  const seen = (await bridge.hold())!;
+  await bridge.update(...services(20, 30));
+  seen.confirm();
+  await settle();
+  bridge.assertCounts(30, 30);
+  await bridge.confirm();
+  bridge.assertCounts(30, 0);
+});
+
+Deno.test("registry run: an unreadable service is not also reported as missing", async () => {
+  await using bridge = await Bridge.start([service("a", 1)]);
+  await bridge.disconnect();
+  bridge.feed.unreadable(service("a"), "denied");
+  await bridge.sync();
+  assertEquals(await bridge.rules(), ["unreadable"]);
+  await bridge.unlist("a");
+  assertEquals(await bridge.rules(), ["empty", "missing"]);
 });
 
 Deno.test("registry run: a change touches only its service, and a repeat touches none", async () => {
