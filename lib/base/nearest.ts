@@ -20,11 +20,13 @@ function simplify(word: string): string {
 
 /**
  * Returns the edit distance. A prefix of four or more characters (warn, warning) counts as one
- * edit.
+ * edit, plus a fraction that makes the longest of several prefixes the nearest.
  */
 function distanceBetween(a: string, b: string, limit: number): number {
   const [short, long] = a.length < b.length ? [a, b] : [b, a];
-  if (short.length >= 4 && long.startsWith(short) && a !== b) return 1;
+  if (short.length >= 4 && long.startsWith(short) && a !== b) {
+    return 2 - 1 / (long.length - short.length);
+  }
   return editDistance(a, b, limit);
 }
 

@@ -26,6 +26,8 @@ export interface KindSchema<Config = object> {
    * entries and short forms are declared in `config/settings/`.
    */
   keys?(tools: SchemaTools): { readonly [Key in keyof Config]-?: z.ZodType<Config[Key]> };
+  /** Advice for keys that users may expect but the kind lacks, by key. */
+  readonly hints?: Readonly<Record<string, string>>;
   /** Checks that involve several keys or the environment. `path` leads to the entry. */
   check?(config: Config, path: Path, environment: Environment, tools: SchemaTools): Problem[];
   /**
@@ -72,6 +74,7 @@ export class Kinds<Entry extends SinkSettings | SourceSettings> {
       const elsewhere = {
         ...misplacedKeys(name, section, [builtInKey, ...Object.keys(dialKeys)]),
         [numeronym(name)]: `did you mean \`${name}\`?`,
+        ...plugin.hints,
       };
       const schema = fields.mapping({ ...commonKeys(name), ...keys }, { elsewhere })
         .transform((value) => toEntry(name, value));

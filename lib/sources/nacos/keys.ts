@@ -31,6 +31,17 @@ const MAX_GROUPS = 100;
 /** The console of Nacos generates such namespace IDs. */
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
+/** Implements `Source.hints`, mostly for the settings of Nacos's own clients. */
+export const hints = {
+  namespaceId: "list Nacos namespaces in `nacosNamespaces`",
+  namespaceIds: "list Nacos namespaces in `nacosNamespaces`",
+  groupName: "list groups in `groups`",
+  serverAddr: "give the address as the value of `nacos`",
+  "server-addr": "give the address as the value of `nacos`",
+  password: "put the password in a file, and set `passwordFile` to its path",
+  healthCheck: "remove it: Nacos supplies the health of its instances",
+};
+
 /** Implements `Source.keys`. */
 export function keys(
   tools: SchemaTools,

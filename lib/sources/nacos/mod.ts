@@ -1,10 +1,11 @@
 /** The `nacos` source: the services of a Nacos registry, over its gRPC API. */
 import { hostPatterns } from "../../plugin/registry/host_template.ts";
 import type { Source } from "../../plugin/source.ts";
-import { check, keys, type NacosConfig } from "./keys.ts";
+import { check, hints, keys, type NacosConfig } from "./keys.ts";
 
 const source: Source<NacosConfig> = {
   keys,
+  hints,
   check,
 
   hosts: ({ host, services, groups, nacosNamespaces }) =>
