@@ -1,5 +1,8 @@
 /** The last steps of `pinnace check` for a registry: the services that the entry would serve. */
+import { nearest } from "../../base/nearest.ts";
+import { matchesPattern } from "../../base/pattern.ts";
 import { listFirst, plural } from "../../base/text.ts";
+import { quote } from "../../convert/rules/names.ts";
 import type { SourceSettings } from "../../model/settings.ts";
 import { type DiagnosisContext, failed, ok, type Step, warning } from "../diagnosis/step.ts";
 import { byClaim, Catalogue, type EntryStore, hostIn } from "./catalogue.ts";
@@ -11,6 +14,21 @@ import { type RegistryKeys, selectsService } from "./keys.ts";
 const MAX_SHOWN = 3;
 
 const NO_STORE: EntryStore = { names: () => [], get: () => undefined, set() {}, delete() {} };
+
+/** Warns of each item of `services` that matches none of the names that the registry lists. */
+export function unmatchedSteps(
+  { services }: Pick<RegistryKeys, "services">,
+  listed: readonly string[],
+): Step[] {
+  if (listed.length === 0) return []; // the cause is elsewhere, and `serviceSteps` names it
+  return services.filter((one) => !listed.some((name) => matchesPattern(one, name))).map((one) => {
+    const closest = nearest(one, listed);
+    const remedy = closest === undefined
+      ? `write names as the registry does, such as ${quote(listed[0]!)}`
+      : `did you mean ${quote(closest)}?`;
+    return warning("services", `${quote(one)} in \`services\` matches no service`, remedy);
+  });
+}
 
 /** Describes the selected services, as a client would pass them to `sync`. */
 export function serviceSteps(

@@ -17,7 +17,7 @@ import {
   type Step,
   warning,
 } from "../../plugin/diagnosis/step.ts";
-import { serviceSteps } from "../../plugin/registry/diagnose.ts";
+import { serviceSteps, unmatchedSteps } from "../../plugin/registry/diagnose.ts";
 import { ConsulApi, ResponseError, TIMEOUT } from "./api.ts";
 import type { ConsulConfig } from "./config.ts";
 import { Continuity } from "./continuity.ts";
@@ -116,13 +116,15 @@ async function catalogSteps(
   const mirror = new Mirror(config, new Map());
   try {
     await api.loadToken();
-    const ids = mirror.list((await api.read(SERVICES)).value);
+    const { value: listed } = await api.read(SERVICES);
+    const ids = mirror.list(listed);
     const readings = await readServices(api, new Continuity(api), mirror.wanted(ids, clock.now()));
     const { changed, unreadable } = mirror.apply(readings, clock.now());
     const problems = unreadableSteps(unreadable, changed.length === 0 ? failed : warning);
     if (hasFailure(problems)) return problems;
     const services = serviceSteps(config, context, changed, selectionOf(config));
-    return [...await surveySteps(api), ...services, ...problems];
+    const unmatched = unmatchedSteps(config, [...listed.keys()].filter((one) => one !== "consul"));
+    return [...await surveySteps(api), ...unmatched, ...services, ...problems];
   } catch (error) {
     return [explain(error)];
   }

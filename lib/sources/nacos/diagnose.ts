@@ -16,7 +16,7 @@ import {
   untilFailure,
   warning,
 } from "../../plugin/diagnosis/step.ts";
-import { serviceSteps } from "../../plugin/registry/diagnose.ts";
+import { serviceSteps, unmatchedSteps } from "../../plugin/registry/diagnose.ts";
 import { emptyHint, InitialState, permissionHint, selected } from "./client.ts";
 import { Connection, type ConnectionOptions, REQUEST_PATH, TIMEOUT } from "./connection.ts";
 import type { NacosConfig } from "./keys.ts";
@@ -157,6 +157,7 @@ async function readSteps(
 ): Promise<readonly Step[]> {
   const state = new InitialState();
   const warnings: Step[] = [];
+  const lists: string[][] = [];
   for (const namespace of new Set(config.nacosNamespaces)) {
     let what = `connect for the namespace ${namespace}`;
     try {
@@ -166,6 +167,7 @@ async function readSteps(
       for (const group of new Set(config.groups)) {
         what = `list the group ${group} of the namespace ${namespace}`;
         const listed = await naming.list(group);
+        lists.push([...listed]);
         if (listed.size === 0) empty.push(group);
         await watch.refresh(group, selected(config, listed));
       }
@@ -180,6 +182,7 @@ async function readSteps(
   return [
     ok("authorization", "Nacos lets this client list services"),
     ...warnings,
+    ...unmatchedSteps(config, lists.flat()),
     ...unreadableSteps(state),
     ...serviceSteps(config, context, [...state.services.values()], {
       emptyHint: emptyHint(config),

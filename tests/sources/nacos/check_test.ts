@@ -77,6 +77,10 @@ for (const version of ["2.5", "3"] as const) {
       display: [read("staging"), /that is a display name: write its ID, 7f3a,/],
       empty: [read("7f3a"), /warning group: the group DEFAULT_GROUP of the namespace 7f3a has no/],
       group: [{ ...nacos.entry, groups: ["default_group"] }, /did you mean DEFAULT_GROUP in `gro/],
+      service: [
+        { ...nacos.entry, services: ["ord*", "Orders", "pay-*"] },
+        /"Orders" in `services` matches no service => did you mean "orders".*"pay-\*" in `services`/,
+      ],
       blind: [closed.entry, /warning group: .* has no services => check `groups`/],
     });
   });
