@@ -103,6 +103,13 @@ Deno.test("registry rules: a running instance applies them", async (t) => {
   const cluster = (subset: string) => `outbound|8080|${subset}|${ORDERS}`;
   const split = `→ ${cluster("v1")} (80), ${cluster("v2")} (20)`;
 
+  await t.step("explain finds a service by its name in the registry", async () => {
+    for (const name of ["orders", "public/DEFAULT_GROUP@@orders"]) {
+      const { stdout } = await pinnace("explain", config, name, "--running");
+      assert(stdout.startsWith(`default/${ORDERS} `), name);
+    }
+  });
+
   await t.step("a sink gets the rules with the entry", async () => {
     for (const kind of ["ServiceEntry", "VirtualService", "DestinationRule"]) {
       assertStringIncludes(await probe("--collection", kind, "--format", "yaml"), ORDERS);
@@ -140,6 +147,8 @@ Deno.test("registry rules: a running instance applies them", async (t) => {
     async () => {
       nacos.set("orders", []);
       await edge.serves(ORDERS, []);
+      const explained = await pinnace("explain", config, ORDERS, "--running");
+      assertStringIncludes(explained.stdout, "ENDPOINTS\n  none\n");
       for (const kind of ["envoy", "grpc", "dubbo"]) {
         const got = await probe("--as", kind, ...kind === "grpc" ? ["--resource", ORDERS] : []);
         assertMatch(got, /outbound\|8080\|\w*\|orders\S+ +no endpoints/);

@@ -1,6 +1,7 @@
 /** Finds the service that a command-line argument refers to. */
 import { nearest } from "../../base/nearest.ts";
 import type { Service, ServiceRecord } from "../../model/service.ts";
+import { readOrigin } from "../../plugin/registry/origin.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { serviceOfEntry } from "../../view/service_of_entry.ts";
 import { decodeEntry } from "../../wire/decode_entry.ts";
@@ -34,8 +35,9 @@ export function knownServices({ collections, services }: Snapshot): readonly Kno
 }
 
 /**
- * Finds a service by `namespace/name`, by unique name, or by host, alias or address. Falls back to
- * the longest matching wildcard host. Returns an error message if there is no single match.
+ * Finds a service by `namespace/name`, by unique name, by host, alias or address, or by its name or
+ * ID in a registry. Falls back to the longest matching wildcard host. Returns an error message if
+ * there is no single match.
  */
 export function findService(
   query: string,
@@ -46,6 +48,7 @@ export function findService(
     ({ key }) => key === query,
     ({ service }) => service.name === query,
     ({ service }) => namesOf(service).some((name) => name.toLowerCase() === lowerCased),
+    ({ service }) => registryNamesOf(service).includes(query),
   ];
   for (const matcher of matchers) {
     const found = services.filter(matcher);
@@ -57,6 +60,12 @@ export function findService(
 
 function namesOf({ name, namespace, hosts, aliases, addresses }: Service): string[] {
   return [...hosts, ...aliases, ...addresses, `${name}.${namespace}`, `${name}.${namespace}.svc`];
+}
+
+/** The entries of a service's further ports are not named after the host, and have none. */
+function registryNamesOf({ name, hosts, annotations }: Service): string[] {
+  const origin = name === hosts[0] ? readOrigin(annotations) : undefined;
+  return origin === undefined ? [] : [origin.id, origin.names.service ?? origin.id];
 }
 
 function wildcardFor(host: string, services: readonly KnownService[]): KnownService | undefined {

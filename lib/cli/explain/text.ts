@@ -69,8 +69,11 @@ function portText({ name, number, protocol, targetPort }: Explanation["ports"][n
 const ENDPOINT_COLUMNS = ["ADDRESS", "PORTS", "LABELS", "LOCALITY", "NETWORK", "WEIGHT", "STATE"]
   .map((title) => ({ title }));
 
-function endpointLines({ endpoints }: Explanation, layout: { colours: boolean }): string[] {
-  if (endpoints.length === 0) return [];
+function endpointLines(
+  { endpoints, resolution }: Explanation,
+  layout: { colours: boolean },
+): string[] {
+  if (endpoints.length === 0) return resolution === "STATIC" ? ["none"] : [];
   const rows = endpoints.map((one): Cell[] => [
     one.address,
     pairs(one.ports),
