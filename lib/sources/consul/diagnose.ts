@@ -22,9 +22,9 @@ import { ConsulApi, ResponseError, TIMEOUT } from "./api.ts";
 import type { ConsulConfig } from "./config.ts";
 import { Continuity } from "./continuity.ts";
 import { type Changes, Mirror } from "./mirror.ts";
-import { SERVICES, STAMPS } from "./queries.ts";
+import { fold, SERVICES, STAMPS } from "./queries.ts";
 import { readServices } from "./reader.ts";
-import { RIGHTS, selectionOf } from "./selection.ts";
+import { RIGHTS, selectionOf, sharedKeys } from "./selection.ts";
 import { addressesOf, targetOf } from "./target.ts";
 
 type Entry = ConsulConfig & SourceSettings;
@@ -122,8 +122,9 @@ async function catalogSteps(
     const { changed, unreadable } = mirror.apply(readings, clock.now());
     const problems = unreadableSteps(unreadable, changed.length === 0 ? failed : warning);
     if (hasFailure(problems)) return problems;
-    const services = serviceSteps(config, context, changed, selectionOf(config));
-    const unmatched = unmatchedSteps(config, [...listed.keys()].filter((one) => one !== "consul"));
+    const services = serviceSteps(sharedKeys(config), context, changed, selectionOf(config));
+    const names = [...listed.keys()].map(fold).filter((one) => one !== "consul");
+    const unmatched = unmatchedSteps({ services: config.services.map(fold) }, names);
     return [...await surveySteps(api), ...unmatched, ...services, ...problems];
   } catch (error) {
     return [explain(error)];

@@ -1,7 +1,6 @@
 /** Connects a `consul` entry to the code that all registries share. */
 import type { SourceSettings } from "../../model/settings.ts";
 import type { RegistryClient } from "../../plugin/registry/feed.ts";
-import { selectsService } from "../../plugin/registry/keys.ts";
 import { readOrigin } from "../../plugin/registry/origin.ts";
 import { runRegistry } from "../../plugin/registry/run.ts";
 import type { SourceContext } from "../../plugin/source.ts";
@@ -9,7 +8,7 @@ import { ConsulApi } from "./api.ts";
 import type { ConsulConfig } from "./config.ts";
 import { Follower } from "./follower.ts";
 import { Mirror, type Served } from "./mirror.ts";
-import { selectionOf } from "./selection.ts";
+import { selectionOf, sharedKeys } from "./selection.ts";
 import { addressesOf, targetOf } from "./target.ts";
 
 export async function run(
@@ -24,8 +23,7 @@ export async function run(
   const stored = await context.services();
   for (const key of stored.names()) {
     const { id, names } = readOrigin(stored.get(key)?.annotations) ?? {};
-    if (id === undefined || names?.service === undefined) continue;
-    if (!selectsService(config, names.service) || !selection.selects(names)) continue;
+    if (id === undefined || names?.service === undefined || !selection.selects(names)) continue;
     served.set(id, { names, members: [] });
   }
   const onSlowSurveys = (reason: string) =>
@@ -40,7 +38,7 @@ export async function run(
     await new Follower({ api, mirror, feed, clock, onSlowSurveys }).run(signal);
   };
   await runRegistry(
-    config,
+    sharedKeys(config),
     context,
     { ...selection, addresses: addressesOf(config), follow },
     signal,

@@ -10,6 +10,11 @@ export type Selector = Pick<ConsulConfig, "services" | "tags" | "datacenter" | "
 export const RIGHTS = '`service_prefix "" { policy = "read" }` and ' +
   '`node_prefix "" { policy = "read" }`';
 
+/** Returns the keys for the shared code, which would match `services` in their exact case. */
+export function sharedKeys<Config extends Selector>(config: Config): Config {
+  return { ...config, services: [] };
+}
+
 export function selectionOf(
   { services, tags, datacenter, tokenFile }: Selector,
 ): RegistrySelection {
@@ -21,7 +26,8 @@ export function selectionOf(
   const token = tokenFile === undefined ? "set `tokenFile` to a token with" : "give the token";
   return {
     selects: (names) =>
-      datacenter === undefined || fold(names.datacenter ?? "") === fold(datacenter),
+      selectsName({ services }, names.service ?? "") &&
+      (datacenter === undefined || fold(names.datacenter ?? "") === fold(datacenter)),
     filter: tags.length === 0 ? undefined : JSON.stringify([...new Set(tags.map(fold))].sort()),
     emptyHint: `check that services are registered, and check ${keys.join(", ")}; if Consul has ` +
       `ACLs, which hide services without an error, ${token} ${RIGHTS}`,
@@ -39,7 +45,7 @@ export function selectNames(
   const selected = new Map<string, string>();
   for (const [name, tags] of listed) {
     const id = fold(name);
-    if (id === "consul" || !selectsService(selector, name) || !hasTags(selector, tags)) continue;
+    if (id === "consul" || !selectsName(selector, name) || !hasTags(selector, tags)) continue;
     if (name >= (selected.get(id) ?? "")) selected.set(id, name);
   }
   return selected;
@@ -48,6 +54,10 @@ export function selectNames(
 /** Connect proxies and gateways accept only the certificates of Consul's own mesh. */
 export function selectsInstance(selector: Selector, { kind, tags }: Registration): boolean {
   return kind === "" && hasTags(selector, tags);
+}
+
+function selectsName({ services }: Pick<Selector, "services">, name: string): boolean {
+  return selectsService({ services: services.map(fold) }, fold(name));
 }
 
 function hasTags(selector: Selector, tags: readonly string[]): boolean {

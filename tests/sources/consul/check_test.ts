@@ -22,6 +22,7 @@ Deno.test("Consul check: names the step that fails, and shows no token", async (
   const [good, closed] = [await start(), `127.0.0.1:${freePort()}`];
   const cases: readonly (readonly [entry: object, expected: RegExp])[] = [
     [good, /^(?!.*(?:failed|warning))/s],
+    [{ ...good, services: ["WEB", "bd"] }, /^[^;]*; warning services: "bd" in [^;]*$/],
     [{ consul: closed }, /failed tcp: .*refused/],
     [{ consul: [closed, good.consul] }, /warning tcp: .*Pinnace uses http/],
     [{ ...good, tokenFile: "missing" }, /failed files: /],

@@ -80,3 +80,12 @@ Deno.test("Consul: a daemon follows the catalog", async (t) => {
     assertEquals(await edge.endpoints("db.service.consul"), ["127.0.0.5:80"]);
   });
 });
+
+Deno.test("Consul: `services` matches names in any case", async () => {
+  await using consul = await FakeConsul.start();
+  for (const service of ["Web", "db", "other"]) consul.register({ service, at: 2 });
+  await using edge = await startEdge({ consul: consul.url, services: ["web", "D*"] });
+  await edge.serves(WEB, ["127.0.0.2:80"]);
+  const hosts = (await edge.services()).flatMap(({ hosts }) => hosts);
+  assertEquals(hosts.sort(), ["db.service.consul", WEB]);
+});
