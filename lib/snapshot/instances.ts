@@ -3,7 +3,7 @@
  * the world, so a rollout neither tests nor delays them.
  */
 import { canonicalJson } from "../base/canonical_json.ts";
-import { REGISTRY_ANNOTATION } from "../model/registry_annotation.ts";
+import { OUT_OF_SERVICE_ANNOTATION, REGISTRY_ANNOTATION } from "../model/registry_annotation.ts";
 import type { Resource } from "../model/resource.ts";
 import { decodeEntry } from "../wire/decode_entry.ts";
 import { hasAnnotation } from "../wire/entry_head.ts";
@@ -15,6 +15,11 @@ export const SERVICE_ENTRY = "ServiceEntry";
 /** Whether a ServiceEntry was made from a registry's service, by this instance or by another. */
 export function isOfRegistry({ bytes }: Resource): boolean {
   return hasAnnotation(bytes, REGISTRY_ANNOTATION);
+}
+
+/** See {@link OUT_OF_SERVICE_ANNOTATION}. */
+export function isOutOfService({ bytes }: Resource): boolean {
+  return hasAnnotation(bytes, OUT_OF_SERVICE_ANNOTATION);
 }
 
 /**

@@ -2,6 +2,7 @@
 import type { Resource } from "../model/resource.ts";
 import { type Labels, readEndpointSource, readWorkloadLabels } from "../wire/entry_head.ts";
 import type { Collection } from "./collection.ts";
+import { isOutOfService } from "./instances.ts";
 
 /** Removals within this many milliseconds count as one loss. */
 export const LOSS_WINDOW = 60_000;
@@ -10,7 +11,8 @@ type Collections = ReadonlyMap<string, Collection>;
 
 /**
  * Returns the names of lost resources by kind, omitting kinds with no losses. A resource is lost if
- * it is removed. A ServiceEntry is also lost if it loses all its endpoints, inline or selected.
+ * it is removed. A ServiceEntry is also lost if it loses all its endpoints, inline or selected,
+ * unless its registry reports them out of service.
  */
 export function listLosses(
   before: Collections,
@@ -40,7 +42,7 @@ function listEmptied(before: Collections, after: Collections): string[] {
     const previous = old.get(entry.name);
     if (previous === undefined) continue;
     const { inline, selector } = readEndpointSource(entry.bytes);
-    if (inline || has.includes(entry, selector)) continue;
+    if (inline || has.includes(entry, selector) || isOutOfService(entry)) continue;
     const was = readEndpointSource(previous.bytes);
     // A selector without WorkloadEntries may select pods, so removing it is a loss too.
     const hadEndpoints = was.selector && (!selector || had.includes(previous, was.selector));

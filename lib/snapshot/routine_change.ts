@@ -5,7 +5,7 @@
 import { canonicalJson } from "../base/canonical_json.ts";
 import { differsOnlyInEndpoints, readEndpointSource } from "../wire/entry_head.ts";
 import type { Collection } from "./collection.ts";
-import { isOfRegistry } from "./instances.ts";
+import { isOfRegistry, isOutOfService, outlineOf } from "./instances.ts";
 import { countLosses } from "./loss.ts";
 import type { Snapshot } from "./snapshot.ts";
 
@@ -44,16 +44,18 @@ export function isLargeLoss(lost: number, of: number): boolean {
 
 /**
  * Returns the ServiceEntries of `base` with the endpoint changes between `before` and `after`. An
- * entry is left as it is if it would lose its last endpoint, or if it differs in anything else.
+ * entry is left as it is if it would count as lost, or if it differs in anything else.
  */
 export function withEndpointChanges(
   base: Collection,
   before: Collection,
   after: Collection,
 ): Collection {
-  const changed = after.diff(before).changed.filter(({ name, bytes }) => {
-    const old = base.get(name);
-    return old && readEndpointSource(bytes).inline && differsOnlyInEndpoints(old.bytes, bytes);
+  const changed = after.diff(before).changed.filter((entry) => {
+    const old = base.get(entry.name);
+    if (!old || !(readEndpointSource(entry.bytes).inline || isOutOfService(entry))) return false;
+    return differsOnlyInEndpoints(old.bytes, entry.bytes) ||
+      (isOfRegistry(old) && isOfRegistry(entry) && outlineOf(old) === outlineOf(entry));
   });
   return base.patch(changed, []);
 }

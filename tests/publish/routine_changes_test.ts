@@ -2,7 +2,10 @@ import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import { EventLog } from "../../lib/admin/events.ts";
 import { encodeResource } from "../../lib/convert/encode_resource.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
-import { REGISTRY_ANNOTATION } from "../../lib/model/registry_annotation.ts";
+import {
+  OUT_OF_SERVICE_ANNOTATION,
+  REGISTRY_ANNOTATION,
+} from "../../lib/model/registry_annotation.ts";
 import type { Resource } from "../../lib/model/resource.ts";
 import { DEFER_AFTER, DEFER_TIME } from "../../lib/publish/deferred_saves.ts";
 import { MergeController } from "../../lib/publish/merge/merge_controller.ts";
@@ -21,8 +24,15 @@ import { SimulatedDisk } from "../store/simulated_disk.ts";
 import { loadOf } from "./loads.ts";
 
 /** Creates a ServiceEntry whose one endpoint is numbered `at`. 0 gives it none. */
-function entry(name: string, at: number, { port = 80, isRegistry = false } = {}): Resource {
-  const annotations = isRegistry ? { [REGISTRY_ANNOTATION]: "{}" } : {};
+function entry(
+  name: string,
+  at: number,
+  { port = 80, isRegistry = false, isOut = false } = {},
+): Resource {
+  const annotations = {
+    ...(isRegistry && { [REGISTRY_ANNOTATION]: "{}" }),
+    ...(isOut && { [OUT_OF_SERVICE_ANNOTATION]: "true" }),
+  };
   const spec = serviceEntryCodec.pack({
     hosts: [`${name}.example`],
     ports: [{ name: "http", number: port, protocol: "HTTP" }],
@@ -186,4 +196,33 @@ Deno.test("routine changes: pass a held deletion, which keeps its ID", async () 
   assertEquals(served(first, "s1"), entry("s1", 3).version);
   first.confirm();
   assertEquals(first.names("edge").length, 3);
+});
+
+Deno.test("routine changes: a receiver withdraws a registry's unhealthy services, also during a hold", async () => {
+  await using bench = new Bench();
+  bench.sources.configure({ receive: RECEIVE, pull: [] });
+  const edge = bench.connect("edge");
+  const send = (all: Resource[]) => {
+    const resources = all.map((resource) => ({ resource, upstreamVersion: resource.version }));
+    return edge.take({ ...push(), resources }, SIGNAL);
+  };
+  const services = (count: number, at: number, isOut = false) =>
+    Array.from({ length: count }, (_, n) => entry(`s${n}`, at, { isRegistry: true, isOut }));
+  const serves = (all: Resource[]) =>
+    all.every(({ name, version }) =>
+      bench.effect.get("edge")!.get("ServiceEntry")!.get(name)!.version === version
+    );
+  for (const all of [services(30, 1), services(30, 0, true), services(30, 1)]) {
+    await send(all);
+    assertEquals([bench.parts.held, serves(all)], [[], true]);
+  }
+  await send(services(30, 0));
+  assertEquals([bench.parts.held.length, serves(services(30, 1))], [1, true]);
+
+  await send(services(3, 1));
+  const { id } = bench.parts.held[0]!;
+  for (const all of [services(3, 0, true), services(3, 2)]) {
+    await send(all);
+    assertEquals([bench.parts.held[0]!.id, serves(all)], [id, true]);
+  }
 });

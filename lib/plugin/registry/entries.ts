@@ -1,5 +1,6 @@
 /** Converts one service of a registry to ServiceEntries. */
 import { matchesAny } from "../../base/pattern.ts";
+import { OUT_OF_SERVICE_ANNOTATION } from "../../model/registry_annotation.ts";
 import type { SourceSettings } from "../../model/settings.ts";
 import type { SourceDefaults } from "../source.ts";
 import type { SourceService } from "../source_service.ts";
@@ -94,7 +95,9 @@ export function toEntries(
         resolution: usesDns ? "DNS" : "STATIC",
         location,
         exportTo,
-        annotations,
+        annotations: one.instances.length === 0 && valid.length > 0
+          ? { ...annotations, [OUT_OF_SERVICE_ANNOTATION]: "true" }
+          : annotations,
         endpoints: toEndpoints(one.instances, name),
       };
     });

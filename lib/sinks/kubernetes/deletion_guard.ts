@@ -3,6 +3,7 @@ import { MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";
 import { describeHold, Guard, type Verdict } from "../../publish/guard.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import { Collection } from "../../snapshot/collection.ts";
+import { isOutOfService } from "../../snapshot/instances.ts";
 import { contentHash } from "../../wire/hash.ts";
 import { keyOf, type LiveObject, summarizeDesired } from "./objects.ts";
 import type { Plan } from "./plan.ts";
@@ -59,7 +60,9 @@ export class DeletionGuard {
   check(input: GuardInput): Hold | undefined {
     const { writes, orphans } = input.plan;
     const emptied = writes.flatMap(({ live, resource }) =>
-      live?.hasEndpoints && !summarizeDesired(resource).hasEndpoints ? [live] : []
+      live?.hasEndpoints && !summarizeDesired(resource).hasEndpoints && !isOutOfService(resource)
+        ? [live]
+        : []
     );
     const losses = [...orphans, ...emptied];
     const unchecked = losses.filter((one) => !this.#approved.has(one.uid) && !input.isVetted(one));

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
+import { OUT_OF_SERVICE_ANNOTATION } from "../../../lib/model/registry_annotation.ts";
 import { Catalogue, LIMITS } from "../../../lib/plugin/registry/catalogue.ts";
 import { entryOptions, portOf, toEntries } from "../../../lib/plugin/registry/entries.ts";
 import { MAX_WEIGHT_SUM } from "../../../lib/plugin/registry/instances.ts";
@@ -202,4 +203,12 @@ Deno.test("registry entries: limits refuse new services and endpoints, and keep 
     "a source has at most 5 endpoints",
     "a source has at most 3 services",
   ]);
+});
+
+Deno.test("registry entries: are marked only while no registered instance takes traffic", () => {
+  const { entries: [first] } = convert([{}]);
+  const isMarked = (...instances: InstanceInput[]) =>
+    OUT_OF_SERVICE_ANNOTATION in convert(instances, [portOf(first!)]).entries[0]!.annotations!;
+  assert(isMarked({ healthy: false }) && isMarked({ weight: 0 }));
+  assert(!isMarked({ healthy: false }, { port: 81 }) && !isMarked({ address: "not valid" }));
 });

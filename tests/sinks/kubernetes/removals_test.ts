@@ -1,9 +1,10 @@
 import { assert, assertEquals } from "@std/assert";
+import { OUT_OF_SERVICE_ANNOTATION } from "../../../lib/model/registry_annotation.ts";
 import type { Resource } from "../../../lib/model/resource.ts";
 import { DeletionGuard } from "../../../lib/sinks/kubernetes/deletion_guard.ts";
 import type { LiveObject } from "../../../lib/sinks/kubernetes/objects.ts";
 import { type RemovalInput, Removals } from "../../../lib/sinks/kubernetes/removals.ts";
-import { desiredOf, entries, entry, names, planOf, stored } from "./objects.ts";
+import { desiredOf, entries, entry, names, planOf, remote, stored } from "./objects.ts";
 
 const ALL = entries(40);
 const liveOf = (resources: readonly Resource[]) => resources.map((one) => stored(one));
@@ -62,6 +63,12 @@ Deno.test("cluster guard: losses add up within a minute", () => {
 Deno.test("cluster guard: counts services that lose all endpoints", () => {
   const emptied = ALL.map(({ name }) => entry(name, { endpoints: [] }));
   assertEquals(new DeletionGuard("edge").check(inputOf(emptied, liveOf(ALL)))?.verdict.removed, 40);
+});
+
+Deno.test("cluster guard: passes services that a registry reports out of service", () => {
+  const annotations = { [OUT_OF_SERVICE_ANNOTATION]: "true" };
+  const out = ALL.map(({ name }) => remote(entry(name, { endpoints: [] }), name, { annotations }));
+  assertEquals(new DeletionGuard("edge").check(inputOf(out, liveOf(ALL))), undefined);
 });
 
 Deno.test("removals: what this process wanted before needs no second confirmation", () => {
