@@ -52,7 +52,7 @@ export function overviewPage(input: PageInput): Page {
       html`<h1 class="unseen">Overview</h1>`,
       section(
         "Alerts",
-        problems.length === 0 && html`<p class="alert good"><b>Nothing needs attention.</b></p>`,
+        problems.length === 0 && html`<p class="alert good"><b>No alert is firing.</b></p>`,
         problems.slice(0, MAX_DETAILED).map((one) => alertCard(one, input)),
         rest.length > 0 && html`<details>${others}</details>`,
       ),

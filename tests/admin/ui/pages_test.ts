@@ -118,7 +118,7 @@ Deno.test("status page: pages through services, confirms a hold, and diffs after
   );
   const config = (count: number) => ["services:", ...all.slice(0, count), ""].join("\n");
   await using edge = await Running.start(await quickLaunch(), config(120));
-  await shows(edge, "", /Nothing needs attention/);
+  await shows(edge, "", /No alert is firing/);
   const names = async (query: string) =>
     textOf((await edge.get(`/ui/services?${query}`)).text).match(/shop\/s\d+/g) ?? [];
   const pages = await Promise.all(["page=1", "page=2", "page=3"].map(names));
@@ -142,7 +142,7 @@ Deno.test("status page: pages through services, confirms a hold, and diffs after
     /A change is held .* Would remove shop\/s1002, shop\/s1003, .*pinnace.yaml Held/,
   );
   await run(edge, commandsOf(held)[0]!);
-  await shows(edge, "", /Nothing needs attention.* Serving 2 services .*, saved/);
+  await shows(edge, "", /No alert is firing.* Serving 2 services .*, saved/);
 
   await edge.end("SIGTERM");
   await edge.run();
