@@ -57,7 +57,8 @@ export class RunningSource implements AsyncDisposable {
       } finally {
         attempt.connection?.[Symbol.dispose]();
         this.#attempt = undefined;
-        this.#problems.set({ findings: [], holds: [] });
+        // At a stop, the log must not say that the findings are cleared.
+        if (!this.#task.isStopped) this.#problems.set({ findings: [], holds: [] });
       }
     });
   }
