@@ -28,7 +28,7 @@ export class LiveEndpoints implements AsyncDisposable {
       edit: (name, snapshot) => this.#checks?.editor.edit(name, snapshot),
     };
     const editors = [health, new NewestInstances()];
-    this.overlay = new Overlay({ rollout, cache: shared.cache, editors });
+    this.overlay = new Overlay({ rollout, cache: shared.cache, editors, isEditable: mayHaveCheck });
   }
 
   /** Undefined until a service has had a check. */

@@ -36,6 +36,8 @@ export interface OverlayOptions {
   readonly cache: Pick<SnapshotCache, "current">;
   /** The first editor that has an edit for a service decides. */
   readonly editors: readonly EndpointEditor[];
+  /** Whether the editors must hear of this service record in the first snapshot. It must be fast. */
+  readonly isEditable: (record: Resource) => boolean;
 }
 
 /** One publication of the rollout, and its edited form. */
@@ -117,7 +119,8 @@ export class Overlay {
   #changedNames(given: ReadonlyMap<number, Publication>, newest: Snapshot): Set<string> {
     const names = new Set<string>();
     const before = this.#lanes;
-    addChanges(names, this.#newest, newest);
+    if (this.#newest !== undefined) addChanges(names, this.#newest, newest);
+    else for (const one of newest.services) if (this.#options.isEditable(one)) names.add(one.name);
     for (const key of new Set([...given.keys(), ...before.keys()])) {
       const from = (before.get(key) ?? before.get(1))?.given.snapshot ?? newest;
       const to = (given.get(key) ?? given.get(1))!.snapshot;
@@ -199,13 +202,9 @@ function editsParked(whole: Snapshot, { given, served }: Lane): boolean {
     );
 }
 
-/** Adds the services whose ServiceEntry, record or source differs. Without `from`, all local ones. */
-function addChanges(names: Set<string>, from: Snapshot | undefined, to: Snapshot): void {
+/** Adds the services whose ServiceEntry, record or source differs. */
+function addChanges(names: Set<string>, from: Snapshot, to: Snapshot): void {
   if (from === to) return;
-  if (from === undefined) {
-    for (const { name } of to.services) names.add(name);
-    return;
-  }
   for (const part of PARTS) {
     if (part(from) === part(to)) continue;
     const { changed, removed } = part(to).diff(part(from));

@@ -1,4 +1,5 @@
 /** A rollout with its overlay and health checks, on a fake clock, network and disk. */
+import { mayHaveCheck } from "../../lib/health/check_marker.ts";
 import { REGISTRY_ANNOTATION } from "../../lib/model/registry_annotation.ts";
 import { convertService } from "../../lib/convert/convert.ts";
 import { HealthChecks } from "../../lib/health/health_checks.ts";
@@ -198,7 +199,7 @@ export class HealthSite implements AsyncDisposable {
     });
     const spy = { follow() {}, edit: (name: string) => void this.asked.push(name) };
     const editors = [spy, editor, new NewestInstances()];
-    this.overlay = new Overlay({ rollout: this.rollout, cache, editors });
+    this.overlay = new Overlay({ rollout: this.rollout, cache, editors, isEditable: mayHaveCheck });
     this.overlay.subscribe(() => this.pushes++);
   }
 }
