@@ -8,7 +8,7 @@ import { existsSync } from "node:fs";
 import { Istiod } from "../tests/interop/lib/istiod.ts";
 import { freePort } from "../tests/interop/lib/ports.ts";
 import type { Process } from "../tests/interop/lib/process.ts";
-import { type Load, startLoad } from "./load.ts";
+import { changingCluster, type Load, startLoad } from "./load.ts";
 import { type BenchContext, denoRun, PinnaceServer } from "./pinnace_server.ts";
 import { LONG_WAIT, start, waitForEvent } from "./programs.ts";
 import type { Server } from "./push_workload.ts";
@@ -17,8 +17,8 @@ export type Starter = (context: BenchContext, load: Load) => Promise<Server>;
 
 /** Every contender except Pinnace, by name. */
 export const ALTERNATIVES = {
-  "go-control-plane snapshot": program("go-control-plane", "snapshot"),
-  "go-control-plane linear": program("go-control-plane", "linear"),
+  "go-control-plane snapshot": goControlPlane("snapshot"),
+  "go-control-plane linear": goControlPlane("linear"),
   "java-control-plane": program("java"),
   "Istio's MCP source": program("source"),
   "istiod": istiod,
@@ -33,13 +33,23 @@ function program(name: string, ...more: string[]): Starter {
   return replayServer((args) => start(name, [...args, ...more]));
 }
 
+function goControlPlane(cache: "snapshot" | "linear"): Starter {
+  return replayServer((args, _, load) => {
+    const flags = [
+      `-change=${load.agent ? changingCluster(load) : ""}`,
+      `-tls=${load.tls?.server ?? ""}`,
+    ];
+    return start("go-control-plane", [...args, cache, ...flags]);
+  });
+}
+
 function replayServer(
-  launch: (args: readonly string[], context: BenchContext) => Process,
+  launch: (args: readonly string[], context: BenchContext, load: Load) => Process,
 ): Starter {
   return async (context, load) => {
     const response = await recordResponse(context, load);
     const address = `127.0.0.1:${freePort()}`;
-    const process = launch([address, response], context);
+    const process = launch([address, response], context, load);
     await waitForEvent(process, "ready");
     let changes = 0;
     return {
@@ -61,7 +71,8 @@ export async function recordResponse(context: BenchContext, load: Load): Promise
   const path = `${context.folder}/${mode}-${load.services}-${load.agent ?? "istio"}.response`;
   if (existsSync(path)) return path;
   await using pinnace = await PinnaceServer.start(context, load);
-  await using client = startLoad(pinnace.address, { ...load, mode, streams: 1 }, `-dump=${path}`);
+  const everything = { ...load, mode, streams: 1, pick: undefined } as const;
+  await using client = startLoad(pinnace.address, everything, `-dump=${path}`);
   if (!(await client.end(LONG_WAIT.deadline)).success) throw new Error(client.describe());
   return path;
 }

@@ -14,6 +14,7 @@ export const FIGURES = {
   sent: ["sent per change", "MB"],
   cold: ["first snapshot, cold", "ms"],
   warm: ["first snapshot, warm", "ms"],
+  connect: ["connecting all clients in turn", "ms"],
   memory: ["memory", "MB"],
   slowdown: ["file → last ACK, relative to no browser", "times"],
   held: ["event loop held up", "ms"],

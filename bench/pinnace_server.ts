@@ -9,6 +9,7 @@ import { PERMISSIONS } from "../scripts/compile.ts";
 import type { Kube } from "../tests/interop/lib/kube.ts";
 import { freePorts } from "../tests/interop/lib/ports.ts";
 import { Process } from "../tests/interop/lib/process.ts";
+import type { TlsFolders } from "./load.ts";
 import { LONG_WAIT } from "./programs.ts";
 import type { Change, Server } from "./push_workload.ts";
 
@@ -37,6 +38,8 @@ export interface GeneratedConfig {
   /** Number of files to spread the services over. Default: 1. */
   readonly files?: number;
   readonly settings?: Readonly<Record<string, unknown>>;
+  /** If set, the listener requires mutual TLS. */
+  readonly tls?: TlsFolders | undefined;
   /** Returns an item of `services`, which must differ for each revision. */
   readonly serviceYaml?: (number: number, revision: number) => string;
 }
@@ -60,7 +63,8 @@ export class PinnaceServer implements Server {
     this.#context = context;
     this.#site = site;
     this.#folder = Deno.makeTempDirSync({ dir: context.folder });
-    const settings = { listen: [address], admin, include: ["services"], ...site.settings };
+    const listen = [site.tls ? { address, tls: site.tls.server } : address];
+    const settings = { listen, admin, include: ["services"], ...site.settings };
     Deno.mkdirSync(`${this.#folder}/services`);
     Deno.writeTextFileSync(`${this.#folder}/pinnace.yaml`, JSON.stringify(settings));
     for (let file = 0; file < (site.files ?? 1); file++) this.#write(file, true);
@@ -135,6 +139,17 @@ export class PinnaceServer implements Server {
     Deno.renameSync(temporary, `${this.#folder}/services/${file}.yaml`);
     return at;
   }
+}
+
+/** Creates a CA and a server certificate for 127.0.0.1 with `pinnace certs`. */
+export async function issueCertificates({ folder, program }: BenchContext): Promise<TlsFolders> {
+  const root = await Deno.makeTempDir({ dir: folder });
+  const [ca, server] = [`${root}/ca`, `${root}/server`];
+  for (const args of [["ca", ca], ["issue", server, "127.0.0.1", "--server", "--ca", ca]]) {
+    await using certs = denoRun([...program, "certs", ...args]);
+    if (!(await certs.end(LONG_WAIT.deadline)).success) throw new Error(certs.describe());
+  }
+  return { ca, server };
 }
 
 /** Runs a module with the same permissions as the binary. */

@@ -36,7 +36,11 @@ export async function measurePushes(server: Server, workload: PushWorkload): Pro
   await waitUntilIdle(server.process);
   const unasked = usageOf(server.process).peak;
   const figures = await withClients(server, workload, async (clients, cold) => {
-    return { ...await measureChanges(server, clients, workload), unasked, cold };
+    const [ready, asked] = await Promise.all(
+      ["ready", "asked"].map((event) => waitForEvent(clients, event)),
+    );
+    const handshakes = workload.tls && { connect: asked!.at - ready!.at };
+    return { ...await measureChanges(server, clients, workload), unasked, cold, ...handshakes };
   });
   if (workload.again !== true) return figures;
   return await withClients(server, workload, (_, warm) => ({ ...figures, warm }));
@@ -50,9 +54,10 @@ async function withClients(
   await waitUntilIdle(server.process);
   await using clients = startLoad(server.address, load);
   const { at, resources } = await waitForEvent(clients, "round");
-  if (load.mode !== "tcp" && resources !== load.services * load.streams) {
+  const expected = load.pick ?? load.services;
+  if (load.mode !== "tcp" && resources !== expected * load.streams) {
     throw new Error(
-      `${load.streams} clients received ${resources} resources; expected ${load.services} each`,
+      `${load.streams} clients received ${resources} resources; expected ${expected} each`,
     );
   }
   await waitUntilIdle(server.process);

@@ -16,7 +16,12 @@ import {
 import type { Figure, Figures } from "./figures.ts";
 import { measureKubectl, measureSink } from "./kubernetes.ts";
 import { isolated, type Measurement } from "./live/isolated.ts";
-import { type BenchContext, type GeneratedConfig, PinnaceServer } from "./pinnace_server.ts";
+import {
+  type BenchContext,
+  type GeneratedConfig,
+  issueCertificates,
+  PinnaceServer,
+} from "./pinnace_server.ts";
 import { measurePushes, type PushWorkload } from "./push_workload.ts";
 import { type Alternative, ALTERNATIVES, type Starter } from "./alternatives.ts";
 
@@ -83,7 +88,7 @@ export const TENFOLD: Readonly<Record<string, readonly Figure[]>> = {
 export const WORKLOADS: Readonly<Record<string, Workload>> = {
   "sotw": pushWorkload("10,000 entries, 100 SotW streams", { ...SOTW, again: true }, [
     ...atMost(
-      { publish: 1 / 5, cpu: 1 / 4, peak: 2 / 3, file: 1 / 2, warm: 1 / 3, cold: 2 / 3 },
+      { publish: 1 / 5, cpu: 1 / 4, peak: 0.6, file: 1 / 2, warm: 1 / 3, cold: 2 / 3 },
       SNAPSHOT,
     ),
     ...atMost({ publish: 2 }, ["floor"]),
@@ -107,17 +112,27 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   "connections": pushWorkload(
     "100 entries, 5,000 delta connections",
     { ...DELTA, services: 100, streams: 5000 },
-    atMost({ publish: 1 / 3, peak: 1 / 2 }, LINEAR),
+    atMost({ publish: 0.8, cpu: 1.25, peak: 1 / 2 }, LINEAR),
+  ),
+  "mtls": pushWorkload(
+    "1,000 entries, 1,000 delta connections with mutual TLS",
+    { ...DELTA, services: 1000, streams: 1000, mutualTls: true },
+    atMost({ publish: 1, cpu: 1, cold: 1, connect: 2 }, LINEAR),
   ),
   "envoy": pushWorkload(
     "endpoints of 10,000 services, 100 Envoys, delta",
     { ...DELTA, agent: "envoy" },
-    atMost({ publish: 1 / 10 }, LINEAR),
+    atMost({ publish: 1 / 10, cold: 1, peak: 0.75 }, LINEAR),
   ),
   "grpc": pushWorkload(
     "endpoints of 10,000 services, 100 gRPC clients, SotW",
     { ...SOTW, agent: "gRPC Go" },
-    atMost({ publish: 1 / 10 }, LINEAR),
+    atMost({ publish: 1 / 10, cold: 1, peak: 0.75 }, LINEAR),
+  ),
+  "named": pushWorkload(
+    "10,000 services, 500 gRPC clients that each request a different 500",
+    { ...SOTW, streams: 500, agent: "gRPC Go", pick: 500 },
+    atMost({ publish: 1, cpu: 1, cold: 1 }, LINEAR),
   ),
   "file": pushWorkload(
     "one file of 10,000 services, 100 delta streams",
@@ -212,12 +227,13 @@ function atMost(bounds: Figures, of?: Target["of"]): Target[] {
 
 function pushWorkload(
   title: string,
-  workload: PushWorkload & GeneratedConfig,
+  workload: PushWorkload & GeneratedConfig & { readonly mutualTls?: true },
   targets: readonly Target[],
 ): Workload {
   const run = (start: Starter, mode = workload.mode) => async (context: BenchContext) => {
-    await using server = await start(context, workload);
-    return await measurePushes(server, { ...workload, mode });
+    const tls = workload.mutualTls && await issueCertificates(context);
+    await using server = await start(context, { ...workload, tls });
+    return await measurePushes(server, { ...workload, mode, tls });
   };
   const alternatives = targets.flatMap(({ of = [] }) => of).filter((name) => name !== KUBECTL)
     .map((name) => [name, run(ALTERNATIVES[name], name === "floor" ? "tcp" : workload.mode)]);

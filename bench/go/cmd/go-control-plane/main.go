@@ -1,9 +1,12 @@
 // go-control-plane serves the resources of a recorded DiscoveryResponse from one of that library's
-// caches, and changes one of them on request. Usage: go-control-plane ADDRESS RESPONSE snapshot|linear
+// caches, and changes one of them on request. Usage: go-control-plane ADDRESS RESPONSE snapshot|linear [FLAGS]
 package main
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"flag"
 	"fmt"
 	"maps"
 	"net"
@@ -18,10 +21,16 @@ import (
 	"github.com/envoyproxy/go-control-plane/pkg/resource/v3"
 	"github.com/envoyproxy/go-control-plane/pkg/server/v3"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
 	"google.golang.org/protobuf/proto"
 	mcp "istio.io/api/mcp/v1alpha1"
 
 	"pinnace.example/bench/internal/report"
+)
+
+var (
+	change    = flag.String("change", "", "name of the resource to change; default: the last")
+	tlsFolder = flag.String("tls", "", "folder with tls.crt, tls.key and ca.crt, for mutual TLS")
 )
 
 // anyType is the library's own snapshot, which knows Envoy's types alone, under any type URL.
@@ -45,6 +54,10 @@ func (oneGroup) ID(*core.Node) string { return "" }
 
 func main() {
 	typeURL, resources, last := read(os.Args[2])
+	report.Check(flag.CommandLine.Parse(os.Args[4:]))
+	if *change != "" {
+		last = *change
+	}
 	original := resources[last]
 	if os.Args[3] == "linear" {
 		linear := cache.NewLinearCache(typeURL, cache.WithInitialResources(resources))
@@ -71,10 +84,20 @@ func main() {
 
 func serve(from cache.Cache, prepare func(revision int) func()) {
 	listener := report.Must(net.Listen("tcp", os.Args[1]))
-	grpcServer := grpc.NewServer()
+	grpcServer := grpc.NewServer(serverOptions()...)
 	discovery.RegisterAggregatedDiscoveryServiceServer(grpcServer, server.NewServer(context.Background(), from, nil))
 	go func() { report.Check(grpcServer.Serve(listener)) }()
 	report.Changes(prepare)
+}
+
+func serverOptions() []grpc.ServerOption {
+	if *tlsFolder == "" {
+		return nil
+	}
+	pair := report.Must(tls.LoadX509KeyPair(*tlsFolder+"/tls.crt", *tlsFolder+"/tls.key"))
+	config := &tls.Config{Certificates: []tls.Certificate{pair}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: x509.NewCertPool()}
+	config.ClientCAs.AppendCertsFromPEM(report.Must(os.ReadFile(*tlsFolder + "/ca.crt")))
+	return []grpc.ServerOption{grpc.Creds(credentials.NewTLS(config))}
 }
 
 func read(path string) (typeURL string, resources map[string]types.Resource, last string) {

@@ -5,18 +5,26 @@ package main
 
 import (
 	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	cryptorand "crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/binary"
 	"flag"
 	"fmt"
 	"io"
 	"math"
+	"math/rand"
 	"net"
+	"net/url"
 	"os"
 	"sync"
 	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/connectivity"
+	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 
 	"pinnace.example/bench/internal/report"
@@ -31,6 +39,8 @@ var (
 	agent   = flag.String("agent", "", "user agent; none: an istiod")
 	pattern = flag.String("name", "", "names to ask for, with %d for a number; none: all")
 	count   = flag.Int("names", 0, "how many of those names")
+	pick    = flag.Int("pick", 0, "if set, each client asks for its own random choice of this many names")
+	ca      = flag.String("ca", "", "folder with ca.crt and ca.key; each client gets its own certificate")
 	stall   = flag.Bool("stall", false, "ask, and never read")
 	dump    = flag.String("dump", "", "write the first response to this file, and end")
 )
@@ -62,6 +72,17 @@ func main() {
 	for i := range *count {
 		names = wire.Field(names, 3, fmt.Sprintf(*pattern, i))
 	}
+	own := make([][]byte, *streams)
+	security := make([]credentials.TransportCredentials, *streams)
+	for i := range own {
+		own[i], security[i] = names, insecure.NewCredentials()
+		if *pick > 0 {
+			own[i] = pickNames(i)
+		}
+		if *ca != "" {
+			security[i] = issueCredentials(i)
+		}
+	}
 	report.Event("ready", time.Now(), nil)
 	var seen rounds
 	clients := make([]func(), *streams)
@@ -70,8 +91,8 @@ func main() {
 			socket := report.Must(dial(context.Background(), *address))
 			clients[i] = func() { followBare(socket, &seen) }
 		} else {
-			connection := connect()
-			clients[i] = func() { follow(connection, i, names, &seen) }
+			connection := connect(security[i])
+			clients[i] = func() { follow(connection, i, own[i], &seen) }
 		}
 	}
 	report.Event("asked", time.Now(), nil)
@@ -79,6 +100,37 @@ func main() {
 		go client()
 	}
 	report.Must(io.Copy(io.Discard, os.Stdin)) // it goes with its harness
+}
+
+// pickNames returns a client's names in random order. They include the middle one, which changes.
+func pickNames(client int) (names []byte) {
+	changing := *count / 2
+	names = wire.Field(names, 3, fmt.Sprintf(*pattern, changing))
+	for _, i := range rand.New(rand.NewSource(int64(client))).Perm(*count - 1)[:*pick-1] {
+		if i >= changing {
+			i++
+		}
+		names = wire.Field(names, 3, fmt.Sprintf(*pattern, i))
+	}
+	return names
+}
+
+// issueCredentials creates a key and a certificate with a SPIFFE ID for one client.
+func issueCredentials(client int) credentials.TransportCredentials {
+	issuer := report.Must(tls.LoadX509KeyPair(*ca+"/ca.crt", *ca+"/ca.key"))
+	parent := report.Must(x509.ParseCertificate(issuer.Certificate[0]))
+	key := report.Must(ecdsa.GenerateKey(elliptic.P256(), cryptorand.Reader))
+	template := &x509.Certificate{
+		NotBefore:   parent.NotBefore,
+		NotAfter:    parent.NotAfter,
+		KeyUsage:    x509.KeyUsageDigitalSignature,
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+		URIs:        []*url.URL{{Scheme: "spiffe", Host: "cluster.local", Path: fmt.Sprintf("/ns/edge/sa/load-%d", client)}},
+	}
+	der := report.Must(x509.CreateCertificate(cryptorand.Reader, template, parent, key.Public(), issuer.PrivateKey))
+	roots := x509.NewCertPool()
+	roots.AddCert(parent)
+	return credentials.NewTLS(&tls.Config{RootCAs: roots, Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}})
 }
 
 func dial(ctx context.Context, address string) (net.Conn, error) {
@@ -91,9 +143,9 @@ func dial(ctx context.Context, address string) (net.Conn, error) {
 	}
 }
 
-func connect() *grpc.ClientConn {
+func connect(security credentials.TransportCredentials) *grpc.ClientConn {
 	connection := report.Must(grpc.NewClient("passthrough:///"+*address,
-		grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithContextDialer(dial),
+		grpc.WithTransportCredentials(security), grpc.WithContextDialer(dial),
 		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(wire.Codec{}), grpc.MaxCallRecvMsgSize(math.MaxInt32))))
 	connection.Connect()
 	for state := connection.GetState(); state != connectivity.Ready; state = connection.GetState() {
