@@ -9,23 +9,27 @@ import { resolve } from "node:path";
 import { Argument, Command, InvalidArgumentError, Option } from "commander";
 import { fileURLToPath } from "node:url";
 import { bundle, ENTRY, V8_FLAGS } from "../scripts/compile.ts";
+import { growthChart } from "./chart.ts";
 import { FIGURES, type Figures, rounded, spreadsOf } from "./figures.ts";
 import { startCluster } from "./kubernetes.ts";
 import { type BenchContext, PinnaceServer } from "./pinnace_server.ts";
 import { buildPrograms, tidyAtSignals } from "./programs.ts";
-import { growthTables, type Results, targetTable, tenfoldTable, withTables } from "./report.ts";
+import { fullReport, type Results, withTables } from "./report.ts";
 import { checkTarget, committedVerdicts, compare, type Result } from "./verdicts.ts";
 import { PINNACE, QUICK, type Workload, WORKLOADS } from "./workloads.ts";
 
 const RESULTS = fileURLToPath(new URL("results.json", import.meta.url));
 const PAGE = fileURLToPath(new URL("../docs/performance.md", import.meta.url));
+const CHART = fileURLToPath(new URL("../docs/performance.svg", import.meta.url));
 const MACHINE = `${navigator.hardwareConcurrency} cores of ${cpus()[0]?.model.trim()}, ` +
   `Deno ${Deno.version.deno}`;
 
 const DEFAULT_RUNS = 5;
+const QUICK_RUNS = 3;
 
 interface Flags {
   readonly quick?: boolean;
+  readonly report?: boolean;
   readonly runs?: number;
   readonly alone?: boolean;
   readonly profile?: string;
@@ -70,7 +74,7 @@ async function measure(
   };
 }
 
-/** Returns false if a figure is over 1.5 times the committed one, even after retries. */
+/** Returns false if the median of a figure is over 1.5 times the committed one. */
 async function checkRegressions(names: readonly string[], context: BenchContext): Promise<boolean> {
   const committed: Results = JSON.parse(await Deno.readTextFile(RESULTS));
   const counts = { passed: 0, failed: 0 };
@@ -79,13 +83,8 @@ async function checkRegressions(names: readonly string[], context: BenchContext)
     const verdicts = committedVerdicts(name, committed[name]).filter(({ figure }) =>
       figure !== "file"
     );
-    const run = async () => (await measure(name, WORKLOADS[name]!, context, 1)).verdicts;
-    const attempts = [await run()];
-    if (compare(verdicts, attempts).some(({ ok }) => !ok)) {
-      print(`${name}: a figure regressed by more than 50%; retrying with the best of three runs`);
-      attempts.push(await run(), await run(), await run());
-    }
-    for (const { figure, value, committed, ok } of compare(verdicts, attempts)) {
+    const measured = await measure(name, WORKLOADS[name]!, context, QUICK_RUNS);
+    for (const { figure, value, committed, ok } of compare(verdicts, measured.verdicts)) {
       counts[ok ? "passed" : "failed"]++;
       print(
         `${ok ? "ok  " : "FAIL"} ${name}, ${FIGURES[figure][0]}: ${value}, committed ${committed}`,
@@ -96,7 +95,7 @@ async function checkRegressions(names: readonly string[], context: BenchContext)
   return counts.failed === 0;
 }
 
-/** Replaces a workload's result in results.json and docs/performance.md. */
+/** Replaces a workload's result in results.json, and in the table and chart of the docs. */
 async function record(name: string, result: Result): Promise<void> {
   const merged: Results = { ...JSON.parse(await Deno.readTextFile(RESULTS)), [name]: result };
   const all = Object.fromEntries(
@@ -104,6 +103,7 @@ async function record(name: string, result: Result): Promise<void> {
   );
   await Deno.writeTextFile(RESULTS, JSON.stringify(all));
   await Deno.writeTextFile(PAGE, withTables(await Deno.readTextFile(PAGE), all));
+  await Deno.writeTextFile(CHART, growthChart(all));
   await new Deno.Command(Deno.execPath(), { args: ["fmt", RESULTS, PAGE] }).output();
 }
 
@@ -121,14 +121,15 @@ async function runWorkloads(
     results[name] = await measure(name, workload, context, flags.runs);
     if (Object.keys(flags).length === 0) await record(name, results[name]);
   }
-  if (!flags.alone) {
-    const tables = [targetTable, growthTables, tenfoldTable].map((table) => table(results));
-    print(`\n${tables.filter(Boolean).join("\n\n")}`);
-  }
+  if (!flags.alone) print(`\n${fullReport(results)}`);
 }
 
 async function main(chosen: readonly string[], flags: Flags): Promise<void> {
   const names = chosen.length > 0 ? chosen : flags.quick ? QUICK : Object.keys(WORKLOADS);
+  if (flags.report) {
+    const committed: Results = JSON.parse(await Deno.readTextFile(RESULTS));
+    return print(fullReport(Object.fromEntries(names.map((name) => [name, committed[name]!]))));
+  }
   const kube = names.some((name) => WORKLOADS[name]!.needsKube);
   const registries = new Set(names.flatMap((name) => WORKLOADS[name]!.needsRegistry ?? []));
   await buildPrograms({ all: !flags.quick && !flags.alone, kube, registries }, print);
@@ -161,7 +162,7 @@ function count(text: string): number {
 }
 
 await new Command("deno task bench")
-  .description("Without options, writes bench/results.json and the tables of docs/performance.md.")
+  .description("Without options, writes bench/results.json and the figures in docs/performance.md.")
   .addArgument(new Argument("[work...]", "default: all").choices(Object.keys(WORKLOADS)))
   .addOption(
     new Option("--quick", "check a few ratios against the committed results").conflicts([
@@ -174,6 +175,7 @@ await new Command("deno task bench")
     "runs of each contender (default: 5, or fewer for slow workloads)",
     count,
   )
+  .option("--report", "print every committed figure, and measure nothing")
   .option("--alone", "run only Pinnace")
   .option("--profile <dir>", "write V8 CPU profiles of Pinnace to this directory")
   .option("--bundle <file>", "measure the bundle with this entry point, e.g. from another commit")

@@ -54,12 +54,11 @@ export type Figure = keyof typeof FIGURES;
 /** The figures from one run. */
 export type Figures = { readonly [F in Figure]?: number };
 
-/** Summary statistics for one figure over several runs. */
+/** One figure over several runs. */
 export interface Spread {
   readonly median: number;
-  readonly min: number;
-  readonly max: number;
-  readonly runs: number;
+  /** The value of each run, in order. */
+  readonly values: readonly number[];
 }
 
 /** The results of one workload, by contender. */
@@ -79,10 +78,7 @@ export function rounded(value: number): number {
 export function spreadsOf(runs: readonly Figures[]): Measured[string] {
   return Object.fromEntries((Object.keys(runs[0]!) as Figure[]).map((figure) => {
     const values = runs.map((run) => run[figure]!);
-    const [middle, min, max] = [median(values), Math.min(...values), Math.max(...values)].map(
-      rounded,
-    );
-    return [figure, { median: middle, min, max, runs: runs.length }];
+    return [figure, { median: rounded(median(values)), values: values.map(rounded) }];
   }));
 }
 

@@ -1,5 +1,5 @@
 /**
- * Renders results as the tables in docs/performance.md.
+ * Renders results as Markdown: a selection for docs/performance.md, or all for the terminal.
  *
  * @module
  */
@@ -10,22 +10,61 @@ import { GROWTH, PINNACE, TENFOLD, WORKLOADS } from "./workloads.ts";
 /** Results by workload name. */
 export type Results = Readonly<Record<string, Result>>;
 
-/** Regenerates the content between each `<!-- bench:NAME -->` and `<!-- /bench -->` in `page`. */
+/** The figures that docs/performance.md shows, by workload. */
+const HEADLINES: Readonly<Record<string, readonly Figure[]>> = {
+  sotw: ["publish", "peak"],
+  delta: ["publish"],
+  connections: ["publish", "cpu"],
+  mtls: ["publish", "connect"],
+  envoy: ["publish", "cold", "peak"],
+  grpc: ["cold", "peak"],
+  named: ["publish", "cold"],
+  idle: ["memory"],
+  start: ["start"],
+  kubernetes: ["first", "edit"],
+  nacos: ["joined"],
+  consul: ["joined"],
+  checks: ["core"],
+};
+
+/** Regenerates the content between `<!-- bench -->` and `<!-- /bench -->` in `page`. */
 export function withTables(page: string, results: Results): string {
-  const parts = {
-    targets: targetTable,
-    growth: growthTables,
-    tenfold: tenfoldTable,
-    figures: figureTables,
-  };
-  return page.replace(
-    /(<!-- bench:(\w+) -->).*?(<!-- \/bench -->)/gs,
-    (_, open, name: keyof typeof parts, close) => [open, parts[name](results), close].join("\n\n"),
+  const headlines = Object.entries(results).map(([name, result]) => {
+    const verdicts = result.verdicts.filter((one, at, all) =>
+      HEADLINES[name]?.includes(one.figure) &&
+      all.findIndex(({ figure }) => figure === one.figure) === at
+    );
+    return [name, { ...result, verdicts }] as const;
+  });
+  const shown = new Set(headlines.flatMap(([, { verdicts }]) => verdicts));
+  const content = `${targetTable(Object.fromEntries(headlines))}\n\n${
+    otherTargets(results, shown)
+  }`;
+  return page.replace(/(?<=<!-- bench -->).*?(?=<!-- \/bench -->)/s, `\n\n${content}\n\n`);
+}
+
+/** Renders every target and figure. */
+export function fullReport(results: Results): string {
+  const parts = [figureTables, growthTables, tenfoldTable, targetTable];
+  return parts.map((part) => part(results)).filter(Boolean).join("\n\n");
+}
+
+/** Counts the targets that are not `shown`, and names the missed ones. */
+function otherTargets(results: Results, shown: ReadonlySet<Verdict>): string {
+  const others = Object.entries(results).flatMap(([name, { verdicts }]) =>
+    verdicts.filter((one) => !shown.has(one)).map((one) => ({ name, ...one }))
   );
+  const missed = others.filter(({ met }) => !met).map(({ name, figure, best, ours, most }) => {
+    const [title, unit] = FIGURES[figure];
+    const value = best ? `${best.ratio} × ${labelOf(best.rival)}` : `${ours} ${unit}`;
+    return `- \`${name}\`, ${title}: ${value}; the target is ${rounded(most)}`;
+  });
+  const count = `Of ${others.length} further targets, ${others.length - missed.length} are met.`;
+  return missed.length === 0 ? count : `${count} These are missed:\n\n${missed.join("\n")}`;
 }
 
 /** Renders each target and whether it is met. */
-export function targetTable(results: Results): string {
+function targetTable(results: Results): string {
   const rows = Object.entries(results).flatMap(([name, { verdicts }]) =>
     verdicts.map((
       one,
@@ -33,12 +72,12 @@ export function targetTable(results: Results): string {
     ) => [at === 0 ? `\`${name}\`: ${WORKLOADS[name]!.title}` : "", ...cellsOf(one)])
   );
   const machines = new Set(Object.values(results).map(({ machine }) => machine));
-  const head = ["workload", "figure", PINNACE, "best alternative", "ratio", "target", ""];
+  const head = ["workload", "figure", PINNACE, "compared with", "ratio", "target", ""];
   return `Measured on ${[...machines].join("; ")}.\n\n${table(head, rows)}`;
 }
 
 /** Renders the scaling tables for the series that have a result for every size. */
-export function growthTables(results: Results): string {
+function growthTables(results: Results): string {
   return Object.entries(GROWTH).flatMap(([of, sizes]) => {
     if (sizes.some((size) => results[`${of}-${size}`] === undefined)) return [];
     const rows = (["publish", "file", "cpu", "peak", "cold"] as const).map((figure) => {
@@ -54,7 +93,7 @@ export function growthTables(results: Results): string {
 }
 
 /** Renders the figures of each workload beside those at ten times its size, or "" if it has none. */
-export function tenfoldTable(results: Results): string {
+function tenfoldTable(results: Results): string {
   const rows = Object.entries(TENFOLD).flatMap(([name, figures]) => {
     const [small, large] = [name, `${name}-10x`].map((one) => results[one]?.measured[PINNACE]);
     if (small === undefined || large === undefined) return [];
@@ -86,7 +125,8 @@ function labelOf(contender: string): string {
 
 function spreadText(spread: Spread | undefined): string {
   if (spread === undefined) return "";
-  const { median, min, max } = spread;
+  const { median, values } = spread;
+  const [min, max] = [Math.min(...values), Math.max(...values)];
   return min === max ? `${median}` : `${median} (${min}–${max})`;
 }
 

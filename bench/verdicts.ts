@@ -66,19 +66,13 @@ export interface Comparison {
   readonly ok: boolean;
 }
 
-/**
- * Compares each committed verdict with the best of the attempts. One that no attempt measured
- * fails.
- */
-export function compare(
-  committed: readonly Verdict[],
-  attempts: readonly (readonly Verdict[])[],
-): Comparison[] {
+/** Compares each committed verdict with the measured one. One that was not measured fails. */
+export function compare(committed: readonly Verdict[], measured: readonly Verdict[]): Comparison[] {
   const valueOf = ({ best, ours }: Verdict) => best?.ratio ?? ours;
   return committed.map((verdict) => {
     const { figure, of, most } = verdict;
-    const same = attempts.flat().filter((one) => one.figure === figure && `${one.of}` === `${of}`);
-    const [value, committed] = [Math.min(...same.map(valueOf)), valueOf(verdict)];
+    const same = measured.find((one) => one.figure === figure && `${one.of}` === `${of}`);
+    const [value, committed] = [same ? valueOf(same) : Infinity, valueOf(verdict)];
     // These vary with the machine, so they may use up their target. `edit` includes `push.quiet`.
     const base = of === undefined || figure === "edit" ? Math.max(committed, most) : committed;
     return { figure, value, committed, ok: value <= MAX_REGRESSION * base };

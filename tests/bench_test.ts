@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { assert, assertAlmostEquals, assertEquals, assertThrows } from "@std/assert";
+import { growthChart } from "../bench/chart.ts";
 import { exponent, type Figure, spreadsOf } from "../bench/figures.ts";
 import { withTables } from "../bench/report.ts";
 import { checkTarget, committedVerdicts, compare } from "../bench/verdicts.ts";
@@ -26,10 +27,10 @@ Deno.test("bench: compares the Pinnace median with the best alternative", () => 
   assertEquals([verdictOf(50).met, verdictOf(51).met], [true, false]);
 });
 
-Deno.test("bench: the check fails if a ratio regresses by over 50% in every run", () => {
-  const passes = (...tries: number[]) =>
-    compare([verdictOf(20)], tries.map((one) => [verdictOf(one)]))[0]!.ok;
-  assertEquals([passes(29), passes(31, 29), passes(31, 40), passes()], [true, true, false, false]);
+Deno.test("bench: the check fails if the median regresses by over 50%, whatever the best run", () => {
+  // Each verdict also has a run of 1 ms and a run of 900 ms.
+  const passes = (...medians: number[]) => compare([verdictOf(20)], medians.map(verdictOf))[0]!.ok;
+  assertEquals([passes(29), passes(31), passes()], [true, false, false]);
 });
 
 Deno.test("bench: the check allows noise in memory and in an edit's time, but no extra write", () => {
@@ -40,7 +41,7 @@ Deno.test("bench: the check allows noise in memory and in an edit's time, but no
         kubectl: spreadsOf([{ edit: 1000 }]),
       })
     );
-    return compare([before!], [[now!]])[0]!.ok;
+    return compare([before!], [now!])[0]!.ok;
   };
   const cases: readonly [Figure, committed: number, good: number, bad: number][] = [
     ["writes", 1, 1, 2],
@@ -67,6 +68,7 @@ Deno.test("bench: every workload has a committed result, and docs/performance.md
   assertEquals(Object.keys(results), Object.keys(WORKLOADS));
   const bare = (text: string) => text.replace(/[\s-]+/g, " ");
   assertEquals(bare(withTables(page, results)), bare(page));
+  assertEquals(growthChart(results), read("../docs/performance.svg"));
 });
 
 Deno.test("bench: the check rejects a workload without a ratio", () => {
@@ -79,7 +81,7 @@ Deno.test("bench: the check rejects a workload without a ratio", () => {
 Deno.test("bench: the check takes a figure that a run derives from its own baseline", () => {
   const verdicts = [{ figure: "joined", most: 100, ours: 20, met: true }] as const;
   assertEquals(committedVerdicts("consul", { machine: "", measured: {}, verdicts }), verdicts);
-  const passes = (ours: number) => compare(verdicts, [[{ ...verdicts[0], ours }]])[0]!.ok;
+  const passes = (ours: number) => compare(verdicts, [{ ...verdicts[0], ours }])[0]!.ok;
   assertEquals([passes(150), passes(151)], [true, false]);
 });
 
