@@ -101,6 +101,11 @@ export class Subscription {
     return this.#parking.accepted;
   }
 
+  /** Whether a snapshot has had this type yet. */
+  get hasTarget(): boolean {
+    return this.#all !== undefined;
+  }
+
   /** Whether the peer reported resources from an earlier stream. */
   get resumed(): boolean {
     return this.#resumed;

@@ -192,7 +192,7 @@ export class Subscriptions {
     const all = [...this.#byType.values()];
     // Envoy does not answer a push once it has no subscribed names.
     const complete = this.#snapshot !== undefined && this.#transition === undefined &&
-      all.every((one) => one.subscribed.empty || this.#isIdle(one));
+      all.every((one) => one.subscribed.empty || (one.hasTarget && this.#isIdle(one)));
     const rejecting = all.filter((one) => one.isRejecting);
     if (rejecting.length === 0) return { complete };
     const count = all.reduce((sum, one) => sum + one.nacksSinceFirstAck, 0);

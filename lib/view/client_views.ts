@@ -2,6 +2,9 @@
  * Caches the views served to Envoy, proxyless gRPC and Dubbo clients. A view is a snapshot that
  * holds xDS resources in addition to the Istio kinds. It is built on first request, shared by all
  * clients with the same selection and scope, and derived from the previous view.
+ *
+ * A view holds only endpoints until a stream requests another type. The other types are built
+ * together, because updates to them are ordered by comparing all four.
  */
 import type { Addresses } from "../model/service.ts";
 import type { ClientKind } from "../model/settings.ts";
@@ -18,8 +21,8 @@ import type { ViewBuilder, XdsView } from "./view_builder.ts";
 export type ViewKind = Exclude<ClientKind, "istio">;
 
 export interface ClientViewsOptions {
-  /** Creates a view builder for each client kind. */
-  readonly builders: Readonly<Record<ViewKind, () => ViewBuilder>>;
+  /** Creates a view builder for each client kind. It may omit other types if `endpointsOnly`. */
+  readonly builders: Readonly<Record<ViewKind, (endpointsOnly: boolean) => ViewBuilder>>;
   readonly addresses: Addresses;
   /** Called after building a view that differs from the previous one. */
   readonly onMade?: (kind: ViewKind, view: XdsView) => void;
@@ -52,19 +55,25 @@ export class ClientViews {
   /**
    * Returns the view for a kind of client. `snapshot` must already be filtered by `select`, and the
    * snapshots of one selection must be passed in publication order. Without a scope, clients see
-   * every service.
+   * every service. With `endpointsOnly`, the view may lack the other xDS types.
    *
    * The same snapshot gives the same object unless a resolved address changed. Large views are
    * built in time slices, and the previous view is returned in the meantime.
    */
-  of(kind: ViewKind, select: Select, snapshot: Snapshot, scope?: SidecarScope): ClientView {
+  of(
+    kind: ViewKind,
+    select: Select,
+    snapshot: Snapshot,
+    scope?: SidecarScope,
+    endpointsOnly = false,
+  ): ClientView {
     const key = cacheKey(select, scope);
     let views = this.#bySelect.get(key);
     if (views === undefined) {
       views = new SelectClientViews(this.#options, scope);
       this.#bySelect.set(key, views);
     }
-    return views.of(kind, snapshot);
+    return views.of(kind, snapshot, endpointsOnly);
   }
 
   /**
@@ -129,7 +138,8 @@ function cacheKey(select: Select, scope: SidecarScope | undefined): string {
 
 /** The state of one client kind's view. */
 interface ViewState {
-  readonly builder: ViewBuilder;
+  builder: ViewBuilder;
+  endpointsOnly: boolean;
   /** The snapshot that the newest view was built from. */
   of?: Snapshot;
   xds?: XdsView;
@@ -166,12 +176,8 @@ class SelectClientViews {
     return this.#states.size;
   }
 
-  of(kind: ViewKind, snapshot: Snapshot): ClientView {
-    let state = this.#states.get(kind);
-    if (state === undefined) {
-      state = { builder: this.#options.builders[kind]() };
-      this.#states.set(kind, state);
-    }
+  of(kind: ViewKind, snapshot: Snapshot, endpointsOnly: boolean): ClientView {
+    const state = this.#stateOf(kind, endpointsOnly);
     if (state.working !== snapshot || this.#isLookupDone(state)) {
       // All kinds share one catalogue builder, so cancel builds of outdated snapshots.
       for (const other of this.#states.values()) if (other.working !== snapshot) cancelBuild(other);
@@ -199,6 +205,21 @@ class SelectClientViews {
 
   *byKind(): Iterable<readonly [ViewKind, XdsView]> {
     for (const [kind, { xds }] of this.#states) if (xds !== undefined) yield [kind, xds];
+  }
+
+  #stateOf(kind: ViewKind, endpointsOnly: boolean): ViewState {
+    let state = this.#states.get(kind);
+    if (state === undefined) {
+      state = { builder: this.#options.builders[kind](endpointsOnly), endpointsOnly };
+      this.#states.set(kind, state);
+    } else if (state.endpointsOnly && !endpointsOnly) {
+      // `xds` stays until the full view replaces it, so that its DNS names remain resolved.
+      cancelBuild(state);
+      delete state.view;
+      state.builder = this.#options.builders[kind](false);
+      state.endpointsOnly = false;
+    }
+    return state;
   }
 
   /** Starts building the view. A small view completes synchronously. */

@@ -55,6 +55,8 @@ export type ResourceUpdate = readonly [name: string, resource: Resource | undefi
 
 /** Generates xDS resources for one kind of client. */
 export interface Translator<Data> {
+  /** The types that the view has. Default: all. */
+  readonly types?: readonly XdsTypeName[];
   /** Returns the resources and parts that exist even without services. The parts get the key "". */
   standing?(context: ViewContext): Pick<Contribution<Data>, "resources" | "parts">;
   /** Translates one service. Every name read from `addresses` must be listed in `lookUps`. */
@@ -66,6 +68,16 @@ export interface Translator<Data> {
     parts: readonly OwnedPart<Data>[],
     context: ViewContext,
   ): Assembled;
+}
+
+/**
+ * Returns a translator for streams that request only endpoints. `contribute` must give the same
+ * endpoints and lookups as the full translator of that kind of client.
+ */
+export function endpointsTranslator<Data>(
+  contribute: Translator<Data>["contribute"],
+): Translator<Data> {
+  return { types: ["ClusterLoadAssignment"], contribute, assemble: () => ({ findings: [] }) };
 }
 
 /** Resolves no names. */

@@ -7,7 +7,7 @@ import { sameStrings } from "../base/text.ts";
 import type { Addresses } from "../model/service.ts";
 import type { Resource } from "../model/resource.ts";
 import { runToCompletion } from "../base/run_to_completion.ts";
-import { XDS_TYPES, type XdsTypeName } from "../model/xds_type.ts";
+import { XDS_TYPES, xdsType, type XdsTypeName } from "../model/xds_type.ts";
 import { Collection } from "../snapshot/collection.ts";
 import { attempt, failureFinding } from "./attempt.ts";
 import { ResourceClaims } from "./claims.ts";
@@ -18,7 +18,7 @@ import type { Catalogue, ServedService, ViewContext } from "./served_service.ts"
 
 /** The immutable xDS resources for one client kind. Shares unchanged data with earlier views. */
 export interface XdsView {
-  /** Has an entry, possibly empty, for every type in {@link XDS_TYPES}. */
+  /** Has an entry, possibly empty, for each of the translator's types. */
   readonly collections: ReadonlyMap<XdsTypeName, Collection>;
   /** DNS names that the view depends on, whether or not they have been resolved. */
   readonly lookUps: ReadonlySet<string>;
@@ -73,11 +73,12 @@ class IncrementalViewBuilder<Data> implements ViewBuilder {
   #context: ViewContext | undefined;
   /** Whether the cached view may be out of date. */
   #changed = false;
-  #view: XdsView = emptyView();
+  #view: XdsView;
 
   constructor(translator: Translator<Data>) {
     this.#translator = translator;
     this.#groups = new ResourceGroups(translator);
+    this.#view = emptyView(translator.types);
   }
 
   build(catalogue: Catalogue, addresses: Addresses): XdsView {
@@ -170,11 +171,11 @@ class IncrementalViewBuilder<Data> implements ViewBuilder {
   #patched(context: ViewContext): XdsView {
     const own = this.#claims.flush();
     const shared = this.#groups.flush(context);
-    const collections = new Map(XDS_TYPES.map(({ name: type }) => {
+    const collections = new Map(Array.from(this.#view.collections, ([type, collection]) => {
       const outcomes = [...own.get(type) ?? [], ...shared.get(type) ?? []];
       const changed = outcomes.flatMap(([, resource]) => resource === undefined ? [] : [resource]);
       const gone = outcomes.flatMap(([name, resource]) => resource === undefined ? [name] : []);
-      return [type, this.#view.collections.get(type)!.patch(changed, gone)] as const;
+      return [type, collection.patch(changed, gone)] as const;
     }));
     return { collections, lookUps: this.#lookUps(), findings: this.#findings() };
   }
@@ -216,9 +217,7 @@ function setMembership(keys: Set<string>, key: string, has: boolean): void {
   else keys.delete(key);
 }
 
-function emptyView(): XdsView {
-  const collections = new Map(
-    XDS_TYPES.map(({ name, typeUrl }) => [name, Collection.empty(typeUrl)]),
-  );
+function emptyView(types = XDS_TYPES.map(({ name }) => name) as readonly XdsTypeName[]): XdsView {
+  const collections = new Map(types.map((type) => [type, Collection.empty(xdsType(type).typeUrl)]));
   return { collections, lookUps: new Set(), findings: [] };
 }

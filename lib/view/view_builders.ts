@@ -1,8 +1,8 @@
 /** The view builder and display name for each kind of client. */
 import type { ViewKind } from "./client_views.ts";
 import { dubboTranslator } from "./dubbo/translator.ts";
-import { envoyTranslator } from "./envoy/translator.ts";
-import { grpcTranslator } from "./grpc/translator.ts";
+import { envoyEndpointsTranslator, envoyTranslator } from "./envoy/translator.ts";
+import { grpcEndpointsTranslator, grpcTranslator } from "./grpc/translator.ts";
 import { createViewBuilder, type ViewBuilder } from "./view_builder.ts";
 
 /** Plural display names for use in messages. */
@@ -13,8 +13,13 @@ export const CLIENT_NAMES: Readonly<Record<ViewKind, string>> = {
 };
 
 /** Creates a view builder for each kind of client. */
-export const VIEW_BUILDERS: Readonly<Record<ViewKind, () => ViewBuilder>> = {
-  envoy: () => createViewBuilder(envoyTranslator),
-  grpc: () => createViewBuilder(grpcTranslator),
+export const VIEW_BUILDERS: Readonly<Record<ViewKind, (endpointsOnly?: boolean) => ViewBuilder>> = {
+  envoy: (endpointsOnly) =>
+    endpointsOnly
+      ? createViewBuilder(envoyEndpointsTranslator)
+      : createViewBuilder(envoyTranslator),
+  grpc: (endpointsOnly) =>
+    endpointsOnly ? createViewBuilder(grpcEndpointsTranslator) : createViewBuilder(grpcTranslator),
+  // A Dubbo application always requests its listener and routes too.
   dubbo: () => createViewBuilder(dubboTranslator),
 };

@@ -106,16 +106,18 @@ export class Assignments {
 
   /**
    * Returns the view of the latest publication for an assignment. Returns undefined before the
-   * first publication, and while the view is being built for the first time.
+   * first publication, and while the view is being built for the first time. With
+   * `endpointsOnly`, the view may lack the other xDS types.
    */
-  snapshotOf({ select, kind, place }: Assignment): Snapshot | undefined {
+  snapshotOf({ select, kind, place }: Assignment, endpointsOnly = false): Snapshot | undefined {
     if (this.#publication === undefined) return undefined;
     let views = this.#current.get(select);
     if (views === undefined) this.#current.set(select, views = new Map());
     const scope = place && this.#scopes.scopeOf(place);
     const key = scope === undefined ? kind : `${kind} ${scope.key}`;
     const known = views.get(key);
-    if (known !== undefined) return known;
+    const isEnough = endpointsOnly || kind === "istio" || known?.collections.has("Cluster");
+    if (known !== undefined && isEnough) return known;
     const selected = this.#views.of(select, this.#publication.snapshot, this);
     if (kind === "istio" || this.#clientViews === undefined) {
       views.set(key, selected);
@@ -126,7 +128,7 @@ export class Assignments {
       select,
       requested.set(key, scope === undefined ? [kind, select] : [kind, select, scope]),
     );
-    const { view, current } = this.#clientViews.of(kind, select, selected, scope);
+    const { view, current } = this.#clientViews.of(kind, select, selected, scope, endpointsOnly);
     if (current) views.set(key, view!);
     return view;
   }

@@ -6,6 +6,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import { shortTypeName } from "../../model/kind.ts";
 import type { ClientKind } from "../../model/settings.ts";
+import { xdsType } from "../../model/xds_type.ts";
 import type { Event, StreamMachine, SubscriptionStatus } from "../../protocol/stream.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Member } from "../../rollout/member.ts";
@@ -33,6 +34,8 @@ import type { WaveAssignments } from "./wave_assignments.ts";
 import type { Withholding } from "./withholding.ts";
 
 export type * from "./session_info.ts";
+
+const ENDPOINTS_TYPE_URL = xdsType("ClusterLoadAssignment").typeUrl;
 
 export interface SessionOptions<Request> {
   readonly key: number;
@@ -74,6 +77,8 @@ export class Session<Request> implements SessionInfo {
   #publication: Publication | undefined;
   #peer: PeerIntroduction | undefined;
   #firstType: string | undefined;
+  /** Whether every request so far was for endpoints. */
+  #endpointsOnly = true;
   #bytesSent = 0;
   #requests = 0;
   #onRequest: (() => void) | undefined;
@@ -199,7 +204,7 @@ export class Session<Request> implements SessionInfo {
       this.wave,
       this.#membership.shouldOmitParked(waves.of(this.wave).publication),
     );
-    const snapshot = assignments.snapshotOf(this.#assignment);
+    const snapshot = assignments.snapshotOf(this.#assignment, this.#endpointsOnly);
     if (snapshot === undefined) return;
     this.#publication = assignments.publication!;
     if (assignments.isCurrent(this.#assignment, snapshot)) {
@@ -276,15 +281,21 @@ export class Session<Request> implements SessionInfo {
     this.#attachment.wake();
   }
 
-  /** Assigns the peer on its first request, and again on the first request that has a node. */
+  /**
+   * Assigns the peer on its first request, and again on the first request that has a node. Its
+   * first request for more than endpoints may need a larger view.
+   */
   #identify(request: Request): void {
     const known = this.#peer;
     const { codec } = this.#options;
     this.#peer ??= codec.identify(request);
-    this.#firstType ??= codec.typeOf?.(request);
-    if (this.#rulesVersion !== undefined && this.#peer === known) return;
-    this.#assign();
-    this.retarget();
+    const type = codec.typeOf?.(request);
+    this.#firstType ??= type;
+    const widens = this.#endpointsOnly && type !== ENDPOINTS_TYPE_URL;
+    if (widens) this.#endpointsOnly = false;
+    const isNew = this.#rulesVersion === undefined || this.#peer !== known;
+    if (isNew) this.#assign();
+    if (isNew || widens) this.retarget();
   }
 
   #assign(): void {

@@ -29,20 +29,22 @@ export interface Clusters {
   readonly issues: readonly ClusterIssue[];
 }
 
-/** Builds the default cluster and the subset clusters of a port. */
+/** Builds the default cluster and the subset clusters of a port, or only their endpoints. */
 export function clustersOf(
   { service, traffic }: RoutedService,
   port: ServicePort,
   context: ViewContext,
+  endpointsOnly: boolean,
 ): Clusters {
   const parts: [string, Service["endpoints"]][] = [["", service.endpoints]];
   for (const [subset, labels] of traffic.subsets) {
     parts.push([subset, endpointsWith(service.endpoints, labels)]);
   }
+  const clusters: Resource[] = [];
   const assignments: Resource[] = [];
   const issues: ClusterIssue[] = [];
   const policies = traffic.policies?.get(service.hosts[0]!);
-  const clusters = parts.map(([subset, endpoints]) => {
+  for (const [subset, endpoints] of parts) {
     const name = clusterName(service.hosts[0]!, port.number, subset);
     const upstream = { service, port, policy: policyFor(policies, port.number, subset) };
     if (upstream.policy !== undefined) {
@@ -50,19 +52,20 @@ export function clustersOf(
     }
     const assigned = assignmentOf(service, port, endpoints, name);
     issues.push(...assigned.issues);
-    if (isPassthrough(upstream.policy)) return passthroughCluster(name, upstream, context);
-    if (service.resolution === "STATIC") {
+    const passthrough = isPassthrough(upstream.policy);
+    if (!passthrough && service.resolution === "STATIC") {
       assignments.push(viewResource(clusterLoadAssignmentCodec, name, assigned.assignment));
     }
-    if (service.resolution === "DNS_ROUND_ROBIN" && assigned.size > 1) {
+    if (!passthrough && service.resolution === "DNS_ROUND_ROBIN" && assigned.size > 1) {
       issues.push(FIRST_ENDPOINT_ONLY);
     }
-    return viewResource(clusterCodec, name, {
+    if (endpointsOnly) continue;
+    clusters.push(viewResource(clusterCodec, name, {
       name,
       ...common(upstream, context),
-      ...discovery(upstream, assigned),
-    });
-  });
+      ...(passthrough ? PASSTHROUGH : discovery(upstream, assigned)),
+    }));
+  }
   return { clusters, assignments, issues };
 }
 
@@ -71,15 +74,8 @@ const FIRST_ENDPOINT_ONLY: ClusterIssue = {
   message: "resolution DNS_ROUND_ROBIN uses only the first endpoint; use DNS for several",
 };
 
-/** Builds an original destination cluster for a DestinationRule that sets `PASSTHROUGH`. */
-function passthroughCluster(name: string, upstream: Upstream, context: ViewContext): Resource {
-  return viewResource(clusterCodec, name, {
-    name,
-    ...common(upstream, context),
-    type: "ORIGINAL_DST",
-    lbPolicy: "CLUSTER_PROVIDED",
-  });
-}
+/** The original destination cluster of a DestinationRule that sets `PASSTHROUGH`. */
+const PASSTHROUGH: Partially<Cluster> = { type: "ORIGINAL_DST", lbPolicy: "CLUSTER_PROVIDED" };
 
 function common(upstream: Upstream, { envoy }: ViewContext): Partially<Cluster> {
   const { service, policy } = upstream;

@@ -5,13 +5,14 @@
 import type { Resource } from "../../model/resource.ts";
 import type { Service, ServicePort } from "../../model/service.ts";
 import type { XdsTypeName } from "../../model/xds_type.ts";
-import type {
-  Assembled,
-  Contribution,
-  OwnedPart,
-  Part,
-  Translator,
-  ViewFinding,
+import {
+  type Assembled,
+  type Contribution,
+  endpointsTranslator,
+  type OwnedPart,
+  type Part,
+  type Translator,
+  type ViewFinding,
 } from "../translator.ts";
 import type { ServedService, Traffic, ViewContext } from "../served_service.ts";
 import { mayCarryHttp, protocolClass } from "../shared/names.ts";
@@ -39,9 +40,7 @@ class EnvoyTranslator implements Translator<EnvoyPart> {
   readonly #routes = new RouteAssembler();
 
   contribute(served: ServedService, context: ViewContext): Contribution<EnvoyPart> {
-    const builder = new EnvoyService(served, context);
-    if (!isHidden(served.service)) builder.add();
-    return builder.contribution();
+    return new EnvoyService(served, context, false).contribution();
   }
 
   assemble(
@@ -65,10 +64,15 @@ class EnvoyTranslator implements Translator<EnvoyPart> {
 
 export const envoyTranslator: Translator<EnvoyPart> = new EnvoyTranslator();
 
+export const envoyEndpointsTranslator: Translator<EnvoyPart> = endpointsTranslator(
+  (served, context) => new EnvoyService(served, context, true).contribution(),
+);
+
 /** Builds the contribution of one service, port by port. */
 class EnvoyService {
   readonly #served: ServedService;
   readonly #context: ViewContext;
+  readonly #endpointsOnly: boolean;
   readonly #traffic: Traffic;
   readonly #clusters: Resource[] = [];
   readonly #assignments: Resource[] = [];
@@ -78,8 +82,9 @@ class EnvoyService {
   /** Keyed by rule and message, so that a problem on several ports is reported once. */
   readonly #findings = new Map<string, ViewFinding>();
 
-  constructor(served: ServedService, context: ViewContext) {
+  constructor(served: ServedService, context: ViewContext, endpointsOnly: boolean) {
     this.#served = served;
+    this.#endpointsOnly = endpointsOnly;
     this.#context = context;
     const { traffic, refused } = servableTraffic(served.traffic);
     this.#traffic = traffic;
@@ -92,7 +97,7 @@ class EnvoyService {
   }
 
   /** Adds the supported ports of each of the service's destinations. */
-  add(): void {
+  #addPorts(): void {
     const all = destinations(this.#served.service)
       .map((service) => ({ ...service, ports: this.#servablePorts(service) }));
     const routesOnly = this.#served.routesOnly && { routesOnly: this.#served.routesOnly };
@@ -122,6 +127,7 @@ class EnvoyService {
 
   #addPort(routed: RoutedService, port: ServicePort, primary: boolean): void {
     if (routed.routesOnly === undefined) this.#addClusters(routed, port);
+    if (this.#endpointsOnly) return;
     const { parts, missing, unrouted = [] } = listenerParts(routed, port, primary);
     this.#missing.push(...missing);
     for (const host of unrouted) this.#reportUnrouted(host, port);
@@ -159,10 +165,10 @@ class EnvoyService {
   }
 
   #addClusters(routed: RoutedService, port: ServicePort): void {
-    const { clusters, assignments, issues: oddities } = clustersOf(routed, port, this.#context);
-    this.#clusters.push(...clusters);
-    this.#assignments.push(...assignments);
-    for (const { rule, message } of oddities) this.#report(rule, message);
+    const built = clustersOf(routed, port, this.#context, this.#endpointsOnly);
+    this.#clusters.push(...built.clusters);
+    this.#assignments.push(...built.assignments);
+    for (const { rule, message } of built.issues) this.#report(rule, message);
   }
 
   #reportUnrouted(host: string, { number }: ServicePort): void {
@@ -185,6 +191,7 @@ class EnvoyService {
   }
 
   contribution(): Contribution<EnvoyPart> {
+    if (!isHidden(this.#served.service)) this.#addPorts();
     return {
       resources: { Cluster: this.#clusters, ClusterLoadAssignment: this.#assignments },
       parts: this.#parts,

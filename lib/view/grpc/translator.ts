@@ -9,7 +9,12 @@
 import type { Addresses, Endpoint, Service, ServicePort } from "../../model/service.ts";
 import type { Resource } from "../../model/resource.ts";
 import { routeConfigurationCodec } from "../../wire/messages.ts";
-import type { Contribution, Part, Translator } from "../translator.ts";
+import {
+  type Contribution,
+  endpointsTranslator,
+  type Part,
+  type Translator,
+} from "../translator.ts";
 import type { ServedService } from "../served_service.ts";
 import { resolveDomains } from "../shared/domains.ts";
 import { isIpAddress, resolveEndpoints } from "../shared/resolve_endpoints.ts";
@@ -32,7 +37,7 @@ import { emptyClusterName, grpcRoutes, routesName, usesEmptyCluster } from "./ro
 
 export const grpcTranslator: Translator<GrpcListener> = {
   contribute(served, _context, addresses) {
-    return new GrpcService(served, addresses).contribution();
+    return new GrpcService(served, addresses, false).contribution();
   },
 
   assemble(_type, name, parts, { namespace }) {
@@ -46,10 +51,15 @@ export const grpcTranslator: Translator<GrpcListener> = {
   },
 };
 
+export const grpcEndpointsTranslator: Translator<GrpcListener> = endpointsTranslator(
+  (served, _context, addresses) => new GrpcService(served, addresses, true).contribution(),
+);
+
 /** Builds the contribution of one service. */
 class GrpcService {
   readonly #served: ServedService;
   readonly #addresses: Addresses;
+  readonly #endpointsOnly: boolean;
   readonly #clusters: Resource[] = [];
   readonly #endpoints: Resource[] = [];
   readonly #routes: Resource[] = [];
@@ -57,8 +67,9 @@ class GrpcService {
   readonly #lookUps = new Set<string>();
   readonly #findings: Findings;
 
-  constructor(served: ServedService, addresses: Addresses) {
+  constructor(served: ServedService, addresses: Addresses, endpointsOnly: boolean) {
     this.#served = served;
+    this.#endpointsOnly = endpointsOnly;
     this.#addresses = addresses;
     this.#findings = new Findings(served);
   }
@@ -87,7 +98,9 @@ class GrpcService {
     const others = destinationsByHost(traffic, own, (other) => destinations(dialable(other)));
     const only = routesOnly && { routesOnly };
     for (const destination of all) {
-      this.#parts.push(...listenerParts(destination, allPorts.filter(isDialable), fault));
+      if (!this.#endpointsOnly) {
+        this.#parts.push(...listenerParts(destination, allPorts.filter(isDialable), fault));
+      }
       for (const port of destination.ports) {
         this.#port({ service: destination, traffic, others, ...only }, port);
       }
@@ -96,18 +109,27 @@ class GrpcService {
 
   #port(routed: RoutedService, port: ServicePort): void {
     const { service, traffic } = routed;
-    const built = grpcRoutes(routed, port);
-    this.#findings.unsupported(built.unsupported);
-    this.#findings.missing(built.missing);
-    const name = routesName(service, port.number);
-    this.#routes.push(viewResource(routeConfigurationCodec, name, built.message));
-    if (usesEmptyCluster(built, service, port.number)) {
-      this.#edsCluster(emptyClusterName(service, port.number), []);
-    }
+    // A rule can lead to the empty cluster, which has endpoints too.
+    const hasRules = traffic.http.length + traffic.streams.length > 0;
+    if (hasRules || !this.#endpointsOnly) this.#route(routed, port);
     if (routed.routesOnly !== undefined) return;
     this.#cluster(service, port, "", service.endpoints);
     for (const [subset, labels] of traffic.subsets) {
       this.#cluster(service, port, subset, endpointsWith(service.endpoints, labels));
+    }
+  }
+
+  #route(routed: RoutedService, port: ServicePort): void {
+    const { service } = routed;
+    const built = grpcRoutes(routed, port);
+    this.#findings.unsupported(built.unsupported);
+    this.#findings.missing(built.missing);
+    if (!this.#endpointsOnly) {
+      const name = routesName(service, port.number);
+      this.#routes.push(viewResource(routeConfigurationCodec, name, built.message));
+    }
+    if (usesEmptyCluster(built, service, port.number)) {
+      this.#edsCluster(emptyClusterName(service, port.number), []);
     }
   }
 
@@ -126,7 +148,7 @@ class GrpcService {
     this.#findings.repeated(repeated);
     const [only, ...more] = groups.flatMap(({ endpoints }) => endpoints);
     if (only !== undefined && more.length === 0 && !only.draining && isDnsName(only)) {
-      this.#clusters.push(dnsCluster(name, only.place, policy));
+      if (!this.#endpointsOnly) this.#clusters.push(dnsCluster(name, only.place, policy));
       return;
     }
     const placement = groupEndpoints(
@@ -139,7 +161,7 @@ class GrpcService {
   }
 
   #edsCluster(name: string, groups: readonly EndpointGroup[], policy?: ClusterPolicy): void {
-    this.#clusters.push(edsCluster(name, policy));
+    if (!this.#endpointsOnly) this.#clusters.push(edsCluster(name, policy));
     this.#endpoints.push(grpcEndpoints(name, groups, hashHeader(policy) !== undefined));
   }
 }

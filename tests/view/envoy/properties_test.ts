@@ -5,6 +5,8 @@ import { XDS_TYPES } from "../../../lib/model/xds_type.ts";
 import type { Catalogue } from "../../../lib/view/served_service.ts";
 import type { XdsView } from "../../../lib/view/view_builder.ts";
 import type { Json, JsonObject } from "../../../lib/wire/proto_json.ts";
+import { NO_ADDRESSES } from "../../../lib/view/translator.ts";
+import { assertSameEndpoints } from "../endpoints_only.ts";
 import { resourcesOf, viewOf } from "./envoy_world.ts";
 import { catalogues } from "./random_catalogue.ts";
 import { runs } from "../../scale.ts";
@@ -60,6 +62,9 @@ const PROPERTIES: Record<string, (generated: Generated) => void> = {
       assertEquals(new Set(domains.map((d) => d.toLowerCase())).size, domains.length);
       assert(hosts.every((host) => (host["domains"] as readonly string[]).length > 0));
     }
+  },
+  "a view of only endpoints has the same ones": ({ catalogue }) => {
+    assertSameEndpoints("envoy", catalogue, NO_ADDRESSES);
   },
   "every referenced cluster exists": ({ resources }) => {
     const { CDS, LDS, RDS } = resources;

@@ -5,7 +5,9 @@ import type { Endpoint, Service, ServicePort } from "../../../lib/model/service.
 import type { HttpMatch, ValueMatch, WeightedTarget } from "../../../lib/view/served_service.ts";
 import type { ServedService, Traffic } from "../../../lib/view/served_service.ts";
 import type { ClusterLoadAssignment } from "../../../lib/wire/messages.ts";
-import { anEndpoint, aService, streams } from "../services.ts";
+import { assertSameEndpoints } from "../endpoints_only.ts";
+import { anEndpoint, aService, CONTEXT, streams } from "../services.ts";
+import { addressesOf } from "../world.ts";
 import { refusals } from "./refusals.ts";
 import { viewOfServices } from "./world.ts";
 import { runs } from "../../scale.ts";
@@ -142,6 +144,17 @@ Deno.test("grpc view: clients accept every resource for generated services", () 
   fc.assert(
     fc.property(neighbours, (all) => {
       assertEquals(refusals(viewOfServices(all, ADDRESSES)), []);
+    }),
+    runs(1000),
+  );
+});
+
+Deno.test("grpc view: a view of only endpoints has those of the full view", () => {
+  const addresses = addressesOf({ services: [], addresses: ADDRESSES });
+  fc.assert(
+    fc.property(neighbours, (all) => {
+      const services = new Map(all.map((one) => [one.key, one]));
+      assertSameEndpoints("grpc", { services, context: CONTEXT }, addresses);
     }),
     runs(1000),
   );
