@@ -214,6 +214,7 @@ services:
 #   settings: 10                   # SETTINGS frames per second
 #   pings: 20                      # PING frames per second
 #   emptyFrames: 200               # frames per second
+#   clientTime: 100ms              # per second and identity or address; then others go first
 #   continuations: 16              # frames per header block
 #   headers: 64KiB                 # per request
 #   types: 200                     # per stream

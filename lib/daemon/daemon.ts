@@ -2,6 +2,7 @@
  * Wires and runs the process. It starts from the store if the config files are unchanged or
  * invalid, and from the files otherwise, then follows changes to the files.
  */
+import { setImmediate } from "node:timers";
 import type { SinkStatus } from "../plugin/sink.ts";
 import { AdminListenError } from "../admin/http.ts";
 import { makeSeed } from "../config/worker/seed.ts";
@@ -11,6 +12,7 @@ import type { Settings } from "../model/settings.ts";
 import { monotonicClock, systemClock } from "../base/clock.ts";
 import type { Publisher } from "../publish/publisher.ts";
 import { type Publication, SnapshotCache } from "../snapshot/cache.ts";
+import { ClientScheduler } from "../net/listen/client_scheduler.ts";
 import { ConnectionLimiter } from "../net/listen/connection_limiter.ts";
 import { ListenError } from "../net/listen/listener.ts";
 import { Sender } from "../net/grpc/sender.ts";
@@ -104,13 +106,19 @@ export class Daemon implements AsyncDisposable {
     });
     this.#adminService = this.#makeAdminService();
     const { commands, metrics } = this.#adminService;
+    const telemetry = createTelemetry(log, metrics, this.#cache, commands);
     const shared = this.#shared = {
       log,
       folder: this.#folder,
       cache: this.#cache,
       commands,
-      telemetry: createTelemetry(log, metrics, this.#cache, commands),
+      telemetry,
       limiter: new ConnectionLimiter(),
+      scheduler: new ClientScheduler({
+        now: () => performance.now(),
+        nextTurn: setImmediate,
+        slowed: (client) => telemetry.listeners.limited?.("clientTime", client),
+      }),
       sender: new Sender({ now: () => performance.now() }),
       serving: new ServingState(),
       inbound: this.#inbound,
@@ -267,8 +275,9 @@ export class Daemon implements AsyncDisposable {
   /** Applies the settings at startup, including those that later need a restart to change. */
   async #apply(settings: Settings): Promise<void> {
     this.#applyLive(settings);
-    const { connections, stalled } = this.#bounds = boundsOf(settings.limits);
+    const { connections, clientTime, stalled } = this.#bounds = boundsOf(settings.limits);
     this.#shared.limiter.resize(connections);
+    this.#shared.scheduler.configure(clientTime);
     this.#shared.sender.cutAfter(stalled);
     await this.#discovery.open(settings);
     await this.#sources.open(settings);

@@ -4,6 +4,7 @@ import type { Settings } from "../model/settings.ts";
 import type { dialWith } from "../net/dial/dial_target.ts";
 import type { Sender } from "../net/grpc/sender.ts";
 import type { ServingState } from "../net/grpc/serving_state.ts";
+import type { ClientScheduler } from "../net/listen/client_scheduler.ts";
 import type { ConnectionLimiter } from "../net/listen/connection_limiter.ts";
 import type { DestinationSlot } from "../plugin/destination.ts";
 import type { SnapshotCache } from "../snapshot/cache.ts";
@@ -20,6 +21,8 @@ export interface SharedParts {
   readonly telemetry: Telemetry;
   /** Connection limit shared by the discovery and receiver ports. */
   readonly limiter: ConnectionLimiter;
+  /** Shares the thread among the clients of those ports. */
+  readonly scheduler: ClientScheduler;
   readonly sender: Sender;
   readonly serving: ServingState;
   readonly inbound: DestinationSlot;
@@ -30,8 +33,8 @@ export interface SharedParts {
 
 /** Returns the options that every kind of listener takes. */
 export function portOptions(
-  { folder, telemetry, log, limiter }: SharedParts,
+  { folder, telemetry, log, limiter, scheduler }: SharedParts,
   use: "listen" | "receive" | "admin",
 ) {
-  return { folder, hooks: telemetry.listeners, ports: logPorts(log, use), limiter };
+  return { folder, hooks: telemetry.listeners, ports: logPorts(log, use), limiter, scheduler };
 }

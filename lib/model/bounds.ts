@@ -14,6 +14,8 @@ export interface Bounds {
   readonly settings: number;
   readonly pings: number;
   readonly emptyFrames: number;
+  /** Milliseconds per second and client, over all its connections. 0 disables the limit. */
+  readonly clientTime: number;
   readonly continuations: number;
   readonly headers: number;
   readonly types: number;
@@ -38,6 +40,7 @@ export const DEFAULT_BOUNDS: Bounds = {
   settings: 10,
   pings: 20,
   emptyFrames: 200,
+  clientTime: 100,
   continuations: 16,
   headers: 65_536,
   types: 200,

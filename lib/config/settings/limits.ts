@@ -48,6 +48,12 @@ export const limitsSchema = mapping({
   settings: count("settings", "Maximum SETTINGS frames per second per connection."),
   pings: count("pings", "Maximum PING frames per second per connection."),
   emptyFrames: count("emptyFrames", "Maximum frames without payload per second per connection."),
+  clientTime: duration(
+    "Processing time per second for all connections of one identity or address. Beyond it, " +
+      "other clients go first. 0s disables the limit.",
+    "0",
+    "1s",
+  ).prefault(`${DEFAULT_BOUNDS.clientTime}ms`),
   continuations: count("continuations", "Maximum CONTINUATION frames per header block.", 16),
   headers: bytes("headers", "Maximum size of the headers of a request.", "1KiB", "64KiB"),
   types: count("types", "Maximum types or collections that one stream may subscribe to.", 10_000),

@@ -79,6 +79,7 @@ export class CallLimits {
   /** Whether a new stream may proceed to its handler. If not, it has been sent an error status. */
   admit(http2: ServerHttp2Stream, headers: IncomingHttpHeaders): boolean {
     clearTimeout(this.#firstStreamTimer);
+    this.#filter.share?.chargeStream();
     const refusal = this.#spend() ?? this.#checkStreamLimits(headers);
     if (refusal !== undefined) {
       this.#refuse(http2, refusal);
@@ -122,11 +123,13 @@ export class CallLimits {
   message(http2: ServerHttp2Stream, bytes: number): EndStatus | undefined {
     this.cancelFirstRequestDeadline(http2);
     this.#filter.charge(bytes);
+    this.#filter.share?.chargeMessage(bytes);
     return this.#spend();
   }
 
-  /** Exempts the last message from the request rate. */
+  /** Exempts the last message from the request rate and from its client's budget. */
   refund(): void {
+    this.#filter.share?.refundMessage();
     this.#requests.refund();
   }
 

@@ -5,7 +5,7 @@
  */
 import { constants, type ServerHttp2Stream } from "node:http2";
 import * as grpc from "@grpc/grpc-js";
-import type { Grant } from "../../model/access.ts";
+import { bearerName, type Grant } from "../../model/access.ts";
 import { type Bounds, boundsOf } from "../../model/bounds.ts";
 import { CallLimits, type CallLimitsOptions } from "./call_limits.ts";
 import { scheduleRelease } from "./release_timer.ts";
@@ -248,7 +248,12 @@ export class PushServer implements AsyncDisposable {
     if (this.#draining && !whileDraining) {
       stream.end({ code: "UNAVAILABLE", message: "shutting down" });
     } else if (this.#admit === undefined) opened(stream);
-    else void this.#admit(stream).then((grant) => openGranted(stream, grant, opened));
+    else {
+      void this.#admit(stream).then((grant) => {
+        if (grant?.bearer !== undefined) filter.share?.identify(bearerName(grant.bearer));
+        openGranted(stream, grant, opened);
+      });
+    }
   }
 }
 

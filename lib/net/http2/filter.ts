@@ -7,6 +7,7 @@ import { Duplex } from "node:stream";
 import { setImmediate } from "node:timers";
 import type { Socket } from "node:net";
 import { TokenBucket } from "../../base/token_bucket.ts";
+import type { ConnectionShare } from "../listen/connection_share.ts";
 import { DataWriter } from "./data_writer.ts";
 import { CLOSE_GRACE, ENHANCE_YOUR_CALM, goaway } from "./goaway.ts";
 import { type FrameLimits, type Side, type Violation, violation } from "./frame_rules.ts";
@@ -40,6 +41,8 @@ export interface Http2FilterOptions {
   readonly limits?: FrameLimits;
   /** Bytes per second allowed by {@link Http2Filter.charge}. Default: unlimited. */
   readonly inbound?: number | undefined;
+  /** Server only. Decides when input is processed. Default: on arrival. */
+  readonly share?: ConnectionShare | undefined;
   readonly identity?: PeerIdentity;
   /** The configured `listen` address that the peer connected to. */
   readonly listener?: string;
@@ -61,6 +64,8 @@ export class Http2Filter extends Duplex {
   readonly data: DataWriter | undefined;
   /** Byte counters of the streams on this connection. */
   readonly traffic: ConnectionTraffic;
+  /** Charges this connection's work to its client. Undefined on outbound connections. */
+  readonly share: ConnectionShare | undefined;
   readonly #socket: Socket;
   readonly #scanner: FrameScanner;
   readonly #now: () => number;
@@ -104,7 +109,14 @@ export class Http2Filter extends Duplex {
       for (const callback of this.#waiting.splice(0)) callback();
     });
     this.on("error", () => {}); // avoids an uncaught error; users listen for "close"
-    socket.on("data", (chunk: Uint8Array) => this.#receive(chunk));
+    this.share = options.share;
+    this.share?.attach((part) => this.#receive(part), () => {
+      if (this.readableLength < this.readableHighWaterMark) this._read();
+    });
+    socket.on("data", (chunk: Uint8Array) => {
+      if (this.share?.hold(chunk)) socket.pause();
+      else this.#receive(chunk);
+    });
     socket.on("end", () => this.#end());
     socket.on("drain", () => this.#socketDrained());
     socket.on("error", (error) => this.destroy(options.side === "client" ? error : undefined));
@@ -228,6 +240,7 @@ export class Http2Filter extends Duplex {
   }
 
   override _read(): void {
+    if (this.share?.holding) return;
     if (!this.#drained && !this.#goAwaySent && this.#pauseTimer === undefined) {
       this.#socket.resume();
     }
@@ -282,6 +295,7 @@ export class Http2Filter extends Duplex {
     }
     const { awaitsPreface: before, frames } = this.#scanner;
     const { pass, drain, violation: wrong } = this.#scanner.inbound(chunk, this.#activeAt);
+    this.share?.chargeInput(this.#scanner.frames - frames, chunk.length);
     if (wrong !== undefined) return this.#handleViolation(wrong);
     if (before && !this.#scanner.awaitsPreface) this.#hooks.preface?.(this);
     this.charge((this.#scanner.frames - frames) * FRAME_COST);
@@ -308,6 +322,7 @@ export class Http2Filter extends Duplex {
   }
 
   #end(): void {
+    this.share?.close(); // no input may follow the end
     if (!this.destroyed) this.push(null);
   }
 

@@ -11,10 +11,21 @@ import type {
 } from "./listen_options.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { DEFAULT_BOUNDS, type LimitName } from "../../model/bounds.ts";
+import { clientOfAddress, clientOfCertificate } from "./client_name.ts";
 import { ConnectionLimiter, type PortQuota } from "./connection_limiter.ts";
+import { ConnectionShare } from "./connection_share.ts";
 import { ENHANCE_YOUR_CALM, sendGoAway } from "../http2/goaway.ts";
 import { Http2Filter } from "../http2/filter.ts";
 import { ClientLeftError, HandshakeError } from "../tls/server_handshake.ts";
+
+/** A connection that holds a slot. */
+interface Accepted {
+  readonly socket: Socket;
+  readonly address: string;
+  readonly share: ConnectionShare | undefined;
+  /** Frees the slot before the socket closes. */
+  readonly release: () => void;
+}
 
 /** A connection that has not completed its handshake and preface. */
 interface Unfinished {
@@ -46,6 +57,8 @@ export class ConnectionAcceptor {
   readonly #options: ListenOptions;
   /** Oldest first. */
   readonly #unfinished = new Map<Socket, Unfinished>();
+  /** Connections that wait for their client's turn. They have no handshake slot or deadline yet. */
+  readonly #queued = new Set<Socket>();
   readonly #perAddress = new Map<string, number>();
   readonly #rejecting = new Set<Socket>();
   readonly #limiter: PortQuota;
@@ -63,7 +76,32 @@ export class ConnectionAcceptor {
     if (address === undefined) return void socket.destroy(); // already disconnected
     const full = this.#reserveSlot(address);
     if (full !== undefined) return this.#refuse(socket, full, address);
-    const release = this.#count(socket, address);
+    const { scheduler, secure } = this.#options;
+    const share = scheduler && new ConnectionShare(scheduler, clientOfAddress(address));
+    const accepted = { socket, address, share, release: this.#count(socket, address, share) };
+    if (share === undefined) return this.#startHandshake(accepted);
+    this.#queued.add(socket);
+    share.whenAdmitted({ tls: secure !== undefined }, () => {
+      this.#queued.delete(socket);
+      if (!socket.destroyed) this.#startHandshake(accepted);
+    });
+  }
+
+  /** Stops admitting connections and drops those that have not been handed over. */
+  close(): void {
+    this.#limiter.close();
+    for (const socket of [...this.#queued, ...this.#unfinished.keys(), ...this.#rejecting]) {
+      socket.destroy();
+    }
+  }
+
+  #startHandshake(accepted: Accepted): void {
+    const { socket, address, release } = accepted;
+    const { maxUnfinished = DEFAULT_BOUNDS.handshakes } = this.#options;
+    if (this.#unfinished.size >= maxUnfinished && !this.#evictUnfinished(address)) {
+      release();
+      return this.#refuse(socket, "unfinished", address);
+    }
     const { prefaceDeadline = DEFAULT_BOUNDS.handshakeTime, secure } = this.#options;
     const settled = () => {
       clearTimeout(timer);
@@ -80,7 +118,7 @@ export class ConnectionAcceptor {
     this.#unfinished.set(socket, { address, evict });
     if (secure === undefined) {
       socket.once("close", settled);
-      return this.#attachFilter({ socket }, address, settled);
+      return this.#attachFilter({ socket }, accepted, settled);
     }
     // A failed handshake closes the socket itself, so the result of `secure` settles the
     // connection.
@@ -88,7 +126,7 @@ export class ConnectionAcceptor {
       (secured) => {
         if (socket.destroyed) return void settled();
         socket.once("close", settled);
-        this.#attachFilter(secured, address, settled);
+        this.#attachFilter(secured, accepted, settled);
       },
       (error) => {
         if (error instanceof ClientLeftError) settled(); // a health probe, for example
@@ -100,23 +138,19 @@ export class ConnectionAcceptor {
     );
   }
 
-  /** Stops admitting connections and drops those that have not been handed over. */
-  close(): void {
-    this.#limiter.close();
-    for (const socket of [...this.#unfinished.keys(), ...this.#rejecting]) socket.destroy();
-  }
-
   #attachFilter(
     { socket, identity }: SecuredSocket,
-    address: string,
+    { address, share }: Accepted,
     settled: () => boolean,
   ): void {
     const { now, limits, inbound, hooks, name } = this.#options;
+    share?.identify(clientOfCertificate(identity));
     new Http2Filter(socket, {
       side: "server",
       sendsData: true,
       now,
       inbound,
+      share,
       ...(limits === undefined ? {} : { limits }),
       ...(identity === undefined ? {} : { identity }),
       ...(name === undefined ? {} : { listener: name }),
@@ -133,25 +167,19 @@ export class ConnectionAcceptor {
 
   /** Reserves a connection slot, or returns why none is available. */
   #reserveSlot(address: string): RefusalReason | undefined {
-    const {
-      maxUnfinished = DEFAULT_BOUNDS.handshakes,
-      maxPerAddress = DEFAULT_BOUNDS.connectionsPerAddress,
-    } = this.#options;
+    const { maxPerAddress = DEFAULT_BOUNDS.connectionsPerAddress } = this.#options;
     if ((this.#perAddress.get(address) ?? 0) >= maxPerAddress) return "address";
-    const share = Math.max(1, Math.ceil(maxUnfinished * ADDRESS_SHARE));
-    const full = this.#unfinished.size >= maxUnfinished;
-    if (full && !this.#evictUnfinished(address, share)) return "unfinished";
     if (this.#limiter.take()) return undefined;
-    return this.#evictUnfinished(address, share) && this.#limiter.take()
-      ? undefined
-      : "connections";
+    return this.#evictUnfinished(address) && this.#limiter.take() ? undefined : "connections";
   }
 
   /**
    * Evicts the oldest unfinished connection of the address with the most, if that address is over
    * its share and the new connection's address is under it. Returns whether a slot was freed.
    */
-  #evictUnfinished(address: string, share: number): boolean {
+  #evictUnfinished(address: string): boolean {
+    const { maxUnfinished = DEFAULT_BOUNDS.handshakes } = this.#options;
+    const share = Math.max(1, Math.ceil(maxUnfinished * ADDRESS_SHARE));
     const counts = new Map<string, number>();
     for (const { address } of this.#unfinished.values()) {
       counts.set(address, (counts.get(address) ?? 0) + 1);
@@ -163,12 +191,14 @@ export class ConnectionAcceptor {
   }
 
   /** Counts a connection until it closes or the returned function is called. */
-  #count(socket: Socket, address: string): () => void {
+  #count(socket: Socket, address: string, share: ConnectionShare | undefined): () => void {
     this.#perAddress.set(address, (this.#perAddress.get(address) ?? 0) + 1);
     let counted = true;
     const release = () => {
       if (!counted) return;
       counted = false;
+      share?.close();
+      this.#queued.delete(socket);
       this.#limiter.release();
       const left = this.#perAddress.get(address)! - 1;
       if (left > 0) this.#perAddress.set(address, left);

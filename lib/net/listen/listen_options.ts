@@ -3,6 +3,7 @@ import type { Socket } from "node:net";
 import type { LimitName } from "../../model/bounds.ts";
 import type { Http2Filter, PeerIdentity } from "../http2/filter.ts";
 import type { FrameLimits, Violation } from "../http2/frame_rules.ts";
+import type { ClientScheduler } from "./client_scheduler.ts";
 import type { ConnectionLimiter } from "./connection_limiter.ts";
 
 /** Receives established connections. Implemented by {@link PushServer}. */
@@ -59,6 +60,8 @@ export interface ListenOptions {
    * the process's open file limit is known and lower.
    */
   readonly limiter?: ConnectionLimiter;
+  /** Shares the thread among the clients of all ports. Default: input is processed on arrival. */
+  readonly scheduler?: ClientScheduler | undefined;
   /** Maximum connections per IP address, or Infinity for no limit. Default: 10,000. */
   readonly maxPerAddress?: number;
   readonly limits?: FrameLimits;

@@ -9,6 +9,7 @@ import { expandTlsFiles } from "../../config/settings/expand_files.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import { isLoopback } from "../../base/loopback.ts";
 import type { TlsFiles } from "../../model/settings.ts";
+import type { ClientScheduler } from "./client_scheduler.ts";
 import { ConnectionLimiter } from "./connection_limiter.ts";
 import {
   listen,
@@ -49,6 +50,8 @@ export interface ListenersOptions {
   readonly ports: PortObserver;
   /** The connection limit shared with other ports. Default: a separate limit for these ports. */
   readonly limiter?: ConnectionLimiter;
+  /** Shares the thread among the clients of all ports. Default: input is processed on arrival. */
+  readonly scheduler?: ClientScheduler;
   /** Per-connection limits. Default: the defaults of `limits`. */
   readonly bounds?: Partial<Bounds>;
   /** Retry interval for a port with unusable TLS files, in milliseconds. Default: 2 s. */
@@ -196,6 +199,7 @@ export class Listeners implements AsyncDisposable {
         ...portLimitsOf(boundsOf(this.#options.bounds)),
         name: address,
         limiter: this.#limiter,
+        scheduler: this.#options.scheduler,
         ...(secure === undefined ? {} : { secure: secure.secure }),
       });
       for (const exposure of exposures) ports.exposed(address, exposure);

@@ -1,0 +1,250 @@
+/**
+ * Shares the serving thread among clients, however many connections each has. Every client has a
+ * budget of processing time (`limits.clientTime`). Within it, input is processed as it arrives.
+ * Beyond it, input waits, and is processed in small parts while the thread has nothing else to do.
+ * Nothing is rejected, so many peers behind one address are as fast as the thread allows.
+ */
+import { DEFAULT_BOUNDS } from "../../model/bounds.ts";
+
+/** A budget holds this many milliseconds of its rate, and its debt is at most as large. */
+const BURST = 1000;
+
+/**
+ * Bytes processed per turn of the event loop for a client within its budget. The runtime reads all
+ * sockets before it decodes a message, so the cost of these bytes is charged only afterwards.
+ */
+const TURN_BYTES = 32_768;
+
+/** The smallest part of a client over its budget, in bytes. */
+const MIN_PART = 256;
+
+/** The thread is busy if a turn takes longer, in milliseconds. Parts are sized to fit this time. */
+const SHORT_TURN = 0.5;
+
+/** A thread that stays busy still processes one part in this many turns. */
+const MAX_BUSY_TURNS = 8;
+
+/** The bytes of a part that starting a connection uses up. */
+const START_BYTES = 1024;
+
+/**
+ * Input goes ahead of new connections, whose deadlines do not run yet. One connection still starts
+ * after this many pieces of input.
+ */
+const INPUTS_PER_START = 16;
+
+/** Maximum clients without a connection whose budgets are remembered. */
+const MAX_DEPARTED = 10_000;
+
+/** Minimum time between two reports of one client, in milliseconds. */
+const REPORT_INTERVAL = 10_000;
+
+/** A connection with input that waits for its client's turn. */
+export interface WaitingInput {
+  /** Processes up to `bytes`, and returns how many. Queues itself again if it has more. */
+  process(bytes: number): number;
+}
+
+export interface ClientSchedulerOptions {
+  /** Monotonic clock in milliseconds. */
+  readonly now: () => number;
+  /** Calls back in the next turn of the event loop, after I/O. */
+  readonly nextTurn: (callback: () => void) => void;
+  /** Called when a client over its budget waits while another is served. Must not throw. */
+  readonly slowed: (client: string) => void;
+}
+
+/** The state of one client. Its connections change only the two queues. */
+export class Client {
+  readonly name: string;
+  connections = 0;
+  /** The time at which the budget is full again. */
+  restoredAt = -Infinity;
+  reportedAt = -Infinity;
+  /** The bytes processed on arrival in the poll for I/O with the number `poll`. */
+  bytes = 0;
+  poll = 0;
+  /** The bytes to process per turn while the client is over its budget. */
+  part = MIN_PART;
+  inputsSinceStart = 0;
+  /** In the order of service. */
+  readonly inputs = new Set<WaitingInput>();
+  /** Functions that each start a new connection, oldest first. */
+  readonly starts = new Set<() => void>();
+
+  constructor(name: string) {
+    this.name = name;
+  }
+
+  get isWaiting(): boolean {
+    return this.inputs.size > 0 || this.starts.size > 0;
+  }
+}
+
+/** The budgets and queues of the clients of all ports. */
+export class ClientScheduler {
+  readonly #options: ClientSchedulerOptions;
+  readonly #connected = new Map<string, Client>();
+  /** Oldest first. Remembering them keeps a reconnect from restoring a budget. */
+  readonly #departed = new Map<string, Client>();
+  /** In the order of service. */
+  readonly #waiting = new Set<Client>();
+  /** The milliseconds in which a budget regains one millisecond, or 0 if there are no budgets. */
+  #recovery = 1000 / DEFAULT_BOUNDS.clientTime;
+  #poll = 0;
+  #isPolling = false;
+  #isScheduled = false;
+  #turnStartedAt = 0;
+  #busyTurns = 0;
+  /** The client that used all of its part in the last turn. */
+  #measured: Client | undefined;
+  /** The last client served within its budget since the last turn. */
+  #preferred: Client | undefined;
+
+  constructor(options: ClientSchedulerOptions) {
+    this.#options = options;
+  }
+
+  /** Number of clients in memory. */
+  get size(): number {
+    return this.#connected.size + this.#departed.size;
+  }
+
+  /** Sets every client's budget, in milliseconds per second. With 0, nothing ever waits. */
+  configure(clientTime: number): void {
+    this.#recovery = clientTime === 0 ? 0 : 1000 / clientTime;
+  }
+
+  /** Counts a connection of the named client, until {@link leave}. */
+  join(name: string): Client {
+    const client = this.#connected.get(name) ?? this.#departed.get(name) ?? new Client(name);
+    if (client.connections++ === 0) {
+      this.#departed.delete(name);
+      this.#connected.set(name, client);
+    }
+    return client;
+  }
+
+  /** Stops counting a connection. */
+  leave(client: Client): void {
+    if (--client.connections > 0) return;
+    this.#connected.delete(client.name);
+    this.#departed.set(client.name, client);
+    const now = this.#options.now();
+    for (const { name, restoredAt } of this.#departed.values()) {
+      if (restoredAt > now && this.#departed.size <= MAX_DEPARTED) break;
+      this.#departed.delete(name);
+    }
+  }
+
+  /** Takes milliseconds from a budget. Returns how many it took, since a debt is limited. */
+  charge(client: Client, cost: number): number {
+    if (this.#recovery === 0) return 0;
+    const now = this.#options.now();
+    const from = Math.max(client.restoredAt, now);
+    client.restoredAt = Math.min(from + cost * this.#recovery, now + 2 * BURST);
+    return (client.restoredAt - from) / this.#recovery;
+  }
+
+  /** Returns milliseconds to a budget. */
+  refund(client: Client, cost: number): void {
+    client.restoredAt -= cost * this.#recovery;
+  }
+
+  /** Whether the client may have this many bytes processed now. If so, they are counted. */
+  mayProceed(client: Client, bytes: number): boolean {
+    if (this.#recovery === 0) return true;
+    if (client.isWaiting || !this.#hasBudget(client)) return false;
+    if (!this.#isPolling) {
+      this.#isPolling = true;
+      this.#poll++;
+      void Promise.resolve().then(this.#endPoll);
+    }
+    if (client.poll !== this.#poll) client.bytes = 0;
+    client.poll = this.#poll;
+    if (client.bytes + bytes > TURN_BYTES) return false;
+    client.bytes += bytes;
+    this.#preferred = client;
+    return true;
+  }
+
+  /** Serves what was added to the client's `inputs` or `starts`, in later turns. */
+  wake(client: Client): void {
+    this.#waiting.add(client);
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#turnStartedAt = this.#options.now();
+    this.#preferred = undefined;
+    this.#options.nextTurn(this.#turn);
+  }
+
+  readonly #endPoll = (): void => {
+    this.#isPolling = false;
+  };
+
+  /** Serves every waiting client within its budget, and one of the others if there is time. */
+  readonly #turn = (): void => {
+    const now = this.#options.now();
+    const isBusy = now - this.#turnStartedAt > SHORT_TURN;
+    this.#turnStartedAt = now;
+    this.#resizePart(isBusy);
+    let next: Client | undefined;
+    for (const client of this.#waiting) {
+      if (this.#hasBudget(client)) this.#serve(this.#preferred = client, TURN_BYTES);
+      else next ??= client;
+      if (!client.isWaiting) this.#waiting.delete(client);
+    }
+    if (next !== undefined && (!isBusy || ++this.#busyTurns >= MAX_BUSY_TURNS)) {
+      this.#serveOverBudget(next, now);
+    }
+    this.#isScheduled = this.#waiting.size > 0;
+    if (this.#isScheduled) this.#options.nextTurn(this.#turn);
+  };
+
+  /** Uses the measured time, which includes responses and all else that the estimates miss. */
+  #resizePart(isBusy: boolean): void {
+    const client = this.#measured;
+    this.#measured = undefined;
+    if (client === undefined) return;
+    client.part = Math.max(MIN_PART, Math.min(TURN_BYTES, client.part * (isBusy ? 0.5 : 1.25))) | 0;
+  }
+
+  #serveOverBudget(client: Client, now: number): void {
+    const isContended = (this.#preferred ?? client) !== client || this.#waiting.size > 1;
+    this.#preferred = undefined;
+    this.#busyTurns = 0;
+    if (this.#serve(client, client.part)) this.#measured = client;
+    this.#waiting.delete(client);
+    if (client.isWaiting) this.#waiting.add(client);
+    if (!isContended || now - client.reportedAt < REPORT_INTERVAL) return;
+    client.reportedAt = now;
+    this.#options.slowed(client.name);
+  }
+
+  /** Lets the client's connections take turns. Returns whether they used all of `bytes`. */
+  #serve(client: Client, bytes: number): boolean {
+    const { inputs, starts } = client;
+    const queue = inputs.values();
+    while (bytes > 0 && client.isWaiting) {
+      const isStartDue = starts.size > 0 && client.inputsSinceStart >= INPUTS_PER_START;
+      const input = isStartDue ? undefined : queue.next().value;
+      if (input !== undefined) {
+        inputs.delete(input);
+        client.inputsSinceStart++;
+        bytes -= input.process(bytes);
+        continue;
+      }
+      const [start] = starts;
+      if (start === undefined) break;
+      starts.delete(start);
+      client.inputsSinceStart = 0;
+      bytes -= START_BYTES;
+      start();
+    }
+    return bytes <= 0;
+  }
+
+  #hasBudget({ restoredAt }: Client): boolean {
+    return restoredAt - this.#options.now() < BURST;
+  }
+}
