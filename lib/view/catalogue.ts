@@ -11,10 +11,12 @@ import { isVisibleTo } from "../model/audience.ts";
 import { canonicalJson } from "../base/canonical_json.ts";
 import type { Resource } from "../model/resource.ts";
 import { runToCompletion } from "../base/run_to_completion.ts";
+import { Relation } from "../base/relation.ts";
+import { SortedMap } from "../base/sorted_map.ts";
 import type { Service } from "../model/service.ts";
 import type { Settings } from "../model/settings.ts";
 import { type Snapshot } from "../snapshot/snapshot.ts";
-import { DestinationIndex, routeHosts } from "./rules/destination_index.ts";
+import { routeHosts } from "./rules/route_hosts.ts";
 import type {
   Catalogue,
   ExternalDestination,
@@ -27,10 +29,7 @@ import { hostGroups } from "./host_groups.ts";
 import { HostOwners } from "./host_owners.ts";
 import { onAllPorts } from "./service_of_entry.ts";
 import { readService } from "./read_service.ts";
-import {
-  hasDefaultHttpPort,
-  unmatchedVirtualServices,
-} from "./rules/unmatched_virtual_services.ts";
+import { UnmatchedVirtualServices } from "./rules/unmatched_virtual_services.ts";
 import { TrafficRules } from "./rules/traffic_rules.ts";
 import type { SidecarScope } from "./rules/sidecars.ts";
 import { changedManifests, changedNames } from "./changed_names.ts";
@@ -42,8 +41,8 @@ const ENTRIES = "ServiceEntry";
 /** Number of services processed between yields. */
 const YIELD_INTERVAL = 20;
 
-/** Placeholder key for all routes that have no service. No service has this key. */
-const UNMATCHED_KEY = "";
+/** Each changed wildcard is compared with every host. With more, all services are rebuilt. */
+const MAX_WILDCARDS = 100;
 
 /** A service and the resources it was read from. */
 interface CachedService {
@@ -59,19 +58,18 @@ export class CatalogueBuilder {
   readonly #owners: HostOwners;
   /** The groups of each service, cached until the service is stale. */
   readonly #groups = new Map<string, readonly HostGroup[]>();
-  /** The hosts that routes lead to. Tracked only with a scope, which they extend. */
-  #destinationHosts: ReadonlySet<string> = new Set();
   readonly #traffic: TrafficRules;
   readonly #workloads = new Workloads();
-  readonly #destinations = new DestinationIndex();
-  /** Keys of services with a workload selector. */
-  readonly #withSelector = new Set<string>();
-  /** Keys of services with HTTP on port 80. */
-  readonly #withHttpOn80 = new Set<string>();
-  /** Keys of the unmatched VirtualServices in the catalogue. */
-  #unmatchedKeys: ReadonlySet<string> = new Set();
+  /** From each key to the hosts outside it that it routes to. */
+  readonly #destinations = new Relation();
+  readonly #unmatched: UnmatchedVirtualServices;
   /** Keys that changed since the last catalogue. */
   readonly #stale = new Set<string>();
+  /** Keys of services whose selected endpoints changed, which does not affect their callers. */
+  readonly #reselected = new Set<string>();
+  /** Hosts whose rules, owners or ports changed since the last catalogue. */
+  readonly #changedHosts = new Set<string>();
+  #served = SortedMap.empty<ServedService>();
   readonly #scope: SidecarScope | undefined;
   #snapshot: Snapshot | undefined;
   #catalogue: Catalogue | undefined;
@@ -84,9 +82,10 @@ export class CatalogueBuilder {
       scope && {
         namespace: scope.client?.namespace,
         sees: scope.sees,
-        isDestination: (host) => this.#destinationHosts.has(host),
+        isDestination: (host) => this.#traffic.isDestination(host),
       },
     );
+    this.#unmatched = new UnmatchedVirtualServices(this.#traffic, this.#owners);
   }
 
   /**
@@ -96,16 +95,7 @@ export class CatalogueBuilder {
   *buildSteps(snapshot: Snapshot): Generator<void, Catalogue> {
     if (this.#snapshot === snapshot) return this.#catalogue!;
     const context = contextOf(snapshot.settings, this.#scope, this.#catalogue?.context);
-    const hosts = this.#traffic.update(snapshot.collections, context);
-    for (const host of hosts) this.#markHostStale(host);
-    if (hosts.length > 0) this.#stale.add(UNMATCHED_KEY);
-    if (hosts.length > 0 && this.#scope !== undefined) this.#updateDestinationHosts();
-    const namespaces = this.#workloads.update(snapshot);
-    for (const key of namespaces.size === 0 ? [] : this.#withSelector) {
-      if (namespaces.has(this.#services.get(key)!.service.namespace)) this.#stale.add(key);
-    }
-    // The host index cannot track overlaps between wildcard hosts and wildcard rules.
-    if (hosts.some((host) => host.includes("*"))) this.#markAllStale();
+    this.#updateRules(snapshot, context);
     let read = 0;
     // Re-read stale keys too: an abandoned build may have read a change that has since been
     // reverted.
@@ -113,9 +103,9 @@ export class CatalogueBuilder {
       this.#update(key, snapshot);
       if (++read % YIELD_INTERVAL === 0) yield;
     }
-    this.#propagateStale();
+    // Selectors come first, so that a first build finds their entries without a search.
+    yield* this.#workloads.updateSteps(snapshot, this.#reselected);
     const catalogue = this.#next(context);
-    this.#stale.clear();
     this.#snapshot = snapshot;
     return this.#catalogue = catalogue;
   }
@@ -125,58 +115,44 @@ export class CatalogueBuilder {
     return runToCompletion(this.buildSteps(snapshot));
   }
 
-  #next(context: ViewContext): Catalogue {
-    const before = this.#catalogue;
-    const stale = this.#stale;
-    if (before !== undefined && stale.size === 0 && before.context === context) return before;
-    for (const key of stale) this.#groups.delete(key);
-    const made = [...this.#unmatchedServices(context, before)];
-    for (const key of this.#services.keys()) {
-      const served = stale.has(key) ? this.#serve(key) : before?.services.get(key);
-      if (served !== undefined) made.push(served);
+  #updateRules({ collections }: Snapshot, context: ViewContext): void {
+    const { hosts, destinations } = this.#traffic.update(collections, context);
+    for (const host of [...hosts, ...destinations]) {
+      this.#markHostStale(host);
+      this.#changedHosts.add(host);
     }
-    made.sort((a, b) => (a.key < b.key ? -1 : 1));
-    return { services: new Map(made.map((served) => [served.key, served])), context };
+    const wildcards = new Set(hosts.filter((host) => host.startsWith("*")));
+    for (const wildcard of wildcards.size > MAX_WILDCARDS ? ["*"] : wildcards) {
+      for (const host of this.#owners.matching(wildcard)) this.#markHostStale(host);
+    }
   }
 
-  #updateDestinationHosts(): void {
-    const hosts = this.#traffic.destinationHosts();
-    for (const host of hosts.symmetricDifference(this.#destinationHosts)) this.#markHostStale(host);
-    this.#destinationHosts = hosts;
+  #next(context: ViewContext): Catalogue {
+    this.#propagateStale();
+    for (const key of this.#unmatched.update(this.#changedHosts, context)) this.#stale.add(key);
+    for (const key of this.#stale) this.#groups.delete(key);
+    const made = new Map<string, ServedService | undefined>();
+    for (const key of this.#stale.union(this.#reselected)) {
+      made.set(key, this.#services.has(key) ? this.#serve(key) : this.#serveRoutes(key));
+    }
+    for (const pending of [this.#stale, this.#reselected, this.#changedHosts]) pending.clear();
+    const services = this.#served = this.#served.with(made);
+    const before = this.#catalogue;
+    return before?.services === services && before.context === context
+      ? before
+      : { services, context };
   }
 
-  /** Returns route-only entries for hosts that have no service. Reuses unchanged entries. */
-  #unmatchedServices(
-    context: ViewContext,
-    before: Catalogue | undefined,
-  ): readonly ServedService[] {
-    const client = this.#scope?.client;
-    const served = unmatchedVirtualServices({
-      rules: this.#traffic,
-      services: {
-        hosts: () => this.#owners.hosts(),
-        portsOf: (host) =>
-          this.#owners.isCallable(host)
-            ? this.#owners.of(host).flatMap(({ ports }) => ports)
-            : undefined,
-        hasClusters: (host) => this.#owners.of(host).length > 0,
-        hasHttpOn80: this.#withHttpOn80.values().some((key) =>
-          this.#services.get(key)!.service.hosts.some((host) => this.#owners.isCallable(host))
-        ),
-      },
-      domain: context.domain,
-      ...(client?.namespace === undefined ? {} : { client: client.namespace }),
-    });
-    const keys = new Set(served.map(({ key }) => key));
-    for (const key of this.#unmatchedKeys) if (!keys.has(key)) this.#destinations.set(key, []);
-    this.#unmatchedKeys = keys;
-    return served.map(({ key, service, traffic }): ServedService => {
-      const hosts = routeHosts(traffic);
-      this.#destinations.set(key, hosts);
-      const one = { key, service, traffic: this.#link(traffic, hosts), routesOnly: true } as const;
-      const previous = before?.services.get(key);
-      return previous !== undefined && isDeepStrictEqual(previous, one) ? previous : one;
-    });
+  /** Returns the route-only entry of an unmatched VirtualService, if the key has one. */
+  #serveRoutes(key: string): ServedService | undefined {
+    const unmatched = this.#unmatched.get(key);
+    const hosts = unmatched === undefined ? [] : routeHosts(unmatched.traffic);
+    this.#destinations.set(key, hosts);
+    if (unmatched === undefined) return undefined;
+    const { service, traffic } = unmatched;
+    const one = { key, service, traffic: this.#link(traffic, hosts), routesOnly: true } as const;
+    const previous = this.#served.get(key);
+    return isDeepStrictEqual(previous, one) ? previous : one;
   }
 
   /** Returns undefined if the service serves none of its hosts. */
@@ -185,11 +161,10 @@ export class CatalogueBuilder {
     const outside = groups.map(outsideHosts);
     this.#destinations.set(key, [...new Set(outside.flat())]);
     if (groups.length === 0) return undefined;
-    const { namespace, workloadSelector } = groups[0]!.service;
-    const selected = workloadSelector && this.#workloads.select(namespace, workloadSelector);
+    const selected = this.#workloads.selectedBy(key);
     const served = groups.map(({ service, traffic, ...rest }, index): ServedService => ({
       key,
-      service: selected === undefined ? service : {
+      service: selected.length === 0 ? service : {
         ...service,
         endpoints: [
           ...service.endpoints,
@@ -226,7 +201,7 @@ export class CatalogueBuilder {
   }
 
   #markHostStale(host: string): void {
-    for (const key of this.#owners.declaring(host)) this.#stale.add(key);
+    for (const { key } of this.#owners.declaring(host)) this.#stale.add(key);
   }
 
   /** Marks every service that routes to a stale service as stale too. */
@@ -237,11 +212,7 @@ export class CatalogueBuilder {
   }
 
   #markCallersStale(host: string): void {
-    for (const key of this.#destinations.callersOf(host)) this.#stale.add(key);
-  }
-
-  #markAllStale(): void {
-    for (const key of this.#services.keys()) this.#stale.add(key);
+    for (const key of this.#destinations.keysOf(host)) this.#stale.add(key);
   }
 
   #update(key: string, snapshot: Snapshot): void {
@@ -254,11 +225,16 @@ export class CatalogueBuilder {
       previous?.entry === entry && previous?.record === record && previous?.manifest === manifest
     ) return;
     this.#forget(key);
-    const service = entry && readService(entry, record, manifest);
-    if (service === undefined || !this.#isExported(service)) return;
+    const read = entry && readService(entry, record, manifest);
+    const service = read && this.#isExported(read) ? read : undefined;
+    if (!haveSameClaims(previous?.service, service)) {
+      for (const one of [previous?.service, service]) {
+        for (const host of one?.hosts ?? []) this.#changedHosts.add(host);
+      }
+    }
+    if (service === undefined) return;
     this.#services.set(key, { entry: entry!, record, manifest, service });
-    if (service.workloadSelector !== undefined) this.#withSelector.add(key);
-    if (hasDefaultHttpPort(service)) this.#withHttpOn80.add(key);
+    this.#workloads.addService(key, service);
     this.#stale.add(key);
     this.#owners.add(key, service);
     for (const host of service.hosts) this.#markHostStale(host);
@@ -274,8 +250,7 @@ export class CatalogueBuilder {
     const previous = this.#services.get(key);
     if (previous === undefined) return;
     this.#services.delete(key);
-    this.#withSelector.delete(key);
-    this.#withHttpOn80.delete(key);
+    this.#workloads.removeService(key, previous.service);
     this.#destinations.set(key, []);
     this.#stale.add(key);
     this.#owners.remove(key, previous.service);
@@ -284,6 +259,15 @@ export class CatalogueBuilder {
       this.#markCallersStale(host);
     }
   }
+}
+
+/** Whether both versions of a service exist, and agree in all that decides who serves a host. */
+function haveSameClaims(one: Service | undefined, other: Service | undefined): boolean {
+  return one !== undefined && other !== undefined &&
+    isDeepStrictEqual(
+      [one.hosts, one.ports, one.exportTo],
+      [other.hosts, other.ports, other.exportTo],
+    );
 }
 
 /** Returns the destination hosts that the group does not serve, or not on all their ports. */

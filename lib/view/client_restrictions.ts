@@ -2,6 +2,8 @@
  * Works out which client namespaces and labels affect what a client sees. Clients that see the same
  * configuration map to the same identity, so that they share a view.
  */
+import { isDeepStrictEqual } from "node:util";
+import { Relation } from "../base/relation.ts";
 import { audienceOf } from "../model/audience.ts";
 import { fullHost } from "../model/full_host.ts";
 import { namespaceOf, type Resource } from "../model/resource.ts";
@@ -14,24 +16,15 @@ import {
   virtualServiceCodec,
 } from "../wire/messages.ts";
 import { WireError } from "../wire/wire_error.ts";
-import { type ClientWorkload, hasLabels } from "./client_workload.ts";
-import { wildcardsOf } from "./rules/host_rule_index.ts";
-import { namespacesWithOwnNames } from "./shared/domains.ts";
-
-type Labels = ClientWorkload["labels"];
+import { changedNames } from "./changed_names.ts";
+import type { ClientWorkload } from "./client_workload.ts";
+import { NamespaceClasses, type NamespaceRestriction } from "./namespace_classes.ts";
+import { type Labels, SelectorIndex } from "./selector_index.ts";
 
 /** The clients that an object applies to. */
-interface ClientRestriction {
-  /** Namespaces that the object is exported to, or `*` for all. */
-  readonly audience: "*" | readonly string[];
-  /** The `sourceNamespace` values in its matches. */
-  readonly sources: readonly string[];
+interface ClientRestriction extends NamespaceRestriction {
   /** Label selectors that it applies to clients. */
   readonly labels: readonly Labels[];
-  /** The host of a DestinationRule. The rule takes precedence for clients in its own namespace. */
-  readonly host?: string;
-  /** The hosts of a ServiceEntry. */
-  readonly hosts?: readonly string[];
 }
 
 type RestrictionParser = (resource: Resource, domain: string) => ClientRestriction;
@@ -47,19 +40,26 @@ const KINDS: Readonly<Record<string, RestrictionParser>> = {
  * report no namespace or labels.
  */
 export class ClientRestrictions {
-  readonly #objects = new Map<string, Map<string, ClientRestriction>>();
+  readonly #objects = new Map(
+    Object.keys(KINDS).map((kind) => [kind, new Map<string, ClientRestriction>()]),
+  );
   #domain = "";
   #collections: ReadonlyMap<string, Collection> = new Map();
   #parsed: ReadonlyMap<string, Collection> = new Map();
-  /** Maps each namespace to the representative of all namespaces that see the same objects. */
-  #representatives: ReadonlyMap<string, string> = new Map();
-  #labels: readonly Labels[] = [];
+  #classes = new NamespaceClasses("");
+  /** From each object to the {@link labelsKey} of its selectors. */
+  readonly #selectorKeys = new Relation();
+  readonly #selectors = new SelectorIndex<Labels>();
 
   /** Sets the current objects. `domain` is the cluster's service domain. */
   update(collections: ReadonlyMap<string, Collection>, domain: string): void {
     this.#collections = collections;
-    if (domain !== this.#domain) this.#parsed = new Map();
-    this.#domain = domain;
+    if (domain === this.#domain) return;
+    for (const [kind, objects] of this.#objects) {
+      for (const name of objects.keys()) this.#set(kind, name, undefined);
+    }
+    this.#parsed = new Map();
+    this.#classes = new NamespaceClasses(this.#domain = domain);
   }
 
   /**
@@ -68,12 +68,13 @@ export class ClientRestrictions {
    */
   normalize({ namespace, labels }: ClientWorkload): ClientWorkload | undefined {
     this.#update();
-    const matched = this.#labels.filter((wanted) => hasLabels({ labels }, wanted));
+    const matched = this.#selectors.matching(labels);
+    const representatives = this.#classes.representatives();
     const relevantLabels = Object.assign({}, ...matched) as Labels;
     // Once any object is restricted, the namespaces that no object names form a class of their own.
-    const place = namespace === undefined || this.#representatives.size === 0
+    const place = namespace === undefined || representatives.size === 0
       ? undefined
-      : this.#representatives.get(namespace) ?? OTHER_NAMESPACES;
+      : representatives.get(namespace) ?? OTHER_NAMESPACES;
     if (place === undefined && matched.length === 0) return undefined;
     return { ...(place === undefined ? {} : { namespace: place }), labels: relevantLabels };
   }
@@ -93,111 +94,40 @@ export class ClientRestrictions {
         }
       }
     }
-    for (const namespace of new Set(this.#representatives.values())) {
+    for (const namespace of [...new Set(this.#classes.representatives().values())].sort()) {
       yield { namespace, labels: {} };
     }
   }
 
   #update(): void {
-    let touched = false;
+    if (this.#parsed === this.#collections) return;
     for (const [kind, read] of Object.entries(KINDS)) {
       const now = this.#collections.get(kind);
-      const before = this.#parsed.get(kind);
-      if (now === undefined || now === before) continue;
-      const objects = before === undefined ? new Map() : this.#objects.get(kind)!;
-      this.#objects.set(kind, objects);
-      const { changed, removed } = before === undefined
-        ? { changed: now, removed: [] }
-        : now.diff(before);
-      for (const name of removed) objects.delete(name);
-      for (const resource of changed) objects.set(resource.name, read(resource, this.#domain));
-      touched = true;
-    }
-    this.#parsed = this.#collections;
-    if (touched) this.#reindex();
-  }
-
-  #reindex(): void {
-    const seen = new Map<string, string[]>();
-    const add = (namespace: string, what: string) => {
-      const list = seen.get(namespace);
-      if (list === undefined) seen.set(namespace, [what]);
-      else list.push(what);
-    };
-    const labels = new Map<string, Labels>();
-    const namespaces = this.#hostNamespaces();
-    for (const [kind, objects] of this.#objects) {
-      for (const [name, limit] of objects) {
-        const own = namespaceOf(name);
-        for (const namespace of limit.audience === "*" ? [] : limit.audience) {
-          add(namespace, `${kind} ${name}${namespace === own ? " own" : ""}`);
-        }
-        for (const namespace of limit.sources) add(namespace, `clients of ${namespace}`);
-        for (const one of limit.labels) labels.set(labelsKey(one), one);
-        if (limit.hosts?.some((host) => namespaces.isShared(host))) add(own, `clients of ${own}`);
-        if (limit.host !== undefined && namespaces.mayBeOutside(limit.host, own)) {
-          add(own, `${kind} ${name} own`);
-        }
+      for (const name of changedNames(now, this.#parsed.get(kind))) {
+        const resource = now?.get(name);
+        this.#set(kind, name, resource && read(resource, this.#domain));
       }
     }
-    const entries = this.#objects.get("ServiceEntry") ?? [];
-    for (const namespace of namespacesWithOwnNames(entries, this.#domain)) {
-      add(namespace, `clients of ${namespace}`);
-    }
-    this.#representatives = representatives(seen);
-    this.#labels = [...labels].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, one]) => one);
+    this.#parsed = this.#collections;
   }
 
-  #hostNamespaces(): HostNamespaces {
-    const namespaces = new HostNamespaces();
-    for (const [name, { hosts }] of this.#objects.get("ServiceEntry") ?? []) {
-      for (const host of hosts ?? []) namespaces.add(host, namespaceOf(name));
+  #set(kind: string, name: string, restriction: ClientRestriction | undefined): void {
+    const objects = this.#objects.get(kind)!;
+    if (isDeepStrictEqual(objects.get(name), restriction)) return;
+    if (restriction === undefined) objects.delete(name);
+    else objects.set(name, restriction);
+    this.#classes.set(kind, name, restriction);
+    const keys = restriction?.labels.map(labelsKey) ?? [];
+    for (const key of this.#selectorKeys.set(`${kind} ${name}`, keys)) {
+      const labels: Labels = Object.fromEntries(JSON.parse(key));
+      if (this.#selectorKeys.has(key)) this.#selectors.set(labels, labels);
+      else this.#selectors.delete(labels);
     }
-    return namespaces;
   }
 }
 
 /** Represents namespaces that no object names. They see only objects exported to all. */
 const OTHER_NAMESPACES = "";
-
-/** Maps each host to the namespaces that declare it. */
-class HostNamespaces {
-  readonly #byHost = new Map<string, Set<string>>();
-
-  add(host: string, namespace: string): void {
-    const namespaces = this.#byHost.get(host);
-    if (namespaces === undefined) this.#byHost.set(host, new Set([namespace]));
-    else namespaces.add(namespace);
-  }
-
-  /** Whether several namespaces declare the host, so that each one's clients get their own. */
-  isShared(host: string): boolean {
-    return this.#byHost.get(host)!.size > 1;
-  }
-
-  /** Whether the host, or a host that it overlaps, may belong to a different namespace. */
-  mayBeOutside(host: string, own: string): boolean {
-    if (host.includes("*")) return true;
-    return [host, ...wildcardsOf(host)].some((one) =>
-      this.#byHost.get(one)?.values().some((home) => home !== own)
-    );
-  }
-}
-
-/** Maps each namespace to the first namespace, by name, that sees the same objects. */
-function representatives(
-  seen: ReadonlyMap<string, readonly string[]>,
-): ReadonlyMap<string, string> {
-  const first = new Map<string, string>();
-  const texts = [...seen].map(([namespace, list]) =>
-    [namespace, [...new Set(list)].sort().join("\n")] as const
-  );
-  for (const [namespace, text] of texts) {
-    const other = first.get(text);
-    if (other === undefined || namespace < other) first.set(text, namespace);
-  }
-  return new Map(texts.map(([namespace, text]) => [namespace, first.get(text)!]));
-}
 
 /** Returns a canonical key for a label set. */
 function labelsKey(labels: Labels): string {

@@ -52,9 +52,10 @@ export class HostOwners {
     }
   }
 
-  /** Returns the hosts that the clients can call. */
-  hosts(): Iterable<string> {
-    return this.#byHost.keys().filter((host) => this.isCallable(host));
+  /** Returns the declared hosts that a wildcard matches. */
+  matching(wildcard: string): IteratorObject<string> {
+    const end = wildcard.slice(1);
+    return this.#byHost.keys().filter((host) => host.endsWith(end));
   }
 
   /** Whether the clients can call the host itself, and not only reach it through a route. */
@@ -64,9 +65,9 @@ export class HostOwners {
     );
   }
 
-  /** Returns the keys of all services that declare the host, whether or not they serve it. */
-  declaring(host: string): string[] {
-    return (this.#byHost.get(host) ?? []).map(({ key }) => key);
+  /** Returns all services that declare the host, whether or not they serve it. */
+  declaring(host: string): readonly HostOwner[] {
+    return this.#byHost.get(host) ?? [];
   }
 
   /** Returns the services that serve the host, sorted by key. No port number is in two of them. */

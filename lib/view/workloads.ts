@@ -1,54 +1,118 @@
-/** Indexes WorkloadEntries for services that have a workload selector. */
-import type { Resource } from "../model/resource.ts";
-import type { Endpoint } from "../model/service.ts";
+/** Matches WorkloadEntries with the services that select them, in time for what changed. */
+import { Multimap } from "../base/multimap.ts";
+import { namespaceOf, type Resource } from "../model/resource.ts";
+import type { Endpoint, Service } from "../model/service.ts";
 import { isMarkedUnhealthy } from "../model/workload_health.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { mcpResourceCodec, workloadEntryCodec } from "../wire/messages.ts";
 import { WireError } from "../wire/wire_error.ts";
 import { toEndpoint } from "./service_of_entry.ts";
 import { changedManifests, changedNames } from "./changed_names.ts";
+import { hasLabels } from "./client_workload.ts";
+import { type Labels, labelTexts, SelectorIndex } from "./selector_index.ts";
 import { isZeroWeighted, localManifest } from "./zero_weighted.ts";
-import { endpointsWith } from "./shared/served_parts.ts";
 
 const KIND = "WorkloadEntry";
 
-/** The WorkloadEntries of the latest snapshot. */
+/** Number of entries read between yields. */
+const YIELD_INTERVAL = 100;
+
+/** The services that have one selector, and what it selects. */
+interface Selection {
+  /** Service keys. */
+  readonly services: Set<string>;
+  /** Names of WorkloadEntries. */
+  readonly entries: Set<string>;
+}
+
+/** The WorkloadEntries of the latest snapshot, and the selectors of the services. */
 export class Workloads {
-  /** By namespace, then by name. */
-  readonly #byNamespace = new Map<string, Map<string, Endpoint>>();
+  /** By `namespace/name`. */
+  readonly #endpoints = new Map<string, Endpoint>();
+  /** The names of the entries, by each of their {@link labelKeys}. */
+  readonly #byLabel = new Multimap();
+  /** By namespace. */
+  readonly #selectors = new Map<string, SelectorIndex<Selection>>();
+  /** By service key. */
+  readonly #selections = new Map<string, Selection>();
+  /** Names of the entries that changed and have not been read yet. */
+  readonly #unread = new Set<string>();
   #snapshot: Snapshot | undefined;
 
-  /** Applies a snapshot. Returns the namespaces in which a WorkloadEntry changed. */
-  update(snapshot: Snapshot): ReadonlySet<string> {
-    const touched = new Set<string>();
-    for (const name of touchedNames(snapshot, this.#snapshot)) {
+  /**
+   * Applies a snapshot, and adds the keys of the services whose endpoints changed to `touched`. May
+   * be abandoned at any yield.
+   */
+  *updateSteps(snapshot: Snapshot, touched: Set<string>): Generator<void, void> {
+    for (const name of touchedNames(snapshot, this.#snapshot)) this.#unread.add(name);
+    this.#snapshot = snapshot;
+    let read = 0;
+    for (const name of this.#unread) {
       const resource = snapshot.collections.get(KIND)?.get(name);
       const isUsed = resource !== undefined && !isZeroWeighted(localManifest(KIND, name, snapshot));
       this.#set(name, isUsed ? endpointOf(resource) : undefined, touched);
+      this.#unread.delete(name);
+      if (++read % YIELD_INTERVAL === 0) yield;
     }
-    this.#snapshot = snapshot;
-    return touched;
   }
 
-  /**
-   * Returns the endpoints in the namespace that have all the labels, sorted by name. As in Istio,
-   * an empty selector matches nothing.
-   */
-  select(namespace: string, labels: Readonly<Record<string, string>>): Endpoint[] {
-    if (Object.keys(labels).length === 0) return [];
-    const all = [...this.#byNamespace.get(namespace) ?? []].sort(([a], [b]) => (a < b ? -1 : 1));
-    return endpointsWith(all.map(([, endpoint]) => endpoint), labels);
+  /** Starts to follow a service's selector. As in Istio, an empty selector matches nothing. */
+  addService(key: string, { namespace, workloadSelector: selector = {} }: Service): void {
+    if (Object.keys(selector).length === 0) return;
+    const selectors = this.#selectors.get(namespace) ?? new SelectorIndex<Selection>();
+    this.#selectors.set(namespace, selectors);
+    const selection = selectors.get(selector) ??
+      { services: new Set(), entries: this.#find(namespace, selector) };
+    selectors.set(selector, selection);
+    selection.services.add(key);
+    this.#selections.set(key, selection);
+  }
+
+  removeService(key: string, { namespace, workloadSelector }: Service): void {
+    const selection = this.#selections.get(key);
+    if (selection === undefined) return;
+    this.#selections.delete(key);
+    selection.services.delete(key);
+    if (selection.services.size > 0) return;
+    const selectors = this.#selectors.get(namespace)!;
+    selectors.delete(workloadSelector!);
+    if (selectors.isEmpty) this.#selectors.delete(namespace);
+  }
+
+  /** Returns the endpoints that a service selects, sorted by the names of their entries. */
+  selectedBy(key: string): Endpoint[] {
+    const names = this.#selections.get(key)?.entries ?? [];
+    return [...names].sort().map((name) => this.#endpoints.get(name)!);
+  }
+
+  /** Checks only the entries that have the selector's rarest label. */
+  #find(namespace: string, selector: Labels): Set<string> {
+    const candidates = labelKeys(namespace, selector).map((label) => this.#byLabel.get(label))
+      .reduce((fewest, names) => names.size < fewest.size ? names : fewest);
+    return new Set(
+      candidates.values().filter((name) => hasLabels(this.#endpoints.get(name)!, selector)),
+    );
   }
 
   #set(name: string, endpoint: Endpoint | undefined, touched: Set<string>): void {
-    const namespace = name.slice(0, name.indexOf("/"));
-    const here = this.#byNamespace.get(namespace) ?? new Map<string, Endpoint>();
-    if (endpoint === undefined) here.delete(name);
-    else here.set(name, endpoint);
-    if (here.size === 0) this.#byNamespace.delete(namespace);
-    else this.#byNamespace.set(namespace, here);
-    touched.add(namespace);
+    const namespace = namespaceOf(name);
+    const index = ({ labels }: Endpoint, change: "add" | "delete") => {
+      for (const label of labelKeys(namespace, labels)) this.#byLabel[change](label, name);
+      for (const { services, entries } of this.#selectors.get(namespace)?.matching(labels) ?? []) {
+        entries[change](name);
+        for (const key of services) touched.add(key);
+      }
+    };
+    const previous = this.#endpoints.get(name);
+    if (previous !== undefined) index(previous, "delete");
+    if (endpoint === undefined) return void this.#endpoints.delete(name);
+    this.#endpoints.set(name, endpoint);
+    index(endpoint, "add");
   }
+}
+
+function labelKeys(namespace: string, labels: Labels): string[] {
+  return labelTexts(labels).map((label) => `${namespace}/${label}`);
 }
 
 /** Returns the names of entries whose resource or manifest changed. */

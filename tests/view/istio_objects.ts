@@ -15,6 +15,7 @@ import type {
   Partially,
   ServiceEntry,
   VirtualService,
+  WorkloadEntry,
 } from "../../lib/wire/messages.ts";
 import { SETTINGS } from "../snapshot/snapshots.ts";
 import { decodeView, type GrpcView } from "./grpc/world.ts";
@@ -24,10 +25,22 @@ export interface Objects {
   readonly ServiceEntry?: Readonly<Record<string, Partially<ServiceEntry>>>;
   readonly VirtualService?: Readonly<Record<string, Partially<VirtualService>>>;
   readonly DestinationRule?: Readonly<Record<string, Partially<DestinationRule>>>;
-  readonly Sidecar?: Readonly<Record<string, { readonly egress: { hosts: string[] }[] }>>;
+  readonly WorkloadEntry?: Readonly<Record<string, Partially<WorkloadEntry>>>;
+  readonly Sidecar?: Readonly<Record<string, Sidecar>>;
 }
 
-const KINDS = ["ServiceEntry", "VirtualService", "DestinationRule", "Sidecar"] as const;
+interface Sidecar {
+  readonly egress: { hosts: string[] }[];
+  readonly workloadSelector?: { readonly labels: Readonly<Record<string, string>> };
+}
+
+const KINDS = [
+  "ServiceEntry",
+  "VirtualService",
+  "DestinationRule",
+  "WorkloadEntry",
+  "Sidecar",
+] as const;
 
 /** Returns a snapshot that shares unchanged resources with `before`. */
 export function snapshotOf(objects: Objects, before: Snapshot = emptySnapshot(SETTINGS)): Snapshot {

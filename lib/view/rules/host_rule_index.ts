@@ -47,6 +47,8 @@ export interface HostRuleIndexOptions<Content> {
   readonly distance: (rule: HostRule<Content>, from: RuleContext) => number;
   /** Whether distance is compared before host specificity rather than after it. */
   readonly distanceFirst: boolean;
+  /** Called for each changed object. `rule` is undefined if it is gone or not for the clients. */
+  readonly onChange?: (name: string, rule: HostRule<Content> | undefined) => void;
 }
 
 /** The objects of one kind, indexed by host. */
@@ -73,9 +75,8 @@ export class HostRuleIndex<Content> {
     if (collection === this.#collection && context === this.#context) return [];
     const hosts = new Set<string>();
     const fresh = this.#collection === undefined || context !== this.#context;
-    if (fresh) { for (const name of [...this.#byName.keys()]) this.#remove(name, hosts); }
     const { changed, removed } = fresh
-      ? { changed: [...collection], removed: [] }
+      ? { changed: [...collection], removed: [...this.#byName.keys()] }
       : collection.diff(this.#collection!);
     const touched = [...removed, ...changed.map(({ name }) => name)];
     const users = touched.flatMap((name) => [...this.#dependents.get(name) ?? []]);
@@ -85,20 +86,27 @@ export class HostRuleIndex<Content> {
       const resource = collection.get(name);
       const rule = resource && this.#options.parse(resource, context, find);
       if (rule !== undefined) this.#add(rule, hosts);
+      const isExported = rule !== undefined && this.#applies(rule, namespaceOf(name));
+      this.#options.onChange?.(name, isExported ? rule : undefined);
     }
     this.#collection = collection;
     this.#context = context;
     return [...hosts];
   }
 
-  /** Returns every host that an object applies to. */
-  hosts(): Iterable<string> {
-    return this.#byHost.keys();
+  /** Returns the names of all objects. */
+  names(): Iterable<string> {
+    return this.#byName.keys();
   }
 
-  /** Returns the objects that are exported to the clients. */
-  exported(): IteratorObject<HostRule<Content>> {
-    return this.#byName.values().filter((rule) => this.#applies(rule, namespaceOf(rule.name)));
+  /** Returns the names of the objects that list exactly this host. */
+  naming(host: string): string[] {
+    return this.#byHost.get(host)?.map(({ name }) => name) ?? [];
+  }
+
+  /** Returns the hosts that an object lists, or none if there is no such object. */
+  hostsOf(name: string): readonly string[] {
+    return this.#byName.get(name)?.hosts ?? [];
   }
 
   /**

@@ -2,6 +2,7 @@
 import { shortHostDomain } from "../../model/full_host.ts";
 import { namespaceOf } from "../../model/resource.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
+import { changedNames } from "../changed_names.ts";
 import type { ClientWorkload } from "../client_workload.ts";
 import { ClientRestrictions } from "../client_restrictions.ts";
 import { Sidecars, type SidecarScope } from "./sidecars.ts";
@@ -11,11 +12,11 @@ export class SidecarScopes {
   readonly #sidecars = new Sidecars();
   readonly #restrictions = new ClientRestrictions();
   #collections: Snapshot["collections"] = new Map();
-  /** The namespaces that have something for a Sidecar to import. Computed on first use. */
-  #occupied: ReadonlySet<string> | undefined;
+  /** For each namespace, how many objects a Sidecar can import from it. Updated on use. */
+  readonly #importable = new Map<string, number>();
+  #counted: Snapshot["collections"] = new Map();
 
   update({ collections, settings }: Pick<Snapshot, "collections" | "settings">): void {
-    if (collections !== this.#collections) this.#occupied = undefined;
     this.#collections = collections;
     this.#sidecars.update(collections.get("Sidecar"));
     this.#restrictions.update(collections, shortHostDomain(settings.defaults));
@@ -37,11 +38,16 @@ export class SidecarScopes {
   }
 
   #isEmpty(namespace: string): boolean {
-    this.#occupied ??= new Set(
-      ["ServiceEntry", "VirtualService"].flatMap((kind) =>
-        Array.from(this.#collections.get(kind) ?? [], ({ name }) => namespaceOf(name))
-      ),
-    );
-    return !this.#occupied.has(namespace);
+    for (const kind of ["ServiceEntry", "VirtualService"]) {
+      const [now, before] = [this.#collections.get(kind), this.#counted.get(kind)];
+      for (const name of changedNames(now, before)) {
+        const added = (now?.get(name) ? 1 : 0) - (before?.get(name) ? 1 : 0);
+        const count = (this.#importable.get(namespaceOf(name)) ?? 0) + added;
+        if (count === 0) this.#importable.delete(namespaceOf(name));
+        else this.#importable.set(namespaceOf(name), count);
+      }
+    }
+    this.#counted = this.#collections;
+    return !this.#importable.has(namespace);
   }
 }

@@ -8,7 +8,9 @@ import type { Collection } from "../../snapshot/collection.ts";
 import { mcpResourceCodec } from "../../wire/messages.ts";
 import { specCodec } from "../../wire/istio.ts";
 import { WireError } from "../../wire/wire_error.ts";
-import { type ClientWorkload, hasLabels } from "../client_workload.ts";
+import { changedNames } from "../changed_names.ts";
+import type { ClientWorkload } from "../client_workload.ts";
+import { type Labels, SelectorIndex } from "../selector_index.ts";
 import { covers } from "./virtual_routes.ts";
 
 /** The services and rules visible to a client. */
@@ -31,8 +33,8 @@ export const ROOT_NAMESPACE = "istio-system";
 
 interface Sidecar {
   readonly name: string;
-  /** If absent, the Sidecar applies to every client in its namespace. */
-  readonly labels?: Readonly<Record<string, string>>;
+  /** If empty, the Sidecar applies to every client in its namespace. */
+  readonly labels: Labels;
   /** The hosts of each egress listener. If empty, clients see everything. */
   readonly egress: readonly (readonly string[])[];
   /** The scope for clients in the Sidecar's own namespace. */
@@ -41,16 +43,34 @@ interface Sidecar {
 
 /** Indexes the Sidecars of the latest collection. */
 export class Sidecars {
-  /** The Sidecars of each namespace, sorted by name. */
-  #byNamespace = new Map<string, readonly Sidecar[]>();
+  readonly #byName = new Map<string, Sidecar>();
+  /** The Sidecars of each namespace and selector, sorted by name. */
+  readonly #byNamespace = new Map<string, SelectorIndex<readonly Sidecar[]>>();
   #collection: Collection | undefined;
 
   update(collection: Collection | undefined): void {
-    if (collection === this.#collection) return;
+    for (const name of changedNames(collection, this.#collection)) {
+      const before = this.#byName.get(name);
+      if (before !== undefined) this.#edit(before, (all) => all.filter((one) => one !== before));
+      this.#byName.delete(name);
+      const resource = collection?.get(name);
+      const sidecar = resource && sidecarOf(resource);
+      if (sidecar === undefined) continue;
+      this.#byName.set(name, sidecar);
+      this.#edit(sidecar, (all) => [...all, sidecar].sort(byName));
+    }
     this.#collection = collection;
-    const all = [...collection ?? []].flatMap((resource) => sidecarOf(resource) ?? []);
-    all.sort((a, b) => (a.name < b.name ? -1 : 1));
-    this.#byNamespace = Map.groupBy(all, ({ name }) => namespaceOf(name));
+  }
+
+  /** Changes the list of Sidecars that have the namespace and selector of this one. */
+  #edit({ name, labels }: Sidecar, change: (all: readonly Sidecar[]) => Sidecar[]): void {
+    const namespace = namespaceOf(name);
+    const here = this.#byNamespace.get(namespace) ?? new SelectorIndex<readonly Sidecar[]>();
+    const all = change(here.get(labels) ?? []);
+    if (all.length === 0) here.delete(labels);
+    else here.set(labels, all);
+    if (here.isEmpty) this.#byNamespace.delete(namespace);
+    else this.#byNamespace.set(namespace, here);
   }
 
   /**
@@ -63,16 +83,19 @@ export class Sidecars {
   ): SidecarScope | undefined {
     const { namespace } = client;
     if (namespace === undefined) return undefined;
-    const here = this.#byNamespace.get(namespace) ?? [];
-    const selected =
-      here.find((one) => one.labels !== undefined && hasLabels(client, one.labels)) ??
-        here.find((one) => one.labels === undefined);
+    const here = this.#byNamespace.get(namespace)?.matching(client.labels) ?? [];
+    const matching = here.map((all) => all[0]!).sort(byName);
+    const selected = matching.find(({ labels }) => Object.keys(labels).length > 0) ?? matching[0];
     if (selected !== undefined) return selected.reach;
-    const root = this.#byNamespace.get(ROOT_NAMESPACE)?.find((one) => one.labels === undefined);
+    const root = this.#byNamespace.get(ROOT_NAMESPACE)?.get({})?.[0];
     // `.` in the root namespace's Sidecar is the namespace of each client.
     const isRelative = root?.egress.some((hosts) => hosts.some((text) => /^~?\.\//.test(text)));
     return isRelative ? scopeOf(root!.egress, isEmpty?.(namespace) ? "" : namespace) : root?.reach;
   }
+}
+
+function byName(a: Sidecar, b: Sidecar): number {
+  return a.name < b.name ? -1 : 1;
 }
 
 /** Returns undefined if the bytes are not a Sidecar. */
@@ -85,7 +108,7 @@ function sidecarOf({ name, bytes }: Resource): Sidecar | undefined {
     const hosts = egress.map((listener) => listener.hosts);
     return {
       name,
-      ...(Object.keys(labels).length === 0 ? {} : { labels }),
+      labels,
       egress: hosts,
       reach: hosts.length === 0 ? undefined : scopeOf(hosts, namespaceOf(name)),
     };

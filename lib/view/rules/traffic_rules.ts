@@ -16,6 +16,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { canonicalJson } from "../../base/canonical_json.ts";
+import { Relation } from "../../base/relation.ts";
 import { namespaceOf } from "../../model/resource.ts";
 import { isVisibleTo } from "../../model/audience.ts";
 import type { Service } from "../../model/service.ts";
@@ -23,7 +24,7 @@ import type { Collection } from "../../snapshot/collection.ts";
 import type { TrafficPolicy } from "../../wire/messages.ts";
 import { mayCarryHttp } from "../shared/names.ts";
 import { type CombinedRoutes, combineRoutes } from "./combined_routes.ts";
-import { routeHosts } from "./destination_index.ts";
+import { routeHosts } from "./route_hosts.ts";
 import {
   type DestinationRuleContent,
   parseDestinationRule,
@@ -54,11 +55,22 @@ export interface RuleStatus {
 /** The hosts to find rules for. Without `ports`, HTTP is served on port 80. */
 type Subject = Pick<Service, "hosts" | "namespace"> & Partial<Pick<Service, "ports">>;
 
+/** What an update of the rules changed. */
+export interface RuleChanges {
+  /** The hosts whose rules changed, including wildcards. */
+  readonly hosts: readonly string[];
+  /** The hosts for which {@link TrafficRules.isDestination} may have changed. */
+  readonly destinations: readonly string[];
+}
+
 /** Indexes the traffic rules of the latest snapshot. */
 export class TrafficRules {
   readonly #routes: HostRuleIndex<VirtualRoutes>;
   readonly #destinations: HostRuleIndex<DestinationRuleContent>;
   readonly #client: string | undefined;
+  /** The hosts that each VirtualService leads to. Tracked only with a scope, which they extend. */
+  readonly #routeTargets = new Relation();
+  readonly #changedTargets: string[] = [];
 
   /** Without a scope, evaluates rules for clients that report no namespace or labels. */
   constructor(scope?: SidecarScope) {
@@ -72,6 +84,10 @@ export class TrafficRules {
       },
       distance: exportDistance,
       distanceFirst: false,
+      onChange: (name, rule) => {
+        const hosts = scope && rule ? routeHosts(rule.content) : [];
+        for (const host of this.#routeTargets.set(name, hosts)) this.#changedTargets.push(host);
+      },
     }, client?.namespace);
     this.#destinations = new HostRuleIndex<DestinationRuleContent>({
       parse: (resource, context) => parseDestinationRule(resource, context, client),
@@ -80,22 +96,23 @@ export class TrafficRules {
     }, client?.namespace);
   }
 
-  /** Applies the current collections. Returns the hosts whose rules changed. */
-  update(collections: ReadonlyMap<string, Collection>, context: ViewContext): string[] {
-    return [
+  /** Applies the current collections. */
+  update(collections: ReadonlyMap<string, Collection>, context: ViewContext): RuleChanges {
+    const hosts = [
       ...this.#routes.update(collections.get("VirtualService"), context),
       ...this.#destinations.update(collections.get("DestinationRule"), context),
     ];
+    return { hosts, destinations: this.#changedTargets.splice(0) };
   }
 
-  /** Returns the hosts of all VirtualServices, including wildcards. */
-  routedHosts(): Iterable<string> {
-    return this.#routes.hosts();
+  /** The VirtualServices, by name and by host. */
+  get virtualServices(): Pick<HostRuleIndex<unknown>, "names" | "naming" | "hostsOf"> {
+    return this.#routes;
   }
 
-  /** Returns the hosts that the clients' VirtualServices route or mirror to. */
-  destinationHosts(): Set<string> {
-    return new Set(this.#routes.exported().flatMap(({ content }) => routeHosts(content)));
+  /** Whether a VirtualService of the clients routes or mirrors to the host. Needs a scope. */
+  isDestination(host: string): boolean {
+    return this.#routeTargets.has(host);
   }
 
   /** Returns the objects that match a service's hosts. One that any host follows is `followed`. */
