@@ -18,3 +18,26 @@ export const HEARTBEAT_HEADER = "x-pinnace-heartbeat";
 
 /** Response header that tells a client why it gets no response yet. Printable ASCII. */
 export const WITHHELD_HEADER = "x-pinnace-withheld";
+
+/**
+ * The optional features that the sender of the header accepts, separated by commas. A server sends
+ * it in response to a client that does.
+ */
+export const FEATURES_HEADER = "x-pinnace-features";
+
+/** `gzip` is compressed messages, and `digest` is the short resume of `protocol/resume/`. */
+const FEATURES = ["gzip", "digest"] as const;
+
+/** The header of this release. */
+export const FEATURES_OFFER: Readonly<Record<string, string>> = {
+  [FEATURES_HEADER]: FEATURES.join(),
+};
+
+/** Whether a peer's request or response headers list a feature. */
+export function hasFeature(
+  headers: Readonly<Record<string, readonly unknown[]>> | undefined,
+  feature: (typeof FEATURES)[number],
+): boolean {
+  const values = headers?.[FEATURES_HEADER];
+  return values?.join().split(",").some((one) => one.trim() === feature) ?? false;
+}

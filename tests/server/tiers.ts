@@ -115,9 +115,9 @@ export class Downstream implements AsyncDisposable {
         clock: systemClock,
         random: () => 1, // Selects the shortest backoff.
         resolve: (host) => Promise.resolve([host]),
-        dial: (target, address, path, { signal }) =>
+        dial: (target, address, path, options) =>
           dialTarget(target, address, path, {
-            signal,
+            ...options,
             now,
             ...(ping === undefined ? {} : { ping }),
           }),

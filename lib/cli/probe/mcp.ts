@@ -37,6 +37,7 @@ export function mcpClient({ node, types, incremental }: ProbeOptions): ProbeClie
             kind: "other",
             message: "received a trigger response: the server expects a request first",
           };
+        case "buckets": // follows only a digest, which a probe never sends
         case "unasked":
           return { kind: "other", message: `received ${type}, which was not requested` };
         case "push": {

@@ -3,6 +3,8 @@ import * as grpc from "@grpc/grpc-js";
 import type { NetConnectOpts, Socket } from "node:net";
 import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
+import { hasFeature } from "../../model/stream_headers.ts";
+import { ENCODING_HEADER } from "../grpc/compressed_write.ts";
 import { type ClientTlsMaterial, explainTls, secureClient } from "../tls/client_tls.ts";
 import { connectThrough, type Proxy } from "./connect_proxy.ts";
 import { filteredCredentials } from "./credentials.ts";
@@ -29,7 +31,10 @@ export interface DialAddress {
 export type DialStage = "files" | "tcp" | "tunnel" | "tls";
 
 export interface DialOptions {
-  /** Request metadata. Binary values (keys ending in `-bin`) are base64. */
+  /**
+   * Request metadata. Binary values (keys ending in `-bin`) are base64. With `grpc-encoding: gzip`,
+   * messages are compressed once the server has listed that feature.
+   */
   readonly metadata: Readonly<Record<string, string>>;
   /** Cancels the attempt, or the stream once it is open. */
   readonly signal: AbortSignal;
@@ -219,6 +224,9 @@ class DialledCall {
     this.#keepAlive(filter);
     const wire = new ClientWire(this.#call, {
       isEnded: () => this.#ended,
+      compresses: () =>
+        this.#options.metadata[ENCODING_HEADER] === "gzip" &&
+        hasFeature(this.#stream?.responseHeaders, "gzip"),
       whenWritable: (callback) => filter.whenWritable(callback),
       close: (after) => this.#closeAfter(after),
     });

@@ -37,6 +37,8 @@ export interface DialTargetOptions {
   readonly ping?: Ping;
   /** Called when a stage is complete. Must not throw. */
   readonly onStage?: (stage: DialStage) => void;
+  /** Called when the response headers arrive. Must not throw. */
+  readonly onHeaders?: (headers: PushStream["metadata"]) => void;
 }
 
 /**
@@ -84,7 +86,7 @@ export type Dial = (
   target: DialTarget,
   address: { readonly host?: string },
   path: string,
-  options: { readonly signal: AbortSignal },
+  options: Pick<DialTargetOptions, "signal" | "onHeaders">,
 ) => Promise<PushStream>;
 
 /** Resolves a host name to all of its IP addresses. Rejects if there are none. May hang. */
@@ -97,9 +99,9 @@ export function resolveHost(host: string): Promise<readonly string[]> {
 
 /** Returns the production `Dial`, which reads the current `limits` on each attempt. */
 export function dialWith(limits: () => LimitSettings): Dial {
-  return (target, address, path, { signal }) =>
+  return (target, address, path, options) =>
     dialTarget(target, address, path, {
-      signal,
+      ...options,
       now: () => performance.now(),
       maxReceive: limits().message,
     });

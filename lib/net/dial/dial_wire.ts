@@ -1,8 +1,9 @@
 /** The `Wire` implementation for outbound streams. */
 import type * as grpc from "@grpc/grpc-js";
 import type { Message } from "../../wire/compose.ts";
+import { writeCompressed } from "../grpc/compressed_write.ts";
 import type { Wire } from "../grpc/piece_stream.ts";
-import { grpcWrites } from "../grpc/pieces.ts";
+import { grpcWrites, type WireMessage } from "../grpc/pieces.ts";
 import type { EndStatus } from "../grpc/push_stream.ts";
 
 /** Time for a channel to close gracefully, in milliseconds. */
@@ -11,6 +12,8 @@ export const CLOSE_TIMEOUT = 500;
 /** The operations that a wire needs from the owner of its call. */
 export interface CallControl {
   isEnded(): boolean;
+  /** Whether both sides have agreed on compressed messages by now. */
+  compresses(): boolean;
   /** Calls back when the connection can accept more data. */
   whenWritable(callback: () => void): void;
   /** Closes the call and its channel after `after` milliseconds. */
@@ -32,6 +35,11 @@ export class ClientWire implements Wire {
   }
 
   write(message: Message, taken: (bytes: number) => void, lost: () => void): void {
+    if (!this.#control.compresses()) return this.#send(message, taken, lost);
+    writeCompressed(message, (short, taken) => this.#send(short, taken, lost), taken, lost);
+  }
+
+  #send(message: WireMessage, taken: (bytes: number) => void, lost: () => void): void {
     const pieces = grpcWrites(message);
     const step = () => {
       const { value: piece } = pieces.next();

@@ -2,8 +2,8 @@
  * A grpc-js client with three patches to its private internals (1.14.7). A test fails if they change.
  *
  * Calls write raw bytes, so that a message can be written in pieces. grpc-js frames each message in
- * the last filter of its channel (`internalChannel.filterStackFactory`), so that filter is made a
- * no-op.
+ * the last filter of its channel (`internalChannel.filterStackFactory`), so that filter is made to
+ * leave messages and `grpc-encoding` as they are. It also decompresses, which `inflate.ts` replaces.
  *
  * The caller opens the connections, so that an unanswered attempt can be cancelled. grpc-js
  * connects in `tcpConnect` of each subchannel's connector, and waits there for the system timeout
@@ -12,12 +12,19 @@
  * The caller can read the HTTP status. grpc-js omits it from its error if the runtime delivers the
  * body of a response before its headers.
  */
+import type { Buffer } from "node:buffer";
 import type { NetConnectOpts, Socket } from "node:net";
 import * as grpc from "@grpc/grpc-js";
+import { ENCODING_HEADER } from "../grpc/compressed_write.ts";
 import { GrpcInternalsError } from "../grpc/hooked_server.ts";
+import { GRPC_PREFIX_LENGTH } from "../grpc/pieces.ts";
 
 interface Filter {
   sendMessage(message: Promise<unknown>): Promise<unknown>;
+  sendMetadata(metadata: Promise<grpc.Metadata>): Promise<grpc.Metadata>;
+  /** The message includes the gRPC prefix. */
+  receiveMessage(message: Promise<Buffer>): Promise<Buffer>;
+  readonly maxReceiveMessageLength: number;
 }
 
 interface FilterFactory {
@@ -82,7 +89,27 @@ function writeUnframed({ internalChannel }: Internals): void {
     throw new GrpcInternalsError("grpc-js does not frame messages as expected");
   }
   const create = factories[0]!.createFilter.bind(factories[0]);
-  factories[0]!.createFilter = () => Object.assign(create(), { sendMessage: passThrough });
+  factories[0]!.createFilter = () => patchFilter(create());
+}
+
+function patchFilter(filter: Filter): Filter {
+  const sendMetadata = filter.sendMetadata.bind(filter);
+  filter.sendMessage = (message) => message;
+  filter.sendMetadata = async (metadata) => {
+    const [encoding] = (await metadata).get(ENCODING_HEADER);
+    const headers = await sendMetadata(metadata);
+    if (encoding !== undefined) headers.set(ENCODING_HEADER, encoding);
+    return headers;
+  };
+  // The response headers are not consulted, because the runtime may deliver a message before them.
+  filter.receiveMessage = async (message) => {
+    const framed = await message;
+    const bytes = framed.subarray(GRPC_PREFIX_LENGTH);
+    if (framed[0] !== 1) return bytes;
+    const { inflate } = await import("../grpc/inflate.ts");
+    return await inflate(bytes, filter.maxReceiveMessageLength, () => false);
+  };
+  return filter;
 }
 
 function patchSubchannels(
@@ -110,8 +137,4 @@ function patchSubchannels(
     };
     return subchannel;
   };
-}
-
-function passThrough(message: Promise<unknown>): Promise<unknown> {
-  return message;
 }

@@ -15,15 +15,19 @@ const DIRECT_WRITE_SIZE = 16_384;
 /** Length of the gRPC message prefix (compression flag and length), in bytes. */
 export const GRPC_PREFIX_LENGTH = 5;
 
+/** A message as it is framed. */
+export type WireMessage = Message & { readonly compressed?: boolean };
+
 /** Returns the gRPC prefix for a message. */
-export function grpcPrefix({ length }: Message): Uint8Array {
+export function grpcPrefix({ length, compressed }: WireMessage): Uint8Array {
   const prefix = new Uint8Array(GRPC_PREFIX_LENGTH);
+  if (compressed === true) prefix[0] = 1;
   writeUint32(length, prefix, 1);
   return prefix;
 }
 
 /** Yields a message with its gRPC prefix, in writes of at most {@link MAX_WRITE_SIZE} bytes. */
-export function* grpcWrites(message: Message): Generator<Uint8Array, void> {
+export function* grpcWrites(message: WireMessage): Generator<Uint8Array, void> {
   let small: Uint8Array[] = [grpcPrefix(message)];
   let size = GRPC_PREFIX_LENGTH;
   for (const piece of message.pieces) {

@@ -1,12 +1,15 @@
 /** The `Wire` implementation for inbound streams. */
+import type { Buffer } from "node:buffer";
 import { constants, type ServerHttp2Stream } from "node:http2";
-import * as grpc from "@grpc/grpc-js";
+import type * as grpc from "@grpc/grpc-js";
+import { FEATURES_HEADER, FEATURES_OFFER, hasFeature } from "../../model/stream_headers.ts";
 import type { Message } from "../../wire/compose.ts";
 import type { CallLimits } from "./call_limits.ts";
 import type { Http2Filter } from "../http2/filter.ts";
+import { ENCODING_HEADER, writeCompressed } from "./compressed_write.ts";
 import { sanitizeStatusMessage, writeMetadata } from "./grpc_bytes.ts";
 import type { Wire } from "./piece_stream.ts";
-import { GRPC_PREFIX_LENGTH, grpcPrefix } from "./pieces.ts";
+import { GRPC_PREFIX_LENGTH, grpcPrefix, type WireMessage } from "./pieces.ts";
 import { type EndStatus, STATUS_CODES } from "./push_stream.ts";
 
 /** A grpc-js call with raw messages. */
@@ -21,12 +24,19 @@ export class ServerWire implements Wire {
   readonly #http2: ServerHttp2Stream;
   readonly #filter: Http2Filter;
   readonly #limits: CallLimits;
+  /** Most gRPC clients accept gzip, but only one that asks for it is worth the CPU time. */
+  readonly #compresses: boolean;
 
   constructor(call: Call, http2: ServerHttp2Stream, filter: Http2Filter, limits: CallLimits) {
     this.#call = call;
     this.#http2 = http2;
     this.#filter = filter;
     this.#limits = limits;
+    this.#compresses = hasFeature(
+      { [FEATURES_HEADER]: call.metadata.get(FEATURES_HEADER) },
+      "gzip",
+    );
+    replaceInflate(call);
   }
 
   get writable(): boolean {
@@ -34,8 +44,18 @@ export class ServerWire implements Wire {
     return !destroyed && !closed && !writableEnded;
   }
 
-  write(message: Message, taken: (bytes: number) => void): void {
-    if (!this.#http2.headersSent) this.#call.sendMetadata(new grpc.Metadata());
+  write(message: Message, taken: (bytes: number) => void, lost: () => void): void {
+    if (!this.#http2.headersSent) this.sendHeaders({});
+    if (!this.#compresses) return this.#send(message, taken);
+    writeCompressed(
+      message,
+      (short, taken) => this.writable ? this.#send(short, taken) : lost(),
+      taken,
+      lost,
+    );
+  }
+
+  #send(message: WireMessage, taken: (bytes: number) => void): void {
     const pieces = [grpcPrefix(message), ...message.pieces];
     this.#filter.data!.send(this.#http2.id!, {
       pieces,
@@ -45,7 +65,12 @@ export class ServerWire implements Wire {
   }
 
   sendHeaders(headers: Readonly<Record<string, string>>): void {
-    this.#call.sendMetadata(writeMetadata(headers));
+    const isOffered = this.#call.metadata.get(FEATURES_HEADER).length > 0;
+    this.#call.sendMetadata(writeMetadata({
+      ...headers,
+      ...(isOffered && FEATURES_OFFER),
+      ...(this.#compresses && { [ENCODING_HEADER]: "gzip" }),
+    }));
   }
 
   receive(request: (bytes: Uint8Array) => void): void {
@@ -86,4 +111,26 @@ export class ServerWire implements Wire {
     if (this.#filter.blocked) this.#filter.destroy();
     else if (!this.#http2.destroyed) this.#http2.close(constants.NGHTTP2_ENHANCE_YOUR_CALM);
   }
+}
+
+/** Private members of the call in grpc-js 1.14.7. A test fails if they change. */
+interface CallInternals {
+  readonly incomingEncoding: string;
+  readonly maxReceiveMessageSize: number;
+  readonly cancelNotified: boolean;
+  /** `framed` includes the gRPC prefix. */
+  decompressMessage(framed: Buffer, encoding: string): Buffer | Promise<Buffer>;
+}
+
+/** Makes a call that may receive compressed messages use `inflate.ts`. */
+function replaceInflate(call: Call): void {
+  const { call: internals } = call as unknown as { readonly call: CallInternals };
+  if (internals.incomingEncoding !== "gzip" && internals.incomingEncoding !== "deflate") return;
+  internals.decompressMessage = (framed, encoding) => {
+    const bytes = framed.subarray(GRPC_PREFIX_LENGTH);
+    if (encoding === "identity") return bytes;
+    return import("./inflate.ts").then(({ inflate }) =>
+      inflate(bytes, internals.maxReceiveMessageSize, () => internals.cancelNotified)
+    );
+  };
 }

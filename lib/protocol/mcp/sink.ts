@@ -10,6 +10,7 @@ import { isTrigger } from "../../model/kind.ts";
 import type { RequestResources, Status } from "../../wire/messages.ts";
 import { STREAM_LIMITS } from "../limits.ts";
 import { quote } from "../quote.ts";
+import { digestOf, listDifferences, type Versions } from "../resume/digest.ts";
 import { isRetained } from "../retained.ts";
 import { type SinkPush, type SinkWatchStatus, Watch } from "./sink_watch.ts";
 import type { StreamErrorCode } from "../stream.ts";
@@ -30,6 +31,8 @@ export interface McpSinkOptions {
    * with stored resources asks for a full push. Default: true.
    */
   readonly resumes?: boolean;
+  /** Whether the source also accepts a digest of those versions. Default: false. */
+  readonly digests?: boolean;
   /**
    * Whether to request one collection at a time, for sources that end the stream on an unsupported
    * collection. Default: false.
@@ -46,6 +49,8 @@ export type SinkReceived =
    * queued.
    */
   | { readonly kind: "trigger" }
+  /** The source asks for the versions behind a digest. The reply is queued. */
+  | { readonly kind: "buckets" }
   /** A push. The caller must call {@link McpSinkMachine.settle}. */
   | { readonly kind: "push"; readonly collection: string }
   /**
@@ -125,6 +130,7 @@ export class McpSinkMachine {
     }
     const watch = this.#watches.get(collection);
     if (watch === undefined) return this.#decline(collection, nonce);
+    if (this.#answerBuckets(watch, head)) return { kind: "buckets" };
     const unexpectedDelta = watch.needsFullPush && head.incremental;
     if (!watch.receive(head, at)) {
       const message = `${quote(collection)}: too many pushes sent without waiting for an ACK`;
@@ -195,7 +201,7 @@ export class McpSinkMachine {
   }
 
   #subscribe(watch: Watch): RequestResources {
-    const { incremental, initial, resumes = true, cautious = false } = this.#options;
+    const { incremental, initial, resumes = true, digests, cautious = false } = this.#options;
     const { collection } = watch;
     watch.requested = true;
     if (cautious || this.#retried.delete(watch)) {
@@ -207,8 +213,23 @@ export class McpSinkMachine {
     if (Object.keys(versions).length === 0) return this.#request(collection, { incremental });
     // Stored resources may have been deleted at the source, and a diff from empty would not show
     // it.
-    if (!resumes || encodedSize(versions) > MAX_INITIAL_BYTES) return this.#subscribeFull(watch);
-    return this.#request(collection, { incremental, initialResourceVersions: versions });
+    if (!resumes) return this.#subscribeFull(watch);
+    watch.sentDigest = digests === true;
+    return this.#resume(watch, digests ? digestOf(versions) : versions);
+  }
+
+  /** Queues the reply and returns true if the source has answered a digest with its buckets. */
+  #answerBuckets(watch: Watch, { version }: SinkPush): boolean {
+    if (!watch.sentDigest) return false;
+    watch.sentDigest = false;
+    const versions = listDifferences(() => this.#options.initial(watch.collection), version);
+    if (versions !== undefined) this.#replies.push({ answer: this.#resume(watch, versions) });
+    return versions !== undefined;
+  }
+
+  #resume(watch: Watch, initialResourceVersions: Versions): RequestResources {
+    if (encodedSize(initialResourceVersions) > MAX_INITIAL_BYTES) return this.#subscribeFull(watch);
+    return this.#request(watch.collection, { incremental: true, initialResourceVersions });
   }
 
   #subscribeFull(watch: Watch): RequestResources {

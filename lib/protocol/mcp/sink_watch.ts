@@ -53,6 +53,8 @@ export class Watch {
   requested = false;
   /** Whether a requested full push is pending. Incremental pushes are unusable until then. */
   needsFullPush = false;
+  /** Whether the request had a digest that the source has not answered yet. */
+  sentDigest = false;
   /** Unanswered pushes, in arrival order. */
   readonly #waiting: PendingPush[] = [];
   /** The number of queued replies not yet written. */

@@ -157,6 +157,12 @@ export class AdsClientMachine {
     subscription.names = names;
   }
 
+  /** Repeats the first request of a type, with the `initial` versions of that moment. */
+  reopen(typeUrl: string): void {
+    const subscription = this.#subscriptions.get(typeUrl);
+    if (subscription !== undefined) subscription.asked = false;
+  }
+
   /** Returns the next due request and marks it sent. ACKs and NACKs precede new subscriptions. */
   next(): AdsRequest | undefined {
     const reply = this.#replies.shift();

@@ -1,5 +1,7 @@
 /** Registers the ADS and MCP services. Each stream runs its own protocol state machine. */
 import type { ClientKind } from "../../model/settings.ts";
+import { hasFeature } from "../../model/stream_headers.ts";
+import { ResumingMachine } from "../../protocol/resume/resuming_machine.ts";
 import { DeltaMachine } from "../../protocol/xds/delta.ts";
 import { STREAM_LIMITS } from "../../protocol/limits.ts";
 import { McpSourceMachine } from "../../protocol/mcp/source.ts";
@@ -44,9 +46,14 @@ export function addServices(server: PushServer, options: ServiceOptions): void {
     sessions.open(stream, machine, sotw);
   });
   server.addStream(ADS_PATHS.delta, (stream) => {
-    const machine = (prefix: string, kind: () => ClientKind) =>
-      new DeltaMachine({ prefix, limits, resolver: resolvers(kind) });
+    const resumes = hasFeature(stream.metadata, "digest");
+    const machine = (prefix: string, kind: () => ClientKind) => {
+      const options = { prefix, limits, resolver: resolvers(kind) };
+      const plain = new DeltaMachine(options);
+      return resumes ? new ResumingMachine(plain, options) : plain;
+    };
     sessions.open(stream, machine, delta);
+    if (resumes) stream.sendHeaders?.({}); // the client waits for the features
   });
   server.addStream(RESOURCE_SOURCE_PATH, (stream) => {
     const machine = (prefix: string) =>

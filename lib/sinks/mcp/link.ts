@@ -1,6 +1,8 @@
 /** Keeps a stream open to one address of a remote ResourceSink, and redials it when it fails. */
 import { RESOURCE_SINK_PATH } from "../../server/services/method_paths.ts";
 import {
+  FEATURES_OFFER,
+  hasFeature,
   HEARTBEAT_HEADER,
   INSTANCE_HEADER,
   RESUMES_HEADER,
@@ -9,6 +11,8 @@ import {
 } from "../../model/stream_headers.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import { McpSourceMachine } from "../../protocol/mcp/source.ts";
+import { ResumingMachine } from "../../protocol/resume/resuming_machine.ts";
+import { ENCODING_HEADER } from "../../net/grpc/compressed_write.ts";
 import { mcpCodec, triggerMessage } from "../../server/session/codecs.ts";
 import { dialWithTimeout } from "../../net/dial/dial_timeout.ts";
 import { formatLabel, keptStream, STREAM_HEADER } from "../../server/session/duplicate_streams.ts";
@@ -84,6 +88,8 @@ export class SinkLink implements AsyncDisposable {
   #carrier: OpenStream | undefined;
   #standbyFor: string | undefined;
   #receiver: string | undefined;
+  /** Whether the sink has rejected `grpc-encoding`, and accepted a stream without it. */
+  #rejectsGzip = false;
 
   constructor(target: SinkTarget, host: string, context: LinkContext) {
     const { sessions, observer, clock } = context;
@@ -172,17 +178,37 @@ export class SinkLink implements AsyncDisposable {
     await this.#loop.wait(signal);
   }
 
-  /** Dials and runs one stream until it ends. Returns the reason. */
-  async #attempt(replaces: string | undefined, signal: AbortSignal): Promise<string> {
+  /**
+   * Dials and runs one stream until it ends. Returns the reason. A gRPC server without gzip rejects
+   * a stream that declares it, even if no message is compressed, so that is tried again without.
+   */
+  async #attempt(
+    replaces: string | undefined,
+    signal: AbortSignal,
+    declaresGzip = !this.#rejectsGzip,
+  ): Promise<string> {
     const id = crypto.randomUUID();
     const label = formatLabel({ process: this.#group.process, id, replaces });
-    return await this.#runStream(id, await this.#dial(label, signal), signal);
+    const stream = await this.#dial(label, declaresGzip, signal);
+    const reason = await this.#runStream(id, stream, signal);
+    const isAnswered = stream.traffic.received > 0;
+    if (isAnswered && !declaresGzip) {
+      this.#rejectsGzip = !hasFeature(stream.responseHeaders, "gzip");
+    }
+    const isRejected = declaresGzip && !isAnswered && stream.failure?.startsWith("UNIMPLEMENTED");
+    return isRejected && !signal.aborted ? await this.#attempt(replaces, signal, false) : reason;
   }
 
-  async #dial(label: string, signal: AbortSignal): Promise<PushStream> {
+  async #dial(label: string, declaresGzip: boolean, signal: AbortSignal): Promise<PushStream> {
     const { clock, dial, instance, sessions } = this.#context;
     const withheld = sessions.withholding.active ? { [WITHHELD_HEADER]: "1" } : {};
-    const headers = { ...withheld, ...sinkHeaders(this.#target, instance), [STREAM_HEADER]: label };
+    const headers = {
+      ...withheld,
+      ...sinkHeaders(this.#target, instance),
+      ...FEATURES_OFFER,
+      ...(declaresGzip && { [ENCODING_HEADER]: "gzip" }),
+      [STREAM_HEADER]: label,
+    };
     const target = { ...this.#target, headers };
     const address = target.proxy === undefined ? { host: this.host } : {};
     return await dialWithTimeout(
@@ -199,7 +225,10 @@ export class SinkLink implements AsyncDisposable {
     const { sessions, collections } = this.#context;
     const resolver = limitedResolver(collections(), this.#target.collections);
     const { name: sink, wave, heartbeat } = this.#target;
-    const machine = (prefix: string) => new McpSourceMachine({ prefix, resolver, dialOut: true });
+    const machine = (prefix: string) => {
+      const options = { prefix, resolver, dialOut: true };
+      return new ResumingMachine(new McpSourceMachine(options), options);
+    };
     const opening = triggerMessage();
     const session = sessions.open(stream, machine, mcpCodec("mcp-sink"), { sink, wave, opening });
     const receiver = this.#receiver ?? id;

@@ -1,4 +1,5 @@
 /** The dependencies of a receiver stream, and the construction of its state machine. */
+import { hasFeature } from "../../model/stream_headers.ts";
 import { McpSinkMachine } from "../../protocol/mcp/sink.ts";
 import type { PushValidator } from "../../ingest/received.ts";
 import type { Clock } from "../../base/clock.ts";
@@ -51,6 +52,7 @@ export function createSinkMachine(context: ReceiverStreamContext): McpSinkMachin
   return new McpSinkMachine({
     ...{ nodeId, collections, resumes, cautious },
     incremental: true,
+    digests: hasFeature(context.stream.metadata, "digest"),
     initial: (collection) => connection.initialVersions(collection),
     skip: new Set(skip.keys()),
   });

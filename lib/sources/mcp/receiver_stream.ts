@@ -245,6 +245,7 @@ export class ReceiverStream implements ReceivedStreamInfo {
     const received = this.#machine.receive(head, clock.now());
     if (received.kind === "error") return this.end(received);
     this.#attachment.wake(); // in cautious mode, sends the next request
+    if (received.kind === "buckets") return;
     if (received.kind === "trigger" || received.kind === "unasked") {
       const wait = this.#unsolicitedBackoff.delay(clock.now());
       return wait === 0 ? undefined : await clock.sleep(wait, this.#signal);

@@ -2,7 +2,7 @@
  * Keeps one stream open to an MCP-over-xDS server, reconnecting indefinitely. After a failure, it
  * tries the next address that the server's name resolves to.
  */
-import { INSTANCE_HEADER } from "../../model/stream_headers.ts";
+import { FEATURES_OFFER, INSTANCE_HEADER } from "../../model/stream_headers.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import type { AdsTypeStatus, AdsVariant } from "../../protocol/xds/ads_client.ts";
@@ -17,8 +17,7 @@ import type { DialTarget } from "../../net/dial/dial_target.ts";
 import { targetOf } from "../../net/dial/targets.ts";
 import { type Disconnect, ReconnectLoop, type Timing } from "../../plugin/reconnect_loop.ts";
 import type { PullStatus, SourceContext, SourceStreams } from "../../plugin/source.ts";
-import { PullStream } from "./stream.ts";
-import type { PushStream } from "../../net/grpc/push_stream.ts";
+import { PullStream, type PullStreamOptions } from "./stream.ts";
 
 /** The fully expanded settings of a server to pull from. */
 export interface PullTarget extends DialTarget {
@@ -35,6 +34,8 @@ export interface XdsStatus extends PullStatus {
   readonly variant?: AdsVariant;
   readonly types: readonly AdsTypeStatus[];
 }
+
+type Dialled = Pick<PullStreamOptions, "stream" | "headersArrived">;
 
 /** Time allowed to open a stream, in milliseconds. */
 export const DIAL_DEADLINE = 10_000;
@@ -126,8 +127,8 @@ export class PullLink implements AsyncDisposable {
         capabilities.reset();
         return this.#servesNothing();
       }
-      const stream = await this.#dial(host, ADS_PATHS[capabilities.variant], signal);
-      return await this.#runStream(stream, capabilities, signal);
+      const dialled = await this.#dial(host, ADS_PATHS[capabilities.variant], signal);
+      return await this.#runStream(dialled, capabilities, signal);
     } catch (error) {
       capabilities?.reset();
       this.#addressIndex++;
@@ -167,27 +168,29 @@ export class PullLink implements AsyncDisposable {
   }
 
   /** Opens a stream to `host` within the dial deadline. */
-  async #dial(host: string | undefined, path: string, signal: AbortSignal): Promise<PushStream> {
+  async #dial(host: string | undefined, path: string, signal: AbortSignal): Promise<Dialled> {
     const { clock, dial, instance } = this.#context;
     const target = {
       ...this.target,
-      headers: { [INSTANCE_HEADER]: instance, ...this.target.headers },
+      headers: { [INSTANCE_HEADER]: instance, ...FEATURES_OFFER, ...this.target.headers },
     };
     const address = host === undefined ? {} : { host };
-    return await dialWithTimeout((signal) => dial(target, address, path, { signal }), {
-      deadline: DIAL_DEADLINE,
-      clock,
-      signal,
-    });
+    const headers = new AbortController();
+    const onHeaders = () => headers.abort();
+    const stream = await dialWithTimeout(
+      (signal) => dial(target, address, path, { signal, onHeaders }),
+      { deadline: DIAL_DEADLINE, clock, signal },
+    );
+    return { stream, headersArrived: headers.signal };
   }
 
   async #runStream(
-    stream: PushStream,
+    dialled: Dialled,
     capabilities: ServerCapabilities,
     signal: AbortSignal,
   ): Promise<Disconnect> {
     const { registry, clock } = this.#context;
-    let end = (reason: string) => stream.end({ code: "CANCELLED", message: reason });
+    let end = (reason: string) => dialled.stream.end({ code: "CANCELLED", message: reason });
     const source = registry.connect({
       name: this.target.url,
       address: this.#address!,
@@ -199,7 +202,7 @@ export class PullLink implements AsyncDisposable {
       return { reason: source.refused };
     }
     try {
-      const pull = this.#open(stream, source, capabilities);
+      const pull = this.#open(dialled, source, capabilities);
       end = (reason) => pull.end(reason);
       if (signal.aborted) end("Pinnace stopped pulling from this server");
       const streamEnd = await pull.run();
@@ -217,7 +220,7 @@ export class PullLink implements AsyncDisposable {
   }
 
   #open(
-    stream: PushStream,
+    dialled: Dialled,
     source: SourceConnection,
     capabilities: ServerCapabilities,
   ): PullStream {
@@ -226,7 +229,7 @@ export class PullLink implements AsyncDisposable {
     const { variant } = capabilities;
     this.#variant = variant;
     return this.#stream = new PullStream({
-      stream,
+      ...dialled,
       source,
       capabilities,
       validate,

@@ -2,12 +2,13 @@
  * Runs one ADS stream to an upstream server. Each response is validated, stored and then ACKed or
  * NACKed, one at a time and in order of arrival.
  */
-import { WITHHELD_HEADER } from "../../model/stream_headers.ts";
+import { hasFeature, WITHHELD_HEADER } from "../../model/stream_headers.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { kindByTypeUrl } from "../../model/kind.ts";
 import {
   AdsClientMachine,
   type AdsRequest,
+  type AdsType,
   type AdsTypeStatus,
 } from "../../protocol/xds/ads_client.ts";
 import type { AcceptedPush, PushValidator, RejectedPush } from "../../ingest/received.ts";
@@ -20,6 +21,7 @@ import { TokenBucket } from "../../base/token_bucket.ts";
 import { answerDeadline } from "../../net/grpc/answer_deadline.ts";
 import { PullInbox, type QueuedResponse } from "./inbox.ts";
 import { type AdsClientCheck, detectLoop, pullNode } from "./node.ts";
+import { PullResume } from "./resume.ts";
 import { PullVersions } from "./versions.ts";
 import type { ServerCapabilities, StreamEnd } from "./server_capabilities.ts";
 import { type PushStream, STATUS_CODES, type StatusName } from "../../net/grpc/push_stream.ts";
@@ -37,6 +39,8 @@ export interface PullStreamOptions {
   readonly hasClient: AdsClientCheck;
   /** Called once, on the first response. */
   readonly answered: () => void;
+  /** Aborted when the response headers have arrived. */
+  readonly headersArrived?: AbortSignal;
 }
 
 /** Time allowed for the first response, in milliseconds. */
@@ -44,6 +48,9 @@ const FIRST_RESPONSE_TIMEOUT = 30_000;
 
 /** Time to wait for a response when requesting types one at a time, in milliseconds. */
 const ONE_BY_ONE_TIMEOUT = 5000;
+
+/** Time that a resume waits for the response headers, in milliseconds. */
+const HEADERS_TIMEOUT = 5000;
 
 /** Responses of unrequested types are ignored and fill no queue, so they need their own limit. */
 const UNREQUESTED_RATE = { burst: 1000, perSecond: 100 };
@@ -56,6 +63,9 @@ export class PullStream {
   readonly #attachment: Attachment;
   readonly #inbox: PullInbox;
   readonly #versions: PullVersions;
+  readonly #resume: PullResume;
+  /** The types that are requested after the response headers. */
+  readonly #postponed: readonly AdsType[];
   /** Types with a rejected delta. Any later delta would build on state that was not stored. */
   readonly #outOfSync = new Set<string>();
   readonly #unrequested = new TokenBucket(UNREQUESTED_RATE);
@@ -75,11 +85,14 @@ export class PullStream {
     this.#versions = new PullVersions(capabilities);
     const types = capabilities.types(clock.now());
     source.requested?.(types.map(({ typeUrl }) => typeUrl), () => stream.traffic.midMessage);
+    this.#resume = new PullResume(source);
+    const mayWait = capabilities.variant === "delta" && !capabilities.oneByOne;
+    this.#postponed = types.filter(({ typeUrl }) => mayWait && this.#resume.shouldWait(typeUrl));
     this.#machine = new AdsClientMachine({
       variant: capabilities.variant,
       node: pullNode(instance),
-      types,
-      initial: (typeUrl) => source.initialVersions(typeUrl),
+      types: types.filter((type) => !this.#postponed.includes(type)),
+      initial: (typeUrl) => this.#resume.versions(typeUrl),
       oneByOne: capabilities.oneByOne,
     });
     this.#attachment = sender.attach(stream, () => this.#next());
@@ -115,6 +128,7 @@ export class PullStream {
         this.#processResponses(signal),
         this.#watchFirstResponse(signal),
         this.#advanceTypes(signal),
+        this.#learnFeatures(signal),
       ]);
     } finally {
       signal.removeEventListener("abort", onAbort);
@@ -183,6 +197,10 @@ export class PullStream {
 
   async #handleResponse({ head, bytes }: QueuedResponse, signal: AbortSignal): Promise<void> {
     const { type, nonce } = head;
+    if (this.#resume.receive(head)) {
+      this.#machine.reopen(type);
+      return this.#attachment.wake();
+    }
     const received = this.#machine.receive(head);
     if (received.kind === "unasked") return;
     if (received.kind === "unfit") return this.end(received.message);
@@ -279,6 +297,19 @@ export class PullStream {
     this.#finish({ kind: "silent", reason });
   }
 
+  /** An earlier release sends its headers only with a response, which the other types prompt. */
+  async #learnFeatures(signal: AbortSignal): Promise<void> {
+    const { stream, clock, headersArrived } = this.#options;
+    if (headersArrived !== undefined) {
+      await clock.sleep(HEADERS_TIMEOUT, AbortSignal.any([signal, headersArrived]));
+    }
+    const isPinnace = hasFeature(stream.responseHeaders, "digest");
+    this.#resume.acceptsDigests = isPinnace && this.#variant === "delta";
+    this.#versions.servesAllVersions = isPinnace;
+    for (const type of this.#postponed) this.#machine.subscribe(type);
+    this.#attachment.wake();
+  }
+
   async #advanceTypes(signal: AbortSignal): Promise<void> {
     while (!signal.aborted && this.#options.capabilities.oneByOne) {
       await answerDeadline(this.#options.stream, this.#options.clock, ONE_BY_ONE_TIMEOUT);
@@ -296,12 +327,16 @@ export class PullStream {
   #endOf(failure: string | undefined): StreamEnd {
     const status = this.#machine.status();
     const code = failure === undefined ? "OK" : codeOf(failure);
+    const unanswered = status.filter((one) => one.asked && !one.answered).map((one) => one.type);
+    // The answers to other types must not hide that the server rejects a long list of versions.
+    const isResumeRejected = code === "RESOURCE_EXHAUSTED" &&
+      this.#postponed.some(({ typeUrl }) => unanswered.includes(typeUrl));
     return {
       kind: "ended",
       ...(code === undefined ? {} : { code }),
       reason: failure ?? "the server ended the stream",
-      answered: this.#answered,
-      unanswered: status.filter((one) => one.asked && !one.answered).map((one) => one.type),
+      answered: this.#answered && !isResumeRejected,
+      unanswered,
     };
   }
 }

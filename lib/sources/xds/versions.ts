@@ -26,6 +26,8 @@ interface KindState {
 
 /** Tracks the selected API version of every kind on one stream. */
 export class PullVersions {
+  /** Whether the server is known to serve each kind under all of its versions, as Pinnace does. */
+  servesAllVersions = false;
   readonly #capabilities: ServerCapabilities;
   readonly #kinds = new Map<string, KindState>();
   #deferEmpty = true;
@@ -46,7 +48,7 @@ export class PullVersions {
       this.#select(state, type);
       return { toStore: before === undefined ? [response] : [before, response] };
     }
-    const ask = this.#capabilities.fallbackFor(type);
+    const ask = this.servesAllVersions ? undefined : this.#capabilities.fallbackFor(type);
     if (ask === undefined || !this.#deferEmpty) {
       state.deferred.clear();
       return { toStore: [response], ...(ask === undefined ? {} : { ask }) };

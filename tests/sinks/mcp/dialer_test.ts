@@ -18,6 +18,8 @@ Deno.test("dial-out: sends the headers, then a trigger without a nonce", async (
       "x-pinnace-retained-nack": "1",
       "x-pinnace-heartbeat": "30000",
       "x-pinnace-stream": label,
+      "x-pinnace-features": "gzip,digest",
+      "grpc-encoding": "gzip",
       "x-site": "fra",
     },
   }]);
@@ -238,4 +240,20 @@ Deno.test("dial-out: treats an excluded collection as unknown", async () => {
   }));
   await settle();
   assertMatch(bench.streams[0]!.ended?.message ?? "", /is not served to this sink/);
+});
+
+Deno.test("dial-out: a sink without gzip is redialled at once without it, and remembered", async () => {
+  await using bench = new Bench();
+  bench.dialer.configure([SINK]);
+  await settle();
+  bench.streams[0]!.cut('UNIMPLEMENTED: Decompressor is not installed for grpc-encoding "gzip"');
+  await settle();
+  bench.streams[1]!.traffic.received = 50;
+  bench.ask();
+  await settle();
+  assertEquals(bench.log, ["up mesh-a 192.0.2.1:9901"]);
+  bench.streams[1]!.leave();
+  await bench.clock.pass(1000);
+  const encodings = bench.dialled.map(({ headers }) => headers["grpc-encoding"]);
+  assertEquals(encodings, ["gzip", undefined, undefined]);
 });

@@ -10,7 +10,11 @@ Deno.test("pull link: sends the configured headers and the instance name", async
   await bench.start();
   assertEquals(bench.dialled, [{
     host: "192.0.2.1",
-    headers: { "x-site": "fra", "x-pinnace-instance": "edge-1" },
+    headers: {
+      "x-site": "fra",
+      "x-pinnace-instance": "edge-1",
+      "x-pinnace-features": "gzip,digest",
+    },
   }]);
 });
 

@@ -17,14 +17,8 @@ import { Relay } from "../../net/dial/relay.ts";
 import { at, Downstream, namesOf, Upstream } from "../../server/tiers.ts";
 import { until } from "../../net/sockets.ts";
 
-/**
- * Number of responses from a Pinnace that has only ServiceEntries. Every version of an empty kind
- * is requested.
- */
-const INITIAL_RESPONSES = KINDS.reduce(
-  (sum, { kind, versions }) => sum + (kind === "ServiceEntry" ? 1 : versions.length),
-  0,
-);
+/** Number of responses from a Pinnace, which is asked for one version of each kind. */
+const INITIAL_RESPONSES = KINDS.length;
 
 Deno.test("pull over TCP: receives the full state, then changes, and ACKs every push", async () => {
   await using upstream = await Upstream.start("upstream");
@@ -56,7 +50,7 @@ Deno.test("pull over TCP: receives only changes after a reconnect", async () => 
   upstream.publish(entries.slice(2));
   downstream.pulls.configure([target]);
   await until(() => namesOf(downstream, target).length === 98, "the delta is applied");
-  assertEquals(upstream.pushes, [100, 0]);
+  assertEquals(upstream.pushes, [100, 0, 0], "the buckets, then only removals");
 });
 
 Deno.test("pull over TCP: refuses to pull from its own instance", async () => {

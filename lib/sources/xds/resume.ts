@@ -1,0 +1,50 @@
+/**
+ * Chooses the form of `initial_resource_versions` on one delta stream. The client speaks first, so
+ * it learns only from the response headers whether the server accepts a digest.
+ */
+import type { SourceConnection } from "../../ingest/registry.ts";
+import { digestOf, listDifferences, type Versions } from "../../protocol/resume/digest.ts";
+import { VERSION_LENGTH } from "../../wire/hash.ts";
+
+const PINNACE_VERSION = new RegExp(`^[0-9a-f]{${VERSION_LENGTH}}$`);
+
+export class PullResume {
+  /** Whether the server has declared that it accepts digests. */
+  acceptsDigests = false;
+  readonly #source: Pick<SourceConnection, "initialVersions">;
+  /** The types whose digest the server has not answered yet. */
+  readonly #digested = new Set<string>();
+  /** The answers to the server's buckets that are not written yet, by type. */
+  readonly #answers = new Map<string, Versions>();
+
+  constructor(source: Pick<SourceConnection, "initialVersions">) {
+    this.#source = source;
+  }
+
+  /**
+   * Whether a type's request should wait for the response headers, because its stored resources
+   * seem to come from a Pinnace. Requests to other servers never wait.
+   */
+  shouldWait(typeUrl: string): boolean {
+    const versions = Object.values(this.#source.initialVersions(typeUrl));
+    return versions.length > 0 && PINNACE_VERSION.test(versions[0]!);
+  }
+
+  /** Returns the versions for the request that is being written. */
+  versions(typeUrl: string): Versions {
+    const answer = this.#answers.get(typeUrl);
+    if (this.#answers.delete(typeUrl)) return answer!;
+    const held = this.#source.initialVersions(typeUrl);
+    if (!this.acceptsDigests || Object.keys(held).length === 0) return held;
+    this.#digested.add(typeUrl);
+    return digestOf(held);
+  }
+
+  /** Returns true if a response has buckets instead of resources. Request its type again then. */
+  receive({ type, version }: { readonly type: string; readonly version: string }): boolean {
+    if (!this.#digested.delete(type)) return false;
+    const answer = listDifferences(() => this.#source.initialVersions(type), version);
+    if (answer !== undefined) this.#answers.set(type, answer);
+    return answer !== undefined;
+  }
+}
