@@ -23,6 +23,7 @@ import {
   PinnaceServer,
 } from "./pinnace_server.ts";
 import { measurePushes, type PushWorkload } from "./push_workload.ts";
+import { measureSelectors } from "./selectors.ts";
 import { type Alternative, ALTERNATIVES, type Starter } from "./alternatives.ts";
 
 /** Pinnace's name among the contenders. */
@@ -149,6 +150,9 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
     { ...DELTA, files: 1000, settings: { push: { quiet: "10ms" } } },
     atMost({ file: 150 }),
   ),
+  "selectors": standalone("one WorkloadEntry changes, with selectors", measureSelectors, {
+    servingGrowth: 2,
+  }),
   "reload": standalone("all of 10,000 services change", measureReload, { held: 50 }),
   "browsing": standalone("10,000 services, four browsers on the status page", measureBrowsing, {
     slowdown: 1.5,
