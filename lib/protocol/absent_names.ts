@@ -6,22 +6,24 @@
  */
 import type { Collection } from "../snapshot/collection.ts";
 import type { NameFilter } from "./initial_versions.ts";
+import { NameSet } from "./name_set.ts";
 
 /** The names of one subscription that no push has covered yet. */
 export class AbsentNames {
   /** Names that the client certainly has nothing for. */
-  readonly #lacking = new Set<string>();
+  readonly #lacking = new NameSet();
   /** Names from an earlier stream. The client may be using them, or may still wait for them. */
-  readonly #inherited = new Set<string>();
-  readonly #due = new Set<string>();
+  readonly #inherited = new NameSet();
+  readonly #due = new NameSet();
 
   /** Whether the client may be waiting for a name. */
   get any(): boolean {
     return this.#lacking.size + this.#inherited.size > 0;
   }
 
-  add(names: Iterable<string>, inherited: boolean): void {
-    for (const name of names) (inherited ? this.#inherited : this.#lacking).add(name);
+  /** Adds newly subscribed names, which the caller must not change afterwards. */
+  add(names: ReadonlySet<string>, inherited: boolean): void {
+    (inherited ? this.#inherited : this.#lacking).addAll(names);
   }
 
   /** Forgets the names that the client has unsubscribed from. */
@@ -40,7 +42,7 @@ export class AbsentNames {
 
   /** Makes the names that the client has nothing for due. Returns whether there are any. */
   releaseLacking(): boolean {
-    return this.#release(this.#lacking);
+    return this.#release(this.#lacking.freeze());
   }
 
   /**
@@ -48,27 +50,27 @@ export class AbsentNames {
    * `clusters` may carry traffic, so it is released only when no other name is left.
    */
   releaseInherited(clusters: Collection): boolean {
-    const all = [...this.#inherited];
-    const unused = all.filter((name) => clusters.get(name) === undefined);
-    return this.#release(unused.length > 0 ? unused : all);
+    const all = this.#inherited.freeze();
+    const unused = new Set(all.values().filter((name) => clusters.get(name) === undefined));
+    return this.#release(unused.size > 0 ? unused : all);
   }
 
   /** Returns and forgets the names that are due for a stand-in. */
   takeDue(): readonly string[] {
     if (this.#due.size === 0) return [];
-    const due = [...this.#due];
-    this.#drop((name) => this.#due.has(name));
-    return due;
+    const due = this.#due.freeze();
+    this.#drop((name) => due.has(name));
+    return [...due];
   }
 
-  #release(names: Iterable<string>): boolean {
-    for (const name of names) this.#due.add(name);
+  #release(names: ReadonlySet<string>): boolean {
+    this.#due.addAll(names);
     return this.#due.size > 0;
   }
 
   #drop(isDropped: (name: string) => boolean): void {
     for (const names of [this.#lacking, this.#inherited, this.#due]) {
-      for (const name of names) if (isDropped(name)) names.delete(name);
+      names.retain((name) => !isDropped(name));
     }
   }
 }

@@ -2,9 +2,8 @@
 import type { Resource } from "../model/resource.ts";
 import type { Collection } from "../snapshot/collection.ts";
 import type { NameFilter } from "./initial_versions.ts";
-
-/** The resource name that subscribes to all resources. */
-export const WILDCARD = "*";
+import { NameSet } from "./name_set.ts";
+import { type RequestedNames, requestedNames, WILDCARD } from "./requested_names.ts";
 
 /** The effect of a request on the subscribed set. */
 export interface SubscriptionChange {
@@ -12,35 +11,31 @@ export interface SubscriptionChange {
   readonly grown: boolean;
   /** Whether the set lost resources. */
   readonly shrunk: boolean;
-  /** The names that were not subscribed before. */
-  readonly added: readonly string[];
+  /** The names that were not subscribed before. Never changed. */
+  readonly added: ReadonlySet<string>;
 }
 
-const UNCHANGED: SubscriptionChange = { grown: false, shrunk: false, added: [] };
-
-/** Selections cached by name list and collection. Streams given the same list object share them. */
-const selections = new WeakMap<readonly string[], WeakMap<Collection, Collection>>();
+const UNCHANGED: SubscriptionChange = { grown: false, shrunk: false, added: new Set() };
 
 /** A peer's subscribed names, with the cached selection from the latest collection. */
 export class SubscribedResources implements NameFilter {
-  readonly #empty: Collection;
   readonly #wildcardAllowed: boolean;
-  readonly #names = new Set<string>();
+  readonly #names = new NameSet();
   #wildcard = false;
   #characters = 0;
   /** Whether the peer has ever sent names. After that, an empty list means none instead of all. */
   #explicit = false;
   /** The last list received. Cleared when the set changes in any other way. */
-  #listed: readonly string[] | undefined;
+  #listed: RequestedNames | undefined;
   #from: Collection | undefined;
   #selected: Collection | undefined;
-  #dirty = new Set<string>();
+  /** Names added or removed since `#selected` was computed. Not tracked before that. */
+  readonly #dirty = new NameSet();
   /** Names unsubscribed since the last call to {@link clearUnsubscribed}. */
-  readonly #unsubscribed = new Set<string>();
+  readonly #unsubscribed = new NameSet();
   #droppedWildcard = false;
 
-  constructor(options: { readonly empty: Collection; readonly wildcardAllowed: boolean }) {
-    this.#empty = options.empty;
+  constructor(options: { readonly wildcardAllowed: boolean }) {
     this.#wildcardAllowed = options.wildcardAllowed;
   }
 
@@ -49,9 +44,9 @@ export class SubscribedResources implements NameFilter {
     return this.#wildcard;
   }
 
-  /** The subscribed names, excluding the wildcard. */
+  /** The subscribed names, excluding the wildcard. The result is outdated after a change. */
   get names(): ReadonlySet<string> {
-    return this.#names;
+    return this.#names.names;
   }
 
   /** The total length of the names, in characters. */
@@ -73,28 +68,24 @@ export class SubscribedResources implements NameFilter {
     if (this.#wildcardAllowed) this.#wildcard = true;
   }
 
-  /** Replaces the set with the names of a state-of-the-world request. */
-  replace(list: readonly string[]): SubscriptionChange {
-    if (sameList(list, this.#listed)) return UNCHANGED;
-    if (list.length > 0) this.#explicit = true;
-    const wildcard = list.length === 0 ? !this.#explicit : list.includes(WILDCARD);
-    const wanted = new Set(list);
-    const before = this.#wildcard;
-    const widened = this.#setWildcard(wildcard) && this.#wildcard;
-    let shrunk = before && !this.#wildcard;
-    for (const name of [...this.#names]) {
-      if (!wanted.has(name)) shrunk = this.remove(name) || shrunk;
-    }
-    const added: string[] = [];
-    for (const name of wanted) if (name !== WILDCARD && this.add(name)) added.push(name);
-    this.#listed = list;
-    const grown = (widened || added.length > 0) && !(before && this.#wildcard);
-    return { grown, shrunk: shrunk && !this.#wildcard, added };
+  /** Returns the distinct names of a list, without subscribing to them. */
+  read(list: readonly string[]): RequestedNames {
+    return requestedNames(list, this.#listed);
   }
 
-  /** Records that the set consists of exactly this list, so that its selection can be shared. */
-  shareList(list: readonly string[]): void {
-    this.#listed = list;
+  /** Replaces the set with the names of a state-of-the-world request. */
+  replace(list: readonly string[]): SubscriptionChange {
+    const requested = this.read(list);
+    if (requested === this.#listed) return UNCHANGED;
+    if (list.length > 0) this.#explicit = true;
+    const before = this.#wildcard;
+    const widened = this.#setWildcard(list.length === 0 ? !this.#explicit : requested.wildcard) &&
+      this.#wildcard;
+    const removed = this.#names.names.difference(requested.names);
+    for (const name of removed) this.#markRemoved(name);
+    const added = this.#adopt(requested);
+    const grown = (widened || added.size > 0) && !(before && this.#wildcard);
+    return { grown, shrunk: !this.#wildcard && (before || removed.size > 0), added };
   }
 
   /** Subscribes to a name or the wildcard. Returns true if it was not subscribed before. */
@@ -105,8 +96,7 @@ export class SubscribedResources implements NameFilter {
     if (this.#names.has(name)) return false;
     this.#names.add(name);
     this.#characters += name.length;
-    this.#dirty.add(name);
-    this.#unsubscribed.delete(name);
+    this.#markAdded(name);
     return true;
   }
 
@@ -116,8 +106,7 @@ export class SubscribedResources implements NameFilter {
     if (name === WILDCARD && this.#wildcard) return this.#setWildcard(false);
     if (!this.#names.delete(name)) return false;
     this.#characters -= name.length;
-    this.#dirty.add(name);
-    if (!this.#wildcard) this.#unsubscribed.add(name);
+    this.#markRemoved(name);
     return true;
   }
 
@@ -128,45 +117,29 @@ export class SubscribedResources implements NameFilter {
   select(all: Collection): Collection {
     if (this.#wildcard) return all;
     if (this.#from === all && this.#dirty.size === 0) return this.#selected!;
-    const shared = this.#listed && (selections.get(this.#listed) ?? new WeakMap());
-    const selected: Collection = shared?.get(all) ??
-      (this.#coversAll(all) ? all : this.#patch(all));
-    if (shared !== undefined) selections.set(this.#listed!, shared.set(all, selected));
-    this.#dirty = new Set();
+    const shared = this.#listed?.selections;
+    const selected = shared?.get(all) ??
+      (this.#from === undefined ? all.pick(this.#names.names) : this.#patch(all, this.#from));
+    shared?.set(all, selected);
+    this.#dirty.clear();
     this.#from = all;
     return this.#selected = selected;
   }
 
-  /**
-   * Whether the names are known to cover `all`, checked more cheaply than by selecting. This is
-   * common because Envoy subscribes to the endpoints of every cluster.
-   */
-  #coversAll(all: Collection): boolean {
-    const from = this.#from;
-    if (this.#names.size < all.size) return false;
-    if (from === undefined) {
-      for (const { name } of all) if (!this.#names.has(name)) return false;
-      return true;
-    }
-    return this.#selected === from && this.#dirty.size === 0 &&
-      all.diff(from).changed.every(({ name }) => this.#names.has(name));
-  }
-
-  #patch(all: Collection): Collection {
-    const stale = this.#dirty;
-    if (this.#from !== undefined && this.#from !== all) {
-      const { changed, removed } = all.diff(this.#from);
-      for (const { name } of changed) if (this.#names.has(name)) stale.add(name);
-      for (const name of removed) if (this.#names.has(name)) stale.add(name);
-    }
-    const changed: Resource[] = [];
-    const removed: string[] = [];
-    for (const name of stale) {
+  /** Derives the selection from the previous one, which was made from `from`. */
+  #patch(all: Collection, from: Collection): Collection {
+    const diff = from === all ? { changed: [], removed: [] } : all.diff(from);
+    const changed: Resource[] = diff.changed.filter(({ name }) => this.#names.has(name));
+    // Envoy subscribes to the endpoints of every cluster, so the names often cover everything.
+    const coveredAll = this.#selected === from && this.#dirty.size === 0;
+    if (coveredAll && changed.length === diff.changed.length) return all;
+    const removed = diff.removed.filter((name) => this.#names.has(name));
+    for (const name of this.#dirty.names) {
       const resource = this.#names.has(name) ? all.get(name) : undefined;
       if (resource === undefined) removed.push(name);
       else changed.push(resource);
     }
-    const selected = (this.#selected ?? this.#empty).patch(changed, removed);
+    const selected = this.#selected!.patch(changed, removed);
     return selected.size === all.size ? all : selected;
   }
 
@@ -176,7 +149,7 @@ export class SubscribedResources implements NameFilter {
    */
   restrict(collection: Collection): Collection {
     if (this.#wildcard) return collection;
-    if (!this.#droppedWildcard) return collection.patch([], this.#unsubscribed);
+    if (!this.#droppedWildcard) return collection.patch([], this.#unsubscribed.names);
     const out: string[] = [];
     for (const { name } of collection) if (!this.#names.has(name)) out.push(name);
     return collection.patch([], out);
@@ -196,12 +169,30 @@ export class SubscribedResources implements NameFilter {
     this.#droppedWildcard = !wildcard;
     this.#from = undefined;
     this.#selected = undefined;
-    this.#dirty = new Set(this.#names);
+    this.#dirty.clear();
     return true;
   }
-}
 
-function sameList(a: readonly string[], b: readonly string[] | undefined): boolean {
-  if (a === b) return true;
-  return b !== undefined && a.length === b.length && a.every((name, i) => name === b[i]);
+  #markAdded(name: string): void {
+    if (this.#selected !== undefined) this.#dirty.add(name);
+    this.#unsubscribed.delete(name);
+  }
+
+  #markRemoved(name: string): void {
+    if (this.#selected !== undefined) this.#dirty.add(name);
+    if (!this.#wildcard) this.#unsubscribed.add(name);
+  }
+
+  /** Makes the set consist of exactly these names, and returns those that it lacked. */
+  #adopt(requested: RequestedNames): ReadonlySet<string> {
+    const { names, characters } = requested;
+    const added = this.#names.size === 0 ? names : names.difference(this.#names.names);
+    if (this.#selected !== undefined || this.#unsubscribed.size > 0) {
+      for (const name of added) this.#markAdded(name);
+    }
+    this.#names.set(names);
+    this.#characters = characters;
+    this.#listed = requested;
+    return added;
+  }
 }

@@ -79,10 +79,7 @@ export class Subscription {
   constructor(type: string, served: ServedType, traits: PeerTraits) {
     this.type = type;
     this.served = served;
-    this.subscribed = new SubscribedResources({
-      empty: served.empty,
-      wildcardAllowed: served.wildcard,
-    });
+    this.subscribed = new SubscribedResources({ wildcardAllowed: served.wildcard });
     this.#traits = traits;
   }
 
@@ -198,9 +195,9 @@ export class Subscription {
     this.#resumed = true;
   }
 
-  /** Sends a subscribed resource or reports it as removed, even if the peer is up to date. */
-  resend(name: string): void {
-    this.#resends.addRequested(name);
+  /** Sends subscribed resources or reports them as removed, even if the peer is up to date. */
+  resend(names: ReadonlySet<string>): void {
+    this.#resends.addAllRequested(names);
   }
 
   /** Like {@link resend}, for a name that only the wildcard still covers. */
@@ -219,7 +216,7 @@ export class Subscription {
         continue;
       }
       this.#renewals.add(name);
-      if (this.incremental) this.resend(name);
+      if (this.incremental) this.#resends.addRequested(name);
       else this.forceResponse();
     }
   }
@@ -389,7 +386,9 @@ export class Subscription {
 
   #delta(proposal: Proposal, accepted: Collection): Content | undefined {
     const { collection } = proposal;
-    const base = this.#resends.invalidate(accepted, proposal, this.#traits.partial);
+    const { wildcard, names } = this.subscribed;
+    const allExist = !wildcard && proposal.target.size === names.size;
+    const base = this.#resends.invalidate(accepted, proposal, this.#traits.partial, allExist);
     if (base === accepted && base.version === collection.version && !this.#responseDue) {
       return undefined;
     }

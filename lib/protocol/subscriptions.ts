@@ -91,8 +91,11 @@ export class Subscriptions {
     return { ok: true, subscription, created: true };
   }
 
-  /** Returns an error if the number or total length of a subscription's names exceeds a limit. */
-  checkNames(type: string, names: number, characters: number): Failure | undefined {
+  /**
+   * Returns an error if the number or total length of a subscription's names exceeds a limit. The
+   * names are measured only if their number is acceptable.
+   */
+  checkNames(type: string, names: number, measure: () => number): Failure | undefined {
     const { limits } = this;
     if (names > limits.names) {
       return exhausted(
@@ -101,6 +104,7 @@ export class Subscriptions {
           `${limits.names}; subscribe to fewer names or to "*"`,
       );
     }
+    const characters = measure();
     if (characters > limits.characters) {
       return exhausted(
         "names",

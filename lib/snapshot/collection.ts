@@ -63,6 +63,9 @@ export class Collection {
   #version: string | undefined;
   #size: number | undefined;
   #byteLength: number | undefined;
+  /** The number of names that {@link pick} has looked up. */
+  #picked = 0;
+  #index: NameIndex | undefined;
 
   private constructor(anyType: string, leaves: readonly Leaf[]) {
     this.anyType = anyType;
@@ -100,6 +103,19 @@ export class Collection {
     return resource?.name === name ? resource : undefined;
   }
 
+  /** Returns the resources with these names, or `this` if that is all of them. */
+  pick(names: ReadonlySet<string>): Collection {
+    // An index pays off once the names, of one caller or of many, are a good part of all.
+    this.#picked += names.size;
+    let picked: Resource[];
+    if (this.#picked * INDEX_SHARE < this.size) {
+      picked = [...names].sort().flatMap((name) => this.get(name) ?? []);
+    } else {
+      picked = (this.#index ??= new NameIndex([...this])).pick(names);
+    }
+    return picked.length === this.size ? this : this.#withSorted(picked);
+  }
+
   /** Iterates over the resources in name order. */
   *[Symbol.iterator](): IterableIterator<Resource> {
     for (const leaf of this.#leaves) yield* leaf.resources;
@@ -112,12 +128,9 @@ export class Collection {
 
   /** Returns a copy with `changed` upserted and `removed` deleted, or `this` if nothing changes. */
   patch(changed: Iterable<Resource>, removed: Iterable<string>): Collection {
-    if (this.#leaves.length === 0 && Array.isArray(changed) && isAscending(changed)) {
-      // Fast path for sorted input, such as resources read from the store.
-      if (changed.length === 0) return this;
-      const builder = new LeafBuilder();
-      builder.add(changed);
-      return new Collection(this.anyType, builder.end());
+    if (this.#leaves.length === 0) {
+      const sorted = sortedByName(changed);
+      return sorted.length === 0 ? this : this.#withSorted(sorted);
     }
     const edits = new Map<string, Resource | undefined>();
     for (const name of removed) edits.set(name, undefined);
@@ -146,6 +159,13 @@ export class Collection {
     return diff;
   }
 
+  /** Returns a collection of the same type with only these resources. */
+  #withSorted(resources: readonly Resource[]): Collection {
+    const builder = new LeafBuilder();
+    builder.add(resources);
+    return new Collection(this.anyType, builder.end());
+  }
+
   #diff(from: Collection): Diff {
     const changed: Resource[] = [];
     const removed: string[] = [];
@@ -171,6 +191,31 @@ export class Collection {
       }
     }
     return new ResourceDiff(from, this, changed, removed);
+  }
+}
+
+/** A collection is indexed once one in this many of its names has been picked. */
+const INDEX_SHARE = 8;
+
+/** Finds resources by name, and orders them, without comparing strings. */
+class NameIndex {
+  readonly #positions = new Map<string, number>();
+
+  /** `resources` must be sorted by name. */
+  constructor(readonly resources: readonly Resource[]) {
+    resources.forEach(({ name }, position) => this.#positions.set(name, position));
+  }
+
+  pick(names: ReadonlySet<string>): Resource[] {
+    const found = new Uint32Array(names.size);
+    let count = 0;
+    for (const name of names) {
+      const position = this.#positions.get(name);
+      if (position !== undefined) found[count++] = position;
+    }
+    const picked: Resource[] = [];
+    for (const position of found.subarray(0, count).sort()) picked.push(this.resources[position]!);
+    return picked;
   }
 }
 
@@ -267,12 +312,15 @@ function patchLeaves(leaves: readonly Leaf[], edits: readonly Edit[]): Leaf[] {
     else builder.add(merge(leaf.resources, edits.slice(at, until)));
     at = until;
   });
-  if (leaves.length === 0) builder.add(merge([], edits));
   return builder.end();
 }
 
-function isAscending(resources: readonly Resource[]): boolean {
-  return resources.every(({ name }, at) => at === 0 || resources[at - 1]!.name < name);
+/** Sorts resources by name. The last of several with one name wins. */
+function sortedByName(resources: Iterable<Resource>): Resource[] {
+  const all = [...resources];
+  if (all.every(({ name }, at) => at === 0 || all[at - 1]!.name < name)) return all;
+  all.sort((a, b) => (a.name < b.name ? -1 : a.name === b.name ? 0 : 1));
+  return all.filter(({ name }, at) => name !== all[at + 1]?.name);
 }
 
 /** Returns the index of the first edit whose name sorts after `last`. */

@@ -4,11 +4,10 @@ import { SubscribedResources } from "../../lib/protocol/subscribed_resources.ts"
 import type { Collection } from "../../lib/snapshot/collection.ts";
 import { collectionOf, type Contents } from "./fixtures.ts";
 
-const NOTHING = collectionOf({});
 const NAMES = ["a", "b", "c", "d", "e"];
 
 function createSubscription(wildcardAllowed = true): SubscribedResources {
-  return new SubscribedResources({ empty: NOTHING, wildcardAllowed });
+  return new SubscribedResources({ wildcardAllowed });
 }
 
 function plain(collection: Collection): Contents {
@@ -81,13 +80,41 @@ Deno.test("subscribed resources: selects nothing for a wildcard if wildcards are
 
 Deno.test("subscribed resources: reports growing and shrinking separately", () => {
   const subscription = createSubscription();
-  assertEquals(subscription.replace(["a", "b"]), { grown: true, shrunk: false, added: ["a", "b"] });
-  assertEquals(subscription.replace(["b", "a"]), { grown: false, shrunk: false, added: [] });
-  assertEquals(subscription.replace(["b", "c"]), { grown: true, shrunk: true, added: ["c"] });
-  assertEquals(subscription.replace(["*"]), { grown: true, shrunk: false, added: [] });
-  assertEquals(subscription.replace(["*", "b"]), { grown: false, shrunk: false, added: ["b"] });
-  assertEquals(subscription.replace(["b"]), { grown: false, shrunk: true, added: [] });
-  assertEquals(subscription.replace([]), { grown: false, shrunk: true, added: [] });
+  assertEquals(subscription.replace(["a", "b"]), {
+    grown: true,
+    shrunk: false,
+    added: new Set<string>(["a", "b"]),
+  });
+  assertEquals(subscription.replace(["b", "a"]), {
+    grown: false,
+    shrunk: false,
+    added: new Set<string>([]),
+  });
+  assertEquals(subscription.replace(["b", "c"]), {
+    grown: true,
+    shrunk: true,
+    added: new Set<string>(["c"]),
+  });
+  assertEquals(subscription.replace(["*"]), {
+    grown: true,
+    shrunk: false,
+    added: new Set<string>([]),
+  });
+  assertEquals(subscription.replace(["*", "b"]), {
+    grown: false,
+    shrunk: false,
+    added: new Set<string>(["b"]),
+  });
+  assertEquals(subscription.replace(["b"]), {
+    grown: false,
+    shrunk: true,
+    added: new Set<string>([]),
+  });
+  assertEquals(subscription.replace([]), {
+    grown: false,
+    shrunk: true,
+    added: new Set<string>([]),
+  });
 });
 
 Deno.test("subscribed resources: naming every resource selects the collection itself", () => {
@@ -105,4 +132,19 @@ Deno.test("subscribed resources: naming every resource selects the collection it
   assertStrictEquals(subscription.select(fourth), fourth);
   subscription.remove("b");
   assertEquals(plain(subscription.select(fourth)), { c: "1" });
+});
+
+Deno.test("subscribed resources: streams share equal names in any order until one changes", () => {
+  const names = Array.from({ length: 100 }, (_, i) => `shared-${i}`);
+  const all = collectionOf(Object.fromEntries([...names, "other"].map((name) => [name, "1"])));
+  const [one, other] = [createSubscription(), createSubscription()];
+  one.replace(names);
+  other.replace([...names.toReversed(), names[0]!]);
+  assertStrictEquals(other.names, one.names);
+  assertStrictEquals(other.select(all), one.select(all));
+  other.remove(names[0]!);
+  other.add("other");
+  assertEquals(one.names, new Set(names));
+  assertEquals(Object.keys(plain(one.select(all))), names.toSorted());
+  assertEquals(Object.keys(plain(other.select(all))), [...names.slice(1), "other"].sort());
 });

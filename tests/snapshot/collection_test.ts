@@ -263,3 +263,19 @@ Deno.test("collection: a diff distinguishes added from changed names", () => {
     return diff.changed.every(({ name }) => diff.adds(name) === (before.get(name) === undefined));
   }));
 });
+
+Deno.test("collection: picking names equals building from them, with and without its index", () => {
+  const picks = fc.array(fc.array(name, { maxLength: 50, size: "max" }), { maxLength: 6 });
+  fc.assert(
+    fc.property(start, picks, (resources, picks) => {
+      const all = Collection.of(ANY, resources);
+      for (const names of picks.map((list) => new Set(list))) {
+        const expected = Collection.of(ANY, resources.filter(({ name }) => names.has(name)));
+        const picked = all.pick(names);
+        assertEquals([[...picked], picked.version], [[...expected], expected.version]);
+      }
+      assertStrictEquals(all.pick(new Set(["more", ...resources.map(({ name }) => name)])), all);
+    }),
+    runs(200),
+  );
+});

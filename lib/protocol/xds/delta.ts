@@ -4,7 +4,7 @@
  * See https://www.envoyproxy.io/docs/envoy/latest/api-docs/xds_protocol.
  */
 import type { DeltaDiscoveryRequest } from "../../wire/messages.ts";
-import { WILDCARD } from "../subscribed_resources.ts";
+import { WILDCARD } from "../requested_names.ts";
 import { Machine } from "../machine.ts";
 import { NodeCheck } from "./node_check.ts";
 import type { Event, Received } from "../stream.ts";
@@ -34,10 +34,8 @@ export class DeltaMachine extends Machine<DeltaDiscoveryRequest> {
     const limitError = this.#checkNames(request, subscription);
     if (limitError !== undefined) return limitError;
     const events = created ? open(request, subscription) : handleReply(request, subscription);
-    subscribe(request, subscription);
-    if (created && request.resourceNamesUnsubscribe.length === 0) {
-      subscription.subscribed.shareList(request.resourceNamesSubscribe);
-    }
+    subscribe(request.resourceNamesSubscribe, subscription);
+    unsubscribe(request.resourceNamesUnsubscribe, subscription);
     this.subscriptions.wake(subscription);
     return { ok: true, events };
   }
@@ -47,10 +45,8 @@ export class DeltaMachine extends Machine<DeltaDiscoveryRequest> {
     if (added.length === 0 && removed.length === 0) return undefined;
     const names = subscription.subscribed.names.size + subscription.pendingConfirmations +
       added.length;
-    const characters = added.reduce(
-      (sum, name) => sum + name.length,
-      subscription.subscribed.characters,
-    );
+    const { subscribed } = subscription;
+    const characters = () => subscribed.characters + subscribed.read(added).characters;
     return this.subscriptions.checkNames(request.typeUrl, names, characters);
   }
 }
@@ -73,18 +69,26 @@ function handleReply(request: DeltaDiscoveryRequest, subscription: Subscription)
   return [subscription.settle(request.errorDetail)];
 }
 
-function subscribe(request: DeltaDiscoveryRequest, subscription: Subscription): void {
+/** The names are sent even if the client already has them, and reported if they do not exist. */
+function subscribe(list: readonly string[], subscription: Subscription): void {
+  if (list.length === 0) return;
   const { subscribed } = subscription;
-  for (const name of request.resourceNamesSubscribe) {
-    const grown = subscribed.add(name);
-    if (name === WILDCARD && subscribed.wildcard) {
-      if (grown) subscription.forceResponse();
-    } else {
-      subscription.resend(name); // even if the client already has it, or it does not exist
-    }
-  }
+  const { names, wildcard } = subscribed.read(list);
+  // Replacing shares the set with other streams.
+  if (subscribed.empty && !wildcard) subscribed.replace(list);
+  else for (const name of names) subscribed.add(name);
+  subscription.resend(names);
+  if (!wildcard) return;
+  const grown = subscribed.add(WILDCARD);
+  // To a type without wildcards, `*` is a name like any other.
+  if (!subscribed.wildcard) subscription.resend(new Set([WILDCARD]));
+  else if (grown) subscription.forceResponse();
+}
+
+function unsubscribe(list: readonly string[], subscription: Subscription): void {
+  const { subscribed } = subscription;
   let shrunk = false;
-  for (const name of request.resourceNamesUnsubscribe) {
+  for (const name of list) {
     if (!subscribed.remove(name)) continue;
     // The wildcard is still active, and the client cannot know whether it covers this name.
     if (subscribed.has(name)) subscription.confirm(name);

@@ -27,11 +27,11 @@ export class SotwMachine extends Machine<DiscoveryRequest> {
     if (nodeError !== undefined) return nodeError;
     const { typeUrl, resourceNames: names } = request;
     if (request.resourceLocators.length > 0) return dynamicParametersError("resource_names");
-    const characters = names.reduce((sum, name) => sum + name.length, 0);
-    const limitError = this.subscriptions.checkNames(typeUrl, names.length, characters);
-    if (limitError !== undefined) return limitError;
     const found = this.subscriptions.getOrCreate(typeUrl);
     if (!found.ok) return found;
+    const characters = () => found.subscription.subscribed.read(names).characters;
+    const limitError = this.subscriptions.checkNames(typeUrl, names.length, characters);
+    if (limitError !== undefined) return limitError;
     return { ok: true, events: this.#handle(request, found.subscription, found.created) };
   }
 
