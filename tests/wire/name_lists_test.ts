@@ -1,4 +1,6 @@
 import { assertEquals, assertStrictEquals, assertThrows } from "@std/assert";
+import fc from "../fast_check.ts";
+import { runs } from "../scale.ts";
 import { WireError } from "../../lib/wire/codec.ts";
 import { discoveryRequestCodec } from "../../lib/wire/messages.ts";
 import { withNameCache } from "../../lib/wire/name_lists.ts";
@@ -24,4 +26,31 @@ Deno.test("name lists: longer, shorter, scattered and truncated lists decode as 
     assertEquals(sharing(bytes), decode(bytes));
   }
   for (const cut of [-1, -5]) assertThrows(() => sharing(known.subarray(0, cut)), WireError);
+});
+
+Deno.test("name lists: any sequence of intact or damaged requests decodes as usual", () => {
+  const outcome = (read: typeof decode, bytes: Uint8Array) => {
+    try {
+      return read(bytes);
+    } catch (error) {
+      return String(error);
+    }
+  };
+  // The characters of "Ã©" are the bytes of "é".
+  const odd = fc.constantFrom("", "é", "Ã©", "\ufeffa", "x".repeat(127), "x".repeat(128));
+  const request = fc.record({
+    order: fc.shuffledSubarray(resourceNames, { minLength: 150 }),
+    more: fc.array(fc.oneof(odd, fc.string({ unit: "binary" })), { maxLength: 4 }),
+    damage: fc.option(fc.tuple(fc.nat(), fc.nat(255))),
+  });
+  const sharing = withNameCache(decode, "resourceNames");
+  fc.assert(
+    fc.property(request, ({ order, more, damage }) => {
+      const bytes = encode({ versionInfo: "1", resourceNames: [...more, ...order], typeUrl: "t" });
+      if (damage !== null) bytes[damage[0] % bytes.length] = damage[1];
+      const expected = outcome(decode, bytes);
+      assertEquals([outcome(sharing, bytes), outcome(sharing, bytes)], [expected, expected]);
+    }),
+    runs(2000),
+  );
 });
