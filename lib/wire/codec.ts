@@ -14,6 +14,7 @@
 import protobuf from "protobufjs/light.js";
 import { errorMessage } from "../base/error_message.ts";
 import { messageType } from "./descriptor_root.ts";
+import { MessageWriter } from "./message_writer.ts";
 import { Shape } from "./shape.ts";
 import { WireError } from "./wire_error.ts";
 
@@ -23,17 +24,30 @@ export { WireError } from "./wire_error.ts";
  * Encodes a message. Throws {@link WireError} for an unknown type, an unknown field or an invalid
  * value. The error message includes the field path.
  */
-export function encode(typeName: string, value: object): Uint8Array {
-  const { type, shape } = lookup(typeName);
+export function encode(typeName: string, value: object, allocate = unshared): Uint8Array {
+  const message = MessageWriter.of(lookup(typeName));
+  // A writer that fails, or that grows large, is not reused.
+  const writer = idleWriter ?? new protobuf.Writer();
+  idleWriter = undefined;
   try {
-    const writer = type.encode(shape.toWire(value), new protobuf.Writer());
-    return writer.finishInto(new Uint8Array(writer.pos));
+    message.write(writer, value, 0);
+    const bytes = writer.finishInto(allocate(writer.pos));
+    if (writer.pos <= MAX_REUSED_BYTES) idleWriter = writer.reset();
+    return bytes;
   } catch (cause) {
     const reason = errorMessage(cause);
     const colon = /^[\[.]/.test(reason) ? "" : ": ";
     throw new WireError(`cannot encode ${typeName}${colon}${reason}`, { cause });
   }
 }
+
+/** Returns the array for an encoded message of this length. */
+export type Allocate = (length: number) => Uint8Array;
+
+const unshared: Allocate = (length) => new Uint8Array(length);
+
+const MAX_REUSED_BYTES = 32 * 1024;
+let idleWriter: protobuf.Writer | undefined;
 
 export interface DecodeOptions {
   /** Maximum total strings, bytes fields, messages and map entries. Default: {@link MAX_FIELDS}. */
@@ -52,10 +66,10 @@ export const MAX_FIELDS = 1_000_000;
  * or invalid UTF-8) or an exceeded limit.
  */
 export function decode<T>(typeName: string, bytes: Uint8Array, options: DecodeOptions = {}): T {
-  const { type, shape } = lookup(typeName);
+  const type = lookup(typeName);
   try {
     const reader = new BoundedReader(bytes, options.fields ?? MAX_FIELDS);
-    return shape.fromWire(type.decode(reader)) as T;
+    return shapeOf(type).fromWire(type.decode(reader)) as T;
   } catch (cause) {
     const reason = errorMessage(cause);
     throw new WireError(`cannot decode ${typeName} from ${bytes.byteLength} bytes: ${reason}`, {
@@ -101,22 +115,16 @@ class BoundedReader extends protobuf.Reader {
   }
 }
 
-interface Entry {
-  readonly type: protobuf.Type;
-  readonly shape: Shape;
-}
-
-/** Cache by type name. Entries are created on first use and never change. */
-const entries = new Map<string, Entry>();
+/** Cache by type name. Types are built on first use and never change. */
+const types = new Map<string, protobuf.Type>();
 const shapeOf = Shape.cache();
 
-function lookup(typeName: string): Entry {
-  let entry = entries.get(typeName);
-  if (entry === undefined) {
-    const type = messageType(typeName);
+function lookup(typeName: string): protobuf.Type {
+  let type = types.get(typeName);
+  if (type === undefined) {
+    type = messageType(typeName);
     if (type === undefined) throw new WireError(`unknown message type ${typeName}`);
-    entry = { type, shape: shapeOf(type) };
-    entries.set(typeName, entry);
+    types.set(typeName, type);
   }
-  return entry;
+  return type;
 }

@@ -1,5 +1,5 @@
 /** Typed codecs for individual message types. */
-import { decode, type DecodeOptions, encode } from "./codec.ts";
+import { type Allocate, decode, type DecodeOptions, encode } from "./codec.ts";
 import type { Any } from "./messages/common.ts";
 
 /** A message to encode. Any field at any depth may be omitted or undefined. */
@@ -15,7 +15,7 @@ export interface MessageCodec<T> {
   readonly typeName: string;
   /** The Any type URL: `type.googleapis.com/` followed by the full name. */
   readonly typeUrl: string;
-  encode(message: Partially<T>): Uint8Array;
+  encode(message: Partially<T>, allocate?: Allocate): Uint8Array;
   decode(bytes: Uint8Array, options?: DecodeOptions): T;
   /** Encodes the message and wraps it in an Any. */
   pack(message: Partially<T>): Any;
@@ -26,7 +26,7 @@ export function codecOf<T>(typeName: string): MessageCodec<T> {
   return {
     typeName,
     typeUrl,
-    encode: (message) => encode(typeName, message),
+    encode: (message, allocate) => encode(typeName, message, allocate),
     decode: (bytes, options) => decode<T>(typeName, bytes, options),
     pack: (message) => ({
       typeUrl,

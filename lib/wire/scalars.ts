@@ -59,7 +59,7 @@ function describe(value: unknown): string {
 function integer(low: number, high: number): (value: unknown) => number {
   return (value) => {
     if (Number.isInteger(value) && (value as number) >= low && (value as number) <= high) {
-      return value as number;
+      return (value as number) + 0; // -0 becomes 0
     }
     throw mismatch(`an integer from ${low} to ${high}`, value);
   };

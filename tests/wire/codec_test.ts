@@ -7,6 +7,7 @@ import { runs } from "../scale.ts";
 const REQUEST = "istio.mcp.v1alpha1.RequestResources";
 const DELTA = "envoy.service.discovery.v3.DeltaDiscoveryRequest";
 const ENTRY = "istio.networking.v1alpha3.ServiceEntry";
+const SELECTOR = "istio.networking.v1alpha3.WorkloadSelector";
 
 type Fields = Record<string, unknown>;
 
@@ -86,6 +87,21 @@ Deno.test("codec: map insertion order does not affect the bytes", () => {
     );
     assertEquals(a!.toHex(), b!.toHex());
   }));
+});
+
+Deno.test("codec: orders numeric map keys first, by value", () => {
+  const labels = { "b": "", "10": "", "9": "", "-": "", "09": "" };
+  const text = new TextDecoder().decode(encode(SELECTOR, { labels }));
+  assertEquals(text.match(/[-\w]+/g), ["9", "10", "-", "09", "b"]);
+});
+
+Deno.test("codec: a failed or large encoding does not affect the next", () => {
+  const value = { hosts: ["a"], ports: [{ number: 80 }] };
+  const expected = encode(ENTRY, value);
+  assertThrows(() => encode(ENTRY, { ...value, ports: [{ name: "a", number: -1 }] }), WireError);
+  assertEquals(encode(ENTRY, value), expected);
+  encode(ENTRY, { hosts: ["a".repeat(100_000)] });
+  assertEquals(encode(ENTRY, value), expected);
 });
 
 Deno.test("codec: treats Object.prototype property names as ordinary map keys", () => {

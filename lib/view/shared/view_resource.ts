@@ -9,10 +9,25 @@ export function viewResource<T>(
   name: string,
   message: Partially<T>,
 ): Resource {
-  return bytesResource(name, codec.encode(message));
+  return bytesResource(name, codec.encode(message, fromSlab));
 }
 
 /** Wraps an already encoded message as a resource. */
 export function bytesResource(name: string, bytes: Uint8Array): Resource {
   return { name, version: contentHash([bytes]), bytes };
+}
+
+/**
+ * A buffer of its own would cost a small resource more than its encoding does. Slabs are small,
+ * because one resource that is still in use keeps its whole slab.
+ */
+const SLAB_SIZE = 2048;
+
+let slab = new ArrayBuffer(0);
+let used = 0;
+
+function fromSlab(length: number): Uint8Array {
+  if (length > SLAB_SIZE / 2) return new Uint8Array(length);
+  if (used + length > slab.byteLength) [slab, used] = [new ArrayBuffer(SLAB_SIZE), 0];
+  return new Uint8Array(slab, (used += length) - length, length);
 }
