@@ -14,6 +14,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { errorMessage } from "../lib/base/error_message.ts";
 import { VERSION } from "../lib/base/version.ts";
+import { compact, deferImports, namePackages, requireOnlyBuiltins } from "./chunks.ts";
 import { NOTICES, thirdPartyNotices } from "./notices.ts";
 import { DIST, print, ROOT } from "./script.ts";
 
@@ -54,17 +55,31 @@ export interface CompileOptions {
 }
 
 /**
- * Bundles the program into `folder`, an absolute path that is recreated. The output is
- * {@link ENTRY} plus the chunks that commands and workers load on demand. With a different `main`,
- * the entry point is named after that file.
+ * Bundles the program for `deno run` into `folder`, an absolute path that is recreated. The output
+ * is {@link ENTRY} plus the chunks that commands and workers load on demand. With a different
+ * `main`, the entry point is named after that file.
  */
-export async function bundle(folder: string, main = "main.ts"): Promise<Outcome> {
+export function bundle(folder: string, main = "main.ts"): Promise<Outcome> {
+  return writeBundle(folder, main, deferImports);
+}
+
+/** Like {@link bundle}, but keeps the dynamic imports by which `deno compile` finds the chunks. */
+export function bundleForBinary(folder: string): Promise<Outcome> {
+  return writeBundle(folder, "main.ts", (text) => text);
+}
+
+async function writeBundle(
+  folder: string,
+  main: string,
+  rewrite: (text: string) => string,
+): Promise<Outcome> {
   await rm(folder, { recursive: true, force: true });
   const outcome = await deno(["bundle", "--code-splitting", "--outdir", folder, main]);
   if (!outcome.ok) return outcome;
   for await (const { name } of Deno.readDir(folder)) {
     const path = join(folder, name);
-    await Deno.writeTextFile(path, namePackages(await Deno.readTextFile(path)));
+    const text = requireOnlyBuiltins(namePackages(await Deno.readTextFile(path)));
+    await Deno.writeTextFile(path, compact(rewrite(text)));
   }
   return outcome;
 }
@@ -79,14 +94,6 @@ export async function compile(
   const outcome = await deno([...fixed, ...options, "--output", to, bundled], env);
   if (outcome.ok) return outcome;
   return { ok: false, output: explainFailure(outcome.output, env["DENORT_BIN"]) };
-}
-
-/**
- * Replaces local npm cache paths with package names and versions, so the bundle is reproducible.
- */
-function namePackages(text: string): string {
-  // The lookbehind starts a match only at the start of a word. Otherwise long words take seconds.
-  return text.replaceAll(/(?<![^\s"'`])[^\s"'`]*\/npm\/[^\s"'`/]+\/(?=[^\s"'`/])/g, "npm:");
 }
 
 /**
@@ -161,7 +168,7 @@ async function main(args: string[]): Promise<number> {
   await Deno.mkdir(DIST, { recursive: true });
   await rm(binary, { force: true });
   const steps = [
-    () => bundle(bundled),
+    () => bundleForBinary(bundled),
     () => compile(join(bundled, ENTRY), binary, { options: args }),
     ...isNative ? [() => checkStart(binary)] : [],
   ];

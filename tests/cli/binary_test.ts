@@ -2,7 +2,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { existsSync } from "node:fs";
 import {
   binaryName,
-  bundle,
+  bundleForBinary,
   checkStart,
   compile,
   ENTRY,
@@ -24,7 +24,7 @@ fullTest("binary: the bundle is self-contained and is all that gets compiled", a
   await using dir = await folder({});
   const place = `${dir.path}/bundle`;
   const bundled = `${place}/${ENTRY}`;
-  const built = await bundle(place);
+  const built = await bundleForBinary(place);
   assert(built.ok, built.output);
   const parts = new Map(
     Array.from(
@@ -46,6 +46,8 @@ fullTest("binary: the bundle is self-contained and is all that gets compiled", a
     const imported = [...program.matchAll(/^import .* from "([^"]+)";$/gm)].map(([, of]) => of!);
     assert(imported.length > 5);
     assertEquals(imported.filter((of) => !of.startsWith("node:")), []);
+    // The bundle's `require` knows only built-in modules.
+    assertEquals(program.match(/\b__require\((?!\s*"node:|\) \{)[^)]*\)/g), null);
   });
 
   await t.step("the bundle passes the smoke test offline, from an empty folder", async () => {
