@@ -1,5 +1,6 @@
 /** Converts between a source's services, which may be parsed JSON, and their ServiceEntries. */
 import * as z from "zod";
+import { toDotPath } from "zod/v4/core"; // `z.core` would put every locale into the bundle
 import { matchesAny } from "../base/pattern.ts";
 import { convertService } from "../convert/convert.ts";
 import { subjectOf } from "../ingest/validate/validate_resource.ts";
@@ -77,7 +78,7 @@ export function checkService(
   );
   if (data === undefined) {
     const { path, message } = error.issues[0]!;
-    const field = path.length === 0 ? "" : `${z.core.toDotPath(path)}: `;
+    const field = path.length === 0 ? "" : `${toDotPath(path)}: `;
     return rejected({ rule: "receive/resource", message: field + message });
   }
   if (namespaces.length > 0 && !matchesAny(namespaces, data.namespace)) {

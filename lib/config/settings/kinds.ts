@@ -13,7 +13,21 @@ import type { Environment } from "./expand.ts";
 import * as fields from "./fields.ts";
 import { advised, neverBlank, withVariables } from "./traits.ts";
 
-const TOOLS = { ...fields, z, advised, neverBlank, withVariables, dialKeys, checkDial };
+/** Passing all of zod would put its 60 locales into the bundle, and into each loader's memory. */
+const BUILDERS = {
+  array: z.array,
+  boolean: z.boolean,
+  enum: z.enum,
+  int: z.int,
+  literal: z.literal,
+  number: z.number,
+  record: z.record,
+  strictObject: z.strictObject,
+  string: z.string,
+  union: z.union,
+};
+
+const TOOLS = { ...fields, z: BUILDERS, advised, neverBlank, withVariables, dialKeys, checkDial };
 
 /** Passed to plugins, so that the daemon can load them without loading zod. */
 export type SchemaTools = typeof TOOLS;
