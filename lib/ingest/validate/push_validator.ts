@@ -1,7 +1,7 @@
 /** Sends pushes from the main thread to a validation worker, replacing it if it fails or hangs. */
 import { errorMessage } from "../../base/error_message.ts";
 import { WorkerClient, WorkerError } from "../../base/worker_client.ts";
-import { validatePush } from "./validate_push.ts";
+import type { validatePush } from "./validate_push.ts";
 import { unpackResult, type ValidationRequest, type ValidationResponse } from "./messages.ts";
 import type { PushValidator, ValidationOptions, ValidationResult } from "../received.ts";
 import { FairQueue } from "./fair_queue.ts";
@@ -52,6 +52,8 @@ export class ValidationWorker implements AsyncDisposable {
   readonly #small: number;
   readonly #queue = new FairQueue<PendingPush>();
   #busy = false;
+  /** Imported on first use, because an edge without sources needs no rules in this thread. */
+  #validatePush: typeof validatePush | undefined;
 
   constructor({ createWorker, deadline = DEADLINE, small = SMALL_PUSH }: ValidationWorkerOptions) {
     this.#client = new WorkerClient({ createWorker, deadline });
@@ -71,7 +73,7 @@ export class ValidationWorker implements AsyncDisposable {
   readonly validate: PushValidator = async (bytes, options, signal) => {
     const cancelled = AbortSignal.any([this.#client.closed, signal]);
     cancelled.throwIfAborted();
-    if (bytes.length <= this.#small) return validateInline(bytes, options);
+    if (bytes.length <= this.#small) return await this.#validateInline(bytes, options, cancelled);
     const { promise, resolve, reject } = Promise.withResolvers<ValidationResult>();
     const pending: PendingPush = { bytes, options, cancelled, resolve, reject };
     const cancel = () => {
@@ -88,6 +90,20 @@ export class ValidationWorker implements AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void> {
     this.#client.close("the validator is closed");
     return Promise.resolve();
+  }
+
+  async #validateInline(
+    bytes: Uint8Array,
+    options: ValidationOptions,
+    cancelled: AbortSignal,
+  ): Promise<ValidationResult> {
+    try {
+      this.#validatePush ??= (await import("./validate_push.ts")).validatePush;
+      if (!cancelled.aborted) return this.#validatePush(bytes, options);
+    } catch (cause) {
+      throw validationFailed(cause);
+    }
+    throw cancelled.reason;
   }
 
   #next(): void {
@@ -112,14 +128,6 @@ export class ValidationWorker implements AsyncDisposable {
     } catch (error) {
       throw error instanceof WorkerError ? validationFailed(error) : error;
     }
-  }
-}
-
-function validateInline(bytes: Uint8Array, options: ValidationOptions): ValidationResult {
-  try {
-    return validatePush(bytes, options);
-  } catch (cause) {
-    throw validationFailed(cause);
   }
 }
 
