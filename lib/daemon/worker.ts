@@ -3,6 +3,7 @@
  * modules are imported, to save memory. It is apart from `main.ts` because `deno run` gives each thread
  * a copy of the source of every module that its entry point can reach.
  */
+import { collectOnRequest } from "./garbage.ts";
 
 /** The URL to start workers from. In the bundle it is that of this module's chunk. */
 export const WORKER_URL: string = import.meta.url;
@@ -15,10 +16,14 @@ interface WorkerThread {
   postMessage(message: unknown, transfer: Transferable[]): void;
   removeEventListener(type: "message", listener: (event: MessageEvent) => void): void;
   dispatchEvent(event: MessageEvent): boolean;
+  close(): void;
 }
 
-/** A worker loads the configuration, validates source pushes, or watches folders. */
-export type WorkerRole = "load" | "validate" | "watch";
+/**
+ * A worker loads the configuration, validates source pushes, or watches folders. A `trim` worker
+ * only ends, because Deno then returns the allocator's free memory to the system.
+ */
+export type WorkerRole = "load" | "validate" | "watch" | "trim";
 
 /** Imports a role and returns its start function. Throws a TypeError for an unknown role. */
 async function loadWorkerRole(role: string): Promise<(thread: WorkerThread) => void> {
@@ -30,12 +35,16 @@ async function loadWorkerRole(role: string): Promise<(thread: WorkerThread) => v
         import("./config/kinds.ts"),
       ]);
       registerKinds();
+      collectOnRequest();
       return (thread) => startWorker(thread, { converter: istioConverter() });
     }
     case "validate":
+      collectOnRequest();
       return (await import("../ingest/validate/worker.ts")).startValidationWorker;
     case "watch":
       return (await import("../config/watch/watch_thread.ts")).startWatching;
+    case "trim":
+      return (thread) => thread.close();
   }
   throw new TypeError(`unknown worker role ${role}`);
 }

@@ -22,6 +22,7 @@ import { ListenError } from "../../net/listen/listener.ts";
 import { Daemon, NothingToServeError } from "../../daemon/daemon.ts";
 import { EXIT } from "../exit.ts";
 import { onReload, onStop } from "../interrupt.ts";
+import { startReclaiming } from "./reclaim.ts";
 import { chooseStore, type StoreFlags } from "./store_choice.ts";
 
 export interface RunOptions extends StoreFlags {
@@ -60,6 +61,7 @@ async function runUntilStopped(options: RunOptions, log: Log): Promise<void> {
   const signal = await Promise.race([stop.promise, started]);
   if (signal === undefined) logStartup(daemon, store, log);
   else started.catch(() => {}); // Shutdown interrupts the startup.
+  using _reclaim = startReclaiming(options.workerUrl);
   log.logger("pinnace").info("stopping", { signal: await stop.promise });
 }
 
