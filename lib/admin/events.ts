@@ -69,6 +69,8 @@ export class EventLog {
   readonly #entries = new Map<number, Entry>();
   #newest = 0;
   #published: Snapshot | undefined;
+  /** The last result of {@link since}, until the next event. */
+  #lastSince: { seq: number; kind: string | undefined; seqs: readonly number[] } | undefined;
 
   constructor({ now, limit = DEFAULT_EVENT_LIMIT }: EventLogOptions) {
     this.#now = now;
@@ -109,6 +111,7 @@ export class EventLog {
     const isRoutine = routine === true;
     const entry: Entry = { event, changedAt, isRoutine, kinds, answers, slowest: undefined };
     this.#entries.set(event.seq, entry);
+    this.#lastSince = undefined;
     if (this.#entries.size > this.#limit) this.#evict();
     return toChangeEvent(entry);
   }
@@ -119,12 +122,18 @@ export class EventLog {
    * last updated at `seq`.
    */
   since(seq: number, kind?: string): readonly number[] {
-    // Most peers lack only the newest event, and a push to thousands must not scan the log for each.
+    // A push to thousands of peers asks the same question for each.
+    const known = this.#lastSince;
+    if (known?.seq === seq && known.kind === kind) return known.seqs;
     const later = this.#newest - seq <= this.#limit
-      ? this.#entriesFor(Array.from({ length: this.#newest - seq }, (_, index) => seq + 1 + index))
-      : [...this.#entries.values()].filter(({ event }) => event.seq > seq);
-    return later.filter(({ kinds }) => kind === undefined || kinds.has(kind))
-      .map(({ event }) => event.seq);
+      ? Array.from({ length: this.#newest - seq }, (_, index) => seq + 1 + index)
+      : [...this.#entries.keys()].filter((one) => one > seq);
+    const seqs = later.filter((one) => {
+      const kinds = this.#entries.get(one)?.kinds;
+      return kinds !== undefined && (kind === undefined || kinds.has(kind));
+    });
+    this.#lastSince = { seq, kind, seqs };
+    return seqs;
   }
 
   /**
@@ -139,13 +148,18 @@ export class EventLog {
 
   /** Records that a push containing these events was sent. */
   sent(seqs: readonly number[]): void {
-    for (const entry of this.#entriesFor(seqs)) entry.answers.pending++;
+    for (const seq of seqs) {
+      const entry = this.#entries.get(seq);
+      if (entry !== undefined) entry.answers.pending++;
+    }
   }
 
   /** Records the outcome of a push that was reported to {@link EventLog.sent}. */
   answered(seqs: readonly number[], answer: PushOutcome): void {
     const now = this.#now();
-    for (const entry of this.#entriesFor(seqs)) {
+    for (const seq of seqs) {
+      const entry = this.#entries.get(seq);
+      if (entry === undefined) continue; // evicted
       const { answers, changedAt } = entry;
       answers.pending--;
       answers[COUNTER_BY_OUTCOME[answer]]++;
@@ -158,11 +172,6 @@ export class EventLog {
   list({ after = 0, limit = this.#limit }: EventQuery = {}): readonly ChangeEvent[] {
     const matching = [...this.#entries.values()].filter(({ event }) => event.seq > after);
     return matching.slice(Math.max(0, matching.length - limit)).reverse().map(toChangeEvent);
-  }
-
-  /** Returns the entries for `seqs`, skipping evicted ones. */
-  #entriesFor(seqs: readonly number[]): Entry[] {
-    return seqs.map((seq) => this.#entries.get(seq)).filter((entry) => entry !== undefined);
   }
 
   /** Drops the oldest event, or the oldest routine one if those fill more than half of the log. */

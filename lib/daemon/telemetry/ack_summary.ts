@@ -31,29 +31,46 @@ export interface SummaryOptions {
 
 type AckObserver = Pick<SessionObserver, "sent" | "event" | "closed">;
 
-const NONE: Summary = { acks: 0, nacks: 0, lost: 0, waiting: 0, late: false, slowest: 0 };
+type Outcome = "acks" | "nacks" | "lost";
 
-/** Identifies the pushes of one type on one stream. */
-type Slot = object;
+/** The pushes of one type on one stream. */
+interface Slot {
+  /** The batch of the unanswered push, if there is one. */
+  batch: Batch | undefined;
+  sentAt: number;
+}
 
 /** Pushes that are reported in one summary. */
 class Batch {
-  /** The send time of each unanswered push. */
-  readonly outstanding = new Map<Slot, number>();
-  summary = NONE;
+  /** The number of unanswered pushes. */
+  outstanding = 0;
+  #counts = { acks: 0, nacks: 0, lost: 0, slowest: 0 };
 
-  /** Counts the outcome of a push. Returns false if the push is not in this batch. */
-  settle(push: Slot, add: Partial<Summary>): boolean {
-    if (!this.outstanding.delete(push)) return false;
-    const { acks, nacks, lost, slowest } = this.summary;
-    this.summary = {
-      ...this.summary,
-      acks: acks + (add.acks ?? 0),
-      nacks: nacks + (add.nacks ?? 0),
-      lost: lost + (add.lost ?? 0),
-      slowest: Math.max(slowest, add.slowest ?? 0),
-    };
-    return true;
+  get hasOutcomes(): boolean {
+    const { acks, nacks, lost } = this.#counts;
+    return acks + nacks + lost > 0;
+  }
+
+  /** Moves a push to this batch. */
+  add(push: Slot): void {
+    if (push.batch !== undefined) push.batch.outstanding--;
+    push.batch = this;
+    this.outstanding++;
+  }
+
+  /** Counts the outcome of a push in this batch. */
+  settle(push: Slot, outcome: Outcome, latency: number): void {
+    push.batch = undefined;
+    this.outstanding--;
+    this.#counts[outcome]++;
+    this.#counts.slowest = Math.max(this.#counts.slowest, latency);
+  }
+
+  /** Returns the outcomes so far, and starts counting again. */
+  takeSummary(): Summary {
+    const { acks, nacks, lost, slowest } = this.#counts;
+    this.#counts = { acks: 0, nacks: 0, lost: 0, slowest: 0 };
+    return { acks, nacks, lost, waiting: 0, late: false, slowest };
   }
 }
 
@@ -74,9 +91,9 @@ class AckSummary implements AckObserver, Disposable {
   readonly #timeout: number;
   readonly #settle: number;
   readonly #end = new AbortController();
-  #current = new Batch();
+  readonly #current = new Batch();
   /** Pushes that timed out. */
-  #late = new Batch();
+  readonly #late = new Batch();
   /** Keyed by session, then by type. */
   readonly #slots = new Map<number, Map<string, Slot>>();
   #watching = false;
@@ -91,24 +108,21 @@ class AckSummary implements AckObserver, Disposable {
 
   sent: SessionObserver["sent"] = ({ key }, { type }, { change }) => {
     if (!change) return;
-    const slots = this.#slots.get(key) ?? new Map<string, Slot>();
-    const push = slots.get(type) ?? {};
-    this.#slots.set(key, slots.set(type, push));
-    if (this.#late.outstanding.has(push)) return;
-    this.#current.outstanding.delete(push);
-    this.#current.outstanding.set(push, this.#clock.now());
-    void this.#watch();
+    const push = this.#slots.get(key)?.get(type) ?? this.#addSlot(key, type);
+    if (push.batch === this.#late) return;
+    this.#current.add(push);
+    push.sentAt = this.#clock.now();
+    if (!this.#watching) void this.#watch(push.sentAt);
   };
 
-  event: SessionObserver["event"] = ({ key }, event, latency = 0) => {
-    if (event.kind === "ack") this.#answered(key, event.type, { acks: 1, slowest: latency });
-    else if (event.kind === "nack") {
-      this.#answered(key, event.type, { nacks: 1, slowest: latency });
-    }
+  event: SessionObserver["event"] = ({ key }, { kind, type }, latency = 0) => {
+    if (kind !== "ack" && kind !== "nack") return;
+    const push = this.#slots.get(key)?.get(type);
+    if (push !== undefined) this.#answered(push, kind === "ack" ? "acks" : "nacks", latency);
   };
 
   closed: SessionObserver["closed"] = ({ key }) => {
-    for (const type of this.#slots.get(key)?.keys() ?? []) this.#answered(key, type, { lost: 1 });
+    for (const push of this.#slots.get(key)?.values() ?? []) this.#answered(push, "lost", 0);
     this.#slots.delete(key);
   };
 
@@ -116,54 +130,59 @@ class AckSummary implements AckObserver, Disposable {
     this.#end.abort();
   }
 
-  #answered(key: number, type: string, add: Partial<Summary>): void {
-    const push = this.#slots.get(key)?.get(type);
-    if (push === undefined) return;
-    if (this.#current.settle(push, add)) void this.#conclude();
-    else if (this.#late.settle(push, add) && this.#late.outstanding.size === 0) {
-      this.#report({ ...this.#late.summary, late: true });
-      this.#late = new Batch();
-    }
+  #addSlot(key: number, type: string): Slot {
+    const push = { batch: undefined, sentAt: this.#clock.now() };
+    this.#slots.set(key, (this.#slots.get(key) ?? new Map<string, Slot>()).set(type, push));
+    return push;
   }
 
-  /** Reports the batch if nothing is outstanding, both before and after the settle time. */
+  #answered(push: Slot, outcome: Outcome, latency: number): void {
+    const { batch } = push;
+    batch?.settle(push, outcome, latency);
+    if (batch?.outstanding !== 0) return;
+    if (batch === this.#late) this.#report({ ...batch.takeSummary(), late: true });
+    else if (!this.#settling) void this.#conclude();
+  }
+
+  /** Reports the batch if still nothing is outstanding after the settle time. */
   async #conclude(): Promise<void> {
-    if (this.#current.outstanding.size > 0 || this.#settling) return;
     this.#settling = true;
     await this.#clock.sleep(this.#settle, this.#end.signal);
     this.#settling = false;
-    const { outstanding, summary } = this.#current;
-    if (this.#end.signal.aborted || outstanding.size > 0 || summary === NONE) return;
-    this.#current = new Batch();
-    this.#report(summary);
+    const { outstanding, hasOutcomes } = this.#current;
+    if (this.#end.signal.aborted || outstanding > 0 || !hasOutcomes) return;
+    this.#report(this.#current.takeSummary());
   }
 
-  /** Enforces the timeout on outstanding pushes. */
-  async #watch(): Promise<void> {
-    if (this.#watching) return;
+  /** Enforces the timeout on outstanding pushes. `oldest` is when the first of them was sent. */
+  async #watch(oldest: number): Promise<void> {
     this.#watching = true;
     const { signal } = this.#end;
-    // Each push is appended when it is sent, so the first is the oldest.
-    for (let [oldest] = this.#current.outstanding.values(); oldest !== undefined;) {
+    while (this.#current.outstanding > 0) {
       await this.#clock.sleep(oldest + this.#timeout - this.#clock.now(), signal);
       if (signal.aborted) break;
-      this.#moveTimedOut();
-      [oldest] = this.#current.outstanding.values();
+      oldest = this.#moveTimedOut();
     }
     this.#watching = false;
   }
 
-  /** Moves timed-out pushes to the late batch and reports the counts so far. */
-  #moveTimedOut(): void {
-    const { outstanding, summary } = this.#current;
+  /**
+   * Moves timed-out pushes to the late batch and reports the counts so far. Returns when the oldest
+   * remaining push was sent.
+   */
+  #moveTimedOut(): number {
     const before = this.#clock.now() - this.#timeout;
-    const late = [...outstanding].filter(([, sentAt]) => sentAt <= before);
-    if (late.length === 0) return;
-    for (const [push, sentAt] of late) {
-      outstanding.delete(push);
-      this.#late.outstanding.set(push, sentAt);
+    const { outstanding } = this.#current;
+    let oldest = Infinity;
+    for (const slots of this.#slots.values()) {
+      for (const push of slots.values()) {
+        if (push.batch !== this.#current) continue;
+        if (push.sentAt <= before) this.#late.add(push);
+        else oldest = Math.min(oldest, push.sentAt);
+      }
     }
-    this.#current.summary = NONE;
-    this.#report({ ...summary, waiting: late.length });
+    const waiting = outstanding - this.#current.outstanding;
+    if (waiting > 0) this.#report({ ...this.#current.takeSummary(), waiting });
+    return oldest;
   }
 }

@@ -5,11 +5,15 @@ import type { SessionObserver } from "../../server/session/session.ts";
 
 /** The pushes of one type to one peer. */
 interface SentState {
+  /** Undefined if the type is built from several kinds. */
+  readonly kind: string | undefined;
   /** The newest event at the time of the last push. */
   seq: number;
   /** The events carried by unanswered pushes. */
   waiting: readonly number[];
 }
+
+const NONE: readonly number[] = [];
 
 /** Returns an observer that counts the responses to pushes that carry changes. */
 export function recordAnswers(
@@ -18,21 +22,26 @@ export function recordAnswers(
   const sessions = new Map<number, Map<string, SentState>>();
   const settle = (state: SentState, answer: PushOutcome) => {
     if (state.waiting.length > 0) events.answered(state.waiting, answer);
-    state.waiting = [];
+    state.waiting = NONE;
   };
   return {
     sent: ({ key, desired }, { type }, { change }) => {
-      const types = sessions.get(key) ?? new Map<string, SentState>();
-      sessions.set(key, types);
-      const state = types.get(type);
       const seq = events.seqOf(desired?.id); // A later wave may be behind the newest event.
-      const carried = change && state !== undefined
-        ? events.since(state.seq, kindOf(type)).filter((one) => one <= seq)
-        : [];
+      const state = sessions.get(key)?.get(type);
+      if (state === undefined) {
+        const types = sessions.get(key) ?? new Map<string, SentState>();
+        sessions.set(key, types.set(type, { kind: kindOf(type), seq, waiting: NONE }));
+        return;
+      }
+      const later = change ? events.since(state.seq, state.kind) : NONE;
+      // Peers share the array where they can, because it lives until the response.
+      const carried = seq === events.newest ? later : later.filter((one) => one <= seq);
       events.sent(carried);
+      state.seq = seq;
       // If a push supersedes an unanswered one, its response counts for both.
-      const waiting = [...state?.waiting ?? [], ...carried].slice(-DEFAULT_EVENT_LIMIT);
-      types.set(type, { seq, waiting });
+      state.waiting = state.waiting.length === 0
+        ? carried
+        : [...state.waiting, ...carried].slice(-DEFAULT_EVENT_LIMIT);
     },
     event: ({ key }, event) => {
       if (event.kind !== "ack" && event.kind !== "nack") return;

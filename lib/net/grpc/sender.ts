@@ -3,6 +3,7 @@
  * FIFO order. A message is built only when it can be written, so a slow peer gets the newest state
  * instead of a backlog.
  */
+import { nextTick } from "node:process";
 import { setImmediate } from "node:timers";
 import { errorMessage } from "../../base/error_message.ts";
 import { DEFAULT_BOUNDS } from "../../model/bounds.ts";
@@ -52,6 +53,12 @@ const CHECK_INTERVAL = 1000;
  * of the first are read.
  */
 export const TIME_SLICE = 200;
+
+/**
+ * Writes after which their completion callbacks run, without a turn of the event loop. Until then
+ * each write retains its buffers and closures, which the garbage collector would have to promote.
+ */
+const WRITES_PER_TICK = 32;
 
 /** Maximum bytes charged for a slow peer's write, which will not complete soon. */
 const SLOW_CHARGE = 65_536;
@@ -127,21 +134,24 @@ export class Sender implements Disposable {
   #schedule(): void {
     if (this.#scheduled || this.#waiting.size === 0) return;
     this.#scheduled = true;
-    setImmediate(() => {
+    setImmediate(async () => {
+      await this.#pump();
       this.#scheduled = false;
-      this.#pump();
+      if (this.#inFlight < this.#budget) this.#schedule(); // otherwise when bytes are released
     });
   }
 
-  #pump(): void {
+  async #pump(): Promise<void> {
+    let writes = 0;
     const until = this.#now() + TIME_SLICE;
     for (const slot of this.#waiting) {
-      if (this.#inFlight >= this.#budget) return; // resumes when bytes are released
-      if (this.#now() >= until) return this.#schedule();
+      if (this.#inFlight >= this.#budget || this.#now() >= until) return;
       this.#waiting.delete(slot);
       if (slot.detached || slot.stream.signal.aborted) continue;
       const message = this.#nextMessage(slot);
-      if (message !== undefined) this.#begin(slot, message);
+      if (message === undefined) continue;
+      this.#begin(slot, message);
+      if (++writes % WRITES_PER_TICK === 0) await new Promise((resolve) => nextTick(resolve));
     }
   }
 
