@@ -25,7 +25,7 @@ import {
   mustEnd,
 } from "./frame_log.ts";
 import { type Connection, randomConnection } from "./frame_strings.ts";
-import { SendingScanner, withoutWindowUpdates } from "./sending_scanner.ts";
+import { SendingScanner, withoutFrames } from "./sending_scanner.ts";
 import type { CaseFuzzer } from "./fuzzer.ts";
 
 /** The result of filtering a connection. */
@@ -61,7 +61,9 @@ export const http2FilterFuzzer: CaseFuzzer<Connection> = {
     if (one.cuts % SINGLES === 0 && log.bytes.length <= MAX_BYTEWISE) {
       assertEquals(scan(log, [...log.bytes.keys()], passing), uncut, "split into bytes");
     }
-    if (log.side === "server" && log.hasPreface) checkSending(log, cuts, uncut);
+    if (log.side === "server" && log.hasPreface) {
+      for (const reads of [false, true]) checkSending(log, cuts, uncut, reads);
+    }
     if (one.cuts % FULL_FILTER_EVERY === 0) await checkFilter(log, cuts, uncut);
     const { violation, drain } = uncut.end;
     return violation?.reason ?? (drain !== undefined ? "drained" : "open");
@@ -147,11 +149,11 @@ function scan(log: Log, cuts: readonly number[], passing: ExpectedOutput): Resul
 
 /**
  * Checks that when the filter sends DATA itself, the runtime sees the same frames except
- * WINDOW_UPDATE.
+ * WINDOW_UPDATE, and except DATA if the filter reads that too.
  */
-function checkSending(log: Log, cuts: readonly number[], uncut: Result): void {
+function checkSending(log: Log, cuts: readonly number[], uncut: Result, reads: boolean): void {
   const [whole, cut] = [[], cuts].map((places) => {
-    const scanner = new SendingScanner(log);
+    const scanner = new SendingScanner(log, reads);
     for (const { bytes, comes, now, to } of chunksOf(log, places)) {
       if (comes) scanner.inbound(bytes, now, to);
       else scanner.outbound(bytes);
@@ -159,11 +161,14 @@ function checkSending(log: Log, cuts: readonly number[], uncut: Result): void {
     return scanner.result;
   });
   assertEquals(cut, whole, `while sending, split at ${cuts}`);
-  assertEquals(whole!.violation, uncut.end.violation, "sending does not change the violation");
+  const { passed, violation } = whole!;
+  if (reads && violation?.detail.includes("padding")) return; // otherwise the runtime's check
+  assertEquals(violation, uncut.end.violation, "sending does not change the violation");
+  const changed = [FrameType.windowUpdate, ...(reads ? [FrameType.data] : [])];
   assertEquals(
-    withoutWindowUpdates(whole!.passed),
-    withoutWindowUpdates(uncut.passed),
-    "only WINDOW_UPDATE differs",
+    withoutFrames(passed, ...changed),
+    withoutFrames(uncut.passed, ...changed),
+    "no other frames differ",
   );
 }
 

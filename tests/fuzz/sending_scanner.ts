@@ -25,20 +25,30 @@ export class SendingScanner {
   readonly #passed: Uint8Array[] = [];
   readonly #open = new Set<number>();
   readonly #log: Log;
+  readonly #reads: boolean;
+  readonly #direct: Uint8Array[] = [];
   /** The offsets at which DATA is sent. Fixing them makes the result independent of chunking. */
   readonly #turns: ReadonlySet<number>;
   #violation: Violation | undefined;
   #window = 65_535;
   #next = 0;
 
-  constructor(log: Log) {
+  /** With `reads`, it also takes over the inbound DATA of those streams, and answers PINGs. */
+  constructor(log: Log, reads = false) {
     this.#log = log;
+    this.#reads = reads;
     this.#turns = new Set([...log.marks.map(({ at }) => at), log.bytes.length]);
   }
 
-  /** The bytes passed to the runtime, the violation if any, and the remaining window. */
-  get result(): { passed: Uint8Array; violation: Violation | undefined; window: number } {
-    return { passed: concat(...this.#passed), violation: this.#violation, window: this.#window };
+  /** The bytes passed to the runtime and past it, the violation if any, and the remaining window. */
+  get result(): {
+    passed: Uint8Array;
+    direct: Uint8Array;
+    violation: Violation | undefined;
+    window: number;
+  } {
+    const [passed, direct] = [concat(...this.#passed), concat(...this.#direct)];
+    return { passed, direct, violation: this.#violation, window: this.#window };
   }
 
   /** Handles bytes written by the runtime. */
@@ -48,8 +58,10 @@ export class SendingScanner {
 
   /** Handles inbound bytes. `to` is the total received so far. */
   inbound(bytes: Uint8Array, now: number, to: number): void {
-    const { pass, violation } = this.#scanner.inbound(bytes, now);
-    this.#passed.push(...pass);
+    const { pass, direct, ping, violation } = this.#scanner.inbound(bytes, now, this.#reads);
+    // A PING is taken only ahead of all that passes, so putting it back restores the order.
+    this.#passed.push(...(ping === undefined ? [] : [ping]), ...pass);
+    for (const { reader, bytes } of direct) reader.read(bytes);
     this.#violation = violation;
     if (violation !== undefined || !this.#turns.has(to)) return;
     for (const frame of this.#log.frames.slice(this.#next)) {
@@ -75,6 +87,9 @@ export class SendingScanner {
     if (type !== FrameType.headers || this.#open.has(stream)) return;
     this.#open.add(stream);
     this.#traffic.of(stream);
+    if (this.#reads) {
+      this.#data.inbound.attach(stream, { relayed: 0, read: (bytes) => this.#direct.push(bytes) });
+    }
     this.#data.sent({ type, flags: FrameFlag.endHeaders, stream, length: 0 });
     this.#data.send(stream, RESPONSE);
   }
@@ -83,6 +98,7 @@ export class SendingScanner {
     const { length } = this.#data.fill(batch);
     assert(length > 0, "a ready sender produces bytes");
     for (const frame of framesIn(batch.subarray(0, length))) {
+      if (this.#reads && frame[3] === FrameType.windowUpdate) continue;
       assert(frame.length > 9 && frame.length <= 9 + 16_384, "the DATA frame size is valid");
       assert(this.#open.has(frame.readUInt32BE(5)), "DATA goes to an open stream");
       this.#traffic.sent(frame.readUInt32BE(5), frame.length - 9);
@@ -92,10 +108,10 @@ export class SendingScanner {
   }
 }
 
-/** Returns the frames after the preface, without WINDOW_UPDATE. */
-export function withoutWindowUpdates(passed: Uint8Array): Uint8Array {
+/** Returns the frames after the preface, without those of the given types. */
+export function withoutFrames(passed: Uint8Array, ...types: number[]): Uint8Array {
   const frames = framesIn(Buffer.from(passed.subarray(PREFACE.length)));
-  return concat(...frames.filter((frame) => frame[3] !== FrameType.windowUpdate));
+  return concat(...frames.filter((frame) => !types.includes(frame[3]!)));
 }
 
 function* framesIn(bytes: Buffer): Generator<Buffer> {

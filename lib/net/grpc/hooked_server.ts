@@ -14,10 +14,11 @@ import { patchHeaders } from "./patch_headers.ts";
 export interface CallTransport {
   readonly stream: ServerHttp2Stream;
   readonly filter: Http2Filter;
+  readonly headers: IncomingHttpHeaders;
 }
 
 /** Decides whether a new stream reaches grpc-js. If it returns false, it must answer the stream. */
-export type Admit = (transport: CallTransport, headers: IncomingHttpHeaders) => boolean;
+export type Admit = (transport: CallTransport) => boolean;
 
 /** The internals of grpc-js differ from those that this version of Pinnace relies on. */
 export class GrpcInternalsError extends Error {
@@ -31,7 +32,7 @@ export class HookedServer {
   readonly #filters = new WeakMap<Http2Session, Http2Filter>();
   readonly #admit: Admit;
   #injecting: Http2Filter | undefined;
-  #opening: ServerHttp2Stream | undefined;
+  #opening: CallTransport | undefined;
 
   constructor(options: grpc.ServerOptions, admit: Admit = () => true) {
     this.#admit = admit;
@@ -64,12 +65,10 @@ export class HookedServer {
 
   /** Returns the transport of the call being opened. Its handler must call this synchronously. */
   transport(): CallTransport {
-    const stream = this.#opening;
-    const filter = stream?.session && this.#filters.get(stream.session);
-    if (stream === undefined || filter === undefined) {
+    if (this.#opening === undefined) {
       throw new GrpcInternalsError("grpc-js does not open calls as expected");
     }
-    return { stream, filter };
+    return this.#opening;
   }
 
   /** Shuts down the server. The connections must be closed first. */
@@ -96,8 +95,9 @@ export class HookedServer {
       stream.on("error", () => {}); // "close" follows
       const filter = stream.session && this.#filters.get(stream.session);
       if (filter?.data !== undefined) redirectWrites(stream, filter.data);
-      if (filter !== undefined && !this.#admit({ stream, filter }, headers)) return;
-      this.#opening = stream;
+      const transport = filter && { stream, filter, headers };
+      if (transport !== undefined && !this.#admit(transport)) return;
+      this.#opening = transport;
       for (const handler of handlers) Reflect.apply(handler, server, [stream, headers]);
       this.#opening = undefined;
     });

@@ -8,6 +8,7 @@ import * as grpc from "@grpc/grpc-js";
 import { bearerName, type Grant } from "../../model/access.ts";
 import { type Bounds, boundsOf } from "../../model/bounds.ts";
 import { CallLimits, type CallLimitsOptions } from "./call_limits.ts";
+import { canReadDirectly, DirectReadWire } from "./direct_read_wire.ts";
 import { scheduleRelease } from "./release_timer.ts";
 import type { Http2Filter } from "../http2/filter.ts";
 import { rawMethod, readMetadata, sanitizeStatusMessage } from "./grpc_bytes.ts";
@@ -70,11 +71,13 @@ export class PushServer implements AsyncDisposable {
   readonly #paths = new Set<string>();
   readonly #admit: PushServerOptions["admit"];
   readonly #ping: Ping;
+  readonly #maxReceive: number;
   #draining = false;
 
   constructor(options: PushServerOptions) {
     this.#now = options.now;
     this.#admit = options.admit;
+    this.#maxReceive = options.maxReceive ?? 16 * 1024 * 1024;
     this.#ping = {
       every: options.keepaliveTime ?? 30_000,
       within: options.keepaliveTimeout ?? 20_000,
@@ -85,10 +88,10 @@ export class PushServer implements AsyncDisposable {
     this.#hooked = new HookedServer(
       {
         "grpc.enable_channelz": 0,
-        "grpc.max_receive_message_length": options.maxReceive ?? 16 * 1024 * 1024,
+        "grpc.max_receive_message_length": this.#maxReceive,
         "grpc.max_concurrent_streams": bounds.streams + SPARE_STREAMS,
       },
-      ({ filter, stream }, headers) =>
+      ({ filter, stream, headers }) =>
         !filter.destroyed && this.#limits.get(filter)!.admit(stream, headers),
     );
   }
@@ -218,11 +221,14 @@ export class PushServer implements AsyncDisposable {
     call: Call,
     { opened, halfClosed, whileDraining = false, outbound = false }: StreamHandler,
   ): void {
-    const { stream: http2, filter } = this.#hooked.transport();
+    const transport = this.#hooked.transport();
+    const { stream: http2, filter } = transport;
     const siblings = this.#connections.get(filter);
     if (siblings === undefined) return void http2.close(constants.NGHTTP2_CANCEL); // disconnected
     const limits = this.#limits.get(filter)!;
-    const wire = new ServerWire(call, http2, filter, limits);
+    const wire = canReadDirectly(transport.headers)
+      ? new DirectReadWire(call, transport, limits, this.#maxReceive)
+      : new ServerWire(call, http2, filter, limits);
     const stream = new PieceStream(wire, {
       path,
       peer: peerOf(filter),

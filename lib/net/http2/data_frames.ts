@@ -11,6 +11,7 @@ import {
   FrameType,
   writeHeader,
 } from "./frames.ts";
+import { InboundData } from "./inbound_data.ts";
 
 /** Initial window of a connection, and of a stream until SETTINGS changes it. In bytes. */
 const INITIAL_WINDOW = 65_535;
@@ -93,6 +94,8 @@ class Stream extends Window {
 
 /** Frames a connection's pending stream data round-robin, within the flow-control windows. */
 export class DataFrames {
+  /** The other direction, whose WINDOW_UPDATEs are sent with the DATA. */
+  readonly inbound = new InboundData();
   readonly #connection = new Window();
   readonly #streams = new Map<number, Stream>();
   /** Streams with both pending bytes and an open window, in round-robin order. */
@@ -105,7 +108,13 @@ export class DataFrames {
 
   /** Whether {@link fill} has anything to write. No frame may interrupt a header block. */
   get ready(): boolean {
-    return this.#ready.size > 0 && this.#connectionWindow > 0 && !this.#inHeaders;
+    if (this.#inHeaders) return false;
+    return (this.#ready.size > 0 && this.#connectionWindow > 0) || this.inbound.ready;
+  }
+
+  /** Whether a stream has been opened, and the runtime has acknowledged all SETTINGS. */
+  get isEstablished(): boolean {
+    return this.#lastStream > 0 && this.#unacked.length === 0;
   }
 
   /** Records an inbound frame. */
@@ -164,13 +173,14 @@ export class DataFrames {
     const stream = this.#streams.get(id);
     if (stream !== undefined) this.#ready.delete(stream);
     this.#streams.delete(id);
+    this.inbound.close(id);
     stream?.outgoing?.dropped?.();
   }
 
   /** Fills a buffer with whole frames, starting at offset 0. */
   fill(buffer: Uint8Array): Filled {
     const shares = new Map<Outgoing, number>();
-    let at = 0;
+    let at = this.inbound.fill(buffer, 0);
     // A requeued stream is visited again in this loop, after the others.
     for (const stream of this.#ready) {
       const available = Math.min(buffer.length - at - FRAME_HEADER_LENGTH, this.#connectionWindow);

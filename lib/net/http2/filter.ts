@@ -12,7 +12,7 @@ import { DataWriter } from "./data_writer.ts";
 import { CLOSE_GRACE, ENHANCE_YOUR_CALM, goaway } from "./goaway.ts";
 import { type FrameLimits, type Side, type Violation, violation } from "./frame_rules.ts";
 import { type DrainNotice, FrameScanner } from "./frame_scanner.ts";
-import { PING_FRAME } from "./frames.ts";
+import { PING_FRAME, pingAck } from "./frames.ts";
 import { ConnectionTraffic } from "./traffic.ts";
 
 /** The names in the peer's verified certificate. A peer without a certificate has no identity. */
@@ -294,16 +294,30 @@ export class Http2Filter extends Duplex {
       );
     }
     const { awaitsPreface: before, frames } = this.#scanner;
-    const { pass, drain, violation: wrong } = this.#scanner.inbound(chunk, this.#activeAt);
+    const { pass, direct, ping, drain, violation: wrong } = this.#scanner.inbound(
+      chunk,
+      this.#activeAt,
+      this.#mayAnswerPing,
+    );
     this.share?.chargeInput(this.#scanner.frames - frames, chunk.length);
     if (wrong !== undefined) return this.#handleViolation(wrong);
     if (before && !this.#scanner.awaitsPreface) this.#hooks.preface?.(this);
     this.charge((this.#scanner.frames - frames) * FRAME_COST);
+    if (ping !== undefined) this.#socket.write(pingAck(ping));
+    // The direct bytes go first, because `pass` may end their stream.
+    for (const { reader, bytes } of direct) reader.read(bytes);
     let hasCapacity = true;
     for (const piece of pass) hasCapacity = this.push(piece);
     this.data?.flush();
     if (drain !== undefined) this.#drain(drain);
     else if (!hasCapacity) this.#socket.pause();
+  }
+
+  /** Answers never queue here: if anything else is waiting, the runtime and its limits take over. */
+  get #mayAnswerPing(): boolean {
+    return this.data?.frames.isEstablished === true && this.readableLength === 0 &&
+      this.writableLength === 0 &&
+      this.#socket.writable && this.#socket.writableLength === 0 && this.#scanner.atFrameBoundary;
   }
 
   #handleViolation(violation: Violation): void {

@@ -10,12 +10,13 @@ import {
   FrameType,
   HeaderReader,
   INITIAL_WINDOW_SETTING,
-  MAX_FRAME_SIZE_SETTING,
+  PING_FRAME,
   PREFACE,
   settingReader,
   uint32,
+  WINDOW_UPDATE_LENGTH,
   writeHeader,
-  writeUint32,
+  writeWindowUpdate,
 } from "./frames.ts";
 import {
   FRAME_LIMITS,
@@ -25,6 +26,8 @@ import {
   type Violation,
   violation,
 } from "./frame_rules.ts";
+import type { PayloadReader } from "./inbound_data.ts";
+import { OutboundScanner } from "./outbound_scanner.ts";
 import type { ConnectionTraffic } from "./traffic.ts";
 
 /** The content of a server's GOAWAY frame (RFC 9113, section 6.8). */
@@ -37,20 +40,40 @@ export interface DrainNotice {
   readonly debug: string;
 }
 
+/** Payload bytes of a stream that was taken over from the runtime. */
+export interface DirectData {
+  readonly reader: PayloadReader;
+  readonly bytes: Uint8Array;
+}
+
 /** The result of scanning an inbound chunk. */
 export interface ScanResult {
   /** The bytes to forward, in order. */
   readonly pass: readonly Uint8Array[];
+  /** The DATA payload that bypasses the runtime, in order. */
+  readonly direct: readonly DirectData[];
+  /** A PING frame that the caller must answer, because the runtime will not see it. */
+  readonly ping?: Uint8Array | undefined;
   /** Number of dropped frames. */
   readonly dropped: number;
   /** Client only. Set if the server sent GOAWAY; no later bytes are forwarded. */
-  readonly drain?: DrainNotice;
+  readonly drain?: DrainNotice | undefined;
   /** Set if the connection must be closed; no later bytes are forwarded. */
-  readonly violation?: Violation;
+  readonly violation?: Violation | undefined;
 }
 
 /** Maximum bytes of GOAWAY debug data to keep. */
 export const DEBUG_BYTES = 512;
+
+const BAD_PADDING = { violation: violation("protocol", "the padding of a DATA frame is too long") };
+const OVERRUN = { violation: violation("protocol", "DATA beyond the flow-control window") };
+
+interface DirectFrame {
+  readonly header: FrameHeader;
+  readonly reader: PayloadReader;
+  /** Bytes of padding at the end of the frame. Undefined until the Pad Length field arrives. */
+  padding: number | undefined;
+}
 
 export class FrameScanner {
   readonly #rules: FrameRules;
@@ -61,7 +84,10 @@ export class FrameScanner {
   /** Parses the payload of the SETTINGS frame that is arriving. */
   #settings: ((bytes: Uint8Array) => void) | undefined;
   /** The WINDOW_UPDATE that is arriving. If `#data` is set, it is withheld until complete. */
-  #update: { readonly header: FrameHeader; readonly bytes: number[] } | undefined;
+  #update: FrameHeader | undefined;
+  #increment = 0;
+  /** The DATA frame that is arriving, if it bypasses the runtime. */
+  #direct: DirectFrame | undefined;
   #preface: number;
   #payload = 0;
   #frames = 0;
@@ -110,11 +136,15 @@ export class FrameScanner {
     this.#outbound.scan(chunk);
   }
 
-  /** Filters inbound bytes. `now` is in milliseconds. Returns views of `chunk` if possible. */
-  inbound(chunk: Uint8Array, now: number): ScanResult {
-    const out = new ForwardedBytes(chunk);
+  /**
+   * Filters inbound bytes. `now` is in milliseconds. Returns views of `chunk` if possible.
+   * `mayAnswer` says that the caller can answer a PING at once.
+   */
+  inbound(chunk: Uint8Array, now: number, mayAnswer = false): ScanResult {
+    const out = new ForwardedBytes(chunk, mayAnswer);
     if (this.#terminal === undefined) this.#read(chunk, now, out);
-    return { pass: out.pieces, dropped: out.dropped, ...(this.#terminal ?? {}) };
+    const { pieces: pass, direct, ping, dropped } = out;
+    return { pass, direct, ping, dropped, ...this.#terminal };
   }
 
   #read(chunk: Uint8Array, now: number, out: ForwardedBytes): void {
@@ -129,12 +159,15 @@ export class FrameScanner {
       if (this.#payload > 0) {
         at += this.#readPayload(chunk, at);
         if (this.#mode !== "pass") out.skipTo(at);
-        if (this.#update !== undefined && this.#payload === 0) this.#passUpdate(at, out);
+        if (this.#direct !== undefined) this.#readDirect(this.#direct, chunk, start, at, out);
       } else {
         at += this.#header.take(chunk, at);
         this.#readHeader(now, start, at, out);
       }
       if (this.#terminal !== undefined) return;
+      if (this.#payload > 0) continue;
+      if (this.#update !== undefined) this.#passUpdate(this.#update, at, out);
+      if (this.#direct !== undefined) this.#passEnd(this.#direct.header, at, out);
     }
     if (this.#header.held === 0) out.passUntil(at);
   }
@@ -155,7 +188,7 @@ export class FrameScanner {
     this.#payload -= count;
     this.#settings?.(chunk.subarray(at, at + count));
     for (let i = 0; this.#update !== undefined && i < count; i++) {
-      this.#update.bytes.push(chunk[at + i]!);
+      this.#increment = (this.#increment << 8) | chunk[at + i]!;
     }
     if (this.#mode === "goaway") {
       const missing = 8 + DEBUG_BYTES - this.#goaway.length;
@@ -186,8 +219,12 @@ export class FrameScanner {
     }
     if (this.#data !== undefined) this.#trackFlowControl(header, this.#data);
     if (header.type === FrameType.data) this.#traffic?.received(header.stream, header.length);
-    if (header.type === FrameType.windowUpdate) this.#update = { header, bytes: [] };
-    this.#mode = this.#update === undefined || this.#data === undefined ? action : "drop";
+    if (header.type === FrameType.windowUpdate) this.#update = header;
+    const isWithheld = this.#direct !== undefined ||
+      (this.#update !== undefined && this.#data !== undefined) ||
+      (header.type === FrameType.ping && (header.flags & FrameFlag.ack) === 0 &&
+        out.takePing(start, end));
+    this.#mode = isWithheld ? "drop" : action;
     this.#payload = header.length;
     if (this.#mode !== "pass") {
       out.passUntil(start);
@@ -202,23 +239,50 @@ export class FrameScanner {
     this.#settings = header.type === FrameType.settings
       ? settingReader(INITIAL_WINDOW_SETTING, (bytes) => data.initialWindow(bytes))
       : undefined;
+    const reader = data.inbound.received(header);
+    if (reader === undefined) return;
+    const isPadded = (header.flags & FrameFlag.padded) !== 0;
+    this.#direct = { header, reader, padding: isPadded ? undefined : 0 };
+    if (isPadded && header.length === 0) this.#terminal = BAD_PADDING;
+    if (data.inbound.overrun) this.#terminal = OVERRUN;
+  }
+
+  /** Collects the payload bytes from `start` to `end`, without any padding. */
+  #readDirect(
+    frame: DirectFrame,
+    chunk: Uint8Array,
+    start: number,
+    end: number,
+    out: ForwardedBytes,
+  ): void {
+    frame.padding ??= chunk[start++]!;
+    if (frame.padding > 0 && frame.padding >= frame.header.length) this.#terminal = BAD_PADDING;
+    end -= Math.max(0, frame.padding - this.#payload);
+    if (end > start) out.direct.push({ reader: frame.reader, bytes: chunk.subarray(start, end) });
+  }
+
+  /** Finishes a DATA frame that bypassed the runtime, which must still see the end of a stream. */
+  #passEnd({ type, flags, stream }: FrameHeader, end: number, out: ForwardedBytes): void {
+    this.#direct = undefined;
+    if ((flags & FrameFlag.endStream) === 0) return;
+    const frame = new Uint8Array(FRAME_HEADER_LENGTH);
+    writeHeader({ length: 0, type, flags: FrameFlag.endStream, stream }, frame, 0);
+    out.insert(frame, end);
   }
 
   /**
    * Forwards the part of a WINDOW_UPDATE that the runtime needs. A zero increment is also
    * forwarded, because it is a protocol error that the runtime must handle.
    */
-  #passUpdate(end: number, out: ForwardedBytes): void {
-    const { header, bytes } = this.#update!;
+  #passUpdate(header: FrameHeader, end: number, out: ForwardedBytes): void {
     this.#update = undefined;
-    const granted = uint32(bytes, 0) & 0x7fff_ffff;
+    const granted = this.#increment & 0x7fff_ffff;
     this.#traffic?.credit(header.stream, granted);
     if (this.#data === undefined) return; // the frame passes unchanged
     const increment = this.#data.granted(header.stream, granted);
     if (increment === 0 && granted > 0) return;
-    const frame = new Uint8Array(FRAME_HEADER_LENGTH + 4);
-    writeHeader(header, frame, 0);
-    writeUint32(increment, frame, FRAME_HEADER_LENGTH);
+    const frame = new Uint8Array(WINDOW_UPDATE_LENGTH);
+    writeWindowUpdate(header.stream, increment, frame, 0);
     out.insert(frame, end);
   }
 }
@@ -226,12 +290,29 @@ export class FrameScanner {
 /** Collects the parts of a chunk to forward, in as few pieces as possible. */
 class ForwardedBytes {
   readonly pieces: Uint8Array[] = [];
+  readonly direct: DirectData[] = [];
+  ping: Uint8Array | undefined;
   dropped = 0;
   readonly #chunk: Uint8Array;
+  readonly #mayAnswer: boolean;
   #from = 0;
 
-  constructor(chunk: Uint8Array) {
+  constructor(chunk: Uint8Array, mayAnswer: boolean) {
     this.#chunk = chunk;
+    this.#mayAnswer = mayAnswer;
+  }
+
+  /**
+   * Takes the PING whose header lies between `start` and `end`, if the chunk holds all of it.
+   * A PING that follows forwarded frames is left to the runtime, which answers them first.
+   */
+  takePing(start: number, end: number): boolean {
+    if (!this.#mayAnswer || this.ping !== undefined) return false;
+    if (this.pieces.length > 0 || this.#from < start) return false;
+    const frameEnd = start + PING_FRAME.length;
+    if (end - start < FRAME_HEADER_LENGTH || frameEnd > this.#chunk.length) return false;
+    this.ping = this.#chunk.subarray(start, frameEnd);
+    return true;
   }
 
   passUntil(at: number): void {
@@ -252,54 +333,6 @@ class ForwardedBytes {
   insert(bytes: Uint8Array, end: number): void {
     this.pieces.push(bytes);
     this.#from = end;
-  }
-}
-
-/** Tracks outbound frames: PINGs and SETTINGS that await an ACK, and the advertised frame size. */
-class OutboundScanner {
-  readonly #rules: FrameRules;
-  readonly #header = new HeaderReader();
-  #skip: number;
-  readonly #data: DataFrames | undefined;
-  #settings: ((bytes: Uint8Array) => void) | undefined;
-  readonly #traffic: ConnectionTraffic | undefined;
-  #inHeaders = false;
-
-  constructor(rules: FrameRules, preface: number, data?: DataFrames, traffic?: ConnectionTraffic) {
-    this.#traffic = traffic;
-    this.#data = data;
-    this.#rules = rules;
-    this.#skip = preface;
-  }
-
-  get atFrameBoundary(): boolean {
-    return this.#skip === 0 && this.#header.held === 0 && !this.#inHeaders;
-  }
-
-  scan(chunk: Uint8Array): void {
-    let at = 0;
-    while (at < chunk.length) {
-      if (this.#skip > 0) {
-        const count = Math.min(this.#skip, chunk.length - at);
-        this.#settings?.(chunk.subarray(at, at + count));
-        this.#skip -= count;
-        at += count;
-        continue;
-      }
-      at += this.#header.take(chunk, at);
-      const header = this.#header.read();
-      if (header === undefined) return;
-      this.#rules.sent(header);
-      this.#skip = header.length;
-      this.#data?.sent(header);
-      if (header.type === FrameType.data) this.#traffic?.sent(header.stream, header.length);
-      if (header.type === FrameType.headers || header.type === FrameType.continuation) {
-        this.#inHeaders = (header.flags & FrameFlag.endHeaders) === 0;
-      }
-      this.#settings = header.type === FrameType.settings
-        ? settingReader(MAX_FRAME_SIZE_SETTING, (bytes) => this.#rules.allowFrameSize(bytes))
-        : undefined;
-    }
   }
 }
 

@@ -1,4 +1,5 @@
 /** The parts of HTTP/2 framing that `Http2Filter` needs (RFC 9113, sections 4 and 6). */
+import { Buffer } from "node:buffer";
 
 /** Bytes of a frame header: length (3), type (1), flags (1), stream (4). */
 export const FRAME_HEADER_LENGTH = 9;
@@ -20,7 +21,7 @@ export const FrameType = {
 } as const;
 
 /** `ack` and `endStream` share a bit, but no frame type uses both. */
-export const FrameFlag = { ack: 1, endStream: 1, endHeaders: 4 } as const;
+export const FrameFlag = { ack: 1, endStream: 1, endHeaders: 4, padded: 8 } as const;
 
 /** Identifier of `SETTINGS_INITIAL_WINDOW_SIZE`. */
 export const INITIAL_WINDOW_SETTING = 4;
@@ -37,6 +38,14 @@ export const RECEIVE_WINDOW = 1_048_576;
 /** A complete PING frame with a payload of zeros. */
 export const PING_FRAME: Uint8Array = Uint8Array.of(0, 0, 8, FrameType.ping, ...new Uint8Array(13));
 
+/** Returns the answer to a complete PING frame. */
+export function pingAck(ping: Uint8Array): Uint8Array {
+  const ack = Buffer.allocUnsafe(PING_FRAME.length);
+  ack.set(ping);
+  writeHeader({ length: 8, type: FrameType.ping, flags: FrameFlag.ack, stream: 0 }, ack, 0);
+  return ack;
+}
+
 export interface FrameHeader {
   /** Payload length in bytes. */
   readonly length: number;
@@ -51,6 +60,21 @@ export function writeHeader(header: FrameHeader, to: Uint8Array, at: number): vo
   writeUint32(header.length * 256 + header.type, to, at);
   to[at + 4] = header.flags;
   writeUint32(header.stream, to, at + 5);
+}
+
+/** Bytes of a WINDOW_UPDATE frame, with its header. */
+export const WINDOW_UPDATE_LENGTH = FRAME_HEADER_LENGTH + 4;
+
+/** Writes a WINDOW_UPDATE frame at offset `at`. Returns the offset after it. */
+export function writeWindowUpdate(
+  stream: number,
+  increment: number,
+  to: Uint8Array,
+  at: number,
+): number {
+  writeHeader({ length: 4, type: FrameType.windowUpdate, flags: 0, stream }, to, at);
+  writeUint32(increment, to, at + FRAME_HEADER_LENGTH);
+  return at + WINDOW_UPDATE_LENGTH;
 }
 
 /** Writes a big-endian 32-bit integer at offset `at`. */

@@ -1,0 +1,45 @@
+/** The `Wire` of an inbound stream whose later requests bypass the runtime and grpc-js (ADR 12). */
+import type { IncomingHttpHeaders } from "node:http2";
+import type { InboundData } from "../http2/inbound_data.ts";
+import type { CallLimits } from "./call_limits.ts";
+import type { CallTransport } from "./hooked_server.ts";
+import { MessageReader } from "./message_reader.ts";
+import { type Call, ServerWire } from "./server_wire.ts";
+
+/**
+ * Whether a call's requests can be read directly. Only grpc-js decompresses, and the runtime must
+ * see every byte to check a declared length.
+ */
+export function canReadDirectly(headers: IncomingHttpHeaders): boolean {
+  return (headers["grpc-encoding"] ?? "identity") === "identity" &&
+    headers["content-length"] === undefined;
+}
+
+/** Until `receive` is called, grpc-js buffers the requests and applies backpressure. */
+export class DirectReadWire extends ServerWire {
+  readonly #inbound: InboundData;
+  readonly #id: number;
+  readonly #maxReceive: number;
+
+  constructor(
+    call: Call,
+    { stream, filter }: CallTransport,
+    limits: CallLimits,
+    maxReceive: number,
+  ) {
+    super(call, stream, filter, limits);
+    this.#inbound = filter.data!.frames.inbound;
+    this.#id = stream.id!;
+    this.#maxReceive = maxReceive;
+  }
+
+  override receive(request: (bytes: Uint8Array) => void): void {
+    const reader = new MessageReader(
+      this.#maxReceive,
+      request,
+      (message) => this.end({ code: "RESOURCE_EXHAUSTED", message }),
+    );
+    super.receive((bytes) => reader.relay(bytes));
+    this.#inbound.attach(this.#id, reader);
+  }
+}
