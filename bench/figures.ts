@@ -53,6 +53,21 @@ export const FIGURES = {
   bareCore: ["CPU of a bare connect loop", "% of a core"],
   overhead: ["CPU, relative to the bare loop", "times"],
   checks: ["made in 10 s", "checks"],
+  syncBytes: ["first sync of 1,000 services", "kB"],
+  syncShare: ["first sync, relative to uncompressed", "times"],
+  smallShare: ["the same with one endpoint each", "times"],
+  pullShare: ["first pull, relative to uncompressed, at worst", "times"],
+  resumeBytes: ["reconnect with 1,000 services", "kB"],
+  resumeTenfold: ["reconnect with 10,000 services", "kB"],
+  pullResume: ["reconnect of a pull with 10,000 services", "kB"],
+  edgesFirst: ["first dial → all in sync", "ms"],
+  edgesFirstCpu: ["CPU for the first sync", "ms"],
+  edgesCut: ["redial after a cut → all in sync", "ms"],
+  edgesCutCpu: ["CPU after a cut", "ms"],
+  edgesRestart: ["receiver starts again → all in sync", "ms"],
+  edgesRestartCpu: ["CPU after a restart", "ms"],
+  redials: ["failed and retried", "dials"],
+  perEdge: ["memory per edge", "kB"],
 } as const;
 
 export type Figure = keyof typeof FIGURES;

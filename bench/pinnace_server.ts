@@ -5,6 +5,7 @@
  * @module
  */
 import type { ChangeEvent } from "../lib/admin/event_schema.ts";
+import type { Status } from "../lib/admin/status_schema.ts";
 import { PERMISSIONS } from "../scripts/compile.ts";
 import type { Kube } from "../tests/interop/lib/kube.ts";
 import { freePorts } from "../tests/interop/lib/ports.ts";
@@ -74,9 +75,7 @@ export class PinnaceServer implements Server {
   static async start(context: BenchContext, site: GeneratedConfig): Promise<PinnaceServer> {
     await using starting = new AsyncDisposableStack();
     const pinnace = starting.use(new PinnaceServer(context, site));
-    const process = pinnace.launch();
-    const isUp = () => process.text.some((line) => line.includes("snapshots are kept"));
-    await process.expect("Pinnace is serving", isUp, LONG_WAIT);
+    await pinnace.serve();
     starting.move();
     return pinnace;
   }
@@ -88,6 +87,17 @@ export class PinnaceServer implements Server {
   /** Starts the process. */
   launch(): Process {
     return this.#process = denoRun([...this.#context.program, ...this.#configFlag]);
+  }
+
+  /** Starts the process and waits until it is serving. */
+  async serve(): Promise<void> {
+    const process = this.launch();
+    const isUp = () => process.text.some((line) => line.includes("snapshots are kept"));
+    await process.expect("Pinnace is serving", isUp, LONG_WAIT);
+  }
+
+  async status(): Promise<Status> {
+    return await (await fetch(`${this.admin}/api/v1/status`)).json();
   }
 
   /** Saves the output of `pinnace render`, and returns the file's path. */

@@ -24,6 +24,7 @@ import {
 } from "./pinnace_server.ts";
 import { measurePushes, type PushWorkload } from "./push_workload.ts";
 import { measureSelectors } from "./selectors.ts";
+import { measureWan } from "./wan.ts";
 import { type Alternative, ALTERNATIVES, type Starter } from "./alternatives.ts";
 
 /** Pinnace's name among the contenders. */
@@ -170,6 +171,15 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   "receiver": standalone("two edges of 5,000 entries, a receiver, istiod", measureReceiver, {
     relay: 20,
   }),
+  "wan": standalone("bytes between an edge and a receiver, or a pull", measureWan, {
+    ...{ syncShare: 1 / 4, smallShare: 1 / 4, pullShare: 1 / 4 },
+    ...{ resumeBytes: 10, resumeTenfold: 10, pullResume: 10 },
+  }),
+  "edges": standalone(
+    "1,000 edges of 10 services at one receiver, all dialling at once",
+    async (context) => await (await import("./edges.ts")).measureEdges(context),
+    { redials: 0 },
+  ),
   "kubernetes": {
     title: "1,000 entries written to a Kubernetes API",
     needsKube: true,

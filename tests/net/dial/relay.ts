@@ -1,5 +1,5 @@
 /**
- * A TCP relay that can simulate a network black hole.
+ * A TCP relay that counts bytes, and can cut its connections or simulate a network black hole.
  *
  * @module
  */
@@ -12,17 +12,22 @@ export class Relay implements AsyncDisposable {
   black = false;
   /** Number of HTTP/2 PINGs received from the client, excluding ACKs. */
   pings = 0;
+  /** Bytes received in both directions. */
+  bytes = 0;
+  connections = 0;
   port = 0;
   readonly #sockets: net.Socket[] = [];
   readonly #server: net.Server;
 
   private constructor(to: number) {
     this.#server = net.createServer((near) => {
+      this.connections++;
       const far = net.connect(to, "127.0.0.1");
       for (const [from, into] of [[near, far], [far, near]] as const) {
         this.#sockets.push(from);
         from.on("error", () => {}).on("close", () => this.black || into.destroy());
         from.on("data", (chunk: Uint8Array) => {
+          this.bytes += chunk.length;
           // A PING is a 17-byte frame of type 6. This client sends each in its own write.
           if (from === near && chunk.length === 17 && chunk[3] === 6 && chunk[4] === 0) {
             this.pings++;
@@ -41,8 +46,13 @@ export class Relay implements AsyncDisposable {
     return relay;
   }
 
-  async [Symbol.asyncDispose]() {
+  /** Closes the present connections. */
+  cut(): void {
     for (const socket of this.#sockets) socket.destroy();
+  }
+
+  async [Symbol.asyncDispose]() {
+    this.cut();
     this.#server.close();
     await until(() => this.#sockets.every((socket) => socket.closed), "every socket is closed");
   }
