@@ -14,6 +14,7 @@ import {
   measureStartup,
 } from "./standalone.ts";
 import type { Figure, Figures } from "./figures.ts";
+import { measureEdit, measureIdleFiles } from "./files_workloads.ts";
 import { measureKubectl, measureSink } from "./kubernetes.ts";
 import { isolated, type Measurement } from "./live/isolated.ts";
 import {
@@ -31,6 +32,7 @@ import { type Alternative, ALTERNATIVES, type Starter } from "./alternatives.ts"
 export const PINNACE = "Pinnace";
 
 const KUBECTL = "kubectl";
+const DEBOUNCED = "Pinnace with push.quiet: 100ms";
 const ISTIO_MODULE = "Nacos's Istio module";
 
 /**
@@ -40,7 +42,7 @@ const ISTIO_MODULE = "Nacos's Istio module";
 export interface Target {
   readonly figure: Figure;
   readonly most: number;
-  readonly of?: readonly (Alternative | typeof KUBECTL)[];
+  readonly of?: readonly (Alternative | typeof KUBECTL | typeof DEBOUNCED)[];
 }
 
 type Run = (context: BenchContext) => Promise<Figures>;
@@ -136,6 +138,18 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
     { ...SOTW, streams: 500, agent: "gRPC Go", pick: 500 },
     atMost({ publish: 1, cpu: 1, cold: 1 }, LINEAR),
   ),
+  "edit": {
+    title: "one endpoint edited among 1,000 services",
+    contenders: {
+      [PINNACE]: measureEdit,
+      [DEBOUNCED]: (context) => measureEdit(context, { push: { quiet: "100ms" } }),
+    },
+    targets: atMost({ acked: 1 / 4 }, [DEBOUNCED]),
+  },
+  "idle-files": {
+    ...standalone("20,000 files, idle", measureIdleFiles, { core: 2 }),
+    runs: { [PINNACE]: 3 },
+  },
   "file": pushWorkload(
     "one file of 10,000 services, 100 delta streams",
     DELTA,
@@ -249,7 +263,9 @@ function pushWorkload(
     await using server = await start(context, { ...workload, tls });
     return await measurePushes(server, { ...workload, mode, tls });
   };
-  const alternatives = targets.flatMap(({ of = [] }) => of).filter((name) => name !== KUBECTL)
+  const alternatives = targets.flatMap(({ of = [] }) => of).filter((name) =>
+    name !== KUBECTL && name !== DEBOUNCED
+  )
     .map((name) => [name, run(ALTERNATIVES[name], name === "floor" ? "tcp" : workload.mode)]);
   return {
     title,

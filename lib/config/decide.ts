@@ -11,7 +11,8 @@ import type { Settings } from "../model/settings.ts";
 import { type FileChoice, findFileConflicts } from "./conflicts.ts";
 import type { Converter } from "./converter.ts";
 import type { FileSet } from "./files/file_set.ts";
-import { findIncluded, type Included, type Root } from "./files/files.ts";
+import type { Included } from "./files/files.ts";
+import type { Layout } from "./files/layout.ts";
 import { findUnreachable, INCLUDE_GONE, includeSupplied } from "./files/missing_files.ts";
 import { crdLimitErrors } from "./kubernetes/crd_limits.ts";
 import { findRefusals } from "./kubernetes/refusals.ts";
@@ -27,7 +28,7 @@ import { type Content, isError, type SourceFile } from "./source_file.ts";
 import type { WriteTracker } from "./watch/write_tracker.ts";
 
 export interface DecisionInput {
-  readonly root: Root;
+  readonly layout: Layout;
   readonly files: FileSet;
   readonly converter: Converter;
   readonly hostName: string;
@@ -75,6 +76,12 @@ export function decide(input: DecisionInput): Decision {
   return new Decider(input).run();
 }
 
+/** Reads the `--config` files. */
+export function readMainFiles({ layout, files, mainLimit }: DecisionInput): SourceFile[] {
+  const options = { main: true, limit: mainLimit, total: SIZE_FACTOR * mainLimit };
+  return layout.root.files.map((file) => files.read(file, options));
+}
+
 /** The settings of one round, and the files that they select. */
 interface Round {
   readonly settings: Settings;
@@ -103,9 +110,7 @@ class Decider {
 
   constructor(input: DecisionInput) {
     this.#input = input;
-    const { root, files, mainLimit } = input;
-    const options = { main: true, limit: mainLimit, total: SIZE_FACTOR * mainLimit };
-    this.#main = root.files.map((file) => files.read(file, options));
+    this.#main = readMainFiles(input);
   }
 
   run(): Decision {
@@ -123,7 +128,7 @@ class Decider {
 
   /** Starts a round. Returns "again" if a file was reverted, or undefined without settings. */
   #startRound(): Round | "again" | undefined {
-    const { root, files, hostName, previous, previousKeys } = this.#input;
+    const { layout, files, hostName, previous, previousKeys } = this.#input;
     for (const file of this.#main) if (!file.head().ok) this.#reverted.add(file);
     if (this.#revertDuplicateSettings()) return "again";
     const inputs = this.#main.map((file) => this.#settingsOf(file));
@@ -140,13 +145,13 @@ class Decider {
       }
       settings = { ...settings, include: previous!.include, pull: previous!.pull };
     }
-    const included = findIncluded(settings.include, root);
+    const included = layout.select(settings.include);
     const limit = settings.limits.file;
     const total = SIZE_FACTOR * Math.max(limit, this.#input.mainLimit);
     const options = { main: false, limit, total };
     const includedSources = included.files.map((file) => files.read(file, options));
     const present = [...this.#main, ...includedSources];
-    const missing = files.others(root.folder, present);
+    const missing = files.others(layout.root.folder, present);
     const { held, problems } = findUnreachable(missing, included, this.#goodInclude(settings));
     if (problems.some(isError)) {
       // A mistyped `xds://` entry looks like a missing file, so keep the previous servers.
@@ -160,7 +165,7 @@ class Decider {
   }
 
   #lostInclude({ defaults }: Settings): boolean {
-    const { root, files, previous } = this.#input;
+    const { layout: { root }, files, previous } = this.#input;
     const main = () => this.#main.map((file) => file.body(defaults).content);
     return previous !== undefined &&
       includeSupplied(previous, files.others(root.folder, this.#main), main);
@@ -184,7 +189,8 @@ class Decider {
   /** Reverts files that set the same top-level key. Returns whether any file was reverted. */
   #revertDuplicateSettings(): boolean {
     let changed = false;
-    for (const key of SETTING_KEYS) {
+    const setters = this.#main.filter((file) => hasSettings(this.#settingsOf(file)));
+    for (const key of setters.length < 2 ? [] : SETTING_KEYS) {
       const owners = this.#main.filter((file) => this.#settingsOf(file)?.[key] !== undefined);
       if (owners.length < 2) continue;
       for (const file of owners) {
@@ -249,7 +255,7 @@ class Decider {
 
   /** Reverts the changed files behind settings that exclude each other. Returns whether any was. */
   #revertRefused({ settings, written }: Round, choices: readonly FileChoice[]): boolean {
-    const { previous, environment, root: { folder } } = this.#input;
+    const { previous, environment, layout: { root: { folder } } } = this.#input;
     const input = { settings, written, previous, choices, environment, folder };
     const { problems, findings, keys, files } = findRefusals(input);
     for (const found of [...this.#findingsAbout(problems), ...findings]) this.#addFinding(found);
@@ -289,8 +295,6 @@ class Decider {
         ]),
         ...this.#extraFindings.values(),
         ...Array.from(deferredKeys, (key) => describeDeferredKey(key, refused[0]!)),
-        // A command that reads the files once is not affected by later edits.
-        ...this.#input.writes ? this.#input.files.mounts.findings(present) : [],
       ],
       present: [...present, ...held],
       held,
@@ -316,7 +320,7 @@ class Decider {
       unfinished: this.#unfinished,
       includeFailed: false,
       include: [],
-      included: findIncluded([], this.#input.root),
+      included: this.#input.layout.select([]),
       settingKeys: new Set(),
     };
   }
@@ -366,6 +370,11 @@ class Decider {
   }
 }
 
+/** Returns whether a file sets anything besides services. */
+export function hasSettings(settings: SettingsInput | undefined): boolean {
+  return settings !== undefined && Object.keys(settings).length > 0;
+}
+
 function isChanged({ file, content, current }: FileChoice): boolean {
   return current && !file.isEffective(content);
 }
@@ -382,10 +391,4 @@ function describeDeferredKey(key: string, { name, path }: SourceFile): Finding {
 
 function withoutPath({ path: _, ...finding }: Finding): Finding {
   return finding;
-}
-
-/** Returns the inputs that failed to load and have no last good content. */
-export function lackingOf({ refused, includeFailed }: Decision): string[] {
-  const files = refused.filter(({ effective }) => effective === undefined).map(({ name }) => name);
-  return includeFailed ? [...files, "`include`"] : files;
 }

@@ -2,6 +2,7 @@
  * Defers removals that an error might explain. A service that disappears from a valid file may have
  * moved to a file that cannot be loaded, so it stays in effect until that file loads.
  */
+import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import type { Finding } from "../model/finding.ts";
 import { claimantsOf, type FileChoice } from "./conflicts.ts";
@@ -11,6 +12,7 @@ import { findRoot, RootError } from "./files/files.ts";
 import { type Item, itemsOf, keyOf } from "./items.ts";
 import { readBounded } from "./files/read_file.ts";
 import type { Content, SourceFile } from "./source_file.ts";
+import type { WriteTracker } from "./watch/write_tracker.ts";
 
 /** Content in effect. If `waitsFor` is set, it holds items that were removed from their file. */
 export interface EffectiveContent extends FileChoice {
@@ -64,6 +66,22 @@ export function deferRemovals(
     });
   });
   return deferred.length === 0 ? [] : withoutConflicts(deferred, decision.choices, converter);
+}
+
+/** Returns deleted files that may soon be rewritten, with the milliseconds left to wait. */
+export function findJustDeleted(
+  previous: readonly EffectiveContent[],
+  { present, included }: Decision,
+  writes: WriteTracker | undefined,
+): ReadonlyMap<SourceFile, number> {
+  const missing = new Set(previous.map(({ file }) => file)).difference(new Set(present));
+  const deleted = missing.values().filter(({ name, path }) =>
+    included.covers(name) && !existsSync(path)
+  );
+  return new Map(
+    deleted.map((file) => [file, writes?.remainingDeleted(file) ?? 0] as const)
+      .filter(([, wait]) => wait > 0),
+  );
 }
 
 /** Returns the warning that explains why a removal has not taken effect. */

@@ -9,10 +9,32 @@ export type Item = LoadedService | LoadedManifest;
 /** Returns the services of a file, followed by its objects. */
 export function itemsOf(content: Content | undefined): Item[] {
   if (content === undefined) return [];
-  return [...content.services, ...content.manifests.map(({ value }) => value)];
+  return ([] as Item[]).concat(content.services, content.manifests.map(({ value }) => value));
 }
 
 /** Returns a key that is stable if an item moves between files or a service becomes a manifest. */
 export function keyOf(item: Item): string {
   return `${"service" in item ? "ServiceEntry" : item.kind} ${item.name}`;
+}
+
+/**
+ * Returns the items that only `before` has and those that only `after` has, by identity. An edit
+ * usually leaves both ends of a file alone, so those are skipped first.
+ */
+export function differingItems(
+  before: Content | undefined,
+  after: Content | undefined,
+): [removed: Item[], added: Item[]] {
+  const [old, next] = [itemsOf(before), itemsOf(after)];
+  let [start, oldEnd, nextEnd] = [0, old.length, next.length];
+  while (start < oldEnd && old[start] === next[start]) start++;
+  while (start < oldEnd && start < nextEnd && old[oldEnd - 1] === next[nextEnd - 1]) {
+    oldEnd--;
+    nextEnd--;
+  }
+  const [oldRest, nextRest] = [
+    new Set(old.slice(start, oldEnd)),
+    new Set(next.slice(start, nextEnd)),
+  ];
+  return [[...oldRest.difference(nextRest)], [...nextRest.difference(oldRest)]];
 }

@@ -8,6 +8,7 @@ import { isForeignObject } from "../model/foreign_kinds.ts";
 import { shortHostDomain } from "../model/full_host.ts";
 import type { Service } from "../model/service.ts";
 import type { DefaultSettings } from "../model/settings.ts";
+import { cachedByIdentity } from "./by_identity.ts";
 import { checkInput } from "./check.ts";
 import type { Converter } from "./converter.ts";
 import type { Environment } from "./settings/expand.ts";
@@ -34,13 +35,11 @@ import {
   checkBlankEnd,
   checkFinalNewline,
   checkPrefix,
-  checkSize,
   equal,
   type FileBytes,
   type FileInfo,
   readBounded,
   type ReadLimits,
-  stampOf,
 } from "./files/read_file.ts";
 import { configFileSchema, includedFileSchema, type SettingsInput } from "./settings/schema.ts";
 import { parseByItems } from "./yaml/service_list.ts";
@@ -119,12 +118,7 @@ export class SourceFile implements ConfigFile {
   #seedFindings: readonly Finding[] = [];
 
   /** `seed` is the file's last published content from before the first load. */
-  constructor(
-    file: ConfigFile,
-    main: boolean,
-    context: ReadContext,
-    seed: FileSeed = NO_SEED,
-  ) {
+  constructor(file: ConfigFile, main: boolean, context: ReadContext, seed: FileSeed = NO_SEED) {
     this.path = file.path;
     this.name = file.name;
     this.main = main;
@@ -170,10 +164,18 @@ export class SourceFile implements ConfigFile {
     return this.#bytes;
   }
 
-  /** Rereads the file, unless it still has the `stamp` with which it was found unchanged. */
-  refresh(limits: ReadLimits, stamp?: string): void {
-    const isAllowed = this.#bytes !== undefined && !checkSize(this.#bytes.length, limits);
-    if (isAllowed && stamp !== undefined && stamp === stampOf(this.path)) return;
+  /** Returns a function that undoes later reads. The defaults must not change in between. */
+  checkpoint(): () => void {
+    const saved = [this.#bytes, this.#failure, this.#head, this.#body, this.info] as const;
+    return () => {
+      [this.#bytes, this.#failure, this.#head, this.#body, this.info] = saved;
+      this.parses = 0;
+      this.release();
+    };
+  }
+
+  /** Rereads the file. */
+  refresh(limits: ReadLimits): void {
     const now = this.#read(limits);
     this.info = now.info;
     if (this.#isSame(now)) return;
@@ -205,7 +207,7 @@ export class SourceFile implements ConfigFile {
 
   /** Validates the whole file, applying `defaults` to its services and objects. */
   body(defaults: DefaultSettings): Body {
-    const key = JSON.stringify(defaults);
+    const key = keyOfDefaults(defaults);
     if (this.#body === undefined || this.#bodyKey !== key) {
       if (this.#bodyKey !== key) this.#known = this.#knownManifests = new Map();
       this.#body = this.#readBody(defaults);
@@ -384,6 +386,8 @@ export class SourceFile implements ConfigFile {
     return { ...finding, position: { file: this.path, ...lineColumn } };
   }
 }
+
+const keyOfDefaults = cachedByIdentity((defaults: DefaultSettings) => JSON.stringify(defaults));
 
 export function isError({ severity }: { readonly severity: string }): boolean {
   return severity === "error";

@@ -41,22 +41,28 @@ export class FileMounts {
   /** Returns warnings for the mounted files. Examines only new paths, unless `differ` saw a change. */
   findings(files: readonly ConfigFile[]): Finding[] {
     const devices: Devices = new Map();
-    const known = this.#isOutdated ? undefined : this.#states;
+    if (this.#isOutdated || this.#states.size > files.length) {
+      const known = this.#isOutdated ? [] : files.filter(({ path }) => this.#states.has(path));
+      this.#states = new Map(known.map(({ path }) => [path, this.#states.get(path)!]));
+    }
     this.#isOutdated = false;
-    this.#states = new Map(
-      files.map(({ path }) => [path, known?.get(path) ?? mountState(path, devices)]),
-    );
+    const mounted = files.filter(({ path }) => {
+      let state = this.#states.get(path);
+      if (state === undefined) this.#states.set(path, state = mountState(path, devices));
+      return state !== "plain";
+    });
     return (["replaced", "mounted"] as const).flatMap((state) => {
-      const found = files.filter(({ path }) => this.#states.get(path) === state);
+      const found = mounted.filter(({ path }) => this.#states.get(path) === state);
       return found.length === 0 ? [] : [warning(state, found)];
     });
   }
 
-  /** Examines the known files again, and returns whether the findings would change. */
-  differ(): boolean {
+  /** Examines these files again, and returns whether the findings would change. */
+  differ(files: readonly ConfigFile[]): boolean {
     const devices: Devices = new Map();
-    return this.#isOutdated ||= this.#states.entries()
-      .some(([path, state]) => mountState(path, devices) !== state);
+    return this.#isOutdated ||= files.some(({ path }) =>
+      this.#states.has(path) && mountState(path, devices) !== this.#states.get(path)
+    );
   }
 }
 

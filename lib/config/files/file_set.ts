@@ -1,8 +1,8 @@
-/** Tracks a configuration's files across loads, and reads each file once per load. */
+/** Tracks a configuration's files across loads, and reads each file at most once per load. */
 import { resolve } from "node:path";
 import { FileMounts } from "./file_mounts.ts";
 import type { ConfigFile } from "./files.ts";
-import { type ReadLimits, stampOf } from "./read_file.ts";
+import { checkSize, type ReadLimits } from "./read_file.ts";
 import type { SeedRecords } from "../worker/seed.ts";
 import { type FileSeed, type ReadContext, SourceFile } from "../source_file.ts";
 
@@ -15,18 +15,26 @@ export interface FileReadOptions {
   readonly total: number;
 }
 
-/** Files whose content was found unchanged, each with the stamp taken before it was read. */
-export type Stamps = ReadonlyMap<SourceFile, string | undefined>;
+/** The files that a load rereads. It assumes that all other known files are unchanged. */
+export type Scope = ReadonlySet<SourceFile> | "all";
 
 export class FileSet {
   readonly mounts = new FileMounts();
   readonly #context: ReadContext;
   readonly #files = new Map<string, SourceFile>();
   /** The size limit of each file read in the current or last load. */
-  readonly #limits = new Map<SourceFile, ReadLimits>();
+  #limits = new Map<SourceFile, ReadLimits>();
   /** The total bytes read in this load. */
   #bytesRead = 0;
-  #stamps: Stamps | undefined;
+  #scope: Scope = "all";
+  /** The files that a trial has read, each with its bytes from before. */
+  #reread: Map<SourceFile, Uint8Array | undefined> | undefined;
+  /** The steps that undo a trial, in the order of their causes. */
+  #undo: (() => void)[] | undefined;
+  /** New files of an undone trial, kept so that the next load need not parse them again. */
+  readonly #spare = new Map<string, SourceFile>();
+  /** The files in the order in which polls compare them. */
+  readonly #pollQueue = new Set<SourceFile>();
   #seeds: ReadonlyMap<string, FileSeed> = new Map();
 
   constructor(context: ReadContext) {
@@ -56,11 +64,37 @@ export class FileSet {
     return this.#files.values();
   }
 
-  /** Starts a load. Each file is reread on first access, unless its stamp matches `stamps`. */
-  begin(stamps?: Stamps): void {
-    this.#stamps = stamps;
-    this.#limits.clear();
+  /** Starts a load. Each file is reread on first access. */
+  begin(): void {
+    this.#scope = "all";
+    this.#reread = this.#undo = undefined;
+    this.#limits = new Map();
     this.#bytesRead = 0;
+  }
+
+  /** Starts a load that {@link undo} can take back. */
+  beginTrial(scope: Scope): void {
+    const limits = this.#limits;
+    this.begin();
+    this.#scope = scope;
+    this.#reread = new Map();
+    this.#undo = [() => this.#limits = limits];
+  }
+
+  /** The files that the current trial has read. */
+  get reread(): SourceFile[] {
+    return [...this.#reread?.keys() ?? []];
+  }
+
+  /** The files in which the current trial has found other bytes. */
+  get changed(): SourceFile[] {
+    return this.reread.filter((file) => file.bytes !== this.#reread!.get(file));
+  }
+
+  /** Restores the state from before the current trial, if there is one. */
+  undo(): void {
+    for (const step of this.#undo?.reverse() ?? []) step();
+    this.#reread = this.#undo = undefined;
   }
 
   /** Returns the file, reading it if this load has not done so yet. */
@@ -71,7 +105,11 @@ export class FileSet {
     if (!this.#limits.has(source)) {
       const limits = { file: limit, left: total - this.#bytesRead };
       this.#limits.set(source, limits);
-      source.refresh(limits, this.#stamps?.get(source));
+      if (!this.#isTrusted(source, limits)) {
+        this.#reread?.set(source, source.bytes);
+        if (source === known) this.#undo?.push(source.checkpoint());
+        source.refresh(limits);
+      }
       this.#bytesRead += source.bytes?.length ?? 0;
     }
     return source;
@@ -82,39 +120,67 @@ export class FileSet {
     for (const name of this.#seeds.keys()) {
       if (!this.#files.has(name)) this.#add({ name, path: resolve(folder, name) }, false);
     }
+    if (present.length === this.#files.size) return [];
     return [...new Set(this.#files.values()).difference(new Set(present))];
   }
 
-  /** Ends a load. Discards the seed and all files except `keep`. */
-  end(keep: Iterable<SourceFile>): void {
-    const kept = new Set(keep);
-    for (const [name, file] of this.#files) {
-      if (!kept.has(file)) {
-        this.#files.delete(name);
-      } else file.release();
-    }
+  /** Ends a load. Discards the seed and all files except `keep`, which this load has seen. */
+  end(keep: readonly SourceFile[]): void {
+    const gone = keep.length === this.#files.size
+      ? []
+      : new Set(this.#files.values()).difference(new Set(keep));
+    for (const { name } of gone) this.#files.delete(name);
+    for (const file of keep) file.release();
     this.#seeds = new Map();
-    this.#stamps = undefined;
+    this.#spare.clear();
+    this.#scope = "all";
+    this.#reread = this.#undo = undefined;
   }
 
-  /** Returns the files of the last load whose content is unchanged. */
-  unchanged(): Stamps {
-    const stamps = new Map<SourceFile, string | undefined>();
-    for (const [file, limits] of this.#limits) {
-      const stamp = stampOf(file.path);
-      if (!file.differs(limits)) stamps.set(file, stamp);
+  /**
+   * Returns whether the content or mount of a file of the last load has changed. Compares the
+   * `count` files that have waited longest.
+   */
+  differs(count: number): boolean {
+    const queue = this.#pollQueue;
+    for (const file of queue) if (!this.#limits.has(file)) queue.delete(file);
+    if (queue.size < this.#limits.size) { for (const file of this.#limits.keys()) queue.add(file); }
+    const due = queue.values().take(count).toArray();
+    for (const file of due) {
+      queue.delete(file);
+      queue.add(file);
     }
-    return stamps;
+    return this.mounts.differ(due) || due.some((file) => file.differs(this.#limits.get(file)!));
   }
 
-  /** Returns whether the content or mount of any file of the last load has changed. */
-  differs(): boolean {
-    return this.mounts.differ() || [...this.#limits].some(([file, limits]) => file.differs(limits));
+  /** Returns the number of parses since the last call. */
+  takeParses(): number {
+    let parses = 0;
+    for (const file of this.#files.values()) {
+      parses += file.parses;
+      file.parses = 0;
+    }
+    return parses;
+  }
+
+  #isTrusted(file: SourceFile, limits: ReadLimits): boolean {
+    return this.#scope !== "all" && !this.#scope.has(file) && file.effective !== undefined &&
+      file.bytes !== undefined && checkSize(file.bytes.length, limits) === undefined;
   }
 
   #add(file: ConfigFile, main: boolean): SourceFile {
-    const source = new SourceFile(file, main, this.#context, this.#seeds.get(file.name));
-    this.#files.set(file.name, source);
+    const { name } = file;
+    const [replaced, spare] = [this.#files.get(name), this.#spare.get(name)];
+    const source = spare?.main === main
+      ? spare
+      : new SourceFile(file, main, this.#context, this.#seeds.get(name));
+    this.#spare.delete(name);
+    this.#files.set(name, source);
+    this.#undo?.push(() => {
+      if (replaced === undefined) this.#files.delete(name);
+      else this.#files.set(name, replaced);
+      this.#spare.set(name, source);
+    });
     return source;
   }
 }

@@ -2,10 +2,11 @@
  * Detects possible changes to the configuration. File system events of any kind are treated as
  * hints, and polling file contents covers for missed events.
  */
+import { sep } from "node:path";
 import { backoffDelay } from "../../base/backoff.ts";
 import { monotonicNow } from "../../base/monotonic_time.ts";
 import { MAX_FILES } from "../files/files.ts";
-import type { FsEvent, Writes, WriteState } from "./watch_messages.ts";
+import type { Events, FsEvent, WriteState } from "./watch_messages.ts";
 import { findWatchTargets, type WatchTargets } from "./watch_targets.ts";
 
 /** The subset of `Deno.FsWatcher` that the watcher uses. */
@@ -34,10 +35,17 @@ export interface WatcherOptions extends WatchTimes {
    * was first seen. Calls do not overlap.
    */
   readonly onChange: (since: number) => Promise<void> | void;
-  /** Called whenever the debounce timer starts or restarts. `onChange` follows. */
-  readonly onHint?: () => Promise<void>;
-  /** Returns whether there is a change to load. If absent, every poll counts as a change. */
-  readonly probe?: () => Promise<boolean>;
+  /**
+   * Called at once for the first rename of a change. It may load the change early, provided that
+   * `confirm` returns true at the last moment, and returns whether it did. If not, or if there were
+   * further events, `onChange` follows as usual.
+   */
+  readonly onReplace?: (since: number, events: Events, confirm: () => boolean) => Promise<boolean>;
+  /**
+   * Returns whether there is a change to load. Unless `isPoll` is set, it must compare everything.
+   * If absent, every poll counts as a change.
+   */
+  readonly probe?: (isPoll: boolean) => Promise<boolean>;
   /**
    * Called if a callback fails or events are unavailable, for example because the system's watch
    * limit is reached. Polling continues.
@@ -53,13 +61,27 @@ export interface WatcherOptions extends WatchTimes {
 /** Longest delay before retrying a watch that keeps failing, in milliseconds. */
 const MAX_RETRY_DELAY = 600_000;
 
+/** Resolving the watched paths again is spread over polls, at this many paths for each. */
+const PATHS_PER_POLL = 100;
+
 /** Watches a configuration. Watching starts with the first call to {@link ConfigWatcher.update}. */
 export class ConfigWatcher implements AsyncDisposable {
   readonly #options: WatcherOptions;
   #times: WatchTimes;
   #paths: readonly string[] = [];
   #events: FsEvents | undefined;
+  #targets: WatchTargets | undefined;
   #writes = new Map<string, WriteState>();
+  /** Whether `#writes` names everything that has changed since the last load. */
+  #isComplete = false;
+  /** Whether a folder or symlink may have changed since the paths were last resolved. */
+  #mayHaveMoved = false;
+  #polls = 0;
+  /** Counts the calls to `#debounce`. */
+  #hints = 0;
+  /** Counts the events that show a writer at work. */
+  #edits = 0;
+  #hasTriedEarly = false;
   #identity = "";
   #error = "";
   /** Watch failures since the last event. Each one lengthens the delay before the next attempt. */
@@ -84,17 +106,28 @@ export class ConfigWatcher implements AsyncDisposable {
   /** Sets the files and folders to watch. Paths are absolute and need not exist. */
   update(paths: readonly string[], times?: WatchTimes): void {
     if (this.#isClosed) return;
+    const isSame = paths.length === this.#paths.length &&
+      paths.every((path, index) => path === this.#paths[index]);
+    const { poll } = this.#times;
     this.#paths = paths;
     if (times !== undefined) this.#times = times;
-    this.#schedulePoll();
-    this.#arm();
+    // A load may read only some files, so it must not postpone the next poll.
+    if (this.#pollTimer === undefined || this.#times.poll !== poll) this.#schedulePoll();
+    if (!isSame) this.#arm();
   }
 
-  /** Returns the last event of each file since the previous call. */
-  takeWrites(): Writes {
-    const writes = this.#writes;
+  /** Returns the events since the previous call. */
+  takeEvents(): Events {
+    const events = { writes: this.#writes, isComplete: this.#isComplete };
     this.#writes = new Map();
-    return writes;
+    this.#isComplete = true;
+    return events;
+  }
+
+  /** Makes the next load read every file. */
+  distrustEvents(): void {
+    this.#isComplete = false;
+    this.#mayHaveMoved = true;
   }
 
   /** Stops watching, and waits for any `onChange` call in progress. */
@@ -108,24 +141,26 @@ export class ConfigWatcher implements AsyncDisposable {
 
   /** Opens a new watch if there is none or the folders have changed. */
   #arm(): void {
+    this.#mayHaveMoved = false;
     this.#arming = this.#arming.then(async () => {
       const targets = await findWatchTargets(this.#paths);
+      this.#targets = targets;
       const isArmed = this.#events !== undefined && targets.identity === this.#identity;
       if (this.#isClosed || isArmed || this.#isBackingOff(targets)) return;
       this.#disarm();
       // Changes made before the watch opened produced no event.
-      if (await this.#open(targets) && await this.#hasChanged()) this.#debounce();
+      if (await this.#open(targets) && await this.#hasChanged(false)) this.#debounce();
     });
     this.#track(this.#arming);
   }
 
   /** Opens a watch and returns whether it delivers events. */
-  async #open({ folders, identity, concerns }: WatchTargets): Promise<boolean> {
-    this.#identity = identity;
+  async #open(targets: WatchTargets): Promise<boolean> {
+    this.#identity = targets.identity;
     try {
-      const events: FsEvents = this.#options.watchFs([...folders]);
+      const events: FsEvents = this.#options.watchFs([...targets.folders]);
       this.#events = events;
-      this.#track(this.#consume(events, concerns));
+      this.#track(this.#consume(events));
       if (!(await (events.ready ?? true)) || this.#events !== events) return false;
       this.#error = "";
       return true;
@@ -162,20 +197,38 @@ export class ConfigWatcher implements AsyncDisposable {
     }
   }
 
-  async #consume(events: FsEvents, concerns: WatchTargets["concerns"]): Promise<void> {
+  async #consume(events: FsEvents): Promise<void> {
     try {
-      for await (const { paths, writes = [] } of events) {
+      for await (const event of events) {
         if (this.#events !== events) return;
         this.#failures = 0;
-        // An event without paths means that events were lost.
-        if (paths.length === 0 || this.#writes.size > MAX_FILES) this.#writes.clear();
-        for (const [path, state] of writes) if (concerns(path)) this.#writes.set(path, state);
-        if (paths.length === 0 || paths.some(concerns)) this.#debounce();
+        this.#onEvent(event);
       }
     } catch (error) {
       if (this.#events === events) this.#fail(error);
     }
     if (this.#events === events) this.#events = undefined; // the next poll opens a new watch
+  }
+
+  #onEvent({ paths, writes }: FsEvent): void {
+    const { concerns, leadsToFiles } = this.#targets!;
+    const relevant = paths.filter(concerns);
+    // An event without paths means that events were lost.
+    if (paths.length === 0 || this.#writes.size > MAX_FILES) {
+      this.#writes.clear();
+      this.#edits++;
+      this.distrustEvents();
+    } else if (relevant.length === 0) return;
+    let isReplaced = false;
+    for (const path of relevant) {
+      const state = writes?.get(path);
+      if (state === undefined || leadsToFiles(path)) this.distrustEvents();
+      if (isEdit(path, this.#writes.get(path), state)) this.#edits++;
+      if (state !== undefined) this.#writes.set(path, state);
+      isReplaced ||= state?.startsWith("replaced") ?? false;
+    }
+    this.#debounce();
+    if (isReplaced && !this.#hasTriedEarly && !this.#isRunning) this.#track(this.#run(true));
   }
 
   /** Reports an error unless it repeats the last one, so that polling does not flood the log. */
@@ -194,21 +247,23 @@ export class ConfigWatcher implements AsyncDisposable {
   }
 
   async #poll(): Promise<void> {
-    this.#arm();
+    if (++this.#polls % Math.ceil(this.#paths.length / PATHS_PER_POLL) === 0) this.#arm();
     // A pending change will be reported anyway.
-    if (this.#since === undefined && !this.#isRunning && await this.#hasChanged()) {
+    if (await this.#hasChanged(true) && this.#since === undefined) {
       // No event announced this change, so the watch may be dead. A new one opens after the change
       // is reported.
-      if (this.#since === undefined) this.#disarm();
+      if (!this.#isRunning) this.#disarm();
       this.#debounce();
     }
     this.#schedulePoll();
   }
 
-  async #hasChanged(): Promise<boolean> {
+  async #hasChanged(isPoll: boolean): Promise<boolean> {
     const { probe } = this.#options;
     try {
-      return probe === undefined || await probe();
+      const hasChanged = probe === undefined || await probe(isPoll);
+      if (hasChanged) this.distrustEvents();
+      return hasChanged;
     } catch (error) {
       this.#report(error);
       return false;
@@ -224,32 +279,65 @@ export class ConfigWatcher implements AsyncDisposable {
     const wait = Math.max(0, Math.min(quiet, this.#since + max - now));
     clearTimeout(this.#quietTimer);
     this.#quietTimer = setTimeout(() => this.#fire(), wait);
-    this.#options.onHint?.().catch((error) => this.#report(error));
+    this.#hints++;
   }
 
   #fire(): void {
     if (this.#isRunning) this.#isDue = true;
-    else this.#track(this.#run());
+    else this.#track(this.#run(false));
   }
 
-  async #run(): Promise<void> {
+  async #run(isEarly: boolean): Promise<void> {
     this.#isRunning = true;
-    do {
-      this.#isDue = false;
+    this.#isDue = !isEarly;
+    if (isEarly) await this.#tryEarly().catch((error) => this.#report(error));
+    while (this.#isDue && !this.#isClosed) {
       const since = this.#since ?? monotonicNow();
       this.#since = undefined;
+      this.#isDue = this.#hasTriedEarly = false;
       try {
         await this.#options.onChange(since);
       } catch (error) {
         this.#report(error);
       }
-    } while (this.#isDue && !this.#isClosed);
+    }
     this.#isRunning = false;
-    this.#arm();
+    if (this.#mayHaveMoved) this.#arm();
+  }
+
+  async #tryEarly(): Promise<void> {
+    this.#hasTriedEarly = true;
+    const [hints, edits] = [this.#hints, this.#edits];
+    const events = { writes: new Map(this.#writes), isComplete: this.#isComplete };
+    const isLoaded = await this.#options.onReplace?.(
+      this.#since!,
+      events,
+      () => this.#edits === edits,
+    );
+    if (!isLoaded) return;
+    if (this.#hints !== hints || this.#isComplete !== events.isComplete) {
+      this.#since = monotonicNow(); // the pending change is now only that of the later events
+      return;
+    }
+    clearTimeout(this.#quietTimer);
+    this.#since = undefined;
+    this.#isDue = this.#hasTriedEarly = false;
+    this.takeEvents();
   }
 
   #track(task: Promise<void>): void {
     this.#tasks.add(task);
     task.finally(() => this.#tasks.delete(task));
   }
+}
+
+/** Returns whether an event is the work of a writer, rather than the aftermath of a rename. */
+function isEdit(
+  path: string,
+  before: WriteState | undefined,
+  state: WriteState | undefined,
+): boolean {
+  if (before === "replaced" && state === "replacedClosed") return false;
+  // The kubelet removes a volume's old folder right after the swap.
+  return !path.includes(`${sep}..`) || state !== "open";
 }

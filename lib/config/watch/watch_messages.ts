@@ -1,10 +1,20 @@
 /** Messages between the main thread and the file watch worker. */
 
-/** A file's last event: a write, a close after writing (Linux only), or a rename over it. */
-export type WriteState = "open" | "closed" | "replaced";
+/**
+ * A file's last event: a write or removal (`open`), a close after writing (Linux only), or a rename
+ * over it. For a rename, the suffix says whether the writer had closed the file, if that is known.
+ */
+export type WriteState = "open" | "closed" | "replaced" | "replacedClosed" | "replacedOpen";
 
 /** Write states by real path. */
 export type Writes = ReadonlyMap<string, WriteState>;
+
+/** The events since the last load. */
+export interface Events {
+  readonly writes: Writes;
+  /** False if more than the paths of `writes` may have changed, so that every file must be read. */
+  readonly isComplete: boolean;
+}
 
 /** A change at these paths. An empty list means that any path may have changed. */
 export interface FsEvent {

@@ -19,6 +19,8 @@ export interface WatchTargets {
   readonly identity: string;
   /** Returns whether an event at this path can affect the configuration. */
   readonly concerns: (path: string) => boolean;
+  /** Returns whether the path is a folder or symlink on the way to files, rather than a file. */
+  readonly leadsToFiles: (path: string) => boolean;
 }
 
 /** Maximum number of symlinks followed, as in Linux. */
@@ -33,6 +35,8 @@ export async function findWatchTargets(paths: readonly string[]): Promise<WatchT
 
 class TargetFinder {
   readonly #filters = new Map<string, FolderFilter>();
+  /** The names in the filters that are not those of regular files. */
+  readonly #junctions = new Set<string>();
   readonly #infos = new Map<string, Promise<Deno.FileInfo | undefined>>();
 
   /**
@@ -47,7 +51,10 @@ class TargetFinder {
       const current = join(folder, part);
       const info = await this.#info(current);
       const isLast = index === parts.length - 1;
-      if (info === undefined || info.isSymlink || isLast) this.#filterFor(folder).names.add(part);
+      if (info === undefined || info.isSymlink || isLast) {
+        this.#filterFor(folder).names.add(part);
+        if (!info?.isFile) this.#junctions.add(part);
+      }
       if (info === undefined) return; // watch this folder for its creation
       if (info.isSymlink) {
         const target = resolve(folder, await readLink(current));
@@ -64,7 +71,14 @@ class TargetFinder {
     const folders = [...filters.keys()].sort();
     const infos = await Promise.all(folders.map((folder) => this.#info(folder)));
     const names = new Set([...filters.values()].flatMap((folderFilter) => [...folderFilter.names]));
+    const junctions = this.#junctions;
+    const leadsToFiles = (path: string): boolean => {
+      const name = basename(path);
+      // Kubernetes swaps volumes through `..data`.
+      return junctions.has(name) || filters.has(path) || name.startsWith("..");
+    };
     return {
+      leadsToFiles,
       folders: folders.filter((_, index) => infos[index] !== undefined),
       identity: JSON.stringify(
         // Include the birth time, because a recreated folder often reuses the inode.
@@ -76,8 +90,7 @@ class TargetFinder {
       concerns: (path) => {
         const name = basename(path);
         // Some systems report a folder under an alias, so a matching file name is enough.
-        if (names.has(name) || filters.has(path)) return true;
-        if (name.startsWith("..")) return true; // Kubernetes swaps volumes through `..data`
+        if (names.has(name) || leadsToFiles(path)) return true;
         const folderFilter = filters.get(dirname(path));
         return folderFilter !== undefined && folderFilter.includesAll && mayBeConfig(name);
       },

@@ -1,6 +1,7 @@
 /** The worker's side of file watching. Watches the requested folders and posts their events. */
 import { errorMessage } from "../../base/error_message.ts";
 import type { FsEvent, WatchReply, WatchRequest, WriteState } from "./watch_messages.ts";
+import { WriteStates } from "./write_states.ts";
 
 /** The subset of a worker's global scope that this module uses. */
 export interface WatchScope {
@@ -9,16 +10,10 @@ export interface WatchScope {
 }
 
 /** Minimum interval between event messages, in milliseconds. Events in between are merged. */
-const BATCH_INTERVAL = 5;
+const BATCH_INTERVAL = 2;
 
 /** Maximum number of paths per message. Beyond it, the message has none, meaning any path. */
 const MAX_PATHS = 1000;
-
-/** Deno reports inotify's IN_CLOSE_WRITE as `access`, and does not report reads. */
-const WRITE_STATES: Partial<Record<Deno.FsEvent["kind"], WriteState>> = {
-  access: "closed",
-  rename: "replaced",
-};
 
 /**
  * Handles {@link WatchRequest}s until the main thread terminates the worker, and ignores other
@@ -37,7 +32,7 @@ async function watch(scope: WatchScope, folders: readonly string[]): Promise<voi
   try {
     const events = Deno.watchFs([...folders], { recursive: false });
     scope.postMessage({ kind: "watching" }, []);
-    for await (const { paths, kind } of events) batcher.add(paths, WRITE_STATES[kind] ?? "open");
+    for await (const { paths, kind } of events) batcher.add(kind, paths);
     scope.postMessage({ kind: "failed", message: "the file system watch ended" }, []);
   } catch (error) {
     const message = errorMessage(error);
@@ -48,6 +43,7 @@ async function watch(scope: WatchScope, folders: readonly string[]): Promise<voi
 /** Batches events, so that a busy folder cannot flood the main thread. */
 class EventBatcher {
   readonly #paths = new Map<string, WriteState>();
+  readonly #states = new WriteStates();
   readonly #post: (event: FsEvent) => void;
   #isScheduled = false;
   #overflowed = false;
@@ -57,9 +53,13 @@ class EventBatcher {
     this.#post = post;
   }
 
-  add(paths: readonly string[], state: WriteState): void {
+  add(kind: Deno.FsEvent["kind"], paths: readonly string[]): void {
     if (paths.length === 0) this.#overflowed = true; // events were lost
-    for (const path of paths) if (!this.#overflowed) this.#paths.set(path, state);
+    else {
+      const change = this.#states.note(kind, paths);
+      if (change === undefined) return;
+      if (!this.#overflowed) this.#paths.set(...change);
+    }
     if (this.#paths.size > MAX_PATHS) this.#overflowed = true;
     if (this.#isScheduled) return;
     this.#isScheduled = true;

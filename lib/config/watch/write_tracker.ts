@@ -2,9 +2,8 @@
  * Detects files that may still be being written. The first half of a YAML file is often valid, so
  * an in-place write that removes anything is not used until the writer has finished.
  */
-import { type Item, itemsOf, keyOf } from "../items.ts";
-import { equal } from "../files/read_file.ts";
 import type { Content, SourceFile } from "../source_file.ts";
+import { lossBetween } from "./content_loss.ts";
 import type { Writes } from "./watch_messages.ts";
 
 /** A file is considered complete after this many milliseconds without a change. */
@@ -76,6 +75,11 @@ export class WriteTracker {
     return loss === "end" || (loss === "middle" && !closed) ? left : 0;
   }
 
+  /** Records the state of a file that was loaded without a call to {@link remaining}. */
+  note(file: SourceFile): void {
+    this.#observe(file, this.#now());
+  }
+
   /** Returns the milliseconds until a deletion counts, or 0. The first call starts the timer. */
   remainingDeleted(file: SourceFile): number {
     const now = this.#now();
@@ -115,42 +119,4 @@ export class WriteTracker {
       return undefined; // reading the file reports the error
     }
   }
-}
-
-/**
- * Returns where in the file something was removed. Settings can appear anywhere, so they count as
- * the end.
- */
-function lossBetween(before: Content, after: Content): "none" | "middle" | "end" {
-  if (before.bytes !== undefined && after.bytes !== undefined) {
-    // The same bytes produce different items if `defaults` changed.
-    if (equal(before.bytes, after.bytes)) return "none";
-    if (equal(before.bytes.subarray(0, after.bytes.length), after.bytes)) return "end";
-  }
-  if (shrinks(before.settings, after.settings)) return "end";
-  const [oldItems, newItems] = [new Set(itemsOf(before)), new Set(itemsOf(after))];
-  const edited = new Map(newItems.difference(oldItems).values().map((item) => [keyOf(item), item]));
-  const isLost = (item: Item | undefined): boolean => {
-    if (item === undefined || newItems.has(item)) return false;
-    const next = edited.get(keyOf(item));
-    if (next?.record.version === item.record.version) return false;
-    return next === undefined || shrinks(recordOf(item), recordOf(next));
-  };
-  if (isLost(before.services.at(-1)) || isLost(before.manifests.at(-1)?.value)) return "end";
-  return oldItems.values().some(isLost) ? "middle" : "none";
-}
-
-function recordOf({ record }: Item): unknown {
-  return JSON.parse(new TextDecoder().decode(record.bytes));
-}
-
-/** Returns whether any key or list index of `before`, at any depth, is missing from `after`. */
-function shrinks(before: unknown, after: unknown): boolean {
-  if (typeof before !== "object" || before === null) {
-    return before !== undefined && after === undefined;
-  }
-  if (typeof after !== "object" || after === null) return true;
-  return Object.entries(before).some(([key, value]) =>
-    shrinks(value, (after as Record<string, unknown>)[key])
-  );
 }

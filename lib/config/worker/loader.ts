@@ -3,17 +3,18 @@ import { type Backoff, backoffDelay } from "../../base/backoff.ts";
 import { WorkerClient, WorkerError } from "../../base/worker_client.ts";
 import type { Finding } from "../../model/finding.ts";
 import type {
-  DigestRequest,
   DigestResult,
   LoadRequest,
   LoadResult,
   PositionsResult,
-  ProbeRequest,
+  PrepareResult,
   ProbeResult,
   Seed,
   WorkerReply,
+  WorkerRequest,
 } from "./messages.ts";
-import type { Writes } from "../watch/watch_messages.ts";
+import { unusableResult } from "../load_result.ts";
+import type { Events } from "../watch/watch_messages.ts";
 
 export interface LoaderOptions {
   /** Absolute path of the `--config` file or folder. */
@@ -25,7 +26,7 @@ export interface LoaderOptions {
   /** Returns the value to use if `instance` is not set. Default: the host name. */
   readonly hostName?: () => string;
   /** Returns the file system events since the last call. */
-  readonly writes?: () => Writes;
+  readonly events?: () => Events;
   /** Called when line and column numbers are available for the findings of the last load. */
   readonly onPositions?: (result: PositionsResult) => void;
   /** A worker that takes longer than this to reply is replaced. In milliseconds; default 120 s. */
@@ -38,6 +39,15 @@ export interface LoadCallOptions {
   readonly signal?: AbortSignal;
 }
 
+export interface ProbeOptions {
+  /** Set for a periodic probe, which compares only a part of a large configuration. */
+  readonly isPoll?: boolean;
+  readonly signal?: AbortSignal;
+}
+
+/** A request before the client gives it an id. */
+type Unsent<Request = WorkerRequest> = Request extends unknown ? Omit<Request, "id"> : never;
+
 /** Time after a worker failure before a probe asks for another load. */
 const RETRY: Backoff = { initial: 10_000, max: 600_000 };
 
@@ -49,8 +59,6 @@ export class ConfigLoader implements AsyncDisposable {
   #isNew = true;
   /** Set if a result was lost, so that the next load must be a full one. */
   #needsFull = false;
-  /** The queued read-ahead that has not started yet. */
-  #readAhead: Promise<void> | undefined;
   #queue: Promise<unknown> = Promise.resolve();
   #watch: readonly string[];
   #failures = 0;
@@ -95,18 +103,28 @@ export class ConfigLoader implements AsyncDisposable {
    * Returns whether anything has changed since the last load. Files are compared by content.
    * @throws the signal's reason, or an AbortError once the loader is disposed.
    */
-  probe({ signal }: { readonly signal?: AbortSignal } = {}): Promise<boolean> {
-    return this.#enqueue(() => this.#probe(false, signal), signal);
+  probe({ isPoll = false, signal }: ProbeOptions = {}): Promise<boolean> {
+    return this.#enqueue(async () => {
+      if (!this.#isCurrent) return this.#mayRetry();
+      const result = await this.#tryRequest<ProbeResult>({ kind: "probe", isPoll }, signal);
+      return result?.changed ?? false;
+    }, signal);
   }
 
   /**
-   * Has the worker compare files ahead of an upcoming load. Queued calls are coalesced.
+   * Loads a change without waiting for `push.quiet`, if the worker finds that safe and `confirm`
+   * then returns true. Otherwise returns undefined, and the worker's state is as before.
    * @throws an AbortError once the loader is disposed.
    */
-  readAhead(): Promise<void> {
-    return this.#readAhead ??= this.#enqueue(async () => {
-      this.#readAhead = undefined;
-      await this.#probe(true, undefined);
+  loadEarly(events: Events, confirm: () => boolean): Promise<LoadResult | undefined> {
+    return this.#enqueue(async () => {
+      if (!this.#isCurrent) return undefined;
+      const prepared = await this.#tryRequest<PrepareResult>({ kind: "prepare", events });
+      if (!prepared?.isReady) return undefined;
+      if (!confirm()) return void await this.#tryRequest({ kind: "discard" });
+      const result = await this.#tryRequest<LoadResult>({ kind: "accept" });
+      this.#watch = result?.watch ?? this.#watch;
+      return result;
     }, undefined);
   }
 
@@ -116,8 +134,8 @@ export class ConfigLoader implements AsyncDisposable {
    */
   digest(): Promise<DigestResult | undefined> {
     return this.#enqueue(async () => {
-      if (!this.#client.isRunning || this.#needsFull) return undefined;
-      return await this.#tryRequest<DigestResult>({ kind: "digest" }, undefined);
+      if (!this.#isCurrent) return undefined;
+      return await this.#tryRequest<DigestResult>({ kind: "digest" });
     }, undefined);
   }
 
@@ -127,16 +145,12 @@ export class ConfigLoader implements AsyncDisposable {
     return Promise.resolve();
   }
 
-  async #probe(ahead: boolean, signal: AbortSignal | undefined): Promise<boolean> {
-    if (!this.#client.isRunning || this.#needsFull) return this.#mayRetry();
-    return (await this.#tryRequest<ProbeResult>({ kind: "probe", ahead }, signal))?.changed ??
-      false;
+  /** Whether the worker has the state of the last result. */
+  get #isCurrent(): boolean {
+    return this.#client.isRunning && !this.#needsFull;
   }
 
-  async #tryRequest<Reply>(
-    request: Omit<ProbeRequest, "id"> | Omit<DigestRequest, "id">,
-    signal: AbortSignal | undefined,
-  ): Promise<Reply | undefined> {
+  async #tryRequest<Reply>(request: Unsent, signal?: AbortSignal): Promise<Reply | undefined> {
     try {
       return await this.#client.request<Reply>(request, [], signal);
     } catch (error) {
@@ -154,7 +168,7 @@ export class ConfigLoader implements AsyncDisposable {
       config: this.#options.config,
       full: full || this.#isNew || this.#needsFull,
       hostName: this.#options.hostName?.(),
-      writes: this.#options.writes?.(),
+      events: this.#options.events?.(),
       ...(seed === undefined ? {} : { seed }),
     };
     const parts = seed === undefined ? [] : [seed.services, seed.manifests];
@@ -191,19 +205,7 @@ export class ConfigLoader implements AsyncDisposable {
       hint: "the published configuration is still served; loading is retried when a file changes",
       position: { file: this.#options.config },
     };
-    return {
-      kind: "loaded",
-      id: this.#client.lastId,
-      ok: false,
-      usable: false,
-      full: false,
-      findings: [finding],
-      kept: [],
-      changes: [],
-      causes: [],
-      watch: this.#watch,
-      stats: { files: 0, filesParsed: 0, services: 0, manifests: 0, parseMs: 0, totalMs: 0 },
-    };
+    return unusableResult(this.#client.lastId, [finding], this.#watch);
   }
 
   #mayRetry(): boolean {

@@ -5,9 +5,14 @@ import type { CollectionChange } from "../../model/change.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { Settings } from "../../model/settings.ts";
 import type { ConfigDigest } from "../files/digest.ts";
-import type { Writes } from "../watch/watch_messages.ts";
+import type { Events } from "../watch/watch_messages.ts";
 
-export type WorkerRequest = LoadRequest | ProbeRequest | DigestRequest;
+export type WorkerRequest =
+  | LoadRequest
+  | PrepareRequest
+  | SettleRequest
+  | ProbeRequest
+  | DigestRequest;
 
 /** Asks the worker to load the configuration. */
 export interface LoadRequest {
@@ -21,8 +26,28 @@ export interface LoadRequest {
   readonly seed?: Seed;
   /** The fallback for `instance`. Used only in a worker's first load. Default: the host name. */
   readonly hostName?: string | undefined;
-  /** File system events since the last load. */
-  readonly writes?: Writes | undefined;
+  readonly events?: Events | undefined;
+}
+
+/** Asks for a load that does not wait for `push.quiet`, to be completed separately. */
+export interface PrepareRequest {
+  readonly kind: "prepare";
+  readonly id: number;
+  readonly events: Events;
+}
+
+/** Completes or drops a prepared load. The reply to `accept` is a {@link LoadResult}. */
+export interface SettleRequest {
+  readonly kind: "accept" | "discard";
+  readonly id: number;
+}
+
+/** The reply to `prepare` and `discard`. */
+export interface PrepareResult {
+  readonly kind: "prepared";
+  readonly id: number;
+  /** Whether a prepared load now waits for a {@link SettleRequest}. */
+  readonly isReady: boolean;
 }
 
 /** Asks for the hashes of the files as they were last loaded. */
@@ -44,8 +69,8 @@ export interface DigestResult {
 export interface ProbeRequest {
   readonly kind: "probe";
   readonly id: number;
-  /** Set if a load follows anyway. The worker only reads ahead, and always reports a change. */
-  readonly ahead?: boolean;
+  /** Set for a periodic probe, which compares only a part of a large configuration. */
+  readonly isPoll?: boolean;
 }
 
 /** The last good configuration, taken from a snapshot by `makeSeed`. */
@@ -64,7 +89,13 @@ export interface PackedRecords {
   readonly lengths: readonly number[];
 }
 
-export type WorkerReply = LoadResult | PositionsResult | WorkerFailure | ProbeResult | DigestResult;
+export type WorkerReply =
+  | LoadResult
+  | PrepareResult
+  | PositionsResult
+  | WorkerFailure
+  | ProbeResult
+  | DigestResult;
 
 /** The reply to a {@link LoadRequest}. */
 export interface LoadResult {

@@ -2,7 +2,7 @@
 import type { Converter } from "../converter.ts";
 import type { Environment } from "../settings/expand.ts";
 import { ConfigReader } from "../load.ts";
-import type { LoadRequest, ProbeRequest, WorkerReply, WorkerRequest } from "./messages.ts";
+import type { LoadRequest, LoadResult, WorkerReply, WorkerRequest } from "./messages.ts";
 import { WriteTracker } from "../watch/write_tracker.ts";
 
 /** The subset of a worker's global scope that this module uses. */
@@ -16,14 +16,16 @@ export interface WorkerOptions {
   readonly environment?: Environment;
 }
 
+const REQUEST_KINDS = ["load", "prepare", "accept", "discard", "probe", "digest"];
+
 /**
- * Handles load, probe and digest requests for the life of the worker, and ignores other messages.
+ * Handles {@link WorkerRequest}s for the life of the worker, and ignores other messages.
  * Call it once, when the worker starts.
  */
 export function startWorker(scope: WorkerScope, options: WorkerOptions): void {
   const worker = new LoadWorker(scope, options);
   scope.addEventListener("message", ({ data }: MessageEvent<{ readonly kind: string }>) => {
-    if (["load", "probe", "digest"].includes(data.kind)) worker.handle(data as WorkerRequest);
+    if (REQUEST_KINDS.includes(data.kind)) worker.handle(data as WorkerRequest);
   });
 }
 
@@ -40,27 +42,48 @@ class LoadWorker {
 
   handle(request: WorkerRequest): void {
     try {
-      if (request.kind === "load") this.#load(request);
-      else if (request.kind === "probe") this.#probe(request);
-      else {
-        const digest = this.#reader!.digest();
-        this.#scope.postMessage({ ...request, load: this.#latest, digest }, []);
-      }
+      this.#answer(request);
     } catch (error) {
       const message = error instanceof Error ? error.stack ?? error.message : String(error);
       this.#scope.postMessage({ kind: "failed", id: request.id, message }, []);
     }
   }
 
-  #load({ id, config, full, seed, hostName, writes }: LoadRequest): void {
-    this.#latest = id;
+  #answer(request: WorkerRequest): void {
+    const { id } = request;
+    const reader = this.#reader;
+    const reply = (message: WorkerReply) => this.#scope.postMessage(message, []);
+    switch (request.kind) {
+      case "load":
+        return this.#load(request);
+      case "prepare":
+        return reply({ kind: "prepared", id, isReady: reader!.prepareEarly(request.events) });
+      case "accept":
+        return this.#send(reader!.accept(id));
+      case "discard":
+        reader!.discard();
+        return reply({ kind: "prepared", id, isReady: false });
+      case "probe": {
+        const changed = request.isPoll ? reader?.poll() : reader?.hasChanged();
+        return reply({ kind: "probed", id, changed: changed ?? true });
+      }
+      case "digest":
+        return reply({ ...request, load: this.#latest, digest: reader!.digest() });
+    }
+  }
+
+  #load({ id, config, full, seed, hostName, events }: LoadRequest): void {
     let reader = this.#reader;
     if (reader === undefined) {
       const writes = new WriteTracker(() => performance.now());
       reader = this.#reader = new ConfigReader(config, { ...this.#options, hostName, writes });
       if (seed !== undefined) reader.seed(seed);
     }
-    const result = reader.load({ id, full, writes });
+    this.#send(reader.load({ id, full, ...events }));
+  }
+
+  #send(result: LoadResult): void {
+    const id = this.#latest = result.id;
     this.#scope.postMessage(result, result.changes.map(({ bytes }) => bytes.buffer as ArrayBuffer));
     const hasPositions = result.findings.every(({ path, position }) =>
       path === undefined || position?.line !== undefined
@@ -73,11 +96,5 @@ class LoadWorker {
   #locate(id: number): void {
     if (id !== this.#latest || this.#reader === undefined) return;
     this.#scope.postMessage({ kind: "positions", id, findings: this.#reader.locate() }, []);
-  }
-
-  #probe({ id, ahead = false }: ProbeRequest): void {
-    if (ahead) this.#reader?.readAhead();
-    const changed = ahead || (this.#reader?.hasChanged() ?? true);
-    this.#scope.postMessage({ kind: "probed", id, changed }, []);
   }
 }

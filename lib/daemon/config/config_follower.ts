@@ -41,6 +41,12 @@ export type DiskState =
 /** Used until the configuration provides its own values. */
 const INITIAL_WATCH_TIMES: WatchTimes = { quiet: 100, max: 1000, poll: 5000 };
 
+/**
+ * A file that is replaced within this many milliseconds of the last change waits for `push.quiet`,
+ * so that only the first change of a burst can be published on its own.
+ */
+const CALM_PERIOD = 250;
+
 /** Keeps the publisher in sync with the files, from the first load. Disposing it stops workers. */
 export class ConfigFollower implements AsyncDisposable {
   readonly #options: ConfigFollowerOptions;
@@ -53,6 +59,8 @@ export class ConfigFollower implements AsyncDisposable {
   /** Milliseconds until the unfinished files of the last load count as complete. */
   #wait: number | undefined;
   #started = false;
+  /** The time of the last load that found a change. */
+  #changedAt = -Infinity;
   #comparing: Promise<unknown> = Promise.resolve();
   /** The comparison that has not started yet. Callers share it, which bounds the worker's queue. */
   #nextComparison: Promise<DiskState> | undefined;
@@ -66,7 +74,7 @@ export class ConfigFollower implements AsyncDisposable {
       createWorker: () => this.#worker("load"),
       seed,
       hostName,
-      writes: () => this.#watcher.takeWrites(),
+      events: () => this.#watcher.takeEvents(),
       onPositions: ({ id, findings }) => {
         if (this.#reloader.setPositions(id, findings)) this.#findings.logNow(findings);
       },
@@ -79,9 +87,13 @@ export class ConfigFollower implements AsyncDisposable {
     });
     this.#watcher = new ConfigWatcher({
       ...INITIAL_WATCH_TIMES,
-      onChange: (since) => this.reload(since),
-      onHint: () => this.#loader.readAhead(),
-      probe: () => this.#loader.probe(),
+      onChange: (since) => this.#reportFailure(this.#reloader.reload(since)),
+      onReplace: async (since, events, confirm) => {
+        if (monotonicClock.now() - this.#changedAt < CALM_PERIOD) return false;
+        const loading = this.#reloader.reloadEarly(since, events, confirm);
+        return await this.#reportFailure(loading) ?? false;
+      },
+      probe: (isPoll) => this.#loader.probe({ isPoll }),
       watchFs: watchInWorker({ createWorker: () => this.#worker("watch") }),
       onError: (error) => {
         const fields = { error: explain(error) };
@@ -122,14 +134,10 @@ export class ConfigFollower implements AsyncDisposable {
     });
   }
 
-  /** Reloads even if no file seems changed. `changedAt` is in epoch milliseconds. Never rejects. */
+  /** Reads every file, even if none seems changed. `changedAt` is in epoch ms. Never rejects. */
   async reload(changedAt: number): Promise<void> {
-    try {
-      await this.#reloader.reload(changedAt);
-    } catch (error) {
-      if (error instanceof DOMException && error.name === "AbortError") return; // Shutting down.
-      this.#options.log.logger("config").error("loading failed", { error: explain(error) });
-    }
+    this.#watcher.distrustEvents();
+    await this.#reportFailure(this.#reloader.reload(changedAt));
   }
 
   /** Resolves when the findings have been logged. */
@@ -146,6 +154,17 @@ export class ConfigFollower implements AsyncDisposable {
     this.#findings[Symbol.dispose]();
   }
 
+  async #reportFailure<T>(loading: Promise<T>): Promise<T | undefined> {
+    try {
+      return await loading;
+    } catch (error) {
+      const isShutdown = error instanceof DOMException && error.name === "AbortError";
+      const logger = this.#options.log.logger("config");
+      if (!isShutdown) logger.error("loading failed", { error: explain(error) });
+      return undefined;
+    }
+  }
+
   async #compare(): Promise<DiskState> {
     const hasChanged = this.#reloader.isBusy || await this.#loader.probe();
     const digest = hasChanged ? undefined : (await this.digest())?.digest;
@@ -156,6 +175,7 @@ export class ConfigFollower implements AsyncDisposable {
 
   #loaded(result: LoadResult, state: ReloadState): void {
     const { log, settings, serving, loaded } = this.#options;
+    if (result.stats.filesParsed + result.causes.length > 0) this.#changedAt = monotonicClock.now();
     const inEffect = settings();
     if (inEffect === undefined && result.settings !== undefined) {
       log.configure(result.settings.log); // Apply the log settings to the first lines too.

@@ -2,6 +2,7 @@
 import { systemSlices } from "../../base/slices.ts";
 import type { ConfigLoader } from "../../config/worker/loader.ts";
 import type { LoadResult } from "../../config/worker/messages.ts";
+import type { Events } from "../../config/watch/watch_messages.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { Publisher } from "../../publish/publisher.ts";
 
@@ -15,7 +16,7 @@ export interface ReloadState {
 }
 
 export interface ReloaderOptions {
-  readonly loader: Pick<ConfigLoader, "load">;
+  readonly loader: Pick<ConfigLoader, "load" | "loadEarly">;
   readonly publisher: Pick<Publisher, "takeInSlices">;
   /** Returns milliseconds since the epoch. */
   readonly now: () => number;
@@ -58,6 +59,22 @@ export class Reloader {
   }
 
   /**
+   * Runs {@link ConfigLoader.loadEarly} unless a load is running, and returns whether it produced a
+   * result. Rejects as {@link reload} does.
+   */
+  async reloadEarly(changedAt: number, events: Events, confirm: () => boolean): Promise<boolean> {
+    if (this.#running !== undefined) return false;
+    const loading = this.#options.loader.loadEarly(events, confirm);
+    const run = async () => {
+      const result = await loading;
+      if (result !== undefined) await this.#applyOrRecover(result, changedAt);
+      await this.#run();
+    };
+    await (this.#running = run().finally(() => this.#running = undefined));
+    return await loading !== undefined;
+  }
+
+  /**
    * Records a load's findings with lines and columns, and returns whether that load is the last one
    * applied. If it has not been applied yet, the findings become part of its state later.
    */
@@ -72,16 +89,17 @@ export class Reloader {
     while (this.#pendingSince !== undefined) {
       const changedAt = this.#pendingSince;
       this.#pendingSince = undefined;
-      const { loader } = this.#options;
-      const result = await loader.load();
-      try {
-        await this.#apply(result, changedAt);
-      } catch (error) {
-        // The changes do not apply to the publisher's state. A full load recovers whatever the
-        // cause.
-        if (!(error instanceof RangeError || error instanceof TypeError)) throw error;
-        await this.#apply(await loader.load({ full: true }), changedAt);
-      }
+      await this.#applyOrRecover(await this.#options.loader.load(), changedAt);
+    }
+  }
+
+  async #applyOrRecover(result: LoadResult, changedAt: number): Promise<void> {
+    try {
+      await this.#apply(result, changedAt);
+    } catch (error) {
+      // The changes do not apply to the publisher's state. A full load recovers whatever the cause.
+      if (!(error instanceof RangeError || error instanceof TypeError)) throw error;
+      await this.#apply(await this.#options.loader.load({ full: true }), changedAt);
     }
   }
 

@@ -36,6 +36,7 @@ class Fixture {
     loader: {
       load: ({ full = false } = {}) =>
         new Promise((resolve) => this.loads.push((id) => resolve(result(id, full)))),
+      loadEarly: () => Promise.resolve(undefined),
     },
     publisher: {
       takeInSlices: (_, { full = false, changedAt }) => {

@@ -1,0 +1,71 @@
+/**
+ * Derives write states from the events of `Deno.watchFs`. It follows temporary files, to tell
+ * whether a file was closed before it was renamed.
+ *
+ * Deno reports inotify's IN_CLOSE_WRITE as `access`, and a change of metadata as `modify`. If a
+ * path is gone by the time that Deno handles its event, it reports `remove` in place of the real
+ * kind. That always hides the first half of a rename, and often the last writes before it.
+ */
+import type { WriteState } from "./watch_messages.ts";
+
+/** The events of one path since it was created. */
+interface History {
+  /** `unknown` if the file was moved here, or if a write or chmod followed its close. */
+  stage: "empty" | "written" | "closed" | "unknown";
+  /** The number of events, hidden ones included. */
+  count: number;
+  /** The number of `remove` events since the last event of another kind. */
+  hidden: number;
+}
+
+/** The number of paths that are followed. The one with the oldest event is dropped. */
+const MAX_HISTORIES = 1000;
+
+export class WriteStates {
+  readonly #histories = new Map<string, History>();
+
+  /** Returns the path that an event changes and its state, or undefined if it adds nothing. */
+  note(
+    kind: Deno.FsEvent["kind"],
+    paths: readonly string[],
+  ): readonly [path: string, state: WriteState] | undefined {
+    const path = paths.at(-1)!;
+    if (paths.length === 2 && kind === "rename") {
+      // Each of the two paths has had an event of its own just before.
+      const state = stateAfterRename(this.#histories.get(paths[0]!));
+      this.#histories.delete(paths[0]!);
+      return state === "replaced" ? undefined : [path, state];
+    }
+    this.#record(kind, path);
+    return [path, kind === "rename" ? "replaced" : kind === "access" ? "closed" : "open"];
+  }
+
+  #record(kind: Deno.FsEvent["kind"], path: string): void {
+    const known = kind === "create" ? undefined : this.#histories.get(path);
+    const history = known ?? { stage: "empty", count: 0, hidden: 0 };
+    this.#histories.delete(path);
+    this.#histories.set(path, history);
+    if (this.#histories.size > MAX_HISTORIES) {
+      this.#histories.delete(this.#histories.keys().next().value!);
+    }
+    history.count++;
+    history.hidden = kind === "remove" ? history.hidden + 1 : 0;
+    const { stage } = history;
+    if (kind === "rename") history.stage = "unknown";
+    // `mktemp` closes an empty file, which says nothing about the writer that follows.
+    else if (kind === "access" && stage !== "empty") history.stage = "closed";
+    else if (kind === "modify") {
+      history.stage = stage === "empty" || stage === "written" ? "written" : "unknown";
+    }
+  }
+}
+
+function stateAfterRename(history: History | undefined): WriteState {
+  if (history === undefined) return "replaced";
+  const { stage, count, hidden } = history;
+  const isAllSeen = hidden <= 1; // one is the rename itself
+  if (stage === "closed" && isAllSeen) return "replacedClosed";
+  if (stage === "written" && isAllSeen) return "replacedOpen";
+  // Creating, writing and renaming are three events, which leaves none for a close.
+  return stage === "empty" && count === 3 ? "replacedOpen" : "replaced";
+}
