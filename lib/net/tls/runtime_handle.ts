@@ -32,6 +32,14 @@ export function propagateBackpressure(secured: TLSSocket, raw: Socket): void {
   };
 }
 
+/**
+ * Returns the connection under the socket of a TLS server's event. If TLS could not be set up, the
+ * event carries the connection itself.
+ */
+export function rawSocketOf(secured: TLSSocket): Socket {
+  return (secured as { readonly _parent?: Socket | null })._parent ?? secured;
+}
+
 /** Certificates beyond this number are ignored. */
 const MAX_CERTIFICATES = 32;
 

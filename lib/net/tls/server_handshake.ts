@@ -6,7 +6,7 @@ import { matchesIdentityPattern } from "../../model/identity_pattern.ts";
 import { sendGoAway, sendHttp1Rejection } from "../http2/goaway.ts";
 import type { PeerIdentity } from "../http2/filter.ts";
 import { loadX509 } from "./load_x509.ts";
-import { peerChain, propagateBackpressure } from "./runtime_handle.ts";
+import { peerChain, propagateBackpressure, rawSocketOf } from "./runtime_handle.ts";
 import type { TlsMaterial } from "./tls_files.ts";
 
 /** The rules for accepting clients. */
@@ -77,12 +77,36 @@ export async function reverifyClient(
   return "reason" in result ? result.message : undefined;
 }
 
+/** The callbacks of each handshake in progress, by its connection. */
+const handshakes = new WeakMap<Socket, {
+  succeed(secured: tls.TLSSocket): void;
+  fail(why: string): void;
+}>();
+
+/** The servers of each set of files, by ALPN protocol. Creating one parses the private key. */
+const servers = new WeakMap<TlsMaterial, Map<string, tls.Server>>();
+
 function handshake(
   socket: Socket,
-  { cert, key, ca }: TlsMaterial,
+  material: TlsMaterial,
   protocol: string,
 ): Promise<tls.TLSSocket> {
-  // Each connection gets its own server, so that all of the server's events belong to it.
+  const byProtocol = servers.get(material) ?? new Map<string, tls.Server>();
+  const server = byProtocol.get(protocol) ?? createServer(material, protocol);
+  servers.set(material, byProtocol.set(protocol, server));
+  return new Promise((resolve, reject) => {
+    const fail = (why: string) => {
+      socket.destroy();
+      const left = socket.bytesRead === 0;
+      reject(left ? new ClientLeftError(why) : new HandshakeError("handshake", why));
+    };
+    handshakes.set(socket, { succeed: resolve, fail });
+    socket.once("close", () => fail("the client closed the connection during the handshake"));
+    server.emit("connection", socket);
+  });
+}
+
+function createServer({ cert, key, ca }: TlsMaterial, protocol: string): tls.Server {
   const server = tls.createServer({
     ...(cert === undefined ? {} : { cert }),
     ...(key === undefined ? {} : { key }),
@@ -92,23 +116,16 @@ function handshake(
     ALPNProtocols: [protocol],
     minVersion: "TLSv1.2",
   });
-  return new Promise((resolve, reject) => {
-    const fail = (why: string) => {
-      socket.destroy();
-      const left = socket.bytesRead === 0;
-      reject(left ? new ClientLeftError(why) : new HandshakeError("handshake", why));
-    };
-    server.once("secureConnection", (secured) => {
-      secured.on("error", () => {}); // "close" follows; an unhandled error would end the process
-      propagateBackpressure(secured, socket);
-      resolve(secured);
-    });
-    server.on("tlsClientError", (error, secured) => {
-      secured.destroy();
-      fail(explain(error));
-    });
-    socket.once("close", () => fail("the client closed the connection during the handshake"));
-    server.emit("connection", socket);
+  server.on("secureConnection", (secured) => {
+    const raw = rawSocketOf(secured);
+    secured.on("error", () => {}); // "close" follows; an unhandled error would end the process
+    propagateBackpressure(secured, raw);
+    handshakes.get(raw)?.succeed(secured);
+  });
+  return server.on("tlsClientError", (error, secured) => {
+    const raw = rawSocketOf(secured);
+    secured.destroy();
+    handshakes.get(raw)?.fail(explain(error));
   });
 }
 
