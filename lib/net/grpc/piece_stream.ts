@@ -79,7 +79,7 @@ export class PieceStream implements PushStream {
   #closed = false;
   #failure: string | undefined;
   #taken = 0;
-  #progressedAt: number;
+  #progressedAt = 0;
 
   constructor(wire: Wire, info: StreamInfo) {
     this.#wire = wire;

@@ -8,6 +8,7 @@ import { setImmediate } from "node:timers";
 import { errorMessage } from "../../base/error_message.ts";
 import { DEFAULT_BOUNDS } from "../../model/bounds.ts";
 import type { Message } from "../../wire/compose.ts";
+import { type Linked, LinkedQueue } from "../http2/linked_queue.ts";
 import type { PushStream } from "./push_stream.ts";
 
 /** Times are in milliseconds. */
@@ -69,11 +70,11 @@ export class Sender implements Disposable {
   readonly #budget: number;
   #cutAfter: number;
   readonly #slowAfter: number;
-  readonly #waiting = new Set<StreamSlot>(); // in FIFO order
+  readonly #waiting = new LinkedQueue<StreamSlot>();
   readonly #writing = new Set<StreamSlot>();
   readonly #every: (ms: number, check: () => void) => Disposable;
   #inFlight = 0;
-  #progressedAt: number;
+  #progressedAt = 0;
   #scheduled = false;
   #stopped = false;
   #checkTimer: Disposable | undefined; // runs while any write is in progress
@@ -92,7 +93,7 @@ export class Sender implements Disposable {
    * `now`).
    */
   get state(): { readonly waiting: boolean; readonly progressedAt: number } {
-    return { waiting: this.#waiting.size > 0, progressedAt: this.#progressedAt };
+    return { waiting: this.#waiting.first !== undefined, progressedAt: this.#progressedAt };
   }
 
   /** In-flight bytes that count against the budget. */
@@ -119,20 +120,20 @@ export class Sender implements Disposable {
 
   [Symbol.dispose](): void {
     this.#stopped = true;
-    this.#waiting.clear();
+    while (this.#waiting.first !== undefined) this.#waiting.delete(this.#waiting.first);
     this.#stopChecking();
   }
 
   #wake(slot: StreamSlot): void {
     if (slot.detached || this.#stopped || slot.stream.signal.aborted) return;
     if (slot.write !== undefined) return; // woken again when the write completes
-    if (this.#waiting.size === 0) this.#progressedAt = this.#now(); // the queue was idle until now
+    if (this.#waiting.first === undefined) this.#progressedAt = this.#now(); // idle until now
     this.#waiting.add(slot);
     this.#schedule();
   }
 
   #schedule(): void {
-    if (this.#scheduled || this.#waiting.size === 0) return;
+    if (this.#scheduled || this.#waiting.first === undefined) return;
     this.#scheduled = true;
     setImmediate(async () => {
       await this.#pump();
@@ -144,7 +145,7 @@ export class Sender implements Disposable {
   async #pump(): Promise<void> {
     let writes = 0;
     const until = this.#now() + TIME_SLICE;
-    for (const slot of this.#waiting) {
+    for (let slot = this.#waiting.first; slot !== undefined; slot = this.#waiting.first) {
       if (this.#inFlight >= this.#budget || this.#now() >= until) return;
       this.#waiting.delete(slot);
       if (slot.detached || slot.stream.signal.aborted) continue;
@@ -158,7 +159,7 @@ export class Sender implements Disposable {
   /** Builds the next message. An exception ends only that stream, not the process. */
   #nextMessage(slot: StreamSlot): Message | undefined {
     try {
-      return slot.next();
+      return slot.nextMessage();
     } catch (error) {
       const why = errorMessage(error);
       slot.stream.end({ code: "INTERNAL", message: `cannot build the response: ${why}` });
@@ -244,9 +245,11 @@ interface Write {
 }
 
 /** The sender's state for one attached stream. */
-class StreamSlot {
+class StreamSlot implements Linked<StreamSlot> {
+  previous: StreamSlot | undefined;
+  next: StreamSlot | undefined;
   readonly stream: PushStream;
-  readonly next: () => Message | undefined;
+  readonly nextMessage: () => Message | undefined;
   readonly hooks: SendHooks;
   write: Write | undefined;
   slow = false;
@@ -254,7 +257,7 @@ class StreamSlot {
 
   constructor(stream: PushStream, next: () => Message | undefined, hooks: SendHooks) {
     this.stream = stream;
-    this.next = next;
+    this.nextMessage = next;
     this.hooks = hooks;
   }
 }

@@ -12,6 +12,7 @@ import {
   writeHeader,
 } from "./frames.ts";
 import { InboundData } from "./inbound_data.ts";
+import { type Linked, LinkedQueue } from "./linked_queue.ts";
 
 /** Initial window of a connection, and of a stream until SETTINGS changes it. In bytes. */
 const INITIAL_WINDOW = 65_535;
@@ -27,10 +28,15 @@ export interface Outgoing {
   dropped?(): void;
 }
 
-/** The result of filling a buffer: the frames' length, and the payload bytes of each write. */
+/** The result of filling a buffer: the offset after the frames, and the payload bytes of each write. */
 export interface Filled {
   readonly length: number;
-  readonly shares: ReadonlyMap<Outgoing, number>;
+  readonly shares: readonly Share[];
+}
+
+interface Share {
+  readonly outgoing: Outgoing;
+  bytes: number;
 }
 
 class Window {
@@ -53,7 +59,9 @@ class Window {
   }
 }
 
-class Stream extends Window {
+class Stream extends Window implements Linked<Stream> {
+  previous: Stream | undefined;
+  next: Stream | undefined;
   /** Whether the response HEADERS have been written. */
   headersSent = false;
   outgoing: Outgoing | undefined;
@@ -99,7 +107,7 @@ export class DataFrames {
   readonly #connection = new Window();
   readonly #streams = new Map<number, Stream>();
   /** Streams with both pending bytes and an open window, in round-robin order. */
-  readonly #ready = new Set<Stream>();
+  readonly #ready = new LinkedQueue<Stream>();
   /** The initial window, if any, in each SETTINGS frame that is not acknowledged yet. */
   readonly #unacked: (number | undefined)[] = [];
   #initial = INITIAL_WINDOW;
@@ -109,7 +117,7 @@ export class DataFrames {
   /** Whether {@link fill} has anything to write. No frame may interrupt a header block. */
   get ready(): boolean {
     if (this.#inHeaders) return false;
-    return (this.#ready.size > 0 && this.#connectionWindow > 0) || this.inbound.ready;
+    return (this.#ready.first !== undefined && this.#connectionWindow > 0) || this.inbound.ready;
   }
 
   /** Whether a stream has been opened, and the runtime has acknowledged all SETTINGS. */
@@ -177,13 +185,13 @@ export class DataFrames {
     stream?.outgoing?.dropped?.();
   }
 
-  /** Fills a buffer with whole frames, starting at offset 0. */
-  fill(buffer: Uint8Array): Filled {
-    const shares = new Map<Outgoing, number>();
-    let at = this.inbound.fill(buffer, 0);
+  /** Fills a buffer with whole frames, from offset `start` up to `end` at most. */
+  fill(buffer: Uint8Array, start = 0, end = buffer.length): Filled {
+    const shares: Share[] = [];
+    let at = this.inbound.fill(buffer, start, end);
     // A requeued stream is visited again in this loop, after the others.
-    for (const stream of this.#ready) {
-      const available = Math.min(buffer.length - at - FRAME_HEADER_LENGTH, this.#connectionWindow);
+    for (let stream = this.#ready.first; stream !== undefined; stream = this.#ready.first) {
+      const available = Math.min(end - at - FRAME_HEADER_LENGTH, this.#connectionWindow);
       if (available <= 0) break;
       const length = Math.min(
         available,
@@ -191,7 +199,9 @@ export class DataFrames {
         this.#initial + stream.balance,
         DEFAULT_MAX_FRAME_SIZE,
       );
-      shares.set(stream.outgoing!, (shares.get(stream.outgoing!) ?? 0) + length);
+      const last = shares.at(-1);
+      if (last?.outgoing === stream.outgoing) last!.bytes += length;
+      else shares.push({ outgoing: stream.outgoing!, bytes: length });
       writeHeader({ length, type: FrameType.data, flags: 0, stream: stream.id }, buffer, at);
       stream.copyTo(buffer, at + FRAME_HEADER_LENGTH, length);
       at += FRAME_HEADER_LENGTH + length;

@@ -11,6 +11,9 @@ import { PING_FRAME } from "./frames.ts";
 /** Maximum size of one socket write, in bytes. */
 const MAX_BATCH = 262_144;
 
+/** A TLS socket retains buffers of the size of its largest write for as long as it is open. */
+const MAX_TLS_BATCH = 32_768;
+
 /** Batches up to this many bytes are copied, so a slow socket cannot retain the large buffer. */
 const COPY_THRESHOLD = 32_768;
 
@@ -32,11 +35,13 @@ export class DataWriter {
   readonly frames = new DataFrames();
   readonly #socket: Socket;
   readonly #hooks: WriterHooks;
+  readonly #maxBatch: number;
   #busy = false;
 
   constructor(socket: Socket, hooks: WriterHooks) {
     this.#socket = socket;
     this.#hooks = hooks;
+    this.#maxBatch = "encrypted" in socket ? MAX_TLS_BATCH : MAX_BATCH;
   }
 
   /** Whether a batch is waiting because the peer is not reading. */
@@ -57,18 +62,17 @@ export class DataWriter {
     const buffer = spare ??= Buffer.allocUnsafe(MAX_BATCH);
     const marked = this.#hooks.takeMarker();
     if (marked) buffer.set(PING_FRAME);
-    const afterMarker = (bytes: Buffer) => marked ? bytes.subarray(PING_FRAME.length) : bytes;
-    const { length: filled, shares } = this.frames.fill(afterMarker(buffer));
-    const length = marked ? PING_FRAME.length + filled : filled;
+    const start = marked ? PING_FRAME.length : 0;
+    const { length, shares } = this.frames.fill(buffer, start, this.#maxBatch);
     const batch = length > COPY_THRESHOLD ? buffer.subarray(0, length) : Buffer.allocUnsafe(length);
     if (length <= COPY_THRESHOLD) buffer.copy(batch, 0, 0, length);
-    this.#hooks.writing(afterMarker(batch));
+    this.#hooks.writing(marked ? batch.subarray(start) : batch);
     this.#busy = true;
     let kept: Buffer | undefined;
     socket.write(batch, (error) => {
       if (error) return; // the connection is closing, which ends its streams
       spare ??= kept;
-      shares.forEach((bytes, outgoing) => outgoing.taken(bytes));
+      for (const { outgoing, bytes } of shares) outgoing.taken(bytes);
       this.#busy = false;
       this.flush();
     });

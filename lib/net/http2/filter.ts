@@ -79,7 +79,7 @@ export class Http2Filter extends Duplex {
   #drained = false;
   #corked = false;
   #pingDue = false;
-  #activeAt: number;
+  #activeAt = 0;
   #blockedAt = 0;
   #greeting = "";
 

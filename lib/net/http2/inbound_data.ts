@@ -89,15 +89,15 @@ export class InboundData {
     this.#clearDue(stream);
   }
 
-  /** Writes the WINDOW_UPDATEs that are due and fit, from offset `at`. Returns the next offset. */
-  fill(buffer: Uint8Array, at: number): number {
-    if (this.#owed >= CREDIT_THRESHOLD && at + WINDOW_UPDATE_LENGTH <= buffer.length) {
+  /** Writes the WINDOW_UPDATEs that are due and fit from `at` to `end`. Returns the next offset. */
+  fill(buffer: Uint8Array, at: number, end: number): number {
+    if (this.#owed >= CREDIT_THRESHOLD && at + WINDOW_UPDATE_LENGTH <= end) {
       at = writeWindowUpdate(0, this.#owed, buffer, at);
       this.#owed = 0;
     }
     if (this.#due === undefined) return at;
     for (const stream of this.#due) {
-      if (at + WINDOW_UPDATE_LENGTH > buffer.length) break;
+      if (at + WINDOW_UPDATE_LENGTH > end) break;
       at = writeWindowUpdate(stream.id, stream.owed, buffer, at);
       stream.owed = 0;
       this.#clearDue(stream);
