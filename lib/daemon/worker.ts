@@ -3,7 +3,7 @@
  * modules are imported, to save memory. It is apart from `main.ts` because `deno run` gives each thread
  * a copy of the source of every module that its entry point can reach.
  */
-import { collectOnRequest } from "./garbage.ts";
+import { collectAfterLargeRequests, collectOnRequest } from "./garbage.ts";
 
 /** The URL to start workers from. In the bundle it is that of this module's chunk. */
 export const WORKER_URL: string = import.meta.url;
@@ -36,7 +36,10 @@ async function loadWorkerRole(role: string): Promise<(thread: WorkerThread) => v
       ]);
       registerKinds();
       collectOnRequest();
-      return (thread) => startWorker(thread, { converter: istioConverter() });
+      return (thread) => {
+        thread.addEventListener("message", collectAfterLargeRequests(WORKER_URL));
+        startWorker(thread, { converter: istioConverter() });
+      };
     }
     case "validate":
       collectOnRequest();

@@ -4,8 +4,7 @@
  */
 import process from "node:process";
 import { type Clock, monotonicClock } from "../../base/clock.ts";
-import { collectEverywhere } from "../../daemon/garbage.ts";
-import type { WorkerRole } from "../../daemon/worker.ts";
+import { collectEverywhere, trim } from "../../daemon/garbage.ts";
 
 /** The process as {@link reclaimWhenIdle} sees it. */
 export interface Reclaimable {
@@ -44,10 +43,7 @@ export function startReclaiming(workerUrl: string): Disposable {
     },
     resident: () => Deno.memoryUsage().rss,
     collect: collectEverywhere,
-    trim: () => {
-      const worker = new Worker(workerUrl, { type: "module", name: "trim" satisfies WorkerRole });
-      worker.addEventListener("error", (event) => event.preventDefault()); // it ends either way
-    },
+    trim: () => trim(workerUrl),
   }, stop.signal);
   return { [Symbol.dispose]: () => stop.abort() };
 }
