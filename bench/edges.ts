@@ -54,7 +54,7 @@ export async function measureEdges(context: BenchContext, count = 1000): Promise
     const time = now() - from;
     await waitUntilIdle(receiver.process);
     const used = usageOf(receiver.process).cpu - cpu;
-    const { services } = (await receiver.status()).snapshot!;
+    const services = (await receiver.status()).snapshot!.resources["ServiceEntry"];
     if (services !== count * SERVICES_PER_EDGE) throw new Error(`${services} services arrived`);
     return { time, cpu: used };
   };

@@ -68,7 +68,7 @@ async function measureLinks(context: BenchContext, site: GeneratedConfig) {
   for (const relay of relays) relay.cut();
   await synced(Math.max(...streams.map(({ key }) => key)));
   for (const holder of [receiver, puller]) {
-    const { services } = (await holder.status()).snapshot!;
+    const services = (await holder.status()).snapshot!.resources["ServiceEntry"];
     if (services !== site.services) throw new Error(`${services} of ${site.services} arrived`);
   }
   const [push, pull] = ["mcp-sink", "ads-delta"].map((protocol, at): LinkBytes => ({
