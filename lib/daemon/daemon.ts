@@ -117,6 +117,7 @@ export class Daemon implements AsyncDisposable {
       scheduler: new ClientScheduler({
         now: () => performance.now(),
         nextTurn: setImmediate,
+        after: (ms, callback) => setTimeout(callback, ms),
         slowed: (client) => telemetry.listeners.limited?.("clientTime", client),
       }),
       sender: new Sender({ now: () => performance.now() }),

@@ -28,7 +28,8 @@ export class Serving implements AsyncDisposable {
 
   static async start(
     opened: (stream: PushStream) => void = () => {},
-    options: Partial<PushServerOptions & Pick<ListenOptions, "limits" | "hooks">> = {},
+    options: Partial<PushServerOptions & Pick<ListenOptions, "limits" | "hooks" | "scheduler">> =
+      {},
   ): Promise<Serving> {
     const server = new PushServer({ now, ...options });
     const streams: PushStream[] = [];
@@ -36,9 +37,10 @@ export class Serving implements AsyncDisposable {
       streams.push(stream);
       opened(stream);
     });
-    const { limits, hooks } = options;
+    const { limits, hooks, scheduler } = options;
     const listener = await listen({ host: "127.0.0.1", port: 0 }, server, {
       now,
+      scheduler,
       ...(limits === undefined ? {} : { limits }),
       ...(hooks === undefined ? {} : { hooks }),
     });

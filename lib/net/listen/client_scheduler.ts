@@ -1,21 +1,20 @@
 /**
- * Shares the serving thread among clients, however many connections each has. Every client has a
- * budget of processing time (`limits.clientTime`). Within it, input is processed as it arrives.
- * Beyond it, input waits, and is processed in small parts while the thread has nothing else to do.
- * Nothing is rejected, so many peers behind one address are as fast as the thread allows.
+ * Shares the serving thread among clients, however many connections each has. It rejects nothing.
+ *
+ * - Within the burst of its budget, a client's input is processed as it arrives.
+ * - Beyond that, input waits, and is processed in small parts while the thread is otherwise idle.
+ * - Once the reserve is used up as well, and another client is connected, the parts are paced.
  */
 import { DEFAULT_BOUNDS } from "../../model/bounds.ts";
-
-/** A budget holds this many milliseconds of its rate, and its debt is at most as large. */
-const BURST = 1000;
+import { ClientBudget } from "./client_budget.ts";
 
 /**
- * Bytes processed per turn of the event loop for a client within its budget. The runtime reads all
+ * Bytes processed per turn of the event loop for a client within its burst. The runtime reads all
  * sockets before it decodes a message, so the cost of these bytes is charged only afterwards.
  */
 const TURN_BYTES = 32_768;
 
-/** The smallest part of a client over its budget, in bytes. */
+/** The smallest part of a client beyond its burst, in bytes. */
 const MIN_PART = 256;
 
 /** The thread is busy if a turn takes longer, in milliseconds. Parts are sized to fit this time. */
@@ -32,6 +31,9 @@ const START_BYTES = 1024;
  * after this many pieces of input.
  */
 const INPUTS_PER_START = 16;
+
+/** How often the reserves are checked while only paced clients wait, in milliseconds. */
+const PACE_INTERVAL = 2;
 
 /** Maximum clients without a connection whose budgets are remembered. */
 const MAX_DEPARTED = 10_000;
@@ -50,21 +52,21 @@ export interface ClientSchedulerOptions {
   readonly now: () => number;
   /** Calls back in the next turn of the event loop, after I/O. */
   readonly nextTurn: (callback: () => void) => void;
-  /** Called when a client over its budget waits while another is served. Must not throw. */
+  /** Calls back after this many milliseconds. */
+  readonly after: (ms: number, callback: () => void) => void;
+  /** Called when a client is paced, at most every 10 s for each. Must not throw. */
   readonly slowed: (client: string) => void;
 }
 
 /** The state of one client. Its connections change only the two queues. */
 export class Client {
   readonly name: string;
-  connections = 0;
-  /** The time at which the budget is full again. */
-  restoredAt = -Infinity;
+  readonly budget = new ClientBudget();
   reportedAt = -Infinity;
   /** The bytes processed on arrival in the poll for I/O with the number `poll`. */
   bytes = 0;
   poll = 0;
-  /** The bytes to process per turn while the client is over its budget. */
+  /** The bytes to process per turn while the client is beyond its burst. */
   part = MIN_PART;
   inputsSinceStart = 0;
   /** In the order of service. */
@@ -83,23 +85,24 @@ export class Client {
 
 /** The budgets and queues of the clients of all ports. */
 export class ClientScheduler {
+  /** The open connections of all clients. Each connection counts itself. */
+  connections = 0;
   readonly #options: ClientSchedulerOptions;
   readonly #connected = new Map<string, Client>();
   /** Oldest first. Remembering them keeps a reconnect from restoring a budget. */
   readonly #departed = new Map<string, Client>();
   /** In the order of service. */
   readonly #waiting = new Set<Client>();
-  /** The milliseconds in which a budget regains one millisecond, or 0 if there are no budgets. */
-  #recovery = 1000 / DEFAULT_BOUNDS.clientTime;
+  /** Each client's fraction of the thread, or 0 if there is no limit. */
+  #rate = DEFAULT_BOUNDS.clientTime / 1000;
   #poll = 0;
   #isPolling = false;
   #isScheduled = false;
+  #isPacing = false;
   #turnStartedAt = 0;
   #busyTurns = 0;
   /** The client that used all of its part in the last turn. */
   #measured: Client | undefined;
-  /** The last client served within its budget since the last turn. */
-  #preferred: Client | undefined;
 
   constructor(options: ClientSchedulerOptions) {
     this.#options = options;
@@ -112,13 +115,13 @@ export class ClientScheduler {
 
   /** Sets every client's budget, in milliseconds per second. With 0, nothing ever waits. */
   configure(clientTime: number): void {
-    this.#recovery = clientTime === 0 ? 0 : 1000 / clientTime;
+    this.#rate = clientTime / 1000;
   }
 
   /** Counts a connection of the named client, until {@link leave}. */
   join(name: string): Client {
     const client = this.#connected.get(name) ?? this.#departed.get(name) ?? new Client(name);
-    if (client.connections++ === 0) {
+    if (client.budget.connections++ === 0) {
       this.#departed.delete(name);
       this.#connected.set(name, client);
     }
@@ -127,34 +130,25 @@ export class ClientScheduler {
 
   /** Stops counting a connection. */
   leave(client: Client): void {
-    if (--client.connections > 0) return;
+    if (--client.budget.connections > 0) return;
     this.#connected.delete(client.name);
     this.#departed.set(client.name, client);
     const now = this.#options.now();
-    for (const { name, restoredAt } of this.#departed.values()) {
-      if (restoredAt > now && this.#departed.size <= MAX_DEPARTED) break;
+    for (const { name, budget } of this.#departed.values()) {
+      if (!budget.isFull(now) && this.#departed.size <= MAX_DEPARTED) break;
       this.#departed.delete(name);
     }
   }
 
-  /** Takes milliseconds from a budget. Returns how many it took, since a debt is limited. */
-  charge(client: Client, cost: number): number {
-    if (this.#recovery === 0) return 0;
-    const now = this.#options.now();
-    const from = Math.max(client.restoredAt, now);
-    client.restoredAt = Math.min(from + cost * this.#recovery, now + 2 * BURST);
-    return (client.restoredAt - from) / this.#recovery;
-  }
-
-  /** Returns milliseconds to a budget. */
-  refund(client: Client, cost: number): void {
-    client.restoredAt -= cost * this.#recovery;
+  /** Takes milliseconds from a budget, or returns them if negative. */
+  charge({ budget }: Client, cost: number): void {
+    if (this.#rate > 0) budget.charge(cost, this.#rate, this.#options.now());
   }
 
   /** Whether the client may have this many bytes processed now. If so, they are counted. */
   mayProceed(client: Client, bytes: number): boolean {
-    if (this.#recovery === 0) return true;
-    if (client.isWaiting || !this.#hasBudget(client)) return false;
+    if (this.#rate === 0) return true;
+    if (client.isWaiting || !client.budget.hasBurst(this.#options.now())) return false;
     if (!this.#isPolling) {
       this.#isPolling = true;
       this.#poll++;
@@ -164,17 +158,19 @@ export class ClientScheduler {
     client.poll = this.#poll;
     if (client.bytes + bytes > TURN_BYTES) return false;
     client.bytes += bytes;
-    this.#preferred = client;
     return true;
   }
 
   /** Serves what was added to the client's `inputs` or `starts`, in later turns. */
   wake(client: Client): void {
     this.#waiting.add(client);
+    this.#schedule();
+  }
+
+  #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
     this.#turnStartedAt = this.#options.now();
-    this.#preferred = undefined;
     this.#options.nextTurn(this.#turn);
   }
 
@@ -182,24 +178,48 @@ export class ClientScheduler {
     this.#isPolling = false;
   };
 
-  /** Serves every waiting client within its budget, and one of the others if there is time. */
+  /** Serves every waiting client within its burst, and one of the others if there is time. */
   readonly #turn = (): void => {
     const now = this.#options.now();
     const isBusy = now - this.#turnStartedAt > SHORT_TURN;
     this.#turnStartedAt = now;
     this.#resizePart(isBusy);
     let next: Client | undefined;
+    let hasWork = false;
     for (const client of this.#waiting) {
-      if (this.#hasBudget(client)) this.#serve(this.#preferred = client, TURN_BYTES);
-      else next ??= client;
       if (!client.isWaiting) this.#waiting.delete(client);
+      else if (client.budget.hasBurst(now)) {
+        this.#serve(client, TURN_BYTES);
+        hasWork = true;
+      } else if (!this.#isPaced(client, now)) next ??= client;
     }
     if (next !== undefined && (!isBusy || ++this.#busyTurns >= MAX_BUSY_TURNS)) {
-      this.#serveOverBudget(next, now);
+      this.#servePart(next);
     }
-    this.#isScheduled = this.#waiting.size > 0;
+    this.#isScheduled = hasWork || next !== undefined;
     if (this.#isScheduled) this.#options.nextTurn(this.#turn);
+    else if (this.#waiting.size > 0) this.#pace();
   };
+
+  /** Whether the client must wait for its reserve to refill. If so, it is reported. */
+  #isPaced(client: Client, now: number): boolean {
+    const { budget } = client;
+    if (budget.connections === this.connections || budget.hasReserve(now)) return false;
+    if (now - client.reportedAt >= REPORT_INTERVAL) {
+      client.reportedAt = now;
+      this.#options.slowed(client.name);
+    }
+    return true;
+  }
+
+  #pace(): void {
+    if (this.#isPacing) return;
+    this.#isPacing = true;
+    this.#options.after(PACE_INTERVAL, () => {
+      this.#isPacing = false;
+      this.#schedule();
+    });
+  }
 
   /** Uses the measured time, which includes responses and all else that the estimates miss. */
   #resizePart(isBusy: boolean): void {
@@ -209,16 +229,11 @@ export class ClientScheduler {
     client.part = Math.max(MIN_PART, Math.min(TURN_BYTES, client.part * (isBusy ? 0.5 : 1.25))) | 0;
   }
 
-  #serveOverBudget(client: Client, now: number): void {
-    const isContended = (this.#preferred ?? client) !== client || this.#waiting.size > 1;
-    this.#preferred = undefined;
+  #servePart(client: Client): void {
     this.#busyTurns = 0;
     if (this.#serve(client, client.part)) this.#measured = client;
     this.#waiting.delete(client);
-    if (client.isWaiting) this.#waiting.add(client);
-    if (!isContended || now - client.reportedAt < REPORT_INTERVAL) return;
-    client.reportedAt = now;
-    this.#options.slowed(client.name);
+    this.#waiting.add(client);
   }
 
   /** Lets the client's connections take turns. Returns whether they used all of `bytes`. */
@@ -242,9 +257,5 @@ export class ClientScheduler {
       start();
     }
     return bytes <= 0;
-  }
-
-  #hasBudget({ restoredAt }: Client): boolean {
-    return restoredAt - this.#options.now() < BURST;
   }
 }

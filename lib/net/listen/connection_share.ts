@@ -1,8 +1,9 @@
 /** Charges the work of one connection to its client, and holds its input until the client's turn. */
 import { Buffer } from "node:buffer";
+import { DEFAULT_MAX_FRAME_SIZE } from "../http2/frames.ts";
 import type { Client, ClientScheduler, WaitingInput } from "./client_scheduler.ts";
 
-/** Estimated processing times in milliseconds. They decide only when a client starts to wait. */
+/** Estimated processing times in milliseconds. Unlike measured ones, they ignore other load. */
 const COST = {
   connection: 0.5,
   tlsHandshake: 2,
@@ -19,8 +20,10 @@ const ACK_FRAMES = 4;
 /** One connection's handle on the scheduler. It must be closed with the connection. */
 export class ConnectionShare implements WaitingInput {
   readonly #scheduler: ClientScheduler;
+  /** The connection counts for its address until it closes, because that paid for its handshake. */
+  readonly #address: Client;
+  /** The client that pays from now on. */
   #client: Client;
-  #isIdentified = false;
   #isClosed = false;
   #start: (() => void) | undefined;
   #held: Uint8Array | undefined;
@@ -28,10 +31,11 @@ export class ConnectionShare implements WaitingInput {
   #resume: (() => void) | undefined;
   #refundable = 0;
 
-  /** The connection belongs to the named client until {@link identify}. */
-  constructor(scheduler: ClientScheduler, client: string) {
+  /** The connection belongs to the client of its address until {@link identify}. */
+  constructor(scheduler: ClientScheduler, address: string) {
     this.#scheduler = scheduler;
-    this.#client = scheduler.join(client);
+    this.#client = this.#address = scheduler.join(address);
+    scheduler.connections++;
   }
 
   /** Whether input is waiting. The socket must stay paused meanwhile. */
@@ -53,9 +57,8 @@ export class ConnectionShare implements WaitingInput {
 
   /** Moves the connection to its authenticated client. Only the first identity counts. */
   identify(client: string | undefined): void {
-    if (client === undefined || this.#isIdentified || this.#isClosed) return;
-    this.#isIdentified = true;
-    this.#leave();
+    if (client === undefined || this.#client !== this.#address || this.#isClosed) return;
+    this.#address.inputs.delete(this);
     this.#client = this.#scheduler.join(client);
     if (this.holding) this.#wait();
   }
@@ -101,13 +104,15 @@ export class ConnectionShare implements WaitingInput {
 
   /** Charges for a message of this decompressed size. */
   chargeMessage(bytes: number): void {
-    const charged = this.#charge(COST.message + bytes * COST.messageByte);
-    this.#refundable = charged + Math.min(charged, ACK_FRAMES * COST.frame + 2 * bytes * COST.byte);
+    const cost = COST.message + bytes * COST.messageByte;
+    this.#charge(cost);
+    const frames = ACK_FRAMES + bytes / DEFAULT_MAX_FRAME_SIZE;
+    this.#refundable = cost + frames * COST.frame + bytes * COST.byte;
   }
 
   /** Refunds the last message with its frames and bytes, because it answered a push. */
   refundMessage(): void {
-    this.#scheduler.refund(this.#client, this.#refundable);
+    this.#charge(-this.#refundable);
     this.#refundable = 0;
   }
 
@@ -115,22 +120,20 @@ export class ConnectionShare implements WaitingInput {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#leave();
     this.#held = undefined;
+    this.#client.inputs.delete(this);
+    if (this.#start !== undefined) this.#address.starts.delete(this.#start);
+    this.#scheduler.connections--;
+    this.#scheduler.leave(this.#address);
+    if (this.#client !== this.#address) this.#scheduler.leave(this.#client);
   }
 
-  #charge(cost: number): number {
-    return this.#scheduler.charge(this.#client, cost);
+  #charge(cost: number): void {
+    this.#scheduler.charge(this.#client, cost);
   }
 
   #wait(): void {
     this.#client.inputs.add(this);
     this.#scheduler.wake(this.#client);
-  }
-
-  #leave(): void {
-    this.#client.inputs.delete(this);
-    if (this.#start !== undefined) this.#client.starts.delete(this.#start);
-    this.#scheduler.leave(this.#client);
   }
 }

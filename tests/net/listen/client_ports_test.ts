@@ -1,5 +1,7 @@
 /** Checks the budgets of clients on real sockets. The scheduler's clock is frozen. */
 import { assertEquals } from "@std/assert";
+import { Caller, Serving } from "../../server/serving.ts";
+import { bytes } from "../http2/frames.ts";
 import { until } from "../sockets.ts";
 import { Bench, client, mutual } from "../tls/tls_bench.ts";
 import { Turns } from "./turns.ts";
@@ -19,5 +21,47 @@ Deno.test("client budgets: a TLS handshake waits for its address, and later inpu
     await until(() => bench.filters.length === count, "the connection needs no further turn");
   }
   assertEquals(bench.events, [], "a waiting connection takes no handshake slot");
-  assertEquals(turns.scheduler.join("spiffe://example.org/ns/edge/sa/fra").connections, 3);
+  assertEquals(turns.scheduler.join("spiffe://example.org/ns/edge/sa/fra").budget.connections, 3);
+});
+
+Deno.test("client budgets: messages that waited arrive whole and in order", async () => {
+  const turns = new Turns();
+  turns.exhaust("127.0.0.1");
+  const received: Uint8Array[] = [];
+  await using serving = await Serving.start(
+    (stream) => stream.onRequest((message) => void received.push(Uint8Array.from(message))),
+    { scheduler: turns.scheduler },
+  );
+  await using caller = new Caller(serving.port);
+  const sent = [1, 300_000, 0, 255, 20_000].map((size, seed) => bytes(size, seed + 1));
+  const call = caller.call();
+  for (const message of sent) call.send(message);
+  await until(() => turns.drain() === 0 && received.length === sent.length, "all messages arrive");
+  assertEquals(received, sent);
+});
+
+Deno.test("client budgets: a token's holder pays for its requests, but not for its ACKs", async () => {
+  const turns = new Turns();
+  let [received, isSolicited] = [0, true];
+  await using serving = await Serving.start((stream) =>
+    stream.onRequest(() => {
+      received++;
+      if (isSolicited) stream.solicited!();
+    }), {
+    scheduler: turns.scheduler,
+    admit: () => Promise.resolve({ bearer: { by: "token", name: "fra" } }),
+  });
+  turns.scheduler.configure(3);
+  await using caller = new Caller(serving.port);
+  const call = caller.call();
+  const send = async (count: number) => {
+    const expected = received + count;
+    for (let i = 0; i < count; i++) call.send("x");
+    await until(() => turns.drain() === 0 && received === expected, "the messages arrive");
+    return ["token:fra", "127.0.0.1"].map((name) => turns.mustWait(name));
+  };
+  await send(1);
+  assertEquals(await send(200), [false, false]);
+  isSolicited = false;
+  assertEquals(await send(200), [true, false]);
 });

@@ -13,9 +13,11 @@ export class Turns {
   readonly scheduler = new ClientScheduler({
     now: () => this.now,
     nextTurn: (callback) => this.#next = callback,
+    after: (ms, callback) => this.#timer = { at: this.now + ms, callback },
     slowed: (client) => void this.slowed.push(client),
   });
   #next: (() => void) | undefined;
+  #timer: { readonly at: number; readonly callback: () => void } | undefined;
 
   /** Runs one turn. Returns false if none was due. */
   run(): boolean {
@@ -32,15 +34,26 @@ export class Turns {
     return turns;
   }
 
-  /** Puts a client as far into debt as possible, on a connection that then closes. */
+  /** Moves the clock forward, and runs all turns after each millisecond. */
+  advance(ms: number): void {
+    for (const end = this.now + ms; this.now < end; this.drain()) {
+      this.now++;
+      const timer = this.#timer;
+      if (timer === undefined || timer.at > this.now) continue;
+      this.#timer = undefined;
+      timer.callback();
+    }
+  }
+
+  /** Uses up a client's burst but not its reserve, on a connection that then closes. */
   exhaust(client: string): void {
     const share = new ConnectionShare(this.scheduler, client);
-    share.chargeMessage(1e9);
+    share.chargeMessage(4e7);
     share.close();
   }
 
-  /** Whether a new connection of the client would have to wait. */
-  isOverBudget(client: string): boolean {
+  /** Whether a new connection of the client would have to wait for a turn. */
+  mustWait(client: string): boolean {
     const share = new ConnectionShare(this.scheduler, client);
     let isAdmitted = false;
     share.whenAdmitted({ tls: false }, () => isAdmitted = true);
