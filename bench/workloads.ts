@@ -17,6 +17,7 @@ import type { Figure, Figures } from "./figures.ts";
 import { measureEdit, measureIdleFiles } from "./files_workloads.ts";
 import { measureKubectl, measureSink } from "./kubernetes.ts";
 import { isolated, type Measurement } from "./live/isolated.ts";
+import { measureNoisy } from "./noisy.ts";
 import {
   type BenchContext,
   type GeneratedConfig,
@@ -171,6 +172,10 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   "reload": standalone("all of 10,000 services change", measureReload, { held: 50 }),
   "browsing": standalone("10,000 services, four browsers on the status page", measureBrowsing, {
     slowdown: 1.5,
+  }),
+  "noisy": standalone("100 delta streams, and a client with 300 busy connections", measureNoisy, {
+    onset: 3,
+    sustained: 1.5,
   }),
   "start": standalone(
     "10,000 stored entries",
