@@ -1,9 +1,12 @@
 /** Compares two contents of a file, to find what the later one takes away. */
+import type { Resource } from "../../model/resource.ts";
 import { differingItems, type Item, keyOf } from "../items.ts";
 import { equal } from "../files/read_file.ts";
 import type { Content } from "../source_file.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
+
+type AnyResource = { readonly kind: string; readonly resource: Resource };
 
 /** An item that was edited, or removed if it has no successor. */
 type Edit = readonly [before: Item, after: Item | undefined];
@@ -83,7 +86,7 @@ function isLoss([before, after]: Edit): boolean {
 
 /** Returns a key for the traffic rules among the items, and those that they generate. */
 function rulesOf(items: readonly Item[]): string {
-  return items.flatMap((item) => "service" in item ? item.resources : [item])
+  return items.flatMap<AnyResource>((item) => "service" in item ? item.resources : [item])
     .filter(({ kind }) => kind !== "ServiceEntry" && kind !== "WorkloadEntry")
     .map(({ kind, resource }) => `${kind} ${resource.name} ${resource.version}`).sort().join();
 }
