@@ -4,73 +4,76 @@
  */
 import type { Resource } from "../model/resource.ts";
 import { xdsType, type XdsTypeName } from "../model/xds_type.ts";
-import type { ResourceUpdate, ViewFinding } from "./translator.ts";
+import type { ResourceUpdates, ViewFinding } from "./translator.ts";
 
-/** The resources that share a name, by service key. Usually there is only one. */
-type Claimants = Map<string, Resource>;
+interface Claim {
+  readonly key: string;
+  readonly resource: Resource;
+}
 
-/** Tracks the resources that belong to a single service. */
+/** Tracks the resources of one type that belong to a single service. */
 export class ResourceClaims {
-  readonly #byType = new Map<XdsTypeName, Map<string, Claimants>>();
-  readonly #touched = new Map<XdsTypeName, Set<string>>();
-  /** Names claimed by more than one service. */
-  readonly #conflicts = new Map<XdsTypeName, Set<string>>();
+  readonly #type: XdsTypeName;
+  readonly #winners = new Map<string, Claim>();
+  /** The other claims to each name that has several, sorted by key. */
+  readonly #losers = new Map<string, readonly Claim[]>();
+  /** The names whose winner may have changed. */
+  readonly #touched = new Set<string>();
+
+  constructor(type: XdsTypeName) {
+    this.#type = type;
+  }
 
   /** Adds a service's resource. If the service adds the same name twice, the last one wins. */
-  add(type: XdsTypeName, key: string, resource: Resource): void {
-    const names = getOrCreate(this.#byType, type, () => new Map<string, Claimants>());
-    getOrCreate(names, resource.name, () => new Map<string, Resource>()).set(key, resource);
-    this.#touch(type, resource.name);
+  add(key: string, resource: Resource): void {
+    const { name } = resource;
+    if (this.#winners.has(name)) {
+      const all = [...this.#claimsOfOthers(key, name), { key, resource }];
+      this.#set(name, all.sort((a, b) => (a.key < b.key ? -1 : 1)));
+    } else {
+      this.#winners.set(name, { key, resource });
+      this.#touched.add(name);
+    }
   }
 
   /** Removes a service's claim to a name. */
-  remove(type: XdsTypeName, key: string, name: string): void {
-    const claimants = this.#byType.get(type)?.get(name);
-    if (claimants === undefined) return;
-    claimants.delete(key);
-    if (claimants.size === 0) this.#byType.get(type)!.delete(name);
-    this.#touch(type, name);
+  remove(key: string, name: string): void {
+    this.#set(name, this.#claimsOfOthers(key, name));
   }
 
-  /** Returns the winning resource, if any, for each name touched since the last call. */
-  flush(): ReadonlyMap<XdsTypeName, readonly ResourceUpdate[]> {
-    const outcomes = new Map<XdsTypeName, ResourceUpdate[]>();
-    for (const [type, names] of this.#touched) {
-      outcomes.set(type, Array.from(names, (name) => [name, this.#winner(type, name)?.[1]]));
-      const conflicts = getOrCreate(this.#conflicts, type, () => new Set<string>());
-      for (const name of names) {
-        if ((this.#byType.get(type)?.get(name)?.size ?? 0) > 1) conflicts.add(name);
-        else conflicts.delete(name);
-      }
+  /** Returns the changes to the winning resources since the last call. */
+  flush(): ResourceUpdates {
+    const updates: ResourceUpdates = { changed: [], removed: [] };
+    for (const name of this.#touched) {
+      const winner = this.#winners.get(name);
+      if (winner === undefined) updates.removed.push(name);
+      else updates.changed.push(winner.resource);
     }
     this.#touched.clear();
-    return outcomes;
+    return updates;
   }
 
   /** Returns a finding for each resource that lost a name conflict. */
   findings(): ViewFinding[] {
-    const findings: ViewFinding[] = [];
-    for (const [type, names] of this.#conflicts) {
-      for (const name of [...names].sort()) {
-        const [winner] = this.#winner(type, name)!;
-        for (const key of this.#byType.get(type)!.get(name)!.keys()) {
-          if (key !== winner) findings.push(nameTakenFinding(type, name, key, winner));
-        }
-      }
-    }
-    return findings;
+    return [...this.#losers.keys()].sort().flatMap((name) =>
+      this.#losers.get(name)!.map(({ key }) =>
+        nameTakenFinding(this.#type, name, key, this.#winners.get(name)!.key)
+      )
+    );
   }
 
-  #winner(type: XdsTypeName, name: string): readonly [string, Resource] | undefined {
-    let first: readonly [string, Resource] | undefined;
-    for (const claim of this.#byType.get(type)?.get(name) ?? []) {
-      if (first === undefined || claim[0] < first[0]) first = claim;
-    }
-    return first;
+  #claimsOfOthers(key: string, name: string): Claim[] {
+    const winner = this.#winners.get(name);
+    if (winner === undefined) return [];
+    return [winner, ...this.#losers.get(name) ?? []].filter((claim) => claim.key !== key);
   }
 
-  #touch(type: XdsTypeName, name: string): void {
-    getOrCreate(this.#touched, type, () => new Set<string>()).add(name);
+  #set(name: string, [winner, ...losers]: readonly Claim[]): void {
+    if (winner === undefined) this.#winners.delete(name);
+    else this.#winners.set(name, winner);
+    if (losers.length === 0) this.#losers.delete(name);
+    else this.#losers.set(name, losers);
+    this.#touched.add(name);
   }
 }
 
@@ -86,10 +89,4 @@ function nameTakenFinding(
     message: `${xdsType(type).shortName} resource name ${name} is already used by ${winner}; ` +
       "give one of the two services a different host, port or alias",
   };
-}
-
-function getOrCreate<Key, Value>(map: Map<Key, Value>, key: Key, make: () => Value): Value {
-  let value = map.get(key);
-  if (value === undefined) map.set(key, value = make());
-  return value;
 }

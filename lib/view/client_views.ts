@@ -243,7 +243,7 @@ class SelectClientViews {
   #deferIfPending(state: ViewState, xds: XdsView): boolean {
     const { addresses, onWanted } = this.#options;
     const wanted = [state.xds, state.deferred].some((had) =>
-      had !== undefined && xds.lookUps.isSubsetOf(had.lookUps)
+      had !== undefined && (xds.lookUps === had.lookUps || xds.lookUps.isSubsetOf(had.lookUps))
     );
     if (!wanted) {
       state.deferred = { lookUps: xds.lookUps, name: "" };

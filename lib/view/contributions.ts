@@ -51,3 +51,26 @@ export function combined<Data>(all: readonly Contribution<Data>[]): Contribution
     findings: [...new Map(findings.map((one) => [`${one.rule} ${one.message}`, one])).values()],
   };
 }
+
+/** Returns an equal contribution that takes less memory, for keeping. */
+export function compacted<Data>(contribution: Contribution<Data>): Contribution<Data> {
+  const { resources, parts, lookUps, findings } = contribution;
+  return {
+    resources: {
+      Cluster: compact(resources.Cluster),
+      ClusterLoadAssignment: compact(resources.ClusterLoadAssignment),
+      Listener: compact(resources.Listener),
+      RouteConfiguration: compact(resources.RouteConfiguration),
+    },
+    parts: compact(parts),
+    lookUps: compact(lookUps),
+    findings: compact(findings),
+  };
+}
+
+const NO_ITEMS: readonly never[] = [];
+
+/** Copies a list without the spare capacity that `push` reserves. */
+export function compact<Item>(items: readonly Item[] = NO_ITEMS): readonly Item[] {
+  return items.length === 0 ? NO_ITEMS : items.slice();
+}

@@ -2,74 +2,51 @@
  * Tracks xDS resources that several services contribute to, such as the RouteConfiguration of a
  * port, and reassembles them when a part changes.
  */
-import { isDeepStrictEqual } from "node:util";
+import type { Resource } from "../model/resource.ts";
 import type { XdsTypeName } from "../model/xds_type.ts";
 import { attempt, failureFinding } from "./attempt.ts";
 import type {
   Assembled,
   OwnedPart,
   Part,
-  ResourceUpdate,
+  ResourceUpdates,
   Translator,
   ViewFinding,
 } from "./translator.ts";
 import type { ViewContext } from "./served_service.ts";
 
 /** One shared resource. */
-export interface ResourceGroup<Data> {
-  readonly type: XdsTypeName;
+interface ResourceGroup<Data> {
   readonly name: string;
+  /** The order of creation, which is also that of the findings. */
+  readonly number: number;
   /** The parts that each service contributes, by service key. */
   readonly parts: Map<string, Data[]>;
-  findings: readonly ViewFinding[];
 }
 
-/** The shared resources of a view. */
+/** Number of resources assembled between yields. */
+const YIELD_INTERVAL = 200;
+
+/** The shared resources of one type. */
 export class ResourceGroups<Data> {
   readonly #translator: Translator<Data>;
-  readonly #byId = new Map<string, ResourceGroup<Data>>();
+  readonly #type: XdsTypeName;
+  readonly #byName = new Map<string, ResourceGroup<Data>>();
   readonly #touched = new Set<ResourceGroup<Data>>();
+  readonly #findings = new Map<ResourceGroup<Data>, readonly ViewFinding[]>();
+  /** The results that have not been returned yet. Undefined stands for a removal. */
+  readonly #assembled = new Map<string, Resource | undefined>();
+  #created = 0;
 
-  constructor(translator: Translator<Data>) {
+  constructor(translator: Translator<Data>, type: XdsTypeName) {
     this.#translator = translator;
+    this.#type = type;
   }
 
-  /** Replaces a service's parts. Does nothing if they are equal. */
-  replace(key: string, before: readonly Part<Data>[], after: readonly Part<Data>[]): void {
-    if (isDeepStrictEqual(before, after)) return;
-    for (const part of before) this.#remove(key, part);
-    for (const part of after) this.#add(key, part);
-  }
-
-  /** Marks every resource for reassembly. */
-  touchAll(): void {
-    for (const group of this.#byId.values()) this.#touched.add(group);
-  }
-
-  /** Reassembles the resources touched since the last call and returns the results. */
-  flush(context: ViewContext): ReadonlyMap<XdsTypeName, readonly ResourceUpdate[]> {
-    const outcomes = new Map<XdsTypeName, ResourceUpdate[]>();
-    for (const group of this.#touched) {
-      const outcome = this.#assemble(group, context);
-      const of = outcomes.get(group.type);
-      if (of === undefined) outcomes.set(group.type, [outcome]);
-      else of.push(outcome);
-    }
-    this.#touched.clear();
-    return outcomes;
-  }
-
-  /** Returns all groups, including those that produced no resource. */
-  values(): Iterable<ResourceGroup<Data>> {
-    return this.#byId.values();
-  }
-
-  #add(key: string, { type, name, data }: Part<Data>): void {
-    const id = idOf(type, name);
-    let group = this.#byId.get(id);
+  add(key: string, { name, data }: Part<Data>): void {
+    let group = this.#byName.get(name);
     if (group === undefined) {
-      group = { type, name, parts: new Map(), findings: [] };
-      this.#byId.set(id, group);
+      this.#byName.set(name, group = { name, number: this.#created++, parts: new Map() });
     }
     const own = group.parts.get(key);
     if (own === undefined) group.parts.set(key, [data]);
@@ -77,32 +54,67 @@ export class ResourceGroups<Data> {
     this.#touched.add(group);
   }
 
-  #remove(key: string, { type, name }: Part<Data>): void {
-    const group = this.#byId.get(idOf(type, name));
-    if (group === undefined) return;
-    group.parts.delete(key);
-    this.#touched.add(group);
+  /** Removes all parts that the service has in this part's resource. */
+  remove(key: string, { name }: Part<Data>): void {
+    const group = this.#byName.get(name);
+    if (group?.parts.delete(key)) this.#touched.add(group);
   }
 
-  #assemble(group: ResourceGroup<Data>, context: ViewContext): ResourceUpdate {
-    const { type, name } = group;
-    if (group.parts.size === 0) {
-      this.#byId.delete(idOf(type, name));
-      return [name, undefined];
+  /** Marks every resource for reassembly. */
+  touchAll(): void {
+    for (const group of this.#byName.values()) this.#touched.add(group);
+  }
+
+  /**
+   * Reassembles the touched resources. May be abandoned at any yield without losing progress.
+   */
+  *assembleSteps(context: ViewContext): Generator<void, void> {
+    let count = 0;
+    for (const group of this.#touched) {
+      const { resource, findings } = group.parts.size === 0
+        ? { resource: undefined, findings: [] }
+        : yield* this.#assemble(group, context);
+      if (group.parts.size === 0) this.#byName.delete(group.name);
+      if (findings.length > 0) this.#findings.set(group, findings);
+      else this.#findings.delete(group);
+      this.#assembled.set(group.name, resource);
+      this.#touched.delete(group);
+      if (++count % YIELD_INTERVAL === 0) yield;
     }
-    const { resource, findings } = this.#assembleValid(group, sortedParts(group), context);
-    group.findings = findings;
-    return [name, resource];
+  }
+
+  /** Adds the resources assembled since the last call to `updates`. */
+  flush(updates: ResourceUpdates): void {
+    for (const [name, resource] of this.#assembled) {
+      if (resource === undefined) updates.removed.push(name);
+      else updates.changed.push(resource);
+    }
+    this.#assembled.clear();
+  }
+
+  findings(): ViewFinding[] {
+    return [...this.#findings].sort(([a], [b]) => a.number - b.number).flatMap(([, all]) => all);
+  }
+
+  *#assemble(group: ResourceGroup<Data>, context: ViewContext): Generator<void, Assembled> {
+    const parts = sortedParts(group);
+    try {
+      const steps = this.#translator.assembleSteps?.(this.#type, group.name, parts, context);
+      if (steps !== undefined) return yield* steps;
+    } catch {
+      // The next attempt finds the parts that fail.
+    }
+    return this.#assembleValid(group, parts, context);
   }
 
   /** Assembles the parts. If that throws, retries without the parts that fail on their own. */
   #assembleValid(
-    { type, name }: ResourceGroup<Data>,
+    { name }: ResourceGroup<Data>,
     parts: readonly OwnedPart<Data>[],
     context: ViewContext,
   ): Assembled {
     const assemble = (some: readonly OwnedPart<Data>[]) =>
-      this.#translator.assemble(type, name, some, context);
+      this.#translator.assemble(this.#type, name, some, context);
     const failures: ViewFinding[] = [];
     return attempt(() => assemble(parts), () => {
       const good = validParts(parts, assemble, failures);
@@ -137,9 +149,9 @@ function validParts<Data>(
 }
 
 function sortedParts<Data>({ parts }: ResourceGroup<Data>): OwnedPart<Data>[] {
-  return [...parts.keys()].sort().flatMap((key) => parts.get(key)!.map((data) => ({ key, data })));
-}
-
-function idOf(type: XdsTypeName, name: string): string {
-  return `${type} ${name}`;
+  const sorted: OwnedPart<Data>[] = [];
+  for (const key of parts.size === 1 ? parts.keys() : [...parts.keys()].sort()) {
+    for (const data of parts.get(key)!) sorted.push({ key, data });
+  }
+  return sorted;
 }

@@ -27,6 +27,9 @@ export function hostGroups(
   rules: TrafficRules,
 ): HostGroup[] {
   const traffic = rules.of(service);
+  if (service.hosts.length === 1 && isSoleOwner(key, service.hosts[0]!, owners)) {
+    return [{ service, traffic }];
+  }
   const mayDiffer = service.hosts.length > 1 && traffic !== PLAIN_TRAFFIC;
   const groups = new Map<string, Members>();
   for (const host of service.hosts) {
@@ -56,6 +59,12 @@ export function hostGroups(
       ? group
       : { ...group, traffic: { ...group.traffic, http: [], streams: [] }, clustersOnly: true };
   });
+}
+
+/** Whether clients can call the host, and only this service declares it. */
+function isSoleOwner(key: string, host: string, owners: HostOwners): boolean {
+  const all = owners.declaring(host);
+  return all.length === 1 && all[0]!.key === key && owners.isCallable(host);
 }
 
 /** Aliases belong to the first group, except those that are another spelling of a host. */

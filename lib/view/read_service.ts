@@ -2,6 +2,7 @@
 import type { Resource } from "../model/resource.ts";
 import type { Service, ServiceRecord } from "../model/service.ts";
 import { decodeEntry } from "../wire/decode_entry.ts";
+import { readEndpointAddresses } from "../wire/entry_head.ts";
 import { withoutZeroWeighted } from "./zero_weighted.ts";
 import { onAllPorts, serviceOfEntry, toEndpoint } from "./service_of_entry.ts";
 
@@ -17,17 +18,21 @@ export function readService(
   record: Resource | undefined,
   manifest: Resource | undefined,
 ): Service | undefined {
-  const decoded = decodeEntry(entry);
-  if (decoded === undefined) return undefined;
   if (record === undefined) {
-    const service = serviceOfEntry(entry.name, decoded);
+    const decoded = decodeEntry(entry);
+    const service = decoded && serviceOfEntry(entry.name, decoded);
     return service && withoutZeroWeighted(inLowerCase(service), manifest);
   }
   // Records come from the store or the loader, which have already validated them.
   const service = inLowerCase(
     (JSON.parse(decoder.decode(record.bytes)) as ServiceRecord).service,
   );
-  const own = new Set(service.endpoints.map(({ address }) => address));
+  const own = new Set<string>();
+  for (const { address } of service.endpoints) own.add(address);
+  // Few entries have merged endpoints, so avoid decoding the rest.
+  if (readEndpointAddresses(entry.bytes)?.every((address) => own.has(address))) return service;
+  const decoded = decodeEntry(entry);
+  if (decoded === undefined) return undefined;
   const merged = decoded.entry.endpoints.filter(({ address }) => !own.has(address))
     .map((one) => onAllPorts(toEndpoint(one), service.ports));
   return merged.length === 0

@@ -50,8 +50,11 @@ export interface Assembled {
   readonly findings: readonly ViewFinding[];
 }
 
-/** A resource name and its new content, or undefined if the resource was removed. */
-export type ResourceUpdate = readonly [name: string, resource: Resource | undefined];
+/** Changes to the resources of one type. */
+export interface ResourceUpdates {
+  readonly changed: Resource[];
+  readonly removed: string[];
+}
 
 /** Generates xDS resources for one kind of client. */
 export interface Translator<Data> {
@@ -68,6 +71,11 @@ export interface Translator<Data> {
     parts: readonly OwnedPart<Data>[],
     context: ViewContext,
   ): Assembled;
+  /**
+   * Like {@link assemble}, for resources that can take long. It may be abandoned at any yield, so
+   * it must yield only after work that the next call does not repeat.
+   */
+  assembleSteps?(...inputs: Parameters<Translator<Data>["assemble"]>): Generator<void, Assembled>;
 }
 
 /**

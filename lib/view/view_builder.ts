@@ -3,15 +3,16 @@
  * incremental: only changed services are translated, only shared resources with a changed part are
  * reassembled, and all other resources keep their bytes.
  */
+import { isDeepStrictEqual } from "node:util";
+import { SortedMap } from "../base/sorted_map.ts";
 import { sameStrings } from "../base/text.ts";
 import type { Addresses } from "../model/service.ts";
-import type { Resource } from "../model/resource.ts";
 import { runToCompletion } from "../base/run_to_completion.ts";
 import { XDS_TYPES, xdsType, type XdsTypeName } from "../model/xds_type.ts";
 import { Collection } from "../snapshot/collection.ts";
 import { attempt, failureFinding } from "./attempt.ts";
 import { ResourceClaims } from "./claims.ts";
-import { combined, ofGroup } from "./contributions.ts";
+import { combined, compact, compacted, ofGroup } from "./contributions.ts";
 import type { Contribution, Translator, ViewFinding } from "./translator.ts";
 import { ResourceGroups } from "./groups.ts";
 import type { Catalogue, ServedService, ViewContext } from "./served_service.ts";
@@ -60,46 +61,63 @@ type ResourceInputs<Data> = Pick<Contribution<Data>, "resources" | "parts">;
 /** The key for resources and parts that do not depend on any service. */
 const STATIC_KEY = "";
 
+/** The resources of one type. */
+interface TypeState<Data> {
+  readonly type: XdsTypeName;
+  readonly claims: ResourceClaims;
+  readonly groups: ResourceGroups<Data>;
+  collection: Collection;
+}
+
+/** A change of at least this many resources of one type is followed by a yield. */
+const LARGE_PATCH = 1000;
+
 class IncrementalViewBuilder<Data> implements ViewBuilder {
   readonly #translator: Translator<Data>;
   readonly #contributed = new Map<string, CachedContribution<Data>>();
-  readonly #claims = new ResourceClaims();
-  readonly #groups: ResourceGroups<Data>;
+  readonly #types: readonly TypeState<Data>[];
   /** Keys of services that need DNS lookups. */
   readonly #withLookUps = new Set<string>();
   /** Keys of services that have findings. */
   readonly #withFindings = new Set<string>();
+  /** The services of the last build, whether or not it was completed. */
+  #services: Catalogue["services"] = new Map();
+  /** Keys whose contribution may not match `#services`. */
+  readonly #due = new Set<string>();
   #static: ResourceInputs<Data> | undefined;
   #context: ViewContext | undefined;
-  /** Whether the cached view may be out of date. */
-  #changed = false;
-  #view: XdsView;
+  /** This and the view are cleared when they may be out of date. */
+  #lookUps: ReadonlySet<string> | undefined;
+  #view: XdsView | undefined;
 
   constructor(translator: Translator<Data>) {
     this.#translator = translator;
-    this.#groups = new ResourceGroups(translator);
-    this.#view = emptyView(translator.types);
+    this.#types = (translator.types ?? XDS_TYPES.map(({ name }) => name)).map((type) => ({
+      type,
+      claims: new ResourceClaims(type),
+      groups: new ResourceGroups(translator, type),
+      collection: Collection.empty(xdsType(type).typeUrl),
+    }));
   }
 
   build(catalogue: Catalogue, addresses: Addresses): XdsView {
     return runToCompletion(this.buildSteps(catalogue, addresses));
   }
 
-  *buildSteps(catalogue: Catalogue, addresses: Addresses): Generator<void, XdsView> {
-    const { services, context } = catalogue;
+  *buildSteps({ services, context }: Catalogue, addresses: Addresses): Generator<void, XdsView> {
     if (this.#context !== context) this.#resetContext(context);
-    for (const key of this.#contributed.keys()) {
-      if (!services.has(key)) this.#replace(key, undefined);
-    }
+    for (const key of SortedMap.differingKeys(services, this.#services)) this.#due.add(key);
+    for (const key of this.#withLookUps) this.#due.add(key);
+    this.#services = services;
     let made = 0;
-    for (const served of services.values()) {
-      if (this.#isCurrent(served, addresses)) continue;
-      this.#replace(served.key, this.#contribute(served, addresses, context));
+    for (const key of this.#due) {
+      const served = services.get(key);
+      this.#due.delete(key);
+      if (served ? this.#isCurrent(served, addresses) : !this.#contributed.has(key)) continue;
+      this.#replace(key, served && this.#contribute(served, addresses, context));
       if (++made % YIELD_INTERVAL === 0) yield;
     }
-    if (this.#changed) this.#view = this.#patched(context);
-    this.#changed = false;
-    return this.#view;
+    return this.#view ??= yield* this.#patchSteps(context);
   }
 
   #isCurrent(served: ServedService, addresses: Addresses): boolean {
@@ -129,14 +147,16 @@ class IncrementalViewBuilder<Data> implements ViewBuilder {
         findings: [failureFinding(served.key, message)],
       }),
     );
-    const known = contribution.lookUps.map((name) => addresses.get(name));
-    return { served, contribution, addresses: known };
+    const known = compact(contribution.lookUps.map((name) => addresses.get(name)));
+    return { served, contribution: compacted(contribution), addresses: known };
   }
 
   #replace(key: string, next: CachedContribution<Data> | undefined): void {
-    this.#changed = true;
+    const had = this.#contributed.get(key)?.contribution;
     const has = next?.contribution;
-    this.#exchange(key, this.#contributed.get(key)?.contribution, has);
+    this.#view = undefined;
+    if (!sameStrings(had?.lookUps ?? [], has?.lookUps ?? [])) this.#lookUps = undefined;
+    this.#exchange(key, had, has);
     if (next === undefined) this.#contributed.delete(key);
     else this.#contributed.set(key, next);
     setMembership(this.#withLookUps, key, has !== undefined && has.lookUps.length > 0);
@@ -148,76 +168,59 @@ class IncrementalViewBuilder<Data> implements ViewBuilder {
     had: ResourceInputs<Data> | undefined,
     has: ResourceInputs<Data> | undefined,
   ): void {
-    for (const [type, resources] of resourcesOf(had)) {
-      for (const { name } of resources) this.#claims.remove(type, key, name);
+    const [before, after] = [had?.parts ?? [], has?.parts ?? []];
+    const hasSameParts = before.length === after.length &&
+      (after.length === 0 || isDeepStrictEqual(before, after));
+    for (const { type, claims, groups } of this.#types) {
+      for (const { name } of had?.resources[type] ?? []) claims.remove(key, name);
+      for (const resource of has?.resources[type] ?? []) claims.add(key, resource);
+      if (hasSameParts) continue;
+      for (const part of before) if (part.type === type) groups.remove(key, part);
+      for (const part of after) if (part.type === type) groups.add(key, part);
     }
-    for (const [type, resources] of resourcesOf(has)) {
-      for (const resource of resources) this.#claims.add(type, key, resource);
-    }
-    this.#groups.replace(key, had?.parts ?? [], has?.parts ?? []);
   }
 
   /** Switches to a new context and discards all contributions built with the old one. */
   #resetContext(context: ViewContext): void {
     for (const key of [...this.#contributed.keys()]) this.#replace(key, undefined);
+    this.#services = new Map();
     const staticInputs = this.#translator.standing?.(context);
-    this.#groups.touchAll(); // shared resources also depend on the context
+    // Shared resources also depend on the context.
+    for (const { groups } of this.#types) groups.touchAll();
     this.#exchange(STATIC_KEY, this.#static, staticInputs);
     this.#static = staticInputs;
     this.#context = context;
-    this.#changed = true;
+    this.#view = undefined;
   }
 
-  #patched(context: ViewContext): XdsView {
-    const own = this.#claims.flush();
-    const shared = this.#groups.flush(context);
-    const collections = new Map(Array.from(this.#view.collections, ([type, collection]) => {
-      const outcomes = [...own.get(type) ?? [], ...shared.get(type) ?? []];
-      const changed = outcomes.flatMap(([, resource]) => resource === undefined ? [] : [resource]);
-      const gone = outcomes.flatMap(([name, resource]) => resource === undefined ? [name] : []);
-      return [type, collection.patch(changed, gone)] as const;
-    }));
-    return { collections, lookUps: this.#lookUps(), findings: this.#findings() };
-  }
-
-  #lookUps(): ReadonlySet<string> {
-    const names = new Set<string>();
-    for (const key of this.#withLookUps) {
-      for (const name of this.#contributed.get(key)!.contribution.lookUps) names.add(name);
+  *#patchSteps(context: ViewContext): Generator<void, XdsView> {
+    for (const state of this.#types) {
+      yield* state.groups.assembleSteps(context);
+      const updates = state.claims.flush();
+      state.groups.flush(updates);
+      state.collection = state.collection.patch(updates.changed, updates.removed);
+      if (updates.changed.length >= LARGE_PATCH) yield;
     }
-    return names;
+    return {
+      collections: new Map(this.#types.map(({ type, collection }) => [type, collection])),
+      lookUps: this.#lookUps ??= new Set(
+        this.#withLookUps.values().flatMap((key) => this.#contributionOf(key).lookUps),
+      ),
+      findings: [
+        ...[...this.#withFindings].sort().flatMap((key) => this.#contributionOf(key).findings),
+        ...this.#types.flatMap(({ claims }) => claims.findings()),
+        ...this.#types.flatMap(({ groups }) => groups.findings()),
+      ],
+    };
   }
 
-  #findings(): readonly ViewFinding[] {
-    const findings = [...this.#withFindings].sort().flatMap((key) =>
-      this.#contributed.get(key)!.contribution.findings
-    );
-    findings.push(...this.#claims.findings());
-    for (const group of this.#groups.values()) {
-      findings.push(...group.findings);
-    }
-    return findings;
+  #contributionOf(key: string): Contribution<Data> {
+    return this.#contributed.get(key)!.contribution;
   }
-}
-
-function resourcesOf<Data>(
-  inputs: ResourceInputs<Data> | undefined,
-): (readonly [XdsTypeName, readonly Resource[]])[] {
-  if (inputs === undefined) return [];
-  const { resources } = inputs;
-  return XDS_TYPES.flatMap(({ name }) => {
-    const of = resources[name];
-    return of === undefined ? [] : [[name, of] as const];
-  });
 }
 
 /** Adds the key to the set or removes it. */
 function setMembership(keys: Set<string>, key: string, has: boolean): void {
   if (has) keys.add(key);
   else keys.delete(key);
-}
-
-function emptyView(types = XDS_TYPES.map(({ name }) => name) as readonly XdsTypeName[]): XdsView {
-  const collections = new Map(types.map((type) => [type, Collection.empty(xdsType(type).typeUrl)]));
-  return { collections, lookUps: new Set(), findings: [] };
 }

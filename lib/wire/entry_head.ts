@@ -1,7 +1,13 @@
 /** Reads single fields of a ServiceEntry or WorkloadEntry without decoding the far larger rest. */
 import { Buffer } from "node:buffer";
 import { errorMessage } from "../base/error_message.ts";
-import { forEachDelimited, readerOf } from "./field_reader.ts";
+import {
+  type FieldVisitor,
+  forEachDelimited,
+  forEachUpTo,
+  readerOf,
+  textUpTo,
+} from "./field_reader.ts";
 import { WireError } from "./wire_error.ts";
 
 /** The hosts and visibility of a ServiceEntry. */
@@ -21,6 +27,9 @@ const EXPORT_TO = 7;
 const WORKLOAD_SELECTOR = 9;
 const METADATA = 1;
 
+/** The `address` field number in WorkloadEntry. */
+const ADDRESS = 1;
+
 /** `labels` field numbers in WorkloadSelector, WorkloadEntry and `istio.mcp.v1alpha1.Metadata`. */
 const SELECTOR_LABELS = 1;
 const WORKLOAD_LABELS = 3;
@@ -39,16 +48,32 @@ export function readEntryHead(bytes: Uint8Array): EntryHead {
   const hosts: string[] = [];
   const exportTo: string[] = [];
   try {
-    forEachDelimited(specOf(bytes), (field, reader) => {
-      if (field === HOSTS) hosts.push(reader.string());
-      else if (field === EXPORT_TO) exportTo.push(reader.string());
-      else return false;
-      return true;
+    forEachInSpec(bytes, (field, reader, end) => {
+      if (field === HOSTS) hosts.push(textUpTo(reader, end));
+      else if (field === EXPORT_TO) exportTo.push(textUpTo(reader, end));
     });
   } catch (cause) {
     throw new WireError(`invalid ServiceEntry: ${errorMessage(cause)}`, { cause });
   }
   return { hosts, exportTo };
+}
+
+/** Reads the addresses of a ServiceEntry's endpoints. Returns undefined for malformed bytes. */
+export function readEndpointAddresses(bytes: Uint8Array): string[] | undefined {
+  const addresses: string[] = [];
+  try {
+    forEachInSpec(bytes, (field, reader, end) => {
+      if (field !== ENDPOINTS) return;
+      let address = "";
+      forEachUpTo(reader, end, (field, _reader, end) => {
+        if (field === ADDRESS) address = textUpTo(reader, end);
+      });
+      addresses.push(address);
+    });
+  } catch {
+    return undefined;
+  }
+  return addresses;
 }
 
 export type Labels = ReadonlyMap<string, string>;
@@ -137,6 +162,23 @@ function* fieldsExcept(bytes: Uint8Array, numbers: readonly number[]): Generator
 
 function specOf(resource: Uint8Array): Uint8Array {
   return fieldValues(fieldValues(resource, BODY).at(-1) ?? EMPTY, VALUE).at(-1) ?? EMPTY;
+}
+
+/** Visits the fields of {@link specOf} in place, which is several times faster. */
+function forEachInSpec(resource: Uint8Array, visit: FieldVisitor): void {
+  const reader = readerOf(resource);
+  let end = reader.len;
+  for (const number of [BODY, VALUE]) {
+    let [from, to] = [0, 0];
+    forEachUpTo(reader, end, (field, { pos }, fieldEnd) => {
+      if (field !== number) return;
+      from = pos;
+      to = fieldEnd;
+    });
+    reader.pos = from;
+    end = to;
+  }
+  forEachUpTo(reader, end, visit);
 }
 
 /** Returns the bytes of each occurrence of a field. */

@@ -15,6 +15,28 @@ export const VERSION_LENGTH = 16;
  */
 export function contentHash(parts: readonly (string | Uint8Array)[]): string {
   // Concatenate first, because each native call costs more than hashing a name.
+  const input = (parts.length >= MANY_PARTS ? joinAscii(parts) : undefined) ?? concatenate(parts);
+  return createHash("sha256").update(input).digest("hex").slice(0, VERSION_LENGTH);
+}
+
+/** From this many strings on, it is faster to let the runtime copy them. */
+const MANY_PARTS = 16;
+
+/** The length prefixes that are themselves ASCII. */
+const PREFIXES = Array.from({ length: 128 }, (_, length) => String.fromCharCode(0, 0, 0, length));
+
+/** Like {@link concatenate}, but returns undefined unless all parts are short ASCII strings. */
+function joinAscii(parts: readonly (string | Uint8Array)[]): string | undefined {
+  let text = "";
+  for (const part of parts) {
+    if (typeof part !== "string" || part.length >= PREFIXES.length) return undefined;
+    text += PREFIXES[part.length]! + part;
+  }
+  return Buffer.byteLength(text) === text.length ? text : undefined;
+}
+
+/** Returns the parts with their length prefixes. The next call may overwrite the result. */
+function concatenate(parts: readonly (string | Uint8Array)[]): Uint8Array {
   let maxLength = 0;
   for (const part of parts) maxLength += 4 + (typeof part === "string" ? 3 : 1) * part.length;
   const bytes = maxLength <= scratch.length ? scratch : Buffer.allocUnsafe(maxLength);
@@ -25,7 +47,7 @@ export function contentHash(parts: readonly (string | Uint8Array)[]): string {
     else bytes.set(part, at + 4);
     at = bytes.writeUInt32BE(length, at) + length;
   }
-  return createHash("sha256").update(bytes.subarray(0, at)).digest("hex").slice(0, VERSION_LENGTH);
+  return new Uint8Array(bytes.buffer, bytes.byteOffset, at);
 }
 
 const scratch = Buffer.alloc(65_536);

@@ -32,6 +32,20 @@ Deno.test("content hash: is equal only for equal lists", () => {
   );
 });
 
+Deno.test("content hash: many strings hash as their bytes do", () => {
+  const text = fc.oneof(
+    { arbitrary: fc.string({ unit: "binary-ascii" }), weight: 40 },
+    { arbitrary: fc.constantFrom("é", "x".repeat(127), "x".repeat(128)), weight: 1 },
+  );
+  fc.assert(
+    fc.property(fc.array(text, { maxLength: 60, size: "max" }), (texts) => {
+      const bytes = texts.map((one) => new TextEncoder().encode(one));
+      assertEquals(contentHash(texts), contentHash(bytes));
+    }),
+    runs(1000),
+  );
+});
+
 Deno.test("content hash: covers the last byte of a large part", () => {
   const bytes = new Uint8Array(3_000_000);
   const before = contentHash([bytes]);

@@ -79,7 +79,7 @@ class DubboApplication {
   #all(): ViewFinding[] {
     return [
       ...unservedFindings(this.#served, "Dubbo applications", this.#unserved()),
-      ...missingTargets(this.#served.key, this.#missing),
+      ...missingTargets(this.#served.key, [...this.#missing]),
       ...this.#findings.all(),
     ];
   }

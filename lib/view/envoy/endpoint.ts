@@ -45,11 +45,14 @@ export function assignmentOf(
   const { groups, repeated, drainIgnored } = groupEndpoints(service, port, endpoints);
   const issues: ClusterIssue[] = [];
   const unusable = (place: EndpointAddress) => !isUsable(place, usesDns(service));
-  const dropped = groups.flatMap((group) => group.endpoints.filter(({ place }) => unusable(place)));
-  const kept = groups.map((group) => without(group, unusable)).filter((g) =>
-    g.endpoints.length > 0
-  );
-  if (dropped.length > 0) issues.push(unusableEndpoints(dropped, usesDns(service)));
+  let kept = groups;
+  if (groups.some(({ endpoints }) => endpoints.some(({ place }) => unusable(place)))) {
+    const all = groups.flatMap(({ endpoints }) => endpoints);
+    issues.push(unusableEndpoints(all.filter(({ place }) => unusable(place)), usesDns(service)));
+    kept = withoutGaps(
+      groups.map((group) => without(group, unusable)).filter((one) => one.endpoints.length > 0),
+    );
+  }
   if (repeated.length > 0) {
     issues.push({
       rule: "view/repeated-endpoint",
@@ -63,12 +66,11 @@ export function assignmentOf(
         "or fewer than minHealthy",
     });
   }
-  const endpointGroups = withoutGaps(kept);
-  const several = endpointGroups.some(({ priority }) => priority > 0);
+  const several = kept.some(({ priority }) => priority > 0);
   return {
     assignment: {
       clusterName: name,
-      endpoints: endpointGroups.map(localityEndpoints),
+      endpoints: kept.map(localityEndpoints),
       policy: several ? { overprovisioningFactor: { value: OVERPROVISIONING_FACTOR } } : undefined,
     },
     size: kept.reduce((sum, group) => sum + group.endpoints.length, 0),

@@ -151,12 +151,14 @@ function grantAddresses(port: number, parts: readonly Owned<TcpPart>[]): Address
 function exclusiveTlsAddresses(
   parts: readonly Owned<ListenerPart>[],
 ): ReadonlyMap<string, AddressGrant<TlsPart>> {
+  const grants = new Map<string, AddressGrant<TlsPart>>();
+  const candidates = ofKind<TlsPart>(parts, "tls").filter(({ data }) => data.anyName);
+  if (candidates.length === 0) return grants;
   const claims = Map.groupBy(
     parts.flatMap(({ key, data }) => data.prefixes.map(({ text }) => ({ key, text }))),
     ({ text }) => text,
   );
-  const grants = new Map<string, AddressGrant<TlsPart>>();
-  for (const part of ofKind<TlsPart>(parts, "tls").filter(({ data }) => data.anyName)) {
+  for (const part of candidates) {
     const prefixes = part.data.prefixes.filter((prefix) =>
       isSingleAddress(prefix) && claims.get(prefix.text)!.every(({ key }) => key === part.key)
     );
@@ -225,8 +227,10 @@ function httpChains(
   const plain = parts.every(({ detected }) => detected)
     ? routed
     : { applicationProtocols: PLAIN_HTTP };
-  const declared = prefixesByText(parts.filter(({ detected }) => !detected));
-  const own = prefixesByText(parts);
+  // Addresses matter only where a TCP service has some.
+  const addressed = byAddress.length === 0 ? [] : parts;
+  const declared = prefixesByText(addressed.filter(({ detected }) => !detected));
+  const own = prefixesByText(addressed);
   const detecting = byAddress.flatMap(({ part: { data: { name, httpRoutes } }, prefixes }) => {
     const alone = prefixes.filter(({ text }) => !declared.has(text));
     if (httpRoutes === undefined || alone.length === 0) return [];

@@ -1,6 +1,7 @@
 /** Parses IP address ranges into a canonical form. */
 import ipaddr from "ipaddr.js";
 import type { CidrRange } from "../../wire/messages.ts";
+import { isDottedQuad } from "../shared/resolve_endpoints.ts";
 
 /** A CIDR range. */
 export interface Prefix {
@@ -12,10 +13,11 @@ export interface Prefix {
 
 /** Returns the distinct ranges of the addresses, skipping invalid ones. */
 export function prefixesOf(addresses: readonly string[]): readonly Prefix[] {
-  return distinct(addresses.flatMap((address) => prefixOf(address) ?? []));
+  return distinct(addresses.map(prefixOf).filter((prefix) => prefix !== undefined));
 }
 
 export function distinct(prefixes: readonly Prefix[]): readonly Prefix[] {
+  if (prefixes.length < 2) return prefixes;
   return [...new Map(prefixes.map((prefix) => [prefix.text, prefix])).values()];
 }
 
@@ -24,6 +26,7 @@ export function isSingleAddress({ address, bits }: Prefix): boolean {
 }
 
 function prefixOf(text: string): Prefix | undefined {
+  if (isDottedQuad(text)) return { text: `${text}/32`, address: text, bits: 32 };
   const slash = text.indexOf("/");
   const host = slash < 0 ? text : text.slice(0, slash);
   if (!ipaddr.isValid(host) || host.includes("%")) return undefined;

@@ -17,7 +17,7 @@ import type { RoutedService } from "../shared/targets.ts";
 import { forwardPort } from "./extensions.ts";
 import { DEFAULT_RETRIES } from "./retries.ts";
 import { largestBodySize, MAX_BODY_BYTES, routeOf } from "./route_actions.ts";
-import { bytesResource } from "../shared/view_resource.ts";
+import { bytesResource, fromSlab } from "../shared/view_resource.ts";
 
 /** A service's part of the route configuration of a port. */
 export interface RoutePart {
@@ -136,22 +136,33 @@ export function virtualHostName({ hosts }: Service, { number }: ServicePort): st
   return `${hosts[0]}:${number}`;
 }
 
+/** Number of virtual hosts encoded between yields. */
+const YIELD_INTERVAL = 200;
+
 /** Assembles route configurations. A virtual host is encoded once, however often others change. */
 export class RouteAssembler {
   readonly #encoded = new WeakMap<RoutePart, Encoded>();
 
-  assemble(
+  /** Yields between batches of newly encoded virtual hosts. */
+  *assembleSteps(
     name: string,
     parts: readonly OwnedPart<RoutePart>[],
     { namespace }: ViewContext,
-  ): Assembled {
+  ): Generator<void, Assembled> {
     const claims = parts.map(({ key, data: { domains } }) => ({ key, domains }));
     const { granted, findings } = resolveDomains(claims, namespace, `port ${name}`);
     const fallback = fallbackOf(parts.map(({ data }) => data));
-    const hosts = parts.flatMap(({ data }, index) => {
+    const hosts: Uint8Array[] = [];
+    let encoded = 0;
+    for (let index = 0; index < parts.length; index++) {
+      const { data } = parts[index]!;
       const domains = data === fallback ? [ANY_HOST] : granted[index]!;
-      return domains.length === 0 ? [] : [this.#encode(data, domains)];
-    });
+      if (domains.length === 0) continue;
+      const cached = this.#encoded.get(data);
+      const isCached = cached !== undefined && sameStrings(cached.domains, domains);
+      hosts.push(isCached ? cached.bytes : this.#encode(data, domains));
+      if (!isCached && ++encoded % YIELD_INTERVAL === 0) yield;
+    }
     if (hosts.length === 0) return { findings };
     // Concatenating protobuf messages merges their fields.
     const head = routeConfigurationCodec.encode({ name, ignorePortInHostMatching: true });
@@ -161,8 +172,6 @@ export class RouteAssembler {
 
   /** Encodes a route configuration that contains only this virtual host. */
   #encode(part: RoutePart, domains: readonly string[]): Uint8Array {
-    const cached = this.#encoded.get(part);
-    if (cached !== undefined && sameStrings(cached.domains, domains)) return cached.bytes;
     const longest = largestBodySize(part.virtualHost.routes ?? []);
     const bytes = routeConfigurationCodec.encode({
       virtualHosts: [{ ...part.virtualHost, domains }],
@@ -170,7 +179,7 @@ export class RouteAssembler {
       ...(longest > DEFAULT_MAX_BODY_BYTES
         ? { maxDirectResponseBodySizeBytes: { value: MAX_BODY_BYTES } }
         : {}),
-    });
+    }, fromSlab);
     this.#encoded.set(part, { domains, bytes });
     return bytes;
   }

@@ -15,6 +15,7 @@ export interface ServableTraffic {
  */
 export function servableTraffic(traffic: Traffic): ServableTraffic {
   const refused: string[] = [];
+  if (traffic.http.length === 0) return { traffic, refused };
   const http = traffic.http.flatMap((given): HttpRoute[] => {
     const of = describeRoute(given, traffic);
     const route = given.features === undefined

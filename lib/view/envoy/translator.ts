@@ -2,6 +2,7 @@
  * Translates services for Envoy: an outbound listener per port, a route configuration per HTTP
  * port, and clusters with endpoints for each service and subset.
  */
+import { runToCompletion } from "../../base/run_to_completion.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { Service, ServicePort } from "../../model/service.ts";
 import type { XdsTypeName } from "../../model/xds_type.ts";
@@ -43,20 +44,24 @@ class EnvoyTranslator implements Translator<EnvoyPart> {
     return new EnvoyService(served, context, false).contribution();
   }
 
-  assemble(
+  assemble(...inputs: Parameters<EnvoyTranslator["assembleSteps"]>): Assembled {
+    return runToCompletion(this.assembleSteps(...inputs));
+  }
+
+  *assembleSteps(
     type: XdsTypeName,
     name: string,
     parts: readonly OwnedPart<EnvoyPart>[],
     context: ViewContext,
-  ): Assembled {
+  ): Generator<void, Assembled> {
     if (type === "RouteConfiguration") {
-      const routes = parts.flatMap(({ key, data }) =>
-        data.kind === "routes" ? [{ key, data }] : []
+      const routes = parts.filter((part): part is OwnedPart<RoutePart> =>
+        part.data.kind === "routes"
       );
-      return this.#routes.assemble(name, routes, context);
+      return yield* this.#routes.assembleSteps(name, routes, context);
     }
-    const listening = parts.flatMap(({ key, data }) =>
-      data.kind === "routes" ? [] : [{ key, data }]
+    const listening = parts.filter((part): part is OwnedPart<ListenerPart> =>
+      part.data.kind !== "routes"
     );
     return assembleListener(name, listening, context);
   }

@@ -19,13 +19,16 @@ export function grpcEndpoints(
   groups: readonly EndpointGroup[],
   ring = false,
 ): Resource {
-  const taken = new Set(groups.map(keyOf));
-  return viewResource(clusterLoadAssignmentCodec, name, {
-    clusterName: name,
-    endpoints: ring
-      ? groups.map(ringLocality)
-      : groups.flatMap((group) => localitiesOf(group, taken)),
-  });
+  const endpoints = ring
+    ? groups.map(ringLocality)
+    : groups.every(hasOneWeight)
+    ? groups.map((group) => weightedLocality(group.locality, group.priority, group.endpoints))
+    : splitByWeight(groups);
+  return viewResource(clusterLoadAssignmentCodec, name, { clusterName: name, endpoints });
+}
+
+function hasOneWeight({ endpoints }: EndpointGroup): boolean {
+  return endpoints.every(({ weight }) => weight === endpoints[0]!.weight);
 }
 
 /** Uses locality weight 1, because a ring multiplies each endpoint's weight by its locality's. */
@@ -48,26 +51,37 @@ function keyOf({ locality: { region, zone, subZone }, priority }: LocalityOf): s
 type LocalityOf = Pick<EndpointGroup, "locality" | "priority">;
 
 /**
- * Splits a group into one locality per endpoint weight. gRPC clients pick a locality by weight but
- * use round robin within it, ignoring endpoint weights. Extra localities avoid the keys in `taken`
- * and are added to it.
+ * Splits each group into one locality per endpoint weight. gRPC clients pick a locality by weight
+ * but use round robin within it, ignoring endpoint weights.
  */
-function localitiesOf(
-  group: EndpointGroup,
-  taken: Set<string>,
-): Partially<LocalityLbEndpoints>[] {
-  const byWeight = [...Map.groupBy(group.endpoints, ({ weight }) => weight)]
-    .sort(([a], [b]) => a - b);
-  return byWeight.map(([weight, endpoints], index): Partially<LocalityLbEndpoints> => ({
-    locality: index === 0 ? group.locality : extraLocality(group, weight, taken),
-    priority: group.priority,
-    // Clients ignore a locality that has no weight, and all its endpoints.
-    loadBalancingWeight: { value: weight * (countActive(endpoints) || endpoints.length) },
-    lbEndpoints: endpoints.map(lbEndpoint),
-  }));
+function splitByWeight(groups: readonly EndpointGroup[]): Partially<LocalityLbEndpoints>[] {
+  const taken = new Set(groups.map(keyOf));
+  return groups.flatMap((group) =>
+    [...Map.groupBy(group.endpoints, ({ weight }) => weight)].sort(([a], [b]) => a - b)
+      .map(([weight, endpoints], index) => {
+        const locality = index === 0 ? group.locality : extraLocality(group, weight, taken);
+        return weightedLocality(locality, group.priority, endpoints);
+      })
+  );
 }
 
-/** Returns an unused locality derived from the group's own. */
+/** Builds a locality whose endpoints all have the same weight. */
+function weightedLocality(
+  locality: EndpointGroup["locality"],
+  priority: number,
+  endpoints: readonly WeightedEndpoint[],
+): Partially<LocalityLbEndpoints> {
+  // Clients ignore a locality that has no weight, and all its endpoints.
+  const value = endpoints[0]!.weight * (countActive(endpoints) || endpoints.length);
+  return {
+    locality,
+    priority,
+    loadBalancingWeight: { value },
+    lbEndpoints: endpoints.map(lbEndpoint),
+  };
+}
+
+/** Returns an unused locality derived from the group's own, and adds it to `taken`. */
 function extraLocality(
   { locality, priority }: LocalityOf,
   weight: number,
@@ -94,7 +108,7 @@ function lbEndpoint({ place, weight, draining }: WeightedEndpoint): Partially<Lb
   const { address, port } = place;
   return {
     endpoint: { address: { socketAddress: { address: canonicalIp(address), portValue: port } } },
-    ...(draining ? { healthStatus: "DRAINING" } : {}),
+    healthStatus: draining ? "DRAINING" : undefined,
     loadBalancingWeight: { value: weight },
   };
 }

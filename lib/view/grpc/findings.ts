@@ -10,12 +10,14 @@ import { faultOf } from "../shared/faults.ts";
 import { unservedPolicies } from "../rules/unserved_policies.ts";
 import { grpcRetries } from "./retries.ts";
 
+type Report = (rule: string, message: string) => void;
+
 /** Collects the findings for one service, without duplicates. */
 export class Findings {
   readonly #served: ServedService;
-  readonly #unsupported = new Set<string>();
-  readonly #missing = new Set<string>();
-  readonly #repeated = new Set<string>();
+  readonly #unsupported: string[] = [];
+  readonly #missing: string[] = [];
+  readonly #repeated: string[] = [];
   #unix = false;
   #drainIgnored = false;
 
@@ -25,17 +27,17 @@ export class Findings {
 
   /** Records match conditions that clients cannot evaluate. */
   unsupported(conditions: readonly string[]): void {
-    for (const condition of conditions) this.#unsupported.add(condition);
+    for (const condition of conditions) this.#unsupported.push(condition);
   }
 
   /** Records destination hosts, ports and subsets that do not exist. */
   missing(targets: readonly string[]): void {
-    for (const target of targets) this.#missing.add(target);
+    for (const target of targets) this.#missing.push(target);
   }
 
   /** Records addresses (`host:port`) that are listed more than once. */
   repeated(addresses: readonly string[]): void {
-    for (const address of addresses) this.#repeated.add(address);
+    for (const address of addresses) this.#repeated.push(address);
   }
 
   /** Records that an endpoint is a Unix domain socket. */
@@ -51,67 +53,70 @@ export class Findings {
   /** Returns the collected findings, grouped by cause. */
   all(): ViewFinding[] {
     const { key, service, traffic } = this.#served;
-    const own = [...this.#ofService(), ...this.#ofTraffic(), ...this.#ofEndpoints()];
-    return [
-      ...unservedFindings(this.#served, "gRPC clients", [
-        ...unservedTraffic(traffic),
-        ...skippedTcpRoutes(service, traffic),
-      ]),
+    const unserved = [...unservedTraffic(traffic), ...skippedTcpRoutes(service, traffic)];
+    const findings = [
+      ...unservedFindings(this.#served, "gRPC clients", unserved),
       ...missingTargets(key, this.#missing),
-      ...own.map(([rule, message]) => ({ key, rule, message })),
     ];
+    const report: Report = (rule, message) => void findings.push({ key, rule, message });
+    this.#reportService(report);
+    this.#reportTraffic(report);
+    this.#reportEndpoints(report);
+    return findings;
   }
 
-  *#ofService(): Iterable<readonly [rule: string, message: string]> {
+  #reportService(report: Report): void {
     const { hosts, ports, subjectAltNames } = this.#served.service;
     const wildcards = hosts.filter((host) => host.includes("*"));
     if (wildcards.length > 0) {
-      yield [
+      report(
         "view/grpc-wildcard-host",
         `gRPC clients cannot call ${
           wildcards.join(", ")
         }: they request the exact name that they dial; ` +
-        "list each host or add aliases",
-      ];
+          "list each host or add aliases",
+      );
     }
     const udp = ports.filter((port) => protocolClass(port) === "udp");
     if (udp.length > 0) {
       const names = udp.map(({ number }) => number).join(", ");
-      yield ["view/udp", `UDP is not served to xDS clients: port ${names} is omitted`];
+      report("view/udp", `UDP is not served to xDS clients: port ${names} is omitted`);
     }
     if (subjectAltNames.length > 0) {
-      yield [
+      report(
         "view/grpc-subject-alt-names",
         "subjectAltNames does not apply to gRPC clients: their channel credentials control TLS " +
-        "and which servers they trust",
-      ];
+          "and which servers they trust",
+      );
     }
   }
 
-  *#ofTraffic(): Iterable<readonly [rule: string, message: string]> {
-    for (const what of this.#unsupported) {
-      yield ["view/grpc-match", `gRPC clients cannot match calls on ${what}`];
+  #reportTraffic(report: Report): void {
+    for (const what of new Set(this.#unsupported)) {
+      report("view/grpc-match", `gRPC clients cannot match calls on ${what}`);
     }
   }
 
-  *#ofEndpoints(): Iterable<readonly [rule: string, message: string]> {
+  #reportEndpoints(report: Report): void {
     if (this.#unix) {
-      yield [
+      report(
         "view/grpc-unix-endpoint",
         "gRPC clients accept only IP addresses: unix:// endpoints are omitted",
-      ];
+      );
     }
-    if (this.#repeated.size > 0) {
-      yield [
+    if (this.#repeated.length > 0) {
+      report(
         "view/repeated-endpoint",
-        `duplicate endpoints: ${[...this.#repeated].join(", ")}; the first of each is used`,
-      ];
+        `duplicate endpoints: ${
+          [...new Set(this.#repeated)].join(", ")
+        }; the first of each is used`,
+      );
     }
     if (this.#drainIgnored) {
-      yield [
+      report(
         "view/drain-ignored",
         "drain is ignored: it would leave no endpoints, or fewer than minHealthy",
-      ];
+      );
     }
   }
 }
@@ -128,6 +133,7 @@ const SUPPORTED_SETTINGS: ReadonlySet<string> = new Set([
 
 /** Describes the unsupported parts of the traffic rules, for use in findings. */
 function unservedTraffic(traffic: Traffic): string[] {
+  if (traffic.http.length === 0 && traffic.policies === undefined) return [];
   const parts = traffic.http.flatMap(({ features, virtualService = traffic.virtualService }) => {
     if (features === undefined) return [];
     const faults: string[] = [];

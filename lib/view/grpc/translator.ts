@@ -41,6 +41,7 @@ export const grpcTranslator: Translator<GrpcListener> = {
   },
 
   assemble(_type, name, parts, { namespace }) {
+    if (parts.length === 1) return { resource: grpcListener(name, parts[0]!.data), findings: [] };
     const claims = parts.map(({ key, data }) => ({
       key,
       domains: [{ text: name, rank: data.rank }],
@@ -144,18 +145,15 @@ class GrpcService {
     const policy = policyFor(policies, port.number, subset);
     const sockets = members.filter(({ address }) => !address.startsWith("unix://"));
     if (sockets.length < members.length) this.#findings.unix();
-    const { groups, repeated } = groupEndpoints(service, port, sockets);
-    this.#findings.repeated(repeated);
-    const [only, ...more] = groups.flatMap(({ endpoints }) => endpoints);
-    if (only !== undefined && more.length === 0 && !only.draining && isDnsName(only)) {
+    const declared = groupEndpoints(service, port, sockets);
+    this.#findings.repeated(declared.repeated);
+    const only = onlyEndpoint(declared.groups);
+    if (only !== undefined && !only.draining && isDnsName(only)) {
       if (!this.#endpointsOnly) this.#clusters.push(dnsCluster(name, only.place, policy));
       return;
     }
-    const placement = groupEndpoints(
-      service,
-      port,
-      resolveEndpoints(sockets, this.#addresses, this.#lookUps),
-    );
+    const resolved = resolveEndpoints(sockets, this.#addresses, this.#lookUps);
+    const placement = resolved === sockets ? declared : groupEndpoints(service, port, resolved);
     if (placement.drainIgnored) this.#findings.drainIgnored();
     this.#edsCluster(name, placement.groups, policy);
   }
@@ -170,11 +168,18 @@ class GrpcService {
 function dialable(service: Service): Service {
   const hosts = service.hosts.filter((host) => !host.includes("*"));
   const ports = service.ports.filter(isDialable);
-  return { ...service, hosts, ports, ...(needsDnsFallback(service) ? { resolution: "DNS" } : {}) };
+  const resolution = needsDnsFallback(service) ? "DNS" : service.resolution;
+  return { ...service, hosts, ports, resolution };
 }
 
 function isDialable(port: ServicePort): boolean {
   return protocolClass(port) !== "udp";
+}
+
+/** Returns the endpoint if there is exactly one. */
+function onlyEndpoint(groups: readonly EndpointGroup[]): WeightedEndpoint | undefined {
+  const endpoints = groups.length === 1 ? groups[0]!.endpoints : [];
+  return endpoints.length === 1 ? endpoints[0] : undefined;
 }
 
 /** Whether the endpoint's address is a DNS name. */

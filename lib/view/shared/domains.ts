@@ -52,10 +52,12 @@ export function domainsOf(service: Service, ports: readonly number[]): Domain[] 
   const derived = [name, `${name}.${namespace}`, `${name}.${namespace}.svc`];
   // A remote source may name an object anything, such as `*`.
   add(derived.filter((text) => /^[\w-]+(\.[\w-]+)*$/.test(text)), RANK.serviceName);
-  return [...texts].flatMap(([text, rank]) => [
-    { text: text.includes(":") ? `[${text}]` : text, rank },
-    ...ports.map((port) => ({ text: formatHostPort(text, port), rank })),
-  ]);
+  const domains: Domain[] = [];
+  texts.forEach((rank, text) => {
+    domains.push({ text: text.includes(":") ? `[${text}]` : text, rank });
+    for (const port of ports) domains.push({ text: formatHostPort(text, port), rank });
+  });
+  return domains;
 }
 
 /**
@@ -63,16 +65,18 @@ export function domainsOf(service: Service, ports: readonly number[]): Domain[] 
  * `NAME.NAMESPACE.DOMAIN` the short forms. `client` is the namespace in which `NAME` alone is meant.
  */
 export function hostSpellings(hosts: readonly string[], domain: string, client: string): Domain[] {
-  return hosts.flatMap((host) => {
-    const texts = host === "*" || host.endsWith(".") ? [] : [`${host}.`];
-    const [name, ...rest] = labelsBefore(domain, host);
-    const stem = [name, ...rest].join(".");
-    const isShortened = rest.length > 0;
-    if (isShortened) texts.push(stem, ...(domain.startsWith("svc.") ? [`${stem}.svc`] : []));
-    const spellings = texts.map((text): Domain => ({ text, rank: RANK.spelling }));
-    if (!isShortened || rest.length > 1) return spellings;
-    return [...spellings, { text: name!, rank: rest[0] === client ? RANK.spelling : RANK.spare }];
-  });
+  const spellings: Domain[] = [];
+  const add = (text: string, rank: number = RANK.spelling) => spellings.push({ text, rank });
+  for (const host of hosts) {
+    if (host !== "*" && !host.endsWith(".")) add(`${host}.`);
+    const labels = labelsBefore(domain, host);
+    if (labels.length < 2) continue;
+    const stem = labels.join(".");
+    add(stem);
+    if (domain.startsWith("svc.")) add(`${stem}.svc`);
+    if (labels.length === 2) add(labels[0]!, labels[1] === client ? RANK.spelling : RANK.spare);
+  }
+  return spellings;
 }
 
 /** Returns the labels of a host in front of the domain. A wildcard or a host outside it has none. */
@@ -135,15 +139,20 @@ export function resolveDomains(
     return claims[a.claim]!.key < claims[b.claim]!.key;
   };
   const owners = new Map<string, Owner>();
+  /** The claims that have a name twice, or share one with another claim. */
+  const contested = new Set<number>();
   claims.forEach(({ domains }, claim) => {
     for (const { text, rank } of domains) {
-      const owner = owners.get(text.toLowerCase());
+      const folded = text.toLowerCase();
+      const owner = owners.get(folded);
       const mine = { claim, rank };
-      if (owner === undefined || better(mine, owner)) owners.set(text.toLowerCase(), mine);
+      if (owner === undefined || better(mine, owner)) owners.set(folded, mine);
+      if (owner !== undefined) contested.add(owner.claim).add(claim);
     }
   });
   const findings: ViewFinding[] = [];
   const granted = claims.map(({ key, domains }, claim) => {
+    if (!contested.has(claim)) return domains.map(({ text }) => text);
     const got = new Map<string, string>();
     const lost = new Map<string, string>();
     for (const { text, rank } of domains) {

@@ -3,6 +3,7 @@ import ipaddr from "ipaddr.js";
 import type { Endpoint, Service, ServicePort } from "../../model/service.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import type { Locality } from "../../wire/messages.ts";
+import { isDottedQuad } from "./resolve_endpoints.ts";
 
 /** The network address of an endpoint. */
 export type EndpointAddress =
@@ -49,31 +50,56 @@ export function groupEndpoints(
   port: ServicePort,
   endpoints: readonly Endpoint[] = service.endpoints,
 ): GroupedEndpoints {
-  const repeated: string[] = [];
-  const seen = new Set<string>();
-  const listed: { readonly endpoint: Endpoint; readonly place: EndpointAddress }[] = [];
-  for (const endpoint of endpoints) {
-    const place = addressOf(endpoint, port);
-    if (place === undefined) continue;
-    const text = addressKey(place);
-    if (seen.has(text)) repeated.push(text);
-    else listed.push({ endpoint, place });
-    seen.add(text);
+  const { listed, repeated } = distinctAddresses(endpoints, port);
+  let [draining, totalWeight] = [0, 0];
+  for (const { endpoint } of listed) {
+    if (endpoint.drain === true) draining++;
+    totalWeight += endpoint.weight ?? 1;
   }
-  const draining = listed.filter(({ endpoint }) => endpoint.drain === true).length;
   const healthy = listed.length === 0 ? 1 : (listed.length - draining) / listed.length;
   // As for Istio sinks, draining never removes the last endpoint.
   const drainIgnored = draining > 0 && (healthy === 0 || healthy < (service.minHealthy ?? 0));
-  const weigh = weightScaler(listed.map(({ endpoint }) => endpoint.weight ?? 1));
-  const groups = new LocalityGroups(service.failover ?? []);
+  const byLocality = new Map<string, OpenGroup>();
   for (const { endpoint, place } of listed) {
-    groups.add(endpoint.locality, {
-      place,
-      weight: weigh(endpoint.weight ?? 1),
-      draining: endpoint.drain === true && !drainIgnored,
-    });
+    const weight = scaled(endpoint.weight ?? 1, totalWeight, listed.length);
+    const weighted = { place, weight, draining: endpoint.drain === true && !drainIgnored };
+    const { text, locality } = parseLocality(endpoint.locality);
+    const group = byLocality.get(text);
+    if (group === undefined) {
+      byLocality.set(text, { locality, priority: 0, weight, endpoints: [weighted] });
+    } else {
+      group.weight += weight;
+      group.endpoints.push(weighted);
+    }
   }
-  return { groups: groups.sorted(), repeated: [...new Set(repeated)], drainIgnored };
+  return { groups: prioritized(byLocality, service.failover), repeated, drainIgnored };
+}
+
+/** A group while its endpoints are being collected. */
+interface OpenGroup extends EndpointGroup {
+  weight: number;
+  readonly endpoints: WeightedEndpoint[];
+}
+
+/** Returns the first endpoint at each address of the port, and the addresses that have more. */
+function distinctAddresses(endpoints: readonly Endpoint[], port: ServicePort) {
+  const listed: { readonly endpoint: Endpoint; readonly place: EndpointAddress }[] = [];
+  for (const endpoint of endpoints) {
+    const place = addressOf(endpoint, port);
+    if (place !== undefined) listed.push({ endpoint, place });
+  }
+  // IPv4 addresses are canonical as they are, so distinct ones need no keys.
+  const plain = new Set<string>();
+  for (const { endpoint: { address } } of listed) if (isDottedQuad(address)) plain.add(address);
+  if (plain.size === listed.length) return { listed, repeated: [] };
+  const [seen, repeated] = [new Set<string>(), new Set<string>()];
+  const first = listed.filter(({ place }) => {
+    const text = addressKey(place);
+    const isRepeat = seen.has(text);
+    (isRepeat ? repeated : seen).add(text);
+    return !isRepeat;
+  });
+  return { listed: first, repeated: [...repeated] };
 }
 
 /** Returns undefined if the endpoint lists its ports and this one is not among them. */
@@ -98,42 +124,23 @@ function addressKey(place: EndpointAddress): string {
   return formatHostPort(host.toLowerCase(), port);
 }
 
-/** Returns a function that scales weights down if their sum would overflow. */
-function weightScaler(weights: readonly number[]): (weight: number) => number {
-  const sum = weights.reduce((total, weight) => total + weight, 0);
-  if (sum <= MAX_WEIGHT) return (weight) => weight;
-  const factor = (MAX_WEIGHT - weights.length) / sum;
-  return (weight) => Math.max(1, Math.floor(weight * factor));
+/** Scales one of `count` weights down if their sum would overflow. */
+function scaled(weight: number, sum: number, count: number): number {
+  if (sum <= MAX_WEIGHT) return weight;
+  return Math.max(1, Math.floor(weight * ((MAX_WEIGHT - count) / sum)));
 }
 
-/** Groups endpoints by locality. */
-class LocalityGroups {
-  readonly #failover: readonly string[];
-  readonly #byLocality = new Map<string, WeightedEndpoint[]>();
-
-  constructor(failover: readonly string[]) {
-    this.#failover = failover;
-  }
-
-  add(locality: string, endpoint: WeightedEndpoint): void {
-    const text = localityText(localityOf(locality));
-    const group = this.#byLocality.get(text);
-    if (group === undefined) this.#byLocality.set(text, [endpoint]);
-    else group.push(endpoint);
-  }
-
-  sorted(): EndpointGroup[] {
-    const ranked = [...this.#byLocality]
-      .map(([text, endpoints]) => ({ text, endpoints, rank: rankOf(text, this.#failover) }))
-      .sort((a, b) => a.rank - b.rank || (a.text < b.text ? -1 : 1));
-    const ranks = [...new Set(ranked.map(({ rank }) => rank))];
-    return ranked.map(({ text, endpoints, rank }) => ({
-      locality: localityOf(text),
-      priority: ranks.indexOf(rank),
-      weight: endpoints.reduce((sum, { weight }) => sum + weight, 0),
-      endpoints,
-    }));
-  }
+/** Gives the groups their priorities and sorts them. */
+function prioritized(
+  byLocality: ReadonlyMap<string, EndpointGroup>,
+  failover: readonly string[] = [],
+): EndpointGroup[] {
+  if (byLocality.size < 2) return [...byLocality.values()];
+  const ranked = [...byLocality]
+    .map(([text, group]) => ({ text, group, rank: rankOf(text, failover) }))
+    .sort((a, b) => a.rank - b.rank || (a.text < b.text ? -1 : 1));
+  const ranks = [...new Set(ranked.map(({ rank }) => rank))];
+  return ranked.map(({ group, rank }) => ({ ...group, priority: ranks.indexOf(rank) }));
 }
 
 /** Returns the index of the first failover entry with the locality. Unlisted ones rank last. */
@@ -142,12 +149,25 @@ function rankOf(locality: string, failover: readonly string[]): number {
   return index < 0 ? failover.length : index;
 }
 
-/** Parses `region/zone/subzone`. Trailing segments are optional. */
-function localityOf(text: string): Locality {
-  const [region = "", zone = "", ...rest] = text.split("/");
-  return { region, zone, subZone: rest.join("/") };
+/** A locality and its canonical text. */
+interface ParsedLocality {
+  readonly text: string;
+  readonly locality: Locality;
 }
 
-function localityText({ region, zone, subZone }: Locality): string {
-  return [region, zone, subZone].join("/").replace(/\/+$/, "");
+/** Thousands of endpoints share a few localities. */
+const localities = new Map<string, ParsedLocality>();
+const MAX_CACHED_LOCALITIES = 1000;
+
+/** Parses `region/zone/subzone`. Trailing segments are optional. */
+function parseLocality(written: string): ParsedLocality {
+  let parsed = localities.get(written);
+  if (parsed === undefined) {
+    const text = written.replace(/\/+$/, "");
+    const [region = "", zone = "", ...rest] = text.split("/");
+    if (localities.size >= MAX_CACHED_LOCALITIES) localities.clear();
+    parsed = { text, locality: { region, zone, subZone: rest.join("/") } };
+    localities.set(written, parsed);
+  }
+  return parsed;
 }

@@ -72,6 +72,7 @@ export function unservedFindings(
   own: readonly string[] = [],
 ): ViewFinding[] {
   const { unserved, overruled = [] } = traffic;
+  if (unserved.length + own.length + overruled.length === 0) return [];
   const find = (clients: string) => (what: string) => ({
     key,
     rule: "view/unserved-traffic",

@@ -163,10 +163,11 @@ export function clusterOf(
 /** Returns findings for route destinations and mirror destinations that do not exist. */
 export function missingTargets(
   key: string,
-  missing: Iterable<string>,
-  mirrors: Iterable<string> = [],
+  missing: readonly string[],
+  mirrors: readonly string[] = [],
 ): ViewFinding[] {
   const rule = "view/missing-target";
+  if (missing.length + mirrors.length === 0) return [];
   const [targets, mirrored] = [missing, mirrors].map((texts) => [...new Set(texts)]);
   const absent = (names: readonly string[]) =>
     `${names.join(", ")}, which ${names.length === 1 ? "does" : "do"} not exist`;

@@ -26,7 +26,8 @@ const SLAB_SIZE = 2048;
 let slab = new ArrayBuffer(0);
 let used = 0;
 
-function fromSlab(length: number): Uint8Array {
+/** Allocates an array that may share its buffer with others. */
+export function fromSlab(length: number): Uint8Array {
   if (length > SLAB_SIZE / 2) return new Uint8Array(length);
   if (used + length > slab.byteLength) [slab, used] = [new ArrayBuffer(SLAB_SIZE), 0];
   return new Uint8Array(slab, (used += length) - length, length);
