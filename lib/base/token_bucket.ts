@@ -10,7 +10,7 @@ export interface Rate {
 export class TokenBucket {
   readonly #rate: Rate;
   #tokens: number;
-  #at: number | undefined;
+  #at = Infinity; // no time passes before the first use
 
   /** `tokens` is the initial number of tokens. */
   constructor(rate: Rate, tokens: number = rate.burst) {
@@ -44,7 +44,7 @@ export class TokenBucket {
   }
 
   #fill(now: number): void {
-    const elapsed = Math.max(0, now - (this.#at ?? now));
+    const elapsed = Math.max(0, now - this.#at);
     this.#at = now;
     const { burst, perSecond } = this.#rate;
     this.#tokens = Math.min(burst, this.#tokens + elapsed * perSecond / 1000);

@@ -299,7 +299,7 @@ export class Http2Filter extends Duplex {
       this.#activeAt,
       this.#mayAnswerPing,
     );
-    this.share?.chargeInput(this.#scanner.frames - frames, chunk.length);
+    this.share?.chargeInput(this.#scanner.frames - frames, chunk.length, pass);
     if (wrong !== undefined) return this.#handleViolation(wrong);
     if (before && !this.#scanner.awaitsPreface) this.#hooks.preface?.(this);
     this.charge((this.#scanner.frames - frames) * FRAME_COST);

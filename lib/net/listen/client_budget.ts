@@ -1,6 +1,6 @@
 /**
- * The processing time that one client may use. All costs are in milliseconds, and `rate` is
- * `limits.clientTime` as a fraction of a second.
+ * The processing time that one client may use. Amounts are the milliseconds in which its rate,
+ * `limits.clientTime`, restores them.
  *
  * The burst is small, because the client spends it ahead of others. The reserve is spent in spare
  * time. It grows with the number of connections, so that peers behind one address can all connect
@@ -22,46 +22,46 @@ export class ClientBudget {
   connections = 0;
   /** The most connections since the reserve was last full, so that reconnecting adds nothing. */
   #peak = 0;
-  /** What is used of each bucket, as the milliseconds that the rate needs to restore it. */
+  /** What is used of each bucket. */
   #burst = 0;
   #reserve = 0;
   #at = -Infinity;
 
   /** Whether the client's input may be processed on arrival. */
   hasBurst(now: number): boolean {
-    this.#refill(now);
+    this.refill(now);
     return this.#burst < BURST;
   }
 
   /** Whether the client may use the thread's spare time. */
   hasReserve(now: number): boolean {
-    this.#refill(now);
+    this.refill(now);
     return this.#reserve < this.#reserveSize;
   }
 
   /** Whether forgetting this budget would change nothing. */
   isFull(now: number): boolean {
-    this.#refill(now);
+    this.refill(now);
     return this.#burst === 0 && this.#reserve === 0;
   }
 
-  /** Takes a cost from both buckets. A negative cost is a refund. */
-  charge(cost: number, rate: number, now: number): void {
-    this.#refill(now);
-    this.#burst = Math.max(0, Math.min(this.#burst + cost / rate, 2 * BURST));
-    this.#reserve = Math.max(0, Math.min(this.#reserve + cost / rate, this.#reserveSize + BURST));
+  /** Takes from both buckets, as of the last refill. A negative cost is a refund. */
+  charge(cost: number): void {
+    this.#burst = Math.max(0, Math.min(this.#burst + cost, 2 * BURST));
+    this.#reserve = Math.max(0, Math.min(this.#reserve + cost, this.#reserveSize + BURST));
   }
 
-  get #reserveSize(): number {
-    return RESERVE + RESERVE_PER_CONNECTION * this.#peak;
-  }
-
-  #refill(now: number): void {
+  /** Credits the time since the last call. Every query does so. */
+  refill(now: number): void {
     const elapsed = now - this.#at;
     this.#at = now;
     const speed = 1 + this.connections / CONNECTIONS_PER_RATE;
     this.#burst = Math.max(0, this.#burst - elapsed);
     this.#reserve = Math.max(0, this.#reserve - elapsed * speed);
     this.#peak = Math.max(this.connections, this.#reserve === 0 ? 0 : this.#peak);
+  }
+
+  get #reserveSize(): number {
+    return RESERVE + RESERVE_PER_CONNECTION * this.#peak;
   }
 }

@@ -9,10 +9,10 @@ import { DEFAULT_BOUNDS } from "../../model/bounds.ts";
 import { ClientBudget } from "./client_budget.ts";
 
 /**
- * Bytes processed per turn of the event loop for a client within its burst. The runtime reads all
- * sockets before it decodes a message, so the cost of these bytes is charged only afterwards.
+ * Bytes per turn of the event loop that a client within its burst may pass to the runtime. The
+ * runtime reads all sockets before it decodes a message, so their cost is charged only afterwards.
  */
-const TURN_BYTES = 32_768;
+const TURN_BYTES = 65_536;
 
 /** The smallest part of a client beyond its burst, in bytes. */
 const MIN_PART = 256;
@@ -24,7 +24,7 @@ const SHORT_TURN = 0.5;
 const MAX_BUSY_TURNS = 8;
 
 /** The bytes of a part that starting a connection uses up. */
-const START_BYTES = 1024;
+const START_BYTES = 4096;
 
 /**
  * Input goes ahead of new connections, whose deadlines do not run yet. One connection still starts
@@ -63,9 +63,8 @@ export class Client {
   readonly name: string;
   readonly budget = new ClientBudget();
   reportedAt = -Infinity;
-  /** The bytes processed on arrival in the poll for I/O with the number `poll`. */
-  bytes = 0;
-  poll = 0;
+  /** The bytes passed to the runtime in this turn. */
+  forwarded = 0;
   /** The bytes to process per turn while the client is beyond its burst. */
   part = MIN_PART;
   inputsSinceStart = 0;
@@ -95,8 +94,6 @@ export class ClientScheduler {
   readonly #waiting = new Set<Client>();
   /** Each client's fraction of the thread, or 0 if there is no limit. */
   #rate = DEFAULT_BOUNDS.clientTime / 1000;
-  #poll = 0;
-  #isPolling = false;
   #isScheduled = false;
   #isPacing = false;
   #turnStartedAt = 0;
@@ -121,6 +118,7 @@ export class ClientScheduler {
   /** Counts a connection of the named client, until {@link leave}. */
   join(name: string): Client {
     const client = this.#connected.get(name) ?? this.#departed.get(name) ?? new Client(name);
+    client.budget.refill(this.#options.now());
     if (client.budget.connections++ === 0) {
       this.#departed.delete(name);
       this.#connected.set(name, client);
@@ -142,23 +140,20 @@ export class ClientScheduler {
 
   /** Takes milliseconds from a budget, or returns them if negative. */
   charge({ budget }: Client, cost: number): void {
-    if (this.#rate > 0) budget.charge(cost, this.#rate, this.#options.now());
+    if (this.#rate > 0) budget.charge(cost / this.#rate);
   }
 
-  /** Whether the client may have this many bytes processed now. If so, they are counted. */
+  /** Whether the client may have this many bytes processed now. */
   mayProceed(client: Client, bytes: number): boolean {
     if (this.#rate === 0) return true;
-    if (client.isWaiting || !client.budget.hasBurst(this.#options.now())) return false;
-    if (!this.#isPolling) {
-      this.#isPolling = true;
-      this.#poll++;
-      void Promise.resolve().then(this.#endPoll);
-    }
-    if (client.poll !== this.#poll) client.bytes = 0;
-    client.poll = this.#poll;
-    if (client.bytes + bytes > TURN_BYTES) return false;
-    client.bytes += bytes;
-    return true;
+    return !client.isWaiting && client.forwarded + bytes <= TURN_BYTES &&
+      client.budget.hasBurst(this.#options.now());
+  }
+
+  /** Counts bytes that the runtime decodes once it has read all sockets. */
+  countForwarded(client: Client, bytes: number): void {
+    if (client.forwarded === 0) void Promise.resolve().then(() => client.forwarded = 0);
+    client.forwarded += bytes;
   }
 
   /** Serves what was added to the client's `inputs` or `starts`, in later turns. */
@@ -173,10 +168,6 @@ export class ClientScheduler {
     this.#turnStartedAt = this.#options.now();
     this.#options.nextTurn(this.#turn);
   }
-
-  readonly #endPoll = (): void => {
-    this.#isPolling = false;
-  };
 
   /** Serves every waiting client within its burst, and one of the others if there is time. */
   readonly #turn = (): void => {

@@ -92,8 +92,9 @@ export class ConnectionShare implements WaitingInput {
     return Math.min(held.length, bytes);
   }
 
-  /** Charges for bytes that were read, and for the frames in them. */
-  chargeInput(frames: number, bytes: number): void {
+  /** Charges for bytes that were read and their frames. `forwarded` is what the runtime gets. */
+  chargeInput(frames: number, bytes: number, forwarded: readonly Uint8Array[] = []): void {
+    for (const { length } of forwarded) this.#scheduler.countForwarded(this.#client, length);
     this.#charge(frames * COST.frame + bytes * COST.byte);
   }
 

@@ -33,7 +33,7 @@ class Connection {
   /** Sends whenever the socket is read. */
   flood(): this {
     this.#floods = true;
-    this.send(FLOOD);
+    while (this.send(FLOOD));
     return this;
   }
 
@@ -62,7 +62,8 @@ Deno.test("client scheduler: paces a client with many connections, and no other"
   const turns = new Turns();
   const quiet = new Connection(turns, "quiet");
   const noisy = times(100, () => new Connection(turns, "noisy").flood());
-  assertAlmostEquals(spent(noisy, () => turns.drain()), 1000 + 100 * 10, 15, "the reserve");
+  const reserve = 1000 + 100 * 10;
+  assertAlmostEquals(spent(noisy, () => turns.drain()), reserve - 100, 15, "beyond the burst");
   assertAlmostEquals(spent(noisy, () => turns.advance(5000)), 5 * (100 + 100 * 0.1), 15);
   assert(noisy.every(({ requests }) => requests > 0), "its connections take turns");
   assert(quiet.send(bytes(REQUEST_BYTES)));
@@ -124,14 +125,14 @@ Deno.test("client scheduler: parts shrink and are skipped while the thread is bu
   turns.exhaust("a");
   const connection = new Connection(turns, "a");
   connection.send(new Uint8Array(1_000_000));
-  times(25, () => turns.run());
-  assertEquals([0, 24].map((at) => connection.parts[at]!.length), [256, 32_768]);
+  times(26, () => turns.run());
+  assertEquals([0, 25].map((at) => connection.parts[at]!.length), [256, 65_536]);
   times(80, () => {
     turns.now += 0.6;
     turns.run();
   });
-  const lengths = connection.parts.slice(25).map(({ length }) => length);
-  assertEquals([lengths.length, lengths[0], lengths.at(-1)], [10, 16_384, 256]);
+  const lengths = connection.parts.slice(26).map(({ length }) => length);
+  assertEquals([lengths.length, lengths[0], lengths.at(-1)], [10, 32_768, 256]);
 });
 
 Deno.test("client scheduler: a backlog of input does not keep new connections out", () => {
@@ -144,6 +145,18 @@ Deno.test("client scheduler: a backlog of input does not keep new connections ou
   shares[1]!.close();
   times(40, () => turns.run());
   assertEquals(started, [0, 2]);
+});
+
+Deno.test("client scheduler: limits the bytes per turn whose cost is not yet known", async () => {
+  const turns = new Turns();
+  const shares = times(3, () => new Connection(turns, "a").share);
+  const chunk = new Uint8Array(30_000);
+  const forward = (share: ConnectionShare) =>
+    share.hold(chunk) || share.chargeInput(2, chunk.length, [chunk]);
+  assertEquals(shares.map(forward), [undefined, undefined, true]);
+  await Promise.resolve();
+  turns.drain();
+  assertEquals(shares.map(forward), [undefined, undefined, true]);
 });
 
 Deno.test("client scheduler: with `clientTime: 0s`, nothing waits", () => {
