@@ -1,8 +1,10 @@
 /** Finds the resources that a change removes from a mesh. */
-import type { Resource } from "../model/resource.ts";
+import { LabelledItems } from "../base/indexes/label_indexes.ts";
+import { namespaceOf } from "../model/resource.ts";
 import { type Labels, readEndpointSource, readWorkloadLabels } from "../wire/entry_head.ts";
 import type { Collection } from "./collection.ts";
 import { isOutOfService } from "./instances.ts";
+import { selectorIndexes, workloadIndexes } from "./selection_indexes.ts";
 
 /** Removals within this many milliseconds count as one loss. */
 export const LOSS_WINDOW = 60_000;
@@ -19,10 +21,13 @@ export function listLosses(
   after: Collections,
 ): ReadonlyMap<string, readonly string[]> {
   const losses = new Map<string, readonly string[]>();
+  const workloads = new WorkloadChange(before, after);
   for (const [kind, old] of before) {
     if (old.size === 0) continue;
     const removed = after.get(kind)?.diff(old).removed ?? Array.from(old, ({ name }) => name);
-    const lost = kind === "ServiceEntry" ? removed.concat(listEmptied(before, after)) : removed;
+    const lost = kind === "ServiceEntry"
+      ? removed.concat(listEmptied(old, after.get(kind), workloads))
+      : removed;
     if (lost.length > 0) losses.set(kind, lost);
   }
   return losses;
@@ -33,72 +38,63 @@ export function countLosses(before: Collections, after: Collections): ReadonlyMa
   return new Map(listLosses(before, after).entries().map(([kind, { length }]) => [kind, length]));
 }
 
-function listEmptied(before: Collections, after: Collections): string[] {
-  const [old, entries] = [before.get("ServiceEntry")!, after.get("ServiceEntry")];
+function listEmptied(
+  old: Collection,
+  entries: Collection | undefined,
+  workloads: WorkloadChange,
+): string[] {
   if (entries === undefined) return [];
-  const [had, has] = [new Workloads(before), new Workloads(after)];
-  const emptied: string[] = [];
-  for (const entry of has.dropsLabelsOf(had) ? entries : entries.diff(old).changed) {
-    const previous = old.get(entry.name);
-    if (previous === undefined) continue;
+  const changed = entries.diff(old).changed.map(({ name }) => name);
+  return [...new Set([...changed, ...workloads.services])].sort().filter((name) => {
+    const [previous, entry, namespace] = [old.get(name), entries.get(name)!, namespaceOf(name)];
+    if (previous === undefined) return false;
     const { inline, selector } = readEndpointSource(entry.bytes);
-    if (inline || has.includes(entry, selector) || isOutOfService(entry)) continue;
+    if (inline || workloads.has(namespace, selector) || isOutOfService(entry)) return false;
     const was = readEndpointSource(previous.bytes);
     // A selector without WorkloadEntries may select pods, so removing it is a loss too.
-    const hadEndpoints = was.selector && (!selector || had.includes(previous, was.selector));
-    if (was.inline || hadEndpoints) emptied.push(entry.name);
-  }
-  return emptied;
+    return was.inline || (was.selector && (!selector || workloads.had(namespace, was.selector)));
+  });
 }
 
-/** The WorkloadEntries of a set of collections. Indexed on first use, which most changes avoid. */
-class Workloads {
-  readonly #entries: Collection | undefined;
-  /** The labels of the entries, indexed by namespace and label. */
-  #index: Map<string, Labels[]> | undefined;
+/** Tells what selectors match before and after a change. Valid until the next one is created. */
+class WorkloadChange {
+  /** The ServiceEntries that select the old state of a changed or removed WorkloadEntry. */
+  readonly services = new Set<string>();
+  readonly #after: LabelledItems | undefined;
+  /** The names of the WorkloadEntries that were added, changed or removed. */
+  readonly #touched: ReadonlySet<string> = new Set();
+  /** The old state of those entries. */
+  readonly #replaced = new LabelledItems();
 
-  constructor(collections: Collections) {
-    this.#entries = collections.get("WorkloadEntry");
-  }
-
-  /** Whether an entry of `before` was removed or lost one of its labels. */
-  dropsLabelsOf(before: Workloads): boolean {
-    const old = before.#entries;
-    if (old === undefined || old.size === 0) return false;
-    const diff = this.#entries?.diff(old);
-    return diff === undefined || diff.removed.length > 0 || diff.changed.some(({ name, bytes }) => {
-      const previous = old.get(name);
-      return previous && !matches(readWorkloadLabels(previous.bytes), readWorkloadLabels(bytes));
-    });
-  }
-
-  /** Whether `selector` matches an entry in the service's namespace. Empty matches none. */
-  includes(service: Resource, selector: Labels | undefined): boolean {
-    if (!selector?.size) return false;
-    const index = this.#index ??= this.#buildIndex();
-    const fewest = keysOf(service, selector).map((key) => index.get(key) ?? [])
-      .reduce((a, b) => (b.length < a.length ? b : a));
-    return fewest.some((labels) => matches(selector, labels));
-  }
-
-  #buildIndex(): Map<string, Labels[]> {
-    const index = new Map<string, Labels[]>();
-    for (const entry of this.#entries ?? []) {
-      const labels = readWorkloadLabels(entry.bytes);
-      for (const key of keysOf(entry, labels)) {
-        if (!index.has(key)) index.set(key, []);
-        index.get(key)!.push(labels);
-      }
+  constructor(before: Collections, after: Collections) {
+    const [old, now] = [before.get("WorkloadEntry"), after.get("WorkloadEntry")];
+    const entries = after.get("ServiceEntry");
+    if (entries === undefined || !(old?.size || now?.size)) return;
+    // The indexes follow every change, so that the first loss does not have to build them.
+    this.#after = now && workloadIndexes.of(now, old);
+    const selectors = selectorIndexes.of(entries, before.get("ServiceEntry"));
+    const { changed, removed } = old && now ? now.diff(old) : { changed: old ?? now!, removed: [] };
+    this.#touched = new Set([...removed, ...Array.from(changed, ({ name }) => name)]);
+    for (const name of this.#touched) {
+      const entry = old?.get(name);
+      if (entry === undefined) continue;
+      const [namespace, labels] = [namespaceOf(name), recordOf(readWorkloadLabels(entry.bytes))];
+      this.#replaced.add(name, namespace, labels);
+      for (const service of selectors.selecting(namespace, labels)) this.services.add(service);
     }
-    return index;
+  }
+
+  has(namespace: string, selector: Labels | undefined): boolean {
+    return this.#after?.hasAny(namespace, recordOf(selector)) ?? false;
+  }
+
+  had(namespace: string, selector: Labels): boolean {
+    const kept = this.#after?.selectedBy(namespace, recordOf(selector));
+    return this.#replaced.hasAny(namespace, recordOf(selector)) ||
+      (kept?.some((name) => !this.#touched.has(name)) ?? false);
   }
 }
 
-function keysOf({ name }: Resource, labels: Labels): string[] {
-  const namespace = name.slice(0, name.indexOf("/") + 1);
-  return Array.from(labels, ([key, value]) => `${namespace}${key}=${value}`);
-}
-
-function matches(selector: Labels, labels: Labels): boolean {
-  return selector.entries().every(([key, value]) => labels.get(key) === value);
+function recordOf(labels: Labels | undefined): Record<string, string> {
+  return Object.fromEntries(labels ?? []);
 }

@@ -11,7 +11,7 @@ import { isVisibleTo } from "../model/audience.ts";
 import { canonicalJson } from "../base/canonical_json.ts";
 import type { Resource } from "../model/resource.ts";
 import { runToCompletion } from "../base/run_to_completion.ts";
-import { Relation } from "../base/relation.ts";
+import { Relation } from "../base/indexes/relation.ts";
 import { SortedMap } from "../base/sorted_map.ts";
 import type { Service } from "../model/service.ts";
 import type { Settings } from "../model/settings.ts";

@@ -3,7 +3,7 @@
  * configuration map to the same identity, so that they share a view.
  */
 import { isDeepStrictEqual } from "node:util";
-import { Relation } from "../base/relation.ts";
+import { Relation } from "../base/indexes/relation.ts";
 import { audienceOf } from "../model/audience.ts";
 import { fullHost } from "../model/full_host.ts";
 import { namespaceOf, type Resource } from "../model/resource.ts";
@@ -19,7 +19,7 @@ import { WireError } from "../wire/wire_error.ts";
 import { changedNames } from "./changed_names.ts";
 import type { ClientWorkload } from "./client_workload.ts";
 import { NamespaceClasses, type NamespaceRestriction } from "./namespace_classes.ts";
-import { type Labels, SelectorIndex } from "./selector_index.ts";
+import { type Labels, SelectorIndex } from "../base/indexes/selector_index.ts";
 
 /** The clients that an object applies to. */
 interface ClientRestriction extends NamespaceRestriction {

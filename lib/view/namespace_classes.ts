@@ -1,6 +1,6 @@
 /** Groups the namespaces whose clients see the same objects. An update takes time for its change. */
-import { Multimap } from "../base/multimap.ts";
-import { Relation } from "../base/relation.ts";
+import { Multimap } from "../base/indexes/multimap.ts";
+import { Relation } from "../base/indexes/relation.ts";
 import { namespaceOf } from "../model/resource.ts";
 import { wildcardsOf } from "./rules/host_rule_index.ts";
 import { namespacesWithOwnNames } from "./shared/domains.ts";

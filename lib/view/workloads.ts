@@ -1,5 +1,6 @@
 /** Matches WorkloadEntries with the services that select them, in time for what changed. */
-import { Multimap } from "../base/multimap.ts";
+import { LabelledItems } from "../base/indexes/label_indexes.ts";
+import { SelectorIndex } from "../base/indexes/selector_index.ts";
 import { namespaceOf, type Resource } from "../model/resource.ts";
 import type { Endpoint, Service } from "../model/service.ts";
 import { isMarkedUnhealthy } from "../model/workload_health.ts";
@@ -8,8 +9,6 @@ import { mcpResourceCodec, workloadEntryCodec } from "../wire/messages.ts";
 import { WireError } from "../wire/wire_error.ts";
 import { toEndpoint } from "./service_of_entry.ts";
 import { changedManifests, changedNames } from "./changed_names.ts";
-import { hasLabels } from "./client_workload.ts";
-import { type Labels, labelTexts, SelectorIndex } from "./selector_index.ts";
 import { isZeroWeighted, localManifest } from "./zero_weighted.ts";
 
 const KIND = "WorkloadEntry";
@@ -29,8 +28,7 @@ interface Selection {
 export class Workloads {
   /** By `namespace/name`. */
   readonly #endpoints = new Map<string, Endpoint>();
-  /** The names of the entries, by each of their {@link labelKeys}. */
-  readonly #byLabel = new Multimap();
+  readonly #labelled = new LabelledItems();
   /** By namespace. */
   readonly #selectors = new Map<string, SelectorIndex<Selection>>();
   /** By service key. */
@@ -62,7 +60,7 @@ export class Workloads {
     const selectors = this.#selectors.get(namespace) ?? new SelectorIndex<Selection>();
     this.#selectors.set(namespace, selectors);
     const selection = selectors.get(selector) ??
-      { services: new Set(), entries: this.#find(namespace, selector) };
+      { services: new Set(), entries: new Set(this.#labelled.selectedBy(namespace, selector)) };
     selectors.set(selector, selection);
     selection.services.add(key);
     this.#selections.set(key, selection);
@@ -85,19 +83,10 @@ export class Workloads {
     return [...names].sort().map((name) => this.#endpoints.get(name)!);
   }
 
-  /** Checks only the entries that have the selector's rarest label. */
-  #find(namespace: string, selector: Labels): Set<string> {
-    const candidates = labelKeys(namespace, selector).map((label) => this.#byLabel.get(label))
-      .reduce((fewest, names) => names.size < fewest.size ? names : fewest);
-    return new Set(
-      candidates.values().filter((name) => hasLabels(this.#endpoints.get(name)!, selector)),
-    );
-  }
-
   #set(name: string, endpoint: Endpoint | undefined, touched: Set<string>): void {
     const namespace = namespaceOf(name);
     const index = ({ labels }: Endpoint, change: "add" | "delete") => {
-      for (const label of labelKeys(namespace, labels)) this.#byLabel[change](label, name);
+      this.#labelled[change](name, namespace, labels);
       for (const { services, entries } of this.#selectors.get(namespace)?.matching(labels) ?? []) {
         entries[change](name);
         for (const key of services) touched.add(key);
@@ -109,10 +98,6 @@ export class Workloads {
     this.#endpoints.set(name, endpoint);
     index(endpoint, "add");
   }
-}
-
-function labelKeys(namespace: string, labels: Labels): string[] {
-  return labelTexts(labels).map((label) => `${namespace}/${label}`);
 }
 
 /** Returns the names of entries whose resource or manifest changed. */

@@ -10,7 +10,7 @@ import { specCodec } from "../../wire/istio.ts";
 import { WireError } from "../../wire/wire_error.ts";
 import { changedNames } from "../changed_names.ts";
 import type { ClientWorkload } from "../client_workload.ts";
-import { type Labels, SelectorIndex } from "../selector_index.ts";
+import { type Labels, SelectorIndex } from "../../base/indexes/selector_index.ts";
 import { covers } from "./virtual_routes.ts";
 
 /** The services and rules visible to a client. */

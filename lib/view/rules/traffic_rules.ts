@@ -16,7 +16,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { canonicalJson } from "../../base/canonical_json.ts";
-import { Relation } from "../../base/relation.ts";
+import { Relation } from "../../base/indexes/relation.ts";
 import { namespaceOf } from "../../model/resource.ts";
 import { isVisibleTo } from "../../model/audience.ts";
 import type { Service } from "../../model/service.ts";

@@ -4,7 +4,7 @@
  * hosts. A host that matches a wildcard service is also served on that service's HTTP ports, where
  * it takes precedence over the wildcard.
  */
-import { Relation } from "../../base/relation.ts";
+import { Relation } from "../../base/indexes/relation.ts";
 import { namespaceOf } from "../../model/resource.ts";
 import type { Service, ServicePort } from "../../model/service.ts";
 import type { HostOwners } from "../host_owners.ts";

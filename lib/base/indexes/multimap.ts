@@ -6,17 +6,17 @@ const NONE: ReadonlySet<never> = new Set();
 export class Multimap<Value extends string | object = string> {
   readonly #values = new Map<string, Value | Set<Value>>();
 
-  /** The number of keys. */
-  get size(): number {
-    return this.#values.size;
-  }
-
   keys(): MapIterator<string> {
     return this.#values.keys();
   }
 
   has(key: string): boolean {
     return this.#values.has(key);
+  }
+
+  count(key: string): number {
+    const values = this.#values.get(key);
+    return values instanceof Set ? values.size : values === undefined ? 0 : 1;
   }
 
   /** The result is valid until the next change. */
