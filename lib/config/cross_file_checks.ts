@@ -22,26 +22,24 @@ const servicesOf = cachedConcat<EntryOutline>(({ services }) =>
   services.map(({ service }) => service)
 );
 
+const entriesOf = cachedConcat<EntryOutline>(({ manifests }) =>
+  manifests.flatMap(({ value }) => value.outline ?? [])
+);
+
 function checkServices({ choices, settings }: Decision, converter: Converter): Finding[] {
-  const entries = choices.flatMap(({ file, content, current }) =>
-    content.manifests.flatMap(({ path, value: { name, outline } }) =>
-      outline === undefined
-        ? []
-        : [{ file, current, name, service: outline, path: [...path, "spec"] }]
-    )
-  );
   const services = servicesOf(choices);
-  const found = converter.checkAcrossServices(
-    services.concat(entries.map(({ service }) => service)),
-  );
+  const found = converter.checkAcrossServices(services.concat(entriesOf(choices)));
   const ports = settings === undefined ? [] : checkListenerPorts(settings.envoy, services);
   const all = [...found, ...ports.map(({ service, problem }) => ({ service, finding: problem }))];
   if (all.length === 0) return [];
   const nativeServices = choices.flatMap(({ file, content, current }) =>
-    content.services.map(({ name, service }, index) => {
-      const path = [...content.servicesPath, index];
-      return { file, current, name, service, path };
-    })
+    content.services.map(({ name }, index) => (
+      { file, current, name, path: [...content.servicesPath, index] }
+    ))
+  );
+  const entries = choices.flatMap(({ file, content, current }) =>
+    content.manifests.filter(({ value }) => value.outline !== undefined)
+      .map(({ path, value: { name } }) => ({ file, current, name, path: [...path, "spec"] }))
   );
   const located = [...nativeServices, ...entries];
   return all.map(({ service, finding: { path, ...finding } }) => {
@@ -55,9 +53,13 @@ function checkServices({ choices, settings }: Decision, converter: Converter): F
   });
 }
 
-/** An object and its origin. */
-interface LocatedObject {
-  readonly object: AnyObject;
+const objectsOf = cachedConcat<AnyObject>(({ services, manifests }) => [
+  ...services.flatMap(({ resources }) => resources),
+  ...manifests.map(({ value }) => value),
+]);
+
+/** The origin of an object. */
+interface ObjectOrigin {
   /** The `namespace/name` of the service that generated the object, or of the object itself. */
   readonly name: string;
   readonly file: SourceFile;
@@ -71,10 +73,10 @@ interface LocatedObject {
 function analyseObjects({ choices, settings }: Decision, converter: Converter): Finding[] {
   if (settings === undefined) return [];
   if (choices.every(({ content }) => content.manifests.length === 0)) return [];
-  const located = choices.flatMap(objectsOf);
   const domain = shortHostDomain(settings.defaults);
   const context = { domain, supplied: suppliedHosts(settings) };
-  const found = converter.analyse(located.map(({ object }) => object), context);
+  const found = converter.analyse(objectsOf(choices), context);
+  const located = found.length === 0 ? [] : choices.flatMap(originsOf);
   return found.map(({ object, finding: { path: within, ...finding } }) => {
     const { file, name, path, spec } = located[object]!;
     const at = spec === undefined ? path : [...spec, ...(within ?? [])];
@@ -87,15 +89,16 @@ function analyseObjects({ choices, settings }: Decision, converter: Converter): 
   });
 }
 
-function objectsOf({ file, content, current }: FileChoice): LocatedObject[] {
+/** Has the order of {@link objectsOf}. */
+function originsOf({ file, content, current }: FileChoice): ObjectOrigin[] {
   return [
     ...content.services.flatMap(({ name, resources }, index) => {
       const path = [...content.servicesPath, index];
-      return resources.map((object) => ({ object, name, file, ...(current && { path }) }));
+      return resources.map(() => ({ name, file, ...(current && { path }) }));
     }),
     ...content.manifests.map(({ path, value }) => {
       const spec = [...path, "spec"];
-      return { object: value, name: value.name, file, ...(current && { path, spec }) };
+      return { name: value.name, file, ...(current && { path, spec }) };
     }),
   ];
 }

@@ -30,8 +30,10 @@ export function conflicts(claimants: readonly Claims[]): Conflict[] {
   const hosts = new ClaimMap();
   const aliases = new ClaimMap();
   claimants.forEach((claims, index) => {
-    if ("kind" in claims) objects.claim(`${claims.kind} ${claims.name}`, index);
-    else addServiceClaims(claims, index, objects, aliases);
+    for (const name of claimedObjects(claims)) objects.claim(name, index);
+    for (const alias of "kind" in claims ? [] : claims.aliases) {
+      aliases.claim(alias.toLowerCase(), index);
+    }
     const namespace = namespaceOf(claims);
     for (const host of claims.hosts) hosts.claim(`${namespace} ${host.toLowerCase()}`, index);
   });
@@ -111,17 +113,13 @@ function hasTrafficRules(claims: Claims): boolean {
   return !("kind" in claims) && (claims.subsets ?? claims.split ?? claims.failover) !== undefined;
 }
 
-function addServiceClaims(
-  service: ServiceClaims,
-  index: number,
-  objects: ClaimMap,
-  aliases: ClaimMap,
-): void {
-  const names = generatedNames(service);
-  for (const kind of GENERATED_KINDS) {
-    for (const name of names[kind]) objects.claim(`${kind} ${service.namespace}/${name}`, index);
-  }
-  for (const alias of service.aliases) aliases.claim(alias.toLowerCase(), index);
+/** Returns `Kind namespace/name` of each object that a claimant is or generates; at least one. */
+export function claimedObjects(claims: Claims): string[] {
+  if ("kind" in claims) return [`${claims.kind} ${claims.name}`];
+  const names = generatedNames(claims);
+  return GENERATED_KINDS.flatMap((kind) =>
+    names[kind].map((name) => `${kind} ${claims.namespace}/${name}`)
+  );
 }
 
 function namespaceOf(claims: Claims): string {

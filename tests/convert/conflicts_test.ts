@@ -1,7 +1,9 @@
 import { assert, assertEquals } from "@std/assert";
-import { conflicts } from "../../lib/convert/conflicts.ts";
+import { ConflictFinder } from "../../lib/convert/conflict_finder.ts";
+import { type Claims, conflicts } from "../../lib/convert/conflicts.ts";
 import { service } from "./service.ts";
-import { fullTest } from "../scale.ts";
+import fc from "../fast_check.ts";
+import { fullTest, runs } from "../scale.ts";
 import { cpuTime } from "../cpu_time.ts";
 
 function rulesAndServices(...services: Parameters<typeof conflicts>[0]) {
@@ -52,7 +54,7 @@ fullTest("conflicts: checks 100,000 distinct or identical services quickly", () 
     name: `s${i}`,
     namespace: "default",
     hosts: [`s${i}.example.com`],
-    ports: [{ number: 80 }],
+    ports: [{ name: "http", number: 80, protocol: "HTTP" }],
     aliases: [alias],
   });
   const unlike = Array.from({ length: 100_000 }, (_, i) => claims(i, `a${i}`));
@@ -62,4 +64,24 @@ fullTest("conflicts: checks 100,000 distinct or identical services quickly", () 
   assertEquals(conflicts(alike).length, 3);
   const took = cpuTime() - start;
   assert(took < 5_000, `${took} ms`);
+});
+
+Deno.test("conflicts: a finder that has seen other lists gives the same result", () => {
+  const names = fc.constantFrom("a", "b", "c", "d", "e");
+  const hosts = fc.subarray(["x", "X", "y", "z", "v", "w"], { maxLength: 1 });
+  const claims = fc.tuple(names, fc.constantFrom("m", "n"), hosts, hosts, fc.nat(3)).map(
+    ([name, namespace, hosts, aliases, form]): Claims =>
+      form === 0
+        ? { kind: "ServiceEntry", name: `${namespace}/${name}`, hosts }
+        : service({ name, namespace, hosts, aliases: form === 1 ? aliases : [] }),
+  );
+  const lists = fc.array(fc.array(fc.nat(7), { maxLength: 5 }), { minLength: 5 });
+  const pools = fc.array(claims, { minLength: 8, maxLength: 8 });
+  const property = fc.property(pools, lists, (pool, lists) => {
+    const finder = new ConflictFinder();
+    for (const list of lists.map((picks) => picks.map((pick) => pool[pick]!))) {
+      assertEquals(finder.find(list), conflicts(list));
+    }
+  });
+  fc.assert(property, runs(1000));
 });

@@ -1,21 +1,20 @@
 /** Runs checks across all objects, like those of `istioctl analyze` that need no cluster. */
+import { isDeepStrictEqual } from "node:util";
 import type { AnalysisFinding } from "../../model/conversion.ts";
+import type { Finding } from "../../model/finding.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { KindName } from "../../wire/istio.ts";
+import { countChanges, listEdit } from "../list_edit.ts";
 import { MAX_FINDINGS_PER_RULE, overflowFinding, type RuleInfo, toFinding } from "../rules/rule.ts";
 import type { AnalysisRule } from "./analysis_rule.ts";
 import { DESTINATION_RULES } from "./destinations.ts";
-import { type FactContext, type Facts, fullName } from "./facts.ts";
+import { type Facts, fullName } from "./facts.ts";
 import { factsOf } from "./read_facts.ts";
 import { REFERENCE_RULES } from "./references.ts";
 import { UNUSED_RULES } from "./unused_rules.ts";
 import { OBJECT_CONFLICT_RULES } from "./object_conflicts.ts";
-import {
-  type AnalysedObject,
-  type AnalysisContext,
-  type AnalysisIndex,
-  buildAnalysisIndex,
-} from "./analysis_index.ts";
+import { type AnalysisContext, AnalysisIndex } from "./analysis_index.ts";
+import { UnmatchedSelectors } from "./unmatched_selectors.ts";
 
 export interface AnalysisInput {
   readonly kind: KindName;
@@ -37,62 +36,126 @@ const MAX_FINDINGS = 5 * MAX_FINDINGS_PER_RULE;
 /** Maximum revisions analysed separately, at a full run each. With more, one run covers all. */
 const MAX_REVISIONS = 8;
 
-/** Analyses a set of objects repeatedly, caching the facts of each resource for its lifetime. */
+/** A finding, and the object that it is about. */
+interface Found {
+  readonly facts: Facts;
+  readonly finding: Finding;
+}
+
+/** Analyses a list of objects repeatedly. A rule runs again only if facts that it reads changed. */
 export class Analysis {
-  #facts = new WeakMap<Resource, Facts>();
-  #domain = "";
+  #context: AnalysisContext | undefined;
+  #objects: readonly AnalysisInput[] = [];
+  /** The facts of each object. They keep their identity until they differ. */
+  #facts: readonly Facts[] = [];
+  /** The key `undefined` stands for one run that covers all objects. */
+  #byRevision = new Map<string | undefined, RuleResults>();
 
   /**
-   * Returns warnings about the objects. Time is proportional to the number of hosts, ports,
-   * namespaces, labels and destinations, regardless of how many objects share a host. The exception
-   * is selectors: each distinct one is compared with the distinct label sets in its namespace.
+   * Returns warnings about the objects, none of which may be listed twice. A rule takes time
+   * proportional to the number of hosts, ports, namespaces, labels and destinations, regardless of
+   * how many objects share a host.
    */
   run(objects: readonly AnalysisInput[], context: AnalysisContext): AnalysisFinding[] {
-    // Cached facts contain fully qualified hosts, so a new domain invalidates them.
-    if (context.domain !== this.#domain) this.#facts = new WeakMap();
-    this.#domain = context.domain;
-    const facts = objects.map(({ kind, resource }) => this.#factsOf(kind, resource, context));
-    const reported = new Set<string>();
-    return byRevision(facts).flatMap((indexes) => {
-      const analysisIndex = buildAnalysisIndex(indexes.map((index) => facts[index]!), context);
-      const fresh = RULES.flatMap((rule) => findingsOf(rule, analysisIndex))
-        .map(({ object, finding }) => ({ object: indexes[object]!, finding }))
-        .filter((one) => !reported.has(JSON.stringify(one)));
-      for (const one of fresh) reported.add(JSON.stringify(one));
-      return fresh;
+    // Facts contain fully qualified hosts, so a new domain invalidates them.
+    if (context.domain !== this.#context?.domain) [this.#objects, this.#facts] = [[], []];
+    if (!isDeepStrictEqual(context, this.#context)) this.#byRevision.clear();
+    this.#context = context;
+    const all = this.#updateFacts(objects, context);
+    this.#byRevision = new Map(
+      revisionsOf(all).map((one) => [one, this.#byRevision.get(one) ?? new RuleResults()]),
+    );
+    const byRevision = Array.from(this.#byRevision, ([revision, results]) => {
+      const isReceived = (facts: Facts) => (facts.revision ?? revision) === revision;
+      return results.of(revision === undefined ? all : all.filter(isReceived), context);
+    });
+    return distinctFindings(byRevision, all);
+  }
+
+  #updateFacts(objects: readonly AnalysisInput[], context: AnalysisContext): readonly Facts[] {
+    const { start, removed, added } = listEdit(this.#objects, objects);
+    const nameOf = ({ kind, resource }: AnalysisInput) => `${kind} ${resource.name}`;
+    const replaced = new Map(
+      this.#objects.slice(start, start + removed).map((one, at) => [nameOf(one), start + at]),
+    );
+    const edited = added.map((one) => {
+      const at = replaced.get(nameOf(one)) ?? -1;
+      replaced.delete(nameOf(one));
+      const before = this.#facts[at];
+      if (before !== undefined && this.#objects[at]!.resource === one.resource) return before;
+      const facts = factsOf(one.kind, one.resource, context);
+      return isDeepStrictEqual(before, facts) ? before! : facts;
+    });
+    this.#objects = objects;
+    const [head, tail] = [this.#facts.slice(0, start), this.#facts.slice(start + removed)];
+    return this.#facts = head.concat(edited, tail);
+  }
+}
+
+/** The findings of each rule about the objects that one revision receives. */
+class RuleResults {
+  #facts: readonly Facts[] = [];
+  readonly #unmatched = new UnmatchedSelectors();
+  readonly #found = new Map<AnalysisRule, readonly Found[]>();
+
+  of(all: readonly Facts[], context: AnalysisContext): Found[] {
+    const { start, removed, added } = listEdit(this.#facts, all);
+    const replaced = this.#facts.slice(start, start + removed);
+    this.#unmatched.update(countChanges(this.#facts, all));
+    this.#facts = all;
+    const index = new AnalysisIndex(all, context, this.#unmatched);
+    return RULES.flatMap((rule) => {
+      if (differsFor(rule, replaced, added)) this.#found.set(rule, findingsOf(rule, index));
+      return this.#found.get(rule) ?? [];
     });
   }
-
-  #factsOf(kind: KindName, resource: Resource, context: FactContext): Facts {
-    const facts = this.#facts.get(resource) ?? factsOf(kind, resource, context);
-    this.#facts.set(resource, facts);
-    return facts;
-  }
 }
 
-/** Returns, for each revision in use, the indexes of objects that its control planes receive. */
-function byRevision(facts: readonly Facts[]): number[][] {
-  const all = [...facts.keys()];
-  const named = new Set(facts.flatMap(({ revision }) => revision ?? []));
-  if (named.size === 0 || named.size > MAX_REVISIONS) return [all];
-  return [...named].map((one) => all.filter((index) => (facts[index]!.revision ?? one) === one));
+/** Whether the lists differ in the objects that a rule reads, if only in their order. */
+function differsFor(
+  rule: AnalysisRule,
+  before: readonly Facts[],
+  after: readonly Facts[],
+): boolean {
+  const isRead = (facts: Facts) => rule.reads.some((field) => facts[field] !== undefined);
+  const [had, has] = [before.filter(isRead), after.filter(isRead)];
+  return had.length !== has.length || had.some((facts, at) => facts !== has[at]);
 }
 
-function findingsOf(rule: AnalysisRule, analysisIndex: AnalysisIndex): AnalysisFinding[] {
-  const findings: AnalysisFinding[] = [];
+function revisionsOf(all: readonly Facts[]): (string | undefined)[] {
+  const named = new Set<string>();
+  for (const { revision } of all) if (revision !== undefined) named.add(revision);
+  return named.size === 0 || named.size > MAX_REVISIONS ? [undefined] : [...named];
+}
+
+/** Refers to the objects by index, and drops what an earlier revision has reported. */
+function distinctFindings(
+  byRevision: readonly (readonly Found[])[],
+  all: readonly Facts[],
+): AnalysisFinding[] {
+  const indexes = new Map(byRevision.flat().map(({ facts }) => [facts, 0]));
+  if (indexes.size === 0) return [];
+  all.forEach((facts, index) => indexes.has(facts) && indexes.set(facts, index));
+  const reported = new Set<string>();
+  return byRevision.flatMap((found) => {
+    const fresh = found.map(({ facts, finding }) => ({ object: indexes.get(facts)!, finding }))
+      .filter((one) => !reported.has(JSON.stringify(one)));
+    for (const one of fresh) reported.add(JSON.stringify(one));
+    return fresh;
+  });
+}
+
+function findingsOf(rule: AnalysisRule, index: AnalysisIndex): Found[] {
+  const found: Found[] = [];
   let omitted = 0;
-  let last: AnalysedObject | undefined;
-  rule.check(analysisIndex, (member, problem) => {
-    last = member;
-    if (findings.length >= MAX_FINDINGS) omitted++;
-    else {
-      const finding = toFinding(rule, fullName(member.facts), [], problem());
-      findings.push({ object: member.index, finding });
-    }
+  let last: Facts | undefined;
+  rule.check(index, ({ facts }, problem) => {
+    last = facts;
+    if (found.length >= MAX_FINDINGS) omitted++;
+    else found.push({ facts, finding: toFinding(rule, fullName(facts), [], problem()) });
   });
   if (last !== undefined && omitted > 0) {
-    const finding = overflowFinding(rule, fullName(last.facts), omitted);
-    findings.push({ object: last.index, finding });
+    found.push({ facts: last, finding: overflowFinding(rule, fullName(last), omitted) });
   }
-  return findings;
+  return found;
 }

@@ -2,6 +2,7 @@
 import type { SuppliedHosts } from "../../model/supplied_hosts.ts";
 import { type FactContext, type Facts, fullName } from "./facts.ts";
 import { LabelIndex } from "./label_index.ts";
+import type { UnmatchedSelectors } from "./unmatched_selectors.ts";
 import { type Group, VisibilityIndex } from "./visibility_index.ts";
 
 export interface AnalysedObject {
@@ -15,15 +16,57 @@ export interface AnalysisContext extends FactContext {
   readonly supplied?: readonly SuppliedHosts[];
 }
 
-/** The objects under analysis, with the indexes that all rules share. */
-export interface AnalysisIndex extends Required<AnalysisContext> {
-  readonly members: readonly AnalysedObject[];
+/** The objects under analysis, with the indexes that all rules share. Each is built on first use. */
+export class AnalysisIndex implements Required<AnalysisContext> {
+  readonly domain: string;
+  readonly supplied: readonly SuppliedHosts[];
+  readonly unmatched: UnmatchedSelectors;
+  readonly #all: readonly Facts[];
+  #members: readonly AnalysedObject[] | undefined;
+  #entries: VisibilityIndex<Facts, EntryGroup> | undefined;
+  #policies: VisibilityIndex<Facts, PolicyGroup> | undefined;
+  #byName: ReadonlyMap<string, Facts> | undefined;
+
+  constructor(all: readonly Facts[], context: AnalysisContext, unmatched: UnmatchedSelectors) {
+    this.#all = all;
+    this.domain = context.domain;
+    this.supplied = context.supplied ?? [];
+    this.unmatched = unmatched;
+  }
+
+  get members(): readonly AnalysedObject[] {
+    return this.#members ??= this.#all.map((facts, index) => ({ index, facts }));
+  }
+
   /** ServiceEntries by host. */
-  readonly entries: VisibilityIndex<Facts, EntryGroup>;
+  get entries(): VisibilityIndex<Facts, EntryGroup> {
+    return this.#entries ??= this.#byHost(() => new EntryGroup(), ({ entry }) => entry?.hosts);
+  }
+
   /** DestinationRules by host. */
-  readonly policies: VisibilityIndex<Facts, PolicyGroup>;
-  /** Keyed by kind and `namespace/name`, separated by a space. */
-  readonly byName: ReadonlyMap<string, Facts>;
+  get policies(): VisibilityIndex<Facts, PolicyGroup> {
+    return this.#policies ??= this.#byHost(
+      () => new PolicyGroup(),
+      ({ policy }) => policy && [policy.host.text],
+    );
+  }
+
+  /** VirtualServices and Gateways, by kind and `namespace/name`, separated by a space. */
+  get byName(): ReadonlyMap<string, Facts> {
+    return this.#byName ??= new Map(
+      this.#all.filter(({ route, gateway }) => route ?? gateway)
+        .map((facts) => [`${facts.kind} ${fullName(facts)}`, facts]),
+    );
+  }
+
+  #byHost<G extends Group<Facts>>(
+    createGroup: () => G,
+    hostsOf: (facts: Facts) => readonly string[] | undefined,
+  ): VisibilityIndex<Facts, G> {
+    const index = new VisibilityIndex<Facts, G>(createGroup);
+    for (const facts of this.#all) for (const host of hostsOf(facts) ?? []) index.add(host, facts);
+    return index;
+  }
 }
 
 /** Aggregates the ServiceEntries that have the same host and visibility. */
@@ -50,17 +93,4 @@ export class PolicyGroup implements Group<Facts> {
   add({ policy }: Facts): void {
     for (const { name } of policy!.subsets) this.subsets.add(name);
   }
-}
-
-export function buildAnalysisIndex(all: readonly Facts[], context: AnalysisContext): AnalysisIndex {
-  const entries = new VisibilityIndex<Facts, EntryGroup>(() => new EntryGroup());
-  const policies = new VisibilityIndex<Facts, PolicyGroup>(() => new PolicyGroup());
-  const byName = new Map<string, Facts>();
-  const members = all.map((facts, index): AnalysedObject => {
-    for (const host of facts.entry?.hosts ?? []) entries.add(host, facts);
-    if (facts.policy !== undefined) policies.add(facts.policy.host.text, facts);
-    byName.set(`${facts.kind} ${fullName(facts)}`, facts);
-    return { index, facts };
-  });
-  return { supplied: [], ...context, members, entries, policies, byName };
 }

@@ -11,6 +11,8 @@ export type ReportProblem = (member: AnalysedObject, problem: () => Problem) => 
 
 /** Analysis rules are always warnings, because a missing object may exist in the cluster. */
 export interface AnalysisRule extends RuleInfo {
+  /** The rule runs again only if an object with one of these fields of `Facts` changes. */
+  readonly reads: readonly ("entry" | "route" | "policy" | "gateway" | "labels" | "selects")[];
   readonly check: (objects: AnalysisIndex, report: ReportProblem) => void;
 }
 

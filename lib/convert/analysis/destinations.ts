@@ -11,6 +11,7 @@ import type { AnalysedObject, AnalysisIndex } from "./analysis_index.ts";
 const unknownHost: AnalysisRule = {
   id: "pinnace/unknown-host",
   severity: "warning",
+  reads: ["route", "policy", "entry"],
   check: (objects, report) => {
     for (const member of objects.members) {
       const { route, policy } = member.facts;
@@ -74,6 +75,7 @@ function suppliedHint(host: string, supplied: readonly SuppliedHosts[]): string 
 const unknownPort: AnalysisRule = {
   id: "pinnace/unknown-port",
   severity: "warning",
+  reads: ["route", "entry"],
   check: (objects, report) => {
     for (const [member, { host, port, path, written }] of targetsOf(objects)) {
       if (port === undefined) continue;
@@ -96,6 +98,7 @@ const unknownPort: AnalysisRule = {
 const unknownSubset: AnalysisRule = {
   id: "pinnace/unknown-subset",
   severity: "warning",
+  reads: ["route", "policy", "entry"],
   check: (objects, report) => {
     for (const [member, { host, subset, path, written }] of targetsOf(objects)) {
       if (subset === "") continue;
@@ -128,6 +131,7 @@ function* targetsOf({ members }: AnalysisIndex): Iterable<readonly [AnalysedObje
 const emptySubset: AnalysisRule = {
   id: "pinnace/subset-matches-nothing",
   severity: "warning",
+  reads: ["policy", "entry"],
   check: (objects, report) => {
     for (const member of objects.members) {
       const { policy, namespace } = member.facts;
@@ -151,6 +155,7 @@ const emptySubset: AnalysisRule = {
 const unknownDelegate: AnalysisRule = {
   id: "pinnace/unknown-delegate",
   severity: "warning",
+  reads: ["route"],
   check: (objects, report) => {
     for (const member of objects.members) {
       for (const { path, text } of member.facts.route?.delegates ?? []) {

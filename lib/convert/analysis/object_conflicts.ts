@@ -9,6 +9,7 @@ import type { AnalysedObject } from "./analysis_index.ts";
 const sameHost: AnalysisRule = {
   id: "pinnace/virtual-service-rivals",
   severity: "warning",
+  reads: ["route"],
   check: ({ members }, report) => {
     const claims = new ClaimIndex();
     for (const member of members) {
@@ -33,6 +34,7 @@ const sameHost: AnalysisRule = {
 const sameWorkloads: AnalysisRule = {
   id: "pinnace/selector-rivals",
   severity: "warning",
+  reads: ["selects"],
   check: ({ members }, report) => {
     const claims = new ClaimIndex();
     for (const member of members) {
@@ -62,6 +64,7 @@ const sameWorkloads: AnalysisRule = {
 const sameServer: AnalysisRule = {
   id: "pinnace/gateway-rivals",
   severity: "warning",
+  reads: ["gateway"],
   check: ({ members }, report) => {
     const claims = new ClaimIndex();
     for (const member of members) {
@@ -90,6 +93,7 @@ const sameServer: AnalysisRule = {
 const sameCertificate: AnalysisRule = {
   id: "pinnace/gateway-certificate-shared",
   severity: "warning",
+  reads: ["gateway"],
   check: ({ members }, report) => {
     const claims = new ClaimIndex();
     for (const member of members) {
@@ -115,6 +119,7 @@ const sameCertificate: AnalysisRule = {
 const sameProtocol: AnalysisRule = {
   id: "pinnace/service-entry-protocols",
   severity: "warning",
+  reads: ["entry"],
   check: ({ members }, report) => {
     const claims = new ClaimIndex();
     for (const member of members) {

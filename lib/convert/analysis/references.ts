@@ -3,12 +3,13 @@ import { coveringHosts } from "./visibility_index.ts";
 import { quote } from "../rules/names.ts";
 import type { AnalysisRule } from "./analysis_rule.ts";
 import type { Facts, GatewayFacts, SpecString } from "./facts.ts";
-import { formatLabels, LabelIndex } from "./label_index.ts";
+import { formatLabels } from "./label_index.ts";
 import type { AnalysedObject, AnalysisIndex } from "./analysis_index.ts";
 
 const unknownGateway: AnalysisRule = {
   id: "pinnace/unknown-gateway",
   severity: "warning",
+  reads: ["route", "gateway"],
   check: (objects, report) => {
     for (const [member, { text, path }, gateway] of gatewaysOf(objects)) {
       if (gateway !== undefined) continue;
@@ -23,6 +24,7 @@ const unknownGateway: AnalysisRule = {
 const hostNotInGateway: AnalysisRule = {
   id: "pinnace/host-not-in-gateway",
   severity: "warning",
+  reads: ["route", "gateway"],
   check: (objects, report) => {
     const served = new Map<Facts, ServedHosts>();
     for (const [member, { text }, facts] of gatewaysOf(objects)) {
@@ -109,41 +111,25 @@ function* gatewaysOf(
 const emptySelector: AnalysisRule = {
   id: "pinnace/selector-matches-nothing",
   severity: "warning",
-  check: ({ members }, report) => {
-    const workloads = new Map<string, Workloads>();
-    for (const { facts: { kind, namespace, labels } } of members) {
-      if (labels === undefined) continue;
-      const inNamespace = workloads.get(namespace) ?? { entries: 0, labels: new LabelIndex() };
-      workloads.set(namespace, inNamespace);
-      if (kind === "WorkloadEntry") inNamespace.entries++;
-      inNamespace.labels.add(labels);
-    }
-    for (const member of members) {
+  reads: ["entry", "labels"],
+  check: (objects, report) => {
+    const { unmatched } = objects;
+    // If the namespace has no WorkloadEntry, the selector is meant for pods in the cluster.
+    const isReported = (facts: Facts) =>
+      unmatched.services.has(facts) && unmatched.entriesIn(facts.namespace) > 0;
+    if (!unmatched.services.values().some(isReported)) return;
+    for (const member of objects.members) {
+      if (!isReported(member.facts)) continue;
       const { entry, namespace } = member.facts;
-      const wanted = entry?.selector ?? {};
-      const inNamespace = workloads.get(namespace);
-      // If the namespace has no WorkloadEntry, the selector is meant for pods in the cluster.
-      if (
-        inNamespace === undefined || inNamespace.entries === 0 || Object.keys(wanted).length === 0
-      ) continue;
-      if (inNamespace.labels.has(wanted)) continue;
       report(member, () => ({
         path: ["workloadSelector", "labels"],
-        message: `no WorkloadEntry in ${namespace} has ${quote(formatLabels(wanted))} ` +
-          `(${inNamespace.entries} checked)`,
+        message: `no WorkloadEntry in ${namespace} has ${quote(formatLabels(entry!.selector!))} ` +
+          `(${unmatched.entriesIn(namespace)} checked)`,
         hint: "correct the labels unless they are meant to select pods",
       }));
     }
   },
 };
-
-/** The workloads of one namespace that a selector can match. */
-interface Workloads {
-  /** Number of WorkloadEntries. */
-  entries: number;
-  /** Labels of the WorkloadEntries and of the workloads that WorkloadGroups will create. */
-  readonly labels: LabelIndex;
-}
 
 /** Rules for Gateway references and workload selectors. */
 export const REFERENCE_RULES: readonly AnalysisRule[] = [

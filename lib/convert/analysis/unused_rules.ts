@@ -13,6 +13,7 @@ const MAX_COMPARISONS = 20_000;
 const similarHost: AnalysisRule = {
   id: "pinnace/similar-host",
   severity: "warning",
+  reads: ["route", "policy", "entry"],
   check: (objects, report) => {
     let known: SimilarHosts | undefined;
     for (const member of objects.members) {
@@ -83,6 +84,7 @@ function isTypo(name: string, other: string): boolean {
 const unusedHttpRoutes: AnalysisRule = {
   id: "pinnace/unused-http-routes",
   severity: "warning",
+  reads: ["route", "entry"],
   check: (objects, report) => {
     for (const member of objects.members) {
       const { route, namespace } = member.facts;

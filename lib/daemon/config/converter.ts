@@ -1,7 +1,7 @@
 /** Adapts `lib/convert` to the loader's `Converter` interface, so neither imports the other. */
 import type { Converter } from "../../config/converter.ts";
 import { Analysis } from "../../convert/analysis/analyse.ts";
-import { conflicts } from "../../convert/conflicts.ts";
+import { ConflictFinder } from "../../convert/conflict_finder.ts";
 import { convertService } from "../../convert/convert.ts";
 import { convertManifest } from "../../convert/manifest/manifest.ts";
 import { memoize } from "../../convert/memoize.ts";
@@ -13,16 +13,11 @@ import { checkAcrossServices } from "../../convert/cross_service.ts";
  */
 export function istioConverter(): Converter {
   const analysis = new Analysis();
+  const conflicts = new ConflictFinder();
   return {
     convertService,
     convertManifest,
-    conflicts: memoize(
-      conflicts,
-      (one) =>
-        "kind" in one
-          ? [one.kind, one.name, one.hosts, one.outline?.ports]
-          : { ...one, endpoints: [] },
-    ),
+    conflicts: (claimants) => conflicts.find(claimants),
     checkAcrossServices: memoize(checkAcrossServices, (one) => ({ ...one, endpoints: [] })),
     analyse: (objects, context) => analysis.run(objects, context),
   };

@@ -5,7 +5,8 @@ import type { Facts } from "../../../lib/convert/analysis/facts.ts";
 import { factsOf } from "../../../lib/convert/analysis/read_facts.ts";
 import { REFERENCE_RULES } from "../../../lib/convert/analysis/references.ts";
 import { OBJECT_CONFLICT_RULES } from "../../../lib/convert/analysis/object_conflicts.ts";
-import { buildAnalysisIndex } from "../../../lib/convert/analysis/analysis_index.ts";
+import { UnmatchedSelectors } from "../../../lib/convert/analysis/unmatched_selectors.ts";
+import { AnalysisIndex } from "../../../lib/convert/analysis/analysis_index.ts";
 import { CONTEXT, objectOf, type TestObject } from "./findings.ts";
 
 const RULES = [...DESTINATION_RULES, ...OBJECT_CONFLICT_RULES, ...REFERENCE_RULES];
@@ -24,7 +25,9 @@ function steps(objects: readonly TestObject[]): number {
   const facts = objects.map(objectOf).map(({ kind, resource }): Facts =>
     counted(factsOf(kind, resource, CONTEXT))
   );
-  const index = buildAnalysisIndex(facts, CONTEXT);
+  const unmatched = new UnmatchedSelectors();
+  unmatched.update(new Map(facts.map((one) => [one, 1])));
+  const index = new AnalysisIndex(facts, CONTEXT, unmatched);
   for (const rule of RULES) rule.check(index, () => {});
   return count;
 }
