@@ -74,6 +74,7 @@ export class PieceStream implements PushStream {
   readonly #wire: Wire;
   readonly #now: () => number;
   readonly #abort = new AbortController();
+  readonly signal: AbortSignal = this.#abort.signal;
   #write: Write | undefined;
   #end: { readonly status: EndStatus | undefined } | undefined;
   #closed = false;
@@ -90,10 +91,6 @@ export class PieceStream implements PushStream {
     this.#peerReports = info.peerReports ?? false;
     this.#now = info.now;
     this.#progressedAt = info.now();
-  }
-
-  get signal(): AbortSignal {
-    return this.#abort.signal;
   }
 
   get failure(): string | undefined {

@@ -3,6 +3,7 @@
  * capacity of a stream's largest write until the stream ends, so large pieces are split. Small
  * pieces are coalesced.
  */
+import { Buffer } from "node:buffer";
 import type { Message } from "../../wire/compose.ts";
 import { writeUint32 } from "../http2/frames.ts";
 
@@ -20,8 +21,8 @@ export type WireMessage = Message & { readonly compressed?: boolean };
 
 /** Returns the gRPC prefix for a message. */
 export function grpcPrefix({ length, compressed }: WireMessage): Uint8Array {
-  const prefix = new Uint8Array(GRPC_PREFIX_LENGTH);
-  if (compressed === true) prefix[0] = 1;
+  const prefix = Buffer.allocUnsafe(GRPC_PREFIX_LENGTH); // pooled, unlike a new array
+  prefix[0] = compressed === true ? 1 : 0;
   writeUint32(length, prefix, 1);
   return prefix;
 }

@@ -76,6 +76,7 @@ export class Sender implements Disposable {
   #inFlight = 0;
   #progressedAt = 0;
   #scheduled = false;
+  #pumping = false;
   #stopped = false;
   #checkTimer: Disposable | undefined; // runs while any write is in progress
 
@@ -136,8 +137,10 @@ export class Sender implements Disposable {
     if (this.#scheduled || this.#waiting.first === undefined) return;
     this.#scheduled = true;
     setImmediate(async () => {
+      this.#pumping = true;
       await this.#pump();
-      this.#scheduled = false;
+      this.#pumping = this.#scheduled = false;
+      this.#stopCheckingIfIdle();
       if (this.#inFlight < this.#budget) this.#schedule(); // otherwise when bytes are released
     });
   }
@@ -194,7 +197,12 @@ export class Sender implements Disposable {
     slot.write = undefined;
     this.#writing.delete(slot);
     this.#release(write, write.charge);
-    if (this.#writing.size === 0) this.#stopChecking();
+    this.#stopCheckingIfIdle();
+  }
+
+  /** A push completes its first writes before it starts the last, and keeps one timer for all. */
+  #stopCheckingIfIdle(): void {
+    if (this.#writing.size === 0 && !this.#pumping) this.#stopChecking();
   }
 
   #stopChecking(): void {

@@ -17,7 +17,7 @@ export type Call = grpc.ServerDuplexStream<Uint8Array, Uint8Array>;
 
 /**
  * Writes messages through the filter, which must have `sendsData` set. grpc-js still handles
- * headers, trailers and all inbound data.
+ * headers, trailers and the requests that `DirectReadWire` does not read.
  */
 export class ServerWire implements Wire {
   readonly #call: Call;

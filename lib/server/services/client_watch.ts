@@ -27,25 +27,27 @@ export interface NackedContent {
 /** The delivery state of one type for one client. */
 export interface WatchedType {
   /** The last ACKed content. Read only names and versions, because the bytes may be missing. */
-  readonly accepted?: SentContent;
+  readonly accepted?: SentContent | undefined;
   /** Content that awaits an ACK or NACK. */
-  readonly pending?: SentContent;
+  readonly pending?: SentContent | undefined;
   /** The last NACKed content. */
-  readonly refused?: NackedContent;
+  readonly refused?: NackedContent | undefined;
   /** The client's last response. */
-  readonly answered?: "ack" | "nack";
+  readonly answered?: "ack" | "nack" | undefined;
 }
+
+type State = { -readonly [Key in keyof WatchedType]: WatchedType[Key] };
 
 /** Tracks xDS sessions. It must be registered as a session observer. */
 export class ClientWatch implements SessionObserver {
   readonly #clock: Pick<Clock, "now">;
-  readonly #sessions = new Map<number, Map<string, WatchedType>>();
+  readonly #sessions = new Map<number, Map<string, State>>();
 
   constructor(clock: Pick<Clock, "now">) {
     this.#clock = clock;
   }
 
-  /** Returns the state of a type on a session, or undefined if nothing was sent. */
+  /** Returns the live state of a type on a session, or undefined if nothing was sent. */
   of(key: number, type: string): WatchedType | undefined {
     return this.#sessions.get(key)?.get(type);
   }
@@ -56,27 +58,20 @@ export class ClientWatch implements SessionObserver {
 
   sent({ key }: SessionInfo, { type, version, content }: Push): void {
     const collection = content.kind === "full" ? content.collection : content.diff.to;
-    const pending = { version, collection, at: this.#clock.now() };
-    this.#update(key, type, (before) => ({ ...before, pending }));
+    const state = this.#stateOf(key, type);
+    if (state !== undefined) state.pending = { version, collection, at: this.#clock.now() };
   }
 
   event({ key }: SessionInfo, event: Event): void {
+    if (event.kind !== "ack" && event.kind !== "nack") return;
+    const state = this.#stateOf(key, event.type);
+    if (state === undefined) return;
+    const { version } = event;
     const at = this.#clock.now();
-    if (event.kind === "ack") {
-      const { version, collection } = event;
-      this.#update(key, event.type, ({ refused }) => ({
-        answered: "ack",
-        accepted: { version, collection, at },
-        ...(refused === undefined ? {} : { refused }),
-      }));
-    } else if (event.kind === "nack") {
-      const { version, message, names } = event;
-      this.#update(key, event.type, ({ accepted }) => ({
-        answered: "nack",
-        ...(accepted === undefined ? {} : { accepted }),
-        refused: { version, message, names, at },
-      }));
-    }
+    state.pending = undefined;
+    state.answered = event.kind;
+    if (event.kind === "ack") state.accepted = { version, collection: event.collection, at };
+    else state.refused = { version, message: event.message, names: event.names, at };
   }
 
   stalled(): void {}
@@ -89,9 +84,14 @@ export class ClientWatch implements SessionObserver {
     this.#sessions.delete(key);
   }
 
-  #update(key: number, type: string, change: (before: WatchedType) => WatchedType): void {
+  #stateOf(key: number, type: string): State | undefined {
     const types = this.#sessions.get(key);
-    types?.set(type, change(types.get(type) ?? {}));
+    let state = types?.get(type);
+    if (state === undefined && types !== undefined) {
+      state = { accepted: undefined, pending: undefined, refused: undefined, answered: undefined };
+      types.set(type, state);
+    }
+    return state;
   }
 }
 
