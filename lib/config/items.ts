@@ -1,4 +1,5 @@
 /** Helpers that treat services and manifest objects alike. */
+import { differing } from "./by_identity.ts";
 import type { LoadedManifest } from "./services/manifests.ts";
 import type { LoadedService } from "./services/services.ts";
 import type { Content } from "./source_file.ts";
@@ -17,24 +18,10 @@ export function keyOf(item: Item): string {
   return `${"service" in item ? "ServiceEntry" : item.kind} ${item.name}`;
 }
 
-/**
- * Returns the items that only `before` has and those that only `after` has, by identity. An edit
- * usually leaves both ends of a file alone, so those are skipped first.
- */
+/** Returns the items that only `before` has and those that only `after` has, by identity. */
 export function differingItems(
   before: Content | undefined,
   after: Content | undefined,
 ): [removed: Item[], added: Item[]] {
-  const [old, next] = [itemsOf(before), itemsOf(after)];
-  let [start, oldEnd, nextEnd] = [0, old.length, next.length];
-  while (start < oldEnd && old[start] === next[start]) start++;
-  while (start < oldEnd && start < nextEnd && old[oldEnd - 1] === next[nextEnd - 1]) {
-    oldEnd--;
-    nextEnd--;
-  }
-  const [oldRest, nextRest] = [
-    new Set(old.slice(start, oldEnd)),
-    new Set(next.slice(start, nextEnd)),
-  ];
-  return [[...oldRest.difference(nextRest)], [...nextRest.difference(oldRest)]];
+  return differing(itemsOf(before), itemsOf(after));
 }

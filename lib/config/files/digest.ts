@@ -1,5 +1,6 @@
 /** Hashes a configuration's files, so that it can be identified without parsing it. */
 import { createHash } from "node:crypto";
+import { cachedByIdentity } from "../by_identity.ts";
 import { type ConfigFile, findIncluded, findRoot, RootError } from "./files.ts";
 import { readBounded } from "./read_file.ts";
 
@@ -21,15 +22,21 @@ export interface DigestInput {
 /** The highest value of `limits.file`, in bytes. */
 const MAX_FILE_SIZE = 256 * 1024 * 1024;
 
-/** Hashes files in the order given. */
+const hashOf = cachedByIdentity<Uint8Array, string>(sha256);
+
+/** Hashes files in the order given. Their bytes must not be modified later. */
 export function digestOf(files: Iterable<DigestInput>): ConfigDigest {
-  const [main, all] = [createHash("sha256"), createHash("sha256")];
+  let [main, all] = ["", ""];
   for (const file of files) {
-    const hash = file.bytes ? createHash("sha256").update(file.bytes).digest("hex") : "";
-    if (file.main) main.update(hash);
-    all.update(`${file.name}\0${hash}\0`);
+    const hash = file.bytes ? hashOf(file.bytes) : "";
+    if (file.main) main += hash;
+    all += `${file.name}\0${hash}\0`;
   }
-  return { main: main.digest("hex"), all: all.digest("hex") };
+  return { main: sha256(main), all: sha256(all) };
+}
+
+function sha256(data: Uint8Array | string): string {
+  return createHash("sha256").update(data).digest("hex");
 }
 
 /** Reads and hashes `config` and included files. Returns undefined if `config` cannot be read. */

@@ -2,6 +2,7 @@
 import type { CollectionChange } from "../../model/change.ts";
 import { KINDS } from "../../model/kind.ts";
 import type { Resource } from "../../model/resource.ts";
+import { differing } from "../by_identity.ts";
 import { type Item, itemsOf } from "../items.ts";
 import type { Content } from "../source_file.ts";
 
@@ -12,25 +13,19 @@ const ORDER = [...KINDS.map(({ kind }) => kind), "Service", "Manifest"];
  * object identity between loads.
  */
 export class SentState {
-  #sent = new Set<Content>();
+  #sent: readonly Content[] = [];
 
   /** Resets the state, so that the next changes include everything. */
   clear(): void {
-    this.#sent = new Set();
+    this.#sent = [];
   }
 
   /** Returns the changes from the sent state to `contents`, by kind, and records them as sent. */
   changes(contents: readonly Content[]): CollectionChange[] {
-    const current = new Set(contents);
-    const [oldItems, newItems] = [
-      itemsIn(this.#sent.difference(current)),
-      itemsIn(current.difference(this.#sent)),
-    ];
-    this.#sent = current;
-    const [oldByKind, newByKind] = [
-      byKind(oldItems.difference(newItems)),
-      byKind(newItems.difference(oldItems)),
-    ];
+    const [oldContents, newContents] = differing(this.#sent, contents);
+    this.#sent = contents;
+    const [oldItems, newItems] = differing(itemsIn(oldContents), itemsIn(newContents));
+    const [oldByKind, newByKind] = [byKind(oldItems), byKind(newItems)];
     return ORDER.flatMap((kind) => {
       const [before, after] = [oldByKind.get(kind)!, newByKind.get(kind)!];
       const changed = [...after.values()].filter((one) =>
@@ -42,8 +37,8 @@ export class SentState {
   }
 }
 
-function itemsIn(contents: ReadonlySet<Content>): Set<Item> {
-  return new Set(contents.values().flatMap(itemsOf));
+function itemsIn(contents: readonly Content[]): Item[] {
+  return ([] as Item[]).concat(...contents.map(itemsOf));
 }
 
 /** Indexes the items' resources by kind and name. */
