@@ -10,7 +10,10 @@ export interface WatchScope {
 }
 
 /** Minimum interval between event messages, in milliseconds. Events in between are merged. */
-const BATCH_INTERVAL = 2;
+const BATCH_INTERVAL = 5;
+
+/** A rename is posted without waiting for its batch, at most once in this many milliseconds. */
+const RENAME_INTERVAL = 100;
 
 /** Maximum number of paths per message. Beyond it, the message has none, meaning any path. */
 const MAX_PATHS = 1000;
@@ -41,37 +44,46 @@ async function watch(scope: WatchScope, folders: readonly string[]): Promise<voi
 }
 
 /** Batches events, so that a busy folder cannot flood the main thread. */
-class EventBatcher {
+export class EventBatcher {
   readonly #paths = new Map<string, WriteState>();
   readonly #states = new WriteStates();
   readonly #post: (event: FsEvent) => void;
-  #isScheduled = false;
+  #timer: ReturnType<typeof setTimeout> | undefined;
   #overflowed = false;
   #postedAt = -Infinity;
+  #renamedAt = -Infinity;
+  #lastKind: Deno.FsEvent["kind"] | undefined;
 
   constructor(post: (event: FsEvent) => void) {
     this.#post = post;
   }
 
   add(kind: Deno.FsEvent["kind"], paths: readonly string[]): void {
+    // A rename within the watched folders has three events: `remove`, the new path, and both paths.
+    const endsRename = kind === "rename" && (paths.length === 2 || this.#lastKind !== "remove");
+    this.#lastKind = kind;
     if (paths.length === 0) this.#overflowed = true; // events were lost
     else {
       const change = this.#states.note(kind, paths);
-      if (change === undefined) return;
-      if (!this.#overflowed) this.#paths.set(...change);
+      if (change !== undefined && !this.#overflowed) this.#paths.set(...change);
     }
     if (this.#paths.size > MAX_PATHS) this.#overflowed = true;
-    if (this.#isScheduled) return;
-    this.#isScheduled = true;
-    setTimeout(
-      () => this.#flush(),
-      Math.max(0, this.#postedAt + BATCH_INTERVAL - performance.now()),
-    );
+    if (this.#paths.size === 0 && !this.#overflowed) return;
+    const now = performance.now();
+    if (endsRename && now - this.#renamedAt >= RENAME_INTERVAL) {
+      this.#renamedAt = now;
+      this.#flush();
+    } else {
+      const wait = Math.max(0, this.#postedAt + BATCH_INTERVAL - now);
+      this.#timer ??= setTimeout(() => this.#flush(), wait);
+    }
   }
 
   #flush(): void {
     const writes = new Map(this.#overflowed ? [] : this.#paths);
-    this.#isScheduled = this.#overflowed = false;
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    this.#overflowed = false;
     this.#paths.clear();
     this.#postedAt = performance.now();
     this.#post({ paths: [...writes.keys()], writes });
