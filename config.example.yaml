@@ -166,7 +166,7 @@ services:
 # instance: edge-${NUMBER:-1}      # an environment variable with a default
 
 # push:
-#   quiet: 100ms                   # debounce: how long the files must be unchanged before a push
+#   quiet: 100ms                   # debounce; if unset, a safe atomic edit is pushed without it
 #   max: 1s                        # longest debounce delay
 #   guard: 50%                     # losing this share of the resources, or more, needs confirmation
 #   waves:                         # used if `peers` or `sinks` define several waves

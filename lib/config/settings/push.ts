@@ -9,7 +9,8 @@ const DEFAULT_MAX = "1s";
 
 export const pushSchema = mapping({
   quiet: duration(
-    "Debounce time: a change is pushed once the files have been unchanged for this long.",
+    "Debounce time: a change is pushed once the files have been unchanged for this long. " +
+      "If unset, a file that is replaced atomically and removes nothing is pushed at once.",
     "0",
     "1m",
   )
