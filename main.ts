@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { crash, crashOnUncaught } from "./lib/cli/crash.ts";
 import { runtimeProblem } from "./lib/cli/runtime_version.ts";
 
 if (import.meta.main) {
@@ -14,7 +15,9 @@ if (import.meta.main) {
   const { runCommandLine } = await import("./lib/cli/command_line.ts").catch(explainDownload);
   // A dynamic import, so that the bundle keeps the module apart and the binary includes it.
   const { WORKER_URL } = await import("./lib/daemon/worker.ts");
-  Deno.exit(await runCommandLine(Deno.args, { workerUrl: WORKER_URL }));
+  crashOnUncaught();
+  const context = { workerUrl: WORKER_URL, ownsProcess: true };
+  Deno.exit(await runCommandLine(Deno.args, context).catch(crash));
 }
 
 /** Reports a failed download of the packages, which the first run from source needs. */

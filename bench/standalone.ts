@@ -114,7 +114,7 @@ export async function measureIdle(context: BenchContext): Promise<Figures> {
   return { memory: usageOf(pinnace.process).memory, empty };
 }
 
-/** Measures the idle memory of the baseline server, with as many empty workers as Pinnace runs. */
+/** Measures the idle memory of the baseline server, with two empty workers. */
 export async function measureBaselineIdle(context: BenchContext): Promise<Figures> {
   const response = await recordResponse(context, { ...SINGLE_CLIENT, services: 1000 });
   await using floor = denoRun([...context.floor, `127.0.0.1:${freePort()}`, response, "2"]);

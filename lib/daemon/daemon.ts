@@ -19,7 +19,7 @@ import { Sender } from "../net/grpc/sender.ts";
 import { ServingState } from "../net/grpc/serving_state.ts";
 import { Alerting } from "./alerting.ts";
 import { ClientCertificates, clientUses } from "./client_certificates.ts";
-import { ConfigFollower } from "./config/config_follower.ts";
+import { ConfigFollower, type ConfigFollowerOptions } from "./config/config_follower.ts";
 import { ConfigState, type ConfigStateOptions } from "./config/config_state.ts";
 import { dialWith } from "../net/dial/dial_target.ts";
 import type { DiscoveryServer } from "../server/discovery_server.ts";
@@ -42,6 +42,7 @@ import { portOptions, type SharedParts } from "./shared_parts.ts";
 export interface DaemonOptions
   extends
     Pick<ConfigStateOptions, "config" | "record" | "records">,
+    Pick<ConfigFollowerOptions, "ownsProcess">,
     IntakeOptions,
     DeliveryOptions {
   readonly log: Log;

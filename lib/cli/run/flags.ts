@@ -11,6 +11,8 @@ import { exists, looksLikePath } from "../input/paths.ts";
 export interface CommandContext {
   /** URL of the module to start workers from. */
   readonly workerUrl: string;
+  /** Set if the command is all that the process runs, and `Deno.exit` follows however it ends. */
+  readonly ownsProcess?: boolean;
 }
 
 interface RunFlags {

@@ -19,15 +19,13 @@ import { lockStore } from "../../store/store_lock.ts";
 import { StoreWatch, type WatchedStore } from "../../store/store_watch.ts";
 import { TimeoutFileSystem } from "../../store/timeout_file_system.ts";
 import { ListenError } from "../../net/listen/listener.ts";
-import { Daemon, NothingToServeError } from "../../daemon/daemon.ts";
+import { Daemon, type DaemonOptions, NothingToServeError } from "../../daemon/daemon.ts";
 import { EXIT } from "../exit.ts";
 import { onReload, onStop } from "../interrupt.ts";
 import { startReclaiming } from "./reclaim.ts";
 import { chooseStore, type StoreFlags } from "./store_choice.ts";
 
-export interface RunOptions extends StoreFlags {
-  readonly workerUrl: string;
-}
+export type RunOptions = StoreFlags & Pick<DaemonOptions, "workerUrl" | "ownsProcess">;
 
 /** Log settings that apply until the configuration is loaded. */
 const INITIAL_LOG = { level: "info", format: "text" } as const;
@@ -61,7 +59,7 @@ async function runUntilStopped(options: RunOptions, log: Log): Promise<void> {
   const signal = await Promise.race([stop.promise, started]);
   if (signal === undefined) logStartup(daemon, store, log);
   else started.catch(() => {}); // Shutdown interrupts the startup.
-  using _reclaim = startReclaiming(options.workerUrl);
+  using _reclaim = options.ownsProcess ? startReclaiming(options.workerUrl) : undefined;
   log.logger("pinnace").info("stopping", { signal: await stop.promise });
 }
 

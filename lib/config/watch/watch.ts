@@ -52,8 +52,8 @@ export interface WatcherOptions extends WatchTimes {
    */
   readonly onError?: (error: unknown) => void;
   /**
-   * Watches folders non-recursively; use `watchInWorker`. Never use `Deno.watchFs` in this thread,
-   * because closing it blocks forever if a FIFO has appeared in a folder.
+   * Watches folders non-recursively; use `watchInWorker` or `watchFirstHere`. Never close a
+   * `Deno.watchFs` in this thread, because that blocks forever if a FIFO has appeared in a folder.
    */
   readonly watchFs: (folders: string[]) => FsEvents;
 }

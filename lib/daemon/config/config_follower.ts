@@ -2,6 +2,7 @@
 import type { ConfigDigest } from "../../config/files/digest.ts";
 import { ConfigLoader } from "../../config/worker/loader.ts";
 import type { DigestResult, LoadResult, Seed } from "../../config/worker/messages.ts";
+import { watchFirstHere } from "../../config/watch/first_watch.ts";
 import { ConfigWatcher, type WatchTimes } from "../../config/watch/watch.ts";
 import { watchInWorker } from "../../config/watch/watch_worker.ts";
 import { explain, type Log } from "../../log/log.ts";
@@ -17,6 +18,8 @@ export interface ConfigFollowerOptions {
   /** Absolute path of the config file or folder. */
   readonly config: string;
   readonly workerUrl: string;
+  /** Set if this is the process's only follower, and the process ends with `Deno.exit`. */
+  readonly ownsProcess?: boolean;
   readonly log: Log;
   readonly publisher: Publisher;
   /** Returns the published snapshot as the last good configuration. */
@@ -85,6 +88,9 @@ export class ConfigFollower implements AsyncDisposable {
       now: monotonicClock.now,
       onLoaded: (result, state) => this.#loaded(result, state),
     });
+    const inWorker = watchInWorker({ createWorker: () => this.#worker("watch") });
+    // Other systems may lock the folders of a watch that is never closed.
+    const mayWatchHere = options.ownsProcess && Deno.build.os === "linux";
     this.#watcher = new ConfigWatcher({
       ...INITIAL_WATCH_TIMES,
       onChange: (since) => this.#reportFailure(this.#reloader.reload(since)),
@@ -94,7 +100,7 @@ export class ConfigFollower implements AsyncDisposable {
         return await this.#reportFailure(loading) ?? false;
       },
       probe: (isPoll) => this.#loader.probe({ isPoll }),
-      watchFs: watchInWorker({ createWorker: () => this.#worker("watch") }),
+      watchFs: mayWatchHere ? watchFirstHere({ inWorker }) : inWorker,
       onError: (error) => {
         const fields = { error: explain(error) };
         log.logger("config").warn("file events are unavailable; falling back to polling", fields);
