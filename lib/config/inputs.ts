@@ -42,6 +42,7 @@ export function findInputs(
     files: [...files.values()],
     watch: roots.flatMap(({ watch }) => watch),
     subfolders: roots.flatMap(({ subfolders }) => subfolders),
+    checksums: new Map(roots.flatMap(({ checksums = [] }) => [...checksums])),
   };
 }
 

@@ -203,12 +203,11 @@ export class ConfigReader {
   /** Returns whether anything changed since the last load. Files are compared by content. */
   hasChanged({ files, lists }: Turn = WHOLE): boolean {
     const layout = this.#layout;
-    if (lists || typeof layout !== "object") {
+    if (typeof layout !== "object") {
       const root = this.#findRoot();
-      if ("severity" in root) return layout !== root.message;
-      if (typeof layout !== "object" || !layout.relisted(root).equals(layout)) return true;
+      return !("severity" in root) || root.message !== layout;
     }
-    return this.#files.differs(files);
+    return (lists && !layout.isCurrent(() => this.#readableRoot())) || this.#files.differs(files);
   }
 
   /** Like {@link hasChanged}, but each call compares only a part of a large configuration. */
@@ -268,8 +267,8 @@ export class ConfigReader {
     // The layouts differ if the last load was unusable.
     if (last === undefined || last.layout !== this.#layout || this.#needsFull) return undefined;
     const relist = () => {
-      const root = this.#findRoot();
-      return "severity" in root ? undefined : last.layout.relisted(root);
+      const root = this.#readableRoot();
+      return root && last.layout.relisted(root);
     };
     return tryShortcut({ events, isEarly, last, input: this.#inputFor(last.layout), relist });
   }
@@ -336,6 +335,11 @@ export class ConfigReader {
     const root = findInputs(this.#inputs, this.#context, MAIN_FILE_LIMIT);
     if (!("severity" in root)) this.#folder = root.folder;
     return root;
+  }
+
+  #readableRoot(): Root | undefined {
+    const root = this.#findRoot();
+    return "severity" in root ? undefined : root;
   }
 
   /** Returns the content in effect before this load, or that of the seed. */

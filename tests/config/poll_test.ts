@@ -41,3 +41,18 @@ Deno.test("poll: each file gets its turn, even with the same size and time and o
     assertEquals(found.length, 1, name);
   }
 });
+
+Deno.test("poll: finds new files, and ignores entries that are not read", () => {
+  for (const [config, include] of [["c.yaml", "s"], ["c.yaml", "'s/**'"], ["", "s"]]) {
+    using site = new Case(
+      { "c.yaml": `include: [${include}]\n`, "s/a.yaml": services("a") },
+      config,
+    );
+    site.load();
+    site.folder.write("s/notes.txt", "");
+    assertEquals([site.reader.poll(), site.reader.poll()], [false, false]);
+    const name = config === "" ? "b.yaml" : include === "s" ? "s/b.yaml" : "s/t/b.yaml";
+    site.folder.write(name, services("b"));
+    assertEquals([site.reader.poll(), site.reader.poll()], [true, true], name);
+  }
+});

@@ -33,8 +33,11 @@ export class FileSet {
   #undo: (() => void)[] | undefined;
   /** New files of an undone trial, kept so that the next load need not parse them again. */
   readonly #spare = new Map<string, SourceFile>();
-  /** The files in the order in which polls compare them. */
-  readonly #pollQueue = new Set<SourceFile>();
+  /** The files in the order in which polls compare them, as a ring that starts at `#pollAt`. */
+  #pollRing: readonly SourceFile[] = [];
+  #pollAt = 0;
+  /** The value of `#limits` whose files the ring has. */
+  #ringOf: unknown;
   #seeds: ReadonlyMap<string, FileSeed> = new Map();
 
   constructor(context: ReadContext) {
@@ -142,14 +145,13 @@ export class FileSet {
    * `count` files that have waited longest.
    */
   differs(count: number): boolean {
-    const queue = this.#pollQueue;
-    for (const file of queue) if (!this.#limits.has(file)) queue.delete(file);
-    if (queue.size < this.#limits.size) { for (const file of this.#limits.keys()) queue.add(file); }
-    const due = queue.values().take(count).toArray();
-    for (const file of due) {
-      queue.delete(file);
-      queue.add(file);
-    }
+    if (this.#ringOf !== this.#limits) this.#updateRing();
+    const ring = this.#pollRing;
+    const due = Array.from(
+      { length: Math.min(count, ring.length) },
+      (_, index) => ring[(this.#pollAt + index) % ring.length]!,
+    );
+    this.#pollAt = (this.#pollAt + due.length) % ring.length || 0;
     return this.mounts.differ(due) || due.some((file) => file.differs(this.#limits.get(file)!));
   }
 
@@ -161,6 +163,17 @@ export class FileSet {
       file.parses = 0;
     }
     return parses;
+  }
+
+  /** Keeps the order of the known files, so that frequent loads cannot make one miss its turn. */
+  #updateRing(): void {
+    const [ring, limits] = [this.#pollRing, this.#ringOf = this.#limits];
+    if (ring.length === limits.size && ring.every((file) => limits.has(file))) return;
+    const waiting = [...ring.slice(this.#pollAt), ...ring.slice(0, this.#pollAt)];
+    this.#pollRing = [
+      ...new Set([...waiting.filter((file) => limits.has(file)), ...limits.keys()]),
+    ];
+    this.#pollAt = 0;
   }
 
   #isTrusted(file: SourceFile, limits: ReadLimits): boolean {

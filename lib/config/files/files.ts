@@ -3,6 +3,7 @@ import { basename, dirname, join, matchesGlob, resolve, sep } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { shorten } from "../../model/describe.ts";
 import { type Path, type Problem, problem } from "../problem.ts";
+import { type Checksums, isFolder, readEntries } from "./folder_entries.ts";
 import { isWithin, nameIn, splitPattern } from "./paths.ts";
 
 export interface ConfigFile {
@@ -20,6 +21,8 @@ export interface Root {
   readonly watch: readonly string[];
   /** The absolute paths of the folders in a `--config` folder. */
   readonly subfolders: readonly string[];
+  /** Has each `--config` folder. */
+  readonly checksums?: Checksums;
 }
 
 /** The files that `include` refers to. */
@@ -34,6 +37,8 @@ export interface Included {
   /** Whether a file with this name would be in the `--config` folder or under an entry. */
   readonly covers: (name: string) => boolean;
   readonly empty: readonly EmptyEntry[];
+  /** Has every folder that was listed. */
+  readonly checksums: Checksums;
 }
 
 /** An entry of `include` that matches no file. */
@@ -66,9 +71,10 @@ export function findRoot(config: string): Root {
     const files = [{ path: config, name: basename(config) }];
     return { folder, files, watch: [config], subfolders: [] };
   }
+  const checksums: Checksums = new Map();
   let listing: Listing;
   try {
-    listing = listFolder(config);
+    listing = listFolder(config, checksums);
   } catch (error) {
     throw new RootError(`folder ${config} ${describeFileError(error)}`, undefined, {
       cause: error,
@@ -83,7 +89,7 @@ export function findRoot(config: string): Root {
     );
   }
   const files = names.map((name) => ({ path: join(config, name), name }));
-  return { folder: config, files, watch: [config], subfolders };
+  return { folder: config, files, watch: [config], subfolders, checksums };
 }
 
 /** Thrown if `--config` is missing, unreadable or an empty folder. */
@@ -113,12 +119,13 @@ export function findIncluded(include: readonly string[], root: Omit<Root, "subfo
   const problems: Problem[] = [];
   const unreachable: ((name: string) => boolean)[] = [];
   const empty: EmptyEntry[] = [];
+  const checksums: Checksums = new Map();
   const scopes = include.map((entry) => coverage(entry, root.folder));
   if (root.watch.includes(root.folder)) scopes.push((name) => !name.includes("/"));
   include.forEach((entry, index) => {
     const path = ["include", index];
     try {
-      const expansion = expandEntry(root.folder, entry, path);
+      const expansion = expandEntry(root.folder, entry, path, checksums);
       watch.push(...expansion.watch);
       problems.push(...expansion.problems);
       for (const folder of expansion.subfolders ?? []) subfolders.push(folder);
@@ -149,6 +156,7 @@ export function findIncluded(include: readonly string[], root: Omit<Root, "subfo
     mayBeUnreachable: (name) => unreachable.some((covers) => covers(name)),
     covers: (name) => scopes.some((covers) => covers(name)),
     empty,
+    checksums,
   };
 }
 
@@ -160,18 +168,18 @@ interface Expansion {
 }
 
 /** Expands one pattern, folder or file entry. File system errors propagate. */
-function expandEntry(folder: string, entry: string, path: Path): Expansion {
+function expandEntry(folder: string, entry: string, path: Path, checksums: Checksums): Expansion {
   const { base, segments } = splitPattern(folder, entry);
   if (segments.length > 0) {
-    const files: string[] = [];
-    const folders: string[] = [];
-    walk(base, segments, 0, files, folders);
+    const found: Walk = { files: [], folders: [], checksums };
+    walk(base, segments, 0, found);
+    const { files, folders } = found;
     return { files, watch: folders, problems: warnIfEmpty(files, entry, path) };
   }
   const info = Deno.statSync(base);
   if (!info.isDirectory) return { files: [base], watch: [base], problems: [] };
   const within = join(base, sep);
-  const { names, subfolders } = listFolder(base);
+  const { names, subfolders } = listFolder(base, checksums);
   const files = names.map((name) => within + name);
   return { files, subfolders, watch: [base], problems: warnIfEmpty(files, entry, path) };
 }
@@ -192,10 +200,10 @@ interface Listing {
 }
 
 /** Lists a folder, skipping names that start with a dot. File system errors propagate. */
-export function listFolder(folder: string): Listing {
+export function listFolder(folder: string, checksums?: Checksums): Listing {
   const names: string[] = [];
   const subfolders: string[] = [];
-  for (const entry of Deno.readDirSync(folder)) {
+  for (const entry of readEntries(folder, checksums)) {
     if (entry.name.startsWith(".")) continue;
     if (isFolder(folder, entry)) subfolders.push(join(folder, entry.name));
     else if (isConfigName(entry.name)) names.push(entry.name);
@@ -207,25 +215,29 @@ function isConfigName(name: string): boolean {
   return EXTENSION.test(name) && !name.startsWith(".");
 }
 
+/** What the expansion of a pattern has found so far. */
+interface Walk {
+  readonly files: string[];
+  readonly folders: string[];
+  readonly checksums: Checksums;
+}
+
 function walk(
   folder: string,
   segments: readonly string[],
   depth: number,
-  files: string[],
-  folders: string[],
+  found: Walk,
+  entries = readEntries(folder, found.checksums),
 ): void {
-  folders.push(folder);
+  found.folders.push(folder);
   const [segment, ...rest] = segments;
-  if (segment === "**") {
-    walkDeep(folder, rest, depth, files, folders);
-    return;
-  }
-  for (const entry of Deno.readDirSync(folder)) {
+  if (segment === "**") return walkDeep(folder, rest, depth, found, entries);
+  for (const entry of entries) {
     if (!matchesGlob(entry.name, segment!)) continue;
     const path = join(folder, entry.name);
     if (!isFolder(folder, entry)) {
-      if (rest.length === 0 && isConfigName(entry.name)) files.push(path);
-    } else if (rest.length > 0) walk(path, rest, depth + 1, files, folders);
+      if (rest.length === 0 && isConfigName(entry.name)) found.files.push(path);
+    } else if (rest.length > 0) walk(path, rest, depth + 1, found);
   }
 }
 
@@ -234,24 +246,15 @@ function walkDeep(
   folder: string,
   rest: readonly string[],
   depth: number,
-  files: string[],
-  folders: string[],
+  found: Walk,
+  entries = readEntries(folder, found.checksums),
 ): void {
-  walk(folder, rest.length === 0 ? ["*"] : rest, depth, files, folders);
+  walk(folder, rest.length === 0 ? ["*"] : rest, depth, found, entries);
   if (depth >= MAX_DEPTH) return;
-  for (const entry of Deno.readDirSync(folder)) {
+  for (const entry of entries) {
     if (entry.isDirectory && !entry.name.startsWith(".")) {
-      walkDeep(join(folder, entry.name), rest, depth + 1, files, folders);
+      walkDeep(join(folder, entry.name), rest, depth + 1, found);
     }
-  }
-}
-
-function isFolder(folder: string, entry: Deno.DirEntry): boolean {
-  if (!entry.isSymlink) return entry.isDirectory;
-  try {
-    return Deno.statSync(join(folder, entry.name)).isDirectory;
-  } catch {
-    return false; // a dangling symlink; reading it reports the error
   }
 }
 

@@ -1,6 +1,7 @@
 /** The lists of a configuration's files, as of one look at its folders. */
 import type { Finding } from "../../model/finding.ts";
 import { type ConfigFile, findIncluded, type Included, type Root } from "./files.ts";
+import { areUnchanged, type Checksums } from "./folder_entries.ts";
 import { unreadSubfolders } from "./subfolders.ts";
 
 /** Lists folders on first use. A load that knows that no folder has changed reuses its layout. */
@@ -10,6 +11,8 @@ export class Layout {
   #included: Included | undefined;
   #watch: readonly string[] | undefined;
   #unread: readonly Finding[] | undefined;
+  /** The checksums of a later listing that found the same files. */
+  #checksums: readonly Checksums[] | undefined;
 
   constructor(root: Root) {
     this.root = root;
@@ -18,7 +21,11 @@ export class Layout {
   /** Selects the file entries of `include` that the other members refer to, and expands them. */
   select(include: readonly string[]): Included {
     if (JSON.stringify(include) !== JSON.stringify(this.#include)) {
-      this.#included = this.#watch = this.#unread = undefined;
+      this.#included =
+        this.#watch =
+        this.#unread =
+        this.#checksums =
+          undefined;
     }
     this.#include = include;
     return this.included;
@@ -45,12 +52,30 @@ export class Layout {
     return layout;
   }
 
+  /**
+   * Returns whether the folders still give these lists. `findRoot` returns undefined if `--config`
+   * cannot be read. Listing again is the last resort, because its garbage causes full collections.
+   */
+  isCurrent(findRoot: () => Root | undefined): boolean {
+    const hasFailed = this.included.problems.some(({ severity }) => severity === "error");
+    if (!hasFailed && (this.#checksums ?? checksumsOf(this)).every(areUnchanged)) return true;
+    const root = findRoot();
+    const now = root && this.relisted(root);
+    if (!now?.equals(this)) return false;
+    this.#checksums = checksumsOf(now);
+    return true;
+  }
+
   /** Returns whether both have the same files and the same problems of `include`. */
   equals({ root, included }: Layout): boolean {
     return haveSamePaths(root.files, this.root.files) &&
       haveSamePaths(included.files, this.included.files) &&
       JSON.stringify(included.problems) === JSON.stringify(this.included.problems);
   }
+}
+
+function checksumsOf({ root, included }: Layout): Checksums[] {
+  return [root.checksums ?? new Map(), included.checksums];
 }
 
 function haveSamePaths(a: readonly ConfigFile[], b: readonly ConfigFile[]): boolean {
