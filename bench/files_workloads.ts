@@ -42,9 +42,11 @@ export async function measureIdleFiles(context: BenchContext): Promise<Figures> 
     await work();
     return usageOf(pinnace.process).cpu - cpu;
   };
-  // The files are hashed once, a second after the first load.
-  await pause(1200);
-  await waitUntilIdle(pinnace.process);
+  // After the start, the files are hashed and memory is reclaimed, each after a pause.
+  for (let step = 0; step < 2; step++) {
+    await pause(1200);
+    await waitUntilIdle(pinnace.process);
+  }
   const core = 100 * await cpuOf(() => pause(IDLE_TIME)) / IDLE_TIME;
   const cpu = await cpuOf(async () => {
     await pinnace.change().publishedAt();

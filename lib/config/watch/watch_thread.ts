@@ -12,8 +12,11 @@ export interface WatchScope {
 /** Minimum interval between event messages, in milliseconds. Events in between are merged. */
 const BATCH_INTERVAL = 5;
 
-/** A rename is posted without waiting for its batch, at most once in this many milliseconds. */
-const RENAME_INTERVAL = 100;
+/**
+ * For this many milliseconds after a rename, batches are posted as soon as timers allow. An early
+ * load needs the rename quickly, and also any event that must cancel it.
+ */
+const URGENT_TIME = 100;
 
 /** Maximum number of paths per message. Beyond it, the message has none, meaning any path. */
 const MAX_PATHS = 1000;
@@ -52,36 +55,29 @@ export class EventBatcher {
   #overflowed = false;
   #postedAt = -Infinity;
   #renamedAt = -Infinity;
-  #lastKind: Deno.FsEvent["kind"] | undefined;
 
   constructor(post: (event: FsEvent) => void) {
     this.#post = post;
   }
 
   add(kind: Deno.FsEvent["kind"], paths: readonly string[]): void {
-    // A rename within the watched folders has three events: `remove`, the new path, and both paths.
-    const endsRename = kind === "rename" && (paths.length === 2 || this.#lastKind !== "remove");
-    this.#lastKind = kind;
     if (paths.length === 0) this.#overflowed = true; // events were lost
-    else {
-      const change = this.#states.note(kind, paths);
-      if (change !== undefined && !this.#overflowed) this.#paths.set(...change);
+    for (const [path, state] of this.#states.note(kind, paths)) {
+      if (!this.#overflowed) this.#paths.set(path, state);
     }
     if (this.#paths.size > MAX_PATHS) this.#overflowed = true;
     if (this.#paths.size === 0 && !this.#overflowed) return;
     const now = performance.now();
-    if (endsRename && now - this.#renamedAt >= RENAME_INTERVAL) {
-      this.#renamedAt = now;
-      this.#flush();
-    } else {
-      const wait = Math.max(0, this.#postedAt + BATCH_INTERVAL - now);
-      this.#timer ??= setTimeout(() => this.#flush(), wait);
-    }
+    const wasUrgent = now - this.#renamedAt < URGENT_TIME;
+    if (kind === "rename") this.#renamedAt = now;
+    if (this.#timer !== undefined && (wasUrgent || kind !== "rename")) return;
+    clearTimeout(this.#timer);
+    const wait = wasUrgent || kind === "rename" ? 0 : this.#postedAt + BATCH_INTERVAL - now;
+    this.#timer = setTimeout(() => this.#flush(), Math.max(0, wait));
   }
 
   #flush(): void {
     const writes = new Map(this.#overflowed ? [] : this.#paths);
-    clearTimeout(this.#timer);
     this.#timer = undefined;
     this.#overflowed = false;
     this.#paths.clear();

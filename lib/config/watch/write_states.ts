@@ -24,20 +24,22 @@ const MAX_HISTORIES = 1000;
 export class WriteStates {
   readonly #histories = new Map<string, History>();
 
-  /** Returns the path that an event changes and its state, or undefined if it adds nothing. */
-  note(
-    kind: Deno.FsEvent["kind"],
-    paths: readonly string[],
-  ): readonly [path: string, state: WriteState] | undefined {
-    const path = paths.at(-1)!;
-    if (paths.length === 2 && kind === "rename") {
-      // Each of the two paths has had an event of its own just before.
-      const state = stateAfterRename(this.#histories.get(paths[0]!));
-      this.#histories.delete(paths[0]!);
-      return state === "replaced" ? undefined : [path, state];
-    }
-    this.#record(kind, path);
-    return [path, kind === "rename" ? "replaced" : kind === "access" ? "closed" : "open"];
+  /** Returns the paths whose state an event changes, with their new states. */
+  note(kind: Deno.FsEvent["kind"], paths: readonly string[]): [string, WriteState][] {
+    if (paths.length === 2 && kind === "rename") return this.#noteRename(paths[0]!, paths[1]!);
+    for (const path of paths) this.#record(kind, path);
+    const state = kind === "rename" ? "replaced" : kind === "access" ? "closed" : "open";
+    return paths.map((path) => [path, state]);
+  }
+
+  /** Refines the events that each of the two paths has had just before. */
+  #noteRename(from: string, to: string): [string, WriteState][] {
+    const history = this.#histories.get(from);
+    this.#histories.delete(from);
+    const state = stateAfterRename(history);
+    const changes: [string, WriteState][] = state === "replaced" ? [] : [[to, state]];
+    // If `from` already exists again, its half of the rename looked like a rename over it.
+    return history?.hidden === 0 ? [[from, "open"], ...changes] : changes;
   }
 
   #record(kind: Deno.FsEvent["kind"], path: string): void {

@@ -7,8 +7,8 @@ function afterRename(events: string): string {
   for (const kind of `${events} remove`.trim().split(" ")) {
     states.note(kind as Deno.FsEvent["kind"], ["/temporary"]);
   }
-  const moved = states.note("rename", ["/file"]);
-  return (states.note("rename", ["/temporary", "/file"]) ?? moved)![1];
+  const changes = [["/file"], ["/temporary", "/file"]].flatMap((at) => states.note("rename", at));
+  return new Map(changes).get("/file")!;
 }
 
 Deno.test("write states: tell whether a renamed file was closed", () => {
@@ -29,4 +29,10 @@ Deno.test("write states: tell whether a renamed file was closed", () => {
   };
   const found = Object.keys(cases).map((events) => [events, afterRename(events)]);
   assertEquals(Object.fromEntries(found), cases);
+});
+
+Deno.test("write states: a file that was renamed away is not replaced", () => {
+  const states = new WriteStates();
+  const changes = [["/a"], ["/a~"], ["/a", "/a~"]].flatMap((at) => states.note("rename", at));
+  assertEquals(new Map(changes).get("/a"), "open");
 });
