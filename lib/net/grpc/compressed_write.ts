@@ -6,7 +6,7 @@ import type { WireMessage } from "./pieces.ts";
 export const ENCODING_HEADER = "grpc-encoding";
 
 /** A shorter message fits into one packet anyway. Bytes. */
-const MIN_COMPRESSED_SIZE = 1024;
+export const MIN_COMPRESSED_SIZE = 1024;
 
 /** Like `Wire.write`, for a message that needs no further change. */
 type PlainWrite = (message: WireMessage, taken: (bytes: number) => void) => void;

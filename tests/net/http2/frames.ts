@@ -62,7 +62,7 @@ export function goaway(lastStream: number, code: number, debug = ""): Uint8Array
 }
 
 /** Encodes the header block of a gRPC request, without Huffman coding or dynamic indexing. */
-export function grpcRequest(path: string): Uint8Array {
+export function grpcRequest(path: string, metadata: Record<string, string> = {}): Uint8Array {
   const literal = (name: string, value: string) => {
     const text = new TextEncoder();
     return concat(
@@ -78,5 +78,6 @@ export function grpcRequest(path: string): Uint8Array {
     literal(":authority", "test"),
     literal("content-type", "application/grpc"),
     literal("te", "trailers"),
+    ...Object.entries(metadata).map(([name, value]) => literal(name, value)),
   );
 }
