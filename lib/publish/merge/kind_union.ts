@@ -1,4 +1,5 @@
 /** Merges the resources of one kind from several sources. */
+import { Multimap } from "../../base/indexes/multimap.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { MergeMode } from "../../model/settings.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";
@@ -19,18 +20,17 @@ export interface NameConflict {
   readonly others: readonly Offer[];
 }
 
-interface SourceCollection {
-  readonly source: MergeSource;
-  readonly collection: Collection;
-}
-
 const EMPTY = Collection.empty(MCP_RESOURCE_TYPE_URL);
 
 /** The union of one kind. If only one source has the kind, its collection is used uninspected. */
 export class KindUnion {
-  /** The non-empty collections, in source order. */
-  #sources: readonly SourceCollection[] = [];
+  /** The non-empty collections. */
+  readonly #sources = new Map<MergeSource, Collection>();
+  /** The sources of each name. Absent while there is only one source. */
+  #offerers: Multimap<MergeSource> | undefined;
   #collection = EMPTY;
+  /** Changes to `#collection`. Applying them together rebuilds each of its leaves only once. */
+  readonly #edits = new Map<string, Resource | undefined>();
   /** The winning source of each contested name. */
   readonly #owners = new Map<string, MergeSource>();
   readonly #hosts: HostConflictResolver | undefined;
@@ -41,6 +41,10 @@ export class KindUnion {
 
   /** The merged collection. */
   get collection(): Collection {
+    if (this.#edits.size === 0) return this.#collection;
+    const changed = [...this.#edits.values()].filter((resource) => resource !== undefined);
+    this.#collection = this.#collection.patch(changed, this.#edits.keys());
+    this.#edits.clear();
     return this.#collection;
   }
 
@@ -75,7 +79,7 @@ export class KindUnion {
 
   /** Returns the source whose resource is served under a name. */
   owner(name: string): MergeSource | undefined {
-    if (this.#collection.get(name) === undefined) return undefined;
+    if (this.collection.get(name) === undefined) return undefined;
     return this.#owners.get(name) ?? this.#offers(name)[0]?.source;
   }
 
@@ -84,17 +88,16 @@ export class KindUnion {
    * as long as it decides ownership.
    */
   set(source: MergeSource, next: Collection, served?: Collection): void {
-    const before = this.#sources.find((entry) => entry.source === source)?.collection ?? EMPTY;
+    const before = this.#sources.get(source) ?? EMPTY;
     if (next === before || (next.size === 0 && before.size === 0)) return;
-    const others = this.#sources.filter((entry) => entry.source !== source);
-    const updated: SourceCollection = { source, collection: next };
-    this.#sources = next.size === 0
-      ? others
-      : [...others, updated].sort((a, b) => a.source.order - b.source.order);
-    if (this.#sources.length < 2) return this.#useSingleSource();
-    if (before === EMPTY && others.length === 1) this.#hosts?.reset(offersOf(others[0]!));
+    if (before === EMPTY && this.#sources.size === 1) this.#indexSingleSource();
+    if (next.size === 0) this.#sources.delete(source);
+    else this.#sources.set(source, next);
+    if (this.#sources.size < 2) return this.#useSingleSource();
     const { changed, removed } = next.diff(before);
     const names = [...changed.map(({ name }) => name), ...removed];
+    for (const { name } of changed) this.#offerers!.add(name, source);
+    for (const name of removed) this.#offerers!.delete(name, source);
     this.#change(names, source, served);
   }
 
@@ -102,12 +105,12 @@ export class KindUnion {
   setMerge(merge: MergeMode): void {
     if (this.#hosts === undefined) return;
     this.#hosts.setMode(merge);
-    if (this.#sources.length > 1) this.#patch(this.#hosts.resolve());
+    if (this.#sources.size > 1) this.#patch(this.#hosts.resolve());
   }
 
   /** Resolves host conflicts again after a source's allowed namespaces changed. */
   updateLimits(source: MergeSource): void {
-    if (this.#hosts === undefined || this.#sources.length < 2) return;
+    if (this.#hosts === undefined || this.#sources.size < 2) return;
     this.#hosts.updateLimits(source);
     this.#patch(this.#hosts.resolve());
   }
@@ -115,9 +118,20 @@ export class KindUnion {
   /** Handles the case of at most one source, which has no conflicts. */
   #useSingleSource(): void {
     this.#owners.clear();
+    this.#offerers = undefined;
+    this.#edits.clear();
     this.#hosts?.reset([]);
-    const whole = this.#sources[0]?.collection ?? EMPTY;
+    const whole = this.#sources.values().next().value ?? EMPTY;
     if (whole.version !== this.#collection.version) this.#collection = whole;
+  }
+
+  /** Prepares for a second source. */
+  #indexSingleSource(): void {
+    this.#offerers = new Multimap();
+    for (const [source, collection] of this.#sources) {
+      for (const { name } of collection) this.#offerers.add(name, source);
+      this.#hosts?.reset(offersOf(source, collection));
+    }
   }
 
   #change(names: readonly string[], source: MergeSource, served: Collection | undefined): void {
@@ -131,13 +145,7 @@ export class KindUnion {
   }
 
   #patch(results: ReadonlyMap<string, Resource | undefined>): void {
-    const changed: Resource[] = [];
-    const removed: string[] = [];
-    for (const [name, resource] of results) {
-      if (resource === undefined) removed.push(name);
-      else changed.push(resource);
-    }
-    this.#collection = this.#collection.patch(changed, removed);
+    for (const [name, resource] of results) this.#edits.set(name, resource);
   }
 
   /** Returns the winning offer for a name that source `changed` has added, updated or removed. */
@@ -157,8 +165,9 @@ export class KindUnion {
 
   /** Returns the offers for a name, in source order. */
   #offers(name: string): Offer[] {
-    return this.#sources.flatMap(({ source, collection }): Offer[] => {
-      const resource = collection.get(name);
+    const sources = [...this.#offerers?.get(name) ?? this.#sources.keys()];
+    return sources.sort((a, b) => a.order - b.order).flatMap((source): Offer[] => {
+      const resource = this.#sources.get(source)!.get(name);
       return resource === undefined ? [] : [{ source, resource }];
     });
   }
@@ -180,6 +189,6 @@ function chooseOwner(
   return candidates.find(({ source }) => source === currentOwner) ?? candidates[0]!;
 }
 
-function* offersOf({ source, collection }: SourceCollection): Iterable<Offer> {
+function* offersOf(source: MergeSource, collection: Collection): Iterable<Offer> {
   for (const resource of collection) yield { source, resource };
 }

@@ -46,10 +46,9 @@ export class MergeController implements Disposable {
    * empty list allows all. Returns true if the served resources changed.
    */
   allow(source: string, namespaces: readonly string[]): boolean {
-    const before = this.#union?.collections;
-    if (this.#union === undefined) this.#allowed.set(source, namespaces);
-    else this.#union.allow(source, namespaces);
-    return this.#union?.collections !== before;
+    if (this.#union !== undefined) return this.#union.allow(source, namespaces);
+    this.#allowed.set(source, namespaces);
+    return false;
   }
 
   /** Signals that every stored source has been restored. */

@@ -96,7 +96,10 @@ export class Union {
    * own object.
    */
   get collections(): ReadonlyMap<string, Collection> {
-    return this.#collections;
+    const isSame = [...this.#kinds].every(([kind, { collection }]) =>
+      collection === this.#collections.get(kind)
+    );
+    return isSame ? this.#collections : this.#collections = this.#collect();
   }
 
   /** Whether the local configuration is the only source. */
@@ -122,7 +125,7 @@ export class Union {
     for (const [kind, union] of this.#kinds) {
       union.set(entry, collections?.get(kind) ?? EMPTY, this.#served?.get(kind));
     }
-    this.#refresh();
+    this.#overlaps = undefined;
   }
 
   /**
@@ -136,20 +139,22 @@ export class Union {
   /**
    * Sets the namespace patterns that a source may write to. An empty list allows all, which is the
    * default. The patterns can be set before the source is added, and outlive its removal. Throws a
-   * TypeError on an attempt to restrict the local configuration (the source "").
+   * TypeError on an attempt to restrict the local configuration (the source ""). Returns true if the
+   * merged collections changed.
    */
-  allow(source: string, namespaces: readonly string[]): void {
-    if (!this.#limits.set(source, namespaces)) return;
+  allow(source: string, namespaces: readonly string[]): boolean {
     const known = this.#sources.get(source);
-    if (known === undefined) return;
+    if (!this.#limits.set(source, namespaces) || known === undefined) return false;
+    const before = this.collections;
     for (const union of this.#kinds.values()) union.updateLimits(known);
-    this.#refresh();
+    this.#overlaps = undefined;
+    return this.collections !== before;
   }
 
   /** Sets how entries with the same hosts but different names and sources are handled. */
   setMerge(merge: MergeMode): void {
     for (const union of this.#kinds.values()) union.setMerge(merge);
-    this.#refresh();
+    this.#overlaps = undefined;
   }
 
   /**
@@ -221,14 +226,6 @@ export class Union {
   #more(rule: string, countOf: (union: KindUnion) => number): readonly Finding[] {
     const count = [...this.#kinds.values()].reduce((sum, union) => sum + countOf(union), 0);
     return count > MAX_FINDINGS ? [moreFindings(rule, count - MAX_FINDINGS)] : [];
-  }
-
-  #refresh(): void {
-    this.#overlaps = undefined;
-    const isSame = [...this.#kinds].every(([kind, { collection }]) =>
-      collection === this.#collections.get(kind)
-    );
-    if (!isSame) this.#collections = this.#collect();
   }
 
   #collect(): ReadonlyMap<string, Collection> {

@@ -142,6 +142,21 @@ Deno.test("union: matches the model after any sequence of changes", () => {
   );
 });
 
+Deno.test("union: the result does not depend on when it is read", () => {
+  const reads = fc.array(fc.boolean(), { maxLength: 25 });
+  fc.assert(
+    fc.property(mode, fc.array(step, { maxLength: 25 }), reads, (merge, steps, reads) => {
+      const world = new World(merge);
+      steps.forEach((one, at) => {
+        world.do(one);
+        if (reads[at]) world.served();
+      });
+      assertEquals(sorted(world.served()), sorted(world.model.served));
+    }),
+    runs(RUNS),
+  );
+});
+
 Deno.test("union: an unchanged entry stays served unless a local entry overrides it", () => {
   fc.assert(
     fc.property(mode, fc.array(step, { maxLength: 25 }), (merge, steps) => {

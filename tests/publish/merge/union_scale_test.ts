@@ -45,6 +45,7 @@ fullTest(
       for (let index = 0; index < 20; index++) {
         next = next.patch([one(index, `10.0.1.${index}`)], []);
         union.set("b", new Map([["ServiceEntry", next]]));
+        assertEquals(union.collections.get("ServiceEntry")!.size, 9500);
       }
       const each = (cpuTime() - started) / 20;
       // Decoding and ranking every entry again would take over 1,000 ms per change.
@@ -87,6 +88,20 @@ Deno.test("union: a change in one of two sources of 5,000 entries reads few of t
   assert(shared < 3000, `${shared} reads`);
   const merged = decoded(union.collections.get("ServiceEntry")!.get("a/e-10"));
   assertEquals(merged.endpoints.map(({ address }) => address), ["10.0.0.1", "10.0.0.2"]);
+});
+
+Deno.test("union: a change in one of many sources does not consult the others", () => {
+  const union = new Union({ merge: "refuse" });
+  const partOf = (name: string, address: string) =>
+    Collection.of(MCP_RESOURCE_TYPE_URL, [entry(`${name}/e`, { hosts: [name], ...at(address) })]);
+  const parts = ["a", "b", "c"].map((name) => [name, partOf(name, "10.0.0.1")] as const);
+  for (const [name, part] of parts) union.set(name, new Map([["ServiceEntry", part]]));
+  assertEquals(union.owner("ServiceEntry", "a/e"), "a");
+  parts[0]![1].get = () => {
+    throw new Error("source a was consulted");
+  };
+  union.set("c", new Map([["ServiceEntry", partOf("c", "10.0.0.2")]]));
+  assertEquals(union.owner("ServiceEntry", "c/e"), "c");
 });
 
 Deno.test("endpoint merge: limits the number and size of merged entries", () => {
