@@ -37,7 +37,7 @@ export function sourceStatuses(input: SourceStatusInput): StatusSource[] {
   });
 }
 
-/** Indexed by source name, because there may be a thousand sources with a stream each. */
+/** Indexed by source name, because there may be thousands of sources with a stream each. */
 interface SourceIndex {
   readonly streams: ReadonlyMap<string, readonly ReceivedStreamInfo[]>;
   readonly pulls: ReadonlyMap<string, PullStatus>;

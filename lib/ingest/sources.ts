@@ -38,6 +38,9 @@ export interface Restored {
 /** The default size limit of one source's set, in bytes: about 350,000 ServiceEntries. */
 const MAX_SET_BYTES = 128 * 1024 * 1024;
 
+/** From this many sources on, a new one replaces one that is disconnected and has no resources. */
+export const EVICTION_SIZE = 1000;
+
 /** How long disposal waits for pending saves, in milliseconds. */
 const CLOSE_TIMEOUT = 2000;
 
@@ -148,7 +151,8 @@ export class Sources implements PullRegistry, AsyncDisposable {
     const namespaces = info.namespaces ?? policy!.namespaces;
     let source = this.#sources.get(name);
     if (source === undefined) {
-      if (this.#sources.size >= MAX_SOURCES) void this.#remove(this.#findIdle()!, "expired");
+      const idle = this.#sources.size >= EVICTION_SIZE ? this.#findIdle() : undefined;
+      if (idle !== undefined) void this.#remove(idle, "expired");
       source = this.#add({ name, set: emptySet(), firstSeen: this.#nextFirstSeen() });
     }
     using _ = this.#options.pause();

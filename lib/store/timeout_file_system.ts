@@ -81,7 +81,7 @@ export class TimeoutFileSystem implements FileSystem {
       const first = await Promise.race([result, timedOut]);
       if (first !== undefined) return first.value;
     } finally {
-      done.abort();
+      done.abort("done"); // without a reason, each call would capture a stack trace
     }
     result.catch(() => {});
     this.#hanging++;

@@ -3,9 +3,10 @@ import type { ValidationResult } from "../../lib/ingest/received.ts";
 import type { SourceConnection } from "../../lib/ingest/registry.ts";
 import { MemorySourceStore } from "../../lib/ingest/store/memory_source_store.ts";
 import { MAX_SOURCES } from "../../lib/ingest/store/source_store.ts";
-import { Sources } from "../../lib/ingest/sources.ts";
+import { EVICTION_SIZE, Sources } from "../../lib/ingest/sources.ts";
 import { SourceStates } from "../../lib/publish/source_states.ts";
 import { FakeClock } from "../base/fake_clock.ts";
+import { fullTest } from "../scale.ts";
 import { resource } from "../snapshot/snapshots.ts";
 
 const SIGNAL = new AbortController().signal;
@@ -69,20 +70,23 @@ Deno.test("sources: a flood of names locks out no source and evicts no set", asy
   await emptied.take(push(many), SIGNAL);
   await emptied.take(push([], many), SIGNAL);
   emptied[Symbol.dispose]();
-  for (let i = 0; i < 2 * MAX_SOURCES; i++) connect(sources, `try-${i}`)[Symbol.dispose]();
+  for (let i = 0; i < 2 * EVICTION_SIZE; i++) connect(sources, `try-${i}`)[Symbol.dispose]();
   const known = sources.status();
-  assertEquals(known.length, MAX_SOURCES);
+  assertEquals(known.length, EVICTION_SIZE);
   assert(["giver", "emptied"].every((name) => known.some((one) => one.name === name)));
   assertEquals([offered.get("giver"), offered.get("emptied")], [1, 30]);
 });
 
-Deno.test("sources: enforces the limit on sources that are connected or have resources", async () => {
-  const { sources } = registry();
-  await using _ = sources;
-  for (let i = 0; i < MAX_SOURCES; i++) connect(sources, `edge-${i}`);
-  const more = sources.connect({ name: "more", address: "127.0.0.1", end: () => {} });
-  assertMatch(String(more.refused), /too many sources; the limit is 1000/);
-});
+fullTest(
+  "sources: enforces the limit on sources that are connected or have resources",
+  async () => {
+    const { sources } = registry();
+    await using _ = sources;
+    for (let i = 0; i < MAX_SOURCES; i++) connect(sources, `edge-${i}`);
+    const more = sources.connect({ name: "more", address: "127.0.0.1", end: () => {} });
+    assertMatch(String(more.refused), /too many sources; the limit is 10000$/);
+  },
+);
 
 Deno.test("sources: rejects a push over the set size limit and accepts a smaller one", async () => {
   const { sources, offered } = registry({ maxSetBytes: 1000 });

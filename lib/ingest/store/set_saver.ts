@@ -9,6 +9,12 @@ const RETRY: Backoff = { initial: 30_000, max: 30_000 };
 /** Longest time that the response to a push waits for a save, in milliseconds. */
 const SAVE_BUDGET = 2000;
 
+/**
+ * The budget is spent in steps of this many milliseconds. A save needs several turns of the event
+ * loop, and a long turn then uses up only one step, so a busy thread is not taken for a slow disk.
+ */
+const SAVE_BUDGET_STEP = 50;
+
 /** Longest time that publishing waits for a save, in milliseconds. */
 const PUBLISH_BUDGET = 250;
 
@@ -77,7 +83,7 @@ export class SetSaver {
     const saved = this.save(state).then(() => this.error);
     void saved.then(() => pause[Symbol.dispose]());
     void clock.sleep(PUBLISH_BUDGET, until).then(() => pause[Symbol.dispose]());
-    const timeout = clock.sleep(SAVE_BUDGET, until)
+    const timeout = spendBudget(clock, until)
       .then(() => `the save did not finish within ${SAVE_BUDGET / 1000} s`);
     const problem = await Promise.race([saved, timeout]);
     done.abort();
@@ -87,5 +93,11 @@ export class SetSaver {
   /** Resolves when no save is running. */
   idle(): Promise<void> {
     return this.#saver.idle();
+  }
+}
+
+async function spendBudget(clock: Clock, signal: AbortSignal): Promise<void> {
+  for (let spent = 0; spent < SAVE_BUDGET && !signal.aborted; spent += SAVE_BUDGET_STEP) {
+    await clock.sleep(SAVE_BUDGET_STEP, signal);
   }
 }

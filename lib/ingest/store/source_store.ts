@@ -27,7 +27,7 @@ import { type DecodedSource, decodeSource } from "./source_file.ts";
 import { sourceFileName, sourceFileRole } from "./source_file_name.ts";
 import { SourceJournal, writeSourceFile } from "./source_journal.ts";
 
-export const MAX_SOURCES = 1000;
+export const MAX_SOURCES = 10_000;
 
 /** Maximum number of files kept open for appending. Others are opened on demand. */
 const MAX_OPEN = 64;
@@ -38,6 +38,8 @@ export interface SourceStoreOptions {
   readonly onFinding?: (finding: Finding) => void;
   /** Called before each write. Rejects unless this process owns the store. */
   readonly mayWrite?: () => Promise<void>;
+  /** Default: {@link MAX_SOURCES}. */
+  readonly maxSources?: number;
 }
 
 /** The state of one source's file. */
@@ -61,8 +63,10 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
   readonly #files: FileSystem;
   readonly #options: SourceStoreOptions;
   readonly #folder: StoreFolder;
-  /** By source name, least recently used first. */
+  /** By source name. */
   readonly #states = new Map<string, FileState>();
+  /** The states whose journal may be open, least recently used first. */
+  readonly #appended = new Set<FileState>();
   /** Names of files that a newer release wrote. They are never overwritten. */
   readonly #newer = new Set<string>();
 
@@ -88,6 +92,14 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
     const store = new FileSourceStore(folder, options);
     await store.#open();
     return store;
+  }
+
+  get #maxSources(): number {
+    return this.#options.maxSources ?? MAX_SOURCES;
+  }
+
+  get #limitMessage(): string {
+    return `the limit of ${this.#maxSources} sources is reached`;
   }
 
   async #open(): Promise<void> {
@@ -120,9 +132,9 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
     names = names.filter((name) => sourceFileRole(name) === "source");
     const sources: StoredSource[] = [];
     for (const [index, name] of names.entries()) {
-      if (sources.length === MAX_SOURCES) {
+      if (sources.length === this.#maxSources) {
         const skipped = `ignoring ${names.length - index} more files`;
-        this.#folder.warn("store/too-many", name, `${skipped}: ${LIMIT_MESSAGE}`, LIMIT_HINT);
+        this.#folder.warn("store/too-many", name, `${skipped}: ${this.#limitMessage}`, LIMIT_HINT);
         break;
       }
       const read = await this.#folder.readOrSetAside(name, () => this.#read(name));
@@ -144,9 +156,9 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
     const known = this.#states.get(source.name);
     await known?.turn;
     const state: FileState = known ?? { source: undefined };
-    if (known === undefined && this.#states.size >= MAX_SOURCES) {
+    if (known === undefined && this.#states.size >= this.#maxSources) {
       throw new StoreError(
-        `cannot save the resources of ${source.name}: ${LIMIT_MESSAGE}; ${LIMIT_HINT}`,
+        `cannot save the resources of ${source.name}: ${this.#limitMessage}; ${LIMIT_HINT}`,
       );
     }
     const before = state.source;
@@ -154,7 +166,6 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
     const isSameFormat = before !== undefined && !before.held === !source.held;
     const diff = isSameFormat ? diffSets(packSets(before), packSets(source)) : undefined;
     if (diff?.kinds.length === 0 && isSameMetadata(before!, source)) return;
-    this.#states.delete(source.name);
     this.#states.set(source.name, state);
     state.source = undefined; // unknown until the write succeeds
     try {
@@ -197,9 +208,11 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
    */
   async check(): Promise<boolean> {
     await probeFolder(this.place, this.#files);
+    // A file that is first written during the listing may be missing from it.
+    const saved = [...this.#states].filter(([, { source }]) => source !== undefined);
     const names = new Set(await this.#files.list(this.place));
-    return [...this.#states.values()].every(({ source }) =>
-      source === undefined || names.has(sourceFileName(source.name))
+    return saved.every(([name, state]) =>
+      this.#states.get(name) !== state || names.has(sourceFileName(name))
     );
   }
 
@@ -238,8 +251,11 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
   }
 
   /** Appends the diff. Returns false if the file should be rewritten instead. */
-  async #append({ journal }: FileState, source: StoredSource, diff: SourceDiff): Promise<boolean> {
+  async #append(state: FileState, source: StoredSource, diff: SourceDiff): Promise<boolean> {
+    const { journal } = state;
     if (journal === undefined || !journal.fits(diff) || !await journal.open()) return false;
+    this.#appended.delete(state);
+    this.#appended.add(state);
     await journal.append(source, diff);
     return true;
   }
@@ -264,15 +280,17 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
   async #discardJournal(state: FileState): Promise<void> {
     const { journal } = state;
     state.journal = undefined;
+    this.#appended.delete(state);
     await journal?.[Symbol.asyncDispose]();
   }
 
   /** Closes the least recently used files beyond {@link MAX_OPEN}, except those being written. */
   async #closeOldest(): Promise<void> {
-    const open = [...this.#states.values()].filter(({ journal }) => journal?.isOpen);
-    const idle = open.filter(({ source }) => source !== undefined);
-    for (const { journal } of idle.slice(0, Math.max(0, open.length - MAX_OPEN))) {
-      await journal?.[Symbol.asyncDispose]();
+    for (const state of this.#appended) {
+      if (this.#appended.size <= MAX_OPEN) return;
+      if (state.source === undefined) continue;
+      this.#appended.delete(state);
+      await state.journal?.[Symbol.asyncDispose]();
     }
   }
 
@@ -291,7 +309,6 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
   }
 }
 
-const LIMIT_MESSAGE = `the limit of ${MAX_SOURCES} sources is reached`;
 const LIMIT_HINT = "forget disconnected sources on the receiver, or set `receive.keep` there";
 
 /** Returns whether everything other than the resource sets is equal. */

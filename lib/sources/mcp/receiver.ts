@@ -17,6 +17,7 @@ import { labelOf, relationOf } from "../../server/session/duplicate_streams.ts";
 import { type InboxLimits, InboxPool } from "../../base/inbox.ts";
 import type { EndStatus, PushStream } from "../../net/grpc/push_stream.ts";
 import type { ReceivedStreamInfo, ReceiverObserver } from "./receiver_observer.ts";
+import { PushBatches } from "./push_batches.ts";
 import { ReceiverStream } from "./receiver_stream.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
 import type { PushServer } from "../../net/grpc/server.ts";
@@ -62,6 +63,9 @@ export class Receiver implements AsyncDisposable {
   readonly #inbox: InboxLimits;
   readonly #limiter: InboxPool;
   readonly #live = new Map<PushStream, ReceiverStream>();
+  /** The newest live stream of each source. */
+  readonly #bySource = new Map<string, PushStream>();
+  readonly #batches = new PushBatches();
   /** The permissions with which each stream was accepted. */
   readonly #permissions = new WeakMap<PushStream, string>();
   readonly #running = new Set<Promise<void>>();
@@ -226,7 +230,7 @@ export class Receiver implements AsyncDisposable {
 
   /** Returns whether the stream may use its name. Closes the stream if not. */
   #claim(stream: PushStream, { name }: NamedSource, history: SourceHistory): boolean {
-    const [live] = this.#live.entries().find(([, { source }]) => source === name) ?? [];
+    const live = this.#bySource.get(name);
     if (live === undefined) return true;
     const relation = relationOf(stream, live);
     if (relation.kind === "duplicate") {
@@ -276,15 +280,17 @@ export class Receiver implements AsyncDisposable {
     const handler = new ReceiverStream({
       ...{ key, stream, connection, skip, cautious, namedBy: by, instance, resumes, nodeId },
       ...{ collections, delivery, answered: (collection) => history.answered(collection) },
-      ...{ validate, sender, observer, clock, unsaved: history.unsaved },
+      ...{ validate, sender, observer, clock, unsaved: history.unsaved, batches: this.#batches },
       inbox: (onEvicted) => this.#limiter.open(this.#inbox, onEvicted),
     });
     const running = handler.done.finally(() => this.#running.delete(running));
     this.#running.add(running);
     if (stream.signal.aborted) return;
     this.#live.set(stream, handler);
+    this.#bySource.set(connection.name, stream);
     stream.signal.addEventListener("abort", () => {
       this.#live.delete(stream);
+      if (this.#bySource.get(connection.name) === stream) this.#bySource.delete(connection.name);
       history.end(handler.describeEnd(), clock.now());
     }, { once: true });
   }

@@ -9,6 +9,7 @@ import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { ReceiverObserver } from "./receiver_observer.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
 import type { Delivery } from "../../plugin/destination.ts";
+import type { PushBatches } from "./push_batches.ts";
 import type { NamedBy } from "./source_name.ts";
 import type { SourceConnection } from "../../ingest/registry.ts";
 
@@ -30,6 +31,7 @@ export interface ReceiverStreamContext {
   readonly nodeId: string;
   readonly collections: readonly string[];
   readonly validate: PushValidator;
+  readonly batches: PushBatches;
   readonly sender: Sender;
   readonly observer: ReceiverObserver;
   readonly clock: Clock;

@@ -304,8 +304,10 @@ export class ReceiverStream implements ReceivedStreamInfo {
   }
 
   async #accept(push: AcceptedPush): Promise<void> {
-    const { head } = push;
-    const result = await this.#context.connection.take(push, this.#signal);
+    const { head, resources, removed } = push;
+    const take = () => this.#context.connection.take(push, this.#signal);
+    const isEmpty = resources.length + removed.length === 0; // as most are after a reconnect
+    const result = await (isEmpty ? take() : this.#context.batches.run(take));
     if (this.#signal.aborted) return;
     if (!result.ok) {
       this.#nack(head, STATUS_CODES.UNAVAILABLE, result.message);

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
-import { FileSourceStore, MAX_SOURCES } from "../../../lib/ingest/store/source_store.ts";
+import { dirname } from "node:path";
+import { FileSourceStore } from "../../../lib/ingest/store/source_store.ts";
 import { disk } from "../../../lib/store/file_system.ts";
 import { StoreError } from "../../../lib/store/store.ts";
 import { SimulatedDisk } from "../../store/simulated_disk.ts";
@@ -233,20 +234,34 @@ async function loadIgnoringFindings(files: SimulatedDisk): Promise<unknown[]> {
 
 Deno.test("source store: rejects new sources over the limit and still saves existing ones", async () => {
   const files = new SimulatedDisk();
-  await using store = await open(files);
-  for (let i = 0; i < MAX_SOURCES; i++) await store.save(stored(`edge-${i}`, { "a/b": "1" }));
+  const maxSources = 10;
+  const openLimited = () => FileSourceStore.open(dirname(RECEIVED), { files, maxSources });
+  await using store = await openLimited();
+  for (let i = 0; i < maxSources; i++) await store.save(stored(`edge-${i}`, { "a/b": "1" }));
   const error = await assertRejects(() => store.save(stored("one more", {})), StoreError);
   assertStringIncludes(error.message, "receive.keep");
   await store.save(stored("edge-3", { "a/b": "2" }));
   await store.remove("edge-4");
   await store.save(stored("one more", { "a/b": "1" }));
-  assertEquals((await loadAfterRestart(files)).length, MAX_SOURCES);
-  await using unaware = await open(files);
+  assertEquals((await loadAfterRestart(files)).length, maxSources);
+  await using unaware = await openLimited();
   await unaware.save(stored("yet another", { "a/b": "1" }));
-  await using next = await open(files);
-  assertEquals((await next.load()).length, MAX_SOURCES);
+  await using next = await openLimited();
+  assertEquals((await next.load()).length, maxSources);
   assertEquals(next.findings().map(({ rule }) => rule), ["store/too-many"]);
-  assertEquals(files.names(RECEIVED).length, MAX_SOURCES + 1);
+  assertEquals(files.names(RECEIVED).length, maxSources + 1);
+});
+
+Deno.test("source store: a file that is written during a check does not count as missing", async () => {
+  const files = new SimulatedDisk();
+  await using store = await open(files);
+  const list = files.list.bind(files);
+  files.list = async (folder) => {
+    const names = await list(folder);
+    await store.save(stored("edge", { "a/b": "1" }));
+    return names;
+  };
+  assertEquals(await store.check(), true);
 });
 
 Deno.test("source store: names the folder when it cannot be created", async () => {
