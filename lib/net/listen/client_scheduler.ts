@@ -3,7 +3,9 @@
  *
  * - Within the burst of its budget, a client's input is processed as it arrives.
  * - Beyond that, input waits, and is processed in small parts while the thread is otherwise idle.
- * - Once the reserve is used up as well, and another client is connected, the parts are paced.
+ * - Once the reserve is used up as well, the parts are paced.
+ *
+ * A client that has all connections counts as within its burst, since it competes with no other.
  */
 import { DEFAULT_BOUNDS } from "../../model/bounds.ts";
 import { ClientBudget } from "./client_budget.ts";
@@ -14,17 +16,20 @@ import { ClientBudget } from "./client_budget.ts";
  */
 const TURN_BYTES = 65_536;
 
+/** Bytes per turn for the only client. The limit keeps the admin listener and sinks responsive. */
+const TURN_BYTES_ALONE = 1_048_576;
+
 /** The smallest part of a client beyond its burst, in bytes. */
-const MIN_PART = 256;
+const MIN_PART = 1024;
 
 /** The thread is busy if a turn takes longer, in milliseconds. Parts are sized to fit this time. */
-const SHORT_TURN = 0.5;
+const SHORT_TURN = 2;
 
 /** A thread that stays busy still processes one part in this many turns. */
 const MAX_BUSY_TURNS = 8;
 
 /** The bytes of a part that starting a connection uses up. */
-const START_BYTES = 4096;
+const START_BYTES = 2048;
 
 /**
  * Input goes ahead of new connections, whose deadlines do not run yet. One connection still starts
@@ -63,8 +68,8 @@ export class Client {
   readonly name: string;
   readonly budget = new ClientBudget();
   reportedAt = -Infinity;
-  /** The bytes passed to the runtime in this turn. */
-  forwarded = 0;
+  /** The bytes of this turn that count against `TURN_BYTES` or `TURN_BYTES_ALONE`. */
+  turnBytes = 0;
   /** The bytes to process per turn while the client is beyond its burst. */
   part = MIN_PART;
   inputsSinceStart = 0;
@@ -146,20 +151,32 @@ export class ClientScheduler {
   /** Whether the client may have this many bytes processed now. */
   mayProceed(client: Client, bytes: number): boolean {
     if (this.#rate === 0) return true;
-    return !client.isWaiting && client.forwarded + bytes <= TURN_BYTES &&
-      client.budget.hasBurst(this.#options.now());
+    if (client.isWaiting) return false;
+    if (this.#isAlone(client)) return client.turnBytes + bytes <= TURN_BYTES_ALONE;
+    return client.turnBytes + bytes <= TURN_BYTES && client.budget.hasBurst(this.#options.now());
   }
 
-  /** Counts bytes that the runtime decodes once it has read all sockets. */
-  countForwarded(client: Client, bytes: number): void {
-    if (client.forwarded === 0) void Promise.resolve().then(() => client.forwarded = 0);
-    client.forwarded += bytes;
+  /** Counts processed bytes, of which the runtime decodes `forwarded` later in this turn. */
+  count(client: Client, bytes: number, forwarded: number): void {
+    const counted = this.#isAlone(client) ? bytes : forwarded;
+    if (counted === 0) return;
+    if (client.turnBytes === 0) void Promise.resolve().then(() => this.#endTurn(client));
+    client.turnBytes += counted;
   }
 
   /** Serves what was added to the client's `inputs` or `starts`, in later turns. */
   wake(client: Client): void {
     this.#waiting.add(client);
     this.#schedule();
+  }
+
+  #isAlone({ budget }: Client): boolean {
+    return budget.connections === this.connections;
+  }
+
+  #endTurn(client: Client): void {
+    client.turnBytes = 0;
+    client.budget.refill(this.#options.now()); // nothing else refills it while the client is alone
   }
 
   #schedule(): void {
@@ -179,7 +196,7 @@ export class ClientScheduler {
     let hasWork = false;
     for (const client of this.#waiting) {
       if (!client.isWaiting) this.#waiting.delete(client);
-      else if (client.budget.hasBurst(now)) {
+      else if (this.#isAlone(client) || client.budget.hasBurst(now)) {
         this.#serve(client, TURN_BYTES);
         hasWork = true;
       } else if (!this.#isPaced(client, now)) next ??= client;
@@ -194,8 +211,7 @@ export class ClientScheduler {
 
   /** Whether the client must wait for its reserve to refill. If so, it is reported. */
   #isPaced(client: Client, now: number): boolean {
-    const { budget } = client;
-    if (budget.connections === this.connections || budget.hasReserve(now)) return false;
+    if (client.budget.hasReserve(now)) return false;
     if (now - client.reportedAt >= REPORT_INTERVAL) {
       client.reportedAt = now;
       this.#options.slowed(client.name);

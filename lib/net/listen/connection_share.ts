@@ -94,7 +94,9 @@ export class ConnectionShare implements WaitingInput {
 
   /** Charges for bytes that were read and their frames. `forwarded` is what the runtime gets. */
   chargeInput(frames: number, bytes: number, forwarded: readonly Uint8Array[] = []): void {
-    for (const { length } of forwarded) this.#scheduler.countForwarded(this.#client, length);
+    let later = 0;
+    for (const { length } of forwarded) later += length;
+    this.#scheduler.count(this.#client, bytes, later);
     this.#charge(frames * COST.frame + bytes * COST.byte);
   }
 

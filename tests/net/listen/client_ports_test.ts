@@ -13,6 +13,7 @@ Deno.test("client budgets: a TLS handshake waits for its address, and later inpu
   await using first = bench.dial(client);
   await using second = bench.dial(client);
   const address = turns.scheduler.join("127.0.0.1");
+  turns.scheduler.leave(address);
   const hasSentHello = () => first.socket.localPort !== undefined && !second.socket.connecting;
   await until(() => address.starts.size === 2 && hasSentHello(), "both connections wait");
   await new Promise((resolve) => setTimeout(resolve, 50)); // the sockets buffer the ClientHello

@@ -74,7 +74,6 @@ Deno.test("client scheduler: paces a client with many connections, and no other"
 
 Deno.test("client scheduler: reconnecting restores nothing, and time restores everything", () => {
   const turns = new Turns();
-  new Connection(turns, "quiet");
   const first = times(20, () => new Connection(turns, "noisy").flood());
   turns.drain();
   for (const { share } of first) share.close();
@@ -85,18 +84,21 @@ Deno.test("client scheduler: reconnecting restores nothing, and time restores ev
   assertEquals([turns.mustWait("noisy"), turns.scheduler.size], [false, 2]);
 });
 
-Deno.test("client scheduler: does not pace the only client, with or without an identity", () => {
-  const turns = new Turns();
+Deno.test("client scheduler: the only client waits only after a megabyte in one turn, and is not paced", () => {
+  const turns = new Turns({ contended: false });
   const only = times(2, () => new Connection(turns, "proxy"));
-  for (const connection of only) connection.flood().share.identify("spiffe://a/b");
-  assert(spent(only, () => times(300, () => turns.run())) > 2000);
+  for (const { share } of only) share.identify("spiffe://a/b");
+  only[0]!.share.chargeMessage(1e9);
+  only[0]!.share.chargeInput(1, 1_000_000);
+  assertEquals([only[0]!.send(bytes(1000)), only[1]!.send(FLOOD)], [true, false]);
+  turns.drain();
+  assertEquals(only[1]!.parts, [FLOOD]);
   assertEquals(turns.slowed, []);
 });
 
 for (const identity of [(_: number) => "spiffe://a/all", (n: number) => `spiffe://a/${n}`]) {
   Deno.test(`client scheduler: 5,000 peers like ${identity(1)} connect from one address and ACK unpaced`, () => {
     const turns = new Turns();
-    new Connection(turns, "other");
     let started = 0;
     const peers = times(5000, (n) => {
       const { share } = new Connection(turns, "proxy");
@@ -125,14 +127,14 @@ Deno.test("client scheduler: parts shrink and are skipped while the thread is bu
   turns.exhaust("a");
   const connection = new Connection(turns, "a");
   connection.send(new Uint8Array(1_000_000));
-  times(26, () => turns.run());
-  assertEquals([0, 25].map((at) => connection.parts[at]!.length), [256, 65_536]);
+  times(20, () => turns.run());
+  assertEquals([0, 19].map((at) => connection.parts[at]!.length), [1024, 65_536]);
   times(80, () => {
-    turns.now += 0.6;
+    turns.now += 2.1;
     turns.run();
   });
-  const lengths = connection.parts.slice(26).map(({ length }) => length);
-  assertEquals([lengths.length, lengths[0], lengths.at(-1)], [10, 32_768, 256]);
+  const lengths = connection.parts.slice(20).map(({ length }) => length);
+  assertEquals([lengths.length, lengths[0], lengths.at(-1)], [10, 32_768, 1024]);
 });
 
 Deno.test("client scheduler: a backlog of input does not keep new connections out", () => {
@@ -169,10 +171,10 @@ Deno.test("client scheduler: with `clientTime: 0s`, nothing waits", () => {
 Deno.test("client scheduler: remembers at most 10,000 clients that left, until they recover", () => {
   const turns = new Turns();
   times(10_500, (n) => turns.exhaust(`client-${n}`));
-  assertEquals(turns.scheduler.size, 10_000);
+  assertEquals(turns.scheduler.size, 10_001);
   turns.now += 60_000;
   turns.exhaust("last");
-  assertEquals(turns.scheduler.size, 1);
+  assertEquals(turns.scheduler.size, 2);
 });
 
 Deno.test("client scheduler: delivers every byte once and in order, whatever else happens", () => {
@@ -205,7 +207,7 @@ Deno.test("client scheduler: delivers every byte once and in order, whatever els
     turns.now += 60_000;
     for (const { share } of all) share.close();
     turns.exhaust("last");
-    assertEquals([turns.scheduler.connections, turns.scheduler.size, turns.drain()], [0, 1, 0]);
+    assertEquals([turns.scheduler.connections, turns.scheduler.size, turns.drain()], [1, 2, 0]);
   });
   fc.assert(property, runs(500));
 });

@@ -19,6 +19,11 @@ export class Turns {
   #next: (() => void) | undefined;
   #timer: { readonly at: number; readonly callback: () => void } | undefined;
 
+  /** By default another client is connected, because the only client has no limit. */
+  constructor({ contended = true } = {}) {
+    if (contended) new ConnectionShare(this.scheduler, "bystander");
+  }
+
   /** Runs one turn. Returns false if none was due. */
   run(): boolean {
     const next = this.#next;
