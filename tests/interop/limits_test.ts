@@ -35,7 +35,7 @@ interface Case {
    */
   readonly reported: string | RegExp;
   /** The only port that has this limit. If absent, both the listener and the receiver have it. */
-  readonly only?: "listener";
+  readonly only?: "listener" | "receiver";
   /** Minimum duration of the abuse, in milliseconds. */
   readonly takes?: number;
 }
@@ -70,6 +70,21 @@ const GROUPS: Record<string, { limits: object; cases: readonly Case[]; atOnce?: 
       { limit: "requests", abuse: "subscriptions", n: 4000, reported: EXHAUSTED, only: "listener" },
       { limit: "connections", abuse: "connections", n: 40, reported: GOAWAY },
     ],
+  },
+  "budgets of clients": {
+    limits: { clientTime: "10ms" },
+    atOnce: true,
+    // Each port gets its own abuser, because one client's budget covers both.
+    cases: (["listener", "receiver"] as const).map((only) => (
+      {
+        limit: "clientTime",
+        abuse: "window-updates",
+        n: 65_000,
+        reported: /^OK$/,
+        takes: 2000,
+        only,
+      }
+    )),
   },
   "timeouts": {
     limits: {
