@@ -48,6 +48,7 @@ export class Throttle implements Disposable {
   readonly #entries = new Map<string, Entry>();
   readonly #options: Required<ThrottleOptions>;
   readonly #disposed = new AbortController();
+  #sweptAt = -Infinity;
 
   constructor({ clock = monotonicClock, ...options }: ThrottleOptions) {
     const now = () => clock.now();
@@ -61,6 +62,10 @@ export class Throttle implements Disposable {
     if (trailing) {
       this.#dropIdle(now);
       if (!this.#entries.has(key) && this.size >= keys) key = OVERFLOW_KEY;
+    } else if (now - this.#sweptAt >= period) {
+      // Once per period, because keys with suppressed messages stay and are passed over each time.
+      this.#sweptAt = now;
+      this.#dropIdle(now);
     }
     const entry = this.#entries.get(key);
     if (entry === undefined || (!trailing && now - entry.since >= period)) {
@@ -100,7 +105,7 @@ export class Throttle implements Disposable {
     entry.pending?.(entry.suppressed - 1);
   }
 
-  /** Drops keys with no pending message if their period is over or the clock was set back. */
+  /** Drops keys with no suppressed message if their period is over or the clock was set back. */
   #dropIdle(now: number): void {
     for (const [key, { since, suppressed }] of this.#entries) {
       if (since <= now && now - since < this.#options.period) return;

@@ -82,3 +82,16 @@ Deno.test("log throttle: limits the number of keys", () => {
   throttle.run("peer 999", () => logged++);
   assertEquals(logged, 1_000);
 });
+
+Deno.test("log throttle: forgets keys whose period is over, but no count of suppressed events", () => {
+  let now = 0;
+  const throttle = new Throttle({ period: 1_000, keys: 10_000, now: () => now });
+  const counts: number[] = [];
+  const repeated = () => throttle.run("repeated", (suppressed) => counts.push(suppressed));
+  repeated();
+  repeated();
+  for (now = 0; now < 50_000; now += 10) throttle.run(`frame size ${now}`, () => {});
+  assertEquals(throttle.size, 200, "the keys of at most two periods, and the repeated one");
+  repeated();
+  assertEquals(counts, [0, 1]);
+});
