@@ -51,6 +51,12 @@ interface SinkSession {
   readonly failedAt?: number;
 }
 
+/**
+ * With the default, attackers would be paced and give up before most attacks reach the runtime.
+ * Their input still waits for its turn in bursts.
+ */
+export const UNPACED = { clientTime: "1s" };
+
 const SERVICES = 50;
 /**
  * Latency limits in milliseconds. The p99 of a short run is its slowest change, and CI machines are
@@ -63,7 +69,9 @@ const SINKS = 6;
 const HEARTBEAT = 3;
 /** Milliseconds within which a dial-out must reconnect, excluding its backoff. */
 const RECONNECT_WITHIN = { visible: 10_000, silent: HEARTBEAT * 1000 + 10_000 };
-const METHOD = "/envoy.service.discovery.v3.AggregatedDiscoveryService/StreamAggregatedResources";
+/** The method that attackers call. */
+export const METHOD =
+  "/envoy.service.discovery.v3.AggregatedDiscoveryService/StreamAggregatedResources";
 
 /** A Pinnace instance under attack. */
 export class Bench implements AsyncDisposable {
@@ -240,7 +248,8 @@ function lateReconnect(session: SinkSession, openings: readonly number[], end: n
     : [`${session.how}: ${next === undefined ? "no reconnect within" : ""} ${took} ms`];
 }
 
-function configuration(n: number, sinkPorts: readonly number[], options: BenchOptions) {
+/** Returns the configuration of revision `n`. */
+export function configuration(n: number, sinkPorts: readonly number[], options: BenchOptions) {
   const services = Array.from({ length: options.services ?? SERVICES }, (_, i) => ({
     name: `service-${i}`,
     ports: ["80:8080/HTTP"],
@@ -255,7 +264,8 @@ function configuration(n: number, sinkPorts: readonly number[], options: BenchOp
     heartbeat: `${HEARTBEAT}s`,
   }));
   // At debug level, the log lines caused by the attacks would exhaust this process's memory.
-  return { services, sinks, log: { level: "info", format: "json" } };
+  const log = { level: "info", format: "json" };
+  return { services, sinks, log, limits: UNPACED };
 }
 
 /** Returns the resident memory of a process in bytes. */

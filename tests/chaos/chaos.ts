@@ -11,6 +11,7 @@ import type { CheckResult, PartOptions } from "./bench.ts";
 import { clockJumps } from "./clock_jumps.ts";
 import { crashScenario } from "./crash.ts";
 import { diskFaults } from "./disk_faults.ts";
+import { leaks } from "./leaks.ts";
 import { networkFaults } from "./network_faults.ts";
 import { pullChaos } from "./pull_bench.ts";
 import { receiverCrashScenario } from "./receiver_crash.ts";
@@ -19,6 +20,7 @@ import { siege } from "./siege.ts";
 
 const PARTS: Readonly<Record<string, (options: PartOptions) => AsyncIterable<CheckResult>>> = {
   siege,
+  leaks,
   async *disk({ short, seed }) {
     yield await diskFaults({ seed, states: short ? 3 : 10, changes: short ? 3 : 8 });
   },

@@ -7,7 +7,7 @@
 import { Pinnace, type PinnaceConfig } from "../interop/lib/pinnace.ts";
 import { freePorts } from "../interop/lib/ports.ts";
 import { until } from "../interop/lib/wait.ts";
-import { type CheckResult, node, type ScenarioOptions, settledMemoryOf } from "./bench.ts";
+import { type CheckResult, node, type ScenarioOptions, settledMemoryOf, UNPACED } from "./bench.ts";
 import { Edge } from "./honest_edge.ts";
 import { TestCredentials } from "./credentials.ts";
 import { HONEST_PEERS, isAlive, type Served, witnessOf } from "./witness.ts";
@@ -198,7 +198,9 @@ async function startTarget(
   // At info level, the log lines caused by the attacks would exhaust this process's memory.
   const log = { level: "error", format: "json" };
   const config: PinnaceConfig = { instance: `receiver-${name}`, services: [], receive, log };
-  const pinnace = opened.use(await Pinnace.start({ ...config, limits: { message: "16MiB" } }));
+  const pinnace = opened.use(
+    await Pinnace.start({ ...config, limits: { message: "16MiB", ...UNPACED } }),
+  );
   const listen = Number(pinnace.address.split(":")[1]);
   const honest = opened.use(node("honest.mjs", { port: listen }));
   return { name, pinnace, pid: pinnace.process.pid, port, honest };

@@ -23,6 +23,8 @@ export interface PinnaceOptions {
   /** A command prefix, for example to enter another network namespace. */
   readonly prefix?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
+  /** Additional flags of `deno run`. */
+  readonly denoFlags?: readonly string[];
 }
 
 /** A resource as `render` prints it. */
@@ -113,8 +115,9 @@ export class Pinnace implements AsyncDisposable {
    * unreachable.
    */
   async run({ ready = true } = {}): Promise<void> {
-    const { prefix = [], env = {} } = this.#options;
-    const [command, ...args] = [...prefix, Deno.execPath(), ...await runArguments()];
+    const { prefix = [], env = {}, denoFlags = [] } = this.#options;
+    const run = (await runArguments()).toSpliced(1, 0, ...denoFlags);
+    const [command, ...args] = [...prefix, Deno.execPath(), ...run];
     this.#process = Process.start({
       name: "pinnace",
       command: command!,
