@@ -18,7 +18,7 @@ export interface MessageCodec<T> {
   encode(message: Partially<T>, allocate?: Allocate): Uint8Array;
   decode(bytes: Uint8Array, options?: DecodeOptions): T;
   /** Encodes the message and wraps it in an Any. */
-  pack(message: Partially<T>): Any;
+  pack(message: Partially<T>, allocate?: Allocate): Any;
 }
 
 export function codecOf<T>(typeName: string): MessageCodec<T> {
@@ -28,10 +28,12 @@ export function codecOf<T>(typeName: string): MessageCodec<T> {
     typeUrl,
     encode: (message, allocate) => encode(typeName, message, allocate),
     decode: (bytes, options) => decode<T>(typeName, bytes, options),
-    pack: (message) => ({
+    pack: (message, allocate) => ({
       typeUrl,
       // Many empty messages are module constants. Avoid building their types at startup.
-      value: Object.keys(message).length === 0 ? new Uint8Array() : encode(typeName, message),
+      value: Object.keys(message).length === 0
+        ? new Uint8Array()
+        : encode(typeName, message, allocate),
     }),
   };
 }

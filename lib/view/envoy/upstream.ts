@@ -14,6 +14,7 @@ import {
   upstreamTlsContextCodec,
 } from "../../wire/messages.ts";
 import { detectsProtocol, mayCarryHttp, protocolClass, speaksHttp2 } from "../shared/names.ts";
+import { temporary } from "../shared/view_resource.ts";
 import type { ClusterPolicy } from "../rules/traffic_policies.ts";
 import { http2OptionsOf, httpConnectionsOf } from "./connection_pool.ts";
 
@@ -61,7 +62,7 @@ export function httpOptions(upstream: Upstream): StringMap<Any> {
       ...(useClientProtocol
         ? { useDownstreamProtocolConfig: { httpProtocolOptions: {}, http2ProtocolOptions } }
         : { explicitHttpConfig: versions }),
-    }),
+    }, temporary),
   };
 }
 

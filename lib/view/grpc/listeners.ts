@@ -14,7 +14,7 @@ import {
 } from "../../wire/messages.ts";
 import type { Part } from "../translator.ts";
 import { FAULT_FILTER } from "../shared/faults.ts";
-import { viewResource } from "../shared/view_resource.ts";
+import { temporary, viewResource } from "../shared/view_resource.ts";
 import { routesName } from "./routes.ts";
 
 /** A service's claim to a Listener name. */
@@ -62,8 +62,8 @@ export function listenerParts(
 export function grpcListener(name: string, { routes, fault }: GrpcListener): Resource {
   const manager = httpConnectionManagerCodec.pack({
     rds: { routeConfigName: routes, configSource: { ads: {}, resourceApiVersion: "V3" } },
-    httpFilters: [...(fault === undefined ? [] : [FAULT]), router()],
-  });
+    httpFilters: [...(fault === undefined ? [] : [FAULT]), ROUTER],
+  }, temporary);
   return viewResource(listenerCodec, name, { name, apiListener: { apiListener: manager } });
 }
 
@@ -79,10 +79,8 @@ const FAULT: HttpFilter = {
   isOptional: true,
 };
 
-function router(): HttpFilter {
-  return {
-    name: "envoy.filters.http.router",
-    typedConfig: routerCodec.pack({}),
-    isOptional: false,
-  };
-}
+const ROUTER: HttpFilter = {
+  name: "envoy.filters.http.router",
+  typedConfig: routerCodec.pack({}),
+  isOptional: false,
+};

@@ -1,5 +1,6 @@
 /** Wraps xDS messages as versioned resources. */
 import type { Resource } from "../../model/resource.ts";
+import type { Allocate } from "../../wire/codec.ts";
 import { contentHash } from "../../wire/hash.ts";
 import type { MessageCodec, Partially } from "../../wire/messages.ts";
 
@@ -23,12 +24,18 @@ export function bytesResource(name: string, bytes: Uint8Array): Resource {
  */
 const SLAB_SIZE = 2048;
 
-let slab = new ArrayBuffer(0);
-let used = 0;
+/** Allocates the bytes of resources, and of parts that are kept as long. */
+export const fromSlab: Allocate = slabs();
 
-/** Allocates an array that may share its buffer with others. */
-export function fromSlab(length: number): Uint8Array {
-  if (length > SLAB_SIZE / 2) return new Uint8Array(length);
-  if (used + length > slab.byteLength) [slab, used] = [new ArrayBuffer(SLAB_SIZE), 0];
-  return new Uint8Array(slab, (used += length) - length, length);
+/** Allocates bytes that are only copied into a resource. They would leave gaps between resources. */
+export const temporary: Allocate = slabs();
+
+function slabs(): Allocate {
+  let slab = new ArrayBuffer(0);
+  let used = 0;
+  return (length) => {
+    if (length > SLAB_SIZE / 2) return new Uint8Array(length);
+    if (used + length > slab.byteLength) [slab, used] = [new ArrayBuffer(SLAB_SIZE), 0];
+    return new Uint8Array(slab, (used += length) - length, length);
+  };
 }
