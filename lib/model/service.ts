@@ -101,4 +101,6 @@ export interface Addresses {
    * If absent, nothing is pending.
    */
   pending?(host: string): boolean;
+  /** Changes whenever a result of `get` does. If absent, results may change at any time. */
+  readonly version?: number;
 }

@@ -6,7 +6,7 @@ import { monotonicClock } from "../base/clock.ts";
 import { DnsCache, type NameStatus } from "../net/dns/dns_cache.ts";
 import { systemLookups } from "../net/dns/shared_lookups.ts";
 import { ClientViews, type ViewKind } from "../view/client_views.ts";
-import type { ViewFinding } from "../view/translator.ts";
+import { findingSummarizer, type FindingSummary } from "../view/finding_summary.ts";
 import { systemSlices } from "../base/slices.ts";
 import { FindingLog } from "../log/finding_log.ts";
 import { CLIENT_NAMES, VIEW_BUILDERS } from "../view/view_builders.ts";
@@ -28,6 +28,13 @@ export class ViewManager implements AsyncDisposable {
   readonly #suggest: Suggest;
   readonly #dnsCache: DnsCache;
   readonly #findings: FindingLog;
+  readonly #summarize = {
+    envoy: findingSummarizer(MAX_FINDINGS),
+    grpc: findingSummarizer(MAX_FINDINGS),
+    dubbo: findingSummarizer(MAX_FINDINGS),
+  };
+  /** The names that the DNS cache was last given. */
+  #lookUps: ReadonlySet<string> | undefined;
   /** The number of names that are not resolved because they exceed the DNS cache's limit. */
   #skippedNames = 0;
 
@@ -55,7 +62,7 @@ export class ViewManager implements AsyncDisposable {
   /** Returns the findings for the views in use. */
   findings(): readonly Finding[] {
     const viewFindings = [...this.views.findings()].flatMap(([kind, found]) =>
-      findingsForKind(kind, found, this.#suggest)
+      findingsForKind(kind, this.#summarize[kind](found), this.#suggest)
     );
     return [...viewFindings, ...dnsFindings(this.#dnsCache.failing(), this.#skippedNames)];
   }
@@ -66,7 +73,9 @@ export class ViewManager implements AsyncDisposable {
   }
 
   #updateLookups(): void {
-    this.#skippedNames = this.#dnsCache.setNames(this.views.lookUps());
+    const names = this.views.lookUps();
+    if (names !== this.#lookUps) this.#skippedNames = this.#dnsCache.setNames(names);
+    this.#lookUps = names;
   }
 
   #onViewBuilt(): void {
@@ -77,27 +86,23 @@ export class ViewManager implements AsyncDisposable {
 
 function findingsForKind(
   kind: ViewKind,
-  found: readonly ViewFinding[],
+  { listed, omitted }: FindingSummary,
   suggest: Suggest,
 ): Finding[] {
-  // Views of different waves or rules usually produce the same findings.
-  const distinct = new Map(
-    found.map((finding) => [`${finding.key} ${finding.rule} ${finding.message}`, finding]),
-  );
-  const all = [...distinct.values()].map(({ key, rule, message }): Finding => ({
+  const all = listed.map(({ key, rule, message }): Finding => ({
     severity: "warning",
     rule,
     subject: key,
     message: `for ${CLIENT_NAMES[kind]}: ${message}`,
   }));
-  if (all.length <= MAX_FINDINGS) return all;
+  if (omitted === 0) return all;
   const rest = {
     severity: "warning",
     rule: "view/more",
-    message: `for ${CLIENT_NAMES[kind]}: ${all.length - MAX_FINDINGS} more findings`,
+    message: `for ${CLIENT_NAMES[kind]}: ${omitted} more findings`,
     hint: `run \`${suggest("render", "--as", kind)}\` to see them all`,
   } as const;
-  return [...all.slice(0, MAX_FINDINGS), rest];
+  return [...all, rest];
 }
 
 /** Returns the findings for names resolved on behalf of clients that cannot use DNS. */

@@ -47,6 +47,7 @@ export class ClientViews {
   readonly #options: ClientViewsOptions;
   readonly #bySelect = new Map<string, SelectClientViews>();
   readonly #others: ClientViews[] = [];
+  #lookUps: { parts: ReadonlySet<string>[]; names: ReadonlySet<string> } | undefined;
 
   constructor(options: ClientViewsOptions) {
     this.#options = options;
@@ -99,13 +100,14 @@ export class ClientViews {
     }
   }
 
-  /** Returns the DNS names that the views need resolved. */
+  /** Returns the DNS names that the views need resolved, as the same object until they change. */
   lookUps(): ReadonlySet<string> {
-    const names = new Set<string>();
-    for (const views of this.#all()) {
-      for (const lookUps of views.lookUps()) for (const name of lookUps) names.add(name);
+    const parts = this.#all().flatMap((views) => [...views.lookUps()]);
+    const last = this.#lookUps?.parts;
+    if (last?.length !== parts.length || parts.some((part, at) => part !== last[at])) {
+      this.#lookUps = { parts, names: new Set(parts.values().flatMap((part) => part)) };
     }
-    return names;
+    return this.#lookUps!.names;
   }
 
   /** Returns the findings of the cached views, by client kind. */
@@ -113,7 +115,7 @@ export class ClientViews {
     const findings = new Map<ViewKind, ViewFinding[]>();
     for (const views of this.#all()) {
       for (const [kind, view] of views.byKind()) {
-        findings.set(kind, [...findings.get(kind) ?? [], ...view.findings]);
+        findings.set(kind, (findings.get(kind) ?? []).concat(view.findings));
       }
     }
     return findings;
@@ -249,7 +251,9 @@ class SelectClientViews {
       state.deferred = { lookUps: xds.lookUps, name: "" };
       onWanted?.();
     }
-    const name = xds.lookUps.values().find((name) => addresses.pending?.(name));
+    const name = xds.lookUps === state.xds?.lookUps
+      ? undefined
+      : xds.lookUps.values().find((name) => addresses.pending?.(name));
     if (name === undefined) delete state.deferred;
     else state.deferred = { lookUps: xds.lookUps, name };
     return name !== undefined;

@@ -14,6 +14,7 @@ import { attempt, failureFinding } from "./attempt.ts";
 import { ResourceClaims } from "./claims.ts";
 import { combined, compact, compacted, ofGroup } from "./contributions.ts";
 import type { Contribution, Translator, ViewFinding } from "./translator.ts";
+import { areSameFindings } from "./finding_summary.ts";
 import { ResourceGroups } from "./groups.ts";
 import type { Catalogue, ServedService, ViewContext } from "./served_service.ts";
 
@@ -86,7 +87,10 @@ class IncrementalViewBuilder<Data> implements ViewBuilder {
   readonly #due = new Set<string>();
   #static: ResourceInputs<Data> | undefined;
   #context: ViewContext | undefined;
-  /** This and the view are cleared when they may be out of date. */
+  /** The addresses of the last build, and their version at its start. */
+  #resolved: readonly [Addresses, number | undefined] | undefined;
+  /** These and the view are cleared when they may be out of date. */
+  #serviceFindings: readonly ViewFinding[] | undefined;
   #lookUps: ReadonlySet<string> | undefined;
   #view: XdsView | undefined;
 
@@ -107,7 +111,11 @@ class IncrementalViewBuilder<Data> implements ViewBuilder {
   *buildSteps({ services, context }: Catalogue, addresses: Addresses): Generator<void, XdsView> {
     if (this.#context !== context) this.#resetContext(context);
     for (const key of SortedMap.differingKeys(services, this.#services)) this.#due.add(key);
-    for (const key of this.#withLookUps) this.#due.add(key);
+    const [resolver, version] = this.#resolved ?? [];
+    if (resolver !== addresses || version === undefined || version !== addresses.version) {
+      for (const key of this.#withLookUps) this.#due.add(key);
+    }
+    this.#resolved = [addresses, addresses.version];
     this.#services = services;
     let made = 0;
     for (const key of this.#due) {
@@ -156,6 +164,9 @@ class IncrementalViewBuilder<Data> implements ViewBuilder {
     const has = next?.contribution;
     this.#view = undefined;
     if (!sameStrings(had?.lookUps ?? [], has?.lookUps ?? [])) this.#lookUps = undefined;
+    if (!areSameFindings(had?.findings ?? [], has?.findings ?? [])) {
+      this.#serviceFindings = undefined;
+    }
     this.#exchange(key, had, has);
     if (next === undefined) this.#contributed.delete(key);
     else this.#contributed.set(key, next);
@@ -201,16 +212,17 @@ class IncrementalViewBuilder<Data> implements ViewBuilder {
       state.collection = state.collection.patch(updates.changed, updates.removed);
       if (updates.changed.length >= LARGE_PATCH) yield;
     }
+    this.#serviceFindings ??= [...this.#withFindings].sort()
+      .flatMap((key) => this.#contributionOf(key).findings);
     return {
       collections: new Map(this.#types.map(({ type, collection }) => [type, collection])),
       lookUps: this.#lookUps ??= new Set(
         this.#withLookUps.values().flatMap((key) => this.#contributionOf(key).lookUps),
       ),
-      findings: [
-        ...[...this.#withFindings].sort().flatMap((key) => this.#contributionOf(key).findings),
-        ...this.#types.flatMap(({ claims }) => claims.findings()),
-        ...this.#types.flatMap(({ groups }) => groups.findings()),
-      ],
+      findings: this.#serviceFindings.concat(
+        ...this.#types.map(({ claims }) => claims.findings()),
+        ...this.#types.map(({ groups }) => groups.findings()),
+      ),
     };
   }
 

@@ -93,10 +93,15 @@ export class DnsCache implements Addresses, AsyncDisposable {
   readonly #closing = new AbortController();
   readonly #loop: Promise<void>;
   #wakeup = new AbortController();
+  #version = 0;
 
   constructor(options: DnsCacheOptions) {
     this.#options = options;
     this.#loop = this.#run();
+  }
+
+  get version(): number {
+    return this.#version;
   }
 
   get(host: string): readonly string[] | undefined {
@@ -157,6 +162,7 @@ export class DnsCache implements Addresses, AsyncDisposable {
 
   #forget(entry: Entry): void {
     this.#entries.delete(entry.host);
+    this.#version++;
     this.#pending.delete(entry);
     this.#waiting.delete(entry);
     this.#changed.delete(entry.host);
@@ -257,6 +263,7 @@ export class DnsCache implements Addresses, AsyncDisposable {
     entry.due = clock.now() + REFRESH_INTERVAL * (0.9 + random() / 5);
     if (sameStrings(found, entry.addresses)) return;
     entry.addresses = found;
+    this.#version++;
     this.#changed.add(entry.host);
   }
 
