@@ -36,7 +36,7 @@ const MAX_FINDINGS = 5 * MAX_FINDINGS_PER_RULE;
 /** Maximum revisions analysed separately, at a full run each. With more, one run covers all. */
 const MAX_REVISIONS = 8;
 
-/** A finding, and the object that it is about. */
+/** A finding, and the object that it is about, possibly in an earlier state. */
 interface Found {
   readonly facts: Facts;
   readonly finding: Finding;
@@ -46,13 +46,13 @@ interface Found {
 export class Analysis {
   #context: AnalysisContext | undefined;
   #objects: readonly AnalysisInput[] = [];
-  /** The facts of each object. They keep their identity until they differ. */
+  /** The facts of each object. */
   #facts: readonly Facts[] = [];
   /** The key `undefined` stands for one run that covers all objects. */
   #byRevision = new Map<string | undefined, RuleResults>();
 
   /**
-   * Returns warnings about the objects, none of which may be listed twice. A rule takes time
+   * Returns warnings about the objects, which must differ in kind or name. A rule takes time
    * proportional to the number of hosts, ports, namespaces, labels and destinations, regardless of
    * how many objects share a host.
    */
@@ -74,18 +74,13 @@ export class Analysis {
 
   #updateFacts(objects: readonly AnalysisInput[], context: AnalysisContext): readonly Facts[] {
     const { start, removed, added } = listEdit(this.#objects, objects);
-    const nameOf = ({ kind, resource }: AnalysisInput) => `${kind} ${resource.name}`;
-    const replaced = new Map(
-      this.#objects.slice(start, start + removed).map((one, at) => [nameOf(one), start + at]),
+    const known = new Map(
+      this.#objects.slice(start, start + removed)
+        .map(({ resource }, at) => [resource, this.#facts[start + at]!]),
     );
-    const edited = added.map((one) => {
-      const at = replaced.get(nameOf(one)) ?? -1;
-      replaced.delete(nameOf(one));
-      const before = this.#facts[at];
-      if (before !== undefined && this.#objects[at]!.resource === one.resource) return before;
-      const facts = factsOf(one.kind, one.resource, context);
-      return isDeepStrictEqual(before, facts) ? before! : facts;
-    });
+    const edited = added.map(({ kind, resource }) =>
+      known.get(resource) ?? factsOf(kind, resource, context)
+    );
     this.#objects = objects;
     const [head, tail] = [this.#facts.slice(0, start), this.#facts.slice(start + removed)];
     return this.#facts = head.concat(edited, tail);
@@ -111,15 +106,18 @@ class RuleResults {
   }
 }
 
-/** Whether the lists differ in the objects that a rule reads, if only in their order. */
+/** Whether the lists differ in what a rule reads, if only in its order. */
 function differsFor(
-  rule: AnalysisRule,
+  { reads }: AnalysisRule,
   before: readonly Facts[],
   after: readonly Facts[],
 ): boolean {
-  const isRead = (facts: Facts) => rule.reads.some((field) => facts[field] !== undefined);
+  const isRead = (facts: Facts) => reads.some((field) => facts[field] !== undefined);
   const [had, has] = [before.filter(isRead), after.filter(isRead)];
-  return had.length !== has.length || had.some((facts, at) => facts !== has[at]);
+  const fields = ["kind", "namespace", "name", "exportTo", ...reads] as const;
+  const differ = (one: Facts, other: Facts) =>
+    one !== other && fields.some((field) => !isDeepStrictEqual(one[field], other[field]));
+  return had.length !== has.length || had.some((facts, at) => differ(facts, has[at]!));
 }
 
 function revisionsOf(all: readonly Facts[]): (string | undefined)[] {
@@ -133,12 +131,17 @@ function distinctFindings(
   byRevision: readonly (readonly Found[])[],
   all: readonly Facts[],
 ): AnalysisFinding[] {
-  const indexes = new Map(byRevision.flat().map(({ facts }) => [facts, 0]));
-  if (indexes.size === 0) return [];
-  all.forEach((facts, index) => indexes.has(facts) && indexes.set(facts, index));
+  const names = new Set(byRevision.flat().map(({ facts }) => facts.name));
+  if (names.size === 0) return [];
+  const idOf = (facts: Facts) => `${facts.kind} ${fullName(facts)}`;
+  const indexes = new Map<string, number>();
+  all.forEach((facts, index) => names.has(facts.name) && indexes.set(idOf(facts), index));
   const reported = new Set<string>();
   return byRevision.flatMap((found) => {
-    const fresh = found.map(({ facts, finding }) => ({ object: indexes.get(facts)!, finding }))
+    const fresh = found.map(({ facts, finding }) => ({
+      object: indexes.get(idOf(facts))!,
+      finding,
+    }))
       .filter((one) => !reported.has(JSON.stringify(one)));
     for (const one of fresh) reported.add(JSON.stringify(one));
     return fresh;

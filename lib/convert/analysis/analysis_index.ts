@@ -78,11 +78,11 @@ export class EntryGroup implements Group<Facts> {
   isListed = true;
   mayServeHttp = false;
 
-  add({ entry }: Facts): void {
+  add({ entry, endpoints }: Facts): void {
     for (const { number } of entry!.ports) this.ports.add(number);
     this.mayServeHttp ||= entry!.mayServeHttp;
-    if (entry!.endpoints === undefined) this.isListed = false;
-    for (const labels of entry!.endpoints ?? []) this.endpoints.add(labels);
+    if (endpoints === undefined) this.isListed = false;
+    for (const labels of endpoints ?? []) this.endpoints.add(labels);
   }
 }
 

@@ -1,6 +1,6 @@
 /** Defines analysis rules, which check all objects together. */
 import type { Problem, RuleInfo } from "../rules/rule.ts";
-import type { FactContext } from "./facts.ts";
+import type { FactContext, Facts } from "./facts.ts";
 import type { AnalysedObject, AnalysisIndex } from "./analysis_index.ts";
 
 /**
@@ -11,8 +11,11 @@ export type ReportProblem = (member: AnalysedObject, problem: () => Problem) => 
 
 /** Analysis rules are always warnings, because a missing object may exist in the cluster. */
 export interface AnalysisRule extends RuleInfo {
-  /** The rule runs again only if an object with one of these fields of `Facts` changes. */
-  readonly reads: readonly ("entry" | "route" | "policy" | "gateway" | "labels" | "selects")[];
+  /**
+   * The rule runs again only if these facts change, or the name or visibility of an object that has
+   * one of them.
+   */
+  readonly reads: readonly (keyof Facts)[];
   readonly check: (objects: AnalysisIndex, report: ReportProblem) => void;
 }
 

@@ -131,7 +131,7 @@ function* targetsOf({ members }: AnalysisIndex): Iterable<readonly [AnalysedObje
 const emptySubset: AnalysisRule = {
   id: "pinnace/subset-matches-nothing",
   severity: "warning",
-  reads: ["policy", "entry"],
+  reads: ["policy", "entry", "endpoints"],
   check: (objects, report) => {
     for (const member of objects.members) {
       const { policy, namespace } = member.facts;

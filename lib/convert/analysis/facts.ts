@@ -34,10 +34,6 @@ export interface EntryFacts {
   readonly ports: readonly PortFacts[];
   /** Whether a port has an HTTP protocol, or none, in which case HTTP is detected. */
   readonly mayServeHttp: boolean;
-  /** Absent if there is no workload selector. */
-  readonly selector?: StringMap;
-  /** The labels of each endpoint. Absent unless the spec lists all endpoints. */
-  readonly endpoints?: readonly StringMap[];
 }
 
 /** A ServiceEntry port. */
@@ -104,6 +100,10 @@ export interface Facts {
   /** The control plane revision that the object targets. Absent means all revisions. */
   readonly revision?: string;
   readonly entry?: EntryFacts;
+  /** A ServiceEntry's workload selector, if it has one that is not empty. */
+  readonly selector?: StringMap;
+  /** The labels of each endpoint of a ServiceEntry. Absent unless the spec lists all endpoints. */
+  readonly endpoints?: readonly StringMap[];
   readonly route?: RouteFacts;
   readonly policy?: PolicyFacts;
   readonly gateway?: GatewayFacts;

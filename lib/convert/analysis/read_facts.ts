@@ -8,7 +8,6 @@ import { mcpResourceCodec, type StringMap } from "../../wire/messages.ts";
 import { legacyGatewayName } from "../rules/virtual_service/gateway_names.ts";
 import type { Path } from "../rules/rule.ts";
 import type {
-  EntryFacts,
   FactContext,
   Facts,
   RouteFacts,
@@ -33,7 +32,7 @@ type Readers = {
 };
 
 const READERS: Readers = {
-  ServiceEntry: (spec) => ({ exportTo: spec.exportTo, entry: entryFacts(spec) }),
+  ServiceEntry: entryFacts,
   WorkloadEntry: ({ labels }, context) => ({ labels: { ...labels, ...context.labels } }),
   WorkloadGroup: ({ metadata, template }) => ({
     labels: { ...metadata?.labels, ...template?.labels },
@@ -118,20 +117,25 @@ function routeFacts(spec: istio.VirtualService, context: ReadContext): RouteFact
   };
 }
 
-function entryFacts(spec: istio.ServiceEntry): EntryFacts {
-  const { hosts, ports, workloadSelector, endpoints, resolution } = spec;
+function entryFacts(spec: istio.ServiceEntry): SpecFacts {
+  const { hosts, ports, exportTo, workloadSelector, endpoints, resolution } = spec;
   // Without listed endpoints their labels are unknown: they come from DNS or from other objects.
   const isListed = workloadSelector === undefined &&
     endpoints.length > 0 &&
     (resolution === "STATIC" || resolution === "DNS");
-  return {
+  const selector = workloadSelector?.labels ?? {};
+  const entry = {
     hosts: hosts.map((host) => host.toLowerCase()),
     ports: ports.map(({ number, protocol }) => ({
       number,
       protocol: protocol === "" ? "TCP" : protocol.toUpperCase(),
     })),
     mayServeHttp: ports.some(({ protocol }) => protocol === "" || isHttp(protocol)),
-    ...(workloadSelector === undefined ? {} : { selector: workloadSelector.labels }),
+  };
+  return {
+    exportTo,
+    entry,
+    ...(Object.keys(selector).length === 0 ? {} : { selector }),
     ...(isListed ? { endpoints: endpoints.map(({ labels }) => labels) } : {}),
   };
 }

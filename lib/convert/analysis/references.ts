@@ -111,7 +111,7 @@ function* gatewaysOf(
 const emptySelector: AnalysisRule = {
   id: "pinnace/selector-matches-nothing",
   severity: "warning",
-  reads: ["entry", "labels"],
+  reads: ["selector", "labels"],
   check: (objects, report) => {
     const { unmatched } = objects;
     // If the namespace has no WorkloadEntry, the selector is meant for pods in the cluster.
@@ -120,10 +120,10 @@ const emptySelector: AnalysisRule = {
     if (!unmatched.services.values().some(isReported)) return;
     for (const member of objects.members) {
       if (!isReported(member.facts)) continue;
-      const { entry, namespace } = member.facts;
+      const { selector, namespace } = member.facts;
       report(member, () => ({
         path: ["workloadSelector", "labels"],
-        message: `no WorkloadEntry in ${namespace} has ${quote(formatLabels(entry!.selector!))} ` +
+        message: `no WorkloadEntry in ${namespace} has ${quote(formatLabels(selector!))} ` +
           `(${unmatched.entriesIn(namespace)} checked)`,
         hint: "correct the labels unless they are meant to select pods",
       }));

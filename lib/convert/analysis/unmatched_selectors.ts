@@ -9,7 +9,6 @@ export class UnmatchedSelectors {
   readonly #entryCounts = new Map<string, number>();
   readonly #unmatched = new Set<Facts>();
 
-  /** Omits empty selectors. */
   get services(): ReadonlySet<Facts> {
     return this.#unmatched;
   }
@@ -26,15 +25,15 @@ export class UnmatchedSelectors {
       this.#apply(facts, change > 0 ? "add" : "delete", touched);
     }
     for (const facts of touched) {
-      const isMatched = this.#workloads.hasAny(facts.namespace, facts.entry!.selector!);
+      const isMatched = this.#workloads.hasAny(facts.namespace, facts.selector!);
       this.#unmatched[isMatched ? "delete" : "add"](facts);
     }
   }
 
   #apply(facts: Facts, change: "add" | "delete", touched: Set<Facts>): void {
-    const { kind, namespace, labels, entry } = facts;
-    if (entry?.selector !== undefined && Object.keys(entry.selector).length > 0) {
-      this.#selectors[change](facts, namespace, entry.selector);
+    const { kind, namespace, labels, selector } = facts;
+    if (selector !== undefined) {
+      this.#selectors[change](facts, namespace, selector);
       this.#unmatched.delete(facts);
       touched[change](facts);
     }
