@@ -10,7 +10,7 @@ import type { LoadedManifest } from "./services/manifests.ts";
 import type { Path } from "./problem.ts";
 import type { LoadedService } from "./services/services.ts";
 import { checkListenerPorts } from "./settings/envoy.ts";
-import type { SourceFile } from "./source_file.ts";
+import type { Content, SourceFile } from "./source_file.ts";
 import { suppliedHosts } from "./supplied_hosts.ts";
 
 /** Returns warnings about the effective content. They have paths only in files that are current. */
@@ -32,23 +32,22 @@ function checkServices({ choices, settings }: Decision, converter: Converter): F
   const ports = settings === undefined ? [] : checkListenerPorts(settings.envoy, services);
   const all = [...found, ...ports.map(({ service, problem }) => ({ service, finding: problem }))];
   if (all.length === 0) return [];
-  const nativeServices = choices.flatMap(({ file, content, current }) =>
-    content.services.map(({ name }, index) => (
-      { file, current, name, path: [...content.servicesPath, index] }
-    ))
-  );
-  const entries = choices.flatMap(({ file, content, current }) =>
-    content.manifests.filter(({ value }) => value.outline !== undefined)
-      .map(({ path, value: { name } }) => ({ file, current, name, path: [...path, "spec"] }))
-  );
-  const located = [...nativeServices, ...entries];
-  return all.map(({ service, finding: { path, ...finding } }) => {
-    const { file, current, name, path: itemPath } = located[service]!;
+  const origins = new Origins(all.map(({ service }) => service));
+  for (const choice of choices) {
+    choice.content.services.forEach((_, at) => origins.nextService(choice, at));
+  }
+  for (const choice of choices) {
+    for (const one of choice.content.manifests) {
+      if (one.value.outline !== undefined) origins.nextManifest(choice, one);
+    }
+  }
+  return all.map(({ service, finding: { path: within = [], ...finding } }) => {
+    const { name, file, path, spec = path } = origins.get(service);
     return {
       subject: name,
       ...finding,
       position: { file: file.path },
-      ...(current ? { path: [...itemPath, ...(path ?? [])] } : {}),
+      ...(spec && { path: [...spec, ...within] }),
     };
   });
 }
@@ -58,17 +57,6 @@ const objectsOf = cachedConcat<AnyObject>(({ services, manifests }) => [
   ...manifests.map(({ value }) => value),
 ]);
 
-/** The origin of an object. */
-interface ObjectOrigin {
-  /** The `namespace/name` of the service that generated the object, or of the object itself. */
-  readonly name: string;
-  readonly file: SourceFile;
-  /** The path of the service or object in its file, if the file is current. */
-  readonly path?: Path;
-  /** The path of the object's spec, if the file contains it as a manifest. */
-  readonly spec?: Path;
-}
-
 /** Analyses objects only if there are manifests, since generated objects are always consistent. */
 function analyseObjects({ choices, settings }: Decision, converter: Converter): Finding[] {
   if (settings === undefined) return [];
@@ -76,10 +64,17 @@ function analyseObjects({ choices, settings }: Decision, converter: Converter): 
   const domain = shortHostDomain(settings.defaults);
   const context = { domain, supplied: suppliedHosts(settings) };
   const found = converter.analyse(objectsOf(choices), context);
-  const located = found.length === 0 ? [] : choices.flatMap(originsOf);
-  return found.map(({ object, finding: { path: within, ...finding } }) => {
-    const { file, name, path, spec } = located[object]!;
-    const at = spec === undefined ? path : [...spec, ...(within ?? [])];
+  if (found.length === 0) return [];
+  const origins = new Origins(found.map(({ object }) => object));
+  for (const choice of choices) {
+    choice.content.services.forEach(({ resources }, at) => {
+      for (const _ of resources) origins.nextService(choice, at);
+    });
+    for (const one of choice.content.manifests) origins.nextManifest(choice, one);
+  }
+  return found.map(({ object, finding: { path: within = [], ...finding } }) => {
+    const { file, name, path, spec } = origins.get(object);
+    const at = spec === undefined ? path : [...spec, ...within];
     return {
       ...finding,
       subject: name,
@@ -89,18 +84,41 @@ function analyseObjects({ choices, settings }: Decision, converter: Converter): 
   });
 }
 
-/** Has the order of {@link objectsOf}. */
-function originsOf({ file, content, current }: FileChoice): ObjectOrigin[] {
-  return [
-    ...content.services.flatMap(({ name, resources }, index) => {
-      const path = [...content.servicesPath, index];
-      return resources.map(() => ({ name, file, ...(current && { path }) }));
-    }),
-    ...content.manifests.map(({ path, value }) => {
-      const spec = [...path, "spec"];
-      return { name: value.name, file, ...(current && { path, spec }) };
-    }),
-  ];
+/** Where a service or object comes from. */
+interface Origin {
+  /** The `namespace/name` of the service that generated the object, or of the object itself. */
+  readonly name: string;
+  readonly file: SourceFile;
+  /** The path of the service or object in its file, if the file is current. */
+  readonly path?: Path;
+  /** The path of the object's spec, if the file is current and contains it as a manifest. */
+  readonly spec?: Path;
+}
+
+/** Is told the items of a list in order, and keeps the origins of only the wanted indexes. */
+class Origins {
+  readonly #wanted: Map<number, Origin | undefined>;
+  #index = -1;
+
+  constructor(indexes: readonly number[]) {
+    this.#wanted = new Map(indexes.map((index) => [index, undefined]));
+  }
+
+  nextService({ file, content, current }: FileChoice, at: number): void {
+    if (!this.#wanted.has(++this.#index)) return;
+    const paths = current && { path: [...content.servicesPath, at] };
+    this.#wanted.set(this.#index, { name: content.services[at]!.name, file, ...paths });
+  }
+
+  nextManifest({ file, current }: FileChoice, manifest: Content["manifests"][number]): void {
+    if (!this.#wanted.has(++this.#index)) return;
+    const paths = current && { path: manifest.path, spec: [...manifest.path, "spec"] };
+    this.#wanted.set(this.#index, { name: manifest.value.name, file, ...paths });
+  }
+
+  get(index: number): Origin {
+    return this.#wanted.get(index)!;
+  }
 }
 
 /** Returns the path of each service and object in a file, or none if the content is not current. */
