@@ -168,6 +168,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   ),
   "selectors": standalone("one WorkloadEntry changes, with selectors", measureSelectors, {
     servingGrowth: 2,
+    processGrowth: 2,
   }),
   "reload": standalone("all of 10,000 services change", measureReload, { held: 50 }),
   "browsing": standalone("10,000 services, four browsers on the status page", measureBrowsing, {
