@@ -184,7 +184,11 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
     { start: 1000, ours: 300 },
     measureBaselineStartup,
   ),
-  "idle": standalone("1,000 services, idle", measureIdle, { memory: 120 }, measureBaselineIdle),
+  "idle": {
+    title: "1,000 services, idle",
+    contenders: { [PINNACE]: measureIdle, [DENO]: measureBaselineIdle },
+    targets: atMost({ memory: 1.6 }, [DENO]),
+  },
   "stalled": standalone("10,000 services, 100 clients that never read", measureStalledClients, {
     peak: 350,
   }),
