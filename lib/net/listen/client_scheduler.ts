@@ -20,7 +20,7 @@ const TURN_BYTES = 65_536;
 const TURN_BYTES_ALONE = 1_048_576;
 
 /** The smallest part of a client beyond its burst, in bytes. */
-const MIN_PART = 1024;
+const MIN_PART = 256;
 
 /** The thread is busy if a turn takes longer, in milliseconds. Parts are sized to fit this time. */
 const SHORT_TURN = 2;
@@ -28,8 +28,8 @@ const SHORT_TURN = 2;
 /** A thread that stays busy still processes one part in this many turns. */
 const MAX_BUSY_TURNS = 8;
 
-/** The bytes of a part that starting a connection uses up. */
-const START_BYTES = 2048;
+/** The bytes of a turn or a part that starting a connection uses up. */
+export const START_BYTES = 2048;
 
 /**
  * Input goes ahead of new connections, whose deadlines do not run yet. One connection still starts

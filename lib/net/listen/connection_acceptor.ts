@@ -83,7 +83,8 @@ export class ConnectionAcceptor {
     this.#queued.add(socket);
     share.whenAdmitted({ tls: secure !== undefined }, () => {
       this.#queued.delete(socket);
-      if (!socket.destroyed) this.#startHandshake(accepted);
+      if (hasLeft(socket)) socket.destroy();
+      else this.#startHandshake(accepted);
     });
   }
 
@@ -222,6 +223,13 @@ export class ConnectionAcceptor {
       },
     );
   }
+}
+
+/** Whether the peer gave up while it waited. A socket emits "end" only once its data is read. */
+function hasLeft(socket: Socket): boolean {
+  const state =
+    (socket as { readonly _readableState?: { readonly ended: boolean } })._readableState;
+  return socket.destroyed || state?.ended === true;
 }
 
 function describeError(error: unknown): string {

@@ -1,13 +1,18 @@
 /** Charges the work of one connection to its client, and holds its input until the client's turn. */
 import { Buffer } from "node:buffer";
 import { DEFAULT_MAX_FRAME_SIZE } from "../http2/frames.ts";
-import type { Client, ClientScheduler, WaitingInput } from "./client_scheduler.ts";
+import {
+  type Client,
+  type ClientScheduler,
+  START_BYTES,
+  type WaitingInput,
+} from "./client_scheduler.ts";
 
 /** Estimated processing times in milliseconds. Unlike measured ones, they ignore other load. */
 const COST = {
   connection: 0.5,
   tlsHandshake: 2,
-  stream: 0.2,
+  stream: 0.5,
   message: 0.02,
   messageByte: 5e-6,
   frame: 0.002,
@@ -50,7 +55,10 @@ export class ConnectionShare implements WaitingInput {
       this.#charge(COST.connection + (tls ? COST.tlsHandshake : 0));
       start();
     };
-    if (this.#scheduler.mayProceed(this.#client, 0)) return admit();
+    if (this.#scheduler.mayProceed(this.#client, 0)) {
+      this.#scheduler.count(this.#client, START_BYTES, 0);
+      return admit();
+    }
     this.#client.starts.add(this.#start = admit);
     this.#scheduler.wake(this.#client);
   }
@@ -117,6 +125,11 @@ export class ConnectionShare implements WaitingInput {
   refundMessage(): void {
     this.#charge(-this.#refundable);
     this.#refundable = 0;
+  }
+
+  /** Charges for a response, unless the peer's last message was refunded and so asked for none. */
+  chargeResponse(bytes: number): void {
+    if (this.#refundable > 0) this.#charge(bytes * COST.byte);
   }
 
   /** Discards whatever is waiting. */

@@ -3,7 +3,7 @@
  * such as TCP probes and scanners, only hold a socket briefly.
  */
 import net from "node:net";
-import type { Bounds } from "../../model/bounds.ts";
+import { type Bounds, DEFAULT_BOUNDS } from "../../model/bounds.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import { bindHost } from "./bind_host.ts";
 import { ConnectionAcceptor } from "./connection_acceptor.ts";
@@ -61,6 +61,9 @@ export async function listen(
 /** Default interval for checking that the port still accepts, in milliseconds. */
 const WATCH_INTERVAL = 10_000;
 
+/** The runtime's default length of the kernel's queue of connections. */
+const MIN_BACKLOG = 511;
+
 class TcpListener implements Listener {
   readonly #options: ListenOptions;
   readonly #acceptor: ConnectionAcceptor;
@@ -109,9 +112,11 @@ class TcpListener implements Listener {
       if (this.#watch === undefined) this.#acceptor.admit(socket);
       else this.#watch.take(socket);
     });
+    // A longer queue than there are handshake slots would turn retried SYNs into refusals.
+    const backlog = Math.max(MIN_BACKLOG, this.#options.maxUnfinished ?? DEFAULT_BOUNDS.handshakes);
     await new Promise<void>((resolve, reject) => {
       server.once("error", (cause) => reject(listenError(host, port, cause)));
-      server.listen({ host, port }, resolve);
+      server.listen({ host, port, backlog }, resolve);
     });
     server.on("error", () => {}); // an unhandled error would end the process
     this.#server = server;

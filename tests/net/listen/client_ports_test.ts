@@ -1,8 +1,9 @@
 /** Checks the budgets of clients on real sockets. The scheduler's clock is frozen. */
 import { assertEquals } from "@std/assert";
+import { ConnectionAcceptor } from "../../../lib/net/listen/connection_acceptor.ts";
 import { Caller, Serving } from "../../server/serving.ts";
-import { bytes } from "../http2/frames.ts";
-import { until } from "../sockets.ts";
+import { bytes, PREFACE } from "../http2/frames.ts";
+import { now, socketPair, until } from "../sockets.ts";
 import { Bench, client, mutual } from "../tls/tls_bench.ts";
 import { Turns } from "./turns.ts";
 
@@ -23,6 +24,24 @@ Deno.test("client budgets: a TLS handshake waits for its address, and later inpu
   }
   assertEquals(bench.events, [], "a waiting connection takes no handshake slot");
   assertEquals(turns.scheduler.join("spiffe://example.org/ns/edge/sa/fra").budget.connections, 3);
+});
+
+Deno.test("client budgets: no handshake starts for a peer that left while it waited", async () => {
+  const turns = new Turns();
+  turns.exhaust("127.0.0.1");
+  let handshakes = 0;
+  const secure = () => new Promise<never>(() => handshakes++);
+  const acceptor = new ConnectionAcceptor({ inject() {} }, {
+    now,
+    scheduler: turns.scheduler,
+    secure,
+  });
+  await using pair = await socketPair();
+  acceptor.admit(pair.near);
+  pair.near.push(PREFACE); // as the runtime does for data and for a FIN
+  pair.near.push(null);
+  turns.drain();
+  assertEquals([pair.near.destroyed, handshakes], [true, 0]);
 });
 
 Deno.test("client budgets: messages that waited arrive whole and in order", async () => {

@@ -127,14 +127,14 @@ Deno.test("client scheduler: parts shrink and are skipped while the thread is bu
   turns.exhaust("a");
   const connection = new Connection(turns, "a");
   connection.send(new Uint8Array(1_000_000));
-  times(20, () => turns.run());
-  assertEquals([0, 19].map((at) => connection.parts[at]!.length), [1024, 65_536]);
+  times(26, () => turns.run());
+  assertEquals([0, 25].map((at) => connection.parts[at]!.length), [256, 65_536]);
   times(80, () => {
     turns.now += 2.1;
     turns.run();
   });
-  const lengths = connection.parts.slice(20).map(({ length }) => length);
-  assertEquals([lengths.length, lengths[0], lengths.at(-1)], [10, 32_768, 1024]);
+  const lengths = connection.parts.slice(26).map(({ length }) => length);
+  assertEquals([lengths.length, lengths[0], lengths.at(-1)], [10, 32_768, 256]);
 });
 
 Deno.test("client scheduler: a backlog of input does not keep new connections out", () => {
@@ -159,6 +159,18 @@ Deno.test("client scheduler: limits the bytes per turn whose cost is not yet kno
   await Promise.resolve();
   turns.drain();
   assertEquals(shares.map(forward), [undefined, undefined, true]);
+});
+
+Deno.test("client scheduler: charges for responses, but not for changes after an ACK", () => {
+  const turns = new Turns();
+  const { share } = new Connection(turns, "a");
+  share.chargeMessage(100);
+  share.refundMessage();
+  share.chargeResponse(200e6);
+  assertEquals(turns.mustWait("a"), false);
+  share.chargeMessage(100);
+  share.chargeResponse(200e6);
+  assertEquals(turns.mustWait("a"), true);
 });
 
 Deno.test("client scheduler: with `clientTime: 0s`, nothing waits", () => {
