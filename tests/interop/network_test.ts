@@ -5,6 +5,7 @@
  * @module
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
+import { createHash } from "node:crypto";
 import type { Status } from "../../lib/admin/status.ts";
 import { Authority, TempFolder } from "../net/tls/certificates.ts";
 import { type LinkShape, SlowLink } from "../net/http2/slow_link.ts";
@@ -40,6 +41,14 @@ const local = (port: number) => `127.0.0.1:${port}`;
 const statusOf = async (pinnace: Pinnace) => await pinnace.status() as Status;
 const services = (count: number) => Array.from({ length: count }, (_, i) => simple(`s${i}`));
 
+/** Returns services that still take 1.4 MB per 10,000 when compressed. */
+function bulkyServices(count: number) {
+  const noise = (seed: string) => createHash("sha512").update(seed).digest("base64");
+  return services(count).map((service, at) => (
+    { ...service, annotations: { noise: noise(`a${at}`) + noise(`b${at}`) } }
+  ));
+}
+
 function holds(pinnace: Pinnace, count: number): Promise<boolean> {
   const held = async () => (await statusOf(pinnace)).sources[0]?.resources.ServiceEntry === count;
   return until(`the peer has ${count} services`, held, WAIT);
@@ -55,9 +64,9 @@ class Site extends AsyncDisposableStack {
     super();
   }
 
-  edgeConfig(count: number) {
+  edgeConfig(count: number, make: (count: number) => object[] = services) {
     const listen = [local(this.#ports.plain), { address: local(this.#ports.tls), tls: this.tls }];
-    return { instance: "edge", listen, sinks: this.sinks, services: services(count) };
+    return { instance: "edge", listen, sinks: this.sinks, services: make(count) };
   }
 
   async receiver(port: number, more: object = {}): Promise<Pinnace> {
@@ -118,20 +127,15 @@ Deno.test("network: 10,000 services sync over slow links and through proxies", a
   site.sinks.push({ name: "limited", address: local(nginx.port) });
   const edge = site.use(await Pinnace.start(site.edgeConfig(COUNT)));
 
-  await Promise.all([
-    ...paths.map(({ name, link, peer, connect }) =>
+  await Promise.all(
+    paths.map(({ name, link, peer, connect }) =>
       step(`${name}: syncs on the first connection`, async () => {
         await connect?.();
         await holds(peer, COUNT);
         assertEquals(link.connections, 1);
       })
     ),
-    step("nginx defaults: the edge alerts about the body limit", async () => {
-      await expectBodyLimitAlert(edge);
-      await defaults[Symbol.asyncDispose]();
-      site.use(await startProxy(nginx));
-    }),
-  ]);
+  );
 
   for (const { link } of paths) link.cut();
   await edge.write(site.edgeConfig(COUNT + 1));
@@ -141,13 +145,28 @@ Deno.test("network: 10,000 services sync over slow links and through proxies", a
         const first = link.bytes;
         await holds(peer, COUNT + 1);
         assertEquals(link.connections, 2);
-        assert(link.bytes - first < first / 2, "only versions and the difference are sent");
+        assert(link.bytes - first < first / 10, "only digests and the difference are sent");
       })
     ),
   );
 
+  await edge.write(site.edgeConfig(COUNT + 2, bulkyServices));
+  await Promise.all([
+    ...paths.map(({ name, link, peer }) =>
+      step(`${name}: a large push keeps its connection`, async () => {
+        await holds(peer, COUNT + 2);
+        assertEquals(link.connections, 2);
+      })
+    ),
+    step("nginx defaults: the edge alerts about the body limit", async () => {
+      await expectBodyLimitAlert(edge);
+      await defaults[Symbol.asyncDispose]();
+      site.use(await startProxy(nginx));
+    }),
+  ]);
+
   await step("every sink is current once nginx is fixed", async () => {
-    await holds(blocked, COUNT + 1);
+    await holds(blocked, COUNT + 2);
     await until("no sink is behind", async () => {
       const { sinks, alerts } = await statusOf(edge);
       assertEquals(sinks.filter(({ behind }) => behind !== undefined), []);
