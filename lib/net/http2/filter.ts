@@ -246,6 +246,13 @@ export class Http2Filter extends Duplex {
     }
   }
 
+  /** A closing session writes after the end. That destroys the filter, without a costly `Error`. */
+  override write(chunk: Uint8Array, ...rest: unknown[]): boolean {
+    const isLate = this.#side === "server" && rest.length === 0 && !this.writable;
+    if (isLate) this.destroy();
+    return !isLate && super.write(chunk, ...rest as []);
+  }
+
   override _write(
     chunk: Uint8Array,
     _encoding: string,

@@ -268,3 +268,11 @@ Deno.test("HTTP/2 filter: exposes both addresses and the peer's identity", async
   await using plain = await socketPair();
   assertEquals(new Http2Filter(plain.near, { side: "server", now }).identity, undefined);
 });
+
+Deno.test("filter: a write after the end closes a server connection without an error", async () => {
+  await using bench = (await Bench.open("server")).flow();
+  bench.filter.end();
+  assertEquals(bench.filter.write(settings()), false);
+  await until(() => bench.events.includes("close"), "the filter closes");
+  assertEquals([bench.filter.errored, bench.received.length], [null, 0]);
+});
