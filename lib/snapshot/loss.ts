@@ -1,10 +1,10 @@
 /** Finds the resources that a change removes from a mesh. */
 import { LabelledItems } from "../base/indexes/label_indexes.ts";
 import { namespaceOf } from "../model/resource.ts";
-import { type Labels, readEndpointSource, readWorkloadLabels } from "../wire/entry_head.ts";
+import { type Labels, readEndpointSource } from "../wire/entry_head.ts";
 import type { Collection } from "./collection.ts";
 import { isOutOfService } from "./instances.ts";
-import { selectorIndexes, workloadIndexes } from "./selection_indexes.ts";
+import { labelsOfWorkload, selectorIndexes, workloadIndexes } from "./selection_indexes.ts";
 
 /** Removals within this many milliseconds count as one loss. */
 export const LOSS_WINDOW = 60_000;
@@ -78,7 +78,7 @@ class WorkloadChange {
     for (const name of this.#touched) {
       const entry = old?.get(name);
       if (entry === undefined) continue;
-      const [namespace, labels] = [namespaceOf(name), recordOf(readWorkloadLabels(entry.bytes))];
+      const [namespace, labels] = [namespaceOf(name), labelsOfWorkload(entry)];
       this.#replaced.add(name, namespace, labels);
       for (const service of selectors.selecting(namespace, labels)) this.services.add(service);
     }

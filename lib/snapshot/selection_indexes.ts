@@ -60,10 +60,14 @@ class CollectionIndexes<Made extends Index> {
   }
 }
 
+export function labelsOfWorkload({ bytes }: Resource): Labels {
+  return Object.fromEntries(readWorkloadLabels(bytes));
+}
+
 /** The labels of WorkloadEntries. */
 export const workloadIndexes: CollectionIndexes<LabelledItems> = new CollectionIndexes(
   () => new LabelledItems(),
-  ({ bytes }) => Object.fromEntries(readWorkloadLabels(bytes)),
+  labelsOfWorkload,
 );
 
 /** The selectors of ServiceEntries. */

@@ -63,12 +63,17 @@ export class CatalogueBuilder {
   /** From each key to the hosts outside it that it routes to. */
   readonly #destinations = new Relation();
   readonly #unmatched: UnmatchedVirtualServices;
-  /** Keys that changed since the last catalogue. */
+  /** Keys that changed, and whose callers are not yet due. */
   readonly #stale = new Set<string>();
-  /** Keys of services whose selected endpoints changed, which does not affect their callers. */
-  readonly #reselected = new Set<string>();
-  /** Hosts whose rules, owners or ports changed since the last catalogue. */
+  /** Hosts whose rules, owners or ports changed, and that `#unmatched` has not seen yet. */
   readonly #changedHosts = new Set<string>();
+  /** Keys that must be served again. */
+  readonly #due = new Set<string>();
+  /** Results that are not in `#served` yet. Undefined removes a key. */
+  readonly #made = new Map<string, ServedService | undefined>();
+  /** The snapshot that `#services` was last updated from, and the keys still to be read from it. */
+  #reading: Snapshot | undefined;
+  readonly #unread = new Set<string>();
   #served = SortedMap.empty<ServedService>();
   readonly #scope: SidecarScope | undefined;
   #snapshot: Snapshot | undefined;
@@ -96,15 +101,15 @@ export class CatalogueBuilder {
     if (this.#snapshot === snapshot) return this.#catalogue!;
     const context = contextOf(snapshot.settings, this.#scope, this.#catalogue?.context);
     this.#updateRules(snapshot, context);
-    let read = 0;
-    // Re-read stale keys too: an abandoned build may have read a change that has since been
-    // reverted.
-    for (const key of changedServices(snapshot, this.#snapshot).union(this.#stale)) {
-      this.#update(key, snapshot);
-      if (++read % YIELD_INTERVAL === 0) yield;
-    }
-    // Selectors come first, so that a first build finds their entries without a search.
-    yield* this.#workloads.updateSteps(snapshot, this.#reselected);
+    // Selected endpoints do not affect a service's callers, so it is not stale.
+    for (const key of this.#workloads.update(snapshot)) this.#due.add(key);
+    for (const key of changedServices(snapshot, this.#reading)) this.#unread.add(key);
+    this.#reading = snapshot;
+    yield* drain(this.#unread, (key) => this.#update(key, snapshot));
+    this.#scheduleStale(context);
+    yield* drain(this.#due, (key) => {
+      this.#made.set(key, this.#services.has(key) ? this.#serve(key) : this.#serveRoutes(key));
+    });
     const catalogue = this.#next(context);
     this.#snapshot = snapshot;
     return this.#catalogue = catalogue;
@@ -127,16 +132,20 @@ export class CatalogueBuilder {
     }
   }
 
-  #next(context: ViewContext): Catalogue {
+  #scheduleStale(context: ViewContext): void {
     this.#propagateStale();
-    for (const key of this.#unmatched.update(this.#changedHosts, context)) this.#stale.add(key);
-    for (const key of this.#stale) this.#groups.delete(key);
-    const made = new Map<string, ServedService | undefined>();
-    for (const key of this.#stale.union(this.#reselected)) {
-      made.set(key, this.#services.has(key) ? this.#serve(key) : this.#serveRoutes(key));
+    for (const key of this.#unmatched.update(this.#changedHosts, context)) this.#due.add(key);
+    for (const key of this.#stale) {
+      this.#groups.delete(key);
+      this.#due.add(key);
     }
-    for (const pending of [this.#stale, this.#reselected, this.#changedHosts]) pending.clear();
-    const services = this.#served = this.#served.with(made);
+    this.#stale.clear();
+    this.#changedHosts.clear();
+  }
+
+  #next(context: ViewContext): Catalogue {
+    const services = this.#served = this.#served.with(this.#made);
+    this.#made.clear();
     const before = this.#catalogue;
     return before?.services === services && before.context === context
       ? before
@@ -157,11 +166,14 @@ export class CatalogueBuilder {
 
   /** Returns undefined if the service serves none of its hosts. */
   #serve(key: string): ServedService | undefined {
-    const groups = this.#groupsOf(key);
+    const { hosts } = this.#services.get(key)!.service;
+    // A Sidecar may hide most services, so do not look up their rules.
+    const isHidden = this.#scope && hosts.every((host) => this.#owners.of(host).length === 0);
+    const groups = isHidden ? [] : this.#groupsOf(key);
     const outside = groups.map(outsideHosts);
     this.#destinations.set(key, [...new Set(outside.flat())]);
     if (groups.length === 0) return undefined;
-    const selected = this.#workloads.selectedBy(key);
+    const selected = this.#workloads.select(key, groups[0]!.service);
     const served = groups.map(({ service, traffic, ...rest }, index): ServedService => ({
       key,
       service: selected.length === 0 ? service : {
@@ -225,16 +237,15 @@ export class CatalogueBuilder {
       previous?.entry === entry && previous?.record === record && previous?.manifest === manifest
     ) return;
     this.#forget(key);
-    const read = entry && readService(entry, record, manifest);
-    const service = read && this.#isExported(read) ? read : undefined;
+    const read = entry && readShared(entry, record, manifest);
+    const service = read && this.#isExported(read.service) ? read.service : undefined;
     if (!haveSameClaims(previous?.service, service)) {
       for (const one of [previous?.service, service]) {
         for (const host of one?.hosts ?? []) this.#changedHosts.add(host);
       }
     }
     if (service === undefined) return;
-    this.#services.set(key, { entry: entry!, record, manifest, service });
-    this.#workloads.addService(key, service);
+    this.#services.set(key, read!);
     this.#stale.add(key);
     this.#owners.add(key, service);
     for (const host of service.hosts) this.#markHostStale(host);
@@ -250,7 +261,7 @@ export class CatalogueBuilder {
     const previous = this.#services.get(key);
     if (previous === undefined) return;
     this.#services.delete(key);
-    this.#workloads.removeService(key, previous.service);
+    this.#workloads.forget(key);
     this.#destinations.set(key, []);
     this.#stale.add(key);
     this.#owners.remove(key, previous.service);
@@ -259,6 +270,33 @@ export class CatalogueBuilder {
       this.#markCallersStale(host);
     }
   }
+}
+
+/** Handles and removes each key. What is left after a yield stays in the set. */
+function* drain(keys: Set<string>, handle: (key: string) => void): Generator<void, void> {
+  let handled = 0;
+  for (const key of keys) {
+    handle(key);
+    keys.delete(key);
+    if (++handled % YIELD_INTERVAL === 0) yield;
+  }
+}
+
+/** The service of each ServiceEntry. The catalogues of all scopes share it. */
+const readServices = new WeakMap<Resource, CachedService>();
+
+function readShared(
+  entry: Resource,
+  record: Resource | undefined,
+  manifest: Resource | undefined,
+): CachedService | undefined {
+  const known = readServices.get(entry);
+  if (known !== undefined && known.record === record && known.manifest === manifest) return known;
+  const service = readService(entry, record, manifest);
+  if (service === undefined) return undefined;
+  const read = { entry, record, manifest, service };
+  readServices.set(entry, read);
+  return read;
 }
 
 /** Whether both versions of a service exist, and agree in all that decides who serves a host. */

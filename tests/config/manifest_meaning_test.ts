@@ -1,9 +1,7 @@
 /** Tests the parts of a manifest's meaning that MCP would lose: short hosts and health. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { runToCompletion } from "../../lib/base/run_to_completion.ts";
 import { renderResource } from "../../lib/convert/render.ts";
 import { Workloads } from "../../lib/view/workloads.ts";
-import { service } from "../convert/service.ts";
 import { Case } from "./testdata/manifest_case.ts";
 
 const manifest = (kind: string, spec: object, metadata = {}, more = {}) =>
@@ -140,11 +138,11 @@ const workload = (checks: string, ...conditions: [string, unknown][]) =>
 /** Returns whether istiod, which gets no status, and Pinnace's own clients use the entry. */
 function usedBy(conf: Case) {
   const workloads = new Workloads();
-  workloads.addService("s", service({ namespace: "shop", workloadSelector: { app: "vm" } }));
-  runToCompletion(workloads.updateSteps(conf.snapshot, new Set()));
+  workloads.update(conf.snapshot);
+  const service = { namespace: "shop", workloadSelector: { app: "vm" } };
   return {
     istiod: !["true", "1"].includes(served(conf, "WorkloadEntry").metadata.annotations?.[CHECKS]),
-    clients: workloads.selectedBy("s").length > 0,
+    clients: workloads.select("shop/s", service).length > 0,
   };
 }
 

@@ -123,14 +123,14 @@ Deno.test("incremental: a change rebuilds only the services that it affects", ()
   }
 });
 
-Deno.test("incremental: a build that is abandoned at any step loses no WorkloadEntry", () => {
+Deno.test("incremental: a build that is abandoned at any step loses no change", () => {
   const base = snapshotOf(FLEET);
   const moved = each(2 * SERVICES, (index) => ({ address: "10.9.0.1", labels: labelsOf(index) }));
   const abandoned = snapshotOf({ ...FLEET, WorkloadEntry: moved }, base);
   const last = snapshotOf(edited("WorkloadEntry", "a/6"), base);
   const expected = [...new CatalogueBuilder().build(last).services];
   const catalogues = new CatalogueBuilder();
-  for (let steps = 1; steps <= 3; steps++) {
+  for (let steps = 1; steps <= 7; steps += 3) {
     catalogues.build(base);
     const building = catalogues.buildSteps(abandoned);
     for (let step = 0; step < steps; step++) assertEquals(building.next().done, false);

@@ -29,19 +29,22 @@ export interface DestinationRuleContent {
 }
 
 /**
- * Parses a VirtualService. Returns undefined if it is invalid or applies only to gateways. `find`
- * looks up its delegates.
+ * Parses a VirtualService. Returns undefined if it is invalid, applies only to gateways, or has no
+ * host that the clients import. `find` looks up its delegates.
  */
 export function parseVirtualService(
   { name, bytes }: Resource,
   context: ViewContext,
   client: ClientWorkload | undefined,
   find: (name: string) => Resource | undefined,
+  imports: (namespace: string, host: string) => boolean,
 ): HostRule<VirtualRoutes> | undefined {
-  const found = read(virtualServiceCodec, bytes);
+  const found = readVirtualService(bytes);
   if (found === undefined || !isForMesh(found.object)) return undefined;
   const { object, createTime } = found;
   const qualify = (host: string) => hostOf(host, name, context);
+  const hosts = object.hosts.map(qualify);
+  if (!hosts.some((host) => imports(namespaceOf(name), host))) return undefined;
   const http = expandDelegates(object.http, namespaceOf(name), (delegate) => {
     const resource = find(delegate);
     return resource && delegateOf(resource, context);
@@ -49,7 +52,7 @@ export function parseVirtualService(
   return {
     name,
     uses: http.uses,
-    hosts: object.hosts.map(qualify),
+    hosts,
     exportTo: object.exportTo,
     ...createTime,
     content: routesOf(object, qualify, client, http),
@@ -61,7 +64,7 @@ function delegateOf(
   { name, bytes }: Resource,
   { domain }: ViewContext,
 ): VirtualService | undefined {
-  const object = read(virtualServiceCodec, bytes)?.object;
+  const object = readVirtualService(bytes)?.object;
   return object &&
     completeShortHosts("VirtualService", object, { namespace: namespaceOf(name), domain });
 }
@@ -72,7 +75,7 @@ export function parseDestinationRule(
   context: ViewContext,
   client: ClientWorkload | undefined,
 ): HostRule<DestinationRuleContent> | undefined {
-  const found = read(destinationRuleCodec, bytes);
+  const found = readDestinationRule(bytes);
   if (found === undefined) return undefined;
   const { object, createTime } = found;
   const content = destinationOf(object, namespaceOf(name), client);
@@ -122,8 +125,25 @@ function hostOf(host: string, objectName: string, { domain }: ViewContext): stri
   return fullHost(host, namespaceOf(objectName), domain);
 }
 
+interface Decoded<T> {
+  readonly object: T;
+  readonly createTime: Pick<HostRule<unknown>, "createTime">;
+}
+
+/** Returns a function that decodes each object once, for the catalogues of all scopes. */
+function sharedReader<T>(codec: MessageCodec<T>): (bytes: Uint8Array) => Decoded<T> | undefined {
+  const known = new WeakMap<Uint8Array, Decoded<T> | undefined>();
+  return (bytes) => {
+    if (!known.has(bytes)) known.set(bytes, read(codec, bytes));
+    return known.get(bytes);
+  };
+}
+
+const readVirtualService = sharedReader(virtualServiceCodec);
+const readDestinationRule = sharedReader(destinationRuleCodec);
+
 /** Returns undefined if the bytes cannot be decoded. */
-function read<T>(codec: MessageCodec<T>, bytes: Uint8Array) {
+function read<T>(codec: MessageCodec<T>, bytes: Uint8Array): Decoded<T> | undefined {
   try {
     const { metadata, body } = mcpResourceCodec.decode(bytes);
     if (body === undefined) return undefined;

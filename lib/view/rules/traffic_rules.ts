@@ -78,10 +78,8 @@ export class TrafficRules {
     this.#client = client?.namespace;
     const imports = scope?.importsRoutes ?? scope?.sees ?? (() => true);
     this.#routes = new HostRuleIndex<VirtualRoutes>({
-      parse: (resource, context, find) => {
-        const rule = parseVirtualService(resource, context, client, find);
-        return rule?.hosts.some((host) => imports(namespaceOf(rule.name), host)) ? rule : undefined;
-      },
+      parse: (resource, context, find) =>
+        parseVirtualService(resource, context, client, find, imports),
       distance: exportDistance,
       distanceFirst: false,
       onChange: (name, rule) => {
