@@ -90,6 +90,7 @@ export class McpSinkMachine {
   /** The last requested collection, until answered. Set only in cautious mode or on a retry. */
   #awaited: string | undefined;
   #requestFlow: "open" | "shut" = "open";
+  #sent = 0;
 
   constructor(options: McpSinkOptions) {
     this.#options = options;
@@ -107,6 +108,14 @@ export class McpSinkMachine {
 
   /** Returns the next request and marks it sent: subscriptions first, then replies in order. */
   next(): RequestResources | undefined {
+    const request = this.#next();
+    if (request === undefined || this.#options.digests !== true) return request;
+    // Pinnace needs the node only once, and a long name would outweigh the rest of a short resume.
+    const { sinkNode: _, ...anonymous } = request;
+    return this.#sent++ === 0 ? request : anonymous;
+  }
+
+  #next(): RequestResources | undefined {
     if (this.#requestFlow === "open" && this.#toRequest.length > 0) {
       return this.#subscribe(this.#toRequest.shift()!);
     }

@@ -36,7 +36,13 @@ function deltaSource() {
 
 function mcpHolder(initial: () => Contents): Holder {
   const sink = new McpSinkMachine({
-    ...{ nodeId: "", collections: [COLLECTION], incremental: true, digests: true, initial },
+    ...{
+      nodeId: "r".repeat(100),
+      collections: [COLLECTION],
+      incremental: true,
+      digests: true,
+      initial,
+    },
   });
   return {
     next() {
@@ -163,7 +169,7 @@ for (const [name, run] of Object.entries(PROTOCOLS)) {
 
   Deno.test(`short resume, ${name}: costs little with no or few changes`, () => {
     const all = services(5000);
-    assert(run(all, [undefined, undefined, all]).bytes < 200);
+    assert(run(all, [undefined, undefined, all]).bytes < 300);
     assert(run(all, [{ ...all, "ns/svc-7": "new" }]).bytes < 5000);
   });
 }
