@@ -5,7 +5,9 @@
  * @module
  */
 import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
-import type { PushStream } from "../../../lib/net/grpc/push_stream.ts";
+import { rawMethod } from "../../../lib/net/grpc/grpc_bytes.ts";
+import { STATUS_CODES } from "../../../lib/net/grpc/push_stream.ts";
+import type { Call } from "../../../lib/net/grpc/server_wire.ts";
 import { PushServer } from "../../../lib/net/grpc/server.ts";
 import { listen } from "../../../lib/net/listen/listener.ts";
 import { ADS_PATHS } from "../../../lib/server/services/method_paths.ts";
@@ -33,20 +35,24 @@ export async function fakeNacos(
 ): Promise<AsyncDisposable & { readonly url: string }> {
   const now = () => performance.now();
   const server = new PushServer({ now });
-  server.addStream(ADS_PATHS.sotw, (stream) =>
-    stream.onRequest((bytes) => {
-      const { typeUrl, responseNonce } = discoveryRequestCodec.decode(bytes);
-      if (responseNonce !== "") return;
-      const resources = typeUrl === SERVED_TYPE ? services.map(resourceOf) : [];
-      send(stream, discoveryResponseCodec.encode({ typeUrl, nonce: typeUrl, resources }));
-    }));
-  server.addStream(ADS_PATHS.delta, (stream) =>
-    stream.onRequest((bytes) => {
-      const { typeUrl, responseNonce } = deltaDiscoveryRequestCodec.decode(bytes);
-      if (responseNonce !== "") return;
-      if (typeUrl === SERVED_TYPE) stream.end({ code: "UNKNOWN", message: "application error" });
-      else send(stream, deltaDiscoveryResponseCodec.encode({ typeUrl, nonce: typeUrl }));
-    }));
+  // Plain grpc-js calls, because a stream of Pinnace's would list its features.
+  const serve = (path: string, onRequest: (call: Call, bytes: Uint8Array) => void) =>
+    server.addService({ [path]: rawMethod(path, true) }, {
+      [path]: (call: Call) => call.on("data", (bytes) => onRequest(call, bytes)),
+    });
+  serve(ADS_PATHS.sotw, (call, bytes) => {
+    const { typeUrl, responseNonce } = discoveryRequestCodec.decode(bytes);
+    if (responseNonce !== "") return;
+    const resources = typeUrl === SERVED_TYPE ? services.map(resourceOf) : [];
+    call.write(discoveryResponseCodec.encode({ typeUrl, nonce: typeUrl, resources }));
+  });
+  serve(ADS_PATHS.delta, (call, bytes) => {
+    const { typeUrl, responseNonce } = deltaDiscoveryRequestCodec.decode(bytes);
+    if (responseNonce !== "") return;
+    if (typeUrl === SERVED_TYPE) {
+      call.emit("error", { code: STATUS_CODES.UNKNOWN, details: "application error" });
+    } else call.write(deltaDiscoveryResponseCodec.encode({ typeUrl, nonce: typeUrl }));
+  });
   const listener = await listen({ host: "127.0.0.1", port: 0 }, server, { now });
   return {
     url: `xds://127.0.0.1:${listener.address.port}`,
@@ -67,8 +73,4 @@ function resourceOf({ name, host, labels = { registryType: "nacos" } }: NacosSer
   });
   const metadata = { name, version: "1", labels, annotations: { virtual: "1" } };
   return { typeUrl: MCP_RESOURCE_TYPE_URL, value: mcpResourceCodec.encode({ metadata, body }) };
-}
-
-function send(stream: PushStream, bytes: Uint8Array): void {
-  stream.write({ pieces: [bytes], length: bytes.length }).catch(() => {}); // the client has left
 }
