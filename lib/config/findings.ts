@@ -1,6 +1,8 @@
 /** Limits the number and length of findings, and adds their line and column. */
 import type { Finding } from "../model/finding.ts";
-import { locate } from "./yaml/positions.ts";
+import type { Path } from "./problem.ts";
+import { decode } from "./yaml/encoding.ts";
+import { type LineColumn, locate } from "./yaml/positions.ts";
 import { strayTextHinter } from "./yaml/syntax_causes.ts";
 
 /** The maximum number of findings listed per rule and file. The rest are only counted. */
@@ -41,10 +43,10 @@ function truncate(finding: Finding): Finding {
   return { ...finding, message: cut(message), ...(hint !== undefined && { hint: cut(hint) }) };
 }
 
-/** Adds line and column to findings. `textOf` returns undefined if a file's text is unavailable. */
+/** Adds line and column to findings. `bytesOf` returns undefined if a file is unavailable. */
 export function locateFindings(
   findings: readonly Finding[],
-  textOf: (file: string) => string | undefined,
+  bytesOf: (file: string) => Uint8Array | undefined,
 ): readonly Finding[] {
   const byFile = new Map<string, number[]>();
   findings.forEach(({ position, path }, index) => {
@@ -55,10 +57,12 @@ export function locateFindings(
   });
   const located = [...findings];
   for (const [file, indexes] of byFile) {
-    const text = textOf(file);
-    if (text === undefined) continue;
-    const positions = locate(text, indexes.map((index) => findings[index]!.path!));
-    const withHint = strayTextHinter(text);
+    const bytes = bytesOf(file);
+    if (bytes === undefined) continue;
+    const positions = positionsIn(bytes, indexes.map((index) => findings[index]!.path!));
+    const hasError = indexes.some((index) => findings[index]!.severity === "error");
+    // Only errors get this hint.
+    const withHint = strayTextHinter(hasError ? textOf(bytes) ?? "" : "");
     indexes.forEach((index, at) => {
       const lineColumn = positions[at];
       if (lineColumn !== undefined) {
@@ -67,6 +71,30 @@ export function locateFindings(
     });
   }
   return located;
+}
+
+/** The positions found in each file, by the JSON of their paths. Finding one parses the file. */
+const knownPositions = new WeakMap<Uint8Array, Map<string, LineColumn | undefined>>();
+
+/** Positions kept per file, beyond those of the current findings. */
+const MAX_KNOWN_POSITIONS = 1000;
+
+function positionsIn(bytes: Uint8Array, paths: readonly Path[]): (LineColumn | undefined)[] {
+  const keys = paths.map((path) => JSON.stringify(path));
+  const known = knownPositions.get(bytes) ?? new Map<string, LineColumn | undefined>();
+  if (keys.some((key) => !known.has(key))) {
+    if (known.size > MAX_KNOWN_POSITIONS) known.clear();
+    const text = textOf(bytes);
+    const found = text === undefined ? [] : locate(text, paths);
+    keys.forEach((key, at) => known.set(key, found[at]));
+    knownPositions.set(bytes, known);
+  }
+  return keys.map((key) => known.get(key));
+}
+
+function textOf(bytes: Uint8Array): string | undefined {
+  const decoded = decode(bytes);
+  return "text" in decoded ? decoded.text : undefined;
 }
 
 function keyOf({ severity, rule, position }: Finding): string {

@@ -31,7 +31,6 @@ import type { LoadedManifest } from "./services/manifests.ts";
 import { hasVanished } from "./files/missing_files.ts";
 import { lackingOf, unfinishedOf, unusableResult } from "./load_result.ts";
 import { tryShortcut } from "./shortcut.ts";
-import { decode } from "./yaml/encoding.ts";
 import type { Path } from "./problem.ts";
 import { recordsOf } from "./worker/seed.ts";
 import type { SettingsInput } from "./settings/schema.ts";
@@ -235,12 +234,7 @@ export class ConfigReader {
   /** Adds line and column to findings about the last load, if their paths can be located. */
   addPositions(findings: readonly Finding[]): readonly Finding[] {
     const byPath = new Map([...this.#files].map((file) => [file.path, file]));
-    return locateFindings(findings, (path) => {
-      const bytes = byPath.get(path)?.bytes;
-      if (bytes === undefined) return undefined;
-      const decoded = decode(bytes);
-      return "text" in decoded ? decoded.text : undefined;
-    });
+    return locateFindings(findings, (path) => byPath.get(path)?.bytes);
   }
 
   get #choices(): readonly EffectiveContent[] {
