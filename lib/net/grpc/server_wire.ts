@@ -45,6 +45,7 @@ export class ServerWire implements Wire {
   }
 
   write(message: Message, taken: (bytes: number) => void, lost: () => void): void {
+    this.#filter.share?.chargeResponse(message.length);
     if (!this.#http2.headersSent) this.sendHeaders({});
     if (!this.#compresses) return this.#send(message, taken);
     writeCompressed(

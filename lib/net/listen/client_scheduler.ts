@@ -197,7 +197,7 @@ export class ClientScheduler {
     for (const client of this.#waiting) {
       if (!client.isWaiting) this.#waiting.delete(client);
       else if (this.#isAlone(client) || client.budget.hasBurst(now)) {
-        this.#serve(client, TURN_BYTES);
+        this.#serve(client, this.#isAlone(client) ? TURN_BYTES_ALONE : TURN_BYTES);
         hasWork = true;
       } else if (!this.#isPaced(client, now)) next ??= client;
     }

@@ -1,7 +1,7 @@
 /** Checks the budgets of clients on real sockets. The scheduler's clock is frozen. */
 import { assertEquals } from "@std/assert";
 import { ConnectionAcceptor } from "../../../lib/net/listen/connection_acceptor.ts";
-import { Caller, Serving } from "../../server/serving.ts";
+import { Caller, messageOf, Serving } from "../../server/serving.ts";
 import { bytes, PREFACE } from "../http2/frames.ts";
 import { now, socketPair, until } from "../sockets.ts";
 import { Bench, client, mutual } from "../tls/tls_bench.ts";
@@ -84,4 +84,17 @@ Deno.test("client budgets: a token's holder pays for its requests, but not for i
   assertEquals(await send(200), [false, false]);
   isSolicited = false;
   assertEquals(await send(200), [true, false]);
+});
+
+Deno.test("client budgets: a client pays for a response that it requested", async () => {
+  const turns = new Turns();
+  await using serving = await Serving.start(
+    (stream) => stream.onRequest(() => void stream.write(messageOf(new Uint8Array(2e6)))),
+    { scheduler: turns.scheduler },
+  );
+  turns.scheduler.configure(3);
+  await using caller = new Caller(serving.port);
+  const call = caller.call().send("x");
+  await until(() => turns.drain() === 0 && call.received.length === 1, "the response arrives");
+  assertEquals(turns.mustWait("127.0.0.1"), true);
 });
