@@ -46,8 +46,10 @@ export async function measureEdges(context: BenchContext, count = 1000): Promise
     if (services !== count * SERVICES_PER_EDGE) throw new Error(`${services} services arrived`);
     return { time, cpu: used };
   };
+  const failures = () => edges.reduce((sum, edge) => sum + edge.failures, 0);
 
   const first = await connectAll();
+  const firstRedials = failures();
   const before = usageOf(receiver.process);
   for (let change = 0; change < CHANGES; change++) {
     edges[Math.floor(change * count / CHANGES)]!.publish(1);
@@ -73,7 +75,8 @@ export async function measureEdges(context: BenchContext, count = 1000): Promise
     edgesCutCpu: cut.cpu,
     edgesRestart: start + restart.time,
     edgesRestartCpu: startCpu + restart.cpu,
-    redials: edges.reduce((sum, { failures }) => sum + failures.length, 0),
+    firstRedials,
+    redials: failures() - firstRedials,
     cpu,
     perEdge: (before.memory - empty) * 1000 / count,
     peak: Math.max(peak, usageOf(receiver.process).peak),

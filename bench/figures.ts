@@ -69,7 +69,8 @@ export const FIGURES = {
   edgesCutCpu: ["CPU after a cut", "ms"],
   edgesRestart: ["receiver starts again → all in sync", "ms"],
   edgesRestartCpu: ["CPU after a restart", "ms"],
-  redials: ["failed and retried", "dials"],
+  firstRedials: ["failed and retried in the first sync", "dials"],
+  redials: ["failed and retried after the cut and the restart", "dials"],
   perEdge: ["memory per edge", "kB"],
 } as const;
 

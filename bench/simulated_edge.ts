@@ -39,8 +39,8 @@ export type Connect = () => Promise<Deno.Conn>;
 
 /** One edge, with its own name and services. */
 export class SimulatedEdge {
-  /** The reasons for which streams failed without being cut. */
-  readonly failures: string[] = [];
+  /** The number of streams that failed without being cut. */
+  failures = 0;
   readonly #number: number;
   readonly #connect: Connect;
   #snapshot = EMPTY;
@@ -76,10 +76,10 @@ export class SimulatedEdge {
   /** Dials at once, without the jitter that spreads the reconnects of real edges. */
   dial(attempt = 1): void {
     const stream = this.#stream = new EdgeStream(`edge-${this.#number}`, this.#snapshot);
-    stream.run(this.#connect).catch((error) => {
+    stream.run(this.#connect).catch(() => {
       if (this.#stream !== stream) return;
       this.cut();
-      this.failures.push(String(error));
+      this.failures++;
       const delay = backoffDelay(attempt, Math.random(), DIAL_BACKOFF);
       this.#redial = setTimeout(() => this.dial(attempt + 1), delay);
     });
