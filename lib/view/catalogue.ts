@@ -76,6 +76,8 @@ export class CatalogueBuilder {
   readonly #unread = new Set<string>();
   #served = SortedMap.empty<ServedService>();
   readonly #scope: SidecarScope | undefined;
+  /** That of the last build, even an unfinished one: a new object invalidates rules and views. */
+  #context: ViewContext | undefined;
   #snapshot: Snapshot | undefined;
   #catalogue: Catalogue | undefined;
 
@@ -99,7 +101,7 @@ export class CatalogueBuilder {
    */
   *buildSteps(snapshot: Snapshot): Generator<void, Catalogue> {
     if (this.#snapshot === snapshot) return this.#catalogue!;
-    const context = contextOf(snapshot.settings, this.#scope, this.#catalogue?.context);
+    const context = this.#context = contextOf(snapshot.settings, this.#scope, this.#context);
     this.#updateRules(snapshot, context);
     // Selected endpoints do not affect a service's callers, so it is not stale.
     for (const key of this.#workloads.update(snapshot)) this.#due.add(key);

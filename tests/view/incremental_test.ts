@@ -1,4 +1,5 @@
-import { assertEquals } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
+import { runToCompletion } from "../../lib/base/run_to_completion.ts";
 import { SortedMap } from "../../lib/base/sorted_map.ts";
 import { CatalogueBuilder } from "../../lib/view/catalogue.ts";
 import { hasLabels } from "../../lib/view/client_workload.ts";
@@ -136,4 +137,15 @@ Deno.test("incremental: a build that is abandoned at any step loses no change", 
     for (let step = 0; step < steps; step++) assertEquals(building.next().done, false);
     assertEquals([...catalogues.build(last).services], expected);
   }
+});
+
+Deno.test("incremental: first builds that run in turns give one catalogue", () => {
+  const base = snapshotOf(FLEET);
+  const catalogues = new CatalogueBuilder();
+  const builds = [catalogues.buildSteps(base), catalogues.buildSteps(base)];
+  for (const build of builds) assertEquals(build.next().done, false);
+  const [second, first] = builds.reverse().map((build) => runToCompletion(build));
+  assert(first === second);
+  const next = catalogues.build(snapshotOf(edited("WorkloadEntry", "a/6"), base));
+  assertEquals(SortedMap.differingKeys(first!.services, next.services), ["a/3"]);
 });
