@@ -34,6 +34,9 @@ const RESOLVER = collectionResolver({ unknownCollection: "empty" });
 const EMPTY = emptySnapshot(SETTINGS);
 const FRAME_HEAD = 9;
 
+/** The default of `sinks[].heartbeat`, in milliseconds. */
+const HEARTBEAT = 30_000;
+
 /** Opens a connection to the receiver. */
 export type Connect = () => Promise<Deno.Conn>;
 
@@ -101,6 +104,7 @@ class EdgeStream {
   readonly #instance: string;
   readonly #failed = Promise.withResolvers<never>();
   #deadline = this.#expect("no connection");
+  readonly #heartbeat = setInterval(() => this.#send(triggerMessage()), HEARTBEAT);
   #connection: Deno.Conn | undefined;
   #isClosed = false;
   #writing: Promise<unknown> = Promise.resolve();
@@ -126,6 +130,7 @@ class EdgeStream {
 
   close(): void {
     this.#isClosed = true;
+    clearInterval(this.#heartbeat);
     clearTimeout(this.#deadline);
     this.#connection?.close();
   }
@@ -135,7 +140,7 @@ class EdgeStream {
     if (this.#isClosed) connection.close();
     const [process, id] = [crypto.randomUUID(), crypto.randomUUID()];
     const metadata = {
-      ...sinkHeaders({ headers: {}, heartbeat: 30_000 }, this.#instance),
+      ...sinkHeaders({ headers: {}, heartbeat: HEARTBEAT }, this.#instance),
       ...FEATURES_OFFER,
       "grpc-encoding": "gzip",
       [STREAM_HEADER]: formatLabel({ process, id, replaces: undefined }),
