@@ -135,7 +135,7 @@ function missingPart(
       hint: `its ports are ${listFirst(ports.map(String), MAX_LISTED)}`,
     };
   }
-  const endpoints = entries.flatMap(({ entry }) => entry!.endpoints ?? []);
+  const endpoints = entries.flatMap((facts) => facts.endpoints ?? []);
   if (labels === undefined || endpoints.length === 0) return undefined;
   if (endpoints.some((one) => hasLabels({ labels: one }, labels))) return undefined;
   return {
