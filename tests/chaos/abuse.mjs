@@ -27,8 +27,13 @@ const onError = (error) => {
 };
 process.on("uncaughtException", onError);
 
+/** Uses an address of its own, so that the well-behaved peers are another client. */
+function connect() {
+  return net.connect({ port, host: "127.0.0.1", localAddress: "127.0.0.8" });
+}
+
 function session() {
-  const s = http2.connect(`http://127.0.0.1:${port}`);
+  const s = http2.connect(`http://127.0.0.1:${port}`, { createConnection: connect });
   s.on("error", onError);
   return s;
 }
@@ -59,7 +64,7 @@ function openMany(s, count) {
 }
 
 function raw(...chunks) {
-  const socket = net.connect(port, "127.0.0.1");
+  const socket = connect();
   socket.on("error", onError);
   for (const chunk of chunks) socket.write(chunk);
   return socket;
