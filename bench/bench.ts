@@ -79,7 +79,7 @@ async function checkRegressions(names: readonly string[], context: BenchContext)
   const committed: Results = JSON.parse(await Deno.readTextFile(RESULTS));
   const counts = { passed: 0, failed: 0 };
   for (const name of names) {
-    // `file` includes the fixed `push.quiet` delay, so its ratio is worse on faster machines.
+    // `file` includes saving the snapshot, so its ratio depends on the disk.
     const verdicts = committedVerdicts(name, committed[name]).filter(({ figure }) =>
       figure !== "file"
     );

@@ -6,7 +6,10 @@
 import type { Process } from "../tests/interop/lib/process.ts";
 import { type Figures, median } from "./figures.ts";
 import { type Load, startLoad } from "./load.ts";
-import { usageOf, waitForEvent, waitUntilIdle } from "./programs.ts";
+import { pause, usageOf, waitForEvent, waitUntilIdle } from "./programs.ts";
+
+/** Milliseconds before each change. Pinnace would debounce one that follows another closely. */
+const CHANGE_GAP = 300;
 
 /** A change in progress. Times are in milliseconds since the epoch. */
 export interface Change {
@@ -75,6 +78,7 @@ async function measureChanges(
   const minResources = workload.streams * (isFullState ? workload.services : 1);
   const before = usageOf(server.process);
   for (let round = 1; round <= workload.changes; round++) {
+    await pause(CHANGE_GAP);
     const { renamedAt, publishedAt } = await server.change();
     const { at, bytes, resources } = await waitForEvent(clients, "round", round);
     const published = await publishedAt();

@@ -12,6 +12,11 @@ export type Results = Readonly<Record<string, Result>>;
 
 /** The figures that docs/performance.md shows, by workload. */
 const HEADLINES: Readonly<Record<string, readonly Figure[]>> = {
+  edit: ["acked"],
+  "idle-files": ["core"],
+  selectors: ["servingGrowth"],
+  noisy: ["sustained"],
+  wan: ["syncShare", "resumeTenfold"],
   sotw: ["publish", "peak"],
   delta: ["publish"],
   connections: ["publish", "cpu"],

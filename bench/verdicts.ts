@@ -39,7 +39,14 @@ export function checkTarget(target: Target, measured: Measured): Verdict {
 }
 
 /** The figures that a run derives from a baseline that it measures at the same time. */
-const RELATIVE: ReadonlySet<Figure> = new Set(["joined", "weighted", "failed", "left", "overhead"]);
+const RELATIVE: ReadonlySet<Figure> = new Set([
+  "joined",
+  "weighted",
+  "failed",
+  "left",
+  "overhead",
+  "syncShare",
+]);
 
 /**
  * Returns the verdicts of a workload. Throws if none is relative to another program, because
@@ -73,7 +80,7 @@ export function compare(committed: readonly Verdict[], measured: readonly Verdic
     const { figure, of, most } = verdict;
     const same = measured.find((one) => one.figure === figure && `${one.of}` === `${of}`);
     const [value, committed] = [same ? valueOf(same) : Infinity, valueOf(verdict)];
-    // These vary with the machine, so they may use up their target. `edit` includes `push.quiet`.
+    // These vary with the machine, so they may use up their target. `edit` includes fixed delays.
     const base = of === undefined || figure === "edit" ? Math.max(committed, most) : committed;
     return { figure, value, committed, ok: value <= MAX_REGRESSION * base };
   });

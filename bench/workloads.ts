@@ -161,11 +161,6 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
     { ...DELTA, files: 1000 },
     atMost({ file: 150 }),
   ),
-  "folder-eager": pushWorkload(
-    "the same with `push.quiet: 10ms`",
-    { ...DELTA, files: 1000, settings: { push: { quiet: "10ms" } } },
-    atMost({ file: 150 }),
-  ),
   "selectors": standalone("one WorkloadEntry changes, with selectors", measureSelectors, {
     servingGrowth: 2,
     processGrowth: 2,
@@ -196,8 +191,12 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
     relay: 20,
   }),
   "wan": standalone("bytes between an edge and a receiver, or a pull", measureWan, {
-    ...{ syncShare: 1 / 4, smallShare: 1 / 4, pullShare: 1 / 4 },
-    ...{ resumeBytes: 10, resumeTenfold: 10, pullResume: 10 },
+    syncShare: 1 / 4,
+    smallShare: 1 / 4,
+    pullShare: 1 / 4,
+    resumeBytes: 10,
+    resumeTenfold: 10,
+    pullResume: 10,
   }),
   "edges": standalone(
     "1,000 edges of 10 services at one receiver, all dialling at once",
@@ -255,7 +254,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
 };
 
 /** The workloads for `--quick`. Those that take only a few milliseconds vary by more than 50%. */
-export const QUICK = ["sotw", "delta", "kubernetes", "consul", "checks"];
+export const QUICK = ["sotw", "delta", "idle", "wan", "kubernetes", "consul", "checks"];
 
 function atMost(bounds: Figures, of?: Target["of"]): Target[] {
   return Object.entries(bounds).map(([figure, most]) => (
