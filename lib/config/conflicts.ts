@@ -23,6 +23,8 @@ export interface FileChoice {
 export interface FileConflicts {
   readonly files: ReadonlySet<SourceFile>;
   readonly findings: readonly Finding[];
+  /** The files that conflict with an unfinished one, and the milliseconds until that is complete. */
+  readonly waiting: ReadonlyMap<SourceFile, number>;
 }
 
 const MAX_FINDINGS = 200;
@@ -42,23 +44,30 @@ export const claimantsOf: (files: readonly FileChoice[]) => Claimant[] = cachedC
   ...manifests.map(({ value }) => value),
 ]);
 
-/** Finds all conflicts within and between the files. */
+/**
+ * Finds all conflicts within and between the files. A conflict with the last good content of an
+ * `unfinished` file gets no finding, because the item may be moving out of that file.
+ */
 export function findFileConflicts(
   choices: readonly FileChoice[],
   converter: Converter,
+  unfinished: ReadonlyMap<SourceFile, number>,
 ): FileConflicts {
   const found = converter.conflicts(claimantsOf(choices));
   const locations = found.length === 0 ? [] : choices.flatMap(locationsOf);
   const files = new Set<SourceFile>();
   const findings: Finding[] = [];
+  const waiting = new Map<SourceFile, number>();
   for (const conflict of dedupeConflicts(found)) {
     const involved = conflict.claimants.map((index) => locations[index]!);
+    const wait = involved.map(({ choice }) => unfinished.get(choice.file)).find(Boolean);
     for (const claim of involved) {
       files.add(claim.choice.file);
-      if (findings.length < MAX_FINDINGS) findings.push(describe(conflict, claim, involved));
+      if (wait !== undefined) waiting.set(claim.choice.file, wait);
+      else if (findings.length < MAX_FINDINGS) findings.push(describe(conflict, claim, involved));
     }
   }
-  return { files, findings };
+  return { files, findings, waiting };
 }
 
 function locationsOf(choice: FileChoice): ClaimLocation[] {

@@ -58,7 +58,7 @@ export interface Decision {
   readonly held: readonly SourceFile[];
   /** Files whose current content is not used. */
   readonly refused: readonly SourceFile[];
-  /** Rejected, possibly half-written files, with the milliseconds until they count as complete. */
+  /** Rejected files that may be half-written or conflict with one, with the milliseconds to wait. */
   readonly unfinished: ReadonlyMap<SourceFile, number>;
   readonly includeFailed: boolean;
   /** The file entries of `include`. `included` holds the files that they match. */
@@ -267,12 +267,16 @@ class Decider {
 
   /** Reverts or drops conflicting files. Returns whether there were any. */
   #revertConflicting(choices: readonly FileChoice[]): boolean {
-    const { files, findings } = findFileConflicts(choices, this.#input.converter);
+    const { converter } = this.#input;
+    const { files, findings, waiting } = findFileConflicts(choices, converter, this.#unfinished);
     if (files.size === 0) return false;
     for (const finding of findings) this.#addFinding(finding);
     const involved = choices.filter(({ file }) => files.has(file));
     const newer = involved.filter(isChanged);
-    for (const { file } of newer) this.#reverted.add(file);
+    for (const { file } of newer) {
+      this.#reverted.add(file);
+      if (waiting.has(file)) this.#unfinished.set(file, waiting.get(file)!);
+    }
     // Contents that were in effect together cannot conflict, but those from a seed can.
     if (newer.length === 0) this.#dropped.add(involved.at(-1)!.file);
     return true;

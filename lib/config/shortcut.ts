@@ -13,7 +13,7 @@ import type { Layout } from "./files/layout.ts";
 import { isWithin } from "./files/paths.ts";
 import type { Content, SourceFile } from "./source_file.ts";
 import { endsAsBefore, standsAlone } from "./watch/content_loss.ts";
-import type { Events, Writes } from "./watch/watch_messages.ts";
+import { type Events, isOpen, type Writes } from "./watch/watch_messages.ts";
 
 export interface ShortcutOptions {
   readonly events: Events;
@@ -106,7 +106,7 @@ function findReplacement(writes: Writes): Replacement | undefined {
   const { path, state, target } = found[0]!;
   // The kubelet swaps `..data` after it has written all files of a volume.
   if (basename(path) === "..data") return { target, isFinished: true };
-  return state === "replacedOpen" ? undefined : { target, isFinished: state === "replacedClosed" };
+  return isOpen(state) ? undefined : { target, isFinished: state === "replacedClosed" };
 }
 
 /** Returns the files to reread, and the layout, which is listed again only if it may differ. */
@@ -133,7 +133,7 @@ function planReads(
   const layout = relist();
   // The path may be the target of a symlink, and the write tracker must see a new file that is open.
   const isUnexplained = layout?.equals(last.layout) ||
-    added.some((path) => writes.get(path) === "open");
+    added.some((path) => isOpen(writes.get(path)));
   return { scope: isUnexplained ? "all" : scope, layout };
 }
 

@@ -6,6 +6,11 @@
  */
 export type WriteState = "open" | "closed" | "replaced" | "replacedClosed" | "replacedOpen";
 
+/** Returns whether the events show that a file's writer has not closed it yet. */
+export function isOpen(state: WriteState | undefined): boolean {
+  return state === "open" || state === "replacedOpen";
+}
+
 /** Write states by real path. */
 export type Writes = ReadonlyMap<string, WriteState>;
 

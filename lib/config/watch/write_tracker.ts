@@ -1,10 +1,11 @@
 /**
  * Detects files that may still be being written. The first half of a YAML file is often valid, so
- * an in-place write that removes anything is not used until the writer has finished.
+ * an in-place write that removes anything is not used until the writer has finished. A file that
+ * is renamed into place before it is closed counts as written in place.
  */
 import type { Content, SourceFile } from "../source_file.ts";
 import { lossBetween } from "./content_loss.ts";
-import type { Writes } from "./watch_messages.ts";
+import { isOpen, type Writes } from "./watch_messages.ts";
 
 /** A file is considered complete after this many milliseconds without a change. */
 const SETTLE_TIME = 5000;
@@ -91,18 +92,17 @@ export class WriteTracker {
     const last = this.#changes.get(file);
     const { bytes, info: { inode, writtenAt } = {} } = file;
     if (last !== undefined && last.bytes === bytes && last.inode === inode) return last;
+    const write = this.#writeOf(file);
     let change: Change;
     if (last === undefined) {
-      // The file was not being watched, so its timestamps are the only evidence.
-      const age = Date.now() - (writtenAt ?? 0);
+      // The file is new or was not being watched, so its timestamps may be the only evidence.
+      const age = write === "replacedOpen" ? 0 : Date.now() - (writtenAt ?? 0);
       const inPlace = Math.abs(age) < SETTLE_TIME;
       const at = now - Math.max(0, age);
-      const first = this.#writeOf(file) !== "open";
-      change = { bytes, inode, at, since: now, inPlace, first, closed: false };
+      change = { bytes, inode, at, since: now, inPlace, first: !isOpen(write), closed: false };
     } else {
-      const write = this.#writeOf(file);
       const inPlace = bytes !== undefined &&
-        (inode === last.inode || write === "open" || write === "closed");
+        (inode === last.inode || isOpen(write) || write === "closed");
       const isWaiting = now - last.at < SETTLE_TIME && !file.isEffectiveBytes(last.bytes);
       const since = isWaiting ? last.since : now;
       change = { bytes, inode, at: now, since, inPlace, first: false, closed: false };

@@ -70,6 +70,14 @@ Deno.test("in-place writes: a file that is deleted and created again waits too",
   assertEquals(site.after("open"), ["a", "b", "c"]);
 });
 
+Deno.test("in-place writes: a file that is renamed into place while open waits too", () => {
+  using site = tracked();
+  site.folder.replace("c.yaml", services("a"));
+  assertEquals(site.after("replacedOpen"), ["a", "b", "c"]);
+  site.folder.write("c.yaml", services("a", "c"));
+  assertEquals(site.after("closed"), ["a", "c"]);
+});
+
 Deno.test("in-place writes: constant rewriting delays a removal by at most a minute", () => {
   using site = tracked();
   for (; site.clock.now <= 60_000; site.clock.now += 2000) {
@@ -86,6 +94,26 @@ Deno.test("in-place writes: keeps a service that may be moving to an unfinished 
   site.folder.replace("c.yaml", `include: [b.yaml]\n${services("a")}`);
   site.folder.write("b.yaml", "");
   assertEquals(site.names(), ["a", "b", "m"]);
+});
+
+Deno.test("in-place writes: a move out of an unfinished file is no conflict until it ends", () => {
+  for (const isMoved of [true, false]) {
+    using site = tracked({
+      "c.yaml": "include: [s/]\n",
+      "s/a.yaml": services("a", "m", "n"),
+      "s/b.yaml": services("b", "k"),
+      "s/d.yaml": services("d"),
+    });
+    site.folder.write("s/a.yaml", isMoved ? services("a") : services("a", "m"));
+    site.folder.replace("s/b.yaml", services("b", "m"));
+    site.folder.replace("s/d.yaml", services("d", "k")); // conflicts once b.yaml is held back
+    const { changes, findings, unfinished } = site.load();
+    const files = ["s/a.yaml", "s/b.yaml", "s/d.yaml"];
+    assertEquals([changes, findings, unfinished], [[], [], { files, wait: 5000 }]);
+    site.clock.now = 5000;
+    const { ok, kept } = site.load();
+    assertEquals([ok, kept, site.last!.unfinished], [isMoved, isMoved ? [] : files, undefined]);
+  }
 });
 
 Deno.test("in-place writes: startup waits for a file that is being written", () => {
@@ -133,6 +161,15 @@ Deno.test("new files: are not loaded until the writer closes them", () => {
   assertEquals(site.names({ writes: new Map([[path, "open"]]) }), ["a", "b"]);
   assertEquals(site.names(), ["a", "b"]);
   assertEquals(site.names({ writes: new Map([[path, "closed"]]) }), ["a", "b", "c"]);
+});
+
+Deno.test("new files: wait for the writer if they were renamed into place while open", () => {
+  using site = tracked(FOLDER);
+  const path = site.folder.write("s/c.yaml", services("c"));
+  Deno.utimeSync(path, 0, 0); // as after a rename, the modification time is not the last change
+  const after = (state: WriteState) =>
+    site.names({ writes: new Map([[path, state]]), isComplete: true });
+  assertEquals([after("replacedOpen"), after("closed")], [["a", "b"], ["a", "b", "c"]]);
 });
 
 Deno.test("in-place writes: startup with sinks and no store waits for a running generator", () => {
