@@ -5,6 +5,14 @@ export class WorkerError extends Error {
   override readonly name = "WorkerError";
 }
 
+/** Returns why a worker crashed. Its entry point can be missing only if the program has changed. */
+export function describeCrash({ message }: ErrorEvent): string {
+  const url = /^Module not found "(.*)"/.exec(message)?.[1];
+  return url === undefined
+    ? message
+    : `cannot load ${url}: Pinnace was upgraded or removed while it was running; restart it`;
+}
+
 /** The reply of a worker that threw while handling a request. */
 export interface WorkerFailure {
   readonly kind: "failed";
@@ -75,7 +83,7 @@ export class WorkerClient {
       if (data.kind === "failed") fail((data as WorkerFailure).message);
       else resolve(data);
     }, until);
-    worker.addEventListener("error", (event) => fail(event.message), until);
+    worker.addEventListener("error", (event) => fail(describeCrash(event)), until);
     worker.addEventListener(
       "messageerror",
       () => fail("cannot deserialize the worker's reply"),

@@ -3,6 +3,7 @@
  * entries in a folder, so a FIFO without a writer blocks it forever, and closing the watch then
  * blocks too. A blocked worker can simply be abandoned.
  */
+import { describeCrash } from "../../base/worker_client.ts";
 import type { FsEvents } from "./watch.ts";
 import type { FsEvent, WatchReply, WatchRequest } from "./watch_messages.ts";
 
@@ -45,7 +46,7 @@ class WorkerEvents implements FsEvents {
     worker.addEventListener("message", ({ data }: MessageEvent<WatchReply>) => this.#onReply(data));
     worker.addEventListener("error", (event) => {
       event.preventDefault(); // an unhandled worker error would end the process
-      this.#finish(new Error(event.message));
+      this.#finish(new Error(describeCrash(event)));
     });
     this.#post({ kind: "watch", paths: folders });
     this.#timer = setInterval(() => this.#ping(), interval);

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { fileURLToPath } from "node:url";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import { ConfigReader } from "../../../lib/config/load.ts";
 import { ConfigWatcher, type FsEvents } from "../../../lib/config/watch/watch.ts";
 import { watchInWorker } from "../../../lib/config/watch/watch_worker.ts";
@@ -291,4 +291,12 @@ Deno.test("watch worker: backs off after repeated failures", async () => {
   const wait = openedAt[5]! - openedAt[4]!;
   assert(wait >= 5 * 20, `the sixth attempt came ${wait} ms after the fifth`);
   assertEquals(watcher.state.errors, ["Error: no events here"]);
+});
+
+Deno.test("watch worker: explains an entry point that an upgrade has removed", async () => {
+  using folder = new TempFolder();
+  const createWorker = () => new Worker(pathToFileURL(folder.at("gone.js")), { type: "module" });
+  const events = watchInWorker({ createWorker })([folder.path]);
+  const explanation = "gone.js: Pinnace was upgraded or removed while it was running; restart it";
+  await assertRejects(() => Array.fromAsync(events), Error, explanation);
 });
