@@ -1,5 +1,5 @@
 /** Logs alerts and notifies the webhook when they fire and resolve. */
-import type { Log, Logger } from "../log/log.ts";
+import { explain, type Log, type Logger } from "../log/log.ts";
 import type { Settings, WebhookSettings } from "../model/settings.ts";
 import { timestampOf } from "../base/monotonic_time.ts";
 import { ALERTS_PATH, isAlertmanagerUrl } from "../base/alertmanager_url.ts";
@@ -32,7 +32,8 @@ export class Alerting implements AsyncDisposable {
   readonly #timer = setInterval(() => this.#poll(), POLL_INTERVAL);
   #settings: Settings | undefined;
   #firing = new Map<string, Alert>();
-  #alertmanager: Promise<Alertmanager> | undefined;
+  /** Resolves to undefined if its module cannot be loaded. */
+  #alertmanager: Promise<Alertmanager | undefined> | undefined;
 
   constructor({ log, folder, alerts }: AlertingOptions) {
     this.#alerts = alerts;
@@ -55,7 +56,7 @@ export class Alerting implements AsyncDisposable {
     this.#settings = settings;
     if (after?.url === before?.url && formatOf(after) === formatOf(before)) return;
     this.#firing.forEach((alert) => this.#post("firing", alert));
-    this.#alertmanager?.then((alertmanager) => alertmanager.resend());
+    this.#alertmanager?.then((alertmanager) => alertmanager?.resend());
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -72,8 +73,12 @@ export class Alerting implements AsyncDisposable {
     for (const [key, alert] of this.#firing) if (!before.has(key)) this.#report("firing", alert);
     const { webhook, instance } = this.#settings;
     if (formatOf(webhook) !== "alertmanager") return;
-    (this.#alertmanager ??= this.#loadAlertmanager())
-      .then((alertmanager) => alertmanager.update(instance, [...this.#firing.values()]));
+    this.#alertmanager ??= this.#loadAlertmanager().catch((error) =>
+      void this.#logger.error("cannot send alerts to Alertmanager", { error: explain(error) })
+    );
+    this.#alertmanager.then((alertmanager) =>
+      alertmanager?.update(instance, [...this.#firing.values()])
+    );
   }
 
   async #loadAlertmanager(): Promise<Alertmanager> {

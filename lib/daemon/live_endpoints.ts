@@ -3,6 +3,7 @@ import type { CheckResults } from "../admin/checks.ts";
 import { monotonicClock } from "../base/clock.ts";
 import { mayHaveCheck } from "../health/check_marker.ts";
 import type { HealthChecks } from "../health/health_checks.ts";
+import { explain } from "../log/log.ts";
 import type { Alert } from "../publish/types.ts";
 import { NewestInstances } from "../rollout/newest_instances.ts";
 import { type EndpointEditor, Overlay, type OverlayInput } from "../rollout/overlay.ts";
@@ -67,7 +68,11 @@ export class LiveEndpoints implements AsyncDisposable {
         if (record !== undefined && mayHaveCheck(record)) this.#waiting.add(name);
       }
     }
-    if (this.#waiting.size > 0) this.#loading ??= this.#load([]);
+    if (this.#waiting.size === 0) return;
+    this.#loading ??= this.#load([]).catch((error) => {
+      const logger = this.#shared.log.logger("health");
+      logger.error("cannot start health checks; serving all endpoints", { error: explain(error) });
+    });
   }
 
   async #load(saved: readonly unknown[]): Promise<void> {

@@ -1,6 +1,6 @@
 /** Checks the local traffic rules against the services of registries, soon after each change. */
 import { FindingLog } from "../log/finding_log.ts";
-import type { Log } from "../log/log.ts";
+import { explain, type Log, type Logger } from "../log/log.ts";
 import type { Finding } from "../model/finding.ts";
 import type { SuppliedHosts } from "../model/supplied_hosts.ts";
 import { pluginOf } from "../plugin/plugin.ts";
@@ -14,6 +14,7 @@ const DELAY = 500;
 
 export class RegistryRuleFindings implements Disposable {
   readonly #log: FindingLog;
+  readonly #logger: Logger;
   #rules: DanglingRules | undefined;
   #latest: Snapshot | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -21,6 +22,7 @@ export class RegistryRuleFindings implements Disposable {
 
   constructor(log: Log) {
     this.#log = new FindingLog(log, { category: "source" });
+    this.#logger = log.logger("source");
   }
 
   findings(): readonly Finding[] {
@@ -42,7 +44,13 @@ export class RegistryRuleFindings implements Disposable {
   }
 
   async #check(): Promise<void> {
-    this.#rules ??= new (await import("../plugin/registry/dangling_rules.ts")).DanglingRules();
+    try {
+      this.#rules ??= new (await import("../plugin/registry/dangling_rules.ts")).DanglingRules();
+    } catch (error) {
+      // The timer stays set, so that this is logged only once.
+      const fields = { error: explain(error) };
+      return this.#logger.error("cannot check traffic rules against registries", fields);
+    }
     this.#timer = undefined;
     if (this.#latest === undefined) return;
     this.#report(this.#rules.findings(this.#latest, suppliedIn(this.#latest)));
