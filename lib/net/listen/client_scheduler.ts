@@ -22,6 +22,12 @@ const TURN_BYTES_ALONE = 1_048_576;
 /** The smallest part of a client beyond its burst, in bytes. */
 const MIN_PART = 256;
 
+/**
+ * The most bytes of one connection in a row while other connections of its paced client wait.
+ * A round then takes seconds at most, so that a quiet peer among noisy ones misses no deadline.
+ */
+const PACED_SLICE = 1024;
+
 /** The thread is busy if a turn takes longer, in milliseconds. Parts are sized to fit this time. */
 const SHORT_TURN = 2;
 
@@ -68,6 +74,8 @@ export class Client {
   readonly name: string;
   readonly budget = new ClientBudget();
   reportedAt = -Infinity;
+  /** Whether the client has been paced since its queues were last empty. */
+  wasPaced = false;
   /** The bytes of this turn that count against `TURN_BYTES` or `TURN_BYTES_ALONE`. */
   turnBytes = 0;
   /** The bytes to process per turn while the client is beyond its burst. */
@@ -212,6 +220,7 @@ export class ClientScheduler {
   /** Whether the client must wait for its reserve to refill. If so, it is reported. */
   #isPaced(client: Client, now: number): boolean {
     if (client.budget.hasReserve(now)) return false;
+    client.wasPaced = true;
     if (now - client.reportedAt >= REPORT_INTERVAL) {
       client.reportedAt = now;
       this.#options.slowed(client.name);
@@ -253,7 +262,8 @@ export class ClientScheduler {
       if (input !== undefined) {
         inputs.delete(input);
         client.inputsSinceStart++;
-        bytes -= input.process(bytes);
+        const isSliced = client.wasPaced && client.isWaiting && !this.#isAlone(client);
+        bytes -= input.process(isSliced ? Math.min(bytes, PACED_SLICE) : bytes);
         continue;
       }
       const [start] = starts;
@@ -263,6 +273,7 @@ export class ClientScheduler {
       bytes -= START_BYTES;
       start();
     }
+    if (!client.isWaiting) client.wasPaced = false;
     return bytes <= 0;
   }
 }

@@ -149,6 +149,18 @@ Deno.test("client scheduler: a backlog of input does not keep new connections ou
   assertEquals(started, [0, 2]);
 });
 
+Deno.test("client scheduler: a quiet peer of a paced client connects and is read within seconds", () => {
+  for (const count of [200, 2000]) {
+    const turns = new Turns();
+    times(count, () => new Connection(turns, "proxy").flood());
+    turns.advance(100);
+    const quiet = times(5, () => new Connection(turns, "proxy"));
+    for (const one of quiet) one.share.whenAdmitted({ tls: true }, () => one.send(bytes(500)));
+    turns.advance(3000);
+    assertEquals(quiet.map(({ parts }) => concat(...parts).length), times(5, () => 500));
+  }
+});
+
 Deno.test("client scheduler: limits the bytes per turn whose cost is not yet known", async () => {
   const turns = new Turns();
   const shares = times(3, () => new Connection(turns, "a").share);
