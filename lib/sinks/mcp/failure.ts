@@ -1,4 +1,5 @@
 /** Adds the likely cause and the remedy to the error with which a sink's stream ended. */
+import { explainTooLarge } from "../../net/grpc/too_large.ts";
 
 /** Describes a stream that the other side ended. */
 export interface SinkEnd {
@@ -22,9 +23,8 @@ export function explainSinkEnd(end: SinkEnd): string {
     return "the port does not serve ResourceSink; it may be an xDS port (istiod, or `listen` of a " +
       `Pinnace). Use the \`receive\` address of a receiver (${failure})`;
   }
-  if (/^RESOURCE_EXHAUSTED.*(larger than|exceeds maximum size)/.test(failure)) {
-    return `${failure}; raise the message size limit of the receiving side (limits.message in Pinnace)`;
-  }
+  const tooLarge = explainTooLarge(failure);
+  if (tooLarge !== undefined) return tooLarge;
   if (pushing && bytesSent >= PROXY_BODY_LIMIT && /RST_STREAM|status code 413/.test(failure)) {
     return `${failure}; a push was in progress, so a proxy may limit the request ` +
       "body (nginx: set client_max_body_size 0)";

@@ -9,6 +9,7 @@ import type { AdsTypeStatus, AdsVariant } from "../../protocol/xds/ads_client.ts
 import { dialWithTimeout } from "../../net/dial/dial_timeout.ts";
 import { ADS_PATHS } from "../../server/services/method_paths.ts";
 import { NameLookup } from "../../net/dns/lookup.ts";
+import { explainTooLarge } from "../../net/grpc/too_large.ts";
 import { ServerCapabilities } from "./server_capabilities.ts";
 import { whenAborted } from "../../base/until_aborted.ts";
 import type { SourceConnection } from "../../ingest/registry.ts";
@@ -210,7 +211,7 @@ export class PullLink implements AsyncDisposable {
         return { reason: streamEnd.reason, retry: QUICK_RETRY };
       }
       this.#addressIndex++;
-      return { reason: streamEnd.reason };
+      return { reason: explainTooLarge(streamEnd.reason) ?? streamEnd.reason };
     } finally {
       this.#types = this.#stream?.status() ?? [];
       this.#stream = undefined;

@@ -44,12 +44,6 @@ const REPEATED_FAILURE_WINDOW = 600_000;
 /** Time before delta is tried again after a provisional fallback, in milliseconds. */
 const DELTA_RETRY = 3_600_000;
 
-/** Codes that show that state of the world is no alternative to delta. */
-const SOTW_UNUSABLE_CODES: ReadonlySet<StatusName> = new Set([
-  "UNIMPLEMENTED",
-  "RESOURCE_EXHAUSTED",
-]);
-
 /** Codes with which a server rejects delta xDS or the initial resource versions. */
 const DELTA_UNSUPPORTED_CODES: ReadonlySet<StatusName> = new Set([
   "UNIMPLEMENTED",
@@ -151,10 +145,10 @@ export class ServerCapabilities {
       this.#isProvisional = !answered || unanswered.length > 0 || isRepeated;
       return this.#isProvisional && this.#fallBackToSotw("ended");
     }
-    if (
-      this.#isProvisional &&
-      (SOTW_UNUSABLE_CODES.has(code) || now - this.#deltaFailedAt >= DELTA_RETRY)
-    ) {
+    // The full state may stay too large after the changes have become small enough for delta.
+    const isTooLarge = this.#variant === "sotw" && code === "RESOURCE_EXHAUSTED";
+    const isRetryDue = code === "UNIMPLEMENTED" || now - this.#deltaFailedAt >= DELTA_RETRY;
+    if (isTooLarge || (this.#isProvisional && isRetryDue)) {
       this.#variant = "delta";
       this.#isProvisional = false;
       return false;

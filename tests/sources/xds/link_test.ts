@@ -47,6 +47,18 @@ for (
   });
 }
 
+Deno.test("pull link: names limits.message and returns to delta if both variants are too large", async () => {
+  await using bench = new PullBench();
+  const failure = "RESOURCE_EXHAUSTED: Received message larger than max (533818 vs 131072)";
+  (await bench.start()).fail(failure);
+  await bench.pass(100);
+  bench.stream.fail(failure);
+  await bench.flush();
+  assertMatch(bench.log.at(-1)!, /^down .*vs 131072\); raise .*limits\.message/);
+  await bench.pass(5000);
+  assertEquals(bench.streams.map(({ path }) => path), [DELTA, SOTW, DELTA]);
+});
+
 Deno.test("pull link: alternates between variants if the server never responds", async () => {
   await using bench = new PullBench();
   await bench.start();
