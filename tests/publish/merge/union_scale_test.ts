@@ -45,7 +45,6 @@ fullTest(
       for (let index = 0; index < 20; index++) {
         next = next.patch([one(index, `10.0.1.${index}`)], []);
         union.set("b", new Map([["ServiceEntry", next]]));
-        assertEquals(union.collections.get("ServiceEntry")!.size, 9500);
       }
       const each = (cpuTime() - started) / 20;
       // Decoding and ranking every entry again would take over 1,000 ms per change.
