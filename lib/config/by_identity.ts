@@ -1,4 +1,5 @@
 /** Saves work on the objects that a load shares with the one before. */
+import { listEdit } from "../base/indexes/list_edit.ts";
 
 /** Wraps `compute` so that it runs once for each object, for as long as that object lives. */
 export function cachedByIdentity<K extends object, V>(compute: (key: K) => V): (key: K) => V {
@@ -15,12 +16,7 @@ export function cachedByIdentity<K extends object, V>(compute: (key: K) => V): (
  * duplicates. An edit usually leaves both ends of a list alone, so those are skipped first.
  */
 export function differing<T>(old: readonly T[], next: readonly T[]): [removed: T[], added: T[]] {
-  let [start, oldEnd, nextEnd] = [0, old.length, next.length];
-  while (start < oldEnd && old[start] === next[start]) start++;
-  while (start < oldEnd && start < nextEnd && old[oldEnd - 1] === next[nextEnd - 1]) {
-    oldEnd--;
-    nextEnd--;
-  }
-  const [before, after] = [new Set(old.slice(start, oldEnd)), new Set(next.slice(start, nextEnd))];
+  const { start, removed, added } = listEdit(old, next);
+  const [before, after] = [new Set(old.slice(start, start + removed)), new Set(added)];
   return [[...before.difference(after)], [...after.difference(before)]];
 }

@@ -84,7 +84,7 @@ function analyseObjects({ choices, settings }: Decision, converter: Converter): 
   });
 }
 
-/** Where a service or object comes from. */
+/** The file and path that declare a service or object. */
 interface Origin {
   /** The `namespace/name` of the service that generated the object, or of the object itself. */
   readonly name: string;

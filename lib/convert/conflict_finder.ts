@@ -2,7 +2,7 @@
 import { Multimap } from "../base/indexes/multimap.ts";
 import type { Conflict } from "../model/conversion.ts";
 import { claimedObjects, type Claims, conflicts } from "./conflicts.ts";
-import { countChanges } from "./list_edit.ts";
+import { countChanges } from "../base/indexes/list_edit.ts";
 import { memoize } from "./memoize.ts";
 
 export class ConflictFinder {

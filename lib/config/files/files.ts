@@ -215,7 +215,7 @@ function isConfigName(name: string): boolean {
   return EXTENSION.test(name) && !name.startsWith(".");
 }
 
-/** What the expansion of a pattern has found so far. */
+/** The files and folders that a pattern has matched so far. */
 interface Walk {
   readonly files: string[];
   readonly folders: string[];

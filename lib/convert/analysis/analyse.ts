@@ -4,7 +4,7 @@ import type { AnalysisFinding } from "../../model/conversion.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { KindName } from "../../wire/istio.ts";
-import { countChanges, listEdit } from "../list_edit.ts";
+import { countChanges, listEdit } from "../../base/indexes/list_edit.ts";
 import { MAX_FINDINGS_PER_RULE, overflowFinding, type RuleInfo, toFinding } from "../rules/rule.ts";
 import type { AnalysisRule } from "./analysis_rule.ts";
 import { DESTINATION_RULES } from "./destinations.ts";

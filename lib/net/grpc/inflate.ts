@@ -6,6 +6,7 @@ import { Buffer } from "node:buffer";
 import { createUnzip, gunzipSync } from "node:zlib";
 import { Semaphore } from "../../base/semaphore.ts";
 import { STATUS_CODES } from "./push_stream.ts";
+import { describeTooLarge } from "./too_large.ts";
 
 /** A message of at most this size, in bytes, is inflated at once. */
 const SMALL_SIZE = 65_536;
@@ -97,6 +98,6 @@ function declaredSize(bytes: Buffer): number | undefined {
 
 /** Returns the error that grpc-js has for an uncompressed message of this size. */
 function tooLarge(size: number, limit: number): InflateError {
-  const details = `Received message larger than max (${size} vs ${limit})`;
+  const details = describeTooLarge(size, limit);
   return new InflateError(STATUS_CODES.RESOURCE_EXHAUSTED, details);
 }

@@ -2,6 +2,7 @@
 import { Buffer } from "node:buffer";
 import type { PayloadReader } from "../http2/inbound_data.ts";
 import { GRPC_PREFIX_LENGTH } from "./pieces.ts";
+import { describeTooLarge } from "./too_large.ts";
 
 /** A message's buffer is at most this many times as large as the part that has arrived. */
 const GROWTH = 8;
@@ -50,9 +51,7 @@ export class MessageReader implements PayloadReader {
         if (this.#prefix++ > 0) this.#length = this.#length * 256 + byte;
         if (this.#prefix < GRPC_PREFIX_LENGTH) continue;
         if (this.#length > this.#maxLength) {
-          this.#onTooLarge(
-            `Received message larger than max (${this.#length} vs ${this.#maxLength})`,
-          );
+          this.#onTooLarge(describeTooLarge(this.#length, this.#maxLength));
         }
       }
       if (this.#length > this.#maxLength) return;

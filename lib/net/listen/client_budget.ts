@@ -22,7 +22,7 @@ export class ClientBudget {
   connections = 0;
   /** The most connections since the reserve was last full, so that reconnecting adds nothing. */
   #peak = 0;
-  /** What is used of each bucket. */
+  /** The amount used of each bucket. */
   #burst = 0;
   #reserve = 0;
   #at = -Infinity;

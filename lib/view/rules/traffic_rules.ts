@@ -55,7 +55,7 @@ export interface RuleStatus {
 /** The hosts to find rules for. Without `ports`, HTTP is served on port 80. */
 type Subject = Pick<Service, "hosts" | "namespace"> & Partial<Pick<Service, "ports">>;
 
-/** What an update of the rules changed. */
+/** The hosts affected by an update of the rules. */
 export interface RuleChanges {
   /** The hosts whose rules changed, including wildcards. */
   readonly hosts: readonly string[];
