@@ -1,8 +1,9 @@
 /** Tests the Consul source against a real Consul. */
-import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { getJson } from "../../lib/net/http/json_call.ts";
 import { instancesOf, stampOf, STAMPS } from "../../lib/sources/consul/queries.ts";
 import { InProcess } from "../cli/in_process.ts";
-import { Authority } from "../net/tls/certificates.ts";
+import { Authority, TempFolder } from "../net/tls/certificates.ts";
 import { type Edge, startEdge } from "../plugin/registry/harness.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { CONSUL, Consul, type ConsulInstance } from "./lib/consul.ts";
@@ -180,6 +181,23 @@ interopTest("Consul: is read and checked over mutual TLS", [CONSUL], async () =>
   ) {
     await edge.configure(wrong);
     assertStringIncludes((await check(edge)).out, remedy);
+  }
+});
+
+interopTest("Consul: every rejection for a missing certificate is reported", [CONSUL], async () => {
+  await using authority = await Authority.create("consul");
+  const server = await authority.issue({ names: "DNS:localhost" });
+  await using consul = await Consul.start({ tls: { ...server, ca: authority.cert } });
+  await using folder = await (await TempFolder.create()).writeTls({ ca: authority.cert });
+  const tls = {
+    files: { kind: "files", ca: folder.at("ca.crt") },
+    serverName: "localhost",
+  } as const;
+  // The alert races with the end of our handshake, and sometimes wins.
+  for (let attempt = 0; attempt < 200; attempt++) {
+    const call = () =>
+      getJson({ url: new URL(consul.secureUrl), tls }, AbortSignal.timeout(10_000));
+    await assertRejects(call, Error, "requires a client certificate");
   }
 });
 

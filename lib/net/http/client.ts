@@ -134,6 +134,11 @@ function exchange(
     ...more.headers,
   };
   return new Promise((resolve, reject) => {
+    const fail = (error: Error) => reject(explain(error, tls));
+    const closed = () => socket.errored ? fail(socket.errored) : reject(noResponse());
+    if (socket.destroyed) return closed();
+    // The runtime's client never reports a socket that ends before the request is written.
+    socket.once("close", closed);
     const request = http.request(
       { method, path: prefix + pathname + search, headers, createConnection: () => socket },
       resolve,
@@ -141,7 +146,8 @@ function exchange(
     const abort = () => request.destroy();
     signal.addEventListener("abort", abort, { once: true });
     request.once("close", () => signal.removeEventListener("abort", abort));
-    request.on("error", (error: NodeJS.ErrnoException) => reject(explain(error, tls)));
+    request.once("response", () => socket.off("close", closed));
+    request.on("error", fail);
     request.end(form === undefined ? json : new URLSearchParams(form).toString());
   });
 }
@@ -156,8 +162,12 @@ function explain(error: NodeJS.ErrnoException, tls: HttpConnection["tls"]): Erro
     return new Error(`the response is not valid HTTP/1.1 (${error.code})${hint}`);
   }
   return error.code === "ECONNRESET" || error.code === "EPIPE"
-    ? new NoResponseError("the connection closed without a response")
+    ? noResponse()
     : new Error(error.message);
+}
+
+function noResponse(): NoResponseError {
+  return new NoResponseError("the connection closed without a response");
 }
 
 async function* readBody(

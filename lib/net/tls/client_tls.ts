@@ -111,6 +111,9 @@ export async function readClientFiles(
 /**
  * Performs the TLS handshake and verifies the server as `serverName`. On failure, it destroys the
  * socket and rejects with a {@link ClientTlsError} or with the signal's reason.
+ *
+ * With TLS 1.3, a server rejects our certificate only after our handshake has completed. That error
+ * is emitted on the returned socket, so the caller must listen before it waits for I/O or a timer.
  */
 export async function secureClient(
   socket: Socket,
@@ -131,11 +134,15 @@ export async function secureClient(
   });
   // The runtime's own name check would call this outside any error handler; see `peerChain`.
   secured.getPeerCertificate = () => ({} as tls.DetailedPeerCertificate);
+  let firstError: Error | undefined;
+  secured.on("error", (error) => firstError ??= error); // stays, or a later error would be uncaught
   try {
     await untilAborted(handshake(secured), signal);
     const fault = await serverFault(secured, material);
     if (fault !== undefined) throw new ClientTlsError(`the server's certificate ${fault}`);
     propagateBackpressure(secured, socket);
+    // The runtime emits an alert without destroying the socket, possibly right after the handshake.
+    if (firstError !== undefined) secured.destroy(firstError);
     return secured;
   } catch (error) {
     secured.destroy();
@@ -219,7 +226,7 @@ function contextFor({ cert, key }: ClientTlsMaterial): tls.SecureContext {
 function handshake(secured: tls.TLSSocket): Promise<void> {
   return new Promise((resolve, reject) => {
     secured.once("secureConnect", resolve);
-    secured.on("error", reject); // stays attached, or a later error would be uncaught
+    secured.once("error", reject);
     secured.once("close", () => {
       reject(Object.assign(new Error("closed"), { code: "ECONNRESET" }));
     });
