@@ -21,7 +21,10 @@ await loadX509();
 
 const ACCEPTED = "accepted";
 
-/** Over TLS 1.2, `s_server` finds no cipher for these leaves and ends the handshake itself. */
+/**
+ * Over TLS 1.2, `s_server` may find no cipher for these leaves and end the handshake itself. It
+ * depends on the version of OpenSSL.
+ */
 const NO_TLS12_CIPHER = [
   "wrong key usage: leaf",
   "malformed extension: leaf",
@@ -106,11 +109,11 @@ for (const [name, one] of Object.entries(CHAINS)) {
     for (const [role, present] of [["server", asServer], ["client", asClient]] as const) {
       const refusal = one.validFor === role ? undefined : one.refusal;
       for (const version of ["-tls1_2", "-tls1_3"]) {
-        const hasNoCipher = role === "server" && version === "-tls1_2" &&
+        const mayLackCipher = role === "server" && version === "-tls1_2" &&
           NO_TLS12_CIPHER.includes(name);
-        const expected = hasNoCipher ? /server refused the TLS handshake/ : refusal ?? /^accepted$/;
         for (const result of await present(folder, version)) {
-          assertMatch(result, expected, `${role} ${version}: ${result}`);
+          if (mayLackCipher && result.includes("server refused the TLS handshake")) continue;
+          assertMatch(result, refusal ?? /^accepted$/, `${role} ${version}: ${result}`);
         }
       }
     }
