@@ -28,32 +28,36 @@ const options = Deno.args.filter((arg) => arg.startsWith("-"));
 const files = Deno.args.filter((arg) => !arg.startsWith("-"));
 const folder = fileURLToPath(new URL(".", import.meta.url));
 
-/** These mostly wait for timers and slow links, so a full run executes each group in parallel. */
-const PARALLEL_GROUPS = [
-  ["network_test.ts", "operator_test.ts", "reach_test.ts", "store_disk_test.ts"],
-  ["grpc_test.ts", "grpc_faults_test.ts", "grpc_routes_test.ts", "envoy_operation_test.ts"],
-  ["nacos_test.ts", "consul_test.ts", "health_test.ts"],
-].map((group) => group.map((file) => folder + file));
+const pathsOf = (names: string[]) => names.map((name) => `${folder}${name}_test.ts`);
+
+/** These mostly wait for timers and slow links, so a full run executes them beside the others. */
+const WAITING_FILES = pathsOf([
+  ...["network", "operator", "reach", "store_disk", "nacos", "consul", "health", "replay"],
+  ...["grpc", "grpc_faults", "grpc_routes", "envoy_operation"],
+  ...["source", "mcp_sink", "rollout", "rollout_envoy"],
+]);
 
 /**
  * These start hundreds of workers in the test process. In a long-lived process, Deno has been seen
  * to stop starting workers for good, so each file gets its own.
  */
-const SEPARATE_FILES = ["kubernetes_receiver_test.ts", "kubernetes_sink_test.ts"].map((file) =>
-  folder + file
-);
+const SEPARATE_FILES = pathsOf(["kubernetes_receiver", "kubernetes_sink"]);
 
-async function test(args: readonly string[], env: Record<string, string> = {}): Promise<number> {
-  const all = ["test", "--allow-all", "--no-check", ...options, ...args];
-  const command = new Deno.Command(Deno.execPath(), { args: all, env, stdin: "null" });
-  return (await command.spawn().status).code;
+function test(args: readonly string[], output: "inherit" | "piped" = "inherit") {
+  return new Deno.Command(Deno.execPath(), {
+    args: ["test", "--allow-all", "--no-check", ...options, ...args],
+    env: { TEST_RUN_ID: String(Deno.pid) },
+    stdin: "null",
+    stdout: output,
+    stderr: output,
+  }).output();
 }
 
-if (files.length > 0) Deno.exit(await test(files.map((file) => folder + file)));
-const ignored = [...PARALLEL_GROUPS.flat(), ...SEPARATE_FILES, `${folder}bin`];
-const codes = [await test([`--ignore=${ignored}`, folder])];
-for (const file of SEPARATE_FILES) codes.push(await test([file]));
-for (const group of PARALLEL_GROUPS) {
-  codes.push(await test(["--parallel", ...group], { DENO_JOBS: "3" }));
-}
-Deno.exit(codes.find((code) => code !== 0) ?? 0);
+if (files.length > 0) Deno.exit((await test(files.map((file) => folder + file))).code);
+const waiting = test(WAITING_FILES, "piped");
+const ignored = [...WAITING_FILES, ...SEPARATE_FILES, `${folder}bin`];
+const codes = [(await test([`--ignore=${ignored}`, folder])).code];
+for (const file of SEPARATE_FILES) codes.push((await test([file])).code);
+const { code, stdout, stderr } = await waiting;
+await new Blob([stdout, stderr]).stream().pipeTo(Deno.stdout.writable, { preventClose: true });
+Deno.exit([...codes, code].find((code) => code !== 0) ?? 0);

@@ -15,9 +15,9 @@ const tried = new Set<number>();
 
 /**
  * The prefix of a folder that reserves a port. A port that was handed out appears free until it is
- * bound, and parallel test files share a process id but no memory.
+ * bound, and parallel test files share no memory. The processes of one run share `TEST_RUN_ID`.
  */
-const RESERVATION = `${tmpdir()}/pinnace-${Deno.pid}-port-`;
+const RESERVATION = `${tmpdir()}/pinnace-${Deno.env.get("TEST_RUN_ID") ?? Deno.pid}-port-`;
 
 /** Returns `count` ports from {@link freePort}. */
 export function freePorts(count: number): number[] {

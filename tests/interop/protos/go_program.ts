@@ -14,9 +14,8 @@ export class GoProgram implements AsyncDisposable {
     const folder = await Deno.makeTempDir();
     const program = new GoProgram(`${folder}/${module}`, folder);
     const { success, stderr } = await new Deno.Command("go", {
-      args: ["build", "-o", program.path, "."],
+      args: ["build", "-buildvcs=false", "-mod=mod", "-o", program.path, "."],
       cwd: fileURLToPath(new URL(module, import.meta.url)),
-      env: { GOFLAGS: "-buildvcs=false -mod=mod" },
     }).output();
     if (success) return program;
     await program[Symbol.asyncDispose]();

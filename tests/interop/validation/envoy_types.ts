@@ -16,9 +16,8 @@ const FILE = new URL("../../../proto/envoy_types.ts", import.meta.url);
  */
 export async function describeEnvoyTypes(): Promise<string> {
   const { success, stdout, stderr } = await new Deno.Command("go", {
-    args: ["run", "./envoy_types"],
+    args: ["run", "-buildvcs=false", "-mod=mod", "./envoy_types"],
     cwd: FOLDER,
-    env: { GOFLAGS: "-buildvcs=false -mod=mod" },
     stdout: "piped",
     stderr: "piped",
   }).output();

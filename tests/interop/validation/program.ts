@@ -31,9 +31,8 @@ export async function hasGo(): Promise<boolean> {
 /** Builds the program. Throws with the compiler output on failure. */
 export async function buildValidation(): Promise<void> {
   const { success, stderr } = await new Deno.Command("go", {
-    args: ["build", "-o", PROGRAM, "."],
+    args: ["build", "-buildvcs=false", "-mod=mod", "-o", PROGRAM, "."],
     cwd: FOLDER,
-    env: { GOFLAGS: "-buildvcs=false -mod=mod" },
     stdout: "null",
     stderr: "piped",
   }).output();
