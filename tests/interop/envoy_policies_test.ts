@@ -316,7 +316,8 @@ interopTest("envoy policies: hashing on a header is sticky", [ENVOY], async () =
   const services = [service(port, [one, two, three])];
   await using _envoy = await viewedEnvoy(world(services, [], policy));
   const served = new Set<string>();
-  for (let user = 0; user < 12; user++) {
+  // The ring depends on the random ports. 60 users miss an upstream once in 10^10 runs.
+  for (let user = 0; user < 60; user++) {
     const who = new Set<string>();
     for (let i = 0; i < 6; i++) {
       const { body } = await ask({ port, host: HOST, headers: { "x-user": `user-${user}` } });
