@@ -28,15 +28,12 @@ async function start(end: (socket: tls.TLSSocket) => void) {
     const socket = connect(options);
     return socket.once("secureConnect", () => queueMicrotask(() => end(socket)));
   };
-  const closing = stack.adopt(new AbortController(), (controller) => controller.abort());
-  const timer = setTimeout(() => closing.abort(new Error("the client hangs")), 10_000);
-  stack.defer(() => clearTimeout(timer));
   const files = { kind: "files", ca: folder.at("ca.crt") } as const;
   const route = {
     url: new URL(`https://127.0.0.1:${port}`),
     tls: { files, serverName: "localhost" },
   };
-  return Object.assign(stack, { port, route, signal: closing.signal });
+  return Object.assign(stack, { port, route, signal: AbortSignal.timeout(10_000) });
 }
 
 /** Emits the events of the runtime for a fatal alert. */
