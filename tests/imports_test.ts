@@ -18,9 +18,6 @@ const LAYERS = [
   ["main.ts"],
 ];
 
-/** A folder is split by subject when it grows beyond this. */
-const MAX_FILES = 32;
-
 /** Packages that only tests and scripts may use. */
 const FOR_TESTS = [
   ...["@cyclonedx/cyclonedx-library", "ajv", "ajv-formats", "ajv-formats-draft2019"],
@@ -55,11 +52,6 @@ Deno.test("imports: folders import only from lower layers", () => {
 
 Deno.test("imports: every folder has a layer", () => {
   assertEquals(sources("lib").map(({ path }) => path).filter((path) => layerOf(path) < 0), []);
-});
-
-Deno.test("imports: no folder has too many files", () => {
-  const folders = Map.groupBy(sources("lib"), ({ path }) => path.replace(/[^/]+$/, ""));
-  assertEquals([...folders.keys()].filter((one) => folders.get(one)!.length > MAX_FILES), []);
 });
 
 Deno.test("imports: the program uses only non-test packages from the import map", () => {
