@@ -1,2 +1,2 @@
-/** The release version. A test checks that it matches deno.json. */
-export const VERSION = "0.1.0";
+/** The release version. `deno task version` copies it to the files that cannot import it. */
+export const VERSION = "0.3.0";
