@@ -96,7 +96,7 @@ services:
 
 # Accepts resources pushed by other sources, and serves them with the local ones. Default: disabled.
 # receive:
-#   address: "0.0.0.0:9901"
+#   address: ":9901"
 #   tls: tls/receiver              # as for a listener
 #   insecure: false                # true allows unauthenticated sources, and plaintext off loopback
 #   from:                          # default: every source, every namespace

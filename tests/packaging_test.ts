@@ -38,6 +38,7 @@ Deno.test("packaging: the systemd unit is sandboxed to its configuration and sto
     LimitNOFILE: "22500",
     MemoryMax: "2G",
     Restart: "on-failure",
+    RestartForceExitStatus: "SIGHUP",
   };
   for (const [key, value] of Object.entries(must)) assertEquals(settings(key), [value], key);
   const [start] = settings("ExecStart");

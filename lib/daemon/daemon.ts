@@ -89,6 +89,7 @@ export class Daemon implements AsyncDisposable {
   readonly #clientCertificates = new ClientCertificates(systemClock);
   #settings: Settings | undefined;
   #bounds = boundsOf();
+  #isRestored = false;
   #started = false;
 
   /** Wires the components. Nothing runs before {@link Daemon.start}. */
@@ -178,8 +179,10 @@ export class Daemon implements AsyncDisposable {
   }
 
   /** Reloads the configuration even if no file appears to have changed. Does not reject. */
-  reload(): Promise<void> {
-    return this.#files.reload(monotonicClock.now());
+  async reload(): Promise<void> {
+    // A load needs the stored snapshot as its baseline, and the first load follows the restore.
+    if (!this.#isRestored) return;
+    await this.#files.reload(monotonicClock.now());
   }
 
   /** The open discovery addresses, for sinks and clients. */
@@ -233,6 +236,7 @@ export class Daemon implements AsyncDisposable {
    */
   async start(): Promise<void> {
     await this.#restore();
+    this.#isRestored = true;
     await this.#files.first();
     await this.#configState.flush();
     await this.#publisher.idle();

@@ -192,8 +192,8 @@ function dialled(text: string, flag: string): string {
 
 /** A port is open to other machines only if one of the `hosts` that are dialled requires it. */
 function bindAddress(hosts: readonly string[], port: number): string {
-  const isIpv6 = hosts.some((host) => host.includes(":"));
-  if (!hosts.every(isLoopback)) return formatHostPort(isIpv6 ? "::" : "0.0.0.0", port);
+  // A name may resolve to either IP version, and an empty host listens on both.
+  if (!hosts.every(isLoopback)) return formatHostPort("", port);
   return formatHostPort(hosts.find((host) => isIP(host) !== 0) ?? "127.0.0.1", port);
 }
 

@@ -6,6 +6,7 @@ import { withExamples } from "../examples.ts";
 import type { Exit } from "../exit.ts";
 import { fileAdvice } from "../help/unknown_command.ts";
 import { exists, looksLikePath } from "../input/paths.ts";
+import { onReload } from "../interrupt.ts";
 
 /** Values that the entry point passes to commands. */
 export interface CommandContext {
@@ -49,6 +50,8 @@ export function addRunOptions(command: Command): Command {
 /** Serves with the command's flags, and returns the exit code. */
 export async function serve(command: Command, context: CommandContext): Promise<number> {
   const config = requiredConfig(command);
+  // A SIGHUP would end the process while the modules load. The files are read afterwards anyway.
+  using _earlyReload = onReload(() => {});
   const { run } = await import("./run.ts");
   return await run({ ...command.opts<RunFlags>(), config, ...context });
 }

@@ -14,6 +14,7 @@ import { type FrameLimits, type Side, type Violation, violation } from "./frame_
 import { type DrainNotice, FrameScanner } from "./frame_scanner.ts";
 import { PING_FRAME, pingAck } from "./frames.ts";
 import { ConnectionTraffic } from "./traffic.ts";
+import { unmapAddress } from "../../base/host_port.ts";
 
 /** The names in the peer's verified certificate. A peer without a certificate has no identity. */
 export interface PeerIdentity {
@@ -203,7 +204,8 @@ export class Http2Filter extends Duplex {
   }
 
   get remoteAddress(): string | undefined {
-    return this.#socket.remoteAddress;
+    const address = this.#socket.remoteAddress;
+    return address && unmapAddress(address);
   }
 
   get remotePort(): number | undefined {

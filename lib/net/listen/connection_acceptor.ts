@@ -17,6 +17,7 @@ import { ConnectionShare } from "./connection_share.ts";
 import { ENHANCE_YOUR_CALM, sendGoAway } from "../http2/goaway.ts";
 import { Http2Filter } from "../http2/filter.ts";
 import { ClientLeftError, HandshakeError } from "../tls/server_handshake.ts";
+import { unmapAddress } from "../../base/host_port.ts";
 
 /** A connection that holds a slot. */
 interface Accepted {
@@ -72,7 +73,7 @@ export class ConnectionAcceptor {
   /** Handles a newly accepted socket. */
   admit(socket: Socket): void {
     socket.on("error", () => {}); // "close" follows
-    const address = socket.remoteAddress;
+    const address = socket.remoteAddress && unmapAddress(socket.remoteAddress);
     if (address === undefined) return void socket.destroy(); // already disconnected
     const full = this.#reserveSlot(address);
     if (full !== undefined) return this.#refuse(socket, full, address);

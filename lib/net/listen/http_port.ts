@@ -7,7 +7,7 @@ import net from "node:net";
 import { getRequestListener } from "@hono/node-server";
 import { bindHost } from "./bind_host.ts";
 import type { ListenerHooks, SecuredSocket } from "./listen_options.ts";
-import { formatHostPort } from "../../base/host_port.ts";
+import { formatHostPort, unmapAddress } from "../../base/host_port.ts";
 import { systemClock } from "../../base/clock.ts";
 import { type ListenAddress, listenError } from "./listener.ts";
 import type { Peer } from "../grpc/push_stream.ts";
@@ -84,7 +84,7 @@ export class HttpPort implements AsyncDisposable {
   async #accept(raw: net.Socket): Promise<void> {
     const { secure, hooks } = this.#options;
     raw.on("error", () => {}); // "close" follows
-    const address = raw.remoteAddress ?? "";
+    const address = unmapAddress(raw.remoteAddress ?? "");
     if (!this.#ensureSlot(address)) return this.#refuse(raw, address);
     this.#open.set(raw, { address, timer: setTimeout(() => this.#close(raw), TIMEOUTS.request) });
     raw.once("close", () => this.#close(raw));

@@ -7,6 +7,7 @@ import type { TLSSocket } from "node:tls";
 import { systemClock } from "../../base/clock.ts";
 import { type ClientPolicy, reverifyClient } from "./server_handshake.ts";
 import { RECHECK_BATCH_SIZE, RECHECK_INTERVAL } from "../auth/stream_authorizer.ts";
+import { unmapAddress } from "../../base/host_port.ts";
 
 /** The criteria for verifying a client. */
 export interface ClientCriteria {
@@ -55,7 +56,7 @@ export class AdmittedClients {
       const reason = await reverifyClient(secured, ca, policy);
       if (reason === undefined) this.#clients.set(raw, { secured, ca, policy, at: now });
       else {
-        this.#onEvicted(raw.remoteAddress ?? "", reason);
+        this.#onEvicted(unmapAddress(raw.remoteAddress ?? ""), reason);
         secured.destroy();
         raw.destroy();
       }

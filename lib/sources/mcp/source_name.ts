@@ -9,6 +9,7 @@ import { INSTANCE_HEADER, RESUMES_HEADER } from "../../model/stream_headers.ts";
 import type { SourceRule } from "../../model/settings.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { TokenIndex } from "../../net/auth/token_index.ts";
+import { unmapAddress } from "../../base/host_port.ts";
 
 /** How a source's name was established. The first four methods are authenticated. */
 export type NamedBy = "uri" | "dns" | "token" | "jwt" | "instance" | "address";
@@ -117,7 +118,7 @@ function unauthenticatedName(
 ): Name | Denied {
   if (!allowUnauthenticated) return denied("UNAUTHENTICATED", CREDENTIALS_REQUIRED);
   if (instance === undefined) {
-    return { name: peer.address.replace(/^::ffff:(?=\d+\.)/i, ""), by: "address" };
+    return { name: unmapAddress(peer.address), by: "address" };
   }
   if (instanceError !== undefined) {
     return denied("PERMISSION_DENIED", `${INSTANCE_HEADER} ${instanceError}`);

@@ -1,6 +1,7 @@
 /** The xDS node that Pinnace presents to an upstream server, and the detection of pull loops. */
 import type { Node } from "../../wire/messages.ts";
 import type { SessionInfo } from "../../server/session/session_info.ts";
+import { unmapAddress } from "../../base/host_port.ts";
 
 /** Returns a node like istiod's, so that any MCP-over-xDS server recognizes the request. */
 export function pullNode(instance: string): Partial<Node> {
@@ -74,5 +75,5 @@ export function detectLoop(
 
 /** Removes IPv6 brackets and converts an IPv4-mapped address to IPv4. */
 function normalizeHost(host: string): string {
-  return host.replace(/^\[(.*)\]$/, "$1").replace(/^::ffff:(?=\d+\.)/i, "");
+  return unmapAddress(host.replace(/^\[(.*)\]$/, "$1"));
 }

@@ -88,8 +88,8 @@ Deno.test("init: a receiver opens only the ports that other machines dial", asyn
   const cases: [string[], string, string][] = [
     [[], "127.0.0.1:9901", "127.0.0.1:15012"],
     [["--host", "::1"], "[::1]:9901", "127.0.0.1:15012"],
-    [["--host", "r.example"], "0.0.0.0:9901", "127.0.0.1:15012"],
-    [["--host", "2001:db8::1", "--xds-host", "r.mesh"], "[::]:9901", "0.0.0.0:15012"],
+    [["--host", "r.example"], ":9901", "127.0.0.1:15012"],
+    [["--host", "2001:db8::1", "--xds-host", "r.mesh"], ":9901", ":15012"],
   ];
   await using root = await TempFolder.create();
   for (const [flags, receive, listen] of cases) {

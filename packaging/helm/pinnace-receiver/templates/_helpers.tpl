@@ -127,9 +127,10 @@ subjects:
 {{- $collections := list -}}
 {{- range .Values.kinds }}{{ $collections = append $collections (get $known .) }}{{ end -}}
 {{- $receive := dict "from" .Values.receive.from "collections" $collections -}}
-{{- $_ := set $receive "address" (printf "0.0.0.0:%d" (int .Values.ports.receive)) -}}
+{{- /* An address without a host listens on IPv4 and IPv6. A pod may have either. */ -}}
+{{- $_ := set $receive "address" (printf ":%d" (int .Values.ports.receive)) -}}
 {{- $_ = set $receive "tls" "/var/run/secrets/pinnace/tls" -}}
-{{- $admin := dict "address" (printf "0.0.0.0:%d" (int .Values.ports.admin)) -}}
+{{- $admin := dict "address" (printf ":%d" (int .Values.ports.admin)) -}}
 {{- $kubernetes := dict -}}
 {{- with .Values.namespaces }}{{ $_ = set $kubernetes "namespaces" . }}{{ end -}}
 
