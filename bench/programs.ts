@@ -40,9 +40,8 @@ export async function buildPrograms(
   const conda = [...cluster.conda ?? [], ...[CONSUL_PEER].filter(isWanted)];
   const installs = [...(all ? [java] : []), ...INSTALLS.filter(isWanted)];
   const wanted = { ...cluster, conda, installs, built };
-  for (const result of await buildPeers(print, wanted)) {
-    if (result.kind === "failed") throw new Error(`${result.peer.binary}: ${result.reason}`);
-  }
+  const [failure] = await buildPeers(print, wanted);
+  if (failure !== undefined) throw new Error(`${failure.peer.binary}: ${failure.reason}`);
 }
 
 /** Starts a benchmark program by name. */

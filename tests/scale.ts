@@ -10,9 +10,9 @@ export const FULL = Deno.env.get("TEST_FULL") === "1";
 /** A quick run divides counts and sizes by this. */
 const DIVISOR = 20;
 
-/** Returns `full` in a full run, and a fraction of it in a quick run. */
-export function scaled(full: number): number {
-  return FULL ? full : Math.ceil(full / DIVISOR);
+/** Returns `full` in a full run. A quick run takes `quick`, by default a fraction of `full`. */
+export function scaled(full: number, quick: number = Math.ceil(full / DIVISOR)): number {
+  return FULL ? full : quick;
 }
 
 /** Returns fast-check parameters. A quick run tries fewer cases. */
@@ -26,7 +26,10 @@ export function isSampled(index: number): boolean {
   return FULL || index % (DIVISOR - 1) === 0;
 }
 
-/** Defines a test that belongs to the full run only, because it is slow at any size. */
+/**
+ * Defines a test that belongs to the full run only, because it is slow at any size
+ * or needs a program such as OpenSSL.
+ */
 export const fullTest: (name: string, fn: Deno.TestDefinition["fn"]) => void = FULL
   ? Deno.test
   : () => {};

@@ -1,10 +1,4 @@
-import {
-  assert,
-  assertEquals,
-  assertMatch,
-  assertRejects,
-  assertStringIncludes,
-} from "@std/assert";
+import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
 import { adminApp, type AdminOptions } from "../../lib/admin/http.ts";
 import { ListenError } from "../../lib/net/listen/listener.ts";
 import { openAdmin } from "./listening.ts";
@@ -14,6 +8,7 @@ import type { Status } from "../../lib/admin/status.ts";
 import { largeSnapshot } from "../snapshot/snapshots.ts";
 import { NO_ROLLOUT, status } from "./statuses.ts";
 import { HeldTimers } from "../held_timers.ts";
+import { until } from "../net/sockets.ts";
 
 const TOKEN = "t".repeat(64);
 
@@ -215,13 +210,13 @@ Deno.test("admin: no client can keep the listener from closing", async (t) => {
     await t.step(name, async () => {
       const { options } = bench({}, large);
       const sources = { ...options.sources, metrics: () => new Promise<string>(() => {}) };
+      // With these held, only the drain timeout can end the connection.
+      using _requestTimeouts = new HeldTimers(10_000, 70_000);
       const admin = await openAdmin({ ...options, sources });
       using _ = await connect(admin.address, text, answered);
-      const began = performance.now();
-      await admin[Symbol.asyncDispose]();
-      const took = performance.now() - began;
-      // Without the drain timeout, closing would wait for the request timeout of 10 s or longer.
-      assert(took < 9000, `${Math.round(took)} ms`);
+      let isClosed = false;
+      admin[Symbol.asyncDispose]().then(() => isClosed = true);
+      await until(() => isClosed, "the listener is closed");
     });
   }
 });

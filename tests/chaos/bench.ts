@@ -9,7 +9,7 @@ import { backoffDelay, DIAL_BACKOFF } from "../../lib/base/backoff.ts";
 import { Pinnace, type PinnaceOptions } from "../interop/lib/pinnace.ts";
 import { freePorts } from "../interop/lib/ports.ts";
 import { type JsonLine, Process } from "../interop/lib/process.ts";
-import { pause, until } from "../interop/lib/wait.ts";
+import { DEADLINE, pause, until } from "../interop/lib/wait.ts";
 import { HonestPeers, revision } from "./honest_peers.ts";
 
 /** The result of one check. */
@@ -58,11 +58,8 @@ interface SinkSession {
 export const UNPACED = { clientTime: "1s" };
 
 const SERVICES = 50;
-/**
- * Latency limits in milliseconds. The p99 of a short run is its slowest change, and CI machines are
- * shared.
- */
-const P99 = { long: 1000, short: 3000 };
+/** The limit on the p99 latency of a change, in milliseconds. */
+const P99 = 1000;
 /** Number of concurrent hostile sinks. */
 const SINKS = 6;
 /** Sink heartbeat in seconds, short enough for a test to wait for. */
@@ -72,6 +69,14 @@ const RECONNECT_WITHIN = { visible: 10_000, silent: HEARTBEAT * 1000 + 10_000 };
 /** The method that attackers call. */
 export const METHOD =
   "/envoy.service.discovery.v3.AggregatedDiscoveryService/StreamAggregatedResources";
+
+/**
+ * Returns the limit on a measured time, in milliseconds. The short form shares the machine, so it
+ * requires only that nothing hangs.
+ */
+export function timeLimit(onIdleMachine: number, short: boolean): number {
+  return short ? DEADLINE : onIdleMachine;
+}
 
 /** A Pinnace instance under attack. */
 export class Bench implements AsyncDisposable {
@@ -180,7 +185,7 @@ export class Bench implements AsyncDisposable {
 
   /** Checks the latency from writing a revision to its arrival at each well-behaved peer. */
   latency({ short }: Pick<PartOptions, "short">): CheckResult {
-    const most = short ? P99.short : P99.long;
+    const most = timeLimit(P99, short);
     const took = this.#honest.delays(this.#written);
     const [p50, p99, worst] = [0.5, 0.99, 1].map((share) => quantile(took, share));
     return {

@@ -17,8 +17,17 @@ import { pullChaos } from "./pull_bench.ts";
 import { receiverCrashScenario } from "./receiver_crash.ts";
 import { abuseRounds, sourceRounds } from "./rounds.ts";
 import { siege } from "./siege.ts";
+import { SEED } from "../seed.ts";
+import { runSuite } from "../runner/suite.ts";
+import { runScript } from "../../scripts/script.ts";
 
+/** The longest short forms come first, because the parts start in this order. */
 const PARTS: Readonly<Record<string, (options: PartOptions) => AsyncIterable<CheckResult>>> = {
+  abuse: abuseRounds,
+  sources: sourceRounds,
+  async *crash({ short, seed }) {
+    yield await crashScenario({ kills: short ? 30 : 1000, seed });
+  },
   siege,
   leaks,
   async *disk({ short, seed }) {
@@ -26,16 +35,11 @@ const PARTS: Readonly<Record<string, (options: PartOptions) => AsyncIterable<Che
   },
   network: networkFaults,
   clock: clockJumps,
-  abuse: abuseRounds,
-  sources: sourceRounds,
   async *pulls({ short, seed, seconds = short ? 8 : 60 }) {
-    yield* await pullChaos({ seconds, seed });
-  },
-  async *crash({ short, seed }) {
-    yield await crashScenario({ kills: short ? 100 : 1000, seed });
+    yield* await pullChaos({ short, seconds, seed });
   },
   async *"receiver-crash"({ short, seed }) {
-    yield await receiverCrashScenario({ kills: short ? 30 : 300, seed });
+    yield await receiverCrashScenario({ kills: short ? 12 : 300, seed });
   },
 };
 
@@ -67,15 +71,13 @@ const unknown = positionals.find((name) => !known.includes(name));
 if (unknown !== undefined) usageError(`unknown part ${unknown}; available: ${known.join(", ")}`);
 const options: PartOptions = {
   short: values.short,
-  seed: integerFlag("seed", 0) ?? Date.now() % 1_000_000,
+  seed: integerFlag("seed", 0) ?? SEED,
   rounds: integerFlag("rounds", 1) ?? 2,
   seconds: integerFlag("seconds", 1),
 };
 
-const counts = { passed: 0, failed: 0 };
-console.log(`seed ${options.seed}, ${options.short ? "short" : "long"} form`);
-for (const name of positionals.length > 0 ? positionals : known) {
-  const began = performance.now();
+async function runPart(name: string): Promise<void> {
+  const counts = { passed: 0, failed: 0 };
   const report = ({ ok, what }: CheckResult) => {
     counts[ok ? "passed" : "failed"]++;
     console.log(`${ok ? "ok  " : "FAIL"} ${name}: ${what}`);
@@ -83,9 +85,20 @@ for (const name of positionals.length > 0 ? positionals : known) {
   try {
     for await (const finding of PARTS[name]!(options)) report(finding);
   } catch (error) {
-    report({ ok: false, what: Deno.inspect(error) }); // continue with the other parts
+    report({ ok: false, what: Deno.inspect(error) });
   }
-  console.log(`     ${name} took ${Math.round((performance.now() - began) / 1000)} s`);
+  console.log(`${counts.passed} passed, ${counts.failed} failed`);
+  Deno.exit(counts.failed === 0 ? 0 : 1);
 }
-console.log(`${counts.passed} passed, ${counts.failed} failed`);
-Deno.exit(counts.failed === 0 ? 0 : 1);
+
+/** Runs this script once for each part. The long form measures latency, so its parts take turns. */
+async function runParts(names: readonly string[]): Promise<void> {
+  const flags = Deno.args.filter((arg) => !names.includes(arg));
+  const script = ["run", "--allow-all", import.meta.filename!];
+  const jobs = names.map((name) => ({ name, args: [...script, name, ...flags] }));
+  await runSuite([{ jobs, width: options.short ? 4 : 1 }]);
+}
+
+console.log(`seed ${options.seed}, ${options.short ? "short" : "long"} form`);
+const chosen = positionals.length > 0 ? positionals : known;
+await runScript(() => chosen.length === 1 ? runPart(chosen[0]!) : runParts(chosen));

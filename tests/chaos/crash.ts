@@ -11,13 +11,14 @@ import { parseArgs } from "node:util";
 import { dump } from "js-yaml";
 import { decodeHead } from "../../lib/store/snapshot_file.ts";
 import { storedFiles } from "../../lib/store/stored_file.ts";
-import { runArguments } from "../interop/lib/pinnace.ts";
 import { freePort } from "../interop/lib/ports.ts";
 import { Process } from "../interop/lib/process.ts";
 import { pause } from "../interop/lib/wait.ts";
 import { runAdsClient } from "./ads_client.ts";
 import type { CheckResult } from "./bench.ts";
 import { History, servicesOf } from "./crash_history.ts";
+import { processLaunch } from "../program.ts";
+import { SEED } from "../seed.ts";
 
 export interface CrashOptions {
   readonly kills: number;
@@ -87,7 +88,7 @@ class CrashRun {
     history.begin();
     await (plan.broken ? this.#writeBroken() : this.#write());
     const startedAt = performance.now();
-    const program = await this.#start();
+    const program = this.#start();
     const end = new AbortController();
     const acked = Promise.withResolvers<void>();
     const client = runAdsClient(this.#address, {
@@ -119,9 +120,9 @@ class CrashRun {
     return { name, broken, early, late: least + this.#random() * 500 };
   }
 
-  async #start(): Promise<Process> {
+  #start(): Process {
     const files = ["--config", this.#config, "--store", `${this.folder}/store`];
-    const args = [...await runArguments(), ...files];
+    const args = [...processLaunch().args, ...files];
     return Process.start({ name: "pinnace", command: Deno.execPath(), args });
   }
 
@@ -249,7 +250,7 @@ if (import.meta.main) {
     args: Deno.args,
     options: { kills: { type: "string", default: "100" }, seed: { type: "string" } },
   });
-  const seed = Number(values.seed ?? Date.now() % 1_000_000);
+  const seed = Number(values.seed ?? SEED);
   console.log(`seed ${seed}`);
   const { ok, what } = await crashScenario({ kills: Number(values.kills), seed });
   console.log(`${ok ? "ok  " : "FAIL"} ${what}`);

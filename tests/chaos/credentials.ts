@@ -28,8 +28,8 @@ export class TestCredentials implements AsyncDisposable {
   /** Issues all certificates and tokens. */
   static async create(): Promise<TestCredentials> {
     const papers = new TestCredentials(await TempFolder.create());
-    await using trustedCa = await Authority.create("ours");
-    await using untrustedCa = await Authority.create("other");
+    const trustedCa = await Authority.create("ours");
+    const untrustedCa = await Authority.create("other");
     for (const [name, names] of Object.entries(SUBJECTS)) {
       await papers.#write(name, { ...await trustedCa.issue({ names }), ca: trustedCa.cert });
     }

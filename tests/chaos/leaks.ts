@@ -16,6 +16,7 @@ import {
   type PartOptions,
   portOf,
 } from "./bench.ts";
+import { processLaunch } from "../program.ts";
 
 /** Revisions that fill every bounded history, and revisions whose remains are counted. */
 const REVISIONS = { warmUp: 1100, counted: 500 };
@@ -42,8 +43,10 @@ export async function* leaks(
   await using stack = new AsyncDisposableStack();
   const file = stack.adopt(await Deno.makeTempFile(), (path) => Deno.remove(path));
   const configOf = (n: number) => ({ ...configuration(n, [], {}), push: { quiet: "0s" } });
+  const launch = processLaunch();
+  const census = fileURLToPath(new URL("census.ts", import.meta.url));
   await using pinnace = await Pinnace.start(configOf(0), {
-    denoFlags: ["--preload", fileURLToPath(new URL("census.ts", import.meta.url))],
+    launch: { ...launch, args: launch.args.toSpliced(1, 0, "--preload", census) },
     env: { HEAP_SNAPSHOT: file },
   });
   await using honest = honestPeers(portOf(pinnace));

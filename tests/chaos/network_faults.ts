@@ -4,7 +4,7 @@
  * @module
  */
 import { pause, until } from "../interop/lib/wait.ts";
-import type { CheckResult, PartOptions } from "./bench.ts";
+import { type CheckResult, type PartOptions, timeLimit } from "./bench.ts";
 import type { NetworkFault } from "./faulty_proxy.ts";
 import { type ProxiedBench, startProxiedBench } from "./proxied_bench.ts";
 
@@ -25,6 +25,7 @@ export async function* networkFaults(
   { short, seed, seconds = short ? 2 : 70 }: PartOptions,
 ): AsyncIterable<CheckResult> {
   await using site = await startProxiedBench({ seed, services: SERVICES, peers: DIRECT });
+  const limit = timeLimit(RECOVERY_TIMEOUT, short);
   const before = await openCounts(site);
   for (const fault of ["slowed", "frozen", "cut"] as const) {
     yield* applyFault(site, fault, seconds);
@@ -38,9 +39,8 @@ export async function* networkFaults(
       },
     );
     yield {
-      ok: took <= RECOVERY_TIMEOUT,
-      what:
-        `${fault} links restored: all caught up after ${took} ms (limit ${RECOVERY_TIMEOUT}); ` +
+      ok: took <= limit,
+      what: `${fault} links restored: all caught up after ${took} ms (limit ${limit}); ` +
         `${before.streams} streams and ${before.connections} connections, as before`,
     };
   }

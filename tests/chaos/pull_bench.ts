@@ -7,11 +7,12 @@
 import { Pinnace } from "../interop/lib/pinnace.ts";
 import { freePorts } from "../interop/lib/ports.ts";
 import { pause } from "../interop/lib/wait.ts";
-import { type CheckResult, memoryOf, node } from "./bench.ts";
+import { type CheckResult, memoryOf, node, timeLimit } from "./bench.ts";
 import { Edge } from "./honest_edge.ts";
 import { witnessOf } from "./witness.ts";
 
 export interface PullChaosOptions {
+  readonly short: boolean;
   readonly seconds: number;
   readonly seed: number;
 }
@@ -22,14 +23,16 @@ const SERVERS = 16;
 /** Milliseconds within which a server's misbehaviour must end its stream. */
 const DETECT_WITHIN = 5000;
 
-/** The maximum event loop delay in seconds. */
-const MAX_LOOP_DELAY = 2;
+/** The maximum event loop delay in milliseconds. */
+const MAX_LOOP_DELAY = 2000;
 
 /** The maximum latency of a change after the attack, in milliseconds. */
 const MAX_LATENCY = 2000;
 
 /** Pulls from hostile servers for `seconds` and returns the results of the checks. */
-export async function pullChaos({ seconds, seed }: PullChaosOptions): Promise<CheckResult[]> {
+export async function pullChaos(
+  { short, seconds, seed }: PullChaosOptions,
+): Promise<CheckResult[]> {
   await using stack = new AsyncDisposableStack();
   const [, ...ports] = freePorts(SERVERS + 1);
   const servers = ports.map((port, i) =>
@@ -58,6 +61,7 @@ export async function pullChaos({ seconds, seed }: PullChaosOptions): Promise<Ch
   const before = await memoryOf(tier.process.pid);
   await pause(seconds * 1000);
   const took = await edge.change();
+  const maxLatency = timeLimit(MAX_LATENCY, short);
   const lines = servers.map(({ objects }) => objects);
   const ways = new Map<string, number>();
   for (const { fails } of lines.flat()) {
@@ -69,6 +73,7 @@ export async function pullChaos({ seconds, seed }: PullChaosOptions): Promise<Ch
   const once = lines.filter((of) =>
     of.filter(({ opened }) => opened).length < 2 && of.at(-1)?.fails !== "mute"
   );
+  const maxDelay = timeLimit(MAX_LOOP_DELAY, short) / 1000;
   const late = (await tier.metrics()).sum("pinnace_event_loop_delay_seconds");
   const dialled = lines.map((of) => of.filter(({ opened }) => opened).length);
   return [
@@ -82,16 +87,16 @@ export async function pullChaos({ seconds, seed }: PullChaosOptions): Promise<Ch
         `${tier.process.ended === undefined ? "" : `; ${tier.process.describe()}`}`,
     },
     {
-      ok: took !== undefined && took <= MAX_LATENCY,
+      ok: took !== undefined && took <= maxLatency,
       what: "a change at the well-behaved server " +
         `${
           took === undefined ? "was lost" : `reached every peer in ${took} ms`
-        } (limit ${MAX_LATENCY})`,
+        } (limit ${maxLatency})`,
     },
     await edge.verdict(),
     {
-      ok: late <= MAX_LOOP_DELAY,
-      what: `max event loop delay ${late.toFixed(3)} s (limit ${MAX_LOOP_DELAY}); memory ` +
+      ok: late <= maxDelay,
+      what: `max event loop delay ${late.toFixed(3)} s (limit ${maxDelay}); memory ` +
         `${Math.round(before / 1e6)} MB before, ` +
         `${Math.round(await memoryOf(tier.process.pid) / 1e6)} MB after`,
     },

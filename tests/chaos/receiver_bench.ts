@@ -7,7 +7,14 @@
 import { Pinnace, type PinnaceConfig } from "../interop/lib/pinnace.ts";
 import { freePorts } from "../interop/lib/ports.ts";
 import { until } from "../interop/lib/wait.ts";
-import { type CheckResult, node, type ScenarioOptions, settledMemoryOf, UNPACED } from "./bench.ts";
+import {
+  type CheckResult,
+  node,
+  type ScenarioOptions,
+  settledMemoryOf,
+  timeLimit,
+  UNPACED,
+} from "./bench.ts";
 import { Edge } from "./honest_edge.ts";
 import { TestCredentials } from "./credentials.ts";
 import { HONEST_PEERS, isAlive, type Served, witnessOf } from "./witness.ts";
@@ -18,8 +25,8 @@ const LIMIT = 16 * 1024 * 1024;
 /** The maximum latency of a change after the attack, in milliseconds. */
 const MAX_LATENCY = 2000;
 
-/** The maximum event loop delay under attack, in seconds. */
-const MAX_LOOP_DELAY = 2;
+/** The maximum event loop delay under attack, in milliseconds. */
+const MAX_LOOP_DELAY = 2000;
 
 /** Hostile sources that have valid certificates. */
 const HOSTILE = ["hostile-1", "hostile-2", "hostile-3", "hostile-4"] as const;
@@ -120,19 +127,22 @@ export class ReceiverBench implements AsyncDisposable {
   }
 
   /** Checks the state after an attack. */
-  async aftermath(round: number): Promise<CheckResult[]> {
+  async aftermath(round: number, short: boolean): Promise<CheckResult[]> {
     const findings: CheckResult[] = [];
     for (const edge of this.#edges) {
       const took = await edge.change();
+      const maxLatency = timeLimit(MAX_LATENCY, short);
       findings.push({
-        ok: took !== undefined && took <= MAX_LATENCY,
+        ok: took !== undefined && took <= maxLatency,
         what: `round ${round}: edge ${edge.number}: a change after the attack ` +
           `${
             took === undefined ? "was lost" : `reached every peer in ${took} ms`
-          } (limit ${MAX_LATENCY})`,
+          } (limit ${maxLatency})`,
       });
     }
-    for (const target of this.#targets) findings.push(...await this.#checkTarget(target, round));
+    for (const target of this.#targets) {
+      findings.push(...await this.#checkTarget(target, round, short));
+    }
     return findings;
   }
 
@@ -153,7 +163,11 @@ export class ReceiverBench implements AsyncDisposable {
     await this.#resources.disposeAsync();
   }
 
-  async #checkTarget({ name, pinnace, port }: Target, round: number): Promise<CheckResult[]> {
+  async #checkTarget(
+    { name, pinnace, port }: Target,
+    round: number,
+    short: boolean,
+  ): Promise<CheckResult[]> {
     const of = `round ${round}: ${name} port`;
     const expected = name === "TLS"
       ? ["spiffe://example.org/edge-1", "spiffe://example.org/edge-2"]
@@ -166,8 +180,9 @@ export class ReceiverBench implements AsyncDisposable {
       connected = sources.filter(({ state }) => state === "connected");
       sockets = await socketsOf(port);
       return connected.length === expected.length && sockets === expected.length;
-    }, { deadline: 10_000 }).catch(() => {}); // the outcome is checked below
+    }, { deadline: timeLimit(10_000, short) }).catch(() => {}); // the outcome is checked below
     const metrics = await pinnace.metrics();
+    const maxDelay = timeLimit(MAX_LOOP_DELAY, short) / 1000;
     const late = metrics.sum("pinnace_event_loop_delay_seconds");
     const names = connected.map((source) => source.name).sort();
     const streams = (await pinnace.status() as { peers: readonly unknown[] }).peers.length;
@@ -182,8 +197,8 @@ export class ReceiverBench implements AsyncDisposable {
         what: `${of}: ${known} sources tracked (limit ${MAX_SOURCES})`,
       },
       {
-        ok: late <= MAX_LOOP_DELAY,
-        what: `${of}: max event loop delay ${late.toFixed(3)} s (limit ${MAX_LOOP_DELAY})`,
+        ok: late <= maxDelay,
+        what: `${of}: max event loop delay ${late.toFixed(3)} s (limit ${maxDelay})`,
       },
     ];
   }

@@ -16,6 +16,7 @@ import { type Held, runAdsClient } from "./ads_client.ts";
 import type { CheckResult } from "./bench.ts";
 import { randomOf } from "./crash.ts";
 import { namesOf, runCrashSource } from "./crash_source.ts";
+import { SEED } from "../seed.ts";
 
 export interface ReceiverCrashOptions {
   readonly kills: number;
@@ -226,7 +227,7 @@ if (import.meta.main) {
     args: Deno.args,
     options: { kills: { type: "string", default: "30" }, seed: { type: "string" } },
   });
-  const seed = Number(values.seed ?? Date.now() % 1_000_000);
+  const seed = Number(values.seed ?? SEED);
   console.log(`seed ${seed}`);
   const { ok, what } = await receiverCrashScenario({ kills: Number(values.kills), seed });
   console.log(`${ok ? "ok  " : "FAIL"} ${what}`);

@@ -40,7 +40,7 @@ export async function* sourceRounds(
   for (let round = 1; round <= rounds; round++) {
     const longer = round === 1 ? 2 : 1; // a longer first round fills the caches and pools
     yield* await bench.attack({ seconds: longer * seconds, seed: seed + round - 1, round });
-    yield* await bench.aftermath(round);
+    yield* await bench.aftermath(round, short);
     memory.push(await bench.settledMemory(memory[0]));
   }
   yield* await bench.verdicts();

@@ -4,9 +4,7 @@
  * @module
  */
 import { InProcess } from "./in_process.ts";
-import { FULL } from "../scale.ts";
-
-const ROOT = new URL("../../", import.meta.url);
+import { processLaunch, USES_PROCESSES } from "../program.ts";
 
 export interface CommandResult {
   readonly code: number;
@@ -14,34 +12,30 @@ export interface CommandResult {
   readonly stderr: string;
 }
 
-/** Runs `pinnace ARGS…`: in this isolate in a quick run, as a process in a full run. */
+/** Runs `pinnace ARGS…` in this isolate, unless the run {@link USES_PROCESSES}. */
 export async function pinnace(...args: string[]): Promise<CommandResult> {
-  if (FULL) return await spawnPinnace(...args);
+  if (USES_PROCESSES) return await spawnPinnace(...args);
   const run = new InProcess(args);
   return { code: await run.exited, stdout: run.stdout, stderr: run.stderr };
 }
 
 /** Runs `pinnace ARGS…` as a process, with its production permissions. */
 export async function spawnPinnace(...args: string[]): Promise<CommandResult> {
-  const { code, stdout, stderr } = await (await command(args, "piped")).output();
+  const { code, stdout, stderr } = await command(args, "piped").output();
   const text = new TextDecoder();
   return { code, stdout: text.decode(stdout), stderr: text.decode(stderr) };
 }
 
 /** Starts `pinnace ARGS…` with piped stdout. The caller must wait for the process. */
-export async function startPinnace(...args: string[]): Promise<Deno.ChildProcess> {
-  return (await command(args, "null")).spawn();
+export function startPinnace(...args: string[]): Deno.ChildProcess {
+  return command(args, "null").spawn();
 }
 
-async function command(
-  args: readonly string[],
-  stderr: "piped" | "null",
-): Promise<Deno.Command> {
-  const task = JSON.parse(await Deno.readTextFile(new URL("deno.json", ROOT))).tasks.pinnace;
-  const taskArgs = String(task).split(" ").slice(1);
-  return new Deno.Command(Deno.execPath(), {
-    args: [...taskArgs, ...args],
-    cwd: ROOT,
+function command(args: readonly string[], stderr: "piped" | "null"): Deno.Command {
+  const launch = processLaunch();
+  return new Deno.Command(launch.command, {
+    args: [...launch.args, ...args],
+    cwd: launch.cwd,
     stdin: "null",
     stdout: "piped",
     stderr,

@@ -1,6 +1,7 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { folder, pinnace } from "./command.ts";
 import { quickLaunch, Running } from "../daemon/running.ts";
+import { fullTest } from "../scale.ts";
 
 const GOOD = `services:
   - name: orders
@@ -243,13 +244,16 @@ Deno.test("run: exits 1 with a reason if there is no configuration and no store"
   assertStringIncludes(missing.stderr, "nothing to serve");
 });
 
-Deno.test("run: becomes ready with only `receive` and logs that no discovery port is open", async () => {
-  await using running = await Running.prepare(await quickLaunch());
-  await Deno.writeTextFile(
-    running.config,
-    `receive: "127.0.0.1:0"\nlisten: []\nadmin: "${running.admin}"\n`,
-  );
-  await running.run();
-  await running.logged(/not accepting discovery connections: `listen` is empty +services=0/);
-  await running.logged(/accepting connections from sources +receive=127\.0\.0\.1:\d+/);
-});
+fullTest(
+  "run: becomes ready with only `receive` and logs that no discovery port is open",
+  async () => {
+    await using running = await Running.prepare(quickLaunch());
+    await Deno.writeTextFile(
+      running.config,
+      `receive: "127.0.0.1:0"\nlisten: []\nadmin: "${running.admin}"\n`,
+    );
+    await running.run();
+    await running.logged(/not accepting discovery connections: `listen` is empty +services=0/);
+    await running.logged(/accepting connections from sources +receive=127\.0\.0\.1:\d+/);
+  },
+);

@@ -8,13 +8,15 @@ import { until } from "../interop/lib/wait.ts";
 import { pinnace } from "./command.ts";
 import { Peer, PEER_PROTOCOLS } from "../daemon/peer.ts";
 import { RecordingScreen } from "./probe/probed_server.ts";
-import { quickLaunch, Running, sourceLaunch } from "../daemon/running.ts";
+import { quickLaunch, Running } from "../daemon/running.ts";
+import { processLaunch } from "../program.ts";
+import { fullTest } from "../scale.ts";
 
 const service = (address: string) =>
   `services:\n  - name: orders\n    ports: [443/GRPC]\n    endpoints: [${address}]\n`;
 
-Deno.test("inspection: probe, status, log and events agree about a change", async (t) => {
-  await using running = await Running.start(await quickLaunch(), service("192.0.2.1"));
+fullTest("inspection: probe, status, log and events agree about a change", async (t) => {
+  await using running = await Running.start(quickLaunch(), service("192.0.2.1"));
   const { address, admin } = running;
   using sotw = await Peer.open(address, PEER_PROTOCOLS.sotw);
   using mcp = await Peer.open(address, PEER_PROTOCOLS.mcp);
@@ -104,7 +106,7 @@ Deno.test("inspection: probe, status, log and events agree about a change", asyn
   });
 
   await t.step("status --watch and probe --follow exit 0 on Ctrl-C", async () => {
-    const { command, args, cwd } = await sourceLaunch();
+    const { command, args, cwd } = processLaunch();
     const watches = [
       ["status", "--admin", admin, "--watch"],
       ["probe", address, "--collection", "ServiceEntry", "--follow"],

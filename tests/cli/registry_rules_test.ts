@@ -4,6 +4,7 @@ import { Peer, PEER_PROTOCOLS } from "../daemon/peer.ts";
 import { startEdge } from "../plugin/registry/harness.ts";
 import { FakeNacos } from "../sources/nacos/fake_server.ts";
 import { folder, pinnace } from "./command.ts";
+import { fullTest } from "../scale.ts";
 
 const hostOf = (service: string) => `${service}.default-group.public.nacos`;
 const ORDERS = hostOf("orders");
@@ -86,7 +87,7 @@ Deno.test("registry rules: offline commands say that registries and health are n
   });
 });
 
-Deno.test("registry rules: a running instance applies them", async (t) => {
+fullTest("registry rules: a running instance applies them", async (t) => {
   await using nacos = await FakeNacos.start();
   nacos.set("orders", INSTANCES);
   nacos.set("stock", ["127.0.0.5"]);

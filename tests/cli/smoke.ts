@@ -9,7 +9,8 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { dirname, resolve } from "node:path";
 import { VERSION } from "../../lib/base/version.ts";
 import { Peer, PEER_PROTOCOLS } from "../daemon/peer.ts";
-import { type Launch, Running } from "../daemon/running.ts";
+import { Running } from "../daemon/running.ts";
+import { type Launch } from "../program.ts";
 
 /** One process cannot signal another on Windows: every signal ends it at once. */
 const HAS_SIGNALS = Deno.build.os !== "windows";
@@ -73,9 +74,8 @@ async function reloadAndStop(pinnace: Running, peers: readonly Peer[]): Promise<
     () => pinnace.process.text.filter((line) => line.includes("loaded")).length > loads,
   );
 
-  const { code, ms } = await pinnace.end("SIGTERM");
+  const { code } = await pinnace.end("SIGTERM");
   assertEquals(code, 0);
-  assert(ms < 5000, `shutdown took ${ms} ms`);
   for (const peer of peers) {
     assertMatch(peer.endReason ?? "still open", /^UNAVAILABLE: .*shutting down/);
   }

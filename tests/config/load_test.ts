@@ -5,6 +5,7 @@ import { PLAIN_CONVERTER } from "./testdata/plain_converter.ts";
 import { TempFolder } from "./testdata/temp_folder.ts";
 import { Case, seedOf, service, services } from "./testdata/load_case.ts";
 import { cpuTime } from "../cpu_time.ts";
+import { fullTest } from "../scale.ts";
 
 Deno.test("load: reports a missing config path as unusable", () => {
   using none = new Case({});
@@ -645,15 +646,17 @@ Deno.test("load: hasChanged detects added, deleted and edited files", () => {
 
 Deno.test("load: rejects a file with too many values before parsing it", () => {
   using conf = new Case({ "c.yaml": `services: [${"a,".repeat(6_100_000)}a]\n` });
-  const { stats, usable } = conf.load();
+  const start = cpuTime();
+  const { usable } = conf.load();
+  const took = cpuTime() - start;
   assertEquals([usable, conf.findings()], [false, [
     "c.yaml: error: file has more than 6000000 values; split the services across several " +
     "files [config/size]",
   ]]);
-  assert(stats.totalMs < 2000, `${stats.totalMs} ms`);
+  assert(took < 2000, `${took} ms of CPU time`);
 });
 
-Deno.test("load: rejects files once the total size limit is exceeded", () => {
+fullTest("load: rejects files once the total size limit is exceeded", () => {
   using conf = new Case({ "c.yaml": "include: [s/]\n", "s/a.yaml": services("a") });
   for (const name of ["b", "c", "d", "e", "f"]) {
     Deno.truncateSync(conf.folder.write(`s/${name}.yaml`, ""), 30 * 1024 * 1024); // The file contains only NUL bytes.

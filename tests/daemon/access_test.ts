@@ -26,6 +26,7 @@ import {
   tokenOf,
 } from "./secured_daemon.ts";
 import { PEER_PROTOCOLS } from "./peer.ts";
+import { fullTest } from "../scale.ts";
 
 const [PERMISSION_DENIED, UNAVAILABLE, UNAUTHENTICATED] = [7, 14, 16];
 const CSDS = "/envoy.service.status.v3.ClientStatusDiscoveryService";
@@ -347,7 +348,7 @@ async function restarting(daemon: SecuredDaemon): Promise<void> {
   assertEquals(await outcome(daemon.call(...ISTIO_CALLS[0]!)), UNAUTHENTICATED);
 }
 
-Deno.test("access: the daemon enforces its rules on every port", async (t) => {
+fullTest("access: the daemon enforces its rules on every port", async (t) => {
   await using daemon = await SecuredDaemon.prepare();
   await daemon.run();
   const steps = {

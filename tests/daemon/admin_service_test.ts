@@ -196,7 +196,10 @@ Deno.test("admin service: moves to a new address, and names the setting if it is
   const first = fixture.service.address!;
   await fixture.service.open({ ...OPEN, admin: "localhost:0" });
   assert(fixture.service.address !== first);
-  await assertRejects(() => fetch(`http://${first}/healthz`));
+  await assertRejects(
+    () => Deno.connect({ port: Number(first.split(":")[1]) }),
+    Deno.errors.ConnectionRefused,
+  );
   using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const admin = `127.0.0.1:${taken.addr.port}`;
   const error = await assertRejects(

@@ -1,6 +1,7 @@
 /** Tests the errors that Pinnace prints at startup for unusable configurations. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { folder, pinnace } from "../cli/command.ts";
+import { fullTest } from "../scale.ts";
 
 /** Broken files by name: the content, then the expected fragments of the error. */
 const BROKEN: Readonly<Record<string, readonly [text: string, ...expected: string[]]>> = {
@@ -72,7 +73,7 @@ Deno.test("bad configuration: reports each broken file with line, column and cau
   assertMatch(stderr.trimEnd(), /nothing to serve; see the findings above$/);
 });
 
-Deno.test("bad configuration: explains which files an empty folder needs", async () => {
+fullTest("bad configuration: explains which files an empty folder needs", async () => {
   await using dir = await folder({});
   const { code, stderr } = await pinnace("--config", dir.path);
   assertEquals(code, 1);

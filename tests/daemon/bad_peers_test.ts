@@ -10,6 +10,7 @@ import type { PushStream } from "../../lib/net/grpc/push_stream.ts";
 import { until } from "../interop/lib/wait.ts";
 import { openStream, Peer, PEER_PROTOCOLS, send } from "./peer.ts";
 import { quickLaunch, Running } from "./running.ts";
+import { fullTest } from "../scale.ts";
 
 const SERVICES = "services:\n  - name: orders\n    ports: [443/GRPC]\n    endpoints: [192.0.2.1]\n";
 
@@ -40,8 +41,8 @@ function endReason(stream: PushStream): Promise<string> {
   });
 }
 
-Deno.test("bad peers: each gets an error, and a well-behaved peer is unaffected", async (t) => {
-  await using pinnace = await Running.start(await quickLaunch(), SERVICES);
+fullTest("bad peers: each gets an error, and a well-behaved peer is unaffected", async (t) => {
+  await using pinnace = await Running.start(quickLaunch(), SERVICES);
   const { address } = pinnace;
   const { sotw, delta, mcp } = PEER_PROTOCOLS;
   using goodPeer = await Peer.open(address, sotw);

@@ -3,6 +3,7 @@ import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/as
 import { pinnace as command, spawnPinnace } from "../cli/command.ts";
 import { Peer, PEER_PROTOCOLS } from "./peer.ts";
 import { quickLaunch, Running } from "./running.ts";
+import { fullTest } from "../scale.ts";
 
 /** The fields of status entries that these tests read. The schema is tested separately. */
 interface StatusEntry {
@@ -20,66 +21,69 @@ function services(count: number): string {
   return `services:\n${list.join("")}`;
 }
 
-Deno.test("bad state: a mass deletion needs confirmation, and the store has one owner", async (t) => {
-  const launch = await quickLaunch();
-  await using pinnace = await Running.start(launch, services(30));
-  using peer = await Peer.open(pinnace.address, PEER_PROTOCOLS.delta);
-  await pinnace.process.expect("the peer has 30 resources", () => peer.held.size === 30);
-  const flags = ["--config", pinnace.config, "--store", pinnace.store];
+fullTest(
+  "bad state: a mass deletion needs confirmation, and the store has one owner",
+  async (t) => {
+    const launch = quickLaunch();
+    await using pinnace = await Running.start(launch, services(30));
+    using peer = await Peer.open(pinnace.address, PEER_PROTOCOLS.delta);
+    await pinnace.process.expect("the peer has 30 resources", () => peer.held.size === 30);
+    const flags = ["--config", pinnace.config, "--store", pinnace.store];
 
-  await t.step("a second process reports which process has the store", async () => {
-    const { code, stderr } = await spawnPinnace(...flags);
-    assertEquals(code, 1);
-    assertStringIncludes(stderr, `in use by process ${pinnace.process.pid} `);
-  });
-
-  await t.step("the error for a port in use names the setting", async () => {
-    await using second = await Running.prepare(launch);
-    for (
-      const [setting, other] of [["admin", `listen: []`], ["listen", "admin: false"]] as const
-    ) {
-      const address = setting === "admin" ? pinnace.admin : `["${pinnace.address}"]`;
-      await Deno.writeTextFile(second.config, `${setting}: ${address}\n${other}\n${services(1)}`);
-      const { code, stderr } = await command("--config", second.config, "--store", second.store);
+    await t.step("a second process reports which process has the store", async () => {
+      const { code, stderr } = await spawnPinnace(...flags);
       assertEquals(code, 1);
-      assertMatch(
-        stderr,
-        new RegExp(`already in use; change \`${setting}\` in the configuration`),
-      );
-    }
-  });
+      assertStringIncludes(stderr, `in use by process ${pinnace.process.pid} `);
+    });
 
-  await pinnace.write(services(10));
-  await pinnace.logged(/update needs confirmation: it deletes too many resources/);
-  const { held, alerts } = await pinnace.status();
-  assertEquals([held.removes, held.of, peer.held.size], [20, 30, 30]);
-  assert(alerts.some(({ kind }: StatusEntry) => kind === "held"), JSON.stringify(alerts));
+    await t.step("the error for a port in use names the setting", async () => {
+      await using second = await Running.prepare(launch);
+      for (
+        const [setting, other] of [["admin", `listen: []`], ["listen", "admin: false"]] as const
+      ) {
+        const address = setting === "admin" ? pinnace.admin : `["${pinnace.address}"]`;
+        await Deno.writeTextFile(second.config, `${setting}: ${address}\n${other}\n${services(1)}`);
+        const { code, stderr } = await command("--config", second.config, "--store", second.store);
+        assertEquals(code, 1);
+        assertMatch(
+          stderr,
+          new RegExp(`already in use; change \`${setting}\` in the configuration`),
+        );
+      }
+    });
 
-  await t.step("a held snapshot stays unpublished after a restart", async () => {
-    assertEquals((await pinnace.end("SIGTERM")).code, 0);
-    await pinnace.run(); // serves the stored snapshot before reading the configuration
+    await pinnace.write(services(10));
     await pinnace.logged(/update needs confirmation: it deletes too many resources/);
-    const status = await pinnace.status();
-    assertEquals([status.held.id, status.snapshot.services], [held.id, 30]);
-  });
+    const { held, alerts } = await pinnace.status();
+    assertEquals([held.removes, held.of, peer.held.size], [20, 30, 30]);
+    assert(alerts.some(({ kind }: StatusEntry) => kind === "held"), JSON.stringify(alerts));
 
-  await t.step("only the correct ID confirms the held snapshot", async () => {
-    using late = await Peer.open(pinnace.address, PEER_PROTOCOLS.delta);
-    await pinnace.process.expect("the peer has 30 resources", () => late.held.size === 30);
-    const list = await command("snapshots", "list", ...flags);
-    assertStringIncludes(list.stdout, `${held.id}  needs confirmation`);
-    const wrong = await command("snapshots", "confirm", "0123456789abcdef", ...flags);
-    assertEquals(wrong.code, 1);
-    assertStringIncludes(wrong.stderr, held.id);
-    assertEquals(late.held.size, 30);
-    const right = await command("snapshots", "confirm", held.id, ...flags);
-    assertEquals([right.code, right.stderr], [0, ""]);
-    await pinnace.process.expect("the peer has 10 resources", () => late.held.size === 10);
-  });
-});
+    await t.step("a held snapshot stays unpublished after a restart", async () => {
+      assertEquals((await pinnace.end("SIGTERM")).code, 0);
+      await pinnace.run(); // serves the stored snapshot before reading the configuration
+      await pinnace.logged(/update needs confirmation: it deletes too many resources/);
+      const status = await pinnace.status();
+      assertEquals([status.held.id, status.snapshot.services], [held.id, 30]);
+    });
 
-Deno.test("bad state: keeps serving despite store, sink and restart warnings", async (t) => {
-  await using pinnace = await Running.prepare(await quickLaunch());
+    await t.step("only the correct ID confirms the held snapshot", async () => {
+      using late = await Peer.open(pinnace.address, PEER_PROTOCOLS.delta);
+      await pinnace.process.expect("the peer has 30 resources", () => late.held.size === 30);
+      const list = await command("snapshots", "list", ...flags);
+      assertStringIncludes(list.stdout, `${held.id}  needs confirmation`);
+      const wrong = await command("snapshots", "confirm", "0123456789abcdef", ...flags);
+      assertEquals(wrong.code, 1);
+      assertStringIncludes(wrong.stderr, held.id);
+      assertEquals(late.held.size, 30);
+      const right = await command("snapshots", "confirm", held.id, ...flags);
+      assertEquals([right.code, right.stderr], [0, ""]);
+      await pinnace.process.expect("the peer has 10 resources", () => late.held.size === 10);
+    });
+  },
+);
+
+fullTest("bad state: keeps serving despite store, sink and restart warnings", async (t) => {
+  await using pinnace = await Running.prepare(quickLaunch());
   await Deno.writeTextFile(pinnace.store, "a file where the folder ought to be");
   const sinks = 'sinks: [{ name: lost, address: "no-such-host.invalid:9901" }]\n';
   await pinnace.write(sinks + services(1));

@@ -10,10 +10,11 @@ import { FakeClock } from "../base/fake_clock.ts";
 import { SETTINGS } from "../snapshot/snapshots.ts";
 import { Authority, DAY, stamp, TempFolder } from "../net/tls/certificates.ts";
 import { pinnace } from "../cli/command.ts";
-import { Running, sourceLaunch } from "./running.ts";
+import { Running } from "./running.ts";
+import { processLaunch } from "../program.ts";
+import { fullTest } from "../scale.ts";
 
 const authority = await Authority.create("test");
-globalThis.addEventListener("unload", () => void authority[Symbol.asyncDispose]());
 
 const NAME = "spiffe://example.org/edge";
 const CLIENT_CERT = { names: `URI:${NAME}` };
@@ -123,11 +124,11 @@ Deno.test("client certificates: reports an expired certificate with its expiry t
   assertMatch(String(problem), /^the certificate spiffe:\/\/example\.org\/edge expired on 20/);
 });
 
-Deno.test("client certificates: the status shows them and the use of each port", async () => {
+fullTest("client certificates: the status shows them and the use of each port", async () => {
   await using files = await TempFolder.create();
   await files.writeTls({ ...await authority.issue(CLIENT_CERT), ca: authority.cert });
   await using running = await Running.start(
-    await sourceLaunch(),
+    processLaunch(),
     [
       `sinks: [{ name: mesh-a, address: "127.0.0.1:1", tls: "${files.path}" }]`,
       `include: [{ xds: "127.0.0.1:1", tls: "${files.at("nowhere")}" }]`,

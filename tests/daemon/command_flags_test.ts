@@ -4,8 +4,8 @@ import { Authority, TempFolder } from "../net/tls/certificates.ts";
 
 Deno.test("command flags: --ca names only a file that can verify the listener", async () => {
   await using folder = await TempFolder.create();
-  await using ca = await Authority.create("ca");
-  await using other = await Authority.create("ca");
+  const ca = await Authority.create("ca");
+  const other = await Authority.create("ca");
   const issued = await ca.issue({ names: "IP:127.0.0.1" });
   const cert = await folder.write("tls.crt", issued.cert);
   const tls = { kind: "files", cert, key: await folder.write("tls.key", issued.key) } as const;

@@ -5,6 +5,7 @@ import { CatalogueBuilder } from "../../lib/view/catalogue.ts";
 import { Case } from "../config/testdata/manifest_case.ts";
 import { folder, pinnace } from "../cli/command.ts";
 import { quickLaunch, Running } from "./running.ts";
+import { fullTest } from "../scale.ts";
 
 function object(kind: string, metadata: object, spec: object): string {
   return `--- ${JSON.stringify({ apiVersion: "networking.istio.io/v1", kind, metadata, spec })}\n`;
@@ -63,9 +64,9 @@ Deno.test("revisions: each is analysed separately, without duplicate findings", 
   ]);
 });
 
-Deno.test("manifests: a skipped kind is no warning in the status or the metrics", async () => {
+fullTest("manifests: a skipped kind is no warning in the status or the metrics", async () => {
   const text = `${service()}--- { apiVersion: v1, kind: Service }\n`;
-  await using running = await Running.start(await quickLaunch(), text);
+  await using running = await Running.start(quickLaunch(), text);
   const { reload, findings } = await running.status();
   assertEquals([reload.ok, reload.warnings, findings], [true, 0, []]);
   const metrics = (await running.get("/metrics")).text.match(/^pinnace_findings.*/gm);

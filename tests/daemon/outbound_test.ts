@@ -7,10 +7,11 @@ import { CHAINS } from "../net/tls/chain_cases.ts";
 import { HttpPeer, relay } from "../net/http_peer.ts";
 import { TestProxy } from "../net/dial/proxies.ts";
 import { authority, otherAuthority, server } from "../net/tls/tls_bench.ts";
-import { Running, sourceLaunch } from "./running.ts";
+import { Running } from "./running.ts";
 import { fullTest } from "../scale.ts";
+import { processLaunch } from "../program.ts";
 
-const launch = await sourceLaunch();
+const launch = processLaunch();
 const NO_PROXIES = Object.fromEntries(
   ["ALL_PROXY", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"].flatMap((
     name,
@@ -76,7 +77,7 @@ for (
   });
 }
 
-Deno.test("admin commands: HTTP_PROXY applies to every host but loopback", async () => {
+fullTest("admin commands: HTTP_PROXY applies to every host but loopback", async () => {
   await using peer = await HttpPeer.start({ respond });
   await using proxy = await HttpPeer.start({ respond });
   const env = { HTTP_PROXY: `http://127.0.0.1:${proxy.port}` };
@@ -89,7 +90,7 @@ Deno.test("admin commands: HTTP_PROXY applies to every host but loopback", async
   assertMatch(proxy.received, /^GET http:\/\/a.invalid:1\/api\/v1\/status/);
 });
 
-Deno.test("admin commands: verify an https proxy, then tunnel TLS through it", async () => {
+fullTest("admin commands: verify an https proxy, then tunnel TLS through it", async () => {
   await using folder = await (await TempFolder.create()).writeTls({ ca: authority.cert });
   await using peer = await HttpPeer.start({ tls: server, respond });
   await using proxy = await HttpPeer.start({
@@ -106,7 +107,7 @@ Deno.test("admin commands: verify an https proxy, then tunnel TLS through it", a
   assertMatch(await run(status, { ...env, SSL_CERT_FILE: folder.at("ca.crt") }), REACHED);
 });
 
-Deno.test("daemon: sinks and pulls use `proxy: env`, and the webhook its `tls`", async () => {
+fullTest("daemon: sinks and pulls use `proxy: env`, and the webhook its `tls`", async () => {
   await using proxy = await TestProxy.start((_, socket) => void socket.end());
   await using webhook = await HttpPeer.start({ tls: server });
   const env = { ...BASE_ENV, HTTPS_PROXY: `127.0.0.1:${proxy.port}` };

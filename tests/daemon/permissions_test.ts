@@ -62,7 +62,7 @@ fullTest("permissions: each one is required", async (t) => {
   }
 });
 
-Deno.test("permissions: file access can be limited to the program, config and store", async () => {
+fullTest("permissions: file access can be limited to the program, config and store", async () => {
   await using started = await start((place) => [
     ...["--deny-import", "--allow-net", "--allow-env", "--allow-sys=hostname"],
     `--allow-read=${ROOT},${place},/etc/ssl/certs`,

@@ -2,10 +2,11 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { startEdge } from "../plugin/registry/harness.ts";
 import { FakeNacos } from "../sources/nacos/fake_server.ts";
+import { fullTest } from "../scale.ts";
 
 const ORDERS = "orders.default-group.public.nacos";
 
-Deno.test("registry host: a daemon waits for a registry, and keeps its services", async (t) => {
+fullTest("registry host: a daemon waits for a registry, and keeps its services", async (t) => {
   await using nacos = await FakeNacos.start();
   nacos.set("orders", ["127.0.0.2"]);
   nacos.set("broken", [{ ip: "127.0.0.3", port: 0 }]);

@@ -7,9 +7,11 @@ import { services } from "../config/testdata/load_case.ts";
 import { freePort } from "../interop/lib/ports.ts";
 import { until } from "../interop/lib/wait.ts";
 import { Peer, PEER_PROTOCOLS } from "./peer.ts";
-import { quickLaunch, Running, sourceLaunch } from "./running.ts";
+import { quickLaunch, Running } from "./running.ts";
+import { processLaunch } from "../program.ts";
+import { fullTest } from "../scale.ts";
 
-const launch = await quickLaunch();
+const launch = quickLaunch();
 
 const many = (count: number) => services(...Array.from({ length: count }, (_, i) => `s${i}`));
 
@@ -40,7 +42,7 @@ function put({ folder }: Running, name: string, text: string) {
   Deno.writeTextFileSync(`${folder}/s/${name}`, text);
 }
 
-Deno.test("restart: a removed sink is not dialled and a removed port is not opened", async () => {
+fullTest("restart: a removed sink is not dialled and a removed port is not opened", async () => {
   const [sink, receive] = [freePort(), freePort()];
   const ports = `sinks: [127.0.0.1:${sink}]\nreceive: 127.0.0.1:${receive}\n`;
   await using edge = await Running.start(launch, ports + many(1));
@@ -56,24 +58,33 @@ Deno.test("restart: a removed sink is not dialled and a removed port is not open
   assertEquals(edge.process.text.filter((line) => line.includes(`127.0.0.1:${receive}`)), []);
 });
 
-Deno.test("restart: keeps a hold from accumulated removals and the default instance name", async () => {
-  await using edge = await Running.start(launch, many(40));
-  await edge.write(many(28));
-  await waitForState(edge, 28, []);
-  await edge.write(many(19));
-  await waitForState(edge, 28, ["held"]);
-  await edge.end("SIGTERM");
-  const id = JSON.stringify({ ...await readConfigRecord(edge.store, disk), instance: "old-host" });
-  await new ConfigRecordStore(edge.store, disk, async () => {}).save({ id }, new AbortController());
-  await edge.run();
-  await waitForState(edge, 28, ["held"]);
-  await until(
-    "the stored instance name",
-    async () => (await edge.status()).instance === "old-host",
-  );
-});
+fullTest(
+  "restart: keeps a hold from accumulated removals and the default instance name",
+  async () => {
+    await using edge = await Running.start(launch, many(40));
+    await edge.write(many(28));
+    await waitForState(edge, 28, []);
+    await edge.write(many(19));
+    await waitForState(edge, 28, ["held"]);
+    await edge.end("SIGTERM");
+    const id = JSON.stringify({
+      ...await readConfigRecord(edge.store, disk),
+      instance: "old-host",
+    });
+    await new ConfigRecordStore(edge.store, disk, async () => {}).save(
+      { id },
+      new AbortController(),
+    );
+    await edge.run();
+    await waitForState(edge, 28, ["held"]);
+    await until(
+      "the stored instance name",
+      async () => (await edge.status()).instance === "old-host",
+    );
+  },
+);
 
-Deno.test("restart: holds an emptied folder of any size until its files are back", async () => {
+fullTest("restart: holds an emptied folder of any size until its files are back", async () => {
   await using edge = await withFolder({ "a.yaml": many(2) }, services("own"));
   await edge.end("SIGTERM");
   await Deno.remove(`${edge.folder}/s/a.yaml`);
@@ -83,9 +94,9 @@ Deno.test("restart: holds an emptied folder of any size until its files are back
   await waitForState(edge, 4, []);
 });
 
-Deno.test("restart: keeps withholding if a broken file has no stored copy", async () => {
+fullTest("restart: keeps withholding if a broken file has no stored copy", async () => {
   const files = { "a.yaml": services("a"), "b.yaml": "services: [" };
-  await using edge = await withFolder(files, "", await sourceLaunch());
+  await using edge = await withFolder(files, "", processLaunch());
   await waitForState(edge, 1, ["configIncomplete"]);
   await edge.end("SIGKILL");
   await edge.run();
@@ -106,7 +117,7 @@ const OUTDATING: Record<string, (store: string) => void> = {
 };
 
 for (const [name, outdate] of Object.entries(OUTDATING)) {
-  Deno.test(`restart: ${name} is not pushed while a file is broken`, async () => {
+  fullTest(`restart: ${name} is not pushed while a file is broken`, async () => {
     await using edge = await withFolder(
       { "a.yaml": services("a") },
       `sinks: [127.0.0.1:${freePort()}]\n`,
@@ -126,14 +137,17 @@ for (const [name, outdate] of Object.entries(OUTDATING)) {
   });
 }
 
-Deno.test("store: a memory store never reports a snapshot as saved, and suggests --store", async () => {
-  await using edge = await Running.prepare(launch);
-  await Deno.writeTextFile(edge.store, "not a folder");
-  await edge.write(many(1));
-  await edge.run();
-  const { snapshot, alerts } = await edge.status();
-  assertEquals(snapshot.saved, false);
-  assertStringIncludes(alerts[0].message, "--store");
-  assert(/^pinnace_snapshot_saved\S* 0$/m.test((await edge.get("/metrics")).text));
-  assertEquals(edge.process.text.filter((line) => line.includes('"saved"')), []);
-});
+fullTest(
+  "store: a memory store never reports a snapshot as saved, and suggests --store",
+  async () => {
+    await using edge = await Running.prepare(launch);
+    await Deno.writeTextFile(edge.store, "not a folder");
+    await edge.write(many(1));
+    await edge.run();
+    const { snapshot, alerts } = await edge.status();
+    assertEquals(snapshot.saved, false);
+    assertStringIncludes(alerts[0].message, "--store");
+    assert(/^pinnace_snapshot_saved\S* 0$/m.test((await edge.get("/metrics")).text));
+    assertEquals(edge.process.text.filter((line) => line.includes('"saved"')), []);
+  },
+);

@@ -3,36 +3,18 @@
  *
  * @module
  */
-import { fileURLToPath } from "node:url";
 import { InProcess } from "../cli/in_process.ts";
 import { freePorts } from "../interop/lib/ports.ts";
 import { Process } from "../interop/lib/process.ts";
 import { DEADLINE } from "../interop/lib/wait.ts";
-import { FULL } from "../scale.ts";
-
-/** The command that starts Pinnace. Its own arguments follow `args`. */
-export interface Launch {
-  readonly command: string;
-  readonly args: readonly string[];
-  readonly cwd: string;
-  readonly env?: Readonly<Record<string, string>>;
-}
-
-const ROOT = new URL("../../", import.meta.url);
-
-/** Returns a command that runs the source with the permissions of the `pinnace` task. */
-export async function sourceLaunch(): Promise<Launch> {
-  const { tasks } = JSON.parse(await Deno.readTextFile(new URL("deno.json", ROOT)));
-  const args = String(tasks.pinnace).split(" ").slice(1);
-  return { command: Deno.execPath(), args, cwd: fileURLToPath(ROOT) };
-}
+import { type Launch, processLaunch, USES_PROCESSES } from "../program.ts";
 
 /** A command to spawn, or "in-process" for the test's own isolate. */
 export type Launcher = Launch | "in-process";
 
-/** Starts the daemon in this isolate in a quick run, and as a process in a full run. */
-export async function quickLaunch(): Promise<Launcher> {
-  return FULL ? await sourceLaunch() : "in-process";
+/** Starts the daemon in this isolate, unless the run {@link USES_PROCESSES}. */
+export function quickLaunch(): Launcher {
+  return USES_PROCESSES ? processLaunch() : "in-process";
 }
 
 /** A Pinnace instance with its own folder, configuration and store. */
@@ -40,7 +22,8 @@ export class Running implements AsyncDisposable {
   readonly folder: string;
   readonly address: string;
   readonly admin: string;
-  readonly #launch: Launcher;
+  /** Used by the next start, so a test can upgrade or downgrade the instance. */
+  launcher: Launcher;
   #process: Process | InProcess | undefined;
 
   private constructor(folder: string, launch: Launcher) {
@@ -48,7 +31,7 @@ export class Running implements AsyncDisposable {
     this.folder = folder;
     this.address = `127.0.0.1:${port}`;
     this.admin = `127.0.0.1:${admin}`;
-    this.#launch = launch;
+    this.launcher = launch;
   }
 
   /** Allocates a folder and ports without starting the process. */
@@ -100,11 +83,11 @@ export class Running implements AsyncDisposable {
   /** Starts the process without waiting for it. */
   launch(): void {
     const own = ["--config", this.config, "--store", this.store];
-    if (this.#launch === "in-process") {
+    if (this.launcher === "in-process") {
       this.#process = new InProcess(own);
       return;
     }
-    const { command, args, cwd, env } = this.#launch;
+    const { command, args, cwd, env } = this.launcher;
     this.#process = Process.start({
       name: "pinnace",
       command,
@@ -134,13 +117,12 @@ export class Running implements AsyncDisposable {
     );
   }
 
-  /** Sends the signal, and returns the exit code and the time to exit in milliseconds. */
-  async end(signal: Deno.Signal): Promise<{ readonly code: number; readonly ms: number }> {
-    const from = performance.now();
+  /** Sends the signal and waits for the exit. */
+  async end(signal: Deno.Signal): Promise<Deno.CommandStatus> {
     this.process.signal(signal);
-    const { code } = await this.process.end(DEADLINE);
+    const status = await this.process.end(DEADLINE);
     this.#process = undefined;
-    return { code, ms: performance.now() - from };
+    return status;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

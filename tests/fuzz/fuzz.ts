@@ -13,6 +13,7 @@ import { pushFuzzer } from "./push_fuzzer.ts";
 import { snapshotFuzzer } from "./snapshot_fuzzer.ts";
 import { sourceFuzzer } from "./source_fuzzer.ts";
 import { transcriptFuzzer } from "./transcript_fuzzer.ts";
+import { SEED } from "../seed.ts";
 
 const FUZZERS: readonly Fuzzer[] = [
   byCases(configFuzzer),
@@ -61,7 +62,7 @@ function readOptions(args: string[]): Options {
   const [count, only] = [numberOf(values.count), numberOf(values.case)];
   return {
     names: names.length > 0 ? names : FUZZERS.map(({ name }) => name),
-    seed: numberOf(values.seed) ?? Math.floor(Math.random() * 2 ** 31),
+    seed: numberOf(values.seed) ?? SEED,
     short: values.short,
     ...(count === undefined ? {} : { count }),
     ...(only === undefined ? {} : { only }),

@@ -181,7 +181,7 @@ Deno.test("probe: gRPC passes only with SERVING and status OK", async () => {
 });
 
 Deno.test("probe: TLS verifies the chain and a name of the service", async () => {
-  await using authority = await Authority.create("ca");
+  const authority = await Authority.create("ca");
   await using folder = await TempFolder.create();
   await folder.write("ca.crt", authority.cert);
   const pair = await authority.issue({ names: "DNS:web.test, URI:spiffe://t/web" });

@@ -7,6 +7,7 @@ import { Collection } from "../../lib/snapshot/collection.ts";
 import { settle } from "../base/fake_clock.ts";
 import { resource } from "../snapshot/snapshots.ts";
 import { Bench, bench, many, PULL, push, RECEIVE, SIGNAL, take, TYPE } from "./sources_bench.ts";
+import { fullTest } from "../scale.ts";
 
 Deno.test("sources: saves and applies a push, and sends its versions on the next stream", async () => {
   await using b = bench();
@@ -356,7 +357,7 @@ Deno.test("sources: an authenticated name always requires authentication, across
   assertEquals(next.names("edge.example"), ["a/z"]);
 });
 
-Deno.test("sources: limits the number of sources", async () => {
+fullTest("sources: limits the number of sources", async () => {
   await using b = bench();
   for (let n = 0; n < MAX_SOURCES; n++) b.connect(`edge-${n}`);
   const more = b.sources.connect({ name: "more", address: "127.0.0.1", end: () => {} });

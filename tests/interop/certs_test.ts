@@ -1,7 +1,7 @@
 /** Checks `pinnace certs` against OpenSSL and Go, and with CAs that OpenSSL has made. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { fails, succeeds } from "../cli/certs/support.ts";
-import { openssl, TempFolder } from "../net/tls/certificates.ts";
+import { TempFolder } from "../net/tls/certificates.ts";
 import { binary, interopTest } from "./lib/binaries.ts";
 import { blocks, section } from "./lib/guide.ts";
 import { Pinnace } from "./lib/pinnace.ts";
@@ -9,6 +9,7 @@ import { freePorts } from "./lib/ports.ts";
 import { simple } from "./lib/services.ts";
 import { Sink } from "./lib/sink.ts";
 import { installPinnace } from "./lib/terminals.ts";
+import { openssl } from "../net/tls/openssl.ts";
 
 const CA_EXTENSIONS = [
   ...["-addext", "basicConstraints=critical,CA:TRUE"],
@@ -55,7 +56,11 @@ Deno.test("certs: OpenSSL accepts a new CA, and an edge only as a client", async
   await issuesWith(root, ca);
   await succeeds("certs", "issue", edge, "spiffe://a/b", "r.example", "--client", "--ca", ca);
   await verify(edge, ca, "-purpose", "sslclient", "-check_ss_sig");
-  await assertRejects(() => verify(edge, ca, "-purpose", "sslserver"));
+  await assertRejects(
+    () => verify(edge, ca, "-purpose", "sslserver"),
+    Error,
+    "certificate purpose",
+  );
 });
 
 Deno.test("certs: the commands of docs/tls.md work as written", async () => {

@@ -21,8 +21,8 @@ interopTest(
   async () => {
     await using stack = new AsyncDisposableStack();
     const folder = stack.use(await TempFolder.create());
-    const [ca, otherCa] = [await Authority.create("ca"), await Authority.create("other")]
-      .map((one) => stack.use(one)) as [Authority, Authority];
+    const ca = await Authority.create("ca");
+    const otherCa = await Authority.create("other");
     const caFile = await folder.write("ca.crt", ca.cert);
     const issue = async (name: string, by: Authority, dates = {}) => {
       const { cert, key } = await by.issue({ names: "IP:127.0.0.1", ...dates });

@@ -153,7 +153,7 @@ interopTest("Consul: ACLs that hide services or nodes remove nothing", [CONSUL],
 });
 
 interopTest("Consul: is read and checked over mutual TLS", [CONSUL], async () => {
-  await using authority = await Authority.create("consul");
+  const authority = await Authority.create("consul");
   const server = await authority.issue({ names: "DNS:localhost" });
   const client = await authority.issue({ names: "DNS:edge" });
   await using consul = await Consul.start({ tls: { ...server, ca: authority.cert } });
@@ -185,7 +185,7 @@ interopTest("Consul: is read and checked over mutual TLS", [CONSUL], async () =>
 });
 
 interopTest("Consul: every rejection for a missing certificate is reported", [CONSUL], async () => {
-  await using authority = await Authority.create("consul");
+  const authority = await Authority.create("consul");
   const server = await authority.issue({ names: "DNS:localhost" });
   await using consul = await Consul.start({ tls: { ...server, ca: authority.cert } });
   await using folder = await (await TempFolder.create()).writeTls({ ca: authority.cert });

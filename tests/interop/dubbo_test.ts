@@ -8,7 +8,6 @@ import {
   METADATA_PORT,
   registryOf,
   startConsumer,
-  startConsumerWithRetry,
   startProvider,
 } from "./lib/dubbo.ts";
 import { DubboSite, PROVIDER, TRI_PORT } from "./lib/dubbo_site.ts";
@@ -16,6 +15,7 @@ import { LocalAddresses } from "./lib/local_addresses.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import { freePort } from "./lib/ports.ts";
 import { simple } from "./lib/services.ts";
+import { scaled } from "../scale.ts";
 
 const PEERS = ["dubbo"];
 
@@ -26,10 +26,10 @@ const PACE = 5;
 const MIN_CALLS = 100;
 
 /** Number of consecutive starts that must succeed. */
-const STARTS = 10;
+const STARTS = scaled(10, 2);
 
 function consumerOf(site: DubboSite): Promise<DubboConsumer> {
-  return startConsumerWithRetry({
+  return startConsumer({
     providedBy: PROVIDER,
     registry: registryOf(site.pinnace.address),
   });
@@ -121,7 +121,6 @@ interopTest(`dubbo: starts successfully ${STARTS} times in a row`, PEERS, async 
   await using site = await DubboSite.start();
   const [a, b] = site.addresses;
   for (let start = 1; start <= STARTS; start++) {
-    // No retry here, because the first start is what is tested.
     await using consumer = await startConsumer({
       providedBy: PROVIDER,
       registry: registryOf(site.pinnace.address),
@@ -174,7 +173,7 @@ interopTest(
       ...{ name: "older", application: PROVIDER, host, port: 20880 },
       ...{ protocol: "dubbo", registry },
     });
-    await using consumer = await startConsumerWithRetry({
+    await using consumer = await startConsumer({
       ...{ providedBy: PROVIDER, registry, metadata: "endpoint" },
     });
     await consumer.reaches("older");
@@ -186,7 +185,7 @@ interopTest(
   PEERS,
   async () => {
     await using folder = await TempFolder.create();
-    await using authority = await Authority.create("mesh");
+    const authority = await Authority.create("mesh");
     const { cert, key } = await authority.issue({ names: "DNS:localhost" });
     const tls = {
       cert: await folder.write("tls.crt", cert),

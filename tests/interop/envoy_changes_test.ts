@@ -8,8 +8,9 @@ import { Load, type Tally } from "./lib/load.ts";
 import type { ServiceConfig } from "./lib/pinnace.ts";
 import { freePorts } from "./lib/ports.ts";
 import { cluster, MODES, ServedEnvoy, through } from "./lib/served_envoy.ts";
+import { scaled } from "../scale.ts";
 
-const CHANGES = 200;
+const CHANGES = scaled(200, 40);
 const NAMES = ["a", "b", "c", "d", "e"];
 
 for (const mode of MODES) {

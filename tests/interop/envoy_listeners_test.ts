@@ -6,7 +6,12 @@ import { ENVOY } from "./lib/envoy.ts";
 import { sendOne } from "./lib/load.ts";
 import { freePort, freePorts, freePortsWithOffset } from "./lib/ports.ts";
 import { ServedEnvoy, through } from "./lib/served_envoy.ts";
-import { callStream, HttpUpstream, StreamUpstream } from "./lib/upstreams.ts";
+import {
+  assertClosedUnanswered,
+  callStream,
+  HttpUpstream,
+  StreamUpstream,
+} from "./lib/upstreams.ts";
 
 const LOOPBACK = ["127.0.0.1"];
 
@@ -14,7 +19,7 @@ interopTest(
   "envoy: separates HTTP, TLS and server-first TCP on one port",
   [ENVOY],
   async () => {
-    await using authority = await Authority.create("ours");
+    const authority = await Authority.create("ours");
     const keyPair = await authority.issue({ names: "DNS:*.example.com" });
     await using web = new HttpUpstream({ name: "web" });
     await using secure = new StreamUpstream({ name: "secure" }, keyPair);
@@ -39,7 +44,7 @@ interopTest(
       callStream({ at, tls: { serverName, caCerts: [authority.cert] } });
     assertEquals(await byTls("a.example.com"), "secure");
     // An unknown SNI falls through to the TCP service, whose upstream does not speak TLS.
-    await assertRejects(() => byTls("c.example.com"));
+    await assertClosedUnanswered(() => byTls("c.example.com"));
     assertEquals(await callStream({ at }), "rest");
   },
 );
@@ -48,7 +53,7 @@ interopTest(
   "envoy: matches TCP services on a shared port by destination address",
   [ENVOY],
   async () => {
-    await using authority = await Authority.create("ours");
+    const authority = await Authority.create("ours");
     const keyPair = await authority.issue({ names: "DNS:a.example.com" });
     await using web = new HttpUpstream({ name: "web" });
     await using secure = new StreamUpstream({ name: "secure" }, keyPair);
@@ -88,7 +93,7 @@ interopTest(
   "envoy: DYNAMIC_DNS resolves the requested name only if the service matches it",
   [ENVOY],
   async () => {
-    await using authority = await Authority.create("ours");
+    const authority = await Authority.create("ours");
     const keyPair = await authority.issue({ names: "DNS:other.localhost" });
     const portOffset = 2;
     const ports = freePortsWithOffset(3, portOffset) as [number, number, number];
@@ -125,7 +130,7 @@ interopTest(
     const byTls = (serverName: string) =>
       callStream({ at: `127.0.0.1:${tls}`, tls: { serverName, caCerts: [authority.cert] } });
     assertEquals(await byTls("other.localhost"), "secure");
-    await assertRejects(() => byTls("other.example.com"));
+    await assertClosedUnanswered(() => byTls("other.example.com"));
   },
 );
 
@@ -144,7 +149,7 @@ interopTest(
       }],
     });
     await assertRejects(() => sendOne(through(http, "none.example.com")), Error, "503");
-    await assertRejects(() => callStream({ at: `127.0.0.1:${tcp}` }));
+    await assertClosedUnanswered(() => callStream({ at: `127.0.0.1:${tcp}` }));
     const connections = await served.envoy.stats("downstream_cx_total");
     const total = [...connections].filter(([name]) => name.startsWith("listener."));
     assert(total.every(([, count]) => count < 10), JSON.stringify(total));

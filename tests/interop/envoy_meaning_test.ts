@@ -25,7 +25,7 @@ interopTest(
     const folder = await Deno.makeTempDir({ prefix: "pinnace-meaning-" });
     stack.defer(() => Deno.remove(folder, { recursive: true }));
     const settings = Object.entries(Deno.env.toObject()).filter(([name]) =>
-      /^(SEED$|MEANING_)/.test(name)
+      name.startsWith("MEANING_")
     );
     const compare = stack.use(Process.start({
       name: "compare",

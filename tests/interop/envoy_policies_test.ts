@@ -80,7 +80,7 @@ class Flaky implements AsyncDisposable {
 interopTest("envoy policies: faults delay and abort requests", [ENVOY], async () => {
   const port = freePort();
   await using upstream = new HttpUpstream({ name: "a" });
-  await using _envoy = await viewedEnvoy(world([service(port, [upstream])], [
+  await using envoy = await viewedEnvoy(world([service(port, [upstream])], [
     {
       match: [{ uri: { prefix: "/abort" } }],
       fault: { abort: { httpStatus: 418, percentage: { value: 100 } } },
@@ -105,8 +105,8 @@ interopTest("envoy policies: faults delay and abort requests", [ENVOY], async ()
   const delayed = await get("/delay");
   assertEquals(delayed.status, 200);
   assert(delayed.took >= 390, `${delayed.took}`);
-  const plain = await get("/");
-  assert(plain.took < 390, `${plain.took}`);
+  assertEquals((await get("/")).status, 200);
+  assertEquals(await envoy.delaysInjected(), 1);
   assertEquals(upstream.requests, 3);
 });
 
@@ -380,8 +380,8 @@ interopTest(
     ENVOY,
   ],
   async () => {
-    await using authority = await Authority.create("ours");
-    await using others = await Authority.create("others");
+    const authority = await Authority.create("ours");
+    const others = await Authority.create("others");
     await using folder = await TempFolder.create();
     const ca = await folder.write("ca.pem", authority.cert);
     const otherCa = await folder.write("other.pem", others.cert);

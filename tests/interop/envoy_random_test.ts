@@ -10,8 +10,9 @@ import { randomServices } from "./lib/random_ports.ts";
 import { randomFrom } from "./lib/random_services.ts";
 import { MODES, ServedEnvoy } from "./lib/served_envoy.ts";
 import { SEED } from "../seed.ts";
+import { scaled } from "../scale.ts";
 
-const STEPS = 25;
+const STEPS = scaled(25, 10);
 
 /**
  * Returns Envoy's cluster and listener names, and its endpoints with priority, weight and health.

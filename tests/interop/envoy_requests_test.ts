@@ -111,7 +111,7 @@ interopTest("envoy: matches large regexes and every spelling of a request", [ENV
 });
 
 interopTest("envoy: selects a service by detected protocol and by address", [ENVOY], async () => {
-  await using authority = await Authority.create("ours");
+  const authority = await Authority.create("ours");
   const keyPair = await authority.issue({ names: "DNS:*.example.com" });
   await using one = new HttpUpstream({ name: "one" });
   await using two = new HttpUpstream({ name: "two" });

@@ -9,7 +9,7 @@ import { sendMany, sendOne } from "./lib/load.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import { freePorts } from "./lib/ports.ts";
 import { cluster, MODES, ServedEnvoy, through } from "./lib/served_envoy.ts";
-import { callStream, StreamUpstream } from "./lib/upstreams.ts";
+import { assertClosedUnanswered, callStream, StreamUpstream } from "./lib/upstreams.ts";
 
 for (const mode of MODES) {
   interopTest(
@@ -69,7 +69,7 @@ for (const mode of MODES) {
     `envoy ${mode}: routes TCP by port and TLS by SNI, and resolves DNS endpoints`,
     [ENVOY],
     async () => {
-      await using authority = await Authority.create("ours");
+      const authority = await Authority.create("ours");
       const issueFor = (name: string) => authority.issue({ names: `DNS:${name}` });
       await using database = new StreamUpstream({ name: "database" });
       await using a = new StreamUpstream({ name: "a" }, await issueFor("a.example.com"));
@@ -106,7 +106,7 @@ for (const mode of MODES) {
         });
       assertEquals(await byTls("a.example.com"), "a");
       assertEquals(await byTls("c.b.example.com"), "b");
-      await assertRejects(() => byTls("other.example.com"));
+      await assertClosedUnanswered(() => byTls("other.example.com"));
       assertEquals(await sendOne(through(http, "looked-up")), "looked-up");
       await served.endpoints(
         cluster(http, "looked-up.default.svc.cluster.local"),
@@ -152,7 +152,7 @@ for (const mode of MODES) {
     [ENVOY],
     async () => {
       await using folder = await TempFolder.create();
-      await using authority = await Authority.create("ours");
+      const authority = await Authority.create("ours");
       const trustedCa = await folder.write("ca.pem", authority.cert);
       const id = "spiffe://example.org/ns/shop/sa/orders";
       await using orders = new Fleet(["orders"], {

@@ -14,9 +14,10 @@ import { catalogues } from "../view/envoy/random_catalogue.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY, validate, type Verdict } from "./lib/envoy.ts";
 import { asServed, inline, type Resources, withClusters } from "./lib/static_envoy.ts";
+import { scaled } from "../scale.ts";
 
 const ACCEPTED: Verdict = { kind: "accepted" };
-const RUNS = 60;
+const RUNS = scaled(60, 10);
 
 /** A real CA, certificate and key to substitute for the files that the config refers to. */
 class TlsFixtures implements AsyncDisposable {
@@ -26,7 +27,7 @@ class TlsFixtures implements AsyncDisposable {
   ) {}
 
   static async create(): Promise<TlsFixtures> {
-    await using authority = await Authority.create("those to trust");
+    const authority = await Authority.create("those to trust");
     const folder = await TempFolder.create();
     const { cert, key } = await authority.issue({ names: "DNS:a.example.com" });
     const files = {

@@ -2,7 +2,7 @@
  * Checks docs/examples with Istio's validation and, where possible, with Envoy. The files are
  * served unchanged except that 192.0.2.N becomes 127.0.0.N and the ports are free ones.
  */
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import { load } from "js-yaml";
 import { fileURLToPath } from "node:url";
 import { readConfig } from "../../lib/cli/read_config.ts";
@@ -13,6 +13,7 @@ import { ENVOY, Envoy } from "./lib/envoy.ts";
 import { Pinnace, type ServiceConfig } from "./lib/pinnace.ts";
 import { freePort, freePortsWithOffset } from "./lib/ports.ts";
 import {
+  assertClosedUnanswered,
   callStream,
   type Echo,
   HttpUpstream,
@@ -20,17 +21,15 @@ import {
   StreamUpstream,
 } from "./lib/upstreams.ts";
 import { ask, type ProxyRequest } from "./lib/viewed_envoy.ts";
-import { askIstio, buildValidation, hasGo } from "./validation/program.ts";
+import { askIstio, VALIDATION } from "./validation/program.ts";
+import { until } from "./lib/wait.ts";
 
 const FOLDER = fileURLToPath(new URL("../../docs/examples/", import.meta.url));
 
-const canBuild = await hasGo();
-
-Deno.test({
-  name: "examples: every object passes Istio's validation without warnings",
-  ignore: !canBuild,
-  async fn() {
-    await buildValidation();
+interopTest(
+  "examples: every object passes Istio's validation without warnings",
+  [VALIDATION],
+  async () => {
     const folders = [...Deno.readDirSync(FOLDER)].filter(({ isDirectory }) => isDirectory);
     const objects = folders.flatMap(({ name }) =>
       readConfig(`${FOLDER}${name}/pinnace.yaml`).manifests
@@ -46,12 +45,13 @@ Deno.test({
     );
     assertEquals(problems, []);
   },
-});
+);
 
 /** A Pinnace that serves an example, and an Envoy connected to it. */
 class ServedExample implements AsyncDisposable {
   #parts = new AsyncDisposableStack();
   #port = 0;
+  envoy!: Envoy;
 
   /** Serves the example and starts an upstream at each address in `upstreams`. */
   static async start(
@@ -97,7 +97,7 @@ class ServedExample implements AsyncDisposable {
     );
     await Deno.writeTextFile(`${pinnace.folder}/istio.yaml`, read("istio.yaml"));
     await pinnace.run();
-    this.#parts.use(await Envoy.start({ ads: pinnace.address, delta: true }));
+    this.envoy = this.#parts.use(await Envoy.start({ ads: pinnace.address, delta: true }));
     this.#port = listener;
   }
 
@@ -134,7 +134,7 @@ interopTest("examples: weighted-routing routes by weight and by header", [ENVOY]
 
 interopTest("examples: egress-tls verifies the server's name", [ENVOY], async () => {
   await using folder = await TempFolder.create();
-  await using authority = await Authority.create("example authority");
+  const authority = await Authority.create("example authority");
   const ca = await folder.write("ca.crt", authority.cert);
   const papers = await authority.issue({ names: "DNS:payments.example.com" });
   const others = await authority.issue({ names: "DNS:other.example.com" });
@@ -152,7 +152,7 @@ interopTest("examples: egress-tls verifies the server's name", [ENVOY], async ()
 });
 
 interopTest("examples: wildcard-egress reaches each host by SNI", [ENVOY], async () => {
-  await using authority = await Authority.create("example authority");
+  const authority = await Authority.create("example authority");
   const papers = await authority.issue({ names: "DNS:first.localhost,DNS:second.localhost" });
   const portOffset = 2;
   const [port] = freePortsWithOffset(1, portOffset) as [number];
@@ -175,7 +175,7 @@ interopTest("examples: wildcard-egress reaches each host by SNI", [ENVOY], async
     });
   assertEquals(await call("first.localhost"), "partner");
   assertEquals(await call("second.localhost"), "partner");
-  await assertRejects(() => call("first.example.com"));
+  await assertClosedUnanswered(() => call("first.example.com"));
 });
 
 interopTest("examples: mirroring copies every request", [ENVOY], async () => {
@@ -189,10 +189,7 @@ interopTest("examples: mirroring copies every request", [ENVOY], async () => {
   });
   const host = "search.shop.example.com";
   assertEquals(await served.shares({ host }, 10), { search: 10 });
-  const deadline = performance.now() + 5_000;
-  while (shadow.requests < 10 && performance.now() < deadline) {
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
+  await until("the copies arrive", () => shadow.requests >= 10);
   assertEquals(shadow.requests, 10);
 });
 
@@ -200,10 +197,11 @@ interopTest("examples: fault-injection applies only with the header", [ENVOY], a
   await using served = await ServedExample.start("fault-injection", { "192.0.2.71": "billing" });
   const host = "billing.shop.example.com";
   const plain = await served.ask({ host });
-  assert(plain.status === 200 && plain.took < 450, `${plain.status} after ${plain.took} ms`);
+  assertEquals([plain.status, await served.envoy.delaysInjected()], [200, 0]);
   assertEquals((await served.ask({ host, headers: { "x-trouble": "abort" } })).status, 503);
   const delayed = await served.ask({ host, headers: { "x-trouble": "delay" } });
   assert(delayed.status === 200 && delayed.took >= 490, `${delayed.status}, ${delayed.took} ms`);
+  assertEquals(await served.envoy.delaysInjected(), 1);
 });
 
 interopTest("examples: locality-failover prefers the first locality", [ENVOY], async () => {

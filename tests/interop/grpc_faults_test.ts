@@ -94,7 +94,7 @@ for (const name of ["grpc-python", "grpc-go"] as const) {
     `${name}: connects to Pinnace with mutual TLS`,
     [name, "grpc-backend"],
     async () => {
-      await using authority = await Authority.create("mesh");
+      const authority = await Authority.create("mesh");
       await using serverFolder = await TempFolder.create();
       await using clientFolder = await TempFolder.create();
       const issued = await authority.issue({ names: "URI:spiffe://example.org/ns/shop/sa/till" });
@@ -119,7 +119,7 @@ interopTest(
   "grpc-java: connects to Pinnace with TLS, using the JVM trust store",
   ["grpc-java", "grpc-backend"],
   async () => {
-    await using authority = await Authority.create("mesh");
+    const authority = await Authority.create("mesh");
     await using serverFolder = await TempFolder.create();
     await using clientFolder = await TempFolder.create();
     const ca = await clientFolder.write("ca.crt", authority.cert);

@@ -15,7 +15,7 @@ type Outcome = "passed" | "failed" | "skipped" | "overtaken";
 
 type Report = ReadonlyMap<string, { readonly outcome: Outcome; readonly output: string }>;
 
-/** Number of times that a section is retried for an overtaken case. */
+/** Number of times that a section runs until an overtaken case has a verdict. */
 const TRIES = 10;
 
 interopTest(
@@ -39,7 +39,7 @@ interopTest(
     for (const name of having("failed", "overtaken")) {
       const passes = !documented("failed").includes(name) &&
         report.get(name)!.outcome === "overtaken" &&
-        await passesOnRetry(pinnace.address, name);
+        await passesWhenConclusive(pinnace.address, name);
       if (!passes) failed.push(name);
     }
     const output = failed.map((name) => `${name}: ${report.get(name)!.output}`).join("\n");
@@ -48,11 +48,13 @@ interopTest(
   },
 );
 
-async function passesOnRetry(address: string, name: string): Promise<boolean> {
+/** An overtaken case has tested nothing. Its first other outcome is final. */
+async function passesWhenConclusive(address: string, name: string): Promise<boolean> {
   const section = name.slice(0, name.indexOf(" "));
   for (let attempt = 0; attempt < TRIES; attempt++) {
     const report = await runH2spec(address, [section]);
-    if (report.get(name)?.outcome === "passed") return true;
+    const outcome = report.get(name)?.outcome;
+    if (outcome !== "overtaken") return outcome === "passed";
   }
   return false;
 }

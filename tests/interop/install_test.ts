@@ -9,10 +9,13 @@ import { buildPackage } from "../../scripts/package.ts";
 import { folder } from "../cli/command.ts";
 import { ROOT } from "../source_files.ts";
 import { step } from "./lib/installs.ts";
-import { NpmInstall } from "./lib/npm_install.ts";
+import { NpmInstall, type RunOptions } from "./lib/npm_install.ts";
 import type { Process } from "./lib/process.ts";
 import { Sandbox } from "./lib/sandbox.ts";
 import { until } from "./lib/wait.ts";
+import { interopTest } from "./lib/binaries.ts";
+import { Istiod } from "./lib/istiod.ts";
+import { freePorts } from "./lib/ports.ts";
 
 const RECEIVER = `instance: receiver\nservices: []\nreceive: { address: "127.0.0.1:9901" }\n`;
 
@@ -30,8 +33,12 @@ const SHIPPED = [
 const logged = (process: Process, text: string) =>
   process.expect(`logs "${text}"`, () => process.text.some((line) => line.includes(text)));
 
-async function serve(pinnace: NpmInstall, name: string, before: string[] = []): Promise<Process> {
-  const process = pinnace.start(["--config", `${name}.yaml`, "--store", name], { before });
+async function serve(
+  pinnace: NpmInstall,
+  name: string,
+  options: RunOptions = {},
+): Promise<Process> {
+  const process = pinnace.start(["--config", `${name}.yaml`, "--store", name], options);
   await logged(process, "status and metrics");
   return process;
 }
@@ -56,9 +63,36 @@ async function edgeToReceiver(pinnace: NpmInstall): Promise<void> {
   assertEquals(existsSync(`${pinnace.cwd}/node_modules`), false);
 }
 
+/** Runs outside the sandbox's network, where the test can reach istiod. */
+async function exampleToIstiod(pinnace: NpmInstall): Promise<void> {
+  const [receive, xds, hubAdmin, edgeAdmin] = freePorts(4).map((port) => `127.0.0.1:${port}`);
+  const example = Deno.readTextFileSync(`${pinnace.root}/config.example.yaml`);
+  const configs = {
+    hub: `instance: hub\nservices: []\nreceive: ${receive}\nlisten: [${xds}]\nadmin: ${hubAdmin}\n`,
+    site: `${example}\nsinks: [${receive}]\nlisten: []\nadmin: ${edgeAdmin}\n`,
+  };
+  await using stack = new AsyncDisposableStack();
+  for (const [name, text] of Object.entries(configs)) {
+    await pinnace.write(`${name}.yaml`, text);
+    stack.use(await serve(pinnace, name, { online: true }));
+  }
+  await using istiod = await Istiod.start(xds);
+  await istiod.process.expect("the example's services", async () => {
+    const actual = (await istiod.allObjects()).map((
+      { spec },
+    ) => [spec.hosts[0], (spec.endpoints ?? []).map(({ address }) => address)]);
+    assertEquals(Object.fromEntries(actual), {
+      "orders.default.svc.cluster.local": ["192.0.2.10", "192.0.2.11"],
+      "billing.shop.example.com": ["192.0.2.20"],
+      "search.example.com": [],
+    });
+    return true;
+  });
+}
+
 /** Kills the launcher. The server must shut down cleanly, so that the next start has no warning. */
 async function killLauncher(pinnace: NpmInstall, before: string[] = []): Promise<void> {
-  await using server = await serve(pinnace, "receiver", before);
+  await using server = await serve(pinnace, "receiver", { before });
   const [child] = Deno.readTextFileSync(`/proc/${server.pid}/task/${server.pid}/children`).split(
     " ",
   );
@@ -72,7 +106,7 @@ async function killLauncher(pinnace: NpmInstall, before: string[] = []): Promise
   assertEquals(Deno.readTextFileSync(`${pinnace.cwd}/receiver/lock`), "");
 }
 
-Deno.test("install: from the tarball", async (t) => {
+interopTest("install: from the tarball", ["istiod"], async (t) => {
   await using dir = await folder({});
   await using sandbox = await Sandbox.open();
   const tarball = await buildPackage(`${dir.path}/the dist`);
@@ -83,6 +117,8 @@ Deno.test("install: from the tarball", async (t) => {
     const notices = Deno.readTextFileSync(`${pinnace.root}/THIRD_PARTY_NOTICES.txt`);
     assertMatch(notices, /^@grpc\/grpc-js [\d.]+ \(Apache-2\.0\)\s+Apache License/m);
   });
+
+  await t.step("the example reaches istiod through a receiver", () => exampleToIstiod(pinnace));
 
   await t.step("exit codes, stdin and process substitution pass through", async () => {
     const version = { code: 0, stdout: `pinnace ${VERSION}\n`, stderr: "" };

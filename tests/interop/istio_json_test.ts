@@ -4,13 +4,14 @@ import { KINDS } from "../../lib/model/kind.ts";
 import { encode } from "../../lib/wire/codec.ts";
 import { type IstioJson, type JsonPath, readIstioJson } from "../../lib/wire/istio_json.ts";
 import { nameOf, root } from "../wire/arbitrary.ts";
-import { GoProgram, withoutGo } from "./protos/go_program.ts";
+import { CURRENT_PROTOS, GoProgram } from "./protos/go_program.ts";
 import { IstioValues, jsonOf } from "./protos/istio_values.ts";
 import { SEED } from "../seed.ts";
+import { interopTest } from "./lib/binaries.ts";
+import { scaled } from "../scale.ts";
 
-const ignore = await withoutGo();
 /** Number of values per type. */
-const COUNT = Number(Deno.env.get("JSON_COUNT") ?? 200);
+const COUNT = Number(Deno.env.get("JSON_COUNT") ?? scaled(200, 40));
 
 /** Well-known types that no Istio kind uses, and the MCP type that uses some of them. */
 const OTHERS = [
@@ -90,67 +91,63 @@ function print(text: string): void {
   console.log(`  ${text}`);
 }
 
-Deno.test({
-  name: "istio json: accepts, rejects and parses every message type as Istio does",
-  ignore,
-  async fn() {
-    await using go = await GoProgram.build("current");
-    const types = reachableTypes([...SPECS, ...OTHERS]);
-    const values = new IstioValues(SEED);
-    const totals = { taken: 0, refused: 0, conflicts: 0, identical: 0 };
-    for (const type of types) {
-      const name = nameOf(type);
-      const list = Array.from({ length: COUNT }, (_, i) => readBoth(name, values.value(type, i)));
-      const answers = await askGo(go, list);
-      const wrong = list.map((one, i) => disagreement(one, answers[i]!)).filter(Boolean);
-      assertEquals(wrong.slice(0, 5), []);
-      totals.taken += list.filter(({ ours }) => ours !== undefined).length;
-      totals.refused += list.filter(({ ours }) => ours === undefined).length;
-      totals.conflicts += list.filter(({ read }) => hasConflict(read)).length;
-      totals.identical += list.filter(({ ours }, i) => ours === (answers[i]!.bytes ?? "")).length;
-    }
-    print(`${types.length} types, ${types.length * COUNT} values: ${JSON.stringify(totals)}`);
-    assert(types.length > 140);
-    assert(totals.taken > types.length * COUNT / 3 && totals.refused > types.length * COUNT / 10);
-    assert(totals.conflicts > types.length);
-  },
+interopTest("istio json: accepts, rejects and parses every message type as Istio does", [
+  CURRENT_PROTOS,
+], async () => {
+  const go = new GoProgram(CURRENT_PROTOS);
+  const types = reachableTypes([...SPECS, ...OTHERS]);
+  const values = new IstioValues(SEED);
+  const totals = { taken: 0, refused: 0, conflicts: 0, identical: 0 };
+  for (const type of types) {
+    const name = nameOf(type);
+    const list = Array.from({ length: COUNT }, (_, i) => readBoth(name, values.value(type, i)));
+    const answers = await askGo(go, list);
+    const wrong = list.map((one, i) => disagreement(one, answers[i]!)).filter(Boolean);
+    assertEquals(wrong.slice(0, 5), []);
+    totals.taken += list.filter(({ ours }) => ours !== undefined).length;
+    totals.refused += list.filter(({ ours }) => ours === undefined).length;
+    totals.conflicts += list.filter(({ read }) => hasConflict(read)).length;
+    totals.identical += list.filter(({ ours }, i) => ours === (answers[i]!.bytes ?? "")).length;
+  }
+  print(`${types.length} types, ${types.length * COUNT} values: ${JSON.stringify(totals)}`);
+  assert(types.length > 140);
+  assert(totals.taken > types.length * COUNT / 3 && totals.refused > types.length * COUNT / 10);
+  assert(totals.conflicts > types.length * COUNT / 200);
 });
 
 function hasConflict({ problems }: IstioJson): boolean {
   return problems.some(({ kind }) => kind === "conflict");
 }
 
-Deno.test({
-  name: "istio json: reports unknown fields at any depth, which Istio ignores",
-  ignore,
-  async fn() {
-    await using go = await GoProgram.build("current");
-    const values = new IstioValues(SEED);
-    let count = 0;
-    for (const type of reachableTypes(SPECS)) {
-      const name = nameOf(type);
-      const made = Array.from({ length: COUNT / 4 }, (_, i) => {
-        const value = values.rightValue(type, i);
-        const clean = readBoth(name, value);
-        assertEquals(clean.read.problems, []);
-        const paths = values.addUnknown(type, value);
-        return { clean, paths, json: jsonOf(value) };
-      });
-      for (const { json, paths } of made) {
-        const { message, problems } = readIstioJson(name, JSON.parse(json));
-        assertEquals(problems.map(({ kind }) => kind), paths.map(() => "unknown-field"), json);
-        assertEquals(sorted(problems.map(({ path }) => path)), sorted(paths), json);
-        assertEquals(message === undefined, paths.length > 0);
-        count += paths.length;
-      }
-      const answers = await askGo(go, made.map(({ clean, json }) => ({ ...clean, json })));
-      made.forEach(({ clean, json }, i) =>
-        assertEquals(disagreement({ ...clean, json }, answers[i]!), undefined)
-      );
+interopTest("istio json: reports unknown fields at any depth, which Istio ignores", [
+  CURRENT_PROTOS,
+], async () => {
+  const go = new GoProgram(CURRENT_PROTOS);
+  const values = new IstioValues(SEED);
+  let count = 0;
+  for (const type of reachableTypes(SPECS)) {
+    const name = nameOf(type);
+    const made = Array.from({ length: COUNT / 4 }, (_, i) => {
+      const value = values.rightValue(type, i);
+      const clean = readBoth(name, value);
+      assertEquals(clean.read.problems, []);
+      const paths = values.addUnknown(type, value);
+      return { clean, paths, json: jsonOf(value) };
+    });
+    for (const { json, paths } of made) {
+      const { message, problems } = readIstioJson(name, JSON.parse(json));
+      assertEquals(problems.map(({ kind }) => kind), paths.map(() => "unknown-field"), json);
+      assertEquals(sorted(problems.map(({ path }) => path)), sorted(paths), json);
+      assertEquals(message === undefined, paths.length > 0);
+      count += paths.length;
     }
-    print(`${count} unknown fields`);
-    assert(count > 10 * COUNT);
-  },
+    const answers = await askGo(go, made.map(({ clean, json }) => ({ ...clean, json })));
+    made.forEach(({ clean, json }, i) =>
+      assertEquals(disagreement({ ...clean, json }, answers[i]!), undefined)
+    );
+  }
+  print(`${count} unknown fields`);
+  assert(count > 10 * COUNT);
 });
 
 function sorted(paths: readonly JsonPath[]): string[] {

@@ -16,15 +16,16 @@ import { Istiod, type IstioObject } from "./lib/istiod.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import { Chance } from "./validation/chance.ts";
 import { KIND_NAMES, mutations } from "./validation/kind_verdicts.ts";
-import { askIstio, buildValidation } from "./validation/program.ts";
+import { askIstio, VALIDATION } from "./validation/program.ts";
 import { restyled } from "./validation/restyled.ts";
 import type { KindObject } from "./validation/samples.ts";
 import { SEED } from "../seed.ts";
+import { scaled } from "../scale.ts";
 
 /** Set `KINDS` to test only some kinds. */
 const kinds = Deno.env.get("KINDS")?.split(",").filter(isKindName) ?? KIND_NAMES;
 
-const PER_KIND = 200;
+const PER_KIND = scaled(200, 20);
 
 interface Manifest {
   readonly apiVersion: string;
@@ -149,9 +150,8 @@ function nameOf({ kind, metadata }: Manifest | IstioObject): string {
 
 interopTest(
   `istiod: objects of every kind match Istio's parsing of the manifests (SEED=${SEED})`,
-  ["istiod"],
+  ["istiod", VALIDATION],
   async () => {
-    await buildValidation();
     // Regenerated ServiceEntries lose their endpoints at random, which the guard would hold.
     const config = { services: [], include: ["istio/"], push: { guard: 1 } };
     await using pinnace = await Pinnace.prepare(config);

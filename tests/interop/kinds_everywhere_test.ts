@@ -17,7 +17,7 @@ import { Pinnace } from "./lib/pinnace.ts";
 import { freePort } from "./lib/ports.ts";
 import { Sink } from "./lib/sink.ts";
 import { XdsClient } from "./lib/xds_client.ts";
-import { askIstio, buildValidation } from "./validation/program.ts";
+import { askIstio, VALIDATION } from "./validation/program.ts";
 import { objectsOf } from "./validation/samples.ts";
 
 /** The largest sample of each kind, each in its own namespace, with full hosts. */
@@ -93,7 +93,6 @@ async function assertContent(
   arrived: readonly Received[],
   since: readonly string[] = [],
 ): Promise<void> {
-  await buildValidation();
   const questions = arrived.map(({ kind, held }) => {
     const { spec } = MANIFESTS.find((manifest) => manifest.kind === kind)!;
     const written = without(since, spec);
@@ -125,6 +124,7 @@ async function holdsAll(sink: Sink): Promise<void> {
 
 interopTest("kinds: an Istio 1.5 sink client receives every kind it requests", [
   "mcp-sink-client",
+  VALIDATION,
 ], async () => {
   await using pinnace = await withManifests([], MANIFESTS);
   await using sink = Sink.dialling(pinnace.address, { collections: "pilot" });
@@ -133,6 +133,7 @@ interopTest("kinds: an Istio 1.5 sink client receives every kind it requests", [
 
 interopTest("kinds: an Istio 1.5 sink server receives every kind it requests", [
   "mcp-sink-server",
+  VALIDATION,
 ], async () => {
   const address = `127.0.0.1:${freePort()}`;
   await using sink = await Sink.listening(address, { collections: "pilot" });
@@ -143,6 +144,7 @@ interopTest("kinds: an Istio 1.5 sink server receives every kind it requests", [
 for (const mode of ["sotw", "delta"] as const) {
   interopTest(`kinds: MCP over xDS (${mode}) serves every kind in every API version`, [
     "xds-client",
+    VALIDATION,
   ], async () => {
     const types = KINDS.flatMap(({ kind, group, versions }) =>
       versions.map((version) => ({ kind, type: `${group}/${version}/${kind}` }))
@@ -164,6 +166,7 @@ for (const mode of ["sotw", "delta"] as const) {
 
 interopTest("kinds: every kind passes from an edge through a receiver to istiod", [
   "istiod",
+  VALIDATION,
 ], async () => {
   const setup = receiving();
   await using receiver = await Pinnace.start(setup.config);

@@ -174,8 +174,13 @@ function randomPorts() {
   return { receive, admin };
 }
 
-function edgeConfig({ edgeTls }: Site, pod: Pod, services: ServiceConfig[]): PinnaceConfig {
-  const sinks = [{ name: "cluster", address: `127.0.0.1:${pod.port("receive")}`, tls: edgeTls }];
+function edgeConfig(
+  { edgeTls }: Site,
+  pod: Pod,
+  services: ServiceConfig[],
+  podHost = "127.0.0.1",
+): PinnaceConfig {
+  const sinks = [{ name: "cluster", address: `${podHost}:${pod.port("receive")}`, tls: edgeTls }];
   return { instance: "edge-fra", listen: [], sinks, services };
 }
 
@@ -186,7 +191,7 @@ async function assertNoneForbidden(kube: Kube, release: string): Promise<void> {
   assertEquals(writes.filter(({ code }) => code === 403), []);
 }
 
-/** `helm template` with the default kinds, all namespaces and an existing Secret. */
+/** `helm template` with the default kinds, all namespaces and an existing Secret, over IPv6. */
 async function clusterWide(site: Site): Promise<void> {
   const { kube, receiverTls: { cert, key, ca } } = site;
   const release = "pinnace-wide";
@@ -205,11 +210,12 @@ async function clusterWide(site: Site): Promise<void> {
 
   await kube.kubectl(["create", "service", "clusterip", "wiki", "--namespace=lab", "--tcp=80"]);
   await using pod = await Pod.start(kube, release, release);
+  assert(await pod.probe("readinessProbe", "[::1]"));
   const wiki = service("wiki", ["10.0.9.1"], {
     namespace: "lab",
     hosts: ["wiki.lab.svc.cluster.local"],
   });
-  await using _edge = await Pinnace.start(edgeConfig(site, pod, [wiki]));
+  await using _edge = await Pinnace.start(edgeConfig(site, pod, [wiki], "[::1]"));
   await pod.process.expect("the entry is written", () => kube.get(SERVICE_ENTRIES, "lab", "wiki"));
   await pod.process.expect(
     "a warning about the Service with the same host",
@@ -277,6 +283,7 @@ async function reachesTheMesh(site: Site, release: string): Promise<void> {
   const holders = (await kube.list(LEASES, release)).map(({ spec }) => `${spec.holderIdentity}`);
   assertEquals(holders.map((holder) => holder.startsWith(first.name)), [true], `${holders}`);
   assertMatch(await first.exec("status"), /edge\/fra/);
+  assertEquals(first.process.text.filter((line) => line.includes("::ffff:")), []);
 
   await publish([orders("10.0.0.1", "10.0.0.2"), BILLING], ["policy.yaml"]);
   await ordersAt("10.0.0.1", "10.0.0.2");
@@ -306,11 +313,11 @@ interopTest(
   [...KUBE_PEERS, "helm", "istiod"],
   async (t) => {
     await using kube = await Kube.start({ namespaces: ["shop", "lab", "istio-system"] });
-    await using authority = await Authority.create("edges");
+    const authority = await Authority.create("edges");
     await using edgeTls = await TempFolder.create();
     const ca = authority.cert;
     await edgeTls.writeTls({ ...await authority.issue({ names: `URI:${EDGE}` }), ca });
-    const receiverTls = { ...await authority.issue({ names: "IP:127.0.0.1" }), ca };
+    const receiverTls = { ...await authority.issue({ names: "IP:127.0.0.1, IP:::1" }), ca };
     const site = { kube, receiverTls, edgeTls: edgeTls.path };
 
     await t.step("with a ClusterRole", () => clusterWide(site));

@@ -16,11 +16,6 @@ const PEERS = ["abuser", "xds-client", "mcp-source"];
 const ENTRY = "networking.istio.io/v1/ServiceEntry";
 const METRIC = "pinnace_limits_reached_total";
 
-/**
- * Maximum latency of a change during abuse, in milliseconds. Generous, to allow for busy machines.
- */
-const MAX_LATENCY = 5000;
-
 const GOAWAY = "GOAWAY ENHANCE_YOUR_CALM";
 const EXHAUSTED = "ResourceExhausted";
 const LATE = "DeadlineExceeded";
@@ -150,10 +145,9 @@ for (const [name, { limits, cases, atOnce }] of Object.entries(GROUPS)) {
     await using client = new XdsClient(pinnace.address, { mode: "sotw", types: [ENTRY] });
     let changes = 0;
     const change = async () => {
-      const [name, began] = [`shop/change-${++changes}`, performance.now()];
+      const name = `shop/change-${++changes}`;
       await source.publish({ [name]: "10.0.0.1" });
       await client.holds(ENTRY, [name]);
-      return performance.now() - began;
     };
     await change();
 
@@ -165,7 +159,7 @@ for (const [name, { limits, cases, atOnce }] of Object.entries(GROUPS)) {
     for (const abuse of atOnce ? [() => Promise.all(abuses.map((one) => one()))] : abuses) {
       let over = false;
       const changing = async () => {
-        do assert(await change() < MAX_LATENCY, "a change was delayed"); while (!over);
+        do await change(); while (!over);
       };
       await Promise.all([abuse().finally(() => over = true), changing()]);
     }

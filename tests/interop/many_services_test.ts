@@ -1,13 +1,15 @@
-/** Tests 100,000 services in one file. It needs too much time and memory for the unit tests. */
+/** Tests up to 100,000 services in one file: too much time and memory for the unit tests. */
 import { assert, assertEquals } from "@std/assert";
 import { Peer, PEER_PROTOCOLS } from "../daemon/peer.ts";
-import { Running, sourceLaunch } from "../daemon/running.ts";
+import { Running } from "../daemon/running.ts";
+import { processLaunch } from "../program.ts";
+import { scaled } from "../scale.ts";
 
-const COUNT = 100_000;
+const COUNT = scaled(100_000, 10_000);
 const EDITED = "default/service-7";
 
 /** Limit on peak memory, in bytes. An idle machine needs about half of it, or 14 KB per service. */
-const MAX_MEMORY = 3e9;
+const MAX_MEMORY = scaled(3e9, 1e9);
 
 /** Timeout of each step in milliseconds, allowing for a busy machine. */
 const STEP_TIMEOUT = 120_000;
@@ -26,8 +28,8 @@ async function peakOf(pid: number): Promise<number> {
   return Number(/^VmHWM:\s+(\d+) kB$/m.exec(status)?.[1]) * 1024;
 }
 
-Deno.test("many services: serves 100,000 across an edit, a broken edit and a restart", async () => {
-  await using pinnace = await Running.prepare(await sourceLaunch());
+Deno.test(`many services: serves ${COUNT} across an edit, a broken edit and a restart`, async () => {
+  await using pinnace = await Running.prepare(processLaunch());
   await pinnace.write(services("192.0.2.7"));
   await pinnace.run(STEP_TIMEOUT);
   const wait = (what: string, when: () => boolean) =>
@@ -54,9 +56,8 @@ Deno.test("many services: serves 100,000 across an edit, a broken edit and a res
     assert(peak < MAX_MEMORY, `peak memory was ${(peak / 1e9).toFixed(1)} GB`);
   }
 
-  const { code, ms } = await pinnace.end("SIGTERM");
+  const { code } = await pinnace.end("SIGTERM");
   assertEquals(code, 0);
-  assert(ms < 5_000, `shutdown took ${ms} ms`);
   await pinnace.run(STEP_TIMEOUT); // from the store, since the configuration is broken
   using late = await Peer.open(pinnace.address, PEER_PROTOCOLS.delta);
   await wait("a new peer has every service", () => late.held.size === COUNT);

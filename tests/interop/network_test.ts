@@ -115,7 +115,7 @@ async function expectBodyLimitAlert(edge: Pinnace): Promise<void> {
 Deno.test("network: 10,000 services sync over slow links and through proxies", async (t) => {
   const step = (name: string, fn: () => Promise<void>) =>
     t.step({ name, fn, sanitizeOps: false, sanitizeResources: false, sanitizeExit: false });
-  await using ca = await Authority.create("network");
+  const ca = await Authority.create("network");
   await using folder = await TempFolder.create();
   await folder.writeTls({ ...await ca.issue({ names: "DNS:edge, IP:127.0.0.1" }), ca: ca.cert });
   await using site = new Site(folder.path);

@@ -13,8 +13,9 @@ import { Pinnace } from "./lib/pinnace.ts";
 import { pause, until } from "./lib/wait.ts";
 import { Chance } from "./validation/chance.ts";
 import { SEED } from "../seed.ts";
+import { scaled } from "../scale.ts";
 
-const PASSES = Number(Deno.env.get("OPERATOR_PASSES") ?? 3);
+const PASSES = Number(Deno.env.get("OPERATOR_PASSES") ?? scaled(3, 1));
 
 /** Mistakes pile up for this many actions before they are corrected. */
 const REPAIR_EVERY = 8;

@@ -4,9 +4,10 @@ import { load } from "js-yaml";
 import { Authority, DAY, stamp, TempFolder } from "../net/tls/certificates.ts";
 import { edge as edgeConfig, receiving } from "./lib/edges.ts";
 import { DASHBOARD_FILE, promtool, RULES_FILE, startPrometheus } from "./lib/monitoring.ts";
-import { Pinnace, runArguments } from "./lib/pinnace.ts";
+import { Pinnace } from "./lib/pinnace.ts";
 import { freePort } from "./lib/ports.ts";
 import { simple } from "./lib/services.ts";
+import { processLaunch } from "../program.ts";
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -45,7 +46,7 @@ const namesIn = (text: string, pattern: RegExp) => [...text.matchAll(pattern)].m
 
 Deno.test("prometheus: the rules and the dashboard work on an edge and a receiver", async (t) => {
   await using folder = await TempFolder.create();
-  await using authority = await Authority.create("test");
+  const authority = await Authority.create("test");
   await folder.writeTls(await authority.issue({ names: "DNS:localhost", to: stamp(2 * DAY) }));
   const tls = { cert: folder.at("tls.crt"), key: folder.at("tls.key") };
   const listen = [{ address: `127.0.0.1:${freePort()}`, tls }];
@@ -114,7 +115,7 @@ Deno.test("prometheus: the rules and the dashboard work on an edge and a receive
       assert(!/<no value>|<error|\{\{/.test(Object.values(annotations).join()));
       const words = /run: pinnace (.+)$/.exec(annotations.description!)![1]!.split(" ");
       const { stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-        args: [...await runArguments(), ...words],
+        args: [...processLaunch().args, ...words],
       }).output();
       const [out, err] = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes));
       assertMatch(out!, words[0] === "status" ? /snapshots confirm/ : /Usage/, err);

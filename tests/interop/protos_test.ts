@@ -5,12 +5,11 @@ import { decode, encode, WireError } from "../../lib/wire/codec.ts";
 import { arbitraryMessage, root } from "../wire/arbitrary.ts";
 import { describeOurs, parseTheirs } from "./protos/describe.ts";
 import { differences } from "./protos/differences.ts";
-import { GoProgram, withoutGo } from "./protos/go_program.ts";
+import { CURRENT_PROTOS, GoProgram, LEGACY_PROTOS } from "./protos/go_program.ts";
 import { PARTIAL_XDS, PARTLY_CODED_XDS } from "./protos/partial_xds.ts";
 import { plainMessage, sparseMessage } from "./protos/plain_value.ts";
 import { SEED } from "../seed.ts";
-
-const ignore = await withoutGo();
+import { interopTest } from "./lib/binaries.ts";
 
 const MCP = "istio.mcp.v1alpha1";
 const ENTRY = "istio.networking.v1alpha3.ServiceEntry";
@@ -95,56 +94,52 @@ function decodePlain(type: string, bytes: Uint8Array): object {
   return plainMessage(root.lookupType(type), decode(type, bytes));
 }
 
-Deno.test({
-  name: "protos: definitions match the current Istio, Envoy and Google modules",
-  ignore,
-  async fn() {
-    await using go = await GoProgram.build("current");
-    const ours = [...describeOurs().values()].filter(({ name }) =>
-      !name.startsWith(`${MCP}.`) || MCP_RESOURCES.includes(name)
-    );
-    const theirs = parseTheirs(await go.run(["describe", ...ours.map((d) => d.name)]));
-    const found = ours.map((d) => {
-      const all = differences(d, theirs.get(d.name));
-      return { ...d, all, wrong: all.filter((line) => !line.includes(": only they have ")) };
-    });
-    assertEquals(
-      found.flatMap(({ name, all, wrong }) => PARTIAL_XDS.includes(name) ? wrong : all),
-      [],
-    );
-    assertEquals(
-      found.filter((d) => PARTIAL_XDS.includes(d.name) && d.all.length === 0).map((d) => d.name),
-      [],
-    );
-    const fields = ours.reduce((sum, d) => sum + d.fields.length, 0);
-    print(`${fields} fields of ${ours.length} types compared`);
-    assert(fields > 900 && theirs.size === ours.length);
-  },
+interopTest("protos: definitions match the current Istio, Envoy and Google modules", [
+  CURRENT_PROTOS,
+], async () => {
+  const go = new GoProgram(CURRENT_PROTOS);
+  const ours = [...describeOurs().values()].filter(({ name }) =>
+    !name.startsWith(`${MCP}.`) || MCP_RESOURCES.includes(name)
+  );
+  const theirs = parseTheirs(await go.run(["describe", ...ours.map((d) => d.name)]));
+  const found = ours.map((d) => {
+    const all = differences(d, theirs.get(d.name));
+    return { ...d, all, wrong: all.filter((line) => !line.includes(": only they have ")) };
+  });
+  assertEquals(
+    found.flatMap(({ name, all, wrong }) => PARTIAL_XDS.includes(name) ? wrong : all),
+    [],
+  );
+  assertEquals(
+    found.filter((d) => PARTIAL_XDS.includes(d.name) && d.all.length === 0).map((d) => d.name),
+    [],
+  );
+  const fields = ours.reduce((sum, d) => sum + d.fields.length, 0);
+  print(`${fields} fields of ${ours.length} types compared`);
+  assert(fields > 900 && theirs.size === ours.length);
 });
 
-Deno.test({
-  name: "protos: MCP definitions match the last Go module that had all of them",
-  ignore,
-  async fn() {
-    await using go = await GoProgram.build("legacy");
-    const ours = [...describeOurs().values()].filter(({ name }) =>
-      name.startsWith(`${MCP}.`) || ENTRY_TYPES.includes(name)
-    );
-    const formerly = (name: string) => FORMER_NAMES[name] ?? name;
-    const theirs = parseTheirs(await go.run(["describe", ...ours.map((d) => formerly(d.name))]));
-    const found = ours.flatMap((d) => differences(d, theirs.get(formerly(d.name))));
-    assertEquals(found.sort(), CHANGES_SINCE_LEGACY);
-    const fields = ours.reduce((sum, d) => sum + d.fields.length, 0);
-    print(`${fields} fields of ${ours.length} types compared`);
-    assert(fields >= 60);
-  },
+interopTest("protos: MCP definitions match the last Go module that had all of them", [
+  LEGACY_PROTOS,
+], async () => {
+  const go = new GoProgram(LEGACY_PROTOS);
+  const ours = [...describeOurs().values()].filter(({ name }) =>
+    name.startsWith(`${MCP}.`) || ENTRY_TYPES.includes(name)
+  );
+  const formerly = (name: string) => FORMER_NAMES[name] ?? name;
+  const theirs = parseTheirs(await go.run(["describe", ...ours.map((d) => formerly(d.name))]));
+  const found = ours.flatMap((d) => differences(d, theirs.get(formerly(d.name))));
+  assertEquals(found.sort(), CHANGES_SINCE_LEGACY);
+  const fields = ours.reduce((sum, d) => sum + d.fields.length, 0);
+  print(`${fields} fields of ${ours.length} types compared`);
+  assert(fields >= 60);
 });
 
-Deno.test({
-  name: "protos: messages encoded by Go round-trip through Pinnace",
-  ignore,
-  async fn() {
-    await using go = await GoProgram.build("current");
+interopTest(
+  "protos: messages encoded by Go round-trip through Pinnace",
+  [CURRENT_PROTOS],
+  async () => {
+    const go = new GoProgram(CURRENT_PROTOS);
     const made = lines(await go.run(["generate", `${SEED}`, "100", ...CODED]));
     assertEquals(made.length, 100 * CODED.length);
     for (const { type, bytes, value } of made) {
@@ -160,13 +155,13 @@ Deno.test({
     print(`${made.length} messages, ${later} of them with fields of a later release`);
     assert(later > 50 && read.every((l) => l.unknown !== true));
   },
-});
+);
 
-Deno.test({
-  name: "protos: messages encoded by Pinnace round-trip through Go",
-  ignore,
-  async fn() {
-    await using go = await GoProgram.build("current");
+interopTest(
+  "protos: messages encoded by Pinnace round-trip through Go",
+  [CURRENT_PROTOS],
+  async () => {
+    const go = new GoProgram(CURRENT_PROTOS);
     const made = randomMessages(CODED);
     const read = lines(await go.run(["read"], jsonLines(made)));
     assertEquals(read.length, made.length);
@@ -179,26 +174,22 @@ Deno.test({
     });
     print(`${made.length} messages`);
   },
-});
+);
 
-Deno.test({
-  name: "protos: partially defined types round-trip through Go",
-  ignore,
-  async fn() {
-    await using go = await GoProgram.build("current");
-    const made = randomMessages(PARTLY_CODED_XDS);
-    const read = lines(await go.run(["read"], jsonLines(made)));
-    assertEquals(read.length, made.length);
-    read.forEach((line, i) => {
-      const { type, value } = made[i]!;
-      assertEquals(line.error, undefined);
-      assert(line.unknown !== true, `${type}: Go found an unknown field`);
-      const plain = plainMessage(root.lookupType(type), value);
-      assertEquals(partOf(line.value, plain), plain);
-      assertEquals(decode<object>(type, Uint8Array.fromBase64(line.bytes)), value);
-    });
-    print(`${made.length} messages`);
-  },
+interopTest("protos: partially defined types round-trip through Go", [CURRENT_PROTOS], async () => {
+  const go = new GoProgram(CURRENT_PROTOS);
+  const made = randomMessages(PARTLY_CODED_XDS);
+  const read = lines(await go.run(["read"], jsonLines(made)));
+  assertEquals(read.length, made.length);
+  read.forEach((line, i) => {
+    const { type, value } = made[i]!;
+    assertEquals(line.error, undefined);
+    assert(line.unknown !== true, `${type}: Go found an unknown field`);
+    const plain = plainMessage(root.lookupType(type), value);
+    assertEquals(partOf(line.value, plain), plain);
+    assertEquals(decode<object>(type, Uint8Array.fromBase64(line.bytes)), value);
+  });
+  print(`${made.length} messages`);
 });
 
 /** Restricts `theirs`, recursively, to the fields that `ours` has. */
@@ -215,29 +206,27 @@ function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null;
 }
 
-Deno.test({
-  name: "protos: MCP requests and responses round-trip through the legacy Go module",
-  ignore,
-  async fn() {
-    await using go = await GoProgram.build("legacy");
-    const made = randomMessages(MCP_MESSAGES);
-    const read = lines(await go.run(["read"], jsonLines(made)));
-    assertEquals(read.length, made.length);
-    read.forEach((line, i) => {
-      const { type, value } = made[i]!;
-      assertEquals(line.error, undefined);
-      assertEquals(line.value, sparseMessage(root.lookupType(type), value));
-      assertEquals(decode<object>(type, Uint8Array.fromBase64(line.bytes)), value);
-    });
-    print(`${made.length} messages`);
-  },
+interopTest("protos: MCP requests and responses round-trip through the legacy Go module", [
+  LEGACY_PROTOS,
+], async () => {
+  const go = new GoProgram(LEGACY_PROTOS);
+  const made = randomMessages(MCP_MESSAGES);
+  const read = lines(await go.run(["read"], jsonLines(made)));
+  assertEquals(read.length, made.length);
+  read.forEach((line, i) => {
+    const { type, value } = made[i]!;
+    assertEquals(line.error, undefined);
+    assertEquals(line.value, sparseMessage(root.lookupType(type), value));
+    assertEquals(decode<object>(type, Uint8Array.fromBase64(line.bytes)), value);
+  });
+  print(`${made.length} messages`);
 });
 
-Deno.test({
-  name: "protos: corrupted messages are rejected or decoded as in Go",
-  ignore,
-  async fn() {
-    await using go = await GoProgram.build("current");
+interopTest(
+  "protos: corrupted messages are rejected or decoded as in Go",
+  [CURRENT_PROTOS],
+  async () => {
+    const go = new GoProgram(CURRENT_PROTOS);
     const broken = lines(await go.run(["generate", `${SEED}`, "300", ...REQUESTED]))
       .map((line, i) => ({ type: line.type, bytes: corrupt(line.bytes, SEED + i) }));
     const read = lines(await go.run(["read"], jsonLines(broken)));
@@ -257,7 +246,7 @@ Deno.test({
     print(`${broken.length} corrupted messages, ${refused} rejected`);
     assert(refused > 100 && refused < broken.length - 100);
   },
-});
+);
 
 /**
  * Whether the bytes may contain a varint of over 64 bits. Go rejects it; protobufjs, like C++,

@@ -29,7 +29,7 @@ interopTest(
   PEERS,
   async () => {
     await using folder = await TempFolder.create();
-    await using authority = await Authority.create("sinks");
+    const authority = await Authority.create("sinks");
     const issued = await authority.issue({ names: "DNS:localhost, IP:127.0.0.1" });
     await folder.writeTls({ ...issued, ca: authority.cert });
     for (const secure of [false, true]) {
@@ -74,8 +74,8 @@ interopTest(
       await sinkFolder.writeTls({ ...await authority.issue({ names }), ca: authority.cert });
       await pinnaceFolder.writeTls({ ...await authority.issue({ names }), ca: authority.cert });
     };
-    await using first = await Authority.create("first");
-    await using second = await Authority.create("second");
+    const first = await Authority.create("first");
+    const second = await Authority.create("second");
     await issue(first);
     const tls = {
       cert: sinkFolder.at("tls.crt"),

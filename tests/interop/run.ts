@@ -1,63 +1,95 @@
 /**
- * `deno task interop [--build-only] [FILE…] [options of deno test]` builds the peers and runs the
- * interop tests. Each FILE is relative to this folder; the default is all tests.
+ * `deno task interop [--full] [--build-only] [FILE…] [options of deno test]` builds the peers and
+ * runs the interop tests, in their short form unless `--full` is given. The default is all files.
  *
  * If a peer cannot be built, the task reports it and skips its tests. If `CI` is set, the task
  * fails instead.
  *
  * @module
  */
+import { basename } from "node:path";
 import { fileURLToPath } from "node:url";
+import { print, runScript } from "../../scripts/script.ts";
+import type { Job } from "../runner/jobs.ts";
+import { runSuite } from "../runner/suite.ts";
 import { buildPeers } from "./lib/build.ts";
 
-const print = (line: string) => Deno.stderr.writeSync(new TextEncoder().encode(`${line}\n`));
-
-const failed = (await buildPeers(print)).filter((result) => result.kind === "failed");
-for (const [reason, results] of Map.groupBy(failed, (result) => result.reason)) {
-  const names = results.map(({ peer }) => peer.binary).join(", ");
-  print(`cannot build ${names}: ${reason}`);
-  print("skipping the tests of peers that were never built");
-}
-if (failed.length > 0 && (Deno.env.get("CI") ?? "") !== "") {
-  print("CI is set, so tests must not be skipped");
-  Deno.exit(1);
-}
-if (Deno.args.includes("--build-only")) Deno.exit(failed.length === 0 ? 0 : 1);
-
-const options = Deno.args.filter((arg) => arg.startsWith("-"));
-const files = Deno.args.filter((arg) => !arg.startsWith("-"));
-const folder = fileURLToPath(new URL(".", import.meta.url));
-
-const pathsOf = (names: string[]) => names.map((name) => `${folder}${name}_test.ts`);
-
-/** These mostly wait for timers and slow links, so a full run executes them beside the others. */
-const WAITING_FILES = pathsOf([
-  ...["network", "operator", "reach", "store_disk", "nacos", "consul", "health", "replay"],
-  ...["grpc", "grpc_faults", "grpc_routes", "envoy_operation"],
-  ...["source", "mcp_sink", "rollout", "rollout_envoy"],
-]);
+const FOLDER = fileURLToPath(new URL(".", import.meta.url));
+const SUFFIX = "_test.ts";
 
 /**
- * These start hundreds of workers in the test process. In a long-lived process, Deno has been seen
- * to stop starting workers for good, so each file gets its own.
+ * These mostly wait for timers and slow links, and some depend on their timing. They run only
+ * beside each other. The longest come first.
  */
-const SEPARATE_FILES = pathsOf(["kubernetes_receiver", "kubernetes_sink"]);
+const WAITING = [
+  "network",
+  "operator",
+  "reach",
+  "store_disk",
+  "nacos",
+  "consul",
+  "health",
+  "replay",
+  "grpc",
+  "grpc_faults",
+  "grpc_routes",
+  "envoy_operation",
+  "source",
+  "mcp_sink",
+  "rollout",
+  "rollout_envoy",
+];
 
-function test(args: readonly string[], output: "inherit" | "piped" = "inherit") {
-  return new Deno.Command(Deno.execPath(), {
-    args: ["test", "--allow-all", "--no-check", ...options, ...args],
-    env: { TEST_RUN_ID: String(Deno.pid) },
-    stdin: "null",
-    stdout: output,
-    stderr: output,
-  }).output();
+/** The longest of the other files start first, so that none of them runs alone at the end. */
+const LONG = ["dubbo", "envoy_meaning", "kubernetes_replicas", "install", "kubernetes_receiver"];
+
+/** These download packages. */
+const ONLINE = ["install", "sarif"];
+
+const OWN_FLAGS = ["--full", "--build-only"];
+
+/** Returns the names of the files that the arguments select, in the order in which they start. */
+function selectFiles(args: readonly string[]): string[] {
+  const all = [...Deno.readDirSync(FOLDER)]
+    .filter(({ name }) => name.endsWith(SUFFIX))
+    .map(({ name }) => basename(name, SUFFIX));
+  const chosen = args.filter((arg) => !arg.startsWith("-")).map((arg) => basename(arg, SUFFIX));
+  const unknown = chosen.find((name) => !all.includes(name));
+  if (unknown !== undefined) {
+    throw new Error(`there is no tests/interop/${unknown}${SUFFIX}; write options as --name=value`);
+  }
+  const ordered = new Set([...WAITING, ...LONG, ...all.sort()]);
+  return [...ordered].filter((name) => chosen.length === 0 || chosen.includes(name));
 }
 
-if (files.length > 0) Deno.exit((await test(files.map((file) => folder + file))).code);
-const waiting = test(WAITING_FILES, "piped");
-const ignored = [...WAITING_FILES, ...SEPARATE_FILES, `${folder}bin`];
-const codes = [(await test([`--ignore=${ignored}`, folder])).code];
-for (const file of SEPARATE_FILES) codes.push((await test([file])).code);
-const { code, stdout, stderr } = await waiting;
-await new Blob([stdout, stderr]).stream().pipeTo(Deno.stdout.writable, { preventClose: true });
-Deno.exit([...codes, code].find((code) => code !== 0) ?? 0);
+async function preparePeers(areRequired: boolean): Promise<void> {
+  const failures = await buildPeers(print);
+  for (const [reason, group] of Map.groupBy(failures, ({ reason }) => reason)) {
+    print(`cannot build ${group.map(({ peer }) => peer.binary).join(", ")}: ${reason}`);
+  }
+  if (failures.length === 0) return;
+  if (areRequired) throw new Error("some peers are missing");
+  print("skipping the tests of those peers");
+}
+
+async function main(args: readonly string[]): Promise<void> {
+  const names = selectFiles(args);
+  const isBuildOnly = args.includes("--build-only");
+  await preparePeers(isBuildOnly || Boolean(Deno.env.get("CI")));
+  if (isBuildOnly) return;
+
+  if (args.includes("--full")) Deno.env.set("TEST_FULL", "1");
+  const options = args.filter((arg) => arg.startsWith("-") && !OWN_FLAGS.includes(arg));
+  const jobs = names.map((name): Job => ({
+    name,
+    args: ["test", "--allow-all", "--no-check", ...options, `${FOLDER}${name}${SUFFIX}`],
+    isOnline: ONLINE.includes(name),
+  }));
+  const cores = Math.min(navigator.hardwareConcurrency, 4);
+  await runSuite([
+    { jobs: jobs.filter(({ name }) => WAITING.includes(name)), width: 3 * cores },
+    { jobs: jobs.filter(({ name }) => !WAITING.includes(name)), width: cores + 1 },
+  ]);
+}
+
+await runScript(() => main(Deno.args));

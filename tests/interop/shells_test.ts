@@ -1,12 +1,10 @@
 /** The command line in real bash, zsh and fish: completion on a terminal, and pipes. */
 import { assertEquals } from "@std/assert";
 import { dirname } from "node:path";
-import { fileURLToPath } from "node:url";
 import { shellWords } from "../../lib/base/shell.ts";
 import { folder, pinnace } from "../cli/command.ts";
 import { until } from "./lib/wait.ts";
-
-const ROOT = fileURLToPath(new URL("../../", import.meta.url));
+import { processLaunch } from "../program.ts";
 
 /** Prints the saved completion script, or on a terminal the arguments that it was given. */
 const STUB = `#!/bin/sh
@@ -121,8 +119,7 @@ Deno.test("pipes: are read with the production permissions, and may be closed ea
     "p.yaml": "include: [one.yaml]\n",
     "one.yaml": `services:\n${services[0]}`,
   });
-  const task: string = JSON.parse(await Deno.readTextFile(`${ROOT}deno.json`)).tasks.pinnace;
-  const command = shellWords([Deno.execPath(), ...task.split(" ").slice(1, -1), `${ROOT}main.ts`]);
+  const command = shellWords([Deno.execPath(), ...processLaunch().args]);
   const one = "ServiceEntry/default/s0\n";
   const cases = [
     ["bash", "cat p.yaml | pinnace render -c /dev/stdin -o names", one],

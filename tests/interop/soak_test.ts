@@ -1,5 +1,5 @@
 /**
- * Makes 2,000 random changes at two edges in about two minutes while killing processes. istiod must
+ * Makes up to 2,000 random changes at two edges while killing processes. istiod must
  * end up with exactly the edges' resources. `SEED` selects the actions.
  */
 import { assert, assertEquals } from "@std/assert";
@@ -12,11 +12,12 @@ import { SERVICE_ENTRIES } from "./lib/services.ts";
 import { Sink } from "./lib/sink.ts";
 import { pause } from "./lib/wait.ts";
 import { SEED } from "../seed.ts";
+import { scaled } from "../scale.ts";
 
-const CHANGES = 2000;
+const CHANGES = scaled(2000, 400);
 
 /** Number of changes between convergence checks. */
-const CHECK_EVERY = 250;
+const CHECK_EVERY = CHANGES / 8;
 
 /**
  * Pause between changes in milliseconds. It outlasts a push, so most changes are pushed separately.
@@ -160,7 +161,7 @@ function print(line: string): void {
 }
 
 interopTest(
-  "soak: istiod converges after 2,000 changes at two edges with process kills",
+  `soak: istiod converges after ${CHANGES} changes at two edges with process kills`,
   ["istiod", "mcp-sink-client"],
   async () => {
     const random = randomFrom(SEED);
@@ -183,14 +184,16 @@ interopTest(
     await waitForSink(sink, edges);
 
     const reaper = new Reaper(random);
-    const restarts = new Set([30, 120].map((at) => at + below(random, 60)));
+    const restarts = new Set(
+      [0.06, 0.45].map((share) => Math.round((share + 0.08 * random()) * QUARTER)),
+    );
     let early = 0;
     for (let change = 1; change <= CHANGES; change++) {
       const one = edges[below(random, edges.length)]!;
       one.services.step();
       await one.pinnace.write(configOf(one.name, one.services));
       await pause(CHANGE_INTERVAL);
-      if (random() < 1 / 200) await reaper.kill(one.pinnace, change);
+      if (random() < 10 / CHANGES) await reaper.kill(one.pinnace, change);
       if (restarts.has(change)) await reaper.kill(receiver, change);
       await reaper.revive(change);
       if (change % CHECK_EVERY !== 0) continue;

@@ -3,9 +3,10 @@ import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/as
 import axe from "axe-core";
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { connectPeer, MARKUP, service, shows, Site } from "../admin/ui/site.ts";
-import { Running, sourceLaunch } from "../daemon/running.ts";
+import { Running } from "../daemon/running.ts";
 import { launchChromium } from "./lib/chromium.ts";
 import { DEADLINE } from "./lib/wait.ts";
+import { processLaunch } from "../program.ts";
 
 /** Opens a page, and collects errors, dialogs and requests to other origins in `faults`. */
 async function open(
@@ -32,7 +33,7 @@ Deno.test("status page in Chromium", SANITIZERS, async (t) => {
   const billing = service("billing", ["192.0.2.20"]);
   await using browser = await launchChromium();
   await using site = await Site.start(
-    await sourceLaunch(),
+    processLaunch(),
     billing,
     service("orders", ["192.0.2.10"]),
   );
@@ -142,7 +143,7 @@ Deno.test("status page in Chromium", SANITIZERS, async (t) => {
   });
 
   await t.step("with admin.allow, the browser's password prompt takes a token", async () => {
-    await using secured = await Running.prepare(await sourceLaunch());
+    await using secured = await Running.prepare(processLaunch());
     await Deno.writeTextFile(`${secured.folder}/oncall.token`, "a-token-for-the-on-call-team");
     const admin = {
       address: secured.admin,

@@ -13,8 +13,8 @@ interopTest(
   async () => {
     await using serverFolder = await TempFolder.create();
     await using clientFolder = await TempFolder.create();
-    await using authority = await Authority.create("mesh");
-    await using other = await Authority.create("other");
+    const authority = await Authority.create("mesh");
+    const other = await Authority.create("other");
     await serverFolder.writeTls({
       ...await authority.issue({ names: "DNS:localhost" }),
       ca: authority.cert,

@@ -21,20 +21,19 @@ import {
   sampleObjects,
   writeVerdicts,
 } from "./validation/kind_verdicts.ts";
-import { askIstio, buildValidation, hasGo, type Verdict } from "./validation/program.ts";
+import { askIstio, VALIDATION, type Verdict } from "./validation/program.ts";
 import { type KindObject, objectsOf } from "./validation/samples.ts";
 import { SEED } from "../seed.ts";
+import { interopTest } from "./lib/binaries.ts";
+import { scaled } from "../scale.ts";
 
-const canBuild = await hasGo();
-const runs = Number(Deno.env.get("KINDS_RUNS") ?? 1000);
+const runs = Number(Deno.env.get("KINDS_RUNS") ?? scaled(1000));
 
 for (const kind of KIND_NAMES) {
-  Deno.test({
-    name: `istio rules: ${kind} errors and warnings match Istio's validation` +
-      (canBuild ? "" : " (needs the Go toolchain)"),
-    ignore: !canBuild,
-    async fn() {
-      await buildValidation();
+  interopTest(
+    `istio rules: ${kind} errors and warnings match Istio's validation`,
+    [VALIDATION],
+    async () => {
       const samples = objectsOf(kind, "samples");
       assert(samples.length >= 3, `samples/${kind}.yaml has too few objects`);
       const known = [...sampleObjects(kind), ...mutations(kind, KEPT.seed, KEPT.count)];
@@ -50,7 +49,7 @@ for (const kind of KIND_NAMES) {
       );
       await compare([...mutations(kind, SEED, runs)]);
     },
-  });
+  );
 }
 
 /** Returns Istio's verdicts. Throws if Pinnace's differ. */

@@ -12,7 +12,7 @@ import { renderResource } from "../../lib/convert/render.ts";
 import { serviceEntryCodec, workloadEntryCodec } from "../../lib/wire/messages.ts";
 import { GENERATED_KINDS } from "../../lib/model/generated_names.ts";
 import { randomSubjects } from "./validation/chance.ts";
-import { askIstio, buildValidation, hasGo, type Verdict } from "./validation/program.ts";
+import { askIstio, VALIDATION, type Verdict } from "./validation/program.ts";
 import { type GeneratedObject, randomServiceObjects } from "./validation/services.ts";
 import { corners, singleChanges, type Subject } from "./validation/subjects.ts";
 import {
@@ -24,44 +24,38 @@ import {
   writeCounts,
 } from "./validation/verdicts.ts";
 import { SEED } from "../seed.ts";
+import { interopTest } from "./lib/binaries.ts";
+import { scaled } from "../scale.ts";
 
 const GOLDEN = new URL("../testdata/convert/istio_verdicts.txt", import.meta.url);
 
 /** Number of random objects per run. */
-const RANDOM_OBJECTS = 10_000;
+const RANDOM_OBJECTS = scaled(10_000);
 
 /** Number of random services per run. Pinnace rejects about half of them. */
-const RANDOM_SERVICES = 6_000;
+const RANDOM_SERVICES = scaled(6_000, 600);
 
-const canBuild = await hasGo();
-
-Deno.test({
-  name: "istio rules: match Istio's validation on every object" +
-    (canBuild ? "" : " (needs the Go toolchain)"),
-  ignore: !canBuild,
-  fn: async (t) => {
-    await buildValidation();
-    const seen = new Set<string>();
-    const check = async (name: string, subjects: readonly Subject[]) => {
-      const verdicts = await askIstio(subjects.map(question));
-      const figures = compare(subjects, verdicts, seen);
-      // deno-lint-ignore no-console -- prints the run's statistics
-      console.log(`${name}: ${figures}`);
-      return verdicts;
-    };
-    await t.step("handwritten objects", async () => {
-      checkGolden(await check("handwritten", [...corners(), ...singleChanges()]));
-    });
-    await t.step(`random objects (SEED=${SEED})`, async () => {
-      await check("random", [...randomSubjects(SEED, RANDOM_OBJECTS)]);
-    });
-    await t.step(`objects generated from services (SEED=${SEED})`, async () => {
-      await assertAccepted([...randomServiceObjects(SEED, RANDOM_SERVICES)]);
-    });
-    await t.step("every rule was triggered", () => {
-      assertEquals([...seen].sort(), ISTIO_RULES);
-    });
-  },
+interopTest("istio rules: match Istio's validation on every object", [VALIDATION], async (t) => {
+  const seen = new Set<string>();
+  const check = async (name: string, subjects: readonly Subject[]) => {
+    const verdicts = await askIstio(subjects.map(question));
+    const figures = compare(subjects, verdicts, seen);
+    // deno-lint-ignore no-console -- prints the run's statistics
+    console.log(`${name}: ${figures}`);
+    return verdicts;
+  };
+  await t.step("handwritten objects", async () => {
+    checkGolden(await check("handwritten", [...corners(), ...singleChanges()]));
+  });
+  await t.step(`random objects (SEED=${SEED})`, async () => {
+    await check("random", [...randomSubjects(SEED, RANDOM_OBJECTS)]);
+  });
+  await t.step(`objects generated from services (SEED=${SEED})`, async () => {
+    await assertAccepted([...randomServiceObjects(SEED, RANDOM_SERVICES)]);
+  });
+  await t.step("every rule was triggered", () => {
+    assertEquals([...seen].sort(), ISTIO_RULES);
+  });
 });
 
 function compare(
@@ -122,7 +116,7 @@ async function assertAccepted(made: readonly GeneratedObject[]): Promise<void> {
   // deno-lint-ignore no-console -- prints the run's statistics
   console.log(`generated from services: ${counts.join(", ")}`);
   for (const kind of GENERATED_KINDS) {
-    assert(made.filter((one) => one.kind === kind).length > 500, kind);
+    assert(made.filter((one) => one.kind === kind).length > RANDOM_SERVICES / 12, kind);
   }
 }
 

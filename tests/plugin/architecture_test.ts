@@ -2,8 +2,10 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { cpSync, existsSync } from "node:fs";
 import { dirname } from "node:path";
-import { Running, sourceLaunch } from "../daemon/running.ts";
+import { Running } from "../daemon/running.ts";
 import { ROOT } from "../source_files.ts";
+import { sourceLaunch } from "../program.ts";
+import { fullTest } from "../scale.ts";
 
 const PAGE = Deno.readTextFileSync(`${ROOT}/docs/architecture.md`);
 
@@ -21,10 +23,10 @@ function copyWithExamples(): string {
   return copy;
 }
 
-Deno.test("architecture: the documented sink and source work", async (t) => {
+fullTest("architecture: the documented sink and source work", async (t) => {
   const copy = copyWithExamples();
   using _ = { [Symbol.dispose]: () => Deno.removeSync(copy, { recursive: true }) };
-  const launch = { ...await sourceLaunch(), cwd: copy };
+  const launch = sourceLaunch(copy);
   await using edge = await Running.prepare(launch);
   const at = (name: string) => `${edge.folder}/${name}`;
   const setHosts = (...hosts: string[]) => {

@@ -158,7 +158,7 @@ Deno.test("source host: an edited entry takes over its services, also while stop
   await first.run(entry("b"));
   assertEquals([[...first.effect.keys()], first.parts.held], [["reg://b"], []]);
   assertEquals([...(await first.context.services()).names()].length, 30);
-  await assertRejects(() => old.services());
+  await assertRejects(() => old.services(), Error, "the source was removed");
   await using second = await Host.start(entry("c"), first.disk);
   assertEquals([...second.disk.sources.keys()], ["reg://c"]);
   assertEquals(second.names("reg://c").length, 30);

@@ -267,14 +267,14 @@ Deno.test("publisher: throws on inconsistent changes and applies none of them", 
   await b.publisher.idle();
   const change = changeOf("ServiceEntry", { "a/b": "2", "a/c": "2" });
   const wrong = [
-    { ...change, kind: "Nonsense" },
-    { ...change, versions: change.versions.slice(1) },
-    { ...change, lengths: [1] },
-    { ...change, bytes: new Uint8Array(9) },
+    [{ ...change, kind: "Nonsense" }, TypeError, "unknown kinds: Nonsense"],
+    [{ ...change, versions: change.versions.slice(1) }, RangeError, "fewer versions or lengths"],
+    [{ ...change, lengths: [1] }, RangeError, "fewer versions or lengths"],
+    [{ ...change, bytes: new Uint8Array(9) }, RangeError, "has 9 bytes"],
   ];
-  for (const broken of wrong) {
+  for (const [broken, type, message] of wrong) {
     const load = { usable: true, settings: SETTINGS, changes: [broken] };
-    assertThrows(() => b.publisher.take(load, { changedAt: 2 }));
+    assertThrows(() => b.publisher.take(load, { changedAt: 2 }), type, message);
   }
   const twice = { usable: true, settings: SETTINGS, changes: [change, change] };
   assertThrows(() => b.publisher.take(twice, { changedAt: 2 }), TypeError);

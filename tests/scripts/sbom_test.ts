@@ -6,6 +6,7 @@ import { Spec, Validation } from "@cyclonedx/cyclonedx-library";
 import { assert, assertEquals } from "@std/assert";
 import { lockedPackages, programRoots } from "../../scripts/locked_packages.ts";
 import { billOfMaterials } from "../../scripts/sbom.ts";
+import { fullTest } from "../scale.ts";
 
 /** The fields of a component that these tests read. */
 interface Component {
@@ -19,7 +20,7 @@ interface Component {
 
 const validator = new Validation.JsonStrictValidator(Spec.Version.v1dot6);
 
-Deno.test("sbom: is valid, reproducible CycloneDX 1.6 with a hash for every package", async () => {
+fullTest("sbom: is valid, reproducible CycloneDX 1.6 with a hash for every package", async () => {
   const packages = await lockedPackages(await programRoots());
   const text = billOfMaterials(packages, "2.9.6");
   assertEquals(await validator.validate(text), null);

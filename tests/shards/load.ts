@@ -6,6 +6,8 @@
  *
  * @module
  */
+import { crc32 } from "node:zlib";
+
 const TESTS = new URL("../", import.meta.url);
 
 /** These suites have tasks of their own. */
@@ -19,7 +21,10 @@ export async function loadShard(url: string): Promise<void> {
   const files = filesIn(TESTS).filter((file) =>
     file.endsWith("_test.ts") && !OTHER_SUITES.some((name) => file.startsWith(`${TESTS}${name}/`))
   );
-  for (const file of files.filter((_, at) => at % shards.length === index)) await import(file);
+  for (const file of files) {
+    // A hash, so that adding a file does not change which other files share an isolate.
+    if (crc32(file.slice(TESTS.href.length)) % shards.length === index) await import(file);
+  }
 }
 
 function filesIn(folder: URL): string[] {

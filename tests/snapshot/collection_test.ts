@@ -214,7 +214,7 @@ Deno.test("collection: the version hash respects name, version and resource boun
   assertEquals(new Set(versions).size, versions.length);
 });
 
-Deno.test("collection: adds 200,000 resources after a single one", () => {
+fullTest("collection: adds 200,000 resources after a single one", () => {
   const later = Array.from({ length: 200_000 }, (_, i) => resource(`b/${i}`, "1"));
   const grown = Collection.of(ANY, [resource("a/first", "1")]).patch(later, []);
   assertEquals(grown.size, 200_001);

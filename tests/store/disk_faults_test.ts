@@ -12,6 +12,10 @@ Deno.test("disk faults: serves everything and loses nothing if a call fails, han
 });
 
 Deno.test("disk faults: the harness detects a disk that skips file or folder syncs", async () => {
-  await assertRejects(() => exploreDiskFaults({ ...QUICK, lie: "sync" }), Error);
+  await assertRejects(
+    () => exploreDiskFaults({ ...QUICK, lie: "sync" }),
+    Error,
+    "the restart serves",
+  );
   await assertRejects(() => exploreDiskFaults({ ...QUICK, lie: "syncFolder" }), Error, "serves");
 });

@@ -10,12 +10,10 @@ import type { FsEvent, WatchReply, WatchRequest } from "./watch_messages.ts";
 export interface WatchWorkerOptions {
   /** Creates a worker that runs `startWatching`. */
   readonly createWorker: () => Worker;
-  /**
-   * Interval between pings, in milliseconds; default 5 s. A worker that does not reply within two
-   * intervals is considered dead.
-   */
-  readonly interval?: number;
 }
+
+/** Interval between pings, in milliseconds. */
+const PING_INTERVAL = 5000;
 
 /** Number of unanswered pings after which a worker is considered dead. */
 const MAX_MISSED_PINGS = 2;
@@ -38,7 +36,7 @@ class WorkerEvents implements FsEvents {
   #unanswered = 0;
   #end: { readonly error?: Error } | undefined;
 
-  constructor(folders: string[], { createWorker, interval = 5000 }: WatchWorkerOptions) {
+  constructor(folders: string[], { createWorker }: WatchWorkerOptions) {
     const { promise, resolve } = Promise.withResolvers<boolean>();
     this.ready = promise;
     this.#resolveReady = resolve;
@@ -49,7 +47,7 @@ class WorkerEvents implements FsEvents {
       this.#finish(new Error(describeCrash(event)));
     });
     this.#post({ kind: "watch", paths: folders });
-    this.#timer = setInterval(() => this.#ping(), interval);
+    this.#timer = setInterval(() => this.#ping(), PING_INTERVAL);
   }
 
   /** Terminates the worker, even if it is blocked. */

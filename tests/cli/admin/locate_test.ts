@@ -9,6 +9,7 @@ import { locate } from "../../../lib/cli/admin/locate.ts";
 import { readDigest } from "../../../lib/config/files/digest.ts";
 import { folder, pinnace } from "../command.ts";
 import { Instance, services } from "./instance.ts";
+import { fullTest } from "../../scale.ts";
 
 Deno.test("admin address: --admin, then --config, then PINNACE_ADMIN, then the default", async () => {
   assertEquals(fallbackAddress(() => "a:1"), { admin: "a:1", origin: "PINNACE_ADMIN" });
@@ -37,7 +38,7 @@ Deno.test("admin address: a port alone works, and other mistakes are explained",
   ) assertThrows(() => parse(text!), Error, cause);
 });
 
-Deno.test("admin commands: notice another instance, but not another path to the same", async () => {
+fullTest("admin commands: notice another instance, but not another path to the same", async () => {
   await using running = await Instance.start({ services: services(1) });
   await using dir = await folder({ "pinnace.yaml": await Deno.readTextFile(running.config) });
   const copy = join(dir.path, "pinnace.yaml");

@@ -9,7 +9,7 @@ import { pinnace } from "../command.ts";
 import { Instance, services } from "./instance.ts";
 import { argumentsOf, commandIn, paste } from "./pasting.ts";
 
-Deno.test("suggestions: the log, alerts and errors carry the address and the store", async () => {
+fullTest("suggestions: the log, alerts and errors carry the address and the store", async () => {
   await using edge = await Instance.start({ services: services(20) });
   const run = async (...args: string[]) =>
     await pinnace(...await argumentsOf(commandsWith((await edge.status()).commandFlags)(...args)));
@@ -53,7 +53,7 @@ fullTest("suggestions: peers are not told the path of a broken file's command", 
 });
 
 fullTest("suggestions and healthcheck: work with TLS on every interface", async () => {
-  await using ca = await Authority.create("ca");
+  const ca = await Authority.create("ca");
   const { cert, key } = await ca.issue({ names: "DNS:*.edge.example" });
   await using edge = new Instance();
   for (

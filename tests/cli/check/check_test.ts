@@ -23,6 +23,7 @@ import { TestProxy } from "../../net/dial/proxies.ts";
 import { Authority, LONG_AGO, TempFolder } from "../../net/tls/certificates.ts";
 import { pinnace } from "../command.ts";
 import { assertCases, type Config, service, summary, writeConfig } from "./checking.ts";
+import { fullTest } from "../../scale.ts";
 
 const TOKEN = "a-token-that-must-stay-secret";
 
@@ -30,7 +31,7 @@ async function receiver(receive: Config, more: Config = {}) {
   const address = `127.0.0.1:${freePort()}`;
   const config = { instance: "receiver", receive: { address, warmup: "0s", ...receive }, ...more };
   const lines = Object.entries(config).map(([key, value]) => `${key}: ${JSON.stringify(value)}`);
-  const running = await Running.start(await quickLaunch(), lines.join("\n"));
+  const running = await Running.start(quickLaunch(), lines.join("\n"));
   return Object.assign(running, { receive: address });
 }
 
@@ -40,10 +41,10 @@ function webServer(status: number) {
   return Object.assign(server, { address: `127.0.0.1:${server.addr.port}` });
 }
 
-Deno.test("check: each mistake with TLS has its own step and remedy", async () => {
+fullTest("check: each mistake with TLS has its own step and remedy", async () => {
   await using folder = await TempFolder.create();
-  await using ca = await Authority.create("ca");
-  await using otherCa = await Authority.create("other");
+  const ca = await Authority.create("ca");
+  const otherCa = await Authority.create("other");
   const files = async (name: string, by: Authority, names: string, dates = {}) => {
     const { cert, key } = await by.issue({ names, ...dates });
     return {
@@ -101,7 +102,7 @@ Deno.test("check: each mistake with TLS has its own step and remedy", async () =
   assertEquals((await running.status()).sources, []);
 });
 
-Deno.test("check: wrong ports, proxies, tokens and permissions", async (t) => {
+fullTest("check: wrong ports, proxies, tokens and permissions", async (t) => {
   await using folder = await TempFolder.create();
   const tokens = Object.fromEntries(
     await Promise.all(["all", "shop", "kinds", "unlisted"].map(async (name) => [

@@ -5,11 +5,12 @@ import { Authority, TempFolder } from "../../net/tls/certificates.ts";
 import { TestProxy } from "../../net/dial/proxies.ts";
 import { pinnace } from "../command.ts";
 import { badServer, ProbedServer } from "./probed_server.ts";
+import { fullTest } from "../../scale.ts";
 
 const KIND = ["--collection", "ServiceEntry", "--format", "names"];
 
-Deno.test("probe: connects over TLS and mutual TLS, and explains failures", async (t) => {
-  await using authority = await Authority.create("Test Authority");
+fullTest("probe: connects over TLS and mutual TLS, and explains failures", async (t) => {
+  const authority = await Authority.create("Test Authority");
   const server = await authority.issue({ names: "IP:127.0.0.1" });
   const client = await authority.issue({ names: "URI:spiffe://example.org/probe" });
   await using clientFiles = await (await TempFolder.create()).writeTls({

@@ -45,11 +45,11 @@ async function run(
 }
 
 Deno.test("probe: tries older API versions of an empty kind, and shows only one", async () => {
-  using _ = new HeldTimers(2000, 2000);
   const shown = async (...args: Parameters<typeof run>) => (await run(...args)).shown;
+  assertEquals(await shown({}), ["v1: 0"]);
+  using _ = new HeldTimers(2000, 2000);
   assertEquals(await shown({ v1alpha3: "serve", v1beta1: "serve" }), ["v1: 0", "v1alpha3: 1"]);
   assertEquals(await shown({ v1: "serve", v1alpha3: "serve" }), ["v1: 1"]);
-  assertEquals(await shown({}), ["v1: 0"]);
   const exact = { collection: ["networking.istio.io/v1/ServiceEntry"] };
   assertEquals(await shown({ v1alpha3: "serve" }, exact), ["v1: 0"]);
 });

@@ -5,10 +5,12 @@ import { until } from "../../interop/lib/wait.ts";
 import { paste } from "../admin/pasting.ts";
 import { pinnace } from "../command.ts";
 import { Peer, PEER_PROTOCOLS } from "../../daemon/peer.ts";
-import { quickLaunch, Running, sourceLaunch } from "../../daemon/running.ts";
+import { quickLaunch, Running } from "../../daemon/running.ts";
+import { processLaunch } from "../../program.ts";
+import { fullTest } from "../../scale.ts";
 
-Deno.test("sources: a replaced edge alerts until forgotten, and a site fails over", async () => {
-  const launch = await sourceLaunch();
+fullTest("sources: a replaced edge alerts until forgotten, and a site fails over", async () => {
+  const launch = processLaunch();
   const address = `127.0.0.1:${freePorts(1)[0]}`;
   const config = (from: string) =>
     `instance: receiver\nreceive: { address: "${address}", from: [${from}] }\nservices: []\n`;
@@ -20,7 +22,7 @@ sinks: ["${address}"]
 services: [{ name: web, ports: [80/HTTP], endpoints: [10.0.0.${n}] }]
 `,
     );
-  await using receiver = await Running.start(await quickLaunch(), config('"pod-*"'));
+  await using receiver = await Running.start(quickLaunch(), config('"pod-*"'));
   const sources = (...args: string[]) =>
     pinnace("sources", ...args, "--admin", receiver.admin, "--store", receiver.store);
   const serves = async (n: number) => {

@@ -7,6 +7,8 @@ import { until } from "../../interop/lib/wait.ts";
 import { NO_ROLLOUT, status } from "../../admin/statuses.ts";
 import { folder, pinnace, startPinnace } from "../command.ts";
 import { RecordingScreen } from "../probe/probed_server.ts";
+import { stub } from "../../stub.ts";
+import { fullTest } from "../../scale.ts";
 
 const TOKEN = "t".repeat(64);
 
@@ -119,7 +121,7 @@ Deno.test("status --watch: shows every section on a small terminal with many pee
   assertEquals(await code, 0);
 });
 
-Deno.test("status --watch: without a terminal, prints only meaningful changes", async () => {
+fullTest("status --watch: without a terminal, prints only meaningful changes", async () => {
   let shown = status();
   let polls = 0;
   await using server = await admin(() => {
@@ -179,10 +181,10 @@ Deno.test("status --watch: exits when its output is closed", async () => {
   }
 });
 
-Deno.test("status --watch: the process exits 0 on a broken pipe", async () => {
+fullTest("status --watch: the process exits 0 on a broken pipe", async () => {
   let shown = status();
   await using server = await admin(() => shown);
-  const process = await startPinnace("status", "--watch", "--admin", server.address);
+  const process = startPinnace("status", "--watch", "--admin", server.address);
   const reader = process.stdout.getReader();
   await reader.read();
   await reader.cancel();
@@ -194,6 +196,7 @@ Deno.test("status --watch: the process exits 0 on a broken pipe", async () => {
 });
 
 Deno.test("status: stops waiting for a response when interrupted", async () => {
+  using _noTimeout = stub(AbortSignal, "timeout", () => new AbortController().signal);
   using silent = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const accepted = silent.accept();
   const { controller, code } = start({
@@ -201,10 +204,11 @@ Deno.test("status: stops waiting for a response when interrupted", async () => {
     watch: true,
   });
   using _ = await accepted;
-  const began = performance.now();
+  let exitCode;
+  code.then((value) => exitCode = value);
   controller.abort();
-  assertEquals(await code, 1);
-  assert(performance.now() - began < 5000);
+  await until("the command exits", () => exitCode !== undefined);
+  assertEquals(exitCode, 1);
 });
 
 Deno.test("snapshots list: shows held local and source updates, with names escaped", async () => {

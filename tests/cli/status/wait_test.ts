@@ -49,7 +49,7 @@ fullTest("status --wait: waits for the start, the sink and each edit", async () 
   assertMatch((await pinnace("status", "--admin", receiver.admin)).stdout, /: 3 services;/);
 });
 
-Deno.test("status --wait: names a broken file, a hold and a pin, with the command", async () => {
+fullTest("status --wait: names a broken file, a hold and a pin, with the command", async () => {
   await using edge = await Instance.start({ services: services(20) });
   const first = (await edge.status()).snapshot!.id;
   edge.write({ services: [{ name: "a", ports: ["x"] }] });
@@ -66,7 +66,7 @@ Deno.test("status --wait: names a broken file, a hold and a pin, with the comman
   assertEquals((await edge.wait()).code, 0);
 });
 
-Deno.test("status --wait: waits for a later wave and for peers that dial in", async () => {
+fullTest("status --wait: waits for a later wave and for peers that dial in", async () => {
   const config = (endpoint: string) => ({
     peers: [{ match: { id: "canary" }, wave: 1 }, { match: {}, wave: 2 }],
     push: { quiet: "10ms", waves: { advance: "manual" } },

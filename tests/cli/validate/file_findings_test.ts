@@ -22,7 +22,7 @@ async function validate(files: TempFolder, text: string): Promise<string[]> {
 }
 
 Deno.test("validate: warns about an unusable file at the setting that refers to it", async () => {
-  await using authority = await Authority.create("test");
+  const authority = await Authority.create("test");
   await using files = await TempFolder.create();
   const [pair, other] = [
     await authority.issue({ names: "DNS:hub.example" }),
@@ -81,7 +81,7 @@ receive:
 });
 
 Deno.test("validate: accepts valid certificate, key and token files", async () => {
-  await using authority = await Authority.create("test");
+  const authority = await Authority.create("test");
   await using files = await TempFolder.create();
   const pair = await authority.issue({ names: "DNS:hub.example" });
   await files.writeTls({ ...pair, ca: authority.cert });
@@ -111,7 +111,7 @@ alerts: { webhook: "https://127.0.0.1:2", tokenFile: lost }
 });
 
 Deno.test("validate: warns about an unusable kubeconfig", async () => {
-  await using authority = await Authority.create("test");
+  const authority = await Authority.create("test");
   await using files = await TempFolder.create();
   const [pair, other] = [
     await authority.issue({ names: "DNS:a.example" }),

@@ -2,6 +2,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { ip, list } from "../../convert/crd/boundaries.ts";
 import { seedOf, service, services } from "../testdata/load_case.ts";
 import { brief, findingsOf, loaded, SINK } from "./cluster_case.ts";
+import { fullTest } from "../../scale.ts";
 
 const ACCOUNT = `{ address: 10.0.0.1, serviceAccount: ${"a".repeat(254)} }`;
 const big = (more = "") =>
@@ -81,7 +82,7 @@ Deno.test("CRD limits: a sink that is added to the object's own file does not ta
   }
 });
 
-Deno.test("CRD limits: a problem of the generated endpoints is reported once, at its cause", () => {
+fullTest("CRD limits: a problem of the generated endpoints is reported once, at its cause", () => {
   const check = (ports: string, endpoints = "10.0.0.1, 10.0.0.2", more = "") =>
     findingsOf(`services:\n- name: a\n  ports: [${ports}]\n  endpoints: [${endpoints}]\n${more}`);
   const targets = (n: number) => list(n, (i) => `"${i + 1}:9000"`).join();

@@ -6,6 +6,7 @@ import { watchInWorker } from "../../../lib/config/watch/watch_worker.ts";
 import { PLAIN_CONVERTER } from "../testdata/plain_converter.ts";
 import { TempFolder } from "../testdata/temp_folder.ts";
 import { HANG } from "../../hang.ts";
+import { stub } from "../../stub.ts";
 
 const text = (...names: string[]) =>
   "services:\n" +
@@ -167,23 +168,44 @@ Deno.test("watch worker: reports a startup failure without ending the process", 
   await assertRejects(() => events[Symbol.asyncIterator]().next(), Error, "broken worker");
 });
 
+/** Watches with `worker`. Only `tick` advances its ping timer, by one interval. */
+function watchWithManualPings(worker: Worker) {
+  const real = setInterval;
+  let tick;
+  using _ = stub(globalThis, "setInterval", (callback) => {
+    tick = callback;
+    return real(() => {}, NEVER);
+  });
+  const events = watchInWorker({ createWorker: () => worker })(["/"]);
+  return { events, tick };
+}
+
 Deno.test("watch worker: fails if unresponsive, before or after it is ready", async () => {
   const mute = "onmessage = () => {}";
   const hung = `onmessage = () => { postMessage({ kind: 'watching' }); ${HANG} }`;
   for (const [code, isReady] of [[mute, false], [hung, true]] as const) {
-    const events = watchInWorker({ createWorker: () => workerOf(code), interval: 200 })(["/"]);
-    const first = events[Symbol.asyncIterator]().next();
+    const { events, tick } = watchWithManualPings(workerOf(code));
+    if (isReady) await events.ready;
+    for (let count = 0; count < 3; count++) tick();
     assertEquals(await events.ready, isReady);
-    await assertRejects(() => first, Error, "is not responding");
+    await assertRejects(() => events[Symbol.asyncIterator]().next(), Error, "is not responding");
   }
 });
 
 Deno.test("watch worker: keeps running while it answers pings", async () => {
-  const code = "onmessage = ({ data }) => postMessage({ kind: data.kind === 'ping' ? 'pong' : " +
-    "'watching' }); setTimeout(() => postMessage({ kind: 'event', paths: ['/late'] }), 2500)";
-  const events = watchInWorker({ createWorker: () => workerOf(code), interval: 600 })(["/"]);
-  await nextAt(events[Symbol.asyncIterator](), "/late");
+  const worker = workerOf(
+    "onmessage = ({ data }) => postMessage({ kind: data.kind === 'ping' ? 'pong' : 'watching' })",
+  );
+  const { events, tick } = watchWithManualPings(worker);
+  await events.ready;
+  let pongs = 0;
+  worker.addEventListener("message", ({ data }) => pongs += Number(data.kind === "pong"));
+  for (let pings = 1; pings <= 5; pings++) {
+    tick();
+    await until(() => pongs === pings, () => `${pongs} answers to ${pings} pings`);
+  }
   events.close();
+  await Array.fromAsync(events); // rejects if the worker was given up
 });
 
 Deno.test("watch worker: closes immediately, even before it is ready", async () => {

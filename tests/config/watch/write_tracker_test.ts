@@ -2,6 +2,7 @@ import { assertEquals } from "@std/assert";
 import type { WriteState } from "../../../lib/config/watch/watch_messages.ts";
 import { WriteTracker } from "../../../lib/config/watch/write_tracker.ts";
 import { Case, seedOf, services } from "../testdata/load_case.ts";
+import { fullTest } from "../../scale.ts";
 
 /** Returns a loaded config with a manual clock. */
 function tracked(files: Record<string, string> = { "c.yaml": services("a", "b", "c") }) {
@@ -19,7 +20,7 @@ function tracked(files: Record<string, string> = { "c.yaml": services("a", "b", 
 const block = (name: string) =>
   `  - name: ${name}\n    ports: [80]\n    endpoints:\n      - 10.0.0.1\n      - 10.0.0.2\n    exportTo: [.]\n`;
 
-Deno.test("in-place writes: no prefix of a main or included file changes anything", () => {
+fullTest("in-place writes: no prefix of a main or included file changes anything", () => {
   const files = {
     "c.yaml": `services:\n${block("a")}include:\n  - b.yaml\n  - d.yaml\nsinks: [127.0.0.1:1]\n`,
     "b.yaml": `services:\n${block("b")}${block("c")}`,

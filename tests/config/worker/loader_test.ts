@@ -5,6 +5,7 @@ import { makeSeed } from "../../../lib/config/worker/seed.ts";
 import { TempFolder } from "../testdata/temp_folder.ts";
 import { HANG } from "../../hang.ts";
 import { HeldTimers } from "../../held_timers.ts";
+import { fullTest } from "../../scale.ts";
 
 const REAL = new URL("../testdata/loading_worker.ts", import.meta.url);
 const script = (text: string) => new URL(`data:text/javascript,${encodeURIComponent(text)}`);
@@ -72,7 +73,7 @@ Deno.test("loader: reports and replaces a crashed worker", async () => {
   assertEquals([next.usable, next.full, loader.failures], [true, true, 0]);
 });
 
-Deno.test("loader: seeds a new worker, so a broken file loses nothing", async () => {
+fullTest("loader: seeds a new worker, so a broken file loses nothing", async () => {
   using folder = new TempFolder();
   const config = folder.write("c.yaml", ONE);
   await using first = new ConfigLoader({ config, createWorker: start(REAL) });

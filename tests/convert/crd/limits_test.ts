@@ -3,6 +3,7 @@ import { MAX_ANNOTATION_BYTES, MAX_OBJECT_BYTES } from "../../../lib/convert/crd
 import { convertManifest } from "../../../lib/convert/manifest/manifest.ts";
 import { renderResource } from "../../../lib/convert/render.ts";
 import { BOUNDARIES, entry, list, manifest } from "./boundaries.ts";
+import { fullTest } from "../../scale.ts";
 
 const convert = (object: Readonly<Record<string, unknown>>) =>
   convertManifest(object, { namespace: "shop", domain: "svc.cluster.local" });
@@ -14,7 +15,7 @@ function found(object: Readonly<Record<string, unknown>>): string[] {
     .map(({ severity, rule, path }) => `${severity} ${rule} ${path!.join(".")}`);
 }
 
-Deno.test("CRD limits: each field passes at its limit and warns beyond it", () => {
+fullTest("CRD limits: each field passes at its limit and warns beyond it", () => {
   for (const [kind, path, max, spec] of BOUNDARIES) {
     assertEquals(found(manifest(kind, spec(max))), [], `${kind} ${path}`);
     assertEquals(found(manifest(kind, spec(max + 1))), [`warning pinnace/crd-limit spec.${path}`]);

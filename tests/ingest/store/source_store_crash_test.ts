@@ -2,7 +2,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { FileSourceStore } from "../../../lib/ingest/store/source_store.ts";
 import { crashAt, forEveryChoice, SimulatedDisk } from "../../store/simulated_disk.ts";
 import { contentOf, stored } from "../sets.ts";
-import { isSampled, scaled } from "../../scale.ts";
+import { fullTest, isSampled, scaled } from "../../scale.ts";
 
 const FOLDER = "/var/store";
 
@@ -78,13 +78,13 @@ async function explore(last: number, lie?: SimulatedDisk["lie"]): Promise<[numbe
   }
 }
 
-Deno.test("source store: a power loss at any operation leaves the previous or new set", async () => {
+fullTest("source store: a power loss at any operation leaves the previous or new set", async () => {
   const [crashes, states] = await explore(5);
   assert(crashes > 25 && states > 100, `${crashes} crash points, ${states} states`);
 });
 
 Deno.test("source store: the crash harness detects a disk that skips file or folder syncs", async () => {
-  await assertRejects(() => explore(1, "sync"), Error);
+  await assertRejects(() => explore(1, "sync"), Error, "damaged");
   await assertRejects(() => explore(1, "syncFolder"), Error, "lost");
 });
 
@@ -101,22 +101,25 @@ Deno.test("source store: loses nothing when killed at any operation", async () =
   }
 });
 
-Deno.test("source store: a power loss while appending after a kill leaves a complete set", async () => {
-  let states = 0;
-  for (let at = 1, ended = false; !ended; at++) {
-    for (let next = 1, nextEnded = false; !nextEnded; next++) {
-      const files = new SimulatedDisk();
-      files.fault = crashAt(at);
-      const progress = { saved: -1, begun: -1 };
-      ended = await run(files, progress, { first: 0, last: 1 });
-      const second = files.afterKill();
-      second.fault = crashAt(next);
-      // The first process's unsynced data may be lost until the second syncs, so only resolved
-      // saves count.
-      nextEnded = await run(second, progress, { first: progress.begun + 1, last: 2 });
-      if (!isSampled(at + next)) continue;
-      states += await forEveryChoice((choose) => check(second.afterPowerLoss(choose), progress));
+fullTest(
+  "source store: a power loss while appending after a kill leaves a complete set",
+  async () => {
+    let states = 0;
+    for (let at = 1, ended = false; !ended; at++) {
+      for (let next = 1, nextEnded = false; !nextEnded; next++) {
+        const files = new SimulatedDisk();
+        files.fault = crashAt(at);
+        const progress = { saved: -1, begun: -1 };
+        ended = await run(files, progress, { first: 0, last: 1 });
+        const second = files.afterKill();
+        second.fault = crashAt(next);
+        // The first process's unsynced data may be lost until the second syncs, so only resolved
+        // saves count.
+        nextEnded = await run(second, progress, { first: progress.begun + 1, last: 2 });
+        if (!isSampled(at + next)) continue;
+        states += await forEveryChoice((choose) => check(second.afterPowerLoss(choose), progress));
+      }
     }
-  }
-  assert(states > scaled(300), `${states} states`);
-});
+    assert(states > scaled(300), `${states} states`);
+  },
+);

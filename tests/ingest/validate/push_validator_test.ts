@@ -9,6 +9,7 @@ import type { ValidationOptions, ValidationResult } from "../../../lib/ingest/re
 import { mcpPush, mcpResource } from "../pushes.ts";
 import { HANG } from "../../hang.ts";
 import { HeldTimers } from "../../held_timers.ts";
+import { fullTest } from "../../scale.ts";
 
 const REAL = new URL("./validation_worker.ts", import.meta.url);
 const script = (text: string) => new URL(`data:text/javascript,${encodeURIComponent(text)}`);
@@ -48,7 +49,7 @@ Deno.test("validation worker: returns the same results as the main thread", asyn
   assertEquals(buffers.size, 1);
 });
 
-Deno.test("validation worker: small pushes do not wait behind large ones", async () => {
+fullTest("validation worker: small pushes do not wait behind large ones", async () => {
   let workers = 0;
   await using worker = new ValidationWorker({
     createWorker: () => {

@@ -24,7 +24,7 @@ import {
   sotwPush,
   TYPE_URL,
 } from "../pushes.ts";
-import { runs } from "../../scale.ts";
+import { fullTest, runs } from "../../scale.ts";
 
 const MCP: ValidationOptions = { protocol: "mcp", namespaces: [] };
 const SOTW: ValidationOptions = { protocol: "sotw", namespaces: [] };
@@ -251,7 +251,7 @@ Deno.test("push validation: the rejection names the first resources and counts t
   for (const finding of findings) assert(JSON.stringify(finding).length < 2000);
 });
 
-Deno.test("push validation: findings stay short for names, keys and values of any length", () => {
+fullTest("push validation: findings stay short for names, keys and values of any length", () => {
   const long = "\u{1f980} ".repeat(100_000);
   const resources = [
     mcpResource(long),
@@ -364,7 +364,7 @@ Deno.test("push validation: accepts every kind and API version, with unknown fie
   );
 });
 
-Deno.test("push validation: accepts 50,000 small resources but not a flood of empty ones", () => {
+fullTest("push validation: accepts 50,000 small resources but not a flood of empty ones", () => {
   const security = "istio/security/v1beta1/peerauthentications";
   const body = {
     typeUrl: "type.googleapis.com/istio.security.v1beta1.PeerAuthentication",

@@ -8,11 +8,12 @@ import { fileURLToPath } from "node:url";
 import { SEED } from "../../seed.ts";
 import { generate } from "./generate.ts";
 import type { Case, Manifest } from "./manifest.ts";
+import { scaled } from "../../scale.ts";
 
 const EXAMPLES = fileURLToPath(new URL("../../../docs/examples", import.meta.url));
 const FIXTURES = fileURLToPath(new URL("fixtures", import.meta.url));
 
-const DEFAULT_COUNT = 16;
+const DEFAULT_COUNT = scaled(16, 3);
 
 /** Whether the environment leaves the set of cases as it is committed. */
 export const IS_FULL_RUN = ["MEANING_FILES", "MEANING_CASES"].every((name) => !Deno.env.has(name));

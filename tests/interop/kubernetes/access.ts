@@ -1,10 +1,10 @@
 /** Scenarios with credentials, permissions and HTTP proxies. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { sourceLaunch } from "../../daemon/running.ts";
 import { Authority } from "../../net/tls/certificates.ts";
 import { tinyproxy } from "../lib/tinyproxy.ts";
 import type { Instance } from "./instance.ts";
 import { A, B, entryRule, ISTIO_RULE, type Scenarios } from "./scenario.ts";
+import { processLaunch } from "../../program.ts";
 
 async function assertNotShown(edge: Instance, secret: string): Promise<void> {
   const shown = [JSON.stringify(await edge.status()), ...edge.running.process.text];
@@ -69,7 +69,7 @@ export const ACCESS: Scenarios = {
   },
 
   async "a wrong CA and an exec plugin are reported with their remedies"(s) {
-    await using authority = await Authority.create("other");
+    const authority = await Authority.create("other");
     const wrongCa = await s.sink({
       cluster: { "certificate-authority-data": btoa(authority.cert) },
     });
@@ -107,7 +107,7 @@ export const ACCESS: Scenarios = {
     s.stack.use(proxy.process);
     const env = { HTTPS_PROXY: `http://edge:secret@127.0.0.1:${proxy.port}` };
     const edge = await s.start({ services: s.services({ a: A }) }, {
-      ...await sourceLaunch(),
+      ...processLaunch(),
       env,
     });
     await edge.synced();

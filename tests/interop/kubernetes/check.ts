@@ -15,7 +15,7 @@ async function assertOnlyReviews(s: Scenario): Promise<void> {
 
 export const CHECK: Scenarios = {
   async "check names the first failure on the way to the API server"(s) {
-    await using otherCa = await Authority.create("other");
+    const otherCa = await Authority.create("other");
     const proxy = await tinyproxy(s.folder, s.kube.port);
     s.stack.use(proxy.process);
     await using web = Deno.serve(

@@ -1,6 +1,5 @@
 /** Scenarios in which a source moves between replicas. */
 import { assertEquals } from "@std/assert";
-import { sourceLaunch } from "../../daemon/running.ts";
 import type { KubeEvent } from "../lib/kube_recorder.ts";
 import { SERVICE_ENTRIES } from "../lib/kube_resources.ts";
 import { Balancer } from "./balancer.ts";
@@ -14,6 +13,7 @@ import {
   startReplica,
 } from "./replicas.ts";
 import { A, B, C, entryRule, LEASE_RULE, type Scenario, type Scenarios } from "./scenario.ts";
+import { processLaunch } from "../../program.ts";
 
 async function connectedSources(replica: Instance): Promise<string[]> {
   const { sources } = await replica.status();
@@ -30,7 +30,7 @@ async function recordChanges({ kube, name }: Scenario): Promise<() => Promise<Ku
 /** Starts an edge behind a balancer, on a replica that is a real process, and a second replica. */
 async function balancedEdge(s: Scenario, entries: Record<string, string>) {
   const [one, two] = await Promise.all([
-    startReplica(s, "one", {}, await sourceLaunch()),
+    startReplica(s, "one", {}, processLaunch()),
     startReplica(s, "two"),
   ]);
   const balancer = s.stack.use(await Balancer.start(one.port));
@@ -127,7 +127,7 @@ export const FAILOVER: Scenarios = {
   },
 
   async "an edge that dials two replicas feeds one, and the other after that is killed"(s) {
-    const launch = await sourceLaunch();
+    const launch = processLaunch();
     const replicas = await Promise.all(
       ["one", "two"].map((name) => startReplica(s, name, {}, launch)),
     );

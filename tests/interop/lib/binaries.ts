@@ -5,7 +5,7 @@
  */
 import { fileURLToPath } from "node:url";
 
-/** The directory of the peer binaries. */
+/** The directory of links to the peers in the cache. */
 export const BIN = new URL("../bin/", import.meta.url);
 
 /** Returns the path of a peer binary. */

@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { binary } from "./binaries.ts";
 import { step } from "./installs.ts";
 import type { Peer } from "./peers.ts";
 
@@ -33,16 +32,14 @@ export const RELEASE_TOOLS: readonly CondaPeer[] = [
 ];
 
 /** Installs a package in a temporary environment, and keeps only the peer's binary. */
-export async function fetchConda(peer: CondaPeer): Promise<void> {
+export async function fetchConda(peer: CondaPeer, path: string): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "pinnace-conda-" });
   try {
     await step(folder, "micromamba", [
       ...["create", "--yes", "--quiet", "--prefix", `${folder}/env`],
       ...["--override-channels", "--channel", "conda-forge", peer.spec],
     ]);
-    // Replace the binary atomically, because another test may be running it.
-    await Deno.copyFile(`${folder}/env/bin/${peer.binary}`, `${binary(peer.binary)}.new`);
-    await Deno.rename(`${binary(peer.binary)}.new`, binary(peer.binary));
+    await Deno.copyFile(`${folder}/env/bin/${peer.binary}`, path);
   } finally {
     await Deno.remove(folder, { recursive: true });
   }

@@ -7,7 +7,6 @@
  */
 import { binary } from "./binaries.ts";
 import { type JsonLine, Process } from "./process.ts";
-import { WaitError } from "./wait.ts";
 
 /** The results of a series of calls. */
 export interface DubboTally extends JsonLine {
@@ -79,21 +78,6 @@ export async function startConsumer(
   return new DubboConsumer(
     await Dubbo.start("Dubbo consumer", "interop.Consumer", words, launchOptions),
   );
-}
-
-/**
- * Like {@link startConsumer}, but logs and retries once if startup hangs. Dubbo handles responses
- * and sends requests on two unsynchronized threads.
- */
-export async function startConsumerWithRetry(spec: ConsumerSpec): Promise<DubboConsumer> {
-  try {
-    return await startConsumer(spec);
-  } catch (error) {
-    if (!(error instanceof Error && error.cause instanceof WaitError)) throw error;
-    const text = `a Dubbo consumer did not start; retrying:\n${error.message}\n`;
-    Deno.stderr.writeSync(new TextEncoder().encode(text));
-    return await startConsumer(spec);
-  }
 }
 
 /** The environment of a process. */

@@ -161,6 +161,12 @@ export class Envoy implements AsyncDisposable {
     ]));
   }
 
+  /** Returns the number of requests that fault injection has delayed. */
+  async delaysInjected(): Promise<number> {
+    const counts = await this.stats("fault.delays_injected");
+    return counts.values().reduce((sum, count) => sum + count, 0);
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await this.process[Symbol.asyncDispose]();
     await Deno.remove(this.#folder, { recursive: true });

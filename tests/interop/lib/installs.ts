@@ -1,13 +1,14 @@
 /**
  * Installs the peers that use their language's package manager. A directory of `peers/` is copied
- * next to the binaries and its pinned dependencies are installed there. A small script with the
+ * into the cache and its pinned dependencies are installed there. A small script with the
  * peer's name launches it.
  *
  * @module
  */
-import { join } from "node:path";
+import { cp } from "node:fs/promises";
+import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { BIN, binary } from "./binaries.ts";
+import { shellWords } from "../../../lib/base/shell.ts";
 import type { Peer } from "./peers.ts";
 
 /** A peer that is installed with a package manager. */
@@ -101,14 +102,16 @@ export async function toolVersion(tool: readonly string[]): Promise<string | und
  * Copies the peer's directory, installs it and writes its launch script. Throws with the tool's
  * output on failure.
  */
-export async function install(peer: InstalledPeer): Promise<void> {
-  const copy = new URL(`${peer.binary}.d/`, BIN);
-  await removeIfExists(copy);
-  await copyFolder(new URL(`../${peer.folder}/`, import.meta.url), copy);
-  for (const [command, ...args] of peer.steps) await step(fileURLToPath(copy), command!, args);
-  const words = peer.run.map((word) => quoted(word.replaceAll("@/", fileURLToPath(copy))));
-  const script = `#!/bin/sh\nexec ${words.join(" ")} "$@"\n`;
-  await Deno.writeTextFile(binary(peer.binary), script, { mode: 0o755 });
+export async function install(peer: InstalledPeer, path: string): Promise<void> {
+  const copy = `${path}.d/`;
+  await cp(fileURLToPath(new URL(`../${peer.folder}`, import.meta.url)), copy, { recursive: true });
+  for (const [command, ...args] of peer.steps) await step(copy, command!, args);
+  await writeLauncher(path, peer.run.map((word) => word.replaceAll("@/", copy)));
+}
+
+/** Writes a script that runs a command with the script's own arguments appended. */
+export async function writeLauncher(path: string, command: readonly string[]): Promise<void> {
+  await Deno.writeTextFile(path, `#!/bin/sh\nexec ${shellWords(command)} "$@"\n`, { mode: 0o755 });
 }
 
 /**
@@ -116,7 +119,7 @@ export async function install(peer: InstalledPeer): Promise<void> {
  * command's output on failure.
  */
 export async function step(cwd: string, command: string, args: readonly string[]): Promise<string> {
-  const program = command.includes("/") ? join(cwd, command) : command;
+  const program = command.includes("/") ? resolve(cwd, command) : command;
   const { success, stdout, stderr } = await new Deno.Command(program, {
     args: [...args],
     cwd,
@@ -127,28 +130,4 @@ export async function step(cwd: string, command: string, args: readonly string[]
   // Maven reports errors on standard output.
   const output = new TextDecoder().decode(stderr) + new TextDecoder().decode(stdout);
   throw new Error(`${command} ${args.join(" ")}: ${output.trim().slice(-2000)}`);
-}
-
-async function copyFolder(from: URL, to: URL): Promise<void> {
-  await Deno.mkdir(to, { recursive: true });
-  for await (const entry of Deno.readDir(from)) {
-    if (entry.isDirectory) {
-      await copyFolder(new URL(`${entry.name}/`, from), new URL(`${entry.name}/`, to));
-    } else if (entry.isFile) {
-      await Deno.copyFile(new URL(entry.name, from), new URL(entry.name, to));
-    }
-  }
-}
-
-async function removeIfExists(folder: URL): Promise<void> {
-  try {
-    await Deno.remove(folder, { recursive: true });
-  } catch (error) {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
-  }
-}
-
-/** Quotes a string as one shell word. */
-function quoted(word: string): string {
-  return `'${word.replaceAll("'", `'\\''`)}'`;
 }

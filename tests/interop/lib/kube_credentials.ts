@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { openssl, type Pair, type TempFolder } from "../../net/tls/certificates.ts";
+import type { Pair, TempFolder } from "../../net/tls/certificates.ts";
+import { openssl } from "../../net/tls/openssl.ts";
 
 /** The user who may do everything. */
 export const ADMIN = "admin";

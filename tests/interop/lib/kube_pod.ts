@@ -3,7 +3,7 @@
  * root.
  *
  * The process gets the pod's arguments, user, host name, volumes and service account, in a root
- * directory that it cannot write to. The source tree replaces the image. It shares the host's
+ * directory that it cannot write to. This checkout replaces the image. It shares the host's
  * network.
  *
  * @module
@@ -12,8 +12,8 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { TempFolder } from "../../net/tls/certificates.ts";
 import type { Kube } from "./kube.ts";
-import { runArguments } from "./pinnace.ts";
 import { Process } from "./process.ts";
+import { processLaunch, sharedBundle } from "../../program.ts";
 
 const SOURCE = fileURLToPath(new URL("../../../", import.meta.url));
 
@@ -108,9 +108,9 @@ export class Pod implements AsyncDisposable {
   }
 
   /** Runs a probe once, and returns whether it passed. */
-  async probe(name: ProbeName): Promise<boolean> {
+  async probe(name: ProbeName, podHost = "127.0.0.1"): Promise<boolean> {
     const { path, port } = this.#container[name].httpGet;
-    const response = await fetch(`http://127.0.0.1:${this.port(port)}${path}`);
+    const response = await fetch(`http://${podHost}:${this.port(port)}${path}`);
     await response.body?.cancel();
     return response.ok;
   }
@@ -192,8 +192,9 @@ async function filesOf(
 async function enterCommand(pod: PodObject, root: string, cache: string): Promise<string[]> {
   // Mount the source tree's entries, because the tree itself may be private to root.
   const source = [...Deno.readDirSync(SOURCE)].map(({ name }) => SOURCE + name);
+  const bundle = [sharedBundle() ?? []].flat();
   const script = ["set -e", `hostname ${pod.metadata.name}`];
-  for (const path of [...SYSTEM, Deno.execPath(), cache, ...source]) {
+  for (const path of [...SYSTEM, Deno.execPath(), cache, ...source, ...bundle]) {
     const info = await Deno.stat(path).catch(() => undefined);
     if (info === undefined) continue; // not every system has /lib64
     const target = join(root, path);
@@ -205,7 +206,7 @@ async function enterCommand(pod: PodObject, root: string, cache: string): Promis
   return [
     ...["unshare", "--mount", "--uts", "sh", "-c", [...script, 'exec "$@"'].join("\n"), "sh"],
     ...["chroot", `--userspec=+${runAsUser}:+${runAsGroup}`, `--groups=+${fsGroup}`, root],
-    ...[Deno.execPath(), ...await runArguments()],
+    ...[Deno.execPath(), ...processLaunch().args],
   ];
 }
 

@@ -4,7 +4,6 @@
  * @module
  */
 import { fileURLToPath } from "node:url";
-import { binary } from "./binaries.ts";
 import { step } from "./installs.ts";
 import type { Peer } from "./peers.ts";
 
@@ -26,11 +25,11 @@ export const ISTIO_CRDS: ModuleFile = {
 };
 
 /** Downloads the pinned dependency and copies the file. Throws with Go's output on failure. */
-export async function copyModuleFile(file: ModuleFile): Promise<void> {
+export async function copyModuleFile(file: ModuleFile, path: string): Promise<void> {
   const module = fileURLToPath(new URL(`../${file.module}/`, import.meta.url));
   const { Dir } = JSON.parse(
     await step(module, "go", ["mod", "download", "-json", file.dependency]),
   );
   // A copy would inherit the read-only mode of the module cache.
-  await Deno.writeFile(binary(file.binary), await Deno.readFile(`${Dir}/${file.path}`));
+  await Deno.writeFile(path, await Deno.readFile(`${Dir}/${file.path}`));
 }

@@ -20,7 +20,7 @@ export interface BuiltPeer extends Peer {
   readonly package: string;
 }
 
-/** All peers built from source, fastest builds first. */
+/** All peers built from source. */
 export const PEERS: readonly BuiltPeer[] = [
   {
     binary: "xds-client",
@@ -123,5 +123,23 @@ export const PEERS: readonly BuiltPeer[] = [
     module: "peers/istiod",
     package: "istio.io/istio/pilot/cmd/pilot-discovery",
     what: "istiod (the first build takes 5 to 8 minutes)",
+  },
+  {
+    binary: "istio-validation",
+    module: "validation",
+    package: ".",
+    what: "Istio's validation code",
+  },
+  {
+    binary: "protos-current",
+    module: "protos/current",
+    package: ".",
+    what: "the Go protobuf types of Istio, Envoy and Google",
+  },
+  {
+    binary: "protos-legacy",
+    module: "protos/legacy",
+    package: ".",
+    what: "the Go protobuf types of MCP",
   },
 ];

@@ -4,10 +4,10 @@
  * @module
  */
 import { dump, loadAll } from "js-yaml";
-import { fileURLToPath } from "node:url";
 import { Metrics } from "./metrics.ts";
 import { freePorts } from "./ports.ts";
 import { Process } from "./process.ts";
+import { type Launch, processLaunch } from "../../program.ts";
 
 /** A service in configuration syntax. */
 export type ServiceConfig = Readonly<Record<string, unknown>>;
@@ -23,8 +23,8 @@ export interface PinnaceOptions {
   /** A command prefix, for example to enter another network namespace. */
   readonly prefix?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** Additional flags of `deno run`. */
-  readonly denoFlags?: readonly string[];
+  /** The program, such as `releaseLaunch("0.2.0")`. Default: this checkout. */
+  readonly launch?: Launch;
 }
 
 /** A resource as `render` prints it. */
@@ -40,8 +40,6 @@ export interface Rendered {
   readonly spec: Readonly<Record<string, unknown>>;
 }
 
-const ROOT = new URL("../../../", import.meta.url);
-
 /**
  * A Pinnace instance whose configuration and store are in a temporary directory, deleted on
  * disposal.
@@ -49,6 +47,8 @@ const ROOT = new URL("../../../", import.meta.url);
 export class Pinnace implements AsyncDisposable {
   /** The directory of the configuration file, which is the base of relative paths. */
   readonly folder: string;
+  /** Used by the next start or command, so a test can upgrade or downgrade the instance. */
+  launch: Launch;
   readonly #options: PinnaceOptions;
   readonly #port: number;
   readonly #admin: number;
@@ -57,6 +57,7 @@ export class Pinnace implements AsyncDisposable {
   private constructor(folder: string, options: PinnaceOptions) {
     const [port, admin] = freePorts(2);
     this.folder = folder;
+    this.launch = options.launch ?? processLaunch();
     this.#options = options;
     this.#port = port!;
     this.#admin = admin!;
@@ -115,14 +116,13 @@ export class Pinnace implements AsyncDisposable {
    * unreachable.
    */
   async run({ ready = true } = {}): Promise<void> {
-    const { prefix = [], env = {}, denoFlags = [] } = this.#options;
-    const run = (await runArguments()).toSpliced(1, 0, ...denoFlags);
-    const [command, ...args] = [...prefix, Deno.execPath(), ...run];
+    const { prefix = [], env = {} } = this.#options;
+    const [command, ...args] = [...prefix, this.launch.command, ...this.launch.args];
     this.#process = Process.start({
       name: "pinnace",
       command: command!,
       args: [...args, "--config", this.#config, "--store", `${this.folder}/store`],
-      env,
+      env: { ...this.launch.env, ...env },
     });
     if (!ready) return;
     await this.#process.expect("/readyz is 200", async () => {
@@ -179,8 +179,8 @@ export class Pinnace implements AsyncDisposable {
   }
 
   async #command(args: readonly string[]): Promise<{ code: number; out: string; err: string }> {
-    const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-      args: [...await runArguments(), ...args, "--config", this.#config],
+    const { code, stdout, stderr } = await new Deno.Command(this.launch.command, {
+      args: [...this.launch.args, ...args, "--config", this.#config],
     }).output();
     const decoder = new TextDecoder();
     return { code, out: decoder.decode(stdout), err: decoder.decode(stderr) };
@@ -198,15 +198,4 @@ export class Pinnace implements AsyncDisposable {
   #url(path: string): string {
     return `http://127.0.0.1:${this.#admin}${path}`;
   }
-}
-
-/** Returns the `deno` arguments of the `pinnace` task, ending with the absolute path of main.ts. */
-export async function runArguments(): Promise<string[]> {
-  const { tasks } = JSON.parse(await Deno.readTextFile(new URL("deno.json", ROOT)));
-  const words = String(tasks.pinnace).split(" ");
-  const program = words.indexOf("main.ts");
-  if (words[0] !== "deno" || program < 0) {
-    throw new Error(`unexpected format of the pinnace task: ${tasks.pinnace}`);
-  }
-  return [...words.slice(1, program), fileURLToPath(new URL("main.ts", ROOT))];
 }

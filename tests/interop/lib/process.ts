@@ -27,6 +27,7 @@ const MAX_LINES = 20_000;
 /** The environment variables that child processes inherit. */
 const INHERITED_ENV = [
   ...["PATH", "HOME", "DENO_DIR", "XDG_CACHE_HOME", "TMPDIR"],
+  ...["SEED", "TEST_FULL", "TEST_BUNDLE"], // for test scripts that run in a process of their own
   ...["SystemRoot", "LOCALAPPDATA", "TEMP"], // Windows cannot open a socket without SystemRoot
 ];
 

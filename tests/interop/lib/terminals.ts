@@ -4,12 +4,11 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import { fileURLToPath } from "node:url";
 import { shellWords } from "../../../lib/base/shell.ts";
-import { runArguments } from "./pinnace.ts";
 import { Process } from "./process.ts";
 import type { Commands } from "./tour.ts";
 import { until } from "./wait.ts";
+import { processLaunch } from "../../program.ts";
 
 /** The output and exit code of a command. */
 interface Outcome {
@@ -19,9 +18,7 @@ interface Outcome {
 
 /** Creates `folder` with a command `pinnace` that runs this checkout. Returns a PATH that has it. */
 export async function installPinnace(folder: string): Promise<string> {
-  const [run, ...flags] = await runArguments();
-  const config = fileURLToPath(new URL("../../../deno.json", import.meta.url));
-  const command = shellWords([Deno.execPath(), run!, "--config", config, ...flags]);
+  const command = shellWords([Deno.execPath(), ...processLaunch().args]);
   await Deno.mkdir(folder);
   await Deno.writeTextFile(`${folder}/pinnace`, `#!/bin/sh\nexec ${command} "$@"\n`, {
     mode: 0o755,

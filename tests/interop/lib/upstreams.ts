@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { assertMatch, assertRejects } from "@std/assert";
 
 export interface UpstreamOptions {
   /** Included in every response. */
@@ -197,16 +198,26 @@ export async function callStream({ at, tls }: StreamCall): Promise<string> {
     }
     const lines = linesOf(conn);
     const who = (await lines.next()).value;
+    if (who === undefined) throw new Deno.errors.UnexpectedEof("closed before the greeting");
     const line = crypto.randomUUID();
     await conn.write(new TextEncoder().encode(`${line}\n`));
     const back = (await lines.next()).value;
-    if (who === undefined || back !== line) {
+    if (back !== line) {
       throw new Error(`${who} echoed ${back}, expected ${line}`);
     }
     return who;
   } finally {
     conn.close();
   }
+}
+
+/**
+ * Asserts that the proxy accepted the connection of a {@link callStream}, and closed it without an
+ * answer. The kernel turns that into a reset if the proxy left bytes unread.
+ */
+export async function assertClosedUnanswered(call: () => Promise<unknown>): Promise<void> {
+  const error = await assertRejects(call, Error);
+  assertMatch(String(error), /^(UnexpectedEof|ConnectionReset):/);
 }
 
 async function* linesOf(conn: Deno.Conn): AsyncGenerator<string, undefined> {

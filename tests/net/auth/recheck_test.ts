@@ -43,7 +43,7 @@ Deno.test("TLS server: evicts only connections whose CA is removed or whose cert
     onEvicted: (_, reason) => reasons.push(reason),
     wallClock: () => Date.now() + ahead,
   });
-  await using intermediate = await authority.subordinate("Below");
+  const intermediate = await authority.subordinate("Below");
   const leaf = await intermediate.issue({ names: "DNS:below.example" });
   await using direct = bench.dial(client);
   await using chained = bench.dial({ key: leaf.key, cert: leaf.cert + intermediate.cert });

@@ -12,11 +12,6 @@ import { PATH, Serving } from "../../server/serving.ts";
 import { now, until } from "../sockets.ts";
 import { dial, echo, files, reasonOf, SecureServing } from "../tls/secure_serving.ts";
 const authority = await Authority.create("Test Authority");
-const otherAuthority = await Authority.create("Other Authority");
-globalThis.addEventListener("unload", () => {
-  void authority[Symbol.asyncDispose]();
-  void otherAuthority[Symbol.asyncDispose]();
-});
 const server = await authority.issue({
   names: "DNS:sink.example, IP:127.0.0.1, DNS:*.mesh.example",
 });

@@ -18,10 +18,6 @@ import {
 } from "../tls/secure_serving.ts";
 const authority = await Authority.create("Test Authority");
 const otherAuthority = await Authority.create("Other Authority");
-globalThis.addEventListener("unload", () => {
-  void authority[Symbol.asyncDispose]();
-  void otherAuthority[Symbol.asyncDispose]();
-});
 const server = await authority.issue({
   names: "DNS:sink.example, IP:127.0.0.1, DNS:*.mesh.example",
 });
@@ -57,7 +53,7 @@ Deno.test("dial target: matches serverName against DNS, wildcard and IP SANs", a
 });
 
 Deno.test("dial target: reports why a server certificate is invalid", async () => {
-  await using intermediate = await otherAuthority.subordinate("Intermediate");
+  const intermediate = await otherAuthority.subordinate("Intermediate");
   const untrusted = await intermediate.issue({ names: "DNS:sink.example" });
   const invalidCases: readonly (readonly [Pair, RegExp])[] = [
     [
@@ -75,7 +71,7 @@ Deno.test("dial target: reports why a server certificate is invalid", async () =
     [
       await authority.issue({
         names: "DNS:sink.example",
-        extensions: ["extendedKeyUsage=clientAuth"],
+        purpose: "clientAuth",
       }),
       /^the server's certificate is not valid for servers: its extended key usage lacks serverAuth$/,
     ],
@@ -85,7 +81,7 @@ Deno.test("dial target: reports why a server certificate is invalid", async () =
     ],
     [
       await authority.issue({
-        extensions: ["subjectAltName=@n\n[n]\nURI.1=spiffe://example.org/x, DNS:sink.example"],
+        names: ["URI:spiffe://example.org/x, DNS:sink.example"],
       }),
       /^the server's certificate has no usable subject alternative name.*=DNS:sink.example$/,
     ],

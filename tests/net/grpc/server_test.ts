@@ -18,7 +18,7 @@ import {
 } from "../http2/frames.ts";
 import { Caller, messageOf, PATH, Serving } from "../../server/serving.ts";
 import { RawPeer, until } from "../sockets.ts";
-import { FULL } from "../../scale.ts";
+import { FULL, fullTest } from "../../scale.ts";
 
 function echo(stream: PushStream): void {
   stream.onRequest((request) => void stream.write(messageOf(request)));
@@ -134,7 +134,7 @@ Deno.test("server: a client's GOAWAY does not end its streams", async () => {
   await until(() => new TextDecoder().decode(peer.received).includes("heyhey"), "the echo arrives");
 });
 
-Deno.test("server: rejects a 100 MB request with RESOURCE_EXHAUSTED and keeps serving", async () => {
+fullTest("server: rejects a 100 MB request with RESOURCE_EXHAUSTED and keeps serving", async () => {
   let requests = 0;
   await using serving = await Serving.start((stream) => stream.onRequest(() => void requests++));
   await using caller = new Caller(serving.port);

@@ -14,6 +14,7 @@ import { HttpPeer, relay } from "../http_peer.ts";
 import { TestProxy } from "../dial/proxies.ts";
 import { until } from "../sockets.ts";
 import { authority, client, mutual, server } from "../tls/tls_bench.ts";
+import { fullTest } from "../../scale.ts";
 
 const NEVER = new AbortController().signal;
 const get = (target: HttpTarget) => getJson(target, NEVER);
@@ -49,7 +50,7 @@ Deno.test("HTTP client: posts JSON with a token over mutual TLS", async () => {
   await until(() => peer.open === 0, "the connection is closed");
 });
 
-Deno.test("HTTP client: sends nothing to a server that fails verification", async () => {
+fullTest("HTTP client: sends nothing to a server that fails verification", async () => {
   for (
     const name of ["forged issuer of a v1 intermediate", "expired: root", "signed by the root"]
   ) {

@@ -8,6 +8,7 @@ import * as f from "./frames.ts";
 import { SecureServing } from "../tls/secure_serving.ts";
 import { messageOf, PATH, Serving } from "../../server/serving.ts";
 import { until } from "../sockets.ts";
+import { fullTest } from "../../scale.ts";
 
 const WIDE = Uint8Array.of(0x70, 0, 0, 0);
 const ZERO = new Uint8Array(4);
@@ -60,34 +61,37 @@ async function pausableRelay(port: number, stack: DisposableStack) {
 }
 
 for (const secure of [false, true]) {
-  Deno.test(`data writer: applies backpressure and keeps each reader's bytes intact, TLS ${secure}`, async () => {
-    await using authority = await Authority.create("Test Authority");
-    await using serving = secure
-      ? await SecureServing.start(await authority.issue({ names: "IP:127.0.0.1" }))
-      : await Serving.start();
-    using stack = new DisposableStack();
-    const peers = [];
-    for (const at of [0, 1, 2]) {
-      const { far, ...to } = await pausableRelay(serving.port, stack);
-      const socket = secure
-        ? tls.connect({ ...to, ca: authority.cert, ALPNProtocols: ["h2"] })
-        : net.connect(to);
-      const reader = stack.use(new Reader(socket, WIDE));
-      reader.send(f.headers(1, f.grpcRequest(PATH)));
-      await until(() => serving.streams.length > at, "the stream is open");
-      if (at < 2) far.pause();
-      const body = Buffer.alloc(24_000_000, f.bytes(251, at));
-      const stream = serving.streams[at]!;
-      stream.write(messageOf(body)).then(() => stream.end(), () => {});
-      peers.unshift({ far, reader, body, stream });
-    }
-    for (const { far, reader, body, stream } of peers) {
-      assert(stream.progress.taken < body.length, "the write is blocked until the peer reads");
-      far.resume();
-      await until(() => reader.of(f.FrameType.headers, 1).length === 2, "trailers", 20_000);
-      assert(Buffer.concat(reader.of(f.FrameType.data, 1)).subarray(5).equals(body));
-    }
-  });
+  fullTest(
+    `data writer: applies backpressure and keeps each reader's bytes intact, TLS ${secure}`,
+    async () => {
+      const authority = await Authority.create("Test Authority");
+      await using serving = secure
+        ? await SecureServing.start(await authority.issue({ names: "IP:127.0.0.1" }))
+        : await Serving.start();
+      using stack = new DisposableStack();
+      const peers = [];
+      for (const at of [0, 1, 2]) {
+        const { far, ...to } = await pausableRelay(serving.port, stack);
+        const socket = secure
+          ? tls.connect({ ...to, ca: authority.cert, ALPNProtocols: ["h2"] })
+          : net.connect(to);
+        const reader = stack.use(new Reader(socket, WIDE));
+        reader.send(f.headers(1, f.grpcRequest(PATH)));
+        await until(() => serving.streams.length > at, "the stream is open");
+        if (at < 2) far.pause();
+        const body = Buffer.alloc(24_000_000, f.bytes(251, at));
+        const stream = serving.streams[at]!;
+        stream.write(messageOf(body)).then(() => stream.end(), () => {});
+        peers.unshift({ far, reader, body, stream });
+      }
+      for (const { far, reader, body, stream } of peers) {
+        assert(stream.progress.taken < body.length, "the write is blocked until the peer reads");
+        far.resume();
+        await until(() => reader.of(f.FrameType.headers, 1).length === 2, "trailers", 20_000);
+        assert(Buffer.concat(reader.of(f.FrameType.data, 1)).subarray(5).equals(body));
+      }
+    },
+  );
 }
 
 for (const path of [PATH, "/test.Service/Unary"]) {

@@ -68,7 +68,7 @@ Deno.test("listeners: listen and receive ports share one connection limit", asyn
 });
 
 Deno.test("listeners: a port waits for usable TLS files while the others open", async () => {
-  await using authority = await Authority.create("test");
+  const authority = await Authority.create("test");
   await using files = await TempFolder.create();
   await using server = new PushServer({ now });
   const events: string[] = [];
@@ -121,7 +121,7 @@ Deno.test("listeners: a waiting port can be removed, and an address in use is an
 });
 
 Deno.test("listeners: updates the waiting reason and reports a TLS problem only once", async () => {
-  await using authority = await Authority.create("test");
+  const authority = await Authority.create("test");
   await using files = await TempFolder.create();
   await using server = new PushServer({ now });
   const taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });

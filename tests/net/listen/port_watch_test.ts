@@ -8,6 +8,7 @@ import { PortWatch, type PortWatchOptions } from "../../../lib/net/listen/port_w
 import { PREFACE } from "../http2/frames.ts";
 import { now, RawPeer, until } from "../sockets.ts";
 import { HeldTimers } from "../../held_timers.ts";
+import { fullTest } from "../../scale.ts";
 
 /** A watched port. While `deaf` is set, connections succeed but never reach the watch. */
 class Bench implements AsyncDisposable {
@@ -140,7 +141,7 @@ Deno.test("listener: stays alive while it is probed, until it is closed", async 
   assert(!listener.alive);
 });
 
-Deno.test("listener: accepts again after running out of file descriptors", async () => {
+fullTest("listener: accepts again after running out of file descriptors", async () => {
   await using process = await OutOfFiles.start("uncapped", 64);
   const clients = Array.from({ length: 80 }, () => new RawPeer(process.port));
   await until(

@@ -9,7 +9,6 @@ import { bytes } from "../http2/frames.ts";
 import { until } from "../sockets.ts";
 
 const authority = await Authority.create("Test Authority");
-globalThis.addEventListener("unload", () => void authority[Symbol.asyncDispose]());
 const server = await authority.issue({ names: "DNS:localhost" });
 const material = { ca: authority.cert, serverName: "localhost" };
 

@@ -1,9 +1,11 @@
 /**
- * Generates test certificates with openssl.
+ * Generates test certificates in this process.
  *
  * @module
  */
+import "reflect-metadata"; // @peculiar/x509 needs this polyfill to be loaded first.
 import { join } from "node:path";
+import * as x509 from "@peculiar/x509";
 
 /** A certificate and its key, in PEM format. */
 export interface Pair {
@@ -12,16 +14,16 @@ export interface Pair {
 }
 
 export interface CertificateOptions {
-  /** SANs in openssl's syntax: `DNS:a.example, URI:spiffe://example.org/a, IP:127.0.0.1`. */
-  readonly names?: string;
+  /** SANs, as in `DNS:a.example, URI:spiffe://a/b, IP:127.0.0.1`. A list may contain commas. */
+  readonly names?: string | readonly string[];
   /** Start of validity in openssl's format: `20200101000000Z`. Default: an hour ago. */
   readonly from?: string;
   /** End of validity. Default: in 30 days. */
   readonly to?: string;
   /** RSA key size in bits. Default: an EC P-256 key. */
   readonly rsa?: number;
-  /** Additional extension lines in openssl's syntax. */
-  readonly extensions?: readonly string[];
+  /** The only extended key usage. Default: any. */
+  readonly purpose?: "serverAuth" | "clientAuth";
 }
 
 /** A temporary folder that is removed on disposal. */
@@ -61,75 +63,92 @@ export class TempFolder implements AsyncDisposable {
   }
 }
 
-/** A certificate authority. */
-export class Authority implements AsyncDisposable {
-  readonly cert: string;
-  readonly #folder: TempFolder;
-  #issued = 0;
+/** The subject of a certificate, with its keys. */
+interface Subject {
+  readonly name: string;
+  readonly keys: CryptoKeyPair;
+}
 
-  private constructor(folder: TempFolder, cert: string) {
-    this.#folder = folder;
-    this.cert = cert;
+/** A certificate authority. */
+export class Authority {
+  readonly #subject: Subject;
+
+  private constructor(subject: Subject, readonly cert: string) {
+    this.#subject = subject;
   }
 
   static async create(name: string): Promise<Authority> {
-    const folder = await TempFolder.create();
-    const [key, cert] = [folder.at("ca.key"), folder.at("ca.crt")];
-    await openssl("req", "-x509", ...NEW_KEY, "-keyout", key, "-out", cert, "-subj", `/CN=${name}`);
-    return await Authority.#prepared(folder, await Deno.readTextFile(cert));
-  }
-
-  static async #prepared(folder: TempFolder, cert: string): Promise<Authority> {
-    await folder.write("index.txt", "");
-    await folder.write("serial", "1000");
-    await folder.write("ca.cnf", caConfig(folder.path));
-    return new Authority(folder, cert);
+    const subject = await newSubject(name);
+    return new Authority(subject, await sign(subject, subject, {}, [IS_CA]));
   }
 
   /** Creates an intermediate CA. The dates are as in {@link CertificateOptions}. */
   async subordinate(name: string, from?: string, to?: string): Promise<Authority> {
-    const folder = await TempFolder.create();
-    const at = {
-      key: folder.at("ca.key"),
-      request: folder.at("ca.csr"),
-      cert: folder.at("ca.crt"),
-    };
-    const subject = ["-subj", `/CN=${name}`];
-    await openssl("req", "-new", ...NEW_KEY, "-keyout", at.key, "-out", at.request, ...subject);
-    const extensions = folder.at("ca.ext");
-    await Deno.writeTextFile(extensions, "[v]\nbasicConstraints=critical,CA:TRUE\n");
-    const config = ["-config", this.#folder.at("ca.cnf"), "-extfile", extensions];
-    const dates = ["-startdate", from ?? stamp(-3_600_000), "-enddate", to ?? stamp(30 * DAY)];
-    const files = ["-in", at.request, "-out", at.cert];
-    await openssl("ca", "-batch", "-notext", ...config, "-extensions", "v", ...dates, ...files);
-    return await Authority.#prepared(folder, await Deno.readTextFile(at.cert));
+    const subject = await newSubject(name);
+    return new Authority(subject, await sign(subject, this.#subject, { from, to }, [IS_CA]));
   }
 
   async issue(options: CertificateOptions = {}): Promise<Pair> {
-    const { names, from, to, rsa, extensions = [] } = options;
-    const newKey = rsa === undefined ? NEW_KEY : ["-newkey", `rsa:${rsa}`, "-nodes"];
-    const file = (kind: string) => this.#folder.at(`${this.#issued}.${kind}`);
-    this.#issued++;
-    const [key, request, cert] = [file("key"), file("csr"), file("crt")];
-    await openssl("req", "-new", ...newKey, "-keyout", key, "-out", request, "-subj", "/CN=test");
-    const lines = [...(names === undefined ? [] : [`subjectAltName=${names}`]), ...extensions];
-    await Deno.writeTextFile(file("ext"), `[v]\nbasicConstraints=CA:FALSE\n${lines.join("\n")}\n`);
-    const config = [
-      "-config",
-      this.#folder.at("ca.cnf"),
-      "-extfile",
-      file("ext"),
-      "-extensions",
-      "v",
-    ];
-    const dates = ["-startdate", from ?? stamp(-3_600_000), "-enddate", to ?? stamp(30 * DAY)];
-    await openssl("ca", "-batch", "-notext", ...config, ...dates, "-in", request, "-out", cert);
-    return { cert: await Deno.readTextFile(cert), key: await Deno.readTextFile(key) };
+    const { names, rsa, purpose } = options;
+    const extensions: x509.Extension[] = [new x509.BasicConstraintsExtension(false)];
+    if (names !== undefined) extensions.push(alternativeNames(names));
+    if (purpose !== undefined) {
+      extensions.push(new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage[purpose]]));
+    }
+    const subject = await newSubject("test", rsa);
+    const cert = await sign(subject, this.#subject, options, extensions);
+    const key = await crypto.subtle.exportKey("pkcs8", subject.keys.privateKey);
+    return { cert, key: `${x509.PemConverter.encode(key, "PRIVATE KEY")}\n` };
   }
+}
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.#folder[Symbol.asyncDispose]();
-  }
+const IS_CA = new x509.BasicConstraintsExtension(true, undefined, true);
+
+const EC = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
+const RSA = { name: "RSASSA-PKCS1-v1_5", publicExponent: Uint8Array.of(1, 0, 1), hash: "SHA-256" };
+
+const NAME_TYPES = { DNS: "dns", URI: "url", IP: "ip", email: "email" } as const;
+
+async function newSubject(name: string, rsa?: number): Promise<Subject> {
+  const algorithm = rsa === undefined ? EC : { ...RSA, modulusLength: rsa };
+  return { name, keys: await crypto.subtle.generateKey(algorithm, true, ["sign", "verify"]) };
+}
+
+function alternativeNames(names: string | readonly string[]): x509.Extension {
+  const list = typeof names === "string" ? names.split(/, */) : names;
+  return new x509.SubjectAlternativeNameExtension(list.map((name) => {
+    const [, type, value] = /^(DNS|URI|IP|email):(.*)$/.exec(name) ?? [];
+    if (value === undefined) throw new Error(`${name} has no known type, such as DNS:`);
+    return { type: NAME_TYPES[type as keyof typeof NAME_TYPES], value };
+  }));
+}
+
+async function sign(
+  subject: Subject,
+  issuer: Subject,
+  dates: { readonly from?: string | undefined; readonly to?: string | undefined },
+  extensions: readonly x509.Extension[],
+): Promise<string> {
+  const certificate = await x509.X509CertificateGenerator.create({
+    subject: [{ CN: [subject.name] }],
+    issuer: [{ CN: [issuer.name] }],
+    notBefore: dateOf(dates.from ?? stamp(-3_600_000)),
+    notAfter: dateOf(dates.to ?? stamp(30 * DAY)),
+    publicKey: subject.keys.publicKey,
+    signingKey: issuer.keys.privateKey,
+    signingAlgorithm: EC,
+    extensions: [
+      ...extensions,
+      await x509.SubjectKeyIdentifierExtension.create(subject.keys.publicKey),
+      await x509.AuthorityKeyIdentifierExtension.create(issuer.keys.publicKey),
+    ],
+  });
+  return `${certificate.toString("pem")}\n`;
+}
+
+/** Parses the result of {@link stamp}. */
+function dateOf(text: string): Date {
+  return new Date(text.replace(/^(....)(..)(..)(..)(..)(..)Z$/, "$1-$2-$3T$4:$5:$6Z"));
 }
 
 /** A past date in openssl's format. */
@@ -142,30 +161,3 @@ export function stamp(fromNow: number): string {
 
 /** One day in milliseconds. */
 export const DAY = 24 * 3_600_000;
-
-const NEW_KEY = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"];
-
-/** Returns an `openssl ca` configuration for a folder. */
-export function caConfig(folder: string): string {
-  return `[ca]
-default_ca=authority
-[authority]
-database=${folder}/index.txt
-serial=${folder}/serial
-new_certs_dir=${folder}
-certificate=${folder}/ca.crt
-private_key=${folder}/ca.key
-default_md=sha256
-policy=policy
-unique_subject=no
-[policy]
-commonName=supplied
-`;
-}
-
-/** Runs openssl; throws its output if it fails. */
-export async function openssl(...args: string[]): Promise<void> {
-  const command = new Deno.Command("openssl", { args, stdout: "null", stderr: "piped" });
-  const { success, stderr } = await command.output();
-  if (!success) throw new Error(`openssl ${args[0]}: ${new TextDecoder().decode(stderr)}`);
-}

@@ -6,7 +6,8 @@
 import type { Buffer } from "node:buffer";
 import type { Role } from "../../../lib/net/tls/x509/certificate.ts";
 import { trustStore } from "../../../lib/net/tls/x509/verify_chain.ts";
-import { caConfig, DAY, openssl, stamp, TempFolder } from "./certificates.ts";
+import { DAY, stamp, TempFolder } from "./certificates.ts";
+import { caConfig, openssl } from "./openssl.ts";
 
 /** One certificate to generate. */
 export interface Spec {

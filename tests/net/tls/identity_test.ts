@@ -6,7 +6,6 @@ import { Authority } from "./certificates.ts";
 import { runs } from "../../scale.ts";
 
 const authority = await Authority.create("Test Authority");
-globalThis.addEventListener("unload", () => void authority[Symbol.asyncDispose]());
 
 /** Issues a certificate with the given SANs and returns its DER encoding. */
 async function issued(names?: string): Promise<Uint8Array> {

@@ -18,7 +18,6 @@ import { messageOf, PATH } from "../../server/serving.ts";
 import { until } from "../sockets.ts";
 
 const authority = await Authority.create("Test Authority");
-globalThis.addEventListener("unload", () => void authority[Symbol.asyncDispose]());
 const server = await authority.issue({ names: "DNS:localhost" });
 
 Deno.test("TLS backpressure: bounds writes to a paused client, resumes, and can cut the stream", async () => {

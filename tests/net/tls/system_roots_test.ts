@@ -27,7 +27,7 @@ const HANDSHAKE = `
 `;
 
 fullTest("system CAs: the runtime trusts the system's store on macOS and Windows", async () => {
-  await using authority = await Authority.create("Test Authority");
+  const authority = await Authority.create("Test Authority");
   const { cert, key } = await authority.issue({ names: "DNS:sink.example" });
   await using dir = await folder({ "ca.pem": authority.cert });
   const store = `${dir.path}/ca.pem`;

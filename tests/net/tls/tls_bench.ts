@@ -22,11 +22,6 @@ export const authority = await Authority.create("Test Authority");
 /** A CA that is not trusted by default. */
 export const otherAuthority = await Authority.create("Other Authority");
 
-globalThis.addEventListener("unload", () => {
-  void authority[Symbol.asyncDispose]();
-  void otherAuthority[Symbol.asyncDispose]();
-});
-
 /** The listener's certificate and key. */
 export const server = await authority.issue({ names: "DNS:localhost" });
 

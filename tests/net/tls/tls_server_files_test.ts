@@ -5,8 +5,9 @@ import { DAY, LONG_AGO, type Pair, stamp, TempFolder } from "./certificates.ts";
 import { bytes } from "../http2/frames.ts";
 import { until } from "../sockets.ts";
 import { authority, Bench, client, mutual, server } from "./tls_bench.ts";
+import { fullTest } from "../../scale.ts";
 
-Deno.test("TLS server: rotation applies to new handshakes and keeps open connections", async () => {
+fullTest("TLS server: rotation applies to new handshakes and keeps open connections", async () => {
   await using bench = await Bench.open(mutual, { settle: 2000 });
   await using first = bench.dial(client);
   await until(() => bench.filters.length === 1, "the first connection is accepted");
@@ -61,10 +62,9 @@ Deno.test("TLS server: reports invalid files, keeps the last good ones and recov
   const other = await authority.issue({ names: "DNS:other.example" });
   const expired = await authority.issue({ from: LONG_AGO, to: "20210101000000Z" });
   const early = await authority.issue({ names: "DNS:early.example", from: stamp(DAY) });
-  const extensions = ["extendedKeyUsage=clientAuth"];
-  const forClients = await authority.issue({ names: "DNS:a.example", extensions });
+  const forClients = await authority.issue({ names: "DNS:a.example", purpose: "clientAuth" });
   const weak = await authority.issue({ rsa: 1024 });
-  await using old = await authority.subordinate("Old", LONG_AGO, "20210101000000Z");
+  const old = await authority.subordinate("Old", LONG_AGO, "20210101000000Z");
   const invalidCases: readonly [Parameters<TempFolder["writeTls"]>[0], RegExp][] = [
     [{ key: other.key }, /tls\.key does not match the certificate .*tls\.crt/],
     [{ key: "nonsense" }, /tls\.key contains no valid private key/],
@@ -126,7 +126,7 @@ Deno.test("TLS server: warns a week before expiry, and reports an error after it
 
 Deno.test("TLS server: uses a certificate whose issuer is missing, with a warning", async () => {
   await using bench = await Bench.open(mutual);
-  await using intermediate = await authority.subordinate("Intermediate");
+  const intermediate = await authority.subordinate("Intermediate");
   const { cert, key } = await intermediate.issue({ names: "DNS:localhost" });
   await bench.folder.writeTls({ cert, key });
   await until(() => bench.problems.length > 0, "the warning is reported");

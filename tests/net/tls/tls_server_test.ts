@@ -5,6 +5,7 @@ import { bytes, PREFACE } from "../http2/frames.ts";
 import { RawPeer, until } from "../sockets.ts";
 import { authority, Bench, client, mutual, otherAuthority, server } from "./tls_bench.ts";
 import { HeldTimers } from "../../held_timers.ts";
+import { fullTest } from "../../scale.ts";
 
 Deno.test("TLS server: without a ca, clients need no certificate and have no identity", async () => {
   await using bench = await Bench.open(server);
@@ -31,7 +32,7 @@ Deno.test("TLS server: with a ca, takes the client's identity from its certifica
 Deno.test("TLS server: a comma in a SAN cannot inject another name", async () => {
   await using bench = await Bench.open(mutual);
   const forged = await authority.issue({
-    extensions: ["subjectAltName=@n\n[n]\nURI.1=spiffe://example.org/x, DNS:admin.example"],
+    names: ["URI:spiffe://example.org/x, DNS:admin.example"],
   });
   await using _one = bench.dial(forged);
   await until(() => bench.filters.length === 1, "the connection is accepted");
@@ -39,7 +40,6 @@ Deno.test("TLS server: a comma in a SAN cannot inject another name", async () =>
 });
 
 const old = await authority.subordinate("Old", LONG_AGO, "20210101000000Z");
-globalThis.addEventListener("unload", () => void old[Symbol.asyncDispose]());
 const expiredIssuerPair = await old.issue({ names: "DNS:a.example" });
 
 const REFUSED: readonly (readonly [string, Pair | Record<never, never>, RegExp])[] = [
@@ -66,7 +66,7 @@ const REFUSED: readonly (readonly [string, Pair | Record<never, never>, RegExp])
   ],
   [
     "a server-only certificate",
-    await authority.issue({ names: "DNS:a.example", extensions: ["extendedKeyUsage=serverAuth"] }),
+    await authority.issue({ names: "DNS:a.example", purpose: "serverAuth" }),
     /^handshake: the client's certificate \(a.example\) is not valid for clients: .* lacks clientAuth$/,
   ],
 ];
@@ -167,7 +167,7 @@ Deno.test("TLS server: reports a client that rejects the server certificate", as
   assertMatch(bench.events[0]!, /^handshake: the client rejected the server certificate/);
 });
 
-Deno.test("TLS server: a new ca also applies to resumed sessions", async () => {
+fullTest("TLS server: a new ca also applies to resumed sessions", async () => {
   await using bench = await Bench.open(mutual);
   await using files = await (await TempFolder.create()).writeTls(client);
   const session = files.at("session");
@@ -187,51 +187,60 @@ Deno.test("TLS server: a new ca also applies to resumed sessions", async () => {
 });
 
 for (const version of ["-tls1_2", "-tls1_3"]) {
-  Deno.test(`TLS server: resumes the session of an intermediate CA's client, over ${version}`, async () => {
-    await using intermediate = await authority.subordinate("Intermediate");
-    await using bench = await Bench.open(mutual);
-    const identity = await intermediate.issue({ names: "DNS:edge.example" });
-    await using files = await (await TempFolder.create()).writeTls(identity);
-    const chain = await files.write("chain.crt", intermediate.cert);
-    const whole = await files.write("whole.crt", identity.cert + intermediate.cert);
-    const session = files.at("session");
-    for (const [at, sent] of [chain, whole].entries()) {
-      const how = [version, "-cert_chain", sent];
-      assertMatch(
-        await runSessionClient(bench.port, files, ["-sess_out", session, ...how]),
-        /^New, /m,
-      );
-      assertMatch(
-        await runSessionClient(bench.port, files, ["-sess_in", session, ...how]),
-        /^Reused, /m,
-      );
-      await until(
-        () => bench.filters.length + bench.events.length === 2 * at + 2,
-        "both handshakes finish",
-      );
+  fullTest(
+    `TLS server: resumes the session of an intermediate CA's client, over ${version}`,
+    async () => {
+      const intermediate = await authority.subordinate("Intermediate");
+      await using bench = await Bench.open(mutual);
+      const identity = await intermediate.issue({ names: "DNS:edge.example" });
+      await using files = await (await TempFolder.create()).writeTls(identity);
+      const chain = await files.write("chain.crt", intermediate.cert);
+      const whole = await files.write("whole.crt", identity.cert + intermediate.cert);
+      const session = files.at("session");
+      for (const [at, sent] of [chain, whole].entries()) {
+        const how = [version, "-cert_chain", sent];
+        assertMatch(
+          await runSessionClient(bench.port, files, ["-sess_out", session, ...how]),
+          /^New, /m,
+        );
+        assertMatch(
+          await runSessionClient(bench.port, files, ["-sess_in", session, ...how]),
+          /^Reused, /m,
+        );
+        await until(
+          () => bench.filters.length + bench.events.length === 2 * at + 2,
+          "both handshakes finish",
+        );
+        assertEquals(bench.events, []);
+        await Deno.remove(session);
+      }
+      await runSessionClient(bench.port, files, [
+        "-sess_out",
+        session,
+        version,
+        "-cert_chain",
+        chain,
+      ]);
+      await until(() => bench.filters.length === 5, "the connection is accepted");
+      await bench.folder.writeTls({ ca: otherAuthority.cert + authority.cert });
+      await until(() => bench.rotations === 1, "the extended ca is loaded");
+      const again = await runSessionClient(bench.port, files, ["-sess_in", session, version]);
+      assertMatch(again, /^Reused, /m);
+      await until(() => bench.filters.length + bench.events.length === 6, "the handshake finishes");
       assertEquals(bench.events, []);
-      await Deno.remove(session);
-    }
-    await runSessionClient(bench.port, files, [
-      "-sess_out",
-      session,
-      version,
-      "-cert_chain",
-      chain,
-    ]);
-    await until(() => bench.filters.length === 5, "the connection is accepted");
-    await bench.folder.writeTls({ ca: otherAuthority.cert + authority.cert });
-    await until(() => bench.rotations === 1, "the extended ca is loaded");
-    const again = await runSessionClient(bench.port, files, ["-sess_in", session, version]);
-    assertMatch(again, /^Reused, /m);
-    await until(() => bench.filters.length + bench.events.length === 6, "the handshake finishes");
-    assertEquals(bench.events, []);
-    await bench.folder.writeTls({ ca: otherAuthority.cert });
-    await until(() => bench.rotations === 2, "the replaced ca is loaded");
-    await runSessionClient(bench.port, files, ["-sess_in", session, version, "-cert_chain", chain]);
-    await until(() => bench.events.length === 1, "refused");
-    assertEquals(bench.filters.length, 6);
-  });
+      await bench.folder.writeTls({ ca: otherAuthority.cert });
+      await until(() => bench.rotations === 2, "the replaced ca is loaded");
+      await runSessionClient(bench.port, files, [
+        "-sess_in",
+        session,
+        version,
+        "-cert_chain",
+        chain,
+      ]);
+      await until(() => bench.events.length === 1, "refused");
+      assertEquals(bench.filters.length, 6);
+    },
+  );
 }
 
 /** Runs `openssl s_client` to save or resume a session, as Envoy does. Returns its output. */

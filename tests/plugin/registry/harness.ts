@@ -21,7 +21,7 @@ export interface EdgeOptions {
 
 /** Starts a daemon whose `include` has this entry. It does not wait for the registry. */
 export async function startEdge(entry: object | string, options: EdgeOptions = {}): Promise<Edge> {
-  const edge = new Edge(await Running.prepare(options.launch ?? await quickLaunch()));
+  const edge = new Edge(await Running.prepare(options.launch ?? quickLaunch()));
   for (const [name, text] of Object.entries(options.files ?? {})) {
     await Deno.writeTextFile(`${edge.running.folder}/${name}`, text);
   }

@@ -8,6 +8,7 @@ import type { Push } from "../../../lib/protocol/stream.ts";
 import { requestResourcesCodec } from "../../../lib/wire/messages.ts";
 import { type Contents, snapshotOf } from "../fixtures.ts";
 import { readSinkTranscripts, runSinkTranscript } from "../sink_transcript.ts";
+import { fullTest } from "../../scale.ts";
 
 const FILE = new URL("../../testdata/sink_transcripts/mcp_sink.yaml", import.meta.url);
 
@@ -36,7 +37,7 @@ Deno.test("mcp sink: limits queued answers for a source that never reads", () =>
   assertEquals([push("5"), push("6")], ["push", "error"]);
 });
 
-Deno.test("mcp sink: requests a full push if initial versions exceed 4 MiB", () => {
+fullTest("mcp sink: requests a full push if initial versions exceed 4 MiB", () => {
   const held = (count: number) =>
     Object.fromEntries(
       Array.from({ length: count }, (_, i) => [`shop/service-${i}`, "v".repeat(64)]),

@@ -55,7 +55,7 @@ fullTest(
   },
 );
 
-Deno.test("union: a change in one of two sources of 5,000 entries reads few of them", () => {
+fullTest("union: a change in one of two sources of 5,000 entries reads few of them", () => {
   let reads = 0;
   const count = () => void reads++;
   // Every tenth host conflicts.

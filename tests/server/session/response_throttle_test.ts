@@ -17,6 +17,7 @@ import {
 import { SETTINGS } from "../../snapshot/snapshots.ts";
 import { FakeClock, FakeStream, settle } from "../../net/fakes.ts";
 import { quietObserver } from "../quiet_observer.ts";
+import { fullTest } from "../../scale.ts";
 
 const COLLECTION = "istio/networking/v1alpha3/serviceentries";
 
@@ -140,18 +141,21 @@ Deno.test("response throttle: delays a sink that NACKs every push, then sends th
   assertEquals(bench.last().resources[0]!.metadata!.version, "100");
 });
 
-Deno.test("response throttle: does not delay a sink that ACKs 2,000 consecutive pushes", async () => {
-  using bench = new Bench();
-  bench.request("");
-  await settle();
-  for (let version = 1; version <= 2000; version++) {
-    bench.request(bench.last().nonce);
-    bench.publish(version);
-    await turnsUntil(() => bench.answers > version);
-    assertEquals(bench.answers, version + 1);
-  }
-  assertEquals(bench.paced, 0);
-});
+fullTest(
+  "response throttle: does not delay a sink that ACKs 2,000 consecutive pushes",
+  async () => {
+    using bench = new Bench();
+    bench.request("");
+    await settle();
+    for (let version = 1; version <= 2000; version++) {
+      bench.request(bench.last().nonce);
+      bench.publish(version);
+      await turnsUntil(() => bench.answers > version);
+      assertEquals(bench.answers, version + 1);
+    }
+    assertEquals(bench.paced, 0);
+  },
+);
 
 Deno.test("response throttle: does not delay first requests for many collections", async () => {
   using bench = new Bench();

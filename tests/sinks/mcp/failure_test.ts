@@ -8,7 +8,7 @@ import { Serving } from "../../server/serving.ts";
 import { until } from "../../net/sockets.ts";
 
 Deno.test("dial errors: plaintext to a TLS port suggests enabling TLS", async () => {
-  await using ca = await Authority.create("ca");
+  const ca = await Authority.create("ca");
   await using serving = await SecureServing.start(await ca.issue({ names: "DNS:sink.example" }));
   assertMatch(await failureOf(dial(serving.port)), /^the port requires TLS.*enable `tls`/);
 });

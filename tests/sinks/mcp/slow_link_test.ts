@@ -15,38 +15,45 @@ import { dial } from "../../net/tls/secure_serving.ts";
 import { Caller, messageOf, PATH, Serving } from "../../server/serving.ts";
 import { SlowLink } from "../../net/http2/slow_link.ts";
 import { now, socketPair, until } from "../../net/sockets.ts";
+import { fullTest } from "../../scale.ts";
 
 /** Every transfer below takes about twice as long as these timers. */
 const KEEPALIVE = { keepaliveTime: 100, keepaliveTimeout: 1400 };
 const LONG = 30_000;
 const EDGE = { "x-pinnace-instance": "edge-1", "x-pinnace-resumes": "1" };
 
-Deno.test("slow link: an upload outlasts the server's keepalive and limits.firstRequest", async () => {
-  let size = 0;
-  await using serving = await Serving.start(
-    (stream) => stream.onRequest(({ length }) => size = length),
-    { ...KEEPALIVE, bounds: { firstRequest: 1500 } },
-  );
-  using link = await SlowLink.start(serving.port, { rate: 300_000 });
-  const stream = await dial(link.port, {}, new AbortController().signal);
-  await stream.write(messageOf(new Uint8Array(900_000)));
-  await until(() => size > 0 || stream.signal.aborted, "the upload ends", LONG);
-  assertEquals(size, 900_000);
-});
+fullTest(
+  "slow link: an upload outlasts the server's keepalive and limits.firstRequest",
+  async () => {
+    let size = 0;
+    await using serving = await Serving.start(
+      (stream) => stream.onRequest(({ length }) => size = length),
+      { ...KEEPALIVE, bounds: { firstRequest: 1500 } },
+    );
+    using link = await SlowLink.start(serving.port, { rate: 300_000 });
+    const stream = await dial(link.port, {}, new AbortController().signal);
+    await stream.write(messageOf(new Uint8Array(900_000)));
+    await until(() => size > 0 || stream.signal.aborted, "the upload ends", LONG);
+    assertEquals(size, 900_000);
+  },
+);
 
-Deno.test("slow link: a download with a huge window outlasts the keepalive until the link dies", async () => {
-  const message = messageOf(new Uint8Array(8_000_000));
-  await using serving = await Serving.start((stream) => void stream.write(message), KEEPALIVE);
-  using link = await SlowLink.start(serving.port, { rate: 1_000_000 });
-  await using caller = new Caller(link.port, { "grpc-node.flow_control_window": 2 ** 28 });
-  caller.call();
-  await until(() => link.bytes > 3_000_000, "3 MB have arrived", LONG);
-  assertEquals(serving.server.streams, 1);
-  link.dead = true;
-  await until(() => serving.server.connections === 0, "the dead link is detected", LONG);
-});
+fullTest(
+  "slow link: a download with a huge window outlasts the keepalive until the link dies",
+  async () => {
+    const message = messageOf(new Uint8Array(8_000_000));
+    await using serving = await Serving.start((stream) => void stream.write(message), KEEPALIVE);
+    using link = await SlowLink.start(serving.port, { rate: 1_000_000 });
+    await using caller = new Caller(link.port, { "grpc-node.flow_control_window": 2 ** 28 });
+    caller.call();
+    await until(() => link.bytes > 3_000_000, "3 MB have arrived", LONG);
+    assertEquals(serving.server.streams, 1);
+    link.dead = true;
+    await until(() => serving.server.connections === 0, "the dead link is detected", LONG);
+  },
+);
 
-Deno.test("slow link: a download outlasts the client's keepalive", async () => {
+fullTest("slow link: a download outlasts the client's keepalive", async () => {
   const message = messageOf(new Uint8Array(900_000));
   await using serving = await Serving.start((stream) => void stream.write(message));
   using link = await SlowLink.start(serving.port, { rate: 300_000 });
@@ -63,7 +70,7 @@ Deno.test("slow link: a download outlasts the client's keepalive", async () => {
   ]);
 });
 
-Deno.test("slow link: a download outlasts limits.stalled between two window updates", async () => {
+fullTest("slow link: a download outlasts limits.stalled between two window updates", async () => {
   using sender = new Sender({ now, cutAfter: 1500 });
   const queue = [messageOf(new Uint8Array(9_000_000))];
   await using serving = await Serving.start((stream) =>
@@ -112,40 +119,46 @@ Deno.test("slow link: a PING waits for the end of a header block", async () => {
   assertEquals(concat(...chunks), expected);
 });
 
-Deno.test("slow link: a receiver reports an upload to Pinnace edges only, and merges their heartbeats", async () => {
-  let time = 0;
-  const clock = { ...systemClock, now: () => time += 100 };
-  await using bench = await Bench.start({ clock });
-  const reports = (source: RawSource) =>
-    source.transcript.filter((one) => one === "-  12 receiving");
-  using link = await SlowLink.start(bench.serving.port, { rate: 4_000_000 });
-  await using edge = new RawSource(link.port, EDGE);
-  await using other = new RawSource(link.port);
-  for (const source of [edge, other]) {
-    await source.waitFor(`? ${ENTRIES}`);
-    await source.push("1", [`shop/a@${"1".repeat(2_000_000)}`]).waitFor("+ 1");
-  }
-  assertEquals(reports(other), []);
-  assert(reports(edge).length > 0);
-  const trigger = resourcesCodec.encode({ collection: "$triggerCollection" });
-  for (let i = 16 + reports(edge).length; i > 0; i--) edge.call.send(trigger);
-  await edge.push("2").waitFor("+ 2");
-});
+fullTest(
+  "slow link: a receiver reports an upload to Pinnace edges only, and merges their heartbeats",
+  async () => {
+    let time = 0;
+    const clock = { ...systemClock, now: () => time += 100 };
+    await using bench = await Bench.start({ clock });
+    const reports = (source: RawSource) =>
+      source.transcript.filter((one) => one === "-  12 receiving");
+    using link = await SlowLink.start(bench.serving.port, { rate: 4_000_000 });
+    await using edge = new RawSource(link.port, EDGE);
+    await using other = new RawSource(link.port);
+    for (const source of [edge, other]) {
+      await source.waitFor(`? ${ENTRIES}`);
+      await source.push("1", [`shop/a@${"1".repeat(2_000_000)}`]).waitFor("+ 1");
+    }
+    assertEquals(reports(other), []);
+    assert(reports(edge).length > 0);
+    const trigger = resourcesCodec.encode({ collection: "$triggerCollection" });
+    for (let i = 16 + reports(edge).length; i > 0; i--) edge.call.send(trigger);
+    await edge.push("2").waitFor("+ 2");
+  },
+);
 
-Deno.test("slow link: pushes that are cut off never make a receiver skip the collection", async () => {
-  await using bench = await Bench.start();
-  bench.cautious = true;
-  using link = await SlowLink.start(bench.serving.port, { rate: 300_000 });
-  for (let i = 0; i < 5; i++) {
-    await using source = new RawSource(link.port, EDGE);
-    await source.waitFor(`? ${ENTRIES}`);
-    const before = link.bytes;
-    source.push("1", [`shop/a@${"1".repeat(900_000)}`]);
-    await until(() => link.bytes > before + 20_000, "the push has begun");
-    link.cut();
-    await until(() => bench.receiver.list().length === 0, "the stream has ended");
-  }
-});
+fullTest(
+  "slow link: pushes that are cut off never make a receiver skip the collection",
+  async () => {
+    await using bench = await Bench.start();
+    bench.cautious = true;
+    using link = await SlowLink.start(bench.serving.port, { rate: 300_000 });
+    for (let i = 0; i < 5; i++) {
+      await using source = new RawSource(link.port, EDGE);
+      await source.waitFor(`? ${ENTRIES}`);
+      const before = link.bytes;
+      source.push("1", [`shop/a@${"1".repeat(900_000)}`]);
+      await until(() => link.bytes > before + 20_000, "the push has begun");
+      link.cut();
+      await until(() => bench.receiver.list().length === 0, "the stream has ended");
+    }
+  },
+);
 
 Deno.test("slow link: cuts during an edge's warm-up never make a receiver skip a collection", async () => {
   await using bench = await Bench.start();

@@ -2,6 +2,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { type Edge, startEdge } from "../../plugin/registry/harness.ts";
 import { FakeConsul } from "./fake_consul.ts";
+import { fullTest } from "../../scale.ts";
 
 const WEB = "web.service.consul";
 const web = (at: number, more = {}) => ({ service: "web", at, ...more });
@@ -10,7 +11,7 @@ async function entryOf(edge: Edge) {
   return (await edge.services()).find(({ hosts }) => hosts.includes(WEB))!;
 }
 
-Deno.test("Consul: a daemon follows the catalog", async (t) => {
+fullTest("Consul: a daemon follows the catalog", async (t) => {
   await using consul = await FakeConsul.start();
   await using edge = await startEdge({ consul: consul.url });
 
@@ -81,7 +82,7 @@ Deno.test("Consul: a daemon follows the catalog", async (t) => {
   });
 });
 
-Deno.test("Consul: `services` matches names in any case", async () => {
+fullTest("Consul: `services` matches names in any case", async () => {
   await using consul = await FakeConsul.start();
   for (const service of ["Web", "db", "other"]) consul.register({ service, at: 2 });
   await using edge = await startEdge({ consul: consul.url, services: ["web", "D*"] });

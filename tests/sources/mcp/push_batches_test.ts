@@ -16,7 +16,7 @@ Deno.test("push batches: overlapping saves come to a stop after each batch", asy
   await settle();
   assertEquals(started.length, BATCH_SIZE, "one save is still running");
   started[0]!.reject(new Error("failed"));
-  await assertRejects(() => first);
+  await assertRejects(() => first, Error, "failed");
   await settle();
   assertEquals(started.length, 2 * BATCH_SIZE);
 });

@@ -3,6 +3,7 @@ import { FakeClock } from "../../net/fakes.ts";
 import { Bench, ENTRIES, fakeValidator, RawSource, WORKLOADS } from "./receiver_bench.ts";
 import { Caller } from "../../server/serving.ts";
 import { until } from "../../net/sockets.ts";
+import { fullTest } from "../../scale.ts";
 
 /** Returns the collections that the only open stream is skipping. */
 function skippedCollections(bench: Bench): string[] {
@@ -159,25 +160,28 @@ Deno.test("receiver: retries a skipped collection on the open stream, with backo
   assertEquals(skippedCollections(bench), [], "an answered collection is not skipped");
 });
 
-Deno.test("receiver: an oversized push reports limits.message and does not skip the collection", async () => {
-  await using bench = await Bench.start();
-  await using sources = new AsyncDisposableStack();
-  const large = "x".repeat(17 * 1024 * 1024);
-  for (let times = 0; times < 8; times++) {
-    const headers = { "x-pinnace-instance": "edge-1" };
-    const source = sources.use(new RawSource(bench.serving.port, headers));
-    await source.waitFor(`? ${ENTRIES}`);
-    assertEquals(skippedCollections(bench), []);
-    source.push("1", [], { systemVersionInfo: large });
-    assertEquals((await source.call.ended()).code, 8);
-    await until(() => bench.receiver.list().length === 0, "the stream has ended");
-  }
-  for (const prefix of ["refused a push of ", "closed edge-1: a push of "]) {
-    const lines = bench.log.filter((line) => line.startsWith(prefix));
-    assertEquals(lines.length, 8);
-    assertMatch(lines[0]!, /178\d{5} bytes exceeds limits\.message \(16777216\)/);
-  }
-});
+fullTest(
+  "receiver: an oversized push reports limits.message and does not skip the collection",
+  async () => {
+    await using bench = await Bench.start();
+    await using sources = new AsyncDisposableStack();
+    const large = "x".repeat(17 * 1024 * 1024);
+    for (let times = 0; times < 8; times++) {
+      const headers = { "x-pinnace-instance": "edge-1" };
+      const source = sources.use(new RawSource(bench.serving.port, headers));
+      await source.waitFor(`? ${ENTRIES}`);
+      assertEquals(skippedCollections(bench), []);
+      source.push("1", [], { systemVersionInfo: large });
+      assertEquals((await source.call.ended()).code, 8);
+      await until(() => bench.receiver.list().length === 0, "the stream has ended");
+    }
+    for (const prefix of ["refused a push of ", "closed edge-1: a push of "]) {
+      const lines = bench.log.filter((line) => line.startsWith(prefix));
+      assertEquals(lines.length, 8);
+      assertMatch(lines[0]!, /178\d{5} bytes exceeds limits\.message \(16777216\)/);
+    }
+  },
+);
 
 Deno.test("receiver: a push awaiting validation counts as an answer if the connection is lost", async () => {
   const validation = Promise.withResolvers<void>();

@@ -34,7 +34,7 @@ class SecureCaller implements Disposable {
 }
 
 Deno.test("receiver: over TLS, names a source by certificate, then token, and requires one", async () => {
-  await using authority = await Authority.create("Test Authority");
+  const authority = await Authority.create("Test Authority");
   await using folder = await TempFolder.create();
   const server = await authority.issue({ names: "DNS:localhost" });
   await folder.writeTls({ ...server, ca: authority.cert });

@@ -76,7 +76,7 @@ Deno.test("nacos: reports a server that is starting, or that sends something els
 });
 
 Deno.test("nacos: uses TLS on both ports, or with http:// only for gRPC", async () => {
-  await using authority = await Authority.create("Nacos CA");
+  const authority = await Authority.create("Nacos CA");
   const pair = await authority.issue({ names: "IP:127.0.0.1" });
   await using folder = await (await TempFolder.create()).writeTls(pair);
   await using security = await TlsServer.open({ files: { kind: "folder", folder: folder.path } });

@@ -8,6 +8,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { until } from "../../net/sockets.ts";
 import { type Edge, startEdge } from "../../plugin/registry/harness.ts";
 import { FakeNacos, refusal } from "./fake_server.ts";
+import { fullTest } from "../../scale.ts";
 
 const hostOf = (service: string) => `${service}.default-group.public.nacos`;
 const ORDERS = hostOf("orders");
@@ -20,7 +21,7 @@ async function isUp(edge: Edge): Promise<boolean> {
   return (await edge.source()).state === "connected";
 }
 
-Deno.test("nacos: a daemon follows instance changes", async (t) => {
+fullTest("nacos: a daemon follows instance changes", async (t) => {
   await using nacos = await FakeNacos.start();
   nacos.set("orders", ["127.0.0.2"]);
   await using edge = await startEdge({ ...nacos.entry, listInterval: "100ms" });
@@ -79,7 +80,7 @@ Deno.test("nacos: a daemon follows instance changes", async (t) => {
   });
 });
 
-Deno.test("nacos: a daemon keeps its services through faults", async (t) => {
+fullTest("nacos: a daemon keeps its services through faults", async (t) => {
   await using nacos = await FakeNacos.start();
   const register = () => ["orders", "cart"].forEach((name) => nacos.set(name, ["127.0.0.2"]));
   register();

@@ -16,6 +16,7 @@ import { messageOf, Serving } from "../../server/serving.ts";
 import { Relay } from "../../net/dial/relay.ts";
 import { at, Downstream, namesOf, Upstream } from "../../server/tiers.ts";
 import { until } from "../../net/sockets.ts";
+import { fullTest } from "../../scale.ts";
 
 /** Number of responses from a Pinnace, which is asked for one version of each kind. */
 const INITIAL_RESPONSES = KINDS.length;
@@ -80,7 +81,7 @@ Deno.test("pull over TCP: in a mutual pull, the instance whose name sorts last d
   assertEquals(namesOf(ofB, at(a.port)), []);
 });
 
-Deno.test("pull over TCP: keeps resources and reconnects after a network black hole", async () => {
+fullTest("pull over TCP: keeps resources and reconnects after a network black hole", async () => {
   await using upstream = await Upstream.start("upstream");
   await using relay = await Relay.start(upstream.port);
   await using downstream = new Downstream("downstream", { ping: { every: 200, within: 2000 } });

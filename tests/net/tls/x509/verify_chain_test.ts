@@ -11,7 +11,7 @@ import { trustStore, verifyChain } from "../../../../lib/net/tls/x509/verify_cha
 import { buildChain, materialOf, opensslAccepts } from "../chain_builder.ts";
 import { CHAINS } from "../chain_cases.ts";
 import { otherAuthority } from "../tls_bench.ts";
-import { FULL, isSampled } from "../../../scale.ts";
+import { fullTest } from "../../../scale.ts";
 
 function faultOf(
   chain: readonly Buffer[],
@@ -28,13 +28,12 @@ function flipped(bytes: Buffer, index: number, mask: number): Buffer {
 }
 
 for (const [name, one] of Object.entries(CHAINS)) {
-  Deno.test(`chain verification: ${name}`, async () => {
+  fullTest(`chain verification: ${name}`, async () => {
     await using folder = await buildChain(one);
     const { ca, chain } = materialOf(folder);
     for (const role of ["server", "client"] as const) {
       const refusal = one.validFor === role ? undefined : one.refusal;
       assertMatch(faultOf(chain, ca, role), refusal ?? /^$/);
-      if (!FULL) continue; // openssl validates the table of cases, not the verifier
       const accepted = await opensslAccepts(folder, role, one.trust?.includes(0) === false);
       if (!one.stricter) assertEquals(accepted, refusal === undefined, `openssl, as ${role}`);
     }
@@ -45,18 +44,17 @@ for (const [name, one] of Object.entries(CHAINS)) {
   });
 }
 
-Deno.test("chain verification: rejects a leaf with any one bit flipped", async () => {
+fullTest("chain verification: rejects a leaf with any one bit flipped", async () => {
   await using folder = await buildChain(CHAINS["signed by the root"]!);
   const { ca, chain: [leaf] } = materialOf(folder);
   for (let bit = 0; bit < 8 * leaf!.length; bit++) {
-    if (!isSampled(bit)) continue;
     assert(faultOf([flipped(leaf!, bit >> 3, 1 << bit % 8)], ca) !== "", `bit ${bit}`);
   }
   assertEquals(faultOf([leaf!, Buffer.from("not a certificate")], ca), "");
   assertEquals(faultOf([], ca), "is missing");
 });
 
-Deno.test("chain verification: reads a CA file as OpenSSL does", async () => {
+fullTest("chain verification: reads a CA file as OpenSSL does", async () => {
   await using folder = await buildChain(CHAINS["signed by the root"]!);
   const { ca, chain } = materialOf(folder);
   const commented = (pem: string) => pem.replace(/^(?=.)/gm, "# ");
@@ -85,7 +83,7 @@ function wrap(tag: number, ...parts: Uint8Array[]): Buffer {
   return Buffer.from(encoded).fill(tag, 0, 1);
 }
 
-Deno.test("chain verification: rejects bad encodings despite a valid signature", async () => {
+fullTest("chain verification: rejects bad encodings despite a valid signature", async () => {
   await using folder = await buildChain(CHAINS["signed by the root"]!);
   const { ca, chain } = materialOf(folder);
   const blocks = elementsOf(decodeDer(chain[0]!));

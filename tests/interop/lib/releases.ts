@@ -1,0 +1,69 @@
+/**
+ * Builds earlier releases of Pinnace from the repository's history, to run them as peers.
+ *
+ * @module
+ */
+import { rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { type Launch, taskFlags } from "../../program.ts";
+import { ROOT } from "../../source_files.ts";
+import { binary } from "./binaries.ts";
+import { step, writeLauncher } from "./installs.ts";
+import type { Peer } from "./peers.ts";
+
+/** The commit of each earlier release. */
+export const RELEASES = {
+  "0.1.0": "fdd16bf797fd7158eaf02426b5f532eb59a6413f",
+  "0.2.0": "695fbce7a006e34b0ab15d83f2d1a42d4f4f1393",
+} as const;
+
+export type Release = keyof typeof RELEASES;
+
+export const ALL_RELEASES = Object.keys(RELEASES) as readonly Release[];
+
+/** The releases that have the Kubernetes sink, and so can be replicas. */
+export const CLUSTER_RELEASES = ALL_RELEASES.filter((release) => release !== "0.1.0");
+
+export interface ReleasePeer extends Peer {
+  readonly commit: string;
+}
+
+export const RELEASE_PEERS: readonly ReleasePeer[] = ALL_RELEASES.map((release) => ({
+  binary: releasePeer(release),
+  commit: RELEASES[release],
+  what: "an earlier release",
+}));
+
+/** Returns the name of a release among the peers of `interopTest`. Throws if it is unknown. */
+export function releasePeer(release: Release): string {
+  if (!ALL_RELEASES.includes(release)) {
+    throw new Error(`unknown release ${release}; use one of ${ALL_RELEASES.join(", ")}`);
+  }
+  return `pinnace-${release}`;
+}
+
+/** Returns the command that starts a release. */
+export function releaseLaunch(release: Release): Launch {
+  return { command: binary(releasePeer(release)), args: [], cwd: ROOT };
+}
+
+const BUNDLE_SCRIPT = `
+  import { bundle } from "./scripts/compile.ts";
+  const { ok, output } = await bundle(Deno.args[0]);
+  if (!ok) throw new Error(output);
+`;
+
+/** Bundles a release with its own build script and lock file, and writes a launcher to `path`. */
+export async function buildRelease({ commit }: ReleasePeer, path: string): Promise<void> {
+  const source = join(dirname(path), "source");
+  const bundle = join(dirname(path), "bundle");
+  await Deno.mkdir(source);
+  await step(ROOT, "git", ["archive", `--output=${source}/tree.tar`, commit]).catch((error) => {
+    throw new Error(`${error.message}; a shallow clone needs \`git fetch --unshallow\``);
+  });
+  await step(source, "tar", ["xf", "tree.tar"]);
+  await step(source, Deno.execPath(), ["eval", BUNDLE_SCRIPT, bundle]);
+  const flags = [...taskFlags(source), "--no-config"];
+  await writeLauncher(path, [Deno.execPath(), "run", ...flags, join(bundle, "main.js")]);
+  await rm(source, { recursive: true });
+}

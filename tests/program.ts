@@ -1,0 +1,45 @@
+/**
+ * The commands with which tests start this checkout's Pinnace.
+ *
+ * @module
+ */
+import { join } from "node:path";
+import { ROOT } from "./source_files.ts";
+
+/** The command that starts Pinnace. Its own arguments follow `args`. */
+export interface Launch {
+  readonly command: string;
+  readonly args: readonly string[];
+  readonly cwd: string;
+  readonly env?: Readonly<Record<string, string>>;
+}
+
+/** Whether commands and daemons that could run in the test's isolate get a process instead. */
+export const USES_PROCESSES = Deno.env.get("TEST_PROCESSES") === "1";
+
+/** The folder of the bundle that the runner has built, if any. */
+export function sharedBundle(): string | undefined {
+  return Deno.env.get("TEST_BUNDLE");
+}
+
+/** Returns the flags of `deno run` in the `pinnace` task of a checkout, such as its permissions. */
+export function taskFlags(root: string): string[] {
+  const { tasks } = JSON.parse(Deno.readTextFileSync(join(root, "deno.json")));
+  const flags = /^deno run (.*) main\.ts$/.exec(tasks.pinnace)?.[1];
+  if (flags === undefined) throw new Error(`unexpected form of the pinnace task: ${tasks.pinnace}`);
+  return flags.split(" ");
+}
+
+/** Runs the source of a checkout. */
+export function sourceLaunch(root: string = ROOT): Launch {
+  const program = ["--config", join(root, "deno.json"), join(root, "main.ts")];
+  return { command: Deno.execPath(), args: ["run", ...taskFlags(root), ...program], cwd: root };
+}
+
+/** Runs the shared bundle, which starts faster, or the source if the test runs without a runner. */
+export function processLaunch(): Launch {
+  const bundle = sharedBundle();
+  if (bundle === undefined) return sourceLaunch();
+  const args = ["run", ...taskFlags(ROOT), "--no-config", join(bundle, "main.js")];
+  return { command: Deno.execPath(), args, cwd: ROOT };
+}

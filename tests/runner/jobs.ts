@@ -1,0 +1,87 @@
+/**
+ * Runs test programs side by side, each in its own process and network namespace.
+ *
+ * @module
+ */
+import { forEachConcurrently } from "../../lib/base/semaphore.ts";
+import { print } from "./report.ts";
+
+export interface Job {
+  readonly name: string;
+  /** The arguments of `deno`. */
+  readonly args: readonly string[];
+  /** Set if the job downloads packages, and so needs the machine's network. */
+  readonly isOnline?: boolean;
+}
+
+export interface JobResult {
+  readonly name: string;
+  readonly ok: boolean;
+  readonly seconds: number;
+}
+
+/** With its own network, a job cannot meet the ports, addresses or stray connections of another. */
+const OWN_NETWORK = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"];
+
+/** `timeout` signals the job's whole process group, at the limit and when it is signalled itself. */
+const TIME_LIMIT = ["timeout", "--kill-after=10s", "1h"];
+const TIMED_OUT = 124;
+
+/** Writes the job's output to the file `$0`, and its user and system CPU time to standard error. */
+const MEASURE = ["bash", "-c", 'TIMEFORMAT="%0U %0S"; time "$@" > "$0" 2>&1'];
+
+/**
+ * Starts the jobs in order, at most `width` at a time, and prints the output of each when it ends.
+ * `signal` ends the running jobs and rejects the result.
+ */
+export async function runJobs(
+  jobs: readonly Job[],
+  width: number,
+  signal: AbortSignal,
+): Promise<JobResult[]> {
+  const probe = new Deno.Command("sh", { args: ["-c", "unshare --net ip link set lo up"] });
+  const canIsolate = (await probe.output()).success;
+  if (!canIsolate && jobs.length > 1) {
+    print("running one job at a time: network namespaces need root and `ip`");
+  }
+  const results: JobResult[] = [];
+  await forEachConcurrently(jobs, canIsolate ? width : 1, async (job) => {
+    if (!signal.aborted) results.push(await runJob(job, canIsolate, signal));
+  });
+  signal.throwIfAborted();
+  return results;
+}
+
+async function runJob(
+  { name, args, isOnline }: Job,
+  canIsolate: boolean,
+  signal: AbortSignal,
+): Promise<JobResult> {
+  await using stack = new AsyncDisposableStack();
+  // A file, because a process that outlives a failed test would keep a pipe open.
+  const log = stack.adopt(await Deno.makeTempFile({ prefix: "pinnace-job-" }), Deno.remove);
+  const network = canIsolate && !isOnline ? OWN_NETWORK : [];
+  const [command, ...words] = [
+    ...TIME_LIMIT,
+    ...MEASURE,
+    log,
+    ...network,
+    Deno.execPath(),
+    ...args,
+  ];
+  print(`-- ${name}: started`);
+  const began = performance.now();
+  const { code, stderr } = await new Deno.Command(command!, {
+    args: words,
+    env: { TEST_RUN_ID: String(Deno.pid) },
+    stdin: "null",
+    signal,
+  }).output();
+  const seconds = (performance.now() - began) / 1000;
+  const [, user, system] = /^(\d+) (\d+)$/m.exec(new TextDecoder().decode(stderr)) ?? [];
+  const cpuSeconds = Number(user) + Number(system);
+  print(await Deno.readTextFile(log));
+  print(`-- ${name}: ${seconds.toFixed(0)} s, ${cpuSeconds} s of CPU time`);
+  if (code !== 0) print(`FAIL ${name}: ${code === TIMED_OUT ? "timed out" : `exit code ${code}`}`);
+  return { name, ok: code === 0, seconds };
+}

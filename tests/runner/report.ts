@@ -1,0 +1,44 @@
+/**
+ * Prints where the time of a run went.
+ *
+ * Usage: deno run --allow-read tests/runner/report.ts FILE, for a file of `deno test --junit-path`
+ *
+ * @module
+ */
+
+export interface Duration {
+  readonly name: string;
+  readonly seconds: number;
+}
+
+const SHOWN = 8;
+
+/** Writes a line to standard output. */
+export function print(text: string): void {
+  // deno-lint-ignore no-console -- the runners report on standard output
+  console.log(text.trimEnd());
+}
+
+/** `.ci/run` repeats these lines in its summary. */
+export function printSlowest(durations: readonly Duration[]): void {
+  const sorted = durations.toSorted((a, b) => b.seconds - a.seconds);
+  for (const { name, seconds } of sorted.slice(0, SHOWN)) {
+    print(`slowest: ${seconds.toFixed(0).padStart(4)} s  ${name}`);
+  }
+}
+
+/** Sums the tests of each file in a JUnit report. Steps, named `TEST > STEP`, are part of a test. */
+export function durationsByFile(xml: string): Duration[] {
+  const tests = new Set<string>();
+  const sums = new Map<string, number>();
+  const cases = xml.matchAll(/<testcase name="([^"]*)" classname="([^"]*)" time="([\d.]+)"/g);
+  for (const [, name = "", file = "", time] of cases) {
+    const [parent = "", step] = name.split(" &gt; ");
+    if (step !== undefined && tests.has(parent)) continue;
+    tests.add(name);
+    sums.set(file, (sums.get(file) ?? 0) + Number(time));
+  }
+  return [...sums].map(([name, seconds]) => ({ name, seconds }));
+}
+
+if (import.meta.main) printSlowest(durationsByFile(await Deno.readTextFile(Deno.args[0]!)));

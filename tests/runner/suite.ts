@@ -1,0 +1,34 @@
+/**
+ * What the runners of the interop and chaos tests do before and after their jobs.
+ *
+ * @module
+ */
+import { interruptSignal } from "../../lib/cli/interrupt.ts";
+import { bundle } from "../../scripts/compile.ts";
+import { type Job, type JobResult, runJobs } from "./jobs.ts";
+import { printSlowest } from "./report.ts";
+
+/** Jobs that may run beside each other, at most `width` at a time. */
+export interface Group {
+  readonly jobs: readonly Job[];
+  readonly width: number;
+}
+
+/** Runs the groups in turn, on one bundle of the program. Throws if a job fails. */
+export async function runSuite(groups: readonly Group[]): Promise<void> {
+  using interrupt = interruptSignal();
+  await using stack = new AsyncDisposableStack();
+  const folder = await Deno.makeTempDir({ prefix: "pinnace-bundle-" });
+  stack.defer(() => Deno.remove(folder, { recursive: true }));
+  const bundled = await bundle(`${folder}/bundle`);
+  if (!bundled.ok) throw new Error(`cannot bundle the program\n${bundled.output}`);
+  Deno.env.set("TEST_BUNDLE", `${folder}/bundle`);
+
+  const results: JobResult[] = [];
+  for (const { jobs, width } of groups) {
+    results.push(...await runJobs(jobs, width, interrupt.signal));
+  }
+  printSlowest(results);
+  const failed = results.filter(({ ok }) => !ok).map(({ name }) => name);
+  if (failed.length > 0) throw new Error(`these failed: ${failed.join(", ")}`);
+}

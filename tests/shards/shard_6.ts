@@ -1,3 +1,0 @@
-import { loadShard } from "./load.ts";
-
-await loadShard(import.meta.url);
