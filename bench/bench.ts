@@ -10,7 +10,7 @@ import { Argument, Command, InvalidArgumentError, Option } from "commander";
 import { fileURLToPath } from "node:url";
 import { bundle, ENTRY, V8_FLAGS } from "../scripts/compile.ts";
 import { growthChart } from "./chart.ts";
-import { FIGURES, type Figures, rounded, spreadsOf } from "./figures.ts";
+import { FIGURES, type Figures, rounded, SIZE_FIGURES, spreadsOf } from "./figures.ts";
 import { startCluster } from "./kubernetes.ts";
 import { type BenchContext, PinnaceServer } from "./pinnace_server.ts";
 import { buildPrograms, tidyAtSignals } from "./programs.ts";
@@ -29,6 +29,7 @@ const QUICK_RUNS = 3;
 
 interface Flags {
   readonly quick?: boolean;
+  readonly sizes?: boolean;
   readonly report?: boolean;
   readonly runs?: number;
   readonly alone?: boolean;
@@ -75,15 +76,19 @@ async function measure(
 }
 
 /** Returns false if the median of a figure is over 1.5 times the committed one. */
-async function checkRegressions(names: readonly string[], context: BenchContext): Promise<boolean> {
+async function checkRegressions(
+  names: readonly string[],
+  context: BenchContext,
+  { sizes }: Flags,
+): Promise<boolean> {
   const committed: Results = JSON.parse(await Deno.readTextFile(RESULTS));
   const counts = { passed: 0, failed: 0 };
   for (const name of names) {
     // `file` includes saving the snapshot, so its ratio depends on the disk.
     const verdicts = committedVerdicts(name, committed[name]).filter(({ figure }) =>
-      figure !== "file"
+      sizes ? SIZE_FIGURES.has(figure) : figure !== "file"
     );
-    const measured = await measure(name, WORKLOADS[name]!, context, QUICK_RUNS);
+    const measured = await measure(name, WORKLOADS[name]!, context, sizes ? 1 : QUICK_RUNS);
     for (const { figure, value, committed, ok } of compare(verdicts, measured.verdicts)) {
       counts[ok ? "passed" : "failed"]++;
       print(
@@ -124,8 +129,15 @@ async function runWorkloads(
   if (!flags.alone) print(`\n${fullReport(results)}`);
 }
 
+function defaultWorkloads({ quick, sizes }: Flags): readonly string[] {
+  if (!quick) return Object.keys(WORKLOADS);
+  const hasSize = (name: string) =>
+    WORKLOADS[name]!.targets.some(({ figure }) => SIZE_FIGURES.has(figure));
+  return sizes ? QUICK.filter(hasSize) : QUICK;
+}
+
 async function main(chosen: readonly string[], flags: Flags): Promise<void> {
-  const names = chosen.length > 0 ? chosen : flags.quick ? QUICK : Object.keys(WORKLOADS);
+  const names = chosen.length > 0 ? chosen : defaultWorkloads(flags);
   if (flags.report) {
     const committed: Results = JSON.parse(await Deno.readTextFile(RESULTS));
     return print(fullReport(Object.fromEntries(names.map((name) => [name, committed[name]!]))));
@@ -147,7 +159,7 @@ async function main(chosen: readonly string[], flags: Flags): Promise<void> {
   // Warm Deno's cache: the first start analyses the modules, which `deno compile` does in advance.
   await (await PinnaceServer.start(context, { services: 1 }))[Symbol.asyncDispose]();
   if (!flags.quick) await runWorkloads(names, context, flags);
-  else if (!await checkRegressions(names, context)) Deno.exitCode = 1;
+  else if (!await checkRegressions(names, context, flags)) Deno.exitCode = 1;
 }
 
 async function bundleInto(folder: string, main?: string): Promise<string> {
@@ -169,6 +181,11 @@ await new Command("deno task bench")
       "runs",
       "alone",
     ]),
+  )
+  .addOption(
+    new Option("--sizes", "like --quick, but one run, and only bytes, memory and writes").implies({
+      quick: true,
+    }),
   )
   .option(
     "--runs <count>",

@@ -22,6 +22,7 @@ export const FIGURES = {
   sustained: ["file → last ACK under lasting noise, relative to none", "times"],
   held: ["event loop held up", "ms"],
   start: ["start → first answer", "ms"],
+  stop: ["SIGTERM → exit", "ms"],
   ours: ["of that beyond an empty program", "ms"],
   empty: ["memory of an empty program", "MB"],
   relay: ["edge publishes → receiver publishes", "ms"],
@@ -75,6 +76,22 @@ export const FIGURES = {
 } as const;
 
 export type Figure = keyof typeof FIGURES;
+
+/** The checked figures that count bytes or requests, and so hold on a busy machine. */
+export const SIZE_FIGURES: ReadonlySet<Figure> = new Set([
+  "peak",
+  "memory",
+  "added",
+  "extra",
+  "writes",
+  "rewrites",
+  "syncShare",
+  "smallShare",
+  "pullShare",
+  "resumeBytes",
+  "resumeTenfold",
+  "pullResume",
+]);
 
 /** The figures from one run. */
 export type Figures = { readonly [F in Figure]?: number };

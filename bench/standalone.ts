@@ -136,6 +136,19 @@ export async function measureStalledClients(context: BenchContext): Promise<Figu
   return { memory, peak };
 }
 
+/** Measures a shutdown that must give up on clients that never read. */
+export async function measureShutdown(context: BenchContext): Promise<Figures> {
+  await using pinnace = await PinnaceServer.start(context, SINGLE_CLIENT);
+  await using clients = startLoad(pinnace.address, { ...SINGLE_CLIENT, streams: 100 }, "-stall");
+  await waitForEvent(clients, "asked");
+  await waitUntilIdle(pinnace.process);
+  const from = performance.now();
+  pinnace.process.signal("SIGTERM");
+  const { success } = await pinnace.process.end(LONG_WAIT.deadline);
+  if (!success) throw new Error(pinnace.process.describe());
+  return { stop: performance.now() - from };
+}
+
 /** Measures the latency that a receiver adds between an edge and istiod. */
 export async function measureReceiver(context: BenchContext): Promise<Figures> {
   const receive = `127.0.0.1:${freePort()}`;

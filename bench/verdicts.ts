@@ -38,14 +38,15 @@ export function checkTarget(target: Target, measured: Measured): Verdict {
   return { ...target, ours, best: { ...best, ratio: rounded(ratio) }, met: ratio <= target.most };
 }
 
-/** The figures that a run derives from a baseline that it measures at the same time. */
-const RELATIVE: ReadonlySet<Figure> = new Set([
+/** The figures that depend on a baseline in the same run, or on a timer, and not on the machine. */
+const PORTABLE: ReadonlySet<Figure> = new Set([
   "joined",
   "weighted",
   "failed",
   "left",
   "overhead",
   "syncShare",
+  "stop",
 ]);
 
 /**
@@ -56,7 +57,7 @@ export function committedVerdicts(
   workload: string,
   result: Result | undefined,
 ): readonly Verdict[] {
-  if (result?.verdicts.some(({ best, figure }) => best !== undefined || RELATIVE.has(figure))) {
+  if (result?.verdicts.some(({ best, figure }) => best !== undefined || PORTABLE.has(figure))) {
     return result.verdicts;
   }
   throw new Error(

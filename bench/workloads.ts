@@ -10,6 +10,7 @@ import {
   measureIdle,
   measureReceiver,
   measureReload,
+  measureShutdown,
   measureStalledClients,
   measureStartup,
 } from "./standalone.ts";
@@ -187,6 +188,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   "stalled": standalone("10,000 services, 100 clients that never read", measureStalledClients, {
     peak: 350,
   }),
+  "stop": standalone("shutdown with 100 clients that never read", measureShutdown, { stop: 5000 }),
   "receiver": standalone("two edges of 5,000 entries, a receiver, istiod", measureReceiver, {
     relay: 20,
   }),
@@ -254,7 +256,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
 };
 
 /** The workloads for `--quick`. Those that take only a few milliseconds vary by more than 50%. */
-export const QUICK = ["sotw", "delta", "idle", "wan", "kubernetes", "consul", "checks"];
+export const QUICK = ["sotw", "delta", "idle", "wan", "kubernetes", "consul", "checks", "stop"];
 
 function atMost(bounds: Figures, of?: Target["of"]): Target[] {
   return Object.entries(bounds).map(([figure, most]) => (
