@@ -19,17 +19,22 @@ defaults:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 360
     steps:
       - uses: actions/checkout@v5
-        with: { persist-credentials: false }
+        # The tests build earlier releases from the history.
+        with: { persist-credentials: false, fetch-depth: 0 }
       - uses: denoland/setup-deno@v2
         with: { deno-version-file: .deno-version }
       - if: github.event_name == 'push'
         run: deno task release check-tag "$GITHUB_REF_NAME"
-      - run: deno task ok
       - run: deno task audit --strict
       - run: deno task test:published
+      - uses: actions/setup-go@v6
+        with: { go-version: stable, cache: false }
+      - uses: mamba-org/setup-micromamba@v3
+      - name: Run every test at full size, as root for the network namespaces
+        run: sudo env "PATH=$PATH" deno task test:all
 
   binary:
     strategy:
@@ -53,7 +58,7 @@ jobs:
       - run: deno task release stage ${{ matrix.target }}
       - if: matrix.image
         run: scripts/image.sh build "$(deno task --quiet release version)" ${{ matrix.image }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with: { name: "part-${{ matrix.target }}", path: dist/release, if-no-files-found: error }
 
   assemble:
@@ -65,7 +70,7 @@ jobs:
         with: { persist-credentials: false }
       - uses: denoland/setup-deno@v2
         with: { deno-version-file: .deno-version }
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v7
         with: { pattern: part-*, merge-multiple: true, path: dist/release }
       - run: deno task package dist/release
       - name: Install and smoke-test the tarball
@@ -74,7 +79,7 @@ jobs:
           deno task smoke "$RUNNER_TEMP/npm/bin/pinnace"
       - run: deno task sbom
       - run: deno task release finish
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with: { name: release, path: dist/release, if-no-files-found: error }
 
   # Only this job can write, and it runs no code from a package registry.
@@ -89,7 +94,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with: { persist-credentials: false }
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v7
         with: { name: release, path: dist/release }
       - run: sha256sum --check SHA256SUMS
         working-directory: dist/release

@@ -20,6 +20,7 @@ Deno.test("release: the workflow builds every target, and uses only tasks that e
   const { tasks } = JSON.parse(Deno.readTextFileSync(`${ROOT}/deno.json`));
   const used = [...text.matchAll(/deno task (?:--quiet )?(\S+)/g)].map(([, name]) => name!);
   assertEquals(used.filter((name) => !(name in tasks)), []);
+  assertEquals(used.includes("test:all"), true, "a release runs every test at full size");
 });
 
 Deno.test("release: only the last job can write, and it waits for all others", () => {
@@ -33,7 +34,9 @@ Deno.test("release: only the last job can write, and it waits for all others", (
 
 Deno.test("release: the tag must match the version", () => {
   checkTag(`v${VERSION}`);
-  for (const tag of [VERSION, `v${VERSION}-rc1`, ""]) assertThrows(() => checkTag(tag));
+  for (const tag of [VERSION, `v${VERSION}-rc1`, ""]) {
+    assertThrows(() => checkTag(tag), Error, `the tag is ${tag}, but the version is v${VERSION}`);
+  }
 });
 
 Deno.test("release: checksums are written only for a complete set of files", async () => {
