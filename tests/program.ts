@@ -43,3 +43,9 @@ export function processLaunch(): Launch {
   const args = ["run", ...taskFlags(ROOT), "--no-config", join(bundle, "main.js")];
   return { command: Deno.execPath(), args, cwd: ROOT };
 }
+
+/** Like {@link processLaunch}, but runs a module first. It cannot use the import map. */
+export function preloadedLaunch(module: URL, env: Readonly<Record<string, string>>): Launch {
+  const launch = processLaunch();
+  return { ...launch, args: launch.args.toSpliced(1, 0, "--preload", module.href), env };
+}

@@ -17,8 +17,9 @@ import { pause } from "../interop/lib/wait.ts";
 import { runAdsClient } from "./ads_client.ts";
 import type { CheckResult } from "./bench.ts";
 import { History, servicesOf } from "./crash_history.ts";
-import { processLaunch } from "../program.ts";
+import { preloadedLaunch } from "../program.ts";
 import { SEED } from "../seed.ts";
+import { SAVE_TIMEOUT } from "../../lib/publish/publisher_status.ts";
 
 export interface CrashOptions {
   readonly kills: number;
@@ -122,8 +123,10 @@ class CrashRun {
 
   #start(): Process {
     const files = ["--config", this.#config, "--store", `${this.folder}/store`];
-    const args = [...processLaunch().args, ...files];
-    return Process.start({ name: "pinnace", command: Deno.execPath(), args });
+    const launch = preloadedLaunch(new URL("await_saves.ts", import.meta.url), {
+      SAVE_TIMEOUT: String(SAVE_TIMEOUT),
+    });
+    return Process.start({ ...launch, name: "pinnace", args: [...launch.args, ...files] });
   }
 
   async #untilKill({ name, early, late }: Plan, acked: Promise<void>, program: Process) {

@@ -4,7 +4,6 @@
  *
  * @module
  */
-import { fileURLToPath } from "node:url";
 import { Pinnace } from "../interop/lib/pinnace.ts";
 import { until } from "../interop/lib/wait.ts";
 import {
@@ -16,7 +15,7 @@ import {
   type PartOptions,
   portOf,
 } from "./bench.ts";
-import { processLaunch } from "../program.ts";
+import { preloadedLaunch } from "../program.ts";
 
 /** Revisions that fill every bounded history, and revisions whose remains are counted. */
 const REVISIONS = { warmUp: 1100, counted: 500 };
@@ -43,12 +42,8 @@ export async function* leaks(
   await using stack = new AsyncDisposableStack();
   const file = stack.adopt(await Deno.makeTempFile(), (path) => Deno.remove(path));
   const configOf = (n: number) => ({ ...configuration(n, [], {}), push: { quiet: "0s" } });
-  const launch = processLaunch();
-  const census = fileURLToPath(new URL("census.ts", import.meta.url));
-  await using pinnace = await Pinnace.start(configOf(0), {
-    launch: { ...launch, args: launch.args.toSpliced(1, 0, "--preload", census) },
-    env: { HEAP_SNAPSHOT: file },
-  });
+  const launch = preloadedLaunch(new URL("census.ts", import.meta.url), { HEAP_SNAPSHOT: file });
+  await using pinnace = await Pinnace.start(configOf(0), { launch });
   await using honest = honestPeers(portOf(pinnace));
   await honest.reach(0);
   let revision = 0;
