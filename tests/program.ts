@@ -3,7 +3,9 @@
  *
  * @module
  */
+import { globSync } from "node:fs";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { ROOT } from "./source_files.ts";
 
 /** The command that starts Pinnace. Its own arguments follow `args`. */
@@ -20,6 +22,17 @@ export const USES_PROCESSES = Deno.env.get("TEST_PROCESSES") === "1";
 /** The folder of the bundle that the runner has built, if any. */
 export function sharedBundle(): string | undefined {
   return Deno.env.get("TEST_BUNDLE");
+}
+
+/** Returns the chunk of `lib/daemon/worker.ts` in the shared bundle, if there is a bundle. */
+export function bundledWorkerUrl(): string | undefined {
+  const bundle = sharedBundle();
+  if (bundle === undefined) return undefined;
+  const chunk = globSync(join(bundle, "worker-*.js")).find((path) =>
+    Deno.readTextFileSync(path).includes("WORKER_URL")
+  );
+  if (chunk === undefined) throw new Error(`${bundle} has no entry point for workers`);
+  return pathToFileURL(chunk).href;
 }
 
 /** Returns the flags of `deno run` in the `pinnace` task of a checkout, such as its permissions. */

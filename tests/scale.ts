@@ -7,6 +7,9 @@
 /** Whether this is a full run. */
 export const FULL = Deno.env.get("TEST_FULL") === "1";
 
+/** Whether only the tests of {@link fullTest} run, at the quick size (`deno task test:slow`). */
+export const ONLY_SLOW = Deno.env.get("TEST_ONLY_SLOW") === "1";
+
 /** A quick run divides counts and sizes by this. */
 const DIVISOR = 20;
 
@@ -27,9 +30,9 @@ export function isSampled(index: number): boolean {
 }
 
 /**
- * Defines a test that belongs to the full run only, because it is slow at any size
+ * Defines a test that the quick run leaves out, because it is slow at any size
  * or needs a program such as OpenSSL.
  */
-export const fullTest: (name: string, fn: Deno.TestDefinition["fn"]) => void = FULL
+export const fullTest: (name: string, fn: Deno.TestDefinition["fn"]) => void = FULL || ONLY_SLOW
   ? Deno.test
   : () => {};

@@ -8,6 +8,9 @@ import process from "node:process";
 import { runCommandLine } from "../../lib/cli/command_line.ts";
 import { WORKER_URL } from "../../lib/daemon/worker.ts";
 import { AbortWaitError, DEADLINE, until, type WaitOptions } from "../interop/lib/wait.ts";
+import { bundledWorkerUrl } from "../program.ts";
+
+const workerUrl = bundledWorkerUrl() ?? WORKER_URL;
 
 /** Collects one output stream. */
 class Output {
@@ -80,7 +83,7 @@ export class InProcess implements AsyncDisposable {
 
   constructor(args: readonly string[], input: Uint8Array = new Uint8Array()) {
     this.#context.input = input;
-    this.exited = current.run(this.#context, () => runCommandLine(args, { workerUrl: WORKER_URL }));
+    this.exited = current.run(this.#context, () => runCommandLine(args, { workerUrl }));
     this.exited.catch((error) => {
       this.#context.stderr.text += `${Deno.inspect(error)}\n`;
       return 1;

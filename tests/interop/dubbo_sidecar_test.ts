@@ -2,12 +2,14 @@
  * Tests Dubbo 3.2.8 behind Envoy: `tri://` calls to the sidecar's mesh port are split between
  * versions.
  */
-import { assert, assertEquals } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
 import { METADATA_PORT, startConsumer, startProvider } from "./lib/dubbo.ts";
 import { ENVOY } from "./lib/envoy.ts";
 import { LocalAddresses } from "./lib/local_addresses.ts";
 import { MODES, ServedEnvoy } from "./lib/served_envoy.ts";
+import { scaled } from "../scale.ts";
+import { assertShare } from "./lib/shares.ts";
 
 const PROVIDER = "hello-provider";
 const HOST = `${PROVIDER}.default.svc.cluster.local`;
@@ -15,10 +17,7 @@ const HOST = `${PROVIDER}.default.svc.cluster.local`;
 /** The port that providers listen on. Consumers know only the mesh port, 80. */
 const TRI_PORT = 50052;
 
-const CALLS = 2000;
-
-/** Allowed error of a traffic share: more than four standard deviations. */
-const TOLERANCE = 0.04;
+const CALLS = scaled(3200, 500);
 
 for (const mode of MODES) {
   interopTest(
@@ -49,7 +48,7 @@ for (const mode of MODES) {
       const { answered, failed } = await consumer.call(CALLS);
       assertEquals(failed, {});
       const share = (answered.v1 ?? 0) / CALLS;
-      assert(Math.abs(share - 0.8) <= TOLERANCE, `v1 got ${share} of the calls, expected 0.8`);
+      assertShare(share, 0.8, CALLS);
       assertEquals((answered.v1 ?? 0) + (answered.v2 ?? 0), CALLS);
 
       await consumer.start(5);

@@ -44,11 +44,9 @@ async function stopWithoutFailures(consumer: DubboConsumer): Promise<void> {
   assert(count >= MIN_CALLS, `too few calls: ${count}`);
 }
 
-interopTest(
-  "dubbo: follows endpoint removal, addition and draining without a failed call",
-  PEERS,
-  async () => {
-    await using site = await DubboSite.start();
+/** These share two providers, which take seconds to start. Each has a new Pinnace and consumer. */
+const SITE_TESTS: Record<string, (site: DubboSite) => Promise<void>> = {
+  async "follows endpoint removal, addition and draining without a failed call"(site) {
     const [a, b] = site.addresses;
     await using consumer = await consumerOf(site);
     await consumer.reaches(a, b);
@@ -65,13 +63,8 @@ interopTest(
     await site.endpoints(a, b);
     await consumer.reaches(a, b);
   },
-);
 
-interopTest(
-  "dubbo: keeps following updates while other services and ports come and go",
-  PEERS,
-  async () => {
-    await using site = await DubboSite.start();
+  async "keeps following updates while other services and ports come and go"(site) {
     const [a, b] = site.addresses;
     await using consumer = await consumerOf(site);
     await consumer.reaches(a, b);
@@ -82,13 +75,8 @@ interopTest(
     await site.endpoints(a);
     await consumer.reaches(a);
   },
-);
 
-interopTest(
-  "dubbo: survives a Pinnace crash and applies changes made meanwhile",
-  PEERS,
-  async () => {
-    await using site = await DubboSite.start();
+  async "survives a Pinnace crash and applies changes made meanwhile"(site) {
     const [a, b] = site.addresses;
     await using consumer = await consumerOf(site);
     await consumer.reaches(a, b);
@@ -99,13 +87,8 @@ interopTest(
     await consumer.reaches(a);
     await stopWithoutFailures(consumer);
   },
-);
 
-interopTest(
-  "dubbo: stops calling a deleted service and resumes when it returns",
-  PEERS,
-  async () => {
-    await using site = await DubboSite.start();
+  async "stops calling a deleted service and resumes when it returns"(site) {
     const [a, b] = site.addresses;
     await using consumer = await consumerOf(site);
     await consumer.reaches(a, b);
@@ -115,35 +98,28 @@ interopTest(
     await site.endpoints(a, b);
     await consumer.reaches(a, b);
   },
-);
 
-interopTest(`dubbo: starts successfully ${STARTS} times in a row`, PEERS, async () => {
-  await using site = await DubboSite.start();
-  const [a, b] = site.addresses;
-  for (let start = 1; start <= STARTS; start++) {
-    await using consumer = await startConsumer({
-      providedBy: PROVIDER,
-      registry: registryOf(site.pinnace.address),
-    });
-    await consumer.reaches(a, b);
-  }
-});
+  async [`starts successfully ${STARTS} times in a row`](site) {
+    const [a, b] = site.addresses;
+    for (let start = 1; start <= STARTS; start++) {
+      await using consumer = await startConsumer({
+        providedBy: PROVIDER,
+        registry: registryOf(site.pinnace.address),
+      });
+      await consumer.reaches(a, b);
+    }
+  },
 
-interopTest("dubbo: an application starts before its provider exists", PEERS, async () => {
-  await using site = await DubboSite.start();
-  const [a] = site.addresses;
-  await site.without();
-  await using consumer = await consumerOf(site);
-  await consumer.reaches();
-  await site.endpoints(a);
-  await consumer.reaches(a);
-});
+  async "an application starts before its provider exists"(site) {
+    const [a] = site.addresses;
+    await site.without();
+    await using consumer = await consumerOf(site);
+    await consumer.reaches();
+    await site.endpoints(a);
+    await consumer.reaches(a);
+  },
 
-interopTest(
-  "dubbo: calls one of two providers that share an address, with a finding",
-  PEERS,
-  async () => {
-    await using site = await DubboSite.start();
+  async "calls one of two providers that share an address, with a finding"(site) {
     const [a, b] = site.addresses;
     await using neighbour = await startProvider({
       ...{ name: "neighbour", application: PROVIDER, host: a, port: TRI_PORT + 1 },
@@ -158,7 +134,15 @@ interopTest(
     assertEquals(messages.length, 1);
     assertMatch(messages[0]!, new RegExp(`${a}:${TRI_PORT} and ${a}:${TRI_PORT + 1}`));
   },
-);
+};
+
+interopTest("dubbo", PEERS, async (t) => {
+  await using site = await DubboSite.start();
+  for (const [name, run] of Object.entries(SITE_TESTS)) {
+    await site.reset();
+    await t.step(name, () => run(site));
+  }
+});
 
 interopTest(
   "dubbo: finds dubbo-protocol providers and their metadata on a TCP port",

@@ -44,7 +44,11 @@ interopTest(
       callStream({ at, tls: { serverName, caCerts: [authority.cert] } });
     assertEquals(await byTls("a.example.com"), "secure");
     // An unknown SNI falls through to the TCP service, whose upstream does not speak TLS.
-    await assertClosedUnanswered(() => byTls("c.example.com"));
+    await assertRejects(
+      () => byTls("c.example.com"),
+      Deno.errors.InvalidData,
+      "InvalidContentType",
+    );
     assertEquals(await callStream({ at }), "rest");
   },
 );

@@ -10,6 +10,8 @@ import { Pinnace } from "./lib/pinnace.ts";
 import { freePorts } from "./lib/ports.ts";
 import { cluster, MODES, ServedEnvoy, through } from "./lib/served_envoy.ts";
 import { assertClosedUnanswered, callStream, StreamUpstream } from "./lib/upstreams.ts";
+import { scaled } from "../scale.ts";
+import { assertShare } from "./lib/shares.ts";
 
 for (const mode of MODES) {
   interopTest(
@@ -115,7 +117,8 @@ for (const mode of MODES) {
     },
   );
 
-  interopTest(`envoy ${mode}: splits 10,000 requests 80/20`, [ENVOY], async () => {
+  interopTest(`envoy ${mode}: splits requests 80/20`, [ENVOY], async () => {
+    const count = scaled(10_000, 1000);
     await using upstreams = new Fleet(["v1", "v2", "other"]);
     const [port, weighted] = freePorts(2) as [number, number];
     const endpoint = (version: string, more = {}) => ({
@@ -139,11 +142,10 @@ for (const mode of MODES) {
       ],
     });
     for (const [name, at] of [["split", port], ["weighted", weighted]] as const) {
-      const { answers, failures } = await sendMany(through(at, name), 10_000);
+      const { answers, failures } = await sendMany(through(at, name), count);
       assertEquals([...failures], []);
-      const share = (answers.get("v1") ?? 0) / 100;
-      assert(Math.abs(share - 80) <= 2, `${name}: ${share} percent`);
-      assertEquals((answers.get("v1") ?? 0) + (answers.get("v2") ?? 0), 10_000);
+      assertShare((answers.get("v1") ?? 0) / count, 0.8, count);
+      assertEquals((answers.get("v1") ?? 0) + (answers.get("v2") ?? 0), count);
     }
   });
 

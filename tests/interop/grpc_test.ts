@@ -1,6 +1,8 @@
 /** Tests proxyless gRPC clients in four languages, configured with only Pinnace's address. */
-import { assertAlmostEquals, assertEquals } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { eachClient, HOST, orders, share, TARGET } from "./lib/grpc_world.ts";
+import { scaled } from "../scale.ts";
+import { assertShare } from "./lib/shares.ts";
 
 eachClient(
   "reaches a service by host and alias, with and without the port",
@@ -57,9 +59,10 @@ eachClient(
       servers.at("b", { labels: { version: "v2" } }),
     ], { split: { v1: 80, v2: 20 } }),
   async ({ servers, pinnace, client }) => {
-    const calls = await client.call(TARGET, 10_000);
+    const count = scaled(10_000, 1000);
+    const calls = await client.call(TARGET, count);
     assertEquals(calls.failures, []);
-    assertAlmostEquals(share(calls, "b"), 0.2, 0.02);
+    assertShare(share(calls, "b"), 0.2, count);
     await client.start(TARGET);
     const failures = [...await client.settlesOn(["a", "b"])];
     const versions = [
@@ -80,9 +83,10 @@ eachClient(
     await client.start(TARGET); // warms up the connections to both
     await client.settlesOn(["a", "b"]);
     await client.stop();
-    const calls = await client.call(TARGET, 5_000);
+    const count = scaled(5_000, 1000);
+    const calls = await client.call(TARGET, count);
     assertEquals(calls.failures, []);
-    assertAlmostEquals(share(calls, "b"), 0.25, 0.03);
+    assertShare(share(calls, "b"), 0.25, count);
   },
 );
 

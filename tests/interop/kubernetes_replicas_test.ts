@@ -14,11 +14,12 @@ import { randomFrom } from "./lib/random_services.ts";
 import { FaultInjector, faultSchedule, type Injected } from "./lib/replica_faults.ts";
 import { finishAll, holderOf, PATIENCE, ReplicaFleet } from "./lib/replica_fleet.ts";
 import { pause, until } from "./lib/wait.ts";
+import { scaled } from "../scale.ts";
 
 const SIZE = { replicas: 3, edges: 10 };
 
 /** The time between two edits in the fleet, in milliseconds. */
-const EDIT_INTERVAL = 100;
+const EDIT_INTERVAL = scaled(100, 200);
 
 /** Edits the edges in turn until `task` has ended. */
 async function editDuring(fleet: ReplicaFleet, task: Promise<void>): Promise<void> {

@@ -69,14 +69,14 @@ async function recordedObjects(s, release) {
   assertEquals(leases.map(({ metadata }) => metadata.name), [recorded.metadata.name]);
   assertNotEquals(leases[0].spec.holderIdentity, recorded.spec.holderIdentity);
 
-  // Each edge owns its recorded objects and their fields, so it can remove both.
+  // Each edge owns its recorded objects, so it can change and delete them.
   for (const [role, edge] of Object.entries(edges)) {
     const [plain] = fixture[role].services;
     await edge.edit({ services: [{ ...plain, endpoints: [C], exportTo: undefined }] });
   }
   await s.holds({ "direct-plain": C, "dialling-plain": C }, namespace);
   const entries = await s.kube.list(SERVICE_ENTRIES, namespace);
-  assertEquals(entries.map(({ spec }) => spec.exportTo), [undefined, undefined]);
+  assertEquals(entries.map(({ spec }) => spec.exportTo), [["*"], ["*"]]);
   for (const kind of ["DestinationRule", "VirtualService"]) {
     await edges.direct.eventually(`no ${kind}`, () => s.kube.list(RECORDED[kind], namespace), []);
   }

@@ -81,20 +81,26 @@ const GROUPS: Record<string, { limits: object; cases: readonly Case[]; atOnce?: 
       }
     )),
   },
+  // Apart from the timeouts, because the flood can delay another case beyond its 2 s.
+  "byte rates": {
+    limits: { inbound: "1MiB" },
+    atOnce: true,
+    cases: [
+      { limit: "inbound", abuse: "window-updates", n: 100_000, reported: /^OK$/, takes: 2000 },
+    ],
+  },
   "timeouts": {
     limits: {
       handshakeTime: "2s",
       firstRequest: "2s",
       unacked: "4s",
       stalled: "1s",
-      inbound: "1MiB",
     },
     atOnce: true,
     cases: [
       { limit: "handshakeTime", abuse: "no-preface", reported: GOAWAY, takes: 1900 },
       { limit: "firstRequest", abuse: "no-stream", reported: GOAWAY, takes: 1900 },
       { limit: "firstRequest", abuse: "no-message", reported: LATE, takes: 1900 },
-      { limit: "inbound", abuse: "window-updates", n: 100_000, reported: /^OK$/, takes: 2000 },
       { limit: "unacked", abuse: "subscriptions", reported: LATE, only: "listener", takes: 3900 },
       { limit: "stalled", abuse: "no-window", reported: /^RST_STREAM ENHANCE/, only: "listener" },
     ],

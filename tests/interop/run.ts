@@ -23,28 +23,40 @@ const SUFFIX = "_test.ts";
  */
 const WAITING = [
   "network",
+  "grpc",
+  "nacos",
+  "grpc_faults",
+  "envoy_operation",
+  "replay",
+  "consul",
+  "grpc_routes",
   "operator",
+  "limits",
   "reach",
   "store_disk",
-  "nacos",
-  "consul",
-  "health",
-  "replay",
-  "grpc",
-  "grpc_faults",
-  "grpc_routes",
-  "envoy_operation",
-  "source",
-  "mcp_sink",
   "rollout",
+  "health",
+  "source",
   "rollout_envoy",
+  "h2spec",
+  "mcp_sink",
 ];
 
 /** The longest of the other files start first, so that none of them runs alone at the end. */
-const LONG = ["dubbo", "envoy_meaning", "kubernetes_replicas", "install", "kubernetes_receiver"];
+const LONG = [
+  "dubbo",
+  "kubernetes_replicas",
+  "install",
+  "soak",
+  "envoy_meaning",
+  "kubernetes_sink",
+];
 
 /** These download packages. */
 const ONLINE = ["install", "sarif"];
+
+/** These save CPU time in the test process. Pinnace's own processes have its usual flags. */
+const V8_FLAGS = "--v8-flags=--single-threaded-gc,--min-semi-space-size=16";
 
 const OWN_FLAGS = ["--full", "--build-only"];
 
@@ -82,7 +94,7 @@ async function main(args: readonly string[]): Promise<void> {
   const options = args.filter((arg) => arg.startsWith("-") && !OWN_FLAGS.includes(arg));
   const jobs = names.map((name): Job => ({
     name,
-    args: ["test", "--allow-all", "--no-check", ...options, `${FOLDER}${name}${SUFFIX}`],
+    args: ["test", V8_FLAGS, "--allow-all", "--no-check", ...options, `${FOLDER}${name}${SUFFIX}`],
     isOnline: ONLINE.includes(name),
   }));
   const cores = Math.min(navigator.hardwareConcurrency, 4);

@@ -7,6 +7,8 @@
  * @module
  */
 import { crc32 } from "node:zlib";
+import { ONLY_SLOW } from "../scale.ts";
+import { stub } from "../stub.ts";
 
 const TESTS = new URL("../", import.meta.url);
 
@@ -21,6 +23,8 @@ export async function loadShard(url: string): Promise<void> {
   const files = filesIn(TESTS).filter((file) =>
     file.endsWith("_test.ts") && !OTHER_SUITES.some((name) => file.startsWith(`${TESTS}${name}/`))
   );
+  // `fullTest` keeps the real function.
+  using _ = ONLY_SLOW ? stub(Deno, "test", () => {}) : undefined;
   for (const file of files) {
     // A hash, so that adding a file does not change which other files share an isolate.
     if (crc32(file.slice(TESTS.href.length)) % shards.length === index) await import(file);

@@ -93,7 +93,7 @@ export class Instance implements AsyncDisposable {
     what: string,
     attempt: () => T | undefined | false | Promise<T | undefined | false>,
   ): Promise<T> {
-    return this.running.process.expect(what, attempt, { every: 100 });
+    return this.running.process.expect(what, attempt);
   }
 
   /** Waits until `actual` returns the expected value. */

@@ -205,7 +205,7 @@ export class Scenario {
   /** Waits until a namespace has exactly these ServiceEntries. */
   async holds(expected: Entries, namespace = this.name): Promise<void> {
     const check = async () => (assertEquals(await this.entries(namespace), expected), true);
-    await until(`the entries in ${namespace}`, check, { every: 100 }).catch(async (cause) => {
+    await until(`the entries in ${namespace}`, check).catch(async (cause) => {
       throw new Error(`${cause.message}\n${await this.#describeInstances()}`, { cause });
     });
   }

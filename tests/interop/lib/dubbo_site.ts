@@ -60,6 +60,15 @@ export class DubboSite implements AsyncDisposable {
     return this.#addresses.all as [string, string];
   }
 
+  /** Restarts Pinnace with its first configuration and an empty store. */
+  async reset(): Promise<void> {
+    await this.pinnace.kill();
+    await Deno.remove(`${this.pinnace.folder}/store`, { recursive: true });
+    this.#others = [];
+    await this.endpoints(...this.addresses);
+    await this.pinnace.run();
+  }
+
   /** Sets the endpoints of the service. */
   async endpoints(...endpoints: readonly EndpointConfig[]): Promise<void> {
     this.#service = [providerService(endpoints)];

@@ -35,6 +35,9 @@ export const MAVEN: Pick<InstalledPeer, "tool" | "missing" | "steps"> = {
   ]],
 };
 
+/** These reduce the CPU time of a JVM that lives for seconds. */
+const QUICK_JVM = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:CompileThresholdScaling=5"];
+
 /** Run it only through `nacos.ts`, which keeps it off the network. */
 export const NACOS: InstalledPeer = {
   binary: "nacos",
@@ -75,14 +78,14 @@ export const INSTALLS: readonly InstalledPeer[] = [
     what: "Java gRPC client (grpc-java)",
     folder: "peers/grpc-java",
     ...MAVEN,
-    run: ["java", "-XX:TieredStopAtLevel=1", "-cp", "@/target/classes:@/lib/*", "interop.Client"],
+    run: ["java", ...QUICK_JVM, "-cp", "@/target/classes:@/lib/*", "interop.Client"],
   },
   {
     binary: "dubbo",
     what: "Dubbo 3.2.8, provider and consumer (75 MB of libraries)",
     folder: "peers/dubbo",
     ...MAVEN,
-    run: ["java", "-XX:TieredStopAtLevel=1", "-Xmx256m", "-cp", "@/target/classes:@/lib/*"],
+    run: ["java", ...QUICK_JVM, "-Xmx256m", "-cp", "@/target/classes:@/lib/*"],
   },
   NACOS,
 ];

@@ -20,6 +20,9 @@ const SOURCE = fileURLToPath(new URL("../../../", import.meta.url));
 /** What Deno needs of the host. */
 const SYSTEM = ["/usr", "/lib", "/lib64", "/dev", "/proc"];
 
+/** https://kubernetes.io/docs/tasks/network/customize-hosts-file-for-pods/ */
+const KUBELET_HOSTS = "127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback\n";
+
 type ProbeName = "startupProbe" | "readinessProbe" | "livenessProbe";
 
 type Container =
@@ -80,6 +83,8 @@ export class Pod implements AsyncDisposable {
     try {
       await Deno.chmod(root.path, 0o755);
       await writeVolumes(kube, object, root.path);
+      await Deno.mkdir(root.at("etc"), { recursive: true });
+      await Deno.writeTextFile(root.at("etc/hosts"), KUBELET_HOSTS);
       const cache = await denoCache();
       const variables = object.spec.containers[0].env ?? [];
       const env = {

@@ -11,6 +11,7 @@ export const DEADLINE = 60_000;
 /** Both values are in milliseconds. */
 export interface WaitOptions {
   readonly deadline?: number;
+  /** Default: a tenth of the time waited so far, from 50 to 500. */
   readonly every?: number;
 }
 
@@ -34,8 +35,9 @@ export async function until<T>(
   attempt: () => T | undefined | false | Promise<T | undefined | false>,
   options: WaitOptions = {},
 ): Promise<T> {
-  const { deadline = DEADLINE, every = 50 } = options;
-  const end = performance.now() + deadline;
+  const { deadline = DEADLINE, every } = options;
+  const began = performance.now();
+  const end = began + deadline;
   while (true) {
     let cause: unknown;
     try {
@@ -49,7 +51,7 @@ export async function until<T>(
       const seen = cause === undefined ? "" : `; last error: ${describe(cause)}`;
       throw new WaitError(`timed out after ${deadline} ms waiting for: ${what}${seen}`, { cause });
     }
-    await pause(every);
+    await pause(every ?? Math.min(Math.max((performance.now() - began) / 10, 50), 500));
   }
 }
 
