@@ -19,14 +19,11 @@ const SUFFIX = "_test.ts";
 
 /**
  * These mostly wait for timers and slow links, and some depend on their timing. They run only
- * beside each other. The longest come first.
+ * beside each other and one of {@link STEADY_LOAD}. The longest come first.
  */
 const WAITING = [
   "network",
-  "grpc",
   "nacos",
-  "grpc_faults",
-  "envoy_operation",
   "replay",
   "consul",
   "grpc_routes",
@@ -41,6 +38,9 @@ const WAITING = [
   "h2spec",
   "mcp_sink",
 ];
+
+/** These send requests at a fixed rate. Two at once can leave a client too little CPU to keep up. */
+const STEADY_LOAD = ["grpc", "grpc_faults", "envoy_operation"];
 
 /** The longest of the other files start first, so that none of them runs alone at the end. */
 const LONG = [
@@ -98,10 +98,13 @@ async function main(args: readonly string[]): Promise<void> {
     isOnline: ONLINE.includes(name),
   }));
   const cores = Math.min(navigator.hardwareConcurrency, 4);
-  await runSuite([
-    { jobs: jobs.filter(({ name }) => WAITING.includes(name)), width: 3 * cores },
-    { jobs: jobs.filter(({ name }) => !WAITING.includes(name)), width: cores + 1 },
-  ]);
+  const waiting = jobs.filter(({ name }) => WAITING.includes(name));
+  const loading = jobs.filter(({ name }) => STEADY_LOAD.includes(name));
+  const others = jobs.filter((job) => !waiting.includes(job) && !loading.includes(job));
+  await runSuite(
+    [{ jobs: waiting, width: cores + 1 }, { jobs: loading, width: 1 }],
+    [{ jobs: others, width: cores + 1 }],
+  );
 }
 
 await runScript(() => main(Deno.args));

@@ -42,7 +42,7 @@ export async function runJobs(
   const probe = new Deno.Command("sh", { args: ["-c", "unshare --net ip link set lo up"] });
   const canIsolate = (await probe.output()).success;
   if (!canIsolate && jobs.length > 1) {
-    print("running one job at a time: network namespaces need root and `ip`");
+    print("the jobs of a group take turns: namespaces need root and `ip`");
   }
   const results: JobResult[] = [];
   await forEachConcurrently(jobs, canIsolate ? width : 1, async (job) => {

@@ -14,8 +14,8 @@ export interface Group {
   readonly width: number;
 }
 
-/** Runs the groups in turn, on one bundle of the program. Throws if a job fails. */
-export async function runSuite(groups: readonly Group[]): Promise<void> {
+/** Runs the phases in turn, and the groups of a phase side by side. Throws if a job fails. */
+export async function runSuite(...phases: readonly (readonly Group[])[]): Promise<void> {
   using interrupt = interruptSignal();
   await using stack = new AsyncDisposableStack();
   const folder = await Deno.makeTempDir({ prefix: "pinnace-bundle-" });
@@ -25,8 +25,9 @@ export async function runSuite(groups: readonly Group[]): Promise<void> {
   Deno.env.set("TEST_BUNDLE", `${folder}/bundle`);
 
   const results: JobResult[] = [];
-  for (const { jobs, width } of groups) {
-    results.push(...await runJobs(jobs, width, interrupt.signal));
+  for (const groups of phases) {
+    const running = groups.map(({ jobs, width }) => runJobs(jobs, width, interrupt.signal));
+    results.push(...(await Promise.all(running)).flat());
   }
   printSlowest(results);
   const failed = results.filter(({ ok }) => !ok).map(({ name }) => name);

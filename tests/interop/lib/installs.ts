@@ -36,7 +36,7 @@ export const MAVEN: Pick<InstalledPeer, "tool" | "missing" | "steps"> = {
 };
 
 /** These reduce the CPU time of a JVM that lives for seconds. */
-const QUICK_JVM = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:CompileThresholdScaling=5"];
+const QUICK_JVM = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
 
 /** Run it only through `nacos.ts`, which keeps it off the network. */
 export const NACOS: InstalledPeer = {

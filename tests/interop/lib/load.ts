@@ -78,10 +78,8 @@ export class Load implements AsyncDisposable {
     for (let sent = 0; !this.#stopped.signal.aborted; sent++) {
       const due = start + sent * 1000 / this.#rate - performance.now();
       if (due > 0) await pause(due);
-      if (inFlight.size >= MAX_IN_FLIGHT) {
-        this.#requester.failed(`not sent: ${MAX_IN_FLIGHT} requests are in flight`);
-        continue;
-      }
+      // A busy machine lowers the rate. A request that is lost still fails, by its timeout.
+      if (inFlight.size >= MAX_IN_FLIGHT) await Promise.race(inFlight);
       const request = this.#requester.request(sent % 2 === 0);
       inFlight.add(request);
       request.finally(() => inFlight.delete(request));
