@@ -8,12 +8,13 @@ import { runScenarios } from "./kubernetes/scenario.ts";
 import { TRANSPORT } from "./kubernetes/transport.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { KUBE_PEERS } from "./lib/kube.ts";
+import { ADMISSION } from "./kubernetes/admission.ts";
 
 interopTest(
   "kubernetes sink",
   KUBE_PEERS,
   (t) =>
-    runScenarios(t, { ...TRANSPORT, ...ACCESS, ...OBJECTS, ...ROLLOUT, ...PRUNING }, {
+    runScenarios(t, { ...TRANSPORT, ...ADMISSION, ...ACCESS, ...OBJECTS, ...ROLLOUT, ...PRUNING }, {
       crds: KINDS.map(({ kind }) => kind).filter((kind) => kind !== LATE_KIND),
     }),
 );

@@ -16,6 +16,7 @@ import type { TempFolder } from "../net/tls/certificates.ts";
 import { buildChain, materialOf } from "../net/tls/chain_builder.ts";
 import { CHAINS } from "../net/tls/chain_cases.ts";
 import { server as ownPair } from "../net/tls/tls_bench.ts";
+import { ApiClient } from "../../lib/sinks/kubernetes/api/client.ts";
 
 await loadX509();
 
@@ -66,7 +67,20 @@ async function asServer(folder: TempFolder, version: string): Promise<string[]> 
     socket.destroy();
     return ACCEPTED;
   };
-  return [await attempt().catch(String), await attempt().catch(String)];
+  const asKubernetesSink = async () => {
+    using client = new ApiClient({
+      ...material,
+      server: `https://127.0.0.1:${address.port}`,
+      namespace: "",
+    });
+    using _ = await client.open({ path: "/", failFast: true }, AbortSignal.timeout(30_000));
+    return ACCEPTED;
+  };
+  const results = [await attempt().catch(String), await attempt().catch(String)];
+  // The sink has its own words for an unknown CA.
+  const sinkResult = await asKubernetesSink().catch((error) => error.outage?.step ?? error);
+  assertEquals(sinkResult, results[0] === ACCEPTED ? ACCEPTED : "tls", results[0]);
+  return results;
 }
 
 /** A client presents the chain, then resumes its session if it got one. */

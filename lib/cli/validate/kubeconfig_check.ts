@@ -3,7 +3,7 @@ import { readToken } from "../../base/token_file.ts";
 import type { KubernetesSettings } from "../../model/settings.ts";
 import { TlsFilesError } from "../../net/tls/tls_files.ts";
 import { checkCertificates } from "../../sinks/kubernetes/api/certificates.ts";
-import { createHttpClient } from "../../sinks/kubernetes/api/http_client.ts";
+import { proxyOf } from "../../sinks/kubernetes/api/route.ts";
 import { readAccess } from "../../sinks/kubernetes/api/kubeconfig.ts";
 
 /** Rejects with a KubeconfigError, a TlsFilesError or a TokenFileError. */
@@ -16,5 +16,5 @@ export async function checkKubeconfig(settings: KubernetesSettings, folder: stri
     if (!(error instanceof TlsFilesError)) throw error;
     throw new TlsFilesError(`in the kubeconfig, ${error.message}`, error.hint);
   }
-  createHttpClient(access).close();
+  proxyOf(access);
 }

@@ -4,6 +4,7 @@ import type { Socket } from "node:net";
 import { formatHostPort } from "../../base/host_port.ts";
 import { sanitizeStatusMessage } from "../grpc/grpc_bytes.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
+import { ConnectError } from "../connect_error.ts";
 
 export interface Proxy {
   /** Host name or IP address. */
@@ -14,8 +15,12 @@ export interface Proxy {
 }
 
 /** The proxy did not open a connection. The message includes the proxy's reason, if it gave one. */
-export class ProxyError extends Error {
+export class ProxyError extends ConnectError {
   override readonly name = "ProxyError";
+
+  constructor(message: string) {
+    super("proxy", message);
+  }
 }
 
 /** Maximum size of the response headers, in bytes. */

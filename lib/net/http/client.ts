@@ -3,12 +3,16 @@
  * let us verify the server's chain. It follows no redirects, because they would take a token to a
  * server that was not configured.
  */
+import { Buffer } from "node:buffer";
 import http from "node:http";
+import { pipeline, type Readable } from "node:stream";
+import { createGunzip } from "node:zlib";
 import { formatHostPort } from "../../base/host_port.ts";
 import { explainTls } from "../tls/client_tls.ts";
 import { type HttpConnection, type HttpRoute, openRoute } from "./route.ts";
 import { TlsFilesError } from "../tls/tls_files.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
+import { ConnectError } from "../connect_error.ts";
 
 export interface HttpRequest {
   readonly method: string;
@@ -20,6 +24,8 @@ export interface HttpRequest {
   readonly form?: Readonly<Record<string, string>>;
   /** More headers, by lower-case name. They replace the defaults, such as `host`. */
   readonly headers?: Readonly<Record<string, string>>;
+  /** Lets the server compress the response. Size limits apply to the decompressed text. */
+  readonly gzip?: boolean;
   /** Also limits the time for reading the response. */
   readonly signal: AbortSignal;
 }
@@ -66,12 +72,15 @@ export async function sendOn(
 ): Promise<Omit<HttpResponse, typeof Symbol.dispose>> {
   const response = await untilAborted(exchange(connection, url, request), request.signal);
   const status = response.statusCode!;
+  const isCompressed = request.gzip && response.headers["content-encoding"] === "gzip";
+  // An error of either stream ends the last one, where `readBody` sees it.
+  const body = isCompressed ? pipeline(response, createGunzip(), () => {}) : response;
   return {
     status,
     ok: status >= 200 && status < 300,
     date: Date.parse(response.headers.date ?? "") || undefined,
     header: (name) => response.headers[name]?.toString(),
-    body: readBody(response, request.signal),
+    body: readBody(body, request.signal),
   };
 }
 
@@ -123,6 +132,7 @@ function exchange(
   { host, pathname, search }: URL,
   { method, token, json, form, signal, ...more }: HttpRequest,
 ): Promise<http.IncomingMessage> {
+  const body = form === undefined ? json : new URLSearchParams(form).toString();
   const headers = {
     host,
     accept: "*/*",
@@ -131,6 +141,9 @@ function exchange(
     ...(token !== undefined && { authorization: `Bearer ${token}` }),
     ...(json !== undefined && { "content-type": "application/json" }),
     ...(form !== undefined && { "content-type": "application/x-www-form-urlencoded" }),
+    // The runtime adds no length to a DELETE, so the server would not see its body.
+    ...(body !== undefined && { "content-length": Buffer.byteLength(body) }),
+    ...(more.gzip && { "accept-encoding": "gzip" }),
     ...more.headers,
   };
   return new Promise((resolve, reject) => {
@@ -148,14 +161,14 @@ function exchange(
     request.once("close", () => signal.removeEventListener("abort", abort));
     request.once("response", () => socket.off("close", closed));
     request.on("error", fail);
-    request.end(form === undefined ? json : new URLSearchParams(form).toString());
+    request.end(body);
   });
 }
 
 function explain(error: NodeJS.ErrnoException, tls: HttpConnection["tls"]): Error {
   // With TLS 1.3, a server refuses our certificate only after our handshake has completed.
   if (tls !== undefined && error.message.includes("fatal alert")) {
-    return new Error(explainTls(error, tls));
+    return new ConnectError("handshake", explainTls(error, tls));
   }
   if (error.code?.startsWith("HPE_")) {
     const hint = tls === undefined ? "; if the port uses TLS, use https://" : "";
@@ -171,11 +184,11 @@ function noResponse(): NoResponseError {
 }
 
 async function* readBody(
-  response: http.IncomingMessage,
+  body: Readable,
   signal: AbortSignal,
 ): HttpResponse["body"] {
   try {
-    yield* response.setEncoding("utf8");
+    yield* body.setEncoding("utf8");
   } catch {
     if (!signal.aborted) throw new Error("the connection closed before the response was complete");
   }

@@ -1,17 +1,23 @@
 /** Requests to one origin, on connections that are kept open and reused. */
-import { type HttpResponse, NoResponseError, readText, sendOn, withHint } from "./client.ts";
+import {
+  type HttpRequest,
+  type HttpResponse,
+  NoResponseError,
+  readText,
+  sendOn,
+  withHint,
+} from "./client.ts";
 import { type HttpConnection, type HttpRoute, openRoute } from "./route.ts";
 
-/** A request that changes nothing, so that it can be repeated. */
-export interface PooledRequest {
+export interface PooledRequest extends HttpRequest {
   /** The path and query, already escaped. */
   readonly path: string;
-  readonly headers?: Readonly<Record<string, string>>;
-  /** The body, already serialized. It makes the request a POST. */
-  readonly json?: string;
+}
+
+/** A request that changes nothing, so that it can be repeated. With `json`, it is a POST. */
+export interface Query extends Omit<PooledRequest, "method"> {
   /** The maximum size of the body, in UTF-16 code units. */
   readonly limit: number;
-  readonly signal: AbortSignal;
 }
 
 /** A response whose body has been read. */
@@ -19,17 +25,23 @@ export interface WholeResponse extends Pick<HttpResponse, "status" | "ok" | "hea
   readonly text: string;
 }
 
-interface Pooled {
+interface Idle {
   readonly connection: HttpConnection;
   /** Aborting it closes the connection. */
   readonly closing: AbortController;
+  /** The value of `performance.now()` at the end of its last response. */
+  readonly since: number;
 }
+
+/** A firewall may have silently dropped a connection that was idle for longer. Milliseconds. */
+const MAX_IDLE = 90_000;
 
 /** Has as many connections as the caller has had requests in flight. Disposing it closes them. */
 export class HttpPool implements Disposable {
   readonly #route: HttpRoute;
   readonly #open = new Set<AbortController>();
-  readonly #idle: Pooled[] = [];
+  /** The most recently used is last. */
+  readonly #idle: Idle[] = [];
   #isDisposed = false;
 
   constructor(route: HttpRoute) {
@@ -37,48 +49,68 @@ export class HttpPool implements Disposable {
   }
 
   /** Sends a request and reads the response. No error repeats the path or query. */
-  async send(request: PooledRequest): Promise<WholeResponse> {
-    for (let idle; (idle = this.#idle.pop()) !== undefined;) {
-      if (idle.closing.signal.aborted) continue;
-      try {
-        return await this.#exchange(request, idle);
-      } catch (error) {
-        // A server may close an idle connection just as the request is sent.
-        if (!(error instanceof NoResponseError)) throw error;
-        break;
-      }
-    }
-    return await this.#exchange(request);
+  async send(query: Query): Promise<WholeResponse> {
+    const request = { ...query, method: query.json === undefined ? "GET" : "POST" };
+    const mayBeStale = this.#idle.length > 0;
+    using response = await this.open(request).catch((error) => {
+      // A server may close an idle connection just as the request is sent.
+      if (mayBeStale && error instanceof NoResponseError) return this.open(request);
+      throw error;
+    });
+    const { status, ok, header } = response;
+    return { status, ok, header, text: await readText(response, query.limit) };
   }
 
-  [Symbol.dispose](): void {
-    this.#isDisposed = true;
-    for (const closing of this.#open) closing.abort(new Error("the connection was closed"));
-  }
-
-  async #exchange({ path, headers, json, limit, signal }: PooledRequest, idle?: Pooled) {
+  /**
+   * Sends a request once, and resolves when the headers have arrived. Disposing the response keeps
+   * its connection if the body was read to the end, and otherwise closes it.
+   */
+  async open(request: PooledRequest): Promise<HttpResponse> {
+    const { path, headers, signal } = request;
+    signal.throwIfAborted();
+    const idle = this.#takeIdle();
     const closing = idle?.closing ?? this.#track();
     const abort = () => closing.abort(signal.reason);
     signal.addEventListener("abort", abort, { once: true });
     try {
-      signal.throwIfAborted();
       const connection = idle?.connection ?? await this.#connect(closing);
       const response = await sendOn(connection, new URL(this.#route.url.origin + path), {
-        ...(json === undefined ? { method: "GET" } : { method: "POST", json }),
+        ...request,
         headers: { ...headers, connection: "keep-alive" },
         signal: closing.signal,
       });
-      const { status, ok, header } = response;
-      const text = await readText(response, limit);
-      if (connection.socket.writable) this.#idle.push({ connection, closing });
-      else closing.abort();
-      return { status, ok, header, text };
+      return onDisposal(response, (isRead) => {
+        signal.removeEventListener("abort", abort);
+        const isReusable = isRead && connection.socket.writable && !closing.signal.aborted;
+        if (isReusable) this.#idle.push({ connection, closing, since: performance.now() });
+        else closing.abort();
+      });
     } catch (error) {
+      signal.removeEventListener("abort", abort);
       closing.abort();
       signal.throwIfAborted();
+      // The others have been idle for longer, so the next attempt needs a new connection.
+      if (error instanceof NoResponseError) this.#closeIdle(() => true);
       throw withHint(error);
-    } finally {
-      signal.removeEventListener("abort", abort);
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.#isDisposed = true;
+    this.#idle.length = 0;
+    for (const closing of this.#open) closing.abort(new Error("the connection was closed"));
+  }
+
+  #takeIdle(): Idle | undefined {
+    const oldest = performance.now() - MAX_IDLE;
+    this.#closeIdle(({ since }) => since < oldest);
+    return this.#idle.pop();
+  }
+
+  #closeIdle(matches: (idle: Idle) => boolean): void {
+    for (const idle of this.#idle.filter(matches)) {
+      this.#idle.splice(this.#idle.indexOf(idle), 1);
+      idle.closing.abort();
     }
   }
 
@@ -92,11 +124,24 @@ export class HttpPool implements Disposable {
 
   async #connect(closing: AbortController): Promise<HttpConnection> {
     const connection = await openRoute(this.#route, closing.signal);
-    const drop = () => {
-      if (this.#idle.some((idle) => idle.closing === closing)) closing.abort();
-    };
+    const drop = () => this.#closeIdle((idle) => idle.closing === closing);
     // A request has its own listeners. These are for a connection that ends while it is idle.
     connection.socket.setNoDelay(true).on("error", drop).on("end", drop).on("close", drop);
     return connection;
   }
+}
+
+/** Calls `release` when the response is first disposed, with whether its body was read to the end. */
+function onDisposal(
+  response: Omit<HttpResponse, typeof Symbol.dispose>,
+  release: (isRead: boolean) => void,
+): HttpResponse {
+  let isRead = false;
+  async function* body(): HttpResponse["body"] {
+    yield* response.body;
+    isRead = true;
+  }
+  const once = new DisposableStack();
+  once.defer(() => release(isRead));
+  return { ...response, body: body(), [Symbol.dispose]: () => once.dispose() };
 }

@@ -5,14 +5,17 @@ import type { ClientTlsSettings } from "../../model/settings.ts";
 import { urlAddress } from "../../base/url_address.ts";
 import {
   type ClientTlsMaterial,
+  completeClientTls,
   type DefaultCas,
   readClientTls,
   secureClient,
 } from "../tls/client_tls.ts";
 import { basicAuthorization, connectThrough, ProxyError } from "../dial/connect_proxy.ts";
 import { readExtraCas, readSystemCas } from "../tls/system_roots.ts";
+import type { TlsMaterial } from "../tls/tls_files.ts";
 import { connectTcp } from "../dial/tcp.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
+import { ConnectError } from "../connect_error.ts";
 
 /** The destination of a request. Paths are absolute. */
 export interface HttpRoute {
@@ -21,6 +24,8 @@ export interface HttpRoute {
   readonly tls?: ClientTlsSettings;
   /** Also trust the system's and the runtime's CAs. Default: only if `tls` is absent. */
   readonly defaultCas?: boolean;
+  /** Replaces `tls` for certificates that are not in files. Trusts `ca` alone, or else the system. */
+  readonly pem?: TlsMaterial & { readonly serverName?: string | undefined };
   readonly proxy?: ProxyServer;
 }
 
@@ -56,9 +61,12 @@ export async function openRoute(route: HttpRoute, signal: AbortSignal): Promise<
 
 async function readTls(
   host: string,
-  { tls, defaultCas = tls === undefined }: Omit<HttpRoute, "url">,
+  { tls, pem, defaultCas = tls === undefined }: Omit<HttpRoute, "url">,
   signal: AbortSignal,
 ): Promise<ClientTlsMaterial> {
+  if (pem !== undefined) {
+    return { ...await completeClientTls(pem, pem.serverName ?? host), protocol: "http/1.1" };
+  }
   const settings = tls ?? { files: { kind: "files" } };
   const material = await readClientTls(
     settings,
@@ -81,9 +89,11 @@ type Address = ReturnType<typeof urlAddress>;
 
 async function connect({ host, port }: Address, signal: AbortSignal): Promise<Socket> {
   const socket = await connectTcp({ host, port }, signal).catch((error) => {
+    signal.throwIfAborted();
     // A name with several addresses fails with an AggregateError that has no message.
     const cause = error instanceof AggregateError ? error.errors[0] : error;
-    throw cause.code === "ECONNREFUSED" ? new Error("connection refused") : cause;
+    const message = cause.code === "ECONNREFUSED" ? "connection refused" : cause.message;
+    throw new ConnectError("unreachable", message);
   });
   signal.addEventListener("abort", () => socket.destroy(), { once: true });
   return socket;
@@ -95,7 +105,10 @@ async function connectToProxy(proxy: ProxyServer, signal: AbortSignal): Promise<
     const socket = await connect(proxy, signal);
     return tls === undefined ? socket : await secureClient(socket, tls, signal);
   } catch (error) {
-    throw new ProxyError(`cannot connect to the proxy: ${(error as Error).message}`);
+    signal.throwIfAborted();
+    const { code, message } = error as ConnectError;
+    const text = `cannot connect to the proxy: ${message}`;
+    throw new ConnectError(code === "unreachable" ? code : "proxy", text);
   }
 }
 
@@ -112,5 +125,7 @@ async function socksTunnel(
     existing_socket: socket,
     proxy: { type: 5, host, port, ...login },
     destination,
+  }).catch(({ message }) => {
+    throw new ProxyError(message);
   });
 }

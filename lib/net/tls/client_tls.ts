@@ -20,6 +20,7 @@ import {
   tlsPaths,
 } from "./tls_files.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
+import { type ConnectCode, ConnectError } from "../connect_error.ts";
 
 /** CAs that are trusted in addition to `ca`. */
 export interface DefaultCas {
@@ -41,11 +42,6 @@ export interface ClientTlsMaterial extends TlsMaterial, DefaultCas {
   readonly caFile?: string | undefined;
   /** The ALPN protocol. Default: h2. */
   readonly protocol?: "h2" | "http/1.1" | "none";
-}
-
-/** The handshake failed. The message explains why. */
-class ClientTlsError extends Error {
-  override readonly name = "ClientTlsError";
 }
 
 /** Attempts to read a consistent set of files, which may be in the middle of a rotation. */
@@ -75,9 +71,18 @@ export async function readClientTls(
     }`;
     throw new TlsFilesError(message, renewHint(files));
   }
+  const completed = await completeClientTls(material, serverName ?? host, defaultCas);
+  return { ...completed, caFile: tlsPaths(files).ca };
+}
+
+/** Prepares a handshake with certificates that are already read. */
+export async function completeClientTls(
+  material: TlsMaterial,
+  serverName: string,
+  defaultCas: (material: TlsMaterial) => Promise<DefaultCas> = systemUnlessCa,
+): Promise<ClientTlsMaterial> {
   await loadX509(); // before connecting, so that no socket event is missed while it loads
-  const caFile = tlsPaths(files).ca;
-  return { ...material, ...await defaultCas(material), caFile, serverName: serverName ?? host };
+  return { ...material, ...await defaultCas(material), serverName };
 }
 
 async function systemUnlessCa({ ca }: TlsMaterial): Promise<DefaultCas> {
@@ -110,7 +115,7 @@ export async function readClientFiles(
 
 /**
  * Performs the TLS handshake and verifies the server as `serverName`. On failure, it destroys the
- * socket and rejects with a {@link ClientTlsError} or with the signal's reason.
+ * socket and rejects with a {@link ConnectError} or with the signal's reason.
  *
  * With TLS 1.3, a server rejects our certificate only after our handshake has completed. That error
  * is emitted on the returned socket, so the caller must listen before it waits for I/O or a timer.
@@ -129,7 +134,7 @@ export async function secureClient(
     ...(net.isIP(serverName) === 0 ? { servername: serverName } : {}),
     host: serverName,
     ...(protocol === "none" ? {} : { ALPNProtocols: [protocol] }),
-    rejectUnauthorized: false, // `serverFault` verifies the chain and the name
+    rejectUnauthorized: false, // `verifyServer` verifies the chain and the name
     checkServerIdentity: () => undefined,
   });
   // The runtime's own name check would call this outside any error handler; see `peerChain`.
@@ -138,8 +143,7 @@ export async function secureClient(
   secured.on("error", (error) => firstError ??= error); // stays, or a later error would be uncaught
   try {
     await untilAborted(handshake(secured), signal);
-    const fault = await serverFault(secured, material);
-    if (fault !== undefined) throw new ClientTlsError(`the server's certificate ${fault}`);
+    await verifyServer(secured, material);
     propagateBackpressure(secured, socket);
     // The runtime emits an alert without destroying the socket, possibly right after the handshake.
     if (firstError !== undefined) secured.destroy(firstError);
@@ -147,12 +151,12 @@ export async function secureClient(
   } catch (error) {
     secured.destroy();
     socket.destroy();
-    if (signal.aborted || error instanceof ClientTlsError) throw error;
+    if (signal.aborted || error instanceof ConnectError) throw error;
     const silent = isReset(error) && socket.bytesRead === before;
     const reason = silent
       ? `${CLOSED}; the port may be plaintext, or at its connection limit`
       : explainTls(error, material);
-    throw new ClientTlsError(reason, { cause: error });
+    throw new ConnectError(isNotTls(error) ? "notTls" : "handshake", reason, { cause: error });
   }
 }
 
@@ -161,7 +165,7 @@ export function explainTls(error: unknown, material: ClientTlsMaterial): string 
   const { message, code } = error as NodeJS.ErrnoException;
   const alert = /received fatal alert: (\w+)/.exec(message)?.[1];
   if (alert !== undefined) return explainAlert(alert, material);
-  if (code === "ERR_SSL_WRONG_VERSION_NUMBER") return "the server does not speak TLS";
+  if (isNotTls(error)) return "the server does not speak TLS";
   // The runtime aborts only if it cannot check the handshake signature, but reports a chain error.
   if (/^UNABLE_TO_|SELF_SIGNED_/.test(code ?? "")) {
     return "the server's certificate has an unsupported critical extension, a repeated extension " +
@@ -176,6 +180,10 @@ export function explainTls(error: unknown, material: ClientTlsMaterial): string 
 }
 
 const CLOSED = "the server closed the connection during the TLS handshake";
+
+function isNotTls(error: unknown): boolean {
+  return (error as NodeJS.ErrnoException).code === "ERR_SSL_WRONG_VERSION_NUMBER";
+}
 
 function isReset(error: unknown): boolean {
   return (error as NodeJS.ErrnoException).code === "ECONNRESET";
@@ -233,11 +241,15 @@ function handshake(secured: tls.TLSSocket): Promise<void> {
   });
 }
 
-/** Returns why the server is not trusted, as a phrase that follows "the server's certificate". */
-async function serverFault(
+function untrusted(code: ConnectCode, detail: string): ConnectError {
+  return new ConnectError(code, `the server's certificate ${detail}`);
+}
+
+/** Rejects with a {@link ConnectError} unless the server is trusted. */
+async function verifyServer(
   secured: tls.TLSSocket,
   material: ClientTlsMaterial,
-): Promise<string | undefined> {
+): Promise<void> {
   const { ca, caFile, system, systemProblem, runtimeRoots = false, serverName } = material;
   const chain = peerChain(secured);
   const { certificateNames, matchesHostname, verifyChain } = await loadX509();
@@ -247,21 +259,29 @@ async function serverFault(
     now: Date.now(),
     hasRuntimeRoot: runtimeRoots && secured.authorized,
   });
-  if (fault?.kind === "invalid") return fault.detail;
+  if (fault?.kind === "invalid") throw untrusted("invalidCertificate", fault.detail);
   if (fault !== undefined) {
     const unknown = ca === undefined
       ? `is signed by a CA that this system does not trust ${fault.detail}; set ca to that CA`
       : `is signed by a CA that is not in ca${caFile ? ` file ${caFile}` : ""} ${fault.detail}`;
-    return systemProblem === undefined ? unknown : `${unknown} (${systemProblem})`;
+    throw untrusted(
+      "unknownCa",
+      systemProblem === undefined ? unknown : `${unknown} (${systemProblem})`,
+    );
   }
   const names = certificateNames(chain[0]!);
-  if (matchesHostname(names, serverName)) return undefined;
+  if (matchesHostname(names, serverName)) return;
   const isNamed = (name: string) => names.uris.includes(name) || matchesHostname(names, name);
-  if (material.otherNames?.some(isNamed)) return undefined;
+  if (material.otherNames?.some(isNamed)) return;
   const all = [...names.dnsNames, ...names.addresses, ...names.uris];
   const more = all.length - MAX_LISTED_NAMES;
   const listed = more > 0 ? [...all.slice(0, MAX_LISTED_NAMES), `and ${more} more`] : all;
-  if (listed.length > 0) return `is for ${listed.join(", ")}, not for ${serverName}`;
+  if (listed.length > 0) {
+    throw untrusted("wrongName", `is for ${listed.join(", ")}, not for ${serverName}`);
+  }
   const name = `${net.isIP(serverName) === 0 ? "DNS" : "IP"}:${serverName}`;
-  return `has no usable subject alternative name, and its common name is ignored; reissue it with subjectAltName=${name}`;
+  throw untrusted(
+    "wrongName",
+    `has no usable subject alternative name, and its common name is ignored; reissue it with subjectAltName=${name}`,
+  );
 }

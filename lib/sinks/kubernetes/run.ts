@@ -9,6 +9,7 @@ import { readAccess } from "./api/kubeconfig.ts";
 import { Cluster } from "./cluster.ts";
 import { runReplica } from "./replica/replica.ts";
 import { runSingleOwner } from "./single_owner.ts";
+import { warningLog } from "./api/warnings.ts";
 
 /** Implements `Sink.run`. */
 export async function run(
@@ -19,7 +20,12 @@ export async function run(
   const { clock, folder, inbound } = context;
   const isReplica = replicaSink(context.settings())?.name === config.name;
   try {
-    using client = new ApiClient(await readAccess(config.kubernetes, folder), clock);
+    const access = await readAccess(config.kubernetes, folder);
+    using client = new ApiClient(
+      access,
+      clock,
+      warningLog(context.log.with({ sink: config.name })),
+    );
     using cluster = new Cluster(client, config.kubernetes.namespaces, clock, signal);
     cluster.repeat(async () => {
       // An unreadable file may be in the middle of a write. The current credentials still work.

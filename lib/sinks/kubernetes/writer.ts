@@ -16,6 +16,7 @@ import {
   summarizeLive,
 } from "./objects.ts";
 import type { Write } from "./plan.ts";
+import { TIMED_OUT } from "./api/client.ts";
 
 /** A failed request. */
 export interface Failure {
@@ -23,8 +24,9 @@ export interface Failure {
    * - `rejected`: the server refuses this content.
    * - `scope`: it refuses this operation on the whole kind and namespace.
    * - `transient`: the same request may succeed soon.
+   * - `slow`: it ran out of time, so one attempt is worth reporting.
    */
-  readonly type: "rejected" | "scope" | "transient";
+  readonly type: "rejected" | "scope" | "transient" | "slow";
   readonly problem: Problem;
 }
 
@@ -181,6 +183,11 @@ function failureOf(error: unknown, object: Pick<LiveObject, "kind" | "name">): F
   if (!(error instanceof ApiError)) throw error;
   const { status, message } = error;
   const { kind, name } = object;
+  if (status === TIMED_OUT) {
+    const text = `the API server did not store the ${kind} in time: ${message}`;
+    const hint = "it is retried; look for admission webhooks that are slow or unreachable";
+    return { type: "slow", problem: problem(RULES.blocked, object, text, hint) };
+  }
   const isScopeMissing = status === 404 && !message.includes(`"${name.split("/")[1]}" not found`);
   if (
     isScopeMissing || message.startsWith("namespaces ") ||

@@ -78,7 +78,7 @@ export const ACCESS: Scenarios = {
       services: s.services({ a: A }),
       sinks: [{ ...wrongCa, name: "ca" }, { ...exec, name: "exec" }],
     });
-    await edge.behind(/unknown CA; correct `certificate-authority`/, "ca");
+    await edge.behind(/unknown CA; set `certificate-authority`/, "ca");
     await edge.behind(/uses `exec`, which is not supported.*`tokenFile`/, "exec");
     assertEquals(await s.writes(), []);
   },

@@ -24,7 +24,7 @@ async function drift(s: Scenario): Promise<void> {
   await s.kube.request("DELETE", s.path("b"));
 }
 
-async function assertNoOutage(edge: Instance): Promise<void> {
+export async function assertNoOutage(edge: Instance): Promise<void> {
   await edge.synced();
   assertEquals((await edge.metrics()).sum("pinnace_sink_failures_total"), 0);
 }

@@ -84,3 +84,24 @@ Deno.test("HTTP pool: an abort, an oversized body and disposal close the connect
   const closed = () => peer.sockets.filter((socket) => socket.destroyed).length;
   await until(() => closed() === 3, "all connections are closed");
 });
+
+Deno.test("HTTP pool: streams a body, and keeps the connection only if it was read whole", async () => {
+  await using peer = await serve(({ url, method }, response) => {
+    response.write(method);
+    if (url === "/whole") response.end();
+  });
+  using pool = new HttpPool(peer);
+  for (const path of ["/whole", "/endless", "/whole"]) {
+    using response = await pool.open({ method: "PATCH", path, json: "{}", signal: NEVER });
+    assertEquals((await response.body.next()).value, "PATCH");
+    if (path === "/whole") assertEquals((await response.body.next()).done, true);
+  }
+  assertEquals(peer.sockets.length, 2);
+});
+
+Deno.test("HTTP pool: sends the body of a DELETE", async () => {
+  await using peer = await serve((incoming, response) => incoming.pipe(response));
+  using pool = new HttpPool(peer);
+  using response = await pool.open({ method: "DELETE", path: "/", json: '"é"', signal: NEVER });
+  assertEquals(await readText(response, 100), '"é"');
+});

@@ -1,8 +1,14 @@
 /** Checks the certificates of a kubeconfig without connecting to the cluster. */
 import type { TlsFiles } from "../../../model/settings.ts";
 import { formatCertDate } from "../../../net/tls/format_date.ts";
-import { caDatesFault, checkCas, checkPair, TlsFilesError } from "../../../net/tls/tls_files.ts";
-import type { ClusterAccess } from "./kubeconfig.ts";
+import {
+  caDatesFault,
+  certificatesOf,
+  checkPair,
+  TlsFilesError,
+  type TlsMaterial,
+} from "../../../net/tls/tls_files.ts";
+import { type ClusterAccess, KubeconfigError } from "./kubeconfig.ts";
 
 /** Stands in for file names in messages, because the PEM text may be inline. */
 const FIELDS = {
@@ -12,10 +18,25 @@ const FIELDS = {
   key: "`client-key`",
 } as const satisfies TlsFiles;
 
+export function materialOf({ ca, cert, key }: ClusterAccess): TlsMaterial {
+  return { ...(ca && { ca }), ...(cert && { cert }), ...(key && { key }) };
+}
+
+/** Rejects with a {@link KubeconfigError} if no handshake can use the client certificate. */
+export async function requireUsablePair(access: ClusterAccess): Promise<void> {
+  try {
+    await checkPair(materialOf(access), FIELDS);
+  } catch (error) {
+    if (!(error instanceof TlsFilesError)) throw error;
+    throw new KubeconfigError(`in the kubeconfig, ${error.message}; ${error.hint}`);
+  }
+}
+
 /** Rejects with a {@link TlsFilesError}. */
-export async function checkCertificates({ ca, cert, key }: ClusterAccess): Promise<void> {
-  const material = { ...(ca && { ca }), ...(cert && { cert }), ...(key && { key }) };
-  await checkCas(material, FIELDS);
+export async function checkCertificates(access: ClusterAccess): Promise<void> {
+  const material = materialOf(access);
+  // As for kubectl, it need not be a CA: it may be the server's own certificate.
+  if (material.ca !== undefined) certificatesOf(material.ca, FIELDS.ca);
   const fault = caDatesFault(material, Date.now());
   if (fault !== undefined) {
     throw new TlsFilesError(`${FIELDS.ca} ${fault}`, "use the cluster's current CA");

@@ -1,13 +1,17 @@
 /** Calls a Kubernetes API server, with authentication, deadlines and retries. */
 import { type Clock, monotonicClock } from "../../../base/clock.ts";
+import { errorMessage } from "../../../base/error_message.ts";
 import { Semaphore } from "../../../base/semaphore.ts";
 import { truncate } from "../../../base/text.ts";
 import { readToken } from "../../../base/token_file.ts";
-import { untilAborted } from "../../../base/until_aborted.ts";
 import { VERSION } from "../../../base/version.ts";
-import { ApiError, OutageError } from "./errors.ts";
-import { createHttpClient, describeFetchError } from "./http_client.ts";
+import { type HttpResponse, readText } from "../../../net/http/client.ts";
+import { HttpPool } from "../../../net/http/pool.ts";
+import type { HttpRoute } from "../../../net/http/route.ts";
+import { requireUsablePair } from "./certificates.ts";
+import { ApiError, type Outage, OutageError } from "./errors.ts";
 import type { ClusterAccess } from "./kubeconfig.ts";
+import { CHECK_SERVER, outageOf, routeOf } from "./route.ts";
 
 export interface ApiRequest {
   /** Default: GET. */
@@ -33,11 +37,30 @@ export interface ApiResponse extends Disposable {
   readonly text: AsyncGenerator<string, void, void>;
 }
 
+/** A failure that another attempt may not meet. */
+interface Retryable extends Outage {
+  /** The wait that the server asks for, in milliseconds. */
+  readonly retryAfter?: number;
+}
+
 /** The requests that may be in flight, apart from open watches and urgent ones. */
 export const MAX_IN_FLIGHT = 16;
 
-/** Milliseconds. Longer than the default timeout of an admission webhook. */
+/** The wait for the answer to a read or to a request for a Lease, in milliseconds. */
 export const TIMEOUT = 15_000;
+
+/**
+ * The limit on a whole exchange, in milliseconds. It outlasts the server's `--request-timeout` of
+ * 60 s. A write may use all of it, because it passes the admission webhooks in turn.
+ * https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#timeouts
+ */
+const MAX_EXCHANGE = 65_000;
+
+/** The methods that change Istio objects. Leases use others, and must fail sooner. */
+const WRITES: readonly string[] = ["PATCH", "DELETE"];
+
+/** The status of a write that ran out of time, at the server or here. */
+export const TIMED_OUT = 504;
 
 /** The waits before each retry of a failed connection or a 502, 503 or 504, in milliseconds. */
 const RETRY_DELAYS = [50, 250, 1000];
@@ -52,22 +75,29 @@ const TOKEN_LIFETIME = 10_000;
 const MAX_RESPONSE = 256 * 1024 * 1024;
 const MAX_MESSAGE = 1000;
 
-/** A response of up to this many bytes is read in one piece. */
-const MAX_UNSTREAMED = 16 * 1024;
-
 /** A client for one server. Every request must be safe to send twice. */
 export class ApiClient implements Disposable {
   readonly access: ClusterAccess;
   readonly #clock: Clock;
-  readonly #http: Deno.HttpClient;
+  readonly #route: HttpRoute;
+  readonly #pool: HttpPool;
+  readonly #onWarning: (header: string) => void;
   readonly #slots = new Semaphore(MAX_IN_FLIGHT);
   #token: { readonly value: Promise<string>; readonly at: number } | undefined;
+  #pairChecked: Promise<void> | undefined;
   #serverClockOffset = 0;
 
-  constructor(access: ClusterAccess, clock: Clock = monotonicClock) {
+  /** `onWarning` gets the `Warning` header of each response that has one. */
+  constructor(
+    access: ClusterAccess,
+    clock: Clock = monotonicClock,
+    onWarning: (header: string) => void = () => {},
+  ) {
     this.access = access;
     this.#clock = clock;
-    this.#http = createHttpClient(access);
+    this.#onWarning = onWarning;
+    this.#route = routeOf(access);
+    this.#pool = new HttpPool(this.#route);
   }
 
   /** The server's time as of its last response, to about a second. Milliseconds since the epoch. */
@@ -78,16 +108,18 @@ export class ApiClient implements Disposable {
   /** Returns the JSON response. Rejects with an ApiError, an OutageError or the signal's reason. */
   async call<T>(request: ApiRequest, signal: AbortSignal): Promise<T> {
     using response = await this.open(request, signal);
-    const text = await readAll(response);
+    const text = await this.#readAll(response.text);
     try {
       return JSON.parse(text);
     } catch {
-      throw this.#outage("the response is not JSON; check that this is a Kubernetes API server");
+      throw this.badResponse("the response is not JSON", CHECK_SERVER);
     }
   }
 
   /** Like {@link call}, but resolves once the headers of a successful response have arrived. */
   async open(request: ApiRequest, signal: AbortSignal): Promise<ApiResponse> {
+    this.#pairChecked ??= requireUsablePair(this.access);
+    await this.#pairChecked;
     using _slot = request.urgent ? undefined : await this.#slots.acquire(signal);
     const delays = request.failFast ? [] : [...RETRY_DELAYS];
     let throttled = 0;
@@ -95,85 +127,127 @@ export class ApiClient implements Disposable {
       await request.precondition?.();
       const result = await this.#attempt(request, signal);
       if ("text" in result) return result;
-      const { reason, retryAfter } = result;
+      const { retryAfter } = result;
       const delay = retryAfter ?? delays.shift();
       throttled += retryAfter ?? 0;
-      if (delay === undefined || throttled > MAX_THROTTLED) throw this.#outage(reason);
+      if (delay === undefined || throttled > MAX_THROTTLED) {
+        throw new OutageError(this.access.server, result);
+      }
       await this.#clock.sleep(delay, signal);
     }
   }
 
   [Symbol.dispose](): void {
-    this.#http.close();
+    this.#pool[Symbol.dispose]();
+  }
+
+  /** Returns the error for a response that cannot be used. */
+  badResponse(reason: string, remedy?: string): OutageError {
+    return new OutageError(this.access.server, {
+      step: "protocol",
+      reason,
+      ...(remedy && { remedy }),
+    });
   }
 
   /** Sends the request once. Returns the reason for a failure that a retry may fix. */
   async #attempt(
     request: ApiRequest,
     signal: AbortSignal,
-  ): Promise<ApiResponse | { readonly reason: string; readonly retryAfter?: number }> {
+  ): Promise<ApiResponse | Retryable> {
+    const { method = "GET", path, body, idleTimeout = TIMEOUT } = request;
+    const isWrite = WRITES.includes(method);
     const headers = await this.#headers(request);
     signal.throwIfAborted();
     using stack = new DisposableStack();
     const deadline = stack.use(new Deadline(signal, this.#clock));
-    deadline.restart(TIMEOUT, () => this.#outage(`no response within ${TIMEOUT / 1000} s`));
-    let response: Response;
+    const endsAt = this.#clock.now() + MAX_EXCHANGE;
+    const timeout = isWrite ? MAX_EXCHANGE : TIMEOUT;
+    deadline.restart(timeout, () => {
+      const reason = `no response within ${timeout / 1000} s`;
+      return isWrite
+        ? new ApiError(TIMED_OUT, reason)
+        : new OutageError(this.access.server, { reason });
+    });
+    let response: HttpResponse;
     try {
-      response = await fetch(this.access.server + request.path, {
-        client: this.#http,
-        method: request.method ?? "GET",
+      response = await this.#pool.open({
+        method,
+        path: this.#route.url.pathname.replace(/\/$/, "") + path,
         headers,
-        redirect: "manual", // a redirect would take the token to another server
+        gzip: true,
         signal: deadline.signal,
-        ...(request.body !== undefined && { body: JSON.stringify(request.body) }),
+        ...(body !== undefined && { json: JSON.stringify(body) }),
       });
     } catch (error) {
       deadline.signal.throwIfAborted();
-      return { reason: describeFetchError(error, this.access) };
+      return outageOf(error, this.#route);
     }
-    const date = Date.parse(response.headers.get("date") ?? "");
-    if (!Number.isNaN(date)) this.#serverClockOffset = date - this.#clock.now();
-    const text = this.#read(response, deadline, request.idleTimeout ?? TIMEOUT);
-    if (response.ok) {
-      const open = stack.move();
-      return { text, [Symbol.dispose]: () => open.dispose() };
-    }
-    const { status } = response;
-    const message = messageOf(await readAll({ text })) || `HTTP ${status}`;
-    if (status === 401) {
-      this.#token = undefined;
-      return { reason: "the credentials are not accepted; renew the token or the certificate" };
-    }
-    if (status === 429) {
-      const seconds = Math.max(1, Number(response.headers.get("retry-after")) || 1);
-      const reason = "requests are throttled (HTTP 429); check API Priority and Fairness";
-      return { reason, retryAfter: 1000 * seconds };
-    }
-    if (status < 400 || status > 501) return { reason: `HTTP ${status}: ${message}` };
-    throw new ApiError(status, message);
+    stack.use(response);
+    if (response.date !== undefined) this.#serverClockOffset = response.date - this.#clock.now();
+    const warning = response.header("warning");
+    if (warning !== undefined) this.#onWarning(warning);
+    const text = this.#read(response, deadline, idleTimeout, endsAt);
+    if (!response.ok) return this.#classify(response, await this.#readAll(text), isWrite);
+    const open = stack.move();
+    return { text, [Symbol.dispose]: () => open.dispose() };
   }
 
-  async *#read(response: Response, deadline: Deadline, idle: number): ApiResponse["text"] {
-    const silence = () => this.#outage(`the response stalled for ${idle / 1000} s`);
+  /** Throws an {@link ApiError} if an error response concerns only its own request. */
+  #classify({ status, header }: HttpResponse, body: string, isWrite: boolean): Retryable {
+    if (status === 401) {
+      this.#token = undefined;
+      return {
+        step: "authentication",
+        reason: "the credentials are not accepted",
+        remedy: "renew the token or the client certificate",
+      };
+    }
+    if (status === 429) {
+      return {
+        step: "protocol",
+        reason: "requests are throttled (HTTP 429)",
+        remedy: "check API Priority and Fairness",
+        retryAfter: 1000 * Math.max(1, Number(header("retry-after")) || 1),
+      };
+    }
+    const message = messageOf(body) || `HTTP ${status}`;
+    const isOwn = (status >= 400 && status <= 501) || (isWrite && status === TIMED_OUT);
+    if (isOwn) throw new ApiError(status, message);
+    return { step: "protocol", reason: `HTTP ${status}: ${message}` };
+  }
+
+  async *#read(
+    { body }: HttpResponse,
+    deadline: Deadline,
+    idleTimeout: number,
+    endsAt: number,
+  ): ApiResponse["text"] {
+    const restart = () => {
+      const left = endsAt - this.#clock.now();
+      const reason = left > idleTimeout
+        ? `the response stalled for ${idleTimeout / 1000} s`
+        : `the response did not end within ${MAX_EXCHANGE / 1000} s`;
+      if (left <= 0) throw new Error(reason);
+      deadline.restart(Math.min(idleTimeout, left), () => this.badResponse(reason));
+    };
     try {
-      // Setting up a stream costs more than the rest of a small request.
-      if (Number(response.headers.get("content-length") ?? Infinity) <= MAX_UNSTREAMED) {
-        return yield await untilAborted(response.text(), deadline.signal);
+      restart();
+      for await (const piece of body) {
+        yield piece;
+        restart();
       }
-      const decoder = new TextDecoder();
-      const reader = response.body?.getReader();
-      // The runtime drops the signal of a `fetch` once its Response is garbage-collected.
-      deadline.signal.addEventListener("abort", () => void reader?.cancel().catch(() => {}));
-      while (reader !== undefined && !deadline.signal.aborted) {
-        deadline.restart(idle, silence);
-        const { done, value } = await reader.read();
-        if (done) break;
-        yield decoder.decode(value, { stream: true });
-      }
+    } catch (error) {
       deadline.signal.throwIfAborted();
-    } catch {
-      deadline.signal.throwIfAborted();
-      throw this.#outage("the connection closed before the response was complete");
+      throw this.badResponse(errorMessage(error));
+    }
+  }
+
+  async #readAll(body: ApiResponse["text"]): Promise<string> {
+    try {
+      return await readText({ body }, MAX_RESPONSE);
+    } catch (error) {
+      throw error instanceof RangeError ? this.badResponse(error.message) : error;
     }
   }
 
@@ -195,10 +269,6 @@ export class ApiClient implements Disposable {
       this.#token = { value: readToken(tokenFile), at: now };
     }
     return this.#token.value;
-  }
-
-  #outage(reason: string): OutageError {
-    return new OutageError(`${this.access.server}: ${reason}`);
   }
 }
 
@@ -229,17 +299,6 @@ class Deadline implements Disposable {
     this.#timer?.abort(null);
     this.#abort.abort(null);
   }
-}
-
-async function readAll({ text }: Pick<ApiResponse, "text">): Promise<string> {
-  let all = "";
-  for await (const piece of text) {
-    all += piece;
-    if (all.length > MAX_RESPONSE) {
-      throw new OutageError(`a response exceeds ${MAX_RESPONSE} bytes`);
-    }
-  }
-  return all;
 }
 
 /** Returns the message of a `Status` object. Some errors are plain text instead. */

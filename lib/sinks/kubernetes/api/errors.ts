@@ -10,9 +10,22 @@ export class ApiError extends Error {
   }
 }
 
+/** Why the server cannot be used. */
+export interface Outage {
+  /** The step of `pinnace check` that failed. Absent after a timeout, which may concern any. */
+  readonly step?: "tcp" | "proxy" | "tls" | "authentication" | "protocol";
+  readonly reason: string;
+  readonly remedy?: string;
+}
+
 /** The server cannot be used at all: no connection, no answer, or rejected credentials. */
 export class OutageError extends Error {
   override readonly name = "OutageError";
+
+  constructor(server: string, readonly outage: Outage) {
+    const { reason, remedy } = outage;
+    super(`${server}: ${reason}${remedy === undefined ? "" : `; ${remedy}`}`);
+  }
 }
 
 /** Whether `error` is a response with one of these HTTP statuses. */

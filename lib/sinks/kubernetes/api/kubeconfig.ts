@@ -1,13 +1,14 @@
 /** Reads the address and credentials of a cluster from a kubeconfig or a pod's service account. */
-import { dirname, resolve } from "node:path";
-import { load, YAMLException } from "js-yaml";
+import { statSync } from "node:fs";
+import { delimiter, dirname, resolve } from "node:path";
+import { loadAll, YAMLException } from "js-yaml";
+import { errorMessage } from "../../../base/error_message.ts";
 import { isMapping } from "../../../base/is_mapping.ts";
 import { isLoopback } from "../../../base/loopback.ts";
 import { readSmallFile } from "../../../base/small_file.ts";
 import { listFirst } from "../../../base/text.ts";
 import { urlAddress } from "../../../base/url_address.ts";
-import { type Environment, processEnvironment } from "../../../config/settings/expand.ts";
-import { expandFile } from "../../../config/settings/expand_files.ts";
+import { type Environment, expand, processEnvironment } from "../../../config/settings/expand.ts";
 import type { KubernetesSettings } from "../../../model/settings.ts";
 
 /** How to reach an API server. Certificates and keys are PEM. */
@@ -16,6 +17,8 @@ export interface ClusterAccess {
   readonly server: string;
   /** The namespace of the context or the pod. */
   readonly namespace: string;
+  /** The name that the certificate must have, if not the host of `server`. */
+  readonly serverName?: string | undefined;
   readonly ca?: string | undefined;
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
@@ -32,6 +35,12 @@ export class KubeconfigError extends Error {
 
 type Fields = Readonly<Record<string, unknown>>;
 
+/** A kubeconfig or one of its entries. Relative paths in it start from the folder of its file. */
+interface Section {
+  readonly fields: Fields;
+  readonly file: string;
+}
+
 const SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
 
 const MAX_FILE_BYTES = 8 * 1024 * 1024;
@@ -46,7 +55,6 @@ const UNSUPPORTED: Readonly<Record<string, string>> = {
   "username": USE_TOKEN_FILE,
   "as": "use the credentials of the impersonated user",
   "insecure-skip-tls-verify": "set `certificate-authority` instead",
-  "tls-server-name": "use a name or address from the server's certificate in `server`",
 };
 
 /** `folder` is the base of a relative `kubeconfig`. Rejects with a {@link KubeconfigError}. */
@@ -56,22 +64,52 @@ export async function readAccess(
   environment: Environment = processEnvironment,
 ): Promise<ClusterAccess> {
   if (kubeconfig === undefined) return await readInCluster(environment);
-  const file = expandFile(kubeconfig, { folder, environment });
-  if (!file.ok) throw new KubeconfigError(`kubeconfig: ${file.message}; ${file.hint}`);
-  if (kubeconfig.startsWith("~/")) {
+  const expanded = expand(kubeconfig, environment);
+  if (!expanded.ok) throw new KubeconfigError(`kubeconfig: ${expanded.message}; ${expanded.hint}`);
+  const files: Section[] = [];
+  for (const file of listedFiles(expanded.text, folder)) {
+    files.push({ file, fields: parse(await readText(file, "the kubeconfig"), file) });
+  }
+  try {
+    return await readContext(files, context);
+  } catch (error) {
+    const names = files.map(({ file }) => file).join(delimiter);
+    throw new KubeconfigError(`${names}: ${errorMessage(error)}`);
+  }
+}
+
+/**
+ * Returns the files of a path, or of a list in the form of `KUBECONFIG`. As for kubectl, a list may
+ * name missing files, and the first file that defines something wins.
+ * https://kubernetes.io/docs/concepts/configuration/organize-cluster-access-kubeconfig/#merging-kubeconfig-files
+ */
+function listedFiles(text: string, folder: string): string[] {
+  const parts = text.split(delimiter).filter((part) => part !== "");
+  if (parts.length === 0) {
+    throw new KubeconfigError(
+      "kubeconfig: the path is empty; set its variables, or use a literal path",
+    );
+  }
+  if (parts.some((part) => part.startsWith("~/"))) {
     throw new KubeconfigError("kubeconfig: ~ is not expanded; write ${HOME} instead");
   }
-  const text = await readText(file.path, "the kubeconfig");
+  // A file may have the delimiter in its name, as one named after an EKS cluster's ARN does.
+  const whole = resolve(folder, text);
+  if (!text.includes(delimiter) || !isMissing(whole)) return [whole];
+  const paths = parts.map((part) => resolve(folder, part));
+  const found = paths.filter((path) => !isMissing(path));
+  if (found.length > 0) return found;
+  throw new KubeconfigError(`none of the kubeconfigs exists: ${listFirst(paths, 10)}`);
+}
+
+/** An unreadable file is not missing: skipping it could select another cluster. */
+function isMissing(path: string): boolean {
   try {
-    return await readContext(parse(text), context, dirname(file.path));
+    statSync(path);
+    return false;
   } catch (error) {
-    // The parser's own message quotes the file.
-    const reason = error instanceof YAMLException
-      ? `invalid YAML${
-        error.mark ? ` in line ${error.mark.line + 1}` : ""
-      }; indent with spaces only`
-      : (error as Error).message;
-    throw new KubeconfigError(`${file.path}: ${reason}`);
+    const { code } = error as NodeJS.ErrnoException;
+    return code === "ENOENT" || code === "ENOTDIR" || code === "ENAMETOOLONG";
   }
 }
 
@@ -95,36 +133,49 @@ async function readInCluster(environment: Environment): Promise<ClusterAccess> {
   };
 }
 
-function parse(text: string): Fields {
-  const config = text.trim() === "" ? undefined : load(text);
-  if (isMapping(config) && Array.isArray(config["contexts"])) return config;
-  throw new Error("not a kubeconfig: it has no `contexts`");
+function parse(text: string, file: string): Fields {
+  let config: unknown;
+  try {
+    config = loadAll(text)[0] ?? {};
+  } catch (error) {
+    // The parser's own message quotes the file.
+    const mark = error instanceof YAMLException ? error.mark : undefined;
+    const where = mark ? ` in line ${mark.line + 1}` : "";
+    throw new KubeconfigError(`${file}: invalid YAML${where}; indent with spaces only`);
+  }
+  if (isMapping(config)) return config;
+  throw new KubeconfigError(`${file}: not a kubeconfig: it is not a mapping`);
 }
 
 async function readContext(
-  config: Fields,
+  files: readonly Section[],
   name: string | undefined,
-  folder: string,
 ): Promise<ClusterAccess> {
-  name ??= stringOf(config, "current-context");
+  if (!files.some(({ fields }) => Array.isArray(fields["contexts"]))) {
+    throw new Error("not a kubeconfig: it has no `contexts`");
+  }
+  name ??= files.map((file) => stringOf(file, "current-context")).find(Boolean);
   if (name === undefined) throw new Error("it has no current-context; set kubernetes.context");
-  const context = entryOf(config, "context", name);
-  const cluster = entryOf(config, "cluster", stringOf(context, "cluster") ?? "");
+  const context = entryOf(files, "context", name);
+  const cluster = entryOf(files, "cluster", stringOf(context, "cluster") ?? "");
   const userName = stringOf(context, "user");
-  const user = userName === undefined ? {} : entryOf(config, "user", userName);
+  const user: Section = userName === undefined
+    ? { ...context, fields: {} }
+    : entryOf(files, "user", userName);
   for (const [field, remedy] of Object.entries(UNSUPPORTED)) {
-    if (!user[field] && !cluster[field]) continue;
+    if (!user.fields[field] && !cluster.fields[field]) continue;
     throw new Error(`the context ${name} uses \`${field}\`, which is not supported: ${remedy}`);
   }
   const tokenFile = stringOf(user, "tokenFile") ?? stringOf(user, "token-file");
   const access = {
     server: serverOf(cluster),
+    serverName: stringOf(cluster, "tls-server-name"),
     namespace: stringOf(context, "namespace") ?? "default",
-    ca: await pemOf(cluster, "certificate-authority", folder),
-    cert: await pemOf(user, "client-certificate", folder),
-    key: await pemOf(user, "client-key", folder),
+    ca: await pemOf(cluster, "certificate-authority"),
+    cert: await pemOf(user, "client-certificate"),
+    key: await pemOf(user, "client-key"),
     token: stringOf(user, "token")?.trim(),
-    tokenFile: tokenFile && resolve(folder, tokenFile),
+    tokenFile: tokenFile && pathIn(user, tokenFile),
     proxyUrl: stringOf(cluster, "proxy-url"),
   };
   if ((access.cert === undefined) !== (access.key === undefined)) {
@@ -136,7 +187,7 @@ async function readContext(
   return access;
 }
 
-function serverOf(cluster: Fields): string {
+function serverOf(cluster: Section): string {
   const url = URL.parse(stringOf(cluster, "server") ?? "");
   const isLocalHttp = url?.protocol === "http:" && isLoopback(urlAddress(url).host);
   if (url === null || !(url.protocol === "https:" || isLocalHttp)) {
@@ -146,29 +197,44 @@ function serverOf(cluster: Fields): string {
 }
 
 /** Returns the named item of `contexts`, `clusters` or `users`. */
-function entryOf(config: Fields, type: "context" | "cluster" | "user", name: string): Fields {
-  const list = config[`${type}s`];
-  const items = Array.isArray(list) ? list.filter(isMapping) : [];
-  const found = items.find((item) => String(item["name"]) === name);
-  if (found !== undefined) return isMapping(found[type]) ? found[type] : {};
-  const names = listFirst(items.map((item) => String(item["name"])), 10) || "none";
-  throw new Error(`it has no ${type} ${JSON.stringify(name)}; its ${type}s: ${names}`);
+function entryOf(
+  files: readonly Section[],
+  type: "context" | "cluster" | "user",
+  name: string,
+): Section {
+  const names: string[] = [];
+  for (const { fields, file } of files) {
+    const list = fields[`${type}s`];
+    for (const item of Array.isArray(list) ? list.filter(isMapping) : []) {
+      if (String(item["name"]) === name) {
+        return { file, fields: isMapping(item[type]) ? item[type] : {} };
+      }
+      names.push(String(item["name"]));
+    }
+  }
+  const known = listFirst(names, 10) || "none";
+  throw new Error(`it has no ${type} ${JSON.stringify(name)}; its ${type}s: ${known}`);
 }
 
-function stringOf(fields: Fields, key: string): string | undefined {
+function pathIn({ file }: Section, path: string): string {
+  return resolve(dirname(file), path);
+}
+
+function stringOf({ fields }: Section, key: string): string | undefined {
   return String(fields[key] ?? "") || undefined;
 }
 
 /** Reads PEM text from the field `KEY-data`, or else from the file that `KEY` names. */
-async function pemOf(fields: Fields, key: string, folder: string): Promise<string | undefined> {
-  const [data, file] = [stringOf(fields, `${key}-data`), stringOf(fields, key)];
+async function pemOf(section: Section, key: string): Promise<string | undefined> {
+  const data = stringOf(section, `${key}-data`);
+  const file = stringOf(section, key);
   if (data !== undefined) {
     const text = decodeBase64(data);
     if (text.includes("-----BEGIN ")) return text;
     throw new Error(`${key}-data is not base64-encoded PEM`);
   }
   if (file === undefined) return undefined;
-  const text = await readText(resolve(folder, file), `its ${key}`);
+  const text = await readText(pathIn(section, file), `its ${key}`);
   if (text.includes("-----BEGIN ")) return text;
   throw new Error(`its ${key} ${file} is not PEM`);
 }

@@ -44,6 +44,9 @@ export const SERVICE = "Service";
 
 const PAGE_SIZE = 250;
 
+/** Ends the list of a server that never stops paging. It allows 250,000 objects of a kind. */
+const MAX_PAGES = 1000;
+
 /** A list restarts this often if its continue token expires. */
 const MAX_LIST_RESTARTS = 3;
 
@@ -132,7 +135,7 @@ export class Resources {
       if (list !== undefined) yield { type: "listed", objects: list.objects.splice(0) };
       try {
         if (watch === undefined) throw new ApiError(410, "the watch cannot be resumed");
-        for await (const { type, object } of eventsOf(watch)) {
+        for await (const { type, object } of eventsOf(watch, this.client)) {
           version = object.metadata.resourceVersion;
           if (type === "BOOKMARK") continue;
           yield { type: type === "DELETED" ? "deleted" : "changed", object: read(object) };
@@ -155,16 +158,20 @@ export class Resources {
     const objects: T[] = [];
     const search = new URLSearchParams({ ...query, limit: `${PAGE_SIZE}` });
     const accept = acceptOf(scope, "PartialObjectMetadataList");
-    while (true) {
+    for (let page = 0; page < MAX_PAGES; page++) {
       const path = `${this.path(scope, apiVersion)}?${search}`;
       const { metadata, items } = await this.client.call<Page>({ path, accept }, signal);
       if (metadata?.resourceVersion === undefined) {
-        throw new OutageError(`${this.client.access.server} is not a Kubernetes API server`);
+        throw this.client.badResponse("it is not a Kubernetes API server");
       }
       objects.push(...(items ?? []).map(read));
       if (!metadata.continue) return { objects, resourceVersion: metadata.resourceVersion };
       search.set("continue", metadata.continue);
     }
+    throw this.client.badResponse(
+      `the list of ${pluralOf(scope.kind)} has over ${MAX_PAGES} pages`,
+      "limit it with kubernetes.namespaces",
+    );
   }
 
   #watch(scope: Scope, version: string, signal: AbortSignal): Promise<ApiResponse> {
@@ -206,13 +213,14 @@ function acceptOf({ kind }: Scope, as: string): string {
 /** Yields the events of a watch, one per line. Throws for an `ERROR` event, such as a 410. */
 async function* eventsOf(
   { text }: ApiResponse,
+  client: ApiClient,
 ): AsyncGenerator<{ readonly type: string; readonly object: ApiObject }, void, void> {
   let rest = "";
   for await (const piece of text) {
     const lines = piece.split("\n");
     lines[0] = rest + lines[0];
     rest = lines.pop()!;
-    if (rest.length > MAX_EVENT) throw new OutageError("a watch event is too large");
+    if (rest.length > MAX_EVENT) throw client.badResponse("a watch event is too large");
     for (const line of lines.filter(Boolean)) {
       const event = JSON.parse(line);
       if (event.type === "ERROR") throw new ApiError(event.object.code, event.object.message);

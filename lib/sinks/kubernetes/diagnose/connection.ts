@@ -3,36 +3,15 @@ import { errorMessage } from "../../../base/error_message.ts";
 import { formatHostPort } from "../../../base/host_port.ts";
 import { urlAddress } from "../../../base/url_address.ts";
 import { connectTcp } from "../../../net/dial/tcp.ts";
-import { connectFailure, lookUp, within } from "../../../plugin/diagnosis/network.ts";
+import { connectFailure, lookUp, TimeoutError, within } from "../../../plugin/diagnosis/network.ts";
 import { type DiagnosisContext, failed, ok, type Step } from "../../../plugin/diagnosis/step.ts";
 import { type ApiRequest, TIMEOUT } from "../api/client.ts";
-import { ApiError, hasStatus } from "../api/errors.ts";
-import { proxyOf } from "../api/http_client.ts";
+import { hasStatus, OutageError } from "../api/errors.ts";
+import { CHECK_SERVER, proxyOf } from "../api/route.ts";
 import type { ClusterAccess } from "../api/kubeconfig.ts";
 
 /** Calls the API server within the check's time limit. */
 export type Call = <T>(request: ApiRequest) => Promise<T>;
-
-const CHECK_SERVER = "check that `server` in the kubeconfig is the cluster's API server";
-
-/** The steps and remedies of the client's errors. */
-const CAUSES: readonly (readonly [pattern: RegExp, step: string, remedy: string])[] = [
-  [/proxy requires/, "proxy", "correct the user and password in the proxy URL"],
-  [
-    /the proxy refused|tunnel|socks/i,
-    "proxy",
-    "check the user and password in the proxy URL, and that the proxy allows and reaches this " +
-    "host and port",
-  ],
-  [/unknown CA/, "tls", "set `certificate-authority` in the kubeconfig to the cluster's CA"],
-  [/not speak TLS/, "tls", CHECK_SERVER],
-  [/not valid for name|NotValidForName/, "tls", "use one of the certificate's names in `server`"],
-  [/expired|not valid yet/i, "tls", "renew the server's certificate, or correct this clock"],
-  [/fatal alert/, "tls", "check the client certificate in the kubeconfig, and the server's log"],
-  [/certificate:|handshake/, "tls", CHECK_SERVER],
-  [/credentials are not accepted/, "authentication", "renew the token or the client certificate"],
-  [/^no (answer|response) within/, "protocol", `the port stays silent: ${CHECK_SERVER}`],
-];
 
 /** Returns the steps up to the first failure. */
 export async function connectionSteps(
@@ -58,15 +37,23 @@ export async function connectionSteps(
   try {
     return [...path, ...await identitySteps(call)];
   } catch (error) {
-    // The runtime's HTTP client does not say how far it got.
-    const unreachable = await tryConnect({ host, port }, context);
-    if (unreachable !== undefined) {
-      return [dns.step, connectFailure(proxy ? "proxy" : "tcp", first, unreachable)];
+    const failure = explain(error);
+    // After a timeout, only a bare connection tells a firewall from a silent server.
+    if (failure === undefined || failure.step === "tcp") {
+      const unreachable = await tryConnect({ host, port }, context);
+      if (unreachable !== undefined) {
+        return [dns.step, connectFailure(proxy ? "proxy" : "tcp", first, unreachable)];
+      }
     }
-    const failure = explain(error, access.server);
-    const isAnswer = error instanceof ApiError || /credentials|JSON|HTTP/.test(failure.detail);
-    const next = failure.step === "protocol" && !isAnswer ? "tls" : failure.step;
-    const at = path.findIndex(({ step }) => step === next);
+    if (failure === undefined) {
+      const silent = failed(
+        "protocol",
+        errorMessage(error),
+        `the port stays silent: ${CHECK_SERVER}`,
+      );
+      return [...path.filter(({ step }) => step !== "tls"), silent];
+    }
+    const at = path.findIndex(({ step }) => step === failure.step);
     return [...path.slice(0, at < 0 ? undefined : at), failure];
   }
 }
@@ -101,17 +88,18 @@ async function identitySteps(call: Call): Promise<Step[]> {
   ];
 }
 
-/** Returns the failed step for an error of the client. */
-function explain(error: unknown, server: string): Step {
-  const message = errorMessage(error).replace(`${server}: `, "");
+/** Returns the failed step for an error of the client, or undefined for a timeout. */
+function explain(error: unknown): Step | undefined {
+  if (error instanceof TimeoutError) return undefined;
+  if (error instanceof OutageError) {
+    const { step, reason, remedy = CHECK_SERVER } = error.outage;
+    return step && failed(step, reason, remedy);
+  }
+  const message = errorMessage(error);
   if (hasStatus(error, 400) && /HTTP request (to an|was sent to) HTTPS/.test(message)) {
     return failed("tls", "the port requires TLS", "use https:// in `server` of the kubeconfig");
   }
-  const cause = error instanceof ApiError
-    ? undefined
-    : CAUSES.find(([pattern]) => pattern.test(message));
-  if (cause === undefined) return failed("protocol", message, CHECK_SERVER);
-  return failed(cause[1], message.replace(/; [^(]*/, " ").trim(), cause[2]);
+  return failed("protocol", message, CHECK_SERVER);
 }
 
 /** Returns why no TCP connection can be opened, if none can. */

@@ -12,9 +12,9 @@ import {
 } from "../../../plugin/diagnosis/step.ts";
 import { TlsFilesError } from "../../../net/tls/tls_files.ts";
 import { ApiClient, type ApiRequest, TIMEOUT } from "../api/client.ts";
-import { proxyOf } from "../api/http_client.ts";
+import { proxyOf } from "../api/route.ts";
 import { type ClusterAccess, readAccess } from "../api/kubeconfig.ts";
-import { checkCertificates } from "../api/certificates.ts";
+import { checkCertificates, requireUsablePair } from "../api/certificates.ts";
 import { type Call, connectionSteps } from "./connection.ts";
 import { permissionSteps } from "./permissions.ts";
 
@@ -62,6 +62,7 @@ async function open(
     const { token, tokenFile } = access;
     context.hide(tokenFile === undefined ? token ?? "" : await readToken(tokenFile));
     context.hide(proxyOf(access)?.credentials?.password ?? "");
+    await requireUsablePair(access);
     return new ApiClient(access, context.clock);
   } catch (error) {
     const [, cause, remedy] = /^(.*?)(?:; (?!its )(.*))?$/s.exec(errorMessage(error))!;

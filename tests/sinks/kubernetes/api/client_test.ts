@@ -5,6 +5,10 @@ import { ApiClient } from "../../../../lib/sinks/kubernetes/api/client.ts";
 import { ApiError, OutageError } from "../../../../lib/sinks/kubernetes/api/errors.ts";
 import { Resources } from "../../../../lib/sinks/kubernetes/api/resources.ts";
 import { FakeClock } from "../../../base/fake_clock.ts";
+import { warningLog } from "../../../../lib/sinks/kubernetes/api/warnings.ts";
+import { until } from "../../../net/sockets.ts";
+import { gzipSync } from "node:zlib";
+import { fullTest } from "../../../scale.ts";
 
 const SCOPE = { kind: "ServiceEntry", namespace: "" };
 
@@ -29,6 +33,8 @@ function scripted(
     const next = responses.shift()!;
     return typeof next === "function" ? next() : next;
   });
+  const warnings: string[] = [];
+  const log = warningLog({ warn: (message, fields) => warnings.push(fields?.warning ?? message) });
   const fake = new FakeClock();
   const clock: Clock = {
     now: () => fake.now(),
@@ -37,15 +43,25 @@ function scripted(
       return ms < 20_000 ? whenAborted(signal) : fake.sleep(ms, signal);
     },
   };
-  const client = new ApiClient({
-    server: `http://127.0.0.1:${server.addr.port}`,
-    namespace: "",
-    tokenFile,
-  }, clock);
+  const client = new ApiClient(
+    {
+      server: `http://127.0.0.1:${server.addr.port}`,
+      namespace: "",
+      tokenFile,
+    },
+    clock,
+    log,
+  );
   const abort = new AbortController();
   const { signal } = abort;
   return {
-    ...{ requests, tokens, waits, fake, client, signal },
+    requests,
+    tokens,
+    waits,
+    warnings,
+    fake,
+    client,
+    signal,
     get: () => client.call({ path: "/" }, signal),
     follow: () =>
       new Resources(client).follow(SCOPE, ({ metadata }) => metadata.name, clock, signal),
@@ -146,4 +162,75 @@ Deno.test("api watch: replaces a silent connection", async () => {
   // A late first chunk restarts the timer. The wait before the next list shows that it has fired.
   while (api.waits.length === 0) await api.fake.advance(30_000);
   assertEquals((await next).value, { type: "listed", objects: ["a"] });
+});
+
+Deno.test("api client: a write may take a minute, and its timeout is no outage", async () => {
+  const answers = [Promise.withResolvers(), Promise.withResolvers()];
+  await using api = scripted([
+    ...answers.map(({ promise }) => () => promise),
+    status(504, "Timeout"),
+  ]);
+  const write = () => api.client.call({ method: "PATCH", path: "/", body: {} }, api.signal);
+  const slow = write();
+  await until(() => api.requests.length === 1, "the first write arrives");
+  await api.fake.advance(40_000);
+  answers[0].resolve(Response.json(1));
+  assertEquals(await slow, 1);
+
+  const lost = assertRejects(write, ApiError, "no response within 65 s");
+  await until(() => api.requests.length === 2, "the second write arrives");
+  await api.fake.advance(65_000);
+  await lost;
+  answers[1].resolve(Response.json(2));
+  await assertRejects(write, ApiError, "Timeout");
+});
+
+Deno.test("api client: ends a response that keeps sending", async () => {
+  let body;
+  await using api = scripted([
+    () => new Response(new ReadableStream({ start: (one) => body = one })),
+  ]);
+  const opening = api.client.open({ path: "/" }, api.signal);
+  await until(() => body !== undefined, "the request arrives");
+  body.enqueue(Uint8Array.of(32));
+  using response = await opening;
+  await assertRejects(
+    async () => {
+      for await (const _ of response.text) {
+        await api.fake.advance(10_000);
+        body.enqueue(Uint8Array.of(32));
+      }
+    },
+    OutageError,
+    "did not end within 65 s",
+  );
+});
+
+fullTest("api list: ends if the server never stops paging", async () => {
+  await using api = scripted(Array(1000).fill(() => page("1", [], "more")));
+  await assertRejects(() => api.follow().next(), OutageError, "has over 1000 pages");
+});
+
+Deno.test("api client: reads a compressed response, unless it is cut short", async () => {
+  const zipped = gzipSync('"é"');
+  const headers = { "content-encoding": "gzip" };
+  await using api = scripted(
+    [zipped, zipped.subarray(0, -9)].map((body) => new Response(body, { headers })),
+  );
+  assertEquals(await api.get(), "é");
+  await assertRejects(api.get, OutageError, "before the response was complete");
+});
+
+Deno.test("api client: logs each warning once, up to a limit", async () => {
+  const warned = (...texts) => status(200, "", texts.map((text) => ["warning", `299 - "${text}"`]));
+  await using api = scripted([
+    warned('a, \\"b\\"', "c"),
+    warned("c"),
+    warned(...Array(110).keys()),
+  ]);
+  await api.get();
+  await api.get();
+  assertEquals(api.warnings, ['a, "b"', "c"]);
+  await api.get();
+  assertEquals(api.warnings.slice(100), ["further warnings of the API server are not logged"]);
 });

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { KubeconfigError, readAccess } from "../../../../lib/sinks/kubernetes/api/kubeconfig.ts";
+import { folder as tempFolder } from "../../../cli/command.ts";
 
 const PEM = "-----BEGIN CERTIFICATE-----\nAA==\n-----END CERTIFICATE-----\n";
 
@@ -76,4 +77,37 @@ Deno.test("kubeconfig: outside a pod, the default names the key to set", async (
     KubeconfigError,
     "kubernetes.kubeconfig",
   );
+});
+
+Deno.test("kubeconfig: in a list, the first definition wins and keeps its own folder", async () => {
+  const users = [{ name: "u", user: { tokenFile: "token" } }];
+  await using first = await tempFolder({ users: JSON.stringify({ users }), empty: "# nothing\n" });
+  await using second = await tempFolder({
+    "config": kubeconfig({ "certificate-authority": "ca.crt", "tls-server-name": "kube.internal" }),
+    "later": JSON.stringify({ "current-context": "lab" }),
+    "ca.crt": PEM,
+  });
+  const list = `:missing:empty:users::${second.path}/config:${second.path}/later`;
+  const access = await readAccess({ kubeconfig: "${KUBECONFIG}" }, first.path, () => list);
+  const { namespace, token, tokenFile, ca, serverName } = access;
+  assertEquals({ namespace, token, tokenFile, ca, serverName }, {
+    namespace: "default",
+    token: undefined,
+    tokenFile: `${first.path}/token`,
+    ca: PEM,
+    serverName: "kube.internal",
+  });
+});
+
+Deno.test("kubeconfig: a list skips no broken file, and a colon may be part of a name", async () => {
+  await using dir = await tempFolder({
+    "arn:aws:eks": kubeconfig(),
+    good: kubeconfig(),
+    bad: "a: [",
+  });
+  const read = (kubeconfig) => readAccess({ kubeconfig }, dir.path);
+  assertEquals((await read("arn:aws:eks")).token, "SECRET");
+  await assertRejects(() => read("bad:good"), KubeconfigError, "/bad: invalid YAML");
+  await assertRejects(() => read("x:y"), KubeconfigError, "none of the kubeconfigs exists");
+  await assertRejects(() => read("good:~/config"), KubeconfigError, "~ is not expanded");
 });

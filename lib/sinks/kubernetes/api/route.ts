@@ -1,0 +1,66 @@
+/** The way to a cluster's API server, and the remedies when it fails. */
+import { errorMessage } from "../../../base/error_message.ts";
+import { formatHostPort } from "../../../base/host_port.ts";
+import { parseProxyUrl, requestProxy } from "../../../config/settings/environment_proxy.ts";
+import type { ProxyServer } from "../../../model/proxy_server.ts";
+import { type ConnectCode, ConnectError } from "../../../net/connect_error.ts";
+import type { HttpRoute } from "../../../net/http/route.ts";
+import { materialOf } from "./certificates.ts";
+import type { Outage } from "./errors.ts";
+import { type ClusterAccess, KubeconfigError } from "./kubeconfig.ts";
+
+export const CHECK_SERVER = "check that `server` in the kubeconfig is the cluster's API server";
+
+const OUTAGES: Readonly<Record<ConnectCode, Partial<Outage> & Pick<Outage, "step">>> = {
+  unreachable: { step: "tcp" },
+  proxy: {
+    step: "proxy",
+    remedy: "check the user and password in the proxy URL, and that the proxy allows and reaches " +
+      "this host and port",
+  },
+  notTls: { step: "tls", remedy: CHECK_SERVER },
+  unknownCa: {
+    step: "tls",
+    reason: "its certificate is signed by an unknown CA",
+    remedy: "set `certificate-authority` in the kubeconfig to the cluster's CA",
+  },
+  wrongName: {
+    step: "tls",
+    remedy: "use one of the certificate's names in `server` or `tls-server-name` of the kubeconfig",
+  },
+  invalidCertificate: { step: "tls", remedy: "replace that certificate, or correct this clock" },
+  handshake: {
+    step: "tls",
+    remedy: "check the client certificate in the kubeconfig, and the server's log",
+  },
+};
+
+/** Throws a {@link KubeconfigError} if the proxy is unusable. */
+export function routeOf(access: ClusterAccess): HttpRoute {
+  const proxy = proxyOf(access);
+  return {
+    url: new URL(access.server),
+    pem: { ...materialOf(access), serverName: access.serverName },
+    ...(proxy && { proxy }),
+  };
+}
+
+/** Explains why a request on the route got no response. */
+export function outageOf(cause: unknown, { proxy }: HttpRoute): Outage {
+  const known = cause instanceof ConnectError ? OUTAGES[cause.code] : undefined;
+  const reason = known?.reason ?? errorMessage(cause);
+  const via = proxy ? ` (through the proxy ${formatHostPort(proxy.host, proxy.port)})` : "";
+  return { step: "protocol", ...known, reason: reason + via };
+}
+
+/** Returns the proxy for the server. Throws a {@link KubeconfigError} if it is unusable. */
+export function proxyOf({ server, proxyUrl }: ClusterAccess): ProxyServer | undefined {
+  if (proxyUrl === undefined) {
+    const choice = requestProxy(new URL(server));
+    if (choice.ok) return choice.proxy;
+    throw new KubeconfigError(`${choice.message}; ${choice.hint}`);
+  }
+  const proxy = parseProxyUrl(proxyUrl);
+  if (proxy !== undefined) return proxy;
+  throw new KubeconfigError("the kubeconfig's proxy-url must be an http, https or socks5 URL");
+}
