@@ -4,10 +4,11 @@ import { renderResource } from "../../convert/render.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import type { ApiObject } from "../../sinks/kubernetes/api/resources.ts";
-import { RULES } from "../../sinks/kubernetes/findings.ts";
+import { type Problem, RULES } from "../../sinks/kubernetes/findings.ts";
 import { ObjectIndex } from "../../sinks/kubernetes/object_index.ts";
 import {
   FIELD_MANAGER,
+  isGone,
   keyOf,
   type LiveObject,
   MANAGED_BY,
@@ -34,7 +35,7 @@ export interface ChangesInput {
 }
 
 export type Changes = Omit<DiffReport, "old" | "new"> & {
-  /** Hosts that are shared with other objects. */
+  /** Shared hosts, and objects that the sink leaves alone. */
   readonly warnings: readonly string[];
 };
 
@@ -58,7 +59,13 @@ export function changesOf(input: ChangesInput): Changes {
     storedAs: new WeakMap(),
     serviceDomains: [],
   });
-  const { error = [], warning = [] } = Object.groupBy(problems, ({ severity }) => severity);
+  // An object that should be gone and is not is a difference.
+  const isLeftOver = ({ rule, kind, subject = "" }: Problem) =>
+    rule === RULES.terminating.id && desired.get(kind)?.get(subject) === undefined;
+  const { error = [], warning = [] } = Object.groupBy(
+    problems,
+    (one) => isLeftOver(one) ? "error" : one.severity,
+  );
   const skipped = error.map(({ kind, subject: name = "", rule, message }) => {
     const isTaken = rule === RULES.nameConflict.id;
     return { kind, name, reason: isTaken ? nameTaken(objects.get(kind, name)!) : message };
@@ -105,7 +112,7 @@ function sidesOf(
   wanted: Fields,
   { owner, contentOf, isRelayed }: ChangesInput,
 ): [Fields | undefined, Fields] {
-  if (live === undefined || live.isTerminating) return [undefined, wanted];
+  if (live === undefined || isGone(live)) return [undefined, wanted];
   const object = contentOf(live);
   const old = liveFields(object, wanted);
   if (canonicalJson(old) !== canonicalJson(wanted)) return [old, wanted];

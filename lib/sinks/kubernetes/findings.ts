@@ -15,6 +15,8 @@ export const RULES = {
   serviceHost: { id: "kubernetes/service-host", severity: "warning" },
   otherWriter: { id: "kubernetes/other-writer", severity: "warning" },
   removalDeferred: { id: "kubernetes/removal-deferred", severity: "warning" },
+  terminating: { id: "kubernetes/terminating", severity: "warning" },
+  unmanagedCopy: { id: "kubernetes/unmanaged-copy", severity: "warning" },
 } as const satisfies Record<string, RuleInfo>;
 
 export const KUBERNETES_RULES: readonly RuleInfo[] = Object.values(RULES);
@@ -52,9 +54,7 @@ export function describeProblems(problems: readonly Problem[]): string {
 }
 
 export function nameConflict(live: LiveObject, owner: string): Problem {
-  const [namespace, name] = live.name.split("/");
-  const resource = resourceNameOf(live.kind);
-  const command = `kubectl label --overwrite -n ${namespace} ${resource} ${name} ` +
+  const command = `kubectl label --overwrite ${kubectlName(live)} ` +
     `${OWNER_KEY}=${ownerLabel(owner)}`;
   const message = `the ${live.kind} is not written, because the cluster has one of that name ${
     whose(live)
@@ -98,6 +98,27 @@ export function serviceHost(entry: Named, host: string, service: string): Proble
     `its host ${host} is that of the Kubernetes Service ${service}, so Istio may ignore the ` +
       "entry or send the Service's traffic to its endpoints",
     "give the entry another host, or delete the Service",
+  );
+}
+
+export function terminating(live: LiveObject): Problem {
+  return problem(
+    RULES.terminating,
+    live,
+    `the ${live.kind} is still in the cluster, because its deletion waits for the finalizers ${
+      listFirst(live.finalizers, MAX_QUOTED)
+    }`,
+    `repair their controllers, or remove them: kubectl edit ${kubectlName(live)}`,
+  );
+}
+
+export function unmanagedCopy(live: LiveObject): Problem {
+  return problem(
+    RULES.unmanagedCopy,
+    live,
+    `the ${live.kind} has this owner's label and is not in the configuration, but it stays, ` +
+      "because it was copied or restored from a backup",
+    `to keep it, remove its label ${OWNER_KEY}; otherwise run: kubectl delete ${kubectlName(live)}`,
   );
 }
 
@@ -147,4 +168,10 @@ function explainScope({ kind, namespace }: Scope, failure: ScopeFailure): [strin
 function whose(object: LiveObject): string {
   const owner = ownerNameOf(object);
   return owner === undefined ? "that Pinnace does not manage" : `that belongs to ${owner}`;
+}
+
+/** Returns the arguments that select an object in kubectl. */
+function kubectlName(object: Named): string {
+  const [namespace, name] = object.name.split("/");
+  return `-n ${namespace} ${resourceNameOf(object.kind)} ${name}`;
 }

@@ -54,12 +54,13 @@ export interface LiveObject extends Content {
   /** Whether a field of `spec` has another manager, in which case an apply cannot remove it. */
   readonly isShared: boolean;
   readonly isTerminating: boolean;
+  readonly finalizers: readonly string[];
   /** Whether someone else created it while this process was watching. */
   readonly hasAppeared?: boolean;
 }
 
 const NONE: StringMap = {};
-const NO_HOSTS: readonly string[] = [];
+const NO_NAMES: readonly string[] = [];
 
 /** Returns the owner's name if that is a valid label value, and otherwise a unique substitute. */
 export function ownerLabel(owner: string): string {
@@ -99,10 +100,20 @@ export function summarizeLive(kind: string, { metadata, spec }: ApiObject): Live
     isWritten,
     isShared: !isWritten || managedFields.some(sharesSpec),
     isTerminating: metadata.deletionTimestamp !== undefined,
+    finalizers: metadata.finalizers ?? NO_NAMES,
     ...summarizeSpec(kind, spec),
     labels: owner === undefined ? NONE : labels,
     annotations: owner === undefined ? NONE : annotations,
   };
+}
+
+/**
+ * Whether an object is deleted, and only its watch event is outstanding. One with finalizers stays
+ * in the cluster, where Istio serves it and it can be updated.
+ * https://kubernetes.io/docs/concepts/overview/working-with-objects/finalizers/
+ */
+export function isGone({ isTerminating, finalizers }: LiveObject): boolean {
+  return isTerminating && finalizers.length === 0;
 }
 
 /** Whether an entry of `managedFields` claims a part of `spec` for anything but our own apply. */
@@ -147,6 +158,12 @@ export function hasMetadata(live: LiveObject, resource: Resource, owner: string)
   return contains(live.labels, labels) && contains(live.annotations, annotations);
 }
 
+/** Whether the live object still has everything that the server made of a write. */
+export function isAsStored(live: LiveObject, stored: LiveObject): boolean {
+  return live.isWritten && live.digest === stored.digest && contains(live.labels, stored.labels) &&
+    contains(live.annotations, stored.annotations);
+}
+
 function metadataOf(resource: Resource, owner: string): Pick<Content, "labels" | "annotations"> {
   const { labels, annotations } = summarizeDesired(resource);
   return {
@@ -172,7 +189,7 @@ function summarizeSpec(kind: string, spec: ApiObject["spec"] = {}) {
   const { hosts, endpoints, workloadSelector } = kind === "ServiceEntry" ? spec : {} as typeof spec;
   return {
     digest: kind === SERVICE ? "" : contentHash([canonicalJson(spec)]),
-    hosts: Array.isArray(hosts) ? hosts.map((host) => String(host).toLowerCase()) : NO_HOSTS,
+    hosts: Array.isArray(hosts) ? hosts.map((host) => String(host).toLowerCase()) : NO_NAMES,
     hasEndpoints: workloadSelector !== undefined ||
       (Array.isArray(endpoints) && endpoints.length > 0),
   };

@@ -11,10 +11,14 @@ import {
   problem,
   RULES,
   serviceHost,
+  terminating,
+  unmanagedCopy,
 } from "./findings.ts";
 import type { ObjectIndex } from "./object_index.ts";
 import {
   hasMetadata,
+  isAsStored,
+  isGone,
   type LiveObject,
   ownerLabel,
   ownerNameOf,
@@ -51,8 +55,8 @@ export interface PlanInput {
   readonly objects: ObjectIndex;
   /** Resources in any other scope are skipped. */
   readonly isWatched: (scope: Scope) => boolean;
-  /** The spec digest that the server made of a resource, if a webhook or a default changed it. */
-  readonly storedAs: Pick<WeakMap<Resource, string>, "get">;
+  /** The object that the server made of a resource. A webhook or a default may have changed it. */
+  readonly storedAs: Pick<WeakMap<Resource, LiveObject>, "get">;
   /** The domains of the cluster's Services, such as `svc.cluster.local`. */
   readonly serviceDomains: readonly string[];
   /**
@@ -63,7 +67,7 @@ export interface PlanInput {
 }
 
 export function plan(input: PlanInput): Plan {
-  const { owner, desired, objects, storedAs } = input;
+  const { owner, desired, objects } = input;
   const label = ownerLabel(owner);
   const writes: Write[] = [];
   const displaced: LiveObject[] = [];
@@ -103,16 +107,27 @@ export function plan(input: PlanInput): Plan {
           problems.push(serviceHost(write, host, service));
         }
       }
-      const isCurrent = live !== undefined && !live.isTerminating &&
-        live.digest === (storedAs.get(resource) ?? wanted.digest) &&
-        hasMetadata(live, resource, owner);
-      if (!isCurrent) writes.push(write);
+      if (!isCurrent(write, input)) writes.push(write);
     }
   }
-  const orphans = [...objects.ownedBy(label)].filter(({ kind, name, isWritten, isTerminating }) =>
-    isWritten && !isTerminating && desired.has(kind) && desired.get(kind)!.get(name) === undefined
-  );
+  const orphans: LiveObject[] = [];
+  for (const live of objects.ownedBy(label)) {
+    const collection = desired.get(live.kind);
+    if (collection === undefined || isGone(live)) continue;
+    if (live.isTerminating) problems.push(terminating(live));
+    else if (collection.get(live.name) !== undefined) continue;
+    else if (live.isWritten) orphans.push(live);
+    else problems.push(unmanagedCopy(live));
+  }
   return { writes, orphans, displaced, unservedHosts, unservedKinds, hosts, problems };
+}
+
+function isCurrent({ live, resource }: Write, { owner, storedAs }: PlanInput): boolean {
+  if (live === undefined || isGone(live)) return false;
+  const stored = storedAs.get(resource);
+  if (stored !== undefined && isAsStored(live, stored)) return true;
+  const { digest } = stored ?? summarizeDesired(resource);
+  return live.digest === digest && hasMetadata(live, resource, owner);
 }
 
 /** Returns the `namespace/name` of the Service that would have this host. */

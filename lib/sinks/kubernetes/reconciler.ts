@@ -11,7 +11,14 @@ import type { Collections } from "../../publish/source_states.ts";
 import { MAX_IN_FLIGHT } from "./api/client.ts";
 import { SERVICE } from "./api/resources.ts";
 import type { Cluster } from "./cluster.ts";
-import { isSummarized, keyOf, ownerLabel, summarizeDesired, VERSION_KEY } from "./objects.ts";
+import {
+  isSummarized,
+  keyOf,
+  type LiveObject,
+  ownerLabel,
+  summarizeDesired,
+  VERSION_KEY,
+} from "./objects.ts";
 import { type Plan, plan, type PlanInput } from "./plan.ts";
 import { Retries } from "./retries.ts";
 import { OwnerScopes } from "./scopes.ts";
@@ -46,7 +53,7 @@ export class Reconciler<State extends { readonly collections: Collections }> {
   readonly #options: ReconcilerOptions<State>;
   readonly #scopes: OwnerScopes;
   readonly #retries = new Retries();
-  readonly #storedAs = new WeakMap<Resource, string>();
+  readonly #storedAs = new WeakMap<Resource, LiveObject>();
   #state: State | undefined;
   #hosts: ReadonlySet<string> = new Set();
   /** Aborted when there may be work. */
@@ -156,7 +163,7 @@ export class Reconciler<State extends { readonly collections: Collections }> {
       const result = await (step.write ? writer.write(step.write) : writer.delete(step.live));
       const isStored = typeof result === "object" && "uid" in result;
       if (isStored || result === "deleted") done.push(step);
-      if (isStored) this.#storedAs.set(step.write!.resource, result.digest);
+      if (isStored) this.#storedAs.set(step.write!.resource, result);
       const failure = isStored || result === "deleted" ? undefined : result;
       this.#retries.record(step, failure, cluster.clock.now());
     }).finally(() => this.#log(done));
@@ -171,7 +178,11 @@ export class Reconciler<State extends { readonly collections: Collections }> {
   }
 }
 
-function describe({ verb, write }: Step): string {
+function describe(step: Step): string {
+  const { verb, write } = step;
+  if (!step.write && step.live.finalizers.length > 0) {
+    return "requested a deletion that waits for finalizers";
+  }
   const isDrift = write && write.live?.annotations[VERSION_KEY] === write.resource.version;
   return isDrift && verb === "update" ? "undid drift in the cluster" : `${verb}d in the cluster`;
 }

@@ -110,11 +110,12 @@ class Answers {
       [rejected, describeProblems(deferred)].filter(Boolean).join(" | ");
     const obstacle = held?.message || errorsOf(RULES.blocked) ||
       (pending.size > 0 ? `retrying changes to ${listAll([...pending])} objects` : undefined);
+    const terminating = problems.filter(({ rule }) => rule === RULES.terminating.id);
     // These do not stop the wave, but the cluster differs from the state.
     const difference = rejection
       ? ""
       : errorsOf(RULES.nameConflict) || errorsOf(RULES.invalidMetadata) ||
-        describeProblems(deferred);
+        describeProblems([...deferred, ...terminating]);
     context.waitingFor(obstacle ?? (difference || undefined));
     const isNews = rejection !== (this.#last?.rejection ?? "");
     // Any answer but a new rejection would let the wave pass.

@@ -1,7 +1,7 @@
 /** Orders the changes of a plan, and describes those that remain. Does no I/O. */
 import type { Hold } from "./deletion_guard.ts";
 import { type Problem, removalDeferred } from "./findings.ts";
-import type { LiveObject } from "./objects.ts";
+import { isGone, type LiveObject } from "./objects.ts";
 import type { Plan, Write } from "./plan.ts";
 import type { Change, Retries } from "./retries.ts";
 
@@ -110,7 +110,7 @@ function routesLast(steps: readonly Step[]): Step[][] {
 
 function writeStep(write: Write): Step {
   const { kind, name, resource, live } = write;
-  const verb = live === undefined || live.isTerminating ? "create" : "update";
+  const verb = live === undefined || isGone(live) ? "create" : "update";
   return { kind, name, verb, target: resource.version, write };
 }
 

@@ -9,6 +9,7 @@ import type { Cluster } from "./cluster.ts";
 import { type Problem, problem, RULES, scopeProblem } from "./findings.ts";
 import {
   FIELD_MANAGER,
+  isGone,
   type LiveObject,
   manifestOf,
   sharesSpec,
@@ -68,7 +69,7 @@ export class Writer {
     const manifest = manifestOf(resource, this.#owner);
     const apiVersion = this.#cluster.resources.apiVersion(kind);
     try {
-      if (live?.isTerminating) return await this.#awaitDeletion(live);
+      if (live !== undefined && isGone(live)) return await this.#awaitDeletion(live);
       if (live?.isShared && live.digest !== summarizeDesired(resource).digest) {
         live = summarizeLive(kind, await this.#replace(live, "/spec", manifest.spec));
       }

@@ -1,4 +1,4 @@
-/** Scenarios in which admission is slow or warns. */
+/** Scenarios in which admission is slow, warns or changes an object. */
 import { assertEquals } from "@std/assert";
 import { A, B, entryRule, type Scenarios } from "./scenario.ts";
 import { Authority } from "../../net/tls/certificates.ts";
@@ -69,6 +69,17 @@ export const ADMISSION: Scenarios = {
     await s.holds({ a: B, b: B });
     await edge.noFindings();
     await assertNoOutage(edge);
+  },
+
+  async "a webhook that changes a label causes no further writes, and drift is still undone"(s) {
+    const path = "/metadata/labels/app.kubernetes.io~1managed-by";
+    const patch = btoa(JSON.stringify([{ op: "add", path, value: "platform" }]));
+    await addWebhook(s, () => ({ patchType: "JSONPatch", patch }));
+    const edge = await s.edge({ a: A, b: A });
+    await s.publish(edge, { a: A, b: B });
+    assertEquals((await s.writes()).map(({ name }) => name).sort(), ["a", "b", "b"]);
+    await s.kube.request("PATCH", s.path("a"), { spec: { endpoints: [{ address: B }] } });
+    await s.holds({ a: A, b: B });
   },
 
   async "a webhook's warning is logged once"(s) {

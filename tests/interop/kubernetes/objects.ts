@@ -297,6 +297,7 @@ export const OBJECTS: Scenarios = {
     await edge.write({ services: s.services({ a: A }) });
     await (await edge.start()).synced();
     assertEquals(await s.entries(), { a: A, copy: B });
+    assertEquals((await edge.finding("unmanaged-copy")).subject, `${s.name}/copy`);
   },
 
   async "two edges with one owner name stop deleting each other's objects, and say why"(s) {

@@ -3,6 +3,7 @@ import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { dump } from "js-yaml";
 import { SERVICE_ENTRIES } from "../lib/kube_resources.ts";
 import { A, B, entryRule, ISTIO_RULE, many, type Scenarios } from "./scenario.ts";
+import { pinnace } from "../../cli/command.ts";
 
 export const PRUNING: Scenarios = {
   async "what was removed during a stop is pruned, with the store kept or lost"(s) {
@@ -192,22 +193,26 @@ export const PRUNING: Scenarios = {
     await edge.eventually("the route is pruned", () => s.kube.list(routes, s.name), []);
   },
 
-  async "a service that returns while a finalizer delays its deletion is created afterwards"(s) {
+  async "an object that a finalizer keeps is reported, updated if it returns, and created afterwards"(
+    s,
+  ) {
     const edge = await s.edge({ a: A, b: A });
     const setFinalizers = (finalizers: string[]) =>
       s.kube.request("PATCH", s.path("b"), { metadata: { finalizers } });
     await setFinalizers(["example.com/keep"]);
     await edge.edit({ services: s.services({ a: A }) });
-    await edge.expect(
-      "it is deleted",
-      async () => "deletionTimestamp" in (await s.entry("b")).metadata,
-    );
-    await edge.synced();
+    await edge.behind(/\/b: .*still in the cluster.*finalizers example.com\/keep/);
+    const diff = await pinnace("diff", "--sink", "cluster", edge.running.config);
+    assertEquals(diff.code, 1, diff.stderr);
+    assertMatch(diff.stdout, /\/b.*still in the cluster/);
+    const { uid } = (await s.entry("b")).metadata;
     await edge.edit({ services: s.services({ a: A, b: B }) });
-    await edge.behind(/its deletion is pending; check its finalizers/);
+    await s.holds({ a: A, b: B });
     await setFinalizers([]);
+    await edge.expect("it is created again", async () => (await s.entry("b")).metadata.uid !== uid);
     await s.holds({ a: A, b: B });
     await edge.synced();
+    await edge.noFindings();
   },
 };
 

@@ -52,7 +52,8 @@ Deno.test("kubernetes plan: leaves the objects of others alone", () => {
 
 Deno.test("kubernetes plan: does not delete a copy that has the owner's labels", () => {
   const copy = stored(a, "edge", { managedFields: [{ manager: "kubectl" }] });
-  assertEquals(summary(planOf([], [copy])), {});
+  const { orphans, problems } = planOf([], [copy]);
+  assertEquals([orphans, problems.map(({ rule }) => rule)], [[], ["kubernetes/unmanaged-copy"]]);
   assertEquals(summary(planOf([a], [copy])), { writes: ["shop/a"] });
 });
 
@@ -63,7 +64,7 @@ Deno.test("kubernetes plan: deletes nothing of a kind that was not delivered", (
 Deno.test("kubernetes plan: accepts the spec that a mutating webhook made", () => {
   const live = { ...stored(a), digest: "mutated" };
   assertEquals(summary(planOf([a], [live])), { writes: ["shop/a"] });
-  assertEquals(summary(planOf([a], [live], { storedAs: new WeakMap([[a, "mutated"]]) })), {});
+  assertEquals(summary(planOf([a], [live], { storedAs: new WeakMap([[a, live]]) })), {});
 });
 
 Deno.test("kubernetes plan: a host stays with the object that has it", () => {
