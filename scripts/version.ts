@@ -24,6 +24,9 @@ const COPIES: Readonly<Record<string, RegExp>> = {
 
 /** Returns the new text of each file that has another version. Throws if a file has none. */
 export function versionUpdates(version: string): Map<string, string> {
+  if (!/^\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?$/.test(version)) {
+    throw new Error(`the version "${version}" must have the form 1.2.3 or 1.2.3-rc.1`);
+  }
   const updates = new Map<string, string>();
   for (const [file, pattern] of Object.entries(COPIES)) {
     const text = Deno.readTextFileSync(join(ROOT, file));

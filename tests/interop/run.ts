@@ -68,7 +68,9 @@ function selectFiles(args: readonly string[]): string[] {
   const chosen = args.filter((arg) => !arg.startsWith("-")).map((arg) => basename(arg, SUFFIX));
   const unknown = chosen.find((name) => !all.includes(name));
   if (unknown !== undefined) {
-    throw new Error(`there is no tests/interop/${unknown}${SUFFIX}; write options as --name=value`);
+    throw new Error(
+      `there is no tests/interop/${unknown}${SUFFIX}; correct the name, or join an option's value with =`,
+    );
   }
   const ordered = new Set([...WAITING, ...LONG, ...all.sort()]);
   return [...ordered].filter((name) => chosen.length === 0 || chosen.includes(name));
@@ -88,7 +90,7 @@ async function main(args: readonly string[]): Promise<void> {
   const names = selectFiles(args);
   const isBuildOnly = args.includes("--build-only");
   await preparePeers(isBuildOnly || Boolean(Deno.env.get("CI")));
-  if (isBuildOnly) return;
+  if (isBuildOnly) return print("the peers are ready in tests/interop/bin");
 
   if (args.includes("--full")) Deno.env.set("TEST_FULL", "1");
   const options = args.filter((arg) => arg.startsWith("-") && !OWN_FLAGS.includes(arg));

@@ -1,4 +1,4 @@
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { load } from "js-yaml";
 import { VERSION } from "../../lib/base/version.ts";
 import { versionUpdates } from "../../scripts/version.ts";
@@ -26,4 +26,10 @@ Deno.test("version: a new one reaches the package and the chart, and changes no 
 Deno.test("version: the changelog starts with it", () => {
   const changelog = Deno.readTextFileSync(`${ROOT}/CHANGELOG.md`);
   assertEquals(changelog.match(/^## (.*)/m)[1], VERSION);
+});
+
+Deno.test("version: one that npm or Helm would refuse is not copied", () => {
+  for (const version of ["v0.4.0", "0.4", "", "0.4.0 "]) {
+    assertThrows(() => versionUpdates(version), Error, "must have the form 1.2.3");
+  }
 });

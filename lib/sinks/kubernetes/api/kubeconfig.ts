@@ -67,14 +67,15 @@ export async function readAccess(
   const expanded = expand(kubeconfig, environment);
   if (!expanded.ok) throw new KubeconfigError(`kubeconfig: ${expanded.message}; ${expanded.hint}`);
   const files: Section[] = [];
-  for (const file of listedFiles(expanded.text, folder)) {
+  const { found, missing } = listedFiles(expanded.text, folder);
+  for (const file of found) {
     files.push({ file, fields: parse(await readText(file, "the kubeconfig"), file) });
   }
   try {
     return await readContext(files, context);
   } catch (error) {
-    const names = files.map(({ file }) => file).join(delimiter);
-    throw new KubeconfigError(`${names}: ${errorMessage(error)}`);
+    const skipped = missing.length > 0 ? ` (not found: ${listFirst(missing, 10)})` : "";
+    throw new KubeconfigError(`${found.join(delimiter)}${skipped}: ${errorMessage(error)}`);
   }
 }
 
@@ -83,7 +84,7 @@ export async function readAccess(
  * name missing files, and the first file that defines something wins.
  * https://kubernetes.io/docs/concepts/configuration/organize-cluster-access-kubeconfig/#merging-kubeconfig-files
  */
-function listedFiles(text: string, folder: string): string[] {
+function listedFiles(text: string, folder: string): Record<"found" | "missing", string[]> {
   const parts = text.split(delimiter).filter((part) => part !== "");
   if (parts.length === 0) {
     throw new KubeconfigError(
@@ -95,10 +96,13 @@ function listedFiles(text: string, folder: string): string[] {
   }
   // A file may have the delimiter in its name, as one named after an EKS cluster's ARN does.
   const whole = resolve(folder, text);
-  if (!text.includes(delimiter) || !isMissing(whole)) return [whole];
+  if (!text.includes(delimiter) || !isMissing(whole)) return { found: [whole], missing: [] };
   const paths = parts.map((part) => resolve(folder, part));
-  const found = paths.filter((path) => !isMissing(path));
-  if (found.length > 0) return found;
+  const { found = [], missing = [] } = Object.groupBy(
+    paths,
+    (path) => isMissing(path) ? "missing" : "found",
+  );
+  if (found.length > 0) return { found, missing };
   throw new KubeconfigError(`none of the kubeconfigs exists: ${listFirst(paths, 10)}`);
 }
 

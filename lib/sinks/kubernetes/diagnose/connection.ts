@@ -31,7 +31,7 @@ export async function connectionSteps(
     ...(proxy ? [ok("proxy", `connected to ${first}`)] : []),
     ok("tcp", `${proxy ? "the proxy " : ""}connected to ${address}`),
     ...(url.protocol === "https:"
-      ? [ok("tls", `the certificate is valid for ${server.host}`)]
+      ? [ok("tls", `the certificate is valid for ${access.serverName ?? server.host}`)]
       : []),
   ];
   try {

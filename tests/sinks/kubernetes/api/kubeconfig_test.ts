@@ -108,6 +108,8 @@ Deno.test("kubeconfig: a list skips no broken file, and a colon may be part of a
   const read = (kubeconfig) => readAccess({ kubeconfig }, dir.path);
   assertEquals((await read("arn:aws:eks")).token, "SECRET");
   await assertRejects(() => read("bad:good"), KubeconfigError, "/bad: invalid YAML");
+  const withTypo = () => readAccess({ kubeconfig: "good:typo", context: "other" }, dir.path);
+  await assertRejects(withTypo, KubeconfigError, `(not found: ${dir.path}/typo)`);
   await assertRejects(() => read("x:y"), KubeconfigError, "none of the kubeconfigs exists");
   await assertRejects(() => read("good:~/config"), KubeconfigError, "~ is not expanded");
 });
