@@ -14,9 +14,13 @@ import { ServedEnvoy, through } from "./lib/served_envoy.ts";
 
 const NAMES = Array.from({ length: SPARSE_MIN_SIZE }, (_, i) => `v${i}`);
 
-function assertSparse({ process }: Pinnace): void {
+function pushSizes({ process }: Pinnace): number[] {
   const pushes = process.text.filter((line) => /"pushed".*ClusterLoadAssignment/.test(line));
-  const sizes = pushes.map((line) => Number(/"bytes":(\d+)/.exec(line)![1]));
+  return pushes.map((line) => Number(/"bytes":(\d+)/.exec(line)![1]));
+}
+
+function assertSparse(pinnace: Pinnace): void {
+  const sizes = pushSizes(pinnace);
   assert(sizes.at(-1)! < Math.max(...sizes) / 10, `EDS push sizes in bytes: ${sizes}`);
 }
 
@@ -62,10 +66,13 @@ eachClient(
   async ({ servers, pinnace, client }) => {
     await client.start(TARGET);
     await client.settlesOn(["a", "b"]);
-    await pinnace.write({ services: [split(servers, "a")] });
-    await client.settlesOn(["a"]);
-    await pinnace.write({ services: [split(servers, "b")] });
-    await client.settlesOn(["a", "b"]);
+    for (const moved of ["a", "b"] as const) {
+      // A client that is still connecting may reach only `a`, which does not show that it has the edit.
+      const before = pushSizes(pinnace).length;
+      await pinnace.write({ services: [split(servers, moved)] });
+      await pinnace.process.expect("the edit is pushed", () => pushSizes(pinnace).length > before);
+      await client.settlesOn([...new Set(["a", moved])]);
+    }
     await client.stop();
     assertSparse(pinnace);
     assertEquals((await client.call(TARGET, 200)).failures, []);
