@@ -17,6 +17,7 @@ export const FIGURES = {
   connect: ["connecting all clients in turn", "ms"],
   memory: ["memory", "MB"],
   slowdown: ["file → last ACK, relative to no browser", "times"],
+  blockedSlowdown: ["file → the receiver's client, relative to no refusal", "times"],
   undisturbed: ["file → last ACK without the noisy client", "ms"],
   onset: ["file → last ACK as the noise starts, relative to none", "times"],
   sustained: ["file → last ACK under lasting noise, relative to none", "times"],

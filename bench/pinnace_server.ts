@@ -168,7 +168,7 @@ export function denoRun(args: readonly string[]): Process {
 }
 
 /** Returns the YAML of a service, which is about 300 bytes both as YAML and on the wire. */
-function usualService(number: number, revision: number): string {
+export function usualService(number: number, revision: number): string {
   const name = `svc-${String(number).padStart(5, "0")}`;
   const net = `${number >> 16}.${(number >> 8) & 255}.${number & 255}`;
   return `

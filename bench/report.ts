@@ -16,6 +16,7 @@ const HEADLINES: Readonly<Record<string, readonly Figure[]>> = {
   "idle-files": ["core"],
   selectors: ["servingGrowth"],
   noisy: ["sustained"],
+  blocked: ["blockedSlowdown"],
   wan: ["syncShare", "resumeTenfold"],
   sotw: ["publish", "peak"],
   delta: ["publish"],

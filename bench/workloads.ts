@@ -29,6 +29,7 @@ import { measurePushes, type PushWorkload } from "./push_workload.ts";
 import { measureSelectors } from "./selectors.ts";
 import { measureWan } from "./wan.ts";
 import { type Alternative, ALTERNATIVES, type Starter } from "./alternatives.ts";
+import { measureBlocked } from "./blocked.ts";
 
 /** Pinnace's name among the contenders. */
 export const PINNACE = "Pinnace";
@@ -192,6 +193,11 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   "receiver": standalone("two edges of 5,000 entries, a receiver, istiod", measureReceiver, {
     relay: 20,
   }),
+  "blocked": standalone(
+    "an edge of 10,000 services, of which its receiver refuses 100",
+    measureBlocked,
+    { blockedSlowdown: 1.2 },
+  ),
   "wan": standalone("bytes between an edge and a receiver, or a pull", measureWan, {
     syncShare: 1 / 4,
     smallShare: 1 / 4,

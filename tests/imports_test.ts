@@ -30,6 +30,14 @@ const all: readonly Import[] = [...sources("lib"), ...sources("main.ts")].flatMa
 const folderOf = (path: string) => path.split("/")[path.startsWith("lib/") ? 1 : 0]!;
 const layerOf = (path: string) => LAYERS.findIndex((layer) => layer.includes(folderOf(path)));
 
+const PURE_MODULES = [
+  "lib/base/text.ts",
+  "lib/snapshot/collection.ts",
+  "lib/snapshot/instances.ts",
+  "lib/snapshot/isolation.ts",
+  "lib/wire/utf8.ts",
+];
+
 function allowed({ from, to, typesOnly }: Import): boolean {
   if (folderOf(from) === folderOf(to)) {
     // Kinds do not import each other; only mod.ts lists them.
@@ -39,7 +47,7 @@ function allowed({ from, to, typesOnly }: Import): boolean {
   if (layerOf(to) >= layerOf(from)) return false;
   // State machines run only pure code, so that they have no I/O, clock or randomness.
   if (folderOf(from) === "protocol" && !typesOnly) {
-    return folderOf(to) === "model" || to === "lib/snapshot/collection.ts";
+    return folderOf(to) === "model" || PURE_MODULES.includes(to);
   }
   return true;
 }

@@ -34,8 +34,10 @@ export interface CheckResults {
 /** Returns an endpoint's state and its consequence in a few words. */
 export function describeHealth(one: EndpointHealth): string {
   const { state, withdrawn, failures, dampedUntil, blocked } = one;
+  const awaited = one.withdrawingFrom &&
+    `removal not confirmed by ${one.withdrawingFrom.join(", ")}`;
   const notes = [
-    state === "unhealthy" && (withdrawn ? "withdrawn" : "not withdrawn"),
+    state === "unhealthy" && (awaited ?? (withdrawn ? "withdrawn" : "not withdrawn")),
     state !== "unhealthy" && failures > 0 && "failing",
     dampedUntil !== undefined && "flapping",
     blocked !== undefined && "check blocked",

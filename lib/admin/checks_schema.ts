@@ -13,7 +13,12 @@ export const endpointHealthSchema = z.object({
     "An endpoint is unknown until it passes one check or fails enough. It is served meanwhile.",
   ),
   since: time,
-  withdrawn: z.boolean().describe("False for an unhealthy endpoint whose service fails open."),
+  withdrawn: z.boolean().describe(
+    "False for an unhealthy endpoint whose service fails open, or while `withdrawingFrom` is set.",
+  ),
+  withdrawingFrom: z.array(z.string()).optional().describe(
+    "The first sinks and Istio peers that have not confirmed the withdrawal.",
+  ),
   failures: z.int().describe("Number of consecutive failed checks."),
   lastError: z.string().optional().describe("Kept after a recovery."),
   lastErrorAt: time.optional(),

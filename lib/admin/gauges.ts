@@ -1,7 +1,7 @@
 /** Gauges, which are read from the current state on each scrape. */
 import { type Finding, isProblem } from "../model/finding.ts";
 import { wallTimeOf } from "../base/monotonic_time.ts";
-import { type Alert, ALERT_KINDS, type PublisherStatus } from "../publish/types.ts";
+import type { HeldCandidate, PublisherStatus } from "../publish/types.ts";
 import type { RolloutStatus } from "../rollout/rollout_status.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { addCheckMetrics, type CheckResults } from "./checks.ts";
@@ -9,6 +9,8 @@ import type { Meters, Reading } from "./meters.ts";
 import type { StatusCertificate, StatusSource } from "./status.ts";
 import { PROTOCOL_NAMES, truncateLabel } from "./counters.ts";
 import { PHASES } from "../rollout/wave.ts";
+import { type Alert, ALERT_KINDS } from "../model/alerts.ts";
+import { addBlockMetrics, type BlockedAt } from "./blocked.ts";
 
 /** The stream fields that metrics read. */
 interface MeteredStream {
@@ -48,6 +50,8 @@ export interface MetricSources {
   readonly now: () => number;
   readonly snapshot: () => Snapshot | undefined;
   readonly publisher: () => PublisherStatus;
+  readonly held?: () => HeldCandidate | undefined;
+  readonly blocked?: () => readonly BlockedAt[];
   readonly rollout: () => RolloutStatus;
   readonly checks?: () => CheckResults | undefined;
   /** Returns the findings for names and hosts that more than one source claims. */
@@ -82,6 +86,7 @@ export function addGauges(meters: Meters, sources: MetricSources): void {
   addSnapshot(meters, sources);
   addConfig(meters, sources);
   addRollout(meters, sources);
+  addBlockMetrics(meters, () => sources.blocked?.() ?? []);
   addCheckMetrics(meters, () => sources.checks?.());
 }
 
@@ -197,7 +202,10 @@ function addSources(meters: Meters, { sources, certificates }: MetricSources): v
   );
 }
 
-function addSnapshot(meters: Meters, { snapshot, publisher, withholding }: MetricSources): void {
+function addSnapshot(
+  meters: Meters,
+  { snapshot, publisher, held, withholding }: MetricSources,
+): void {
   meters.gauge(
     "pinnace_withholding",
     "Whether responses and pushes are withheld, as during warm-up.",
@@ -237,7 +245,7 @@ function addSnapshot(meters: Meters, { snapshot, publisher, withholding }: Metri
   meters.gauge(
     "pinnace_snapshot_held",
     "Whether a snapshot is held for confirmation.",
-    () => singleReading(flag(publisher().held !== undefined)),
+    () => singleReading(flag(held?.() !== undefined)),
   );
 }
 

@@ -9,6 +9,7 @@ import { ResourceListings } from "./resource_listing.ts";
 import { addRolloutRoutes, respondWithOutcome, ROLLOUT_PATHS } from "./rollout_routes.ts";
 import type { AdminSources } from "./sources.ts";
 import type { AdminToken } from "./token.ts";
+import { listBlocked, MAX_LISTED_BLOCKS } from "./blocked.ts";
 
 export interface AdminOptions {
   readonly host: string;
@@ -40,6 +41,7 @@ const PATHS = [
   "/api/v1/sync",
   "/api/v1/peers",
   "/api/v1/findings",
+  "/api/v1/blocked?name=NAMESPACE/NAME",
   "/api/v1/checks?service=NAMESPACE/NAME",
   "/api/v1/events?after=SEQ&limit=N",
   "/api/v1/resources?kind=KIND&snapshot=ID",
@@ -80,6 +82,13 @@ export function adminApp({ host, token, rules, sources }: AdminOptions): Hono {
   if (sync) app.get("/api/v1/sync", async (context) => context.json(await sync()));
   app.get("/api/v1/peers", (context) => context.json({ peers: sources.status().peers }));
   app.get("/api/v1/findings", (context) => context.json({ findings: sources.status().findings }));
+  app.get(
+    "/api/v1/blocked",
+    (context) =>
+      context.json(
+        listBlocked(sources.blocked?.() ?? [], MAX_LISTED_BLOCKS, context.req.query("name")),
+      ),
+  );
   app.get(
     "/api/v1/checks",
     (context) => context.json({ endpoints: sources.checks?.(context.req.query("service")) ?? [] }),

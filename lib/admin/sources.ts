@@ -9,6 +9,7 @@ import type { ListingRequest } from "./resource_listing.ts";
 import type { RolloutControl } from "./rollout_routes.ts";
 import type { Status } from "./status.ts";
 import type { Sync } from "./sync_schema.ts";
+import type { BlockedAt } from "./blocked.ts";
 
 /** An entry in the response of `/api/v1/snapshots`. */
 export interface ListedSnapshot {
@@ -37,6 +38,8 @@ export interface AdminSources {
   /** Returns the current snapshot and instance name, or undefined before the first publication. */
   readonly published: () => Pick<ListingRequest, "snapshot" | "instance"> | undefined;
   readonly consumers: () => readonly Consumer[];
+  readonly isReplica?: () => boolean;
+  readonly blocked?: () => readonly BlockedAt[];
   readonly snapshots: () => Promise<readonly ListedSnapshot[]>;
   readonly rollout: RolloutControl;
   /** Removes a disconnected source. */

@@ -3,12 +3,14 @@ import { type Finding, isProblem } from "../model/finding.ts";
 import type { ClientKind } from "../model/settings.ts";
 import { timestampOf } from "../base/monotonic_time.ts";
 import type { SubscriptionStatus } from "../protocol/stream.ts";
-import type { Alert, PublisherStatus } from "../publish/types.ts";
+import type { HeldCandidate, PublisherStatus } from "../publish/types.ts";
 import type { RolloutStatus } from "../rollout/rollout_status.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { ChangeEvent } from "./event_schema.ts";
 import type { Status } from "./status_schema.ts";
 import { truncate } from "../base/text.ts";
+import type { Alert } from "../model/alerts.ts";
+import { type BlockedAt, listBlocked } from "./blocked.ts";
 
 export type { Status } from "./status_schema.ts";
 
@@ -20,6 +22,7 @@ const MAX_ERROR_LENGTH = 2000;
 
 /** Number of recent events included in the status. */
 const RECENT_EVENTS = 5;
+const MAX_BLOCKED = 100;
 
 /** The stream fields that the status reads. */
 interface StatusPeer {
@@ -107,6 +110,8 @@ export interface StatusSources {
   readonly listen: readonly StatusListener[];
   readonly snapshot: Snapshot | undefined;
   readonly publisher: PublisherStatus;
+  readonly held?: HeldCandidate | undefined;
+  readonly blocked?: readonly BlockedAt[];
   readonly rollout: RolloutStatus;
   /** The reasons that discovery responses and pushes are withheld. */
   readonly withheld?: Readonly<Status["withheld"]>;
@@ -133,7 +138,8 @@ export function buildStatus(sources: StatusSources): Status {
     ...omitUndefined({ config: sources.config, commandFlags: sources.commandFlags }),
     listen: listen.map(({ problem, ...port }) => ({ ...port, ...omitUndefined({ problem }) })),
     ...describePublished(sources),
-    ...describeHeld(publisher),
+    ...describeHeld(sources),
+    ...(sources.blocked?.length ? { blocked: listBlocked(sources.blocked, MAX_BLOCKED) } : {}),
     ...(sources.withheld?.length ? { withheld: [...sources.withheld] } : {}),
     rollout: describeRollout(sources.rollout),
     ...omitUndefined({ health: sources.health }),
@@ -165,7 +171,7 @@ function describePublished(
   };
 }
 
-function describeHeld({ held }: PublisherStatus): Pick<Status, "held"> {
+function describeHeld({ held }: StatusSources): Pick<Status, "held"> {
   if (held === undefined) return {};
   const { id, since, verdict: { removed: removes, of }, message } = held;
   return { held: { id, since: timestampOf(since), removes, of, message } };

@@ -3,6 +3,7 @@ import * as z from "zod";
 import { healthSummarySchema } from "./checks_schema.ts";
 import { eventSchema, time } from "./event_schema.ts";
 import { PHASES } from "../rollout/wave.ts";
+import { blockedSchema } from "./blocked_schema.ts";
 
 export const findingSchema = z.object({
   severity: z.enum(["error", "warning"]),
@@ -180,6 +181,9 @@ export const statusSchema = z.object({
     .describe(
       "Reasons for withholding discovery responses and pushes. Absent while peers are served.",
     ),
+  blocked: blockedSchema.optional().describe(
+    "The first 100 objects that are not served as their source wants them. Absent if there are none.",
+  ),
   rollout,
   health: healthSummarySchema.optional().describe(
     "Counts of the endpoints that have a health check. Absent if there are none.",

@@ -17,7 +17,6 @@ import { WireError } from "../wire/wire_error.ts";
 import { CRD_LIMIT_RULE } from "./crd/limits.ts";
 import { checkServiceLimits } from "./crd/service_limits.ts";
 import { endpointsInService } from "./drain.ts";
-import { encodeResource } from "./encode_resource.ts";
 import { withFailoverLabels } from "./failover.ts";
 import { dropLabels } from "./labels.ts";
 import { completeServiceEntry } from "./messages.ts";
@@ -26,6 +25,7 @@ import { SERVICE_ENTRY_RULES } from "./rules/service_entry_rules.ts";
 import { checkTraffic } from "./rules/traffic_rules.ts";
 import { toServiceEntry } from "./service_entry.ts";
 import { toDestinationRules, toVirtualService } from "./traffic.ts";
+import { encodeResource } from "../wire/encode_resource.ts";
 
 export interface Conversion {
   /** The ServiceEntry. Absent if any finding is an error. */

@@ -3,7 +3,7 @@ import { KINDS } from "../model/kind.ts";
 import type { Resource } from "../model/resource.ts";
 import { mcpResourceCodec, type StringMap } from "../wire/messages.ts";
 import { formatTimestamp, type JsonObject, messageJson } from "../wire/proto_json.ts";
-import { isExplicitTime } from "./encode_resource.ts";
+import { isExplicitTime } from "../wire/encode_resource.ts";
 
 /** An Istio object in Kubernetes API form. Keys are in output order. */
 export interface RenderedObject {

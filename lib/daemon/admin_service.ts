@@ -23,6 +23,7 @@ import { commandsWith, shellWords } from "../base/shell.ts";
 import type { AdminServiceSources } from "./admin_sources.ts";
 import { type Commands, listenerFlags } from "./command_flags.ts";
 import { VERSION } from "../base/version.ts";
+import type { HeldCandidate } from "../publish/types.ts";
 
 /** Serves status, metrics and health. Disposing it closes the admin listener. */
 export class AdminService implements AsyncDisposable {
@@ -48,7 +49,9 @@ export class AdminService implements AsyncDisposable {
       version: VERSION,
       startedAt: this.#startedAt,
       now: monotonicClock.now,
-      snapshot: () => sources.cache.current?.snapshot,
+      snapshot: sources.snapshot,
+      held: () => this.#ownHold(),
+      blocked: sources.blocked,
       publisher: () => sources.publisher().status(),
       rollout: () => sources.rollout().status(),
       checks: sources.checks,
@@ -132,10 +135,12 @@ export class AdminService implements AsyncDisposable {
           served: this.#sources.served,
           events: (query) => this.#sources.events().list(query),
           consumers: this.#sources.consumers,
+          blocked: this.#sources.blocked,
+          isReplica: () => this.#sources.inbound.destination !== undefined,
           published: () => this.#published(),
           snapshots: () => this.#snapshots(),
           rollout: this.#rolloutControl(),
-          confirm: (id) => publisher().confirm(id),
+          confirm: (id) => this.#sources.holds().confirm(id),
           forget: async (name) => {
             const outcome = await this.#sources.forget(name);
             await publisher().flushed();
@@ -192,7 +197,7 @@ export class AdminService implements AsyncDisposable {
   }
 
   #status(): Status {
-    const { cache, publisher, reload, sessions, sinks, ports, sources, events } = this.#sources;
+    const { publisher, reload, sessions, sinks, ports, sources, events } = this.#sources;
     const { listen, receive } = ports();
     const publishing = publisher().status();
     return buildStatus({
@@ -206,7 +211,9 @@ export class AdminService implements AsyncDisposable {
         ...listen.map(toListenerStatus("peers")),
         ...receive.map(toListenerStatus("sources")),
       ],
-      snapshot: cache.current?.snapshot,
+      snapshot: this.#sources.snapshot(),
+      held: this.#ownHold(),
+      blocked: this.#sources.blocked(),
       publisher: publishing,
       withheld: this.#sources.withheld(),
       rollout: this.#sources.rollout().status(),
@@ -249,8 +256,13 @@ export class AdminService implements AsyncDisposable {
     ];
   }
 
+  /** Returns the first hold that is not about one source. */
+  #ownHold(): HeldCandidate | undefined {
+    return this.#sources.holds().list().find(({ part }) => part === undefined);
+  }
+
   #published() {
-    const snapshot = this.#sources.cache.current?.snapshot;
+    const snapshot = this.#sources.snapshot();
     return snapshot && { snapshot, instance: this.#instance };
   }
 

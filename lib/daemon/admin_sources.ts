@@ -8,7 +8,6 @@ import type { Finding } from "../model/finding.ts";
 import type { ListenerStatus } from "../net/listen/listeners.ts";
 import type { DestinationSlot } from "../plugin/destination.ts";
 import type { SinkStatus } from "../plugin/sink.ts";
-import type { Alert } from "../publish/publisher.ts";
 import type { Rollout } from "../rollout/rollout.ts";
 import type { SessionInfo } from "../server/session/session.ts";
 import type { WithholdingReason } from "../server/session/withholding.ts";
@@ -17,7 +16,11 @@ import type { SnapshotStore } from "../store/store.ts";
 import type { AdminListenerOptions } from "./admin_listener.ts";
 import type { DiskState } from "./config/config_follower.ts";
 import type { ReloadState } from "./config/reloader.ts";
-import type { Publishing } from "./holds.ts";
+import type { Alert } from "../model/alerts.ts";
+import type { Snapshot } from "../snapshot/snapshot.ts";
+import { Publisher } from "../publish/publisher.ts";
+import { Holds } from "../publish/holds.ts";
+import type { BlockedAt } from "../admin/blocked.ts";
 
 /** Accessors for the state that the admin endpoints report. */
 export interface AdminServiceSources {
@@ -26,7 +29,11 @@ export interface AdminServiceSources {
   readonly listenerOptions: () => AdminListenerOptions;
   readonly cache: SnapshotCache;
   readonly store: SnapshotStore;
-  readonly publisher: () => Publishing;
+  /** The published snapshot. On a replica, it has the objects that were delivered to the cluster. */
+  readonly snapshot: () => Snapshot | undefined;
+  readonly publisher: () => Pick<Publisher, "status" | "flushed">;
+  readonly holds: () => Holds;
+  readonly blocked: () => readonly BlockedAt[];
   readonly rollout: () => Rollout;
   readonly checks: () => CheckResults | undefined;
   readonly served: NonNullable<AdminSources["served"]>;

@@ -4,11 +4,11 @@ import type { Settings, WebhookSettings } from "../model/settings.ts";
 import { timestampOf } from "../base/monotonic_time.ts";
 import { ALERTS_PATH, isAlertmanagerUrl } from "../base/alertmanager_url.ts";
 import { monotonicClock } from "../base/clock.ts";
-import { type Alert, LOGGED_ALERTS } from "../publish/types.ts";
 import { HttpCallError, postJson } from "../net/http/json_call.ts";
 import type { Alertmanager } from "./alertmanager.ts";
 import { Webhook, withoutChatMarkup } from "./webhook.ts";
 import { httpTarget } from "../net/http/target.ts";
+import { type Alert, ALERTS } from "../model/alerts.ts";
 
 /** Milliseconds between alert checks. An alert that fires and resolves in between is missed. */
 const POLL_INTERVAL = 1000;
@@ -120,9 +120,9 @@ export class Alerting implements AsyncDisposable {
   #report(status: "firing" | "resolved", alert: Alert): void {
     this.#post(status, alert);
     const { kind, subject, message: what } = alert;
-    // Other alert kinds are logged at their origin, and so is each NACK.
-    if (!LOGGED_ALERTS.some((one) => one === kind)) return;
+    if (ALERTS[kind].isLoggedAtOrigin) return;
     if (status === "resolved") this.#logger.info(status, { kind, subject });
+    // Each NACK is already in the log.
     else if (kind !== "refused") this.#logger.warn(status, { kind, subject, what });
   }
 

@@ -6,9 +6,8 @@ import { type Backoff, backoffDelay } from "../base/backoff.ts";
 import type { Clock } from "../base/clock.ts";
 import { wallTimeOf } from "../base/monotonic_time.ts";
 import { HttpCallError } from "../net/http/json_call.ts";
-import { ALERT_TITLES } from "../publish/alert_titles.ts";
-import type { Alert } from "../publish/types.ts";
 import { withoutChatMarkup } from "./webhook.ts";
+import { type Alert, ALERTS } from "../model/alerts.ts";
 
 /** Milliseconds between repeats. A restarted Alertmanager lacks the alerts for at most this long. */
 export const REPEAT = 30_000;
@@ -26,31 +25,6 @@ export const MAX_RESOLVED = 1000;
 const SKEW_TOLERANCE = 5000;
 
 const RETRY: Backoff = { initial: 1000, max: REPEAT };
-
-/** The `severity` label. The rules in packaging/monitoring/alerts.yaml use the same values. */
-export const SEVERITIES: Readonly<Record<Alert["kind"], "critical" | "warning" | "info">> = {
-  configIncomplete: "critical",
-  failingOpen: "critical",
-  held: "critical",
-  sinkBehind: "critical",
-  waveStopped: "critical",
-  checksBlocked: "warning",
-  notDurable: "warning",
-  refused: "warning",
-  restoreFailed: "warning",
-  rolloutLost: "warning",
-  rolloutUnsaved: "warning",
-  saveFailed: "warning",
-  saveSlow: "warning",
-  sourceDown: "warning",
-  staleSource: "warning",
-  storeUnwritable: "warning",
-  verifyFailed: "warning",
-  warmupExpired: "warning",
-  waveStalled: "warning",
-  pinned: "info",
-  waveWaiting: "info",
-};
 
 /** An item of the body of `POST /api/v2/alerts`. */
 export interface PostableAlert {
@@ -172,11 +146,11 @@ export class Alertmanager implements AsyncDisposable {
         alertname: `Pinnace${kind[0]!.toUpperCase()}${kind.slice(1)}`,
         instance,
         kind,
-        severity: SEVERITIES[kind],
+        severity: ALERTS[kind].severity,
         ...(subject && { subject: subject.toWellFormed() }),
       },
       annotations: {
-        summary: withoutChatMarkup(`${instance}: ${ALERT_TITLES[kind]}${about}`),
+        summary: withoutChatMarkup(`${instance}: ${ALERTS[kind].title}${about}`),
         description: withoutChatMarkup(message),
       },
       // Alertmanager rejects an alert that ends before it starts.

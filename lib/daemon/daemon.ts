@@ -29,15 +29,18 @@ import { AdminService } from "./admin_service.ts";
 import { sinkAlerts, type SinkManager } from "./sink_manager.ts";
 import type { RolloutController } from "./rollout_controller.ts";
 import { folderOf } from "./config/store_path.ts";
-import type { MergeController } from "../publish/merge/merge_controller.ts";
+import { MergeController } from "../publish/merge/merge_controller.ts";
 import { openAddresses, throwIfIdle } from "../net/listen/waiting_port.ts";
 import { DestinationSlot } from "../plugin/destination.ts";
-import { type Publishing, withPluginHolds } from "./holds.ts";
 import { SettingsFollower } from "./config/settings_follower.ts";
 import { Delivery, type DeliveryOptions } from "./delivery.ts";
 import { Intake, type IntakeOptions } from "./intake.ts";
 import type { LiveEndpoints } from "./live_endpoints.ts";
 import { portOptions, type SharedParts } from "./shared_parts.ts";
+import { Holds } from "../publish/holds.ts";
+import { ReplicaListing } from "./replica_listing.ts";
+import { blocksOf } from "../admin/blocked.ts";
+import type { Snapshot } from "../snapshot/snapshot.ts";
 
 export interface DaemonOptions
   extends
@@ -63,13 +66,15 @@ export class Daemon implements AsyncDisposable {
   readonly #folder: string;
   readonly #cache = new SnapshotCache();
   readonly #publisher: Publisher;
-  readonly #publishing: Publishing;
+  readonly #holds: Holds;
+  #replicaListing: ReplicaListing | undefined;
   readonly #inbound = new DestinationSlot();
   readonly #rollouts: RolloutController;
   readonly #live: LiveEndpoints;
   readonly #alerting: Alerting;
   readonly #alerts = () => [
-    ...this.#publishing.status().alerts,
+    ...this.#publisher.status().alerts,
+    ...this.#holds.alerts(),
     ...this.#rollouts.alerts(),
     ...this.#live.alerts(),
     ...this.#configState.alerts(),
@@ -81,6 +86,7 @@ export class Daemon implements AsyncDisposable {
   readonly #shared: SharedParts;
   readonly #discovery: DiscoveryServer;
   readonly #sinks: SinkManager;
+  readonly #consumers: Delivery["consumers"];
   readonly #sources: SourceManager;
   readonly #adminService: AdminService;
   readonly #settingsFollower: SettingsFollower;
@@ -132,24 +138,27 @@ export class Daemon implements AsyncDisposable {
     const delivery = new Delivery(shared, options, {
       incomplete: () => this.#incompleteReason(),
       namespaces: () => this.#configState.namespaces,
+      onBlocked: () => this.#sources.sources.review(),
+      pulledFrom: (server) => this.#configState.pulledFrom(server),
     });
     this.#rollouts = delivery.rollouts;
     this.#live = delivery.live;
     this.#discovery = delivery.discovery;
     this.#sinks = delivery.sinks;
+    this.#consumers = delivery.consumers;
     const intake = new Intake(shared, options, {
       sessions: this.#discovery.sessions,
       onEvent: (event) => this.#configState.observe(event),
+      sinkBlocks: () => this.#sinks.consumers().flatMap(({ blocks }) => blocks?.listed ?? []),
+      identified: (source, server) => {
+        if (this.#configState.setServer(source, server)) this.#discovery.sessions.refresh();
+      },
     });
     this.#merge = intake.merge;
     this.#rules = intake.rules;
     this.#publisher = intake.publisher;
     this.#sources = intake.sources;
-    this.#publishing = withPluginHolds(
-      this.#publisher,
-      () => [...this.#sources.holds(), ...this.#sinks.holds()],
-      commands.admin,
-    );
+    this.#holds = new Holds(this.#publisher, [this.#sources, this.#sinks], commands.admin);
     this.#alerting = new Alerting({ log, folder: this.#folder, alerts: this.#alerts });
     this.#configState = new ConfigState({
       ...options,
@@ -311,6 +320,7 @@ export class Daemon implements AsyncDisposable {
   }
 
   #makeAdminService(): AdminService {
+    const consumers = () => this.#consumers();
     return new AdminService({
       config: this.#options.config,
       listenerOptions: () => ({
@@ -319,11 +329,14 @@ export class Daemon implements AsyncDisposable {
       }),
       cache: this.#cache,
       store: this.#options.store,
-      publisher: () => this.#publishing,
+      snapshot: () => this.#listedSnapshot(),
+      publisher: () => this.#publisher,
+      holds: () => this.#holds,
+      blocked: () => [...blocksOf(consumers()), ...this.#sources.blocks()],
       inbound: this.#inbound,
       rollout: () => this.#rollouts.rollout,
       checks: () => this.#live.results,
-      served: (id) => this.#live.overlay.find(id),
+      served: (id) => this.#sources.isReplica ? undefined : this.#live.overlay.find(id),
       withheld: () => this.#discovery.sessions.withholding.reasons,
       alerts: this.#alerts,
       notices: () => this.#alerting.webhook.counts,
@@ -331,14 +344,14 @@ export class Daemon implements AsyncDisposable {
       disk: async () => this.#started ? await this.#files.compare() : { kind: "starting" },
       sessions: () => this.#discovery.sessions.list(),
       sinks: () => this.sinks,
-      consumers: () => [...this.#discovery.sessions.list(), ...this.#sinks.consumers()],
+      consumers,
       ports: () => ({ listen: this.#discovery.ports, receive: this.#sources.ports }),
       clientCertificates: () => this.#clientCertificates.list(),
-      sources: () => this.#sources.statuses(this.#publishing.status().heldParts ?? []),
+      sources: () => this.#sources.statuses(this.#holds.list()),
       forget: (name) => this.#sources.sources.forget(name),
       events: () => this.#shared.telemetry.events,
       findings: () => [
-        ...this.#sources.isReplica ? [] : this.#merge.findings(),
+        ...this.#merge.findings(),
         ...this.#sources.findings(),
         ...this.#rules.findings(),
         ...this.#sinks.findings(),
@@ -351,6 +364,15 @@ export class Daemon implements AsyncDisposable {
       pushLoop: () => this.#shared.sender.state,
       warn: (message) => this.#log.logger("admin").warn(message),
     });
+  }
+
+  #listedSnapshot(): Snapshot | undefined {
+    const published = this.#cache.current?.snapshot;
+    if (published === undefined || !this.#sources.isReplica) return published;
+    this.#replicaListing ??= new ReplicaListing(
+      new MergeController(this.#log).createMerger(undefined),
+    );
+    return this.#replicaListing.of(published, this.#sources.sources.delivered());
   }
 
   #incompleteReason(): string | undefined {

@@ -7,12 +7,14 @@ import { collectionsFor } from "../server/collections.ts";
 import { DiscoveryServer } from "../server/discovery_server.ts";
 import { combineObservers } from "../server/session/session_info.ts";
 import type { SnapshotStore } from "../store/store.ts";
-import type { HealthFile } from "../store/health_file.ts";
 import { LiveEndpoints } from "./live_endpoints.ts";
 import { RolloutController } from "./rollout_controller.ts";
 import { portOptions, type SharedParts } from "./shared_parts.ts";
 import { SinkManager } from "./sink_manager.ts";
 import { logUnresolved } from "./telemetry/peer_log.ts";
+import type { HealthFile } from "../store/state_file.ts";
+import type { Consumer } from "../admin/consumer.ts";
+import { lackingWithdrawals } from "../admin/blocked.ts";
 
 export interface DeliveryOptions {
   readonly store: SnapshotStore;
@@ -24,6 +26,8 @@ export interface DeliveryOptions {
 interface DeliveryHooks extends Pick<StatefulSinkServices, "incomplete"> {
   /** A function, because the record is created after the delivery. */
   readonly namespaces: () => NamespaceRecord;
+  readonly onBlocked: () => void;
+  readonly pulledFrom: (server: string) => readonly string[];
 }
 
 /** Holds the rollout, its overlay, the discovery server and the sinks. The daemon runs them. */
@@ -32,6 +36,8 @@ export class Delivery {
   readonly live: LiveEndpoints;
   readonly discovery: DiscoveryServer;
   readonly sinks: SinkManager;
+  readonly consumers =
+    (): Consumer[] => [...this.discovery.sessions.list(), ...this.sinks.consumers()];
 
   constructor(shared: SharedParts, options: DeliveryOptions, hooks: DeliveryHooks) {
     const { log, folder, commands, telemetry } = shared;
@@ -46,7 +52,12 @@ export class Delivery {
       cache: shared.cache,
       folder,
     });
-    this.live = new LiveEndpoints(shared, rollout, options.health);
+    this.live = new LiveEndpoints(
+      shared,
+      rollout,
+      options.health,
+      () => lackingWithdrawals(this.consumers(), this.sinks.status()),
+    );
     const { sessions } = this.discovery = new DiscoveryServer({
       ...portOptions(shared, "listen"),
       log,
@@ -71,6 +82,7 @@ export class Delivery {
       clock: monotonicClock,
       random: Math.random,
       onNack: (member) => rollout.refused(member),
+      onBlocked: hooks.onBlocked,
       observe: telemetry.sink,
       settings: shared.settings,
       inbound: shared.inbound,
@@ -79,6 +91,7 @@ export class Delivery {
         dial: shared.dial,
         resolve: resolveHost,
         collections,
+        pulledFrom: hooks.pulledFrom,
         observer: telemetry.links,
         unresolved: logUnresolved(log, commands.offline),
       },

@@ -1,9 +1,8 @@
 /** Wires the parts that turn the configuration and remote sources into published snapshots. */
 import { monotonicClock } from "../base/clock.ts";
 import type { SourceStore } from "../ingest/received.ts";
-import type { WarmupMarker } from "../ingest/store/warmup_marker.ts";
 import { resolveHost } from "../net/dial/dial_target.ts";
-import { MergeController } from "../publish/merge/merge_controller.ts";
+import { conflictBlock, MergeController } from "../publish/merge/merge_controller.ts";
 import { Publisher, type PublisherEvent } from "../publish/publisher.ts";
 import type { Sessions } from "../server/session/sessions.ts";
 import { hasAdsClient } from "../sources/xds/node.ts";
@@ -12,6 +11,8 @@ import { RegistryRuleFindings } from "./registry_rule_findings.ts";
 import { portOptions, type SharedParts } from "./shared_parts.ts";
 import { SourceManager } from "./source_manager.ts";
 import { logTokenProblems, reportWarmup } from "./telemetry/source_log.ts";
+import type { WarmupMarker } from "../store/state_file.ts";
+import type { Block } from "../model/blocks.ts";
 
 export interface IntakeOptions {
   readonly store: SnapshotStore;
@@ -25,6 +26,9 @@ interface IntakeHooks {
   /** The discovery streams, whose responses a warm-up withholds. */
   readonly sessions: Sessions;
   readonly onEvent: (event: PublisherEvent) => void;
+  /** The objects that the sinks without a stream have not written. */
+  readonly sinkBlocks: () => readonly Block[];
+  readonly identified: (source: string, server: string) => void;
 }
 
 /** Holds the publisher, the merge and the sources. The daemon starts and disposes of them. */
@@ -50,11 +54,18 @@ export class Intake {
         }
         hooks.onEvent(event);
         telemetry.publisher(event);
-        if (event.kind !== "published" || this.sources.isReplica) return;
+        if (["published", "held", "released"].includes(event.kind)) this.sources.sources.review();
+        if (event.kind !== "published") return;
         merge.logFindings();
         this.rules.published(event.publication.snapshot);
       },
     });
+    const blockedInCluster = (source: string) => {
+      const origins = shared.cache.current?.snapshot.origins;
+      return hooks.sinkBlocks().filter(({ kind, name }) =>
+        origins?.get(kind)?.get(name)?.version === source
+      );
+    };
     this.sources = new SourceManager({
       ...portOptions(shared, "receive"),
       store: options.sources,
@@ -74,9 +85,17 @@ export class Intake {
         if (merge.allow(name, namespaces)) publisher.mergeSettingsChanged();
       },
       verdicts: {
-        held: () => publisher.status().heldParts ?? [],
+        held: () => publisher.holds(),
         hidden: (name) => merge.hidden(name),
       },
+      standingOf: (name) => ({
+        undelivered: [...blockedInCluster(name), ...publisher.heldObjects(name)],
+        lost: Array.from(merge.hidden(name), conflictBlock),
+        predict: (kind, resource) => {
+          const conflict = merge.predict(name, kind, resource);
+          return conflict && conflictBlock(conflict);
+        },
+      }),
       onEvent: telemetry.sources,
       observer: telemetry.receiver,
       tokenProblem: logTokenProblems(log),
@@ -86,6 +105,7 @@ export class Intake {
         dial: shared.dial,
         resolve: resolveHost,
         observer: telemetry.pulls,
+        identified: hooks.identified,
         hasClient: (node, address) => hasAdsClient(hooks.sessions.list(), node, address),
       },
     });

@@ -4,24 +4,32 @@ import { monotonicClock } from "../base/clock.ts";
 import { mayHaveCheck } from "../health/check_marker.ts";
 import type { HealthChecks } from "../health/health_checks.ts";
 import { explain } from "../log/log.ts";
-import type { Alert } from "../publish/types.ts";
 import { NewestInstances } from "../rollout/newest_instances.ts";
 import { type EndpointEditor, Overlay, type OverlayInput } from "../rollout/overlay.ts";
 import type { Rollout } from "../rollout/rollout.ts";
-import type { HealthFile } from "../store/health_file.ts";
 import type { SharedParts } from "./shared_parts.ts";
+import type { Alert } from "../model/alerts.ts";
+import type { HealthFile } from "../store/state_file.ts";
+import type { WithdrawalCheck } from "../admin/blocked.ts";
 
 export class LiveEndpoints implements AsyncDisposable {
   readonly overlay: Overlay;
   readonly #shared: SharedParts;
   readonly #file: HealthFile;
+  readonly #withdrawals: () => WithdrawalCheck;
   #checks: HealthChecks | undefined;
   #loading: Promise<void> | undefined;
   /** The services that had a check before the checks were loaded. */
   readonly #waiting = new Set<string>();
   #closed = false;
 
-  constructor(shared: SharedParts, rollout: Rollout, file: HealthFile) {
+  constructor(
+    shared: SharedParts,
+    rollout: Rollout,
+    file: HealthFile,
+    withdrawals: () => WithdrawalCheck,
+  ) {
+    this.#withdrawals = withdrawals;
     this.#shared = shared;
     this.#file = file;
     const health: EndpointEditor = {
@@ -39,7 +47,7 @@ export class LiveEndpoints implements AsyncDisposable {
 
   /** Reads the saved health. Await it before the first publication. */
   async restore(): Promise<void> {
-    const saved = await this.#file.load();
+    const saved = await this.#file.load() ?? [];
     if (saved.length > 0) await (this.#loading ??= this.#load(saved));
   }
 
@@ -84,6 +92,7 @@ export class LiveEndpoints implements AsyncDisposable {
       clock: monotonicClock,
       file: this.#file,
       saved,
+      withdrawals: this.#withdrawals,
       refresh: (names, changedAt) => this.overlay.refresh(names, changedAt),
     });
     if (this.#waiting.size > 0) this.overlay.refresh(this.#waiting, monotonicClock.now());

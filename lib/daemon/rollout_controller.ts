@@ -4,12 +4,12 @@ import type { Log } from "../log/log.ts";
 import type { Settings, VerifySettings } from "../model/settings.ts";
 import { monotonicClock } from "../base/clock.ts";
 import type { Member } from "../rollout/member.ts";
-import type { Alert } from "../publish/types.ts";
 import { Rollout, type RolloutOptions } from "../rollout/rollout.ts";
 import { getJson } from "../net/http/json_call.ts";
 import { IstiodReader } from "./istiod_reader.ts";
 import type { SessionInfo, SessionObserver } from "../server/session/session.ts";
 import { httpTarget } from "../net/http/target.ts";
+import type { Alert } from "../model/alerts.ts";
 
 export interface RolloutControllerOptions
   extends Pick<RolloutOptions, "cache" | "store" | "history" | "suggest"> {
@@ -62,7 +62,9 @@ export class RolloutController implements AsyncDisposable {
     });
     // This runs every second, so skip the many sessions that never sent a NACK.
     const verifies = this.#readers.tasks.length > 0;
-    const candidates = this.#options.sessions().filter((one) => verifies || this.#nacked.has(one));
+    const candidates = this.#options.sessions().filter((one) =>
+      verifies || this.#nacked.has(one) || one.blocks?.size
+    );
     return [...this.rollout.status(this.#membersOf(candidates)).alerts, ...verifyAlerts];
   }
 

@@ -29,14 +29,14 @@ export function reportServing(
   if (standing === undefined) return undefined;
   const { site, differing } = standing;
   const refused = standing.refused && truncate(standing.refused.message, MAX_TEXT);
+  const blocked = standing.blocks && truncate(standing.blocks.describe(), 4 * MAX_TEXT);
   const standby = site === undefined || differing === undefined ? undefined : { site, differing };
   // The site's holds and conflicts concern another member's resources unless the two sets are equal.
   if (differing) return { refused, standby, conflicts: [] };
   const part = site === undefined ? name : siteSourceName(site);
   const hold = verdicts.held().find((one) => one.part === part);
   const held = hold && { id: hold.id, removed: hold.verdict.removed, of: hold.verdict.of };
-  // During a hold, the conflicts are those of an earlier update.
-  return { refused, standby, held, conflicts: held ? [] : summarize(verdicts.hidden(part)) };
+  return { refused, standby, held, blocked, conflicts: summarize(verdicts.hidden(part)) };
 }
 
 function summarize(hidden: Iterable<Hidden>): LostConflicts[] {

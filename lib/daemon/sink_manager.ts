@@ -5,13 +5,13 @@ import { Supervisor } from "../base/supervisor.ts";
 import type { PeerRule, Settings, SinkSettings } from "../model/settings.ts";
 import type { Finding } from "../model/finding.ts";
 import { replicaSink } from "../model/kubernetes_sinks.ts";
-import type { Hold } from "../plugin/problem_report.ts";
 import { ruleFor, sinkFacts } from "../model/peer_rules.ts";
 import { pluginOf } from "../plugin/plugin.ts";
 import { RunningSink, type Sink, type SinkHost, type SinkStatus } from "../plugin/sink.ts";
-import type { Alert } from "../publish/types.ts";
 import type { Member } from "../rollout/member.ts";
 import * as kinds from "../sinks/mod.ts";
+import type { Hold } from "../publish/types.ts";
+import type { Alert } from "../model/alerts.ts";
 
 /** How long a sink may lack the current data before it raises an alert. Milliseconds. */
 const ALERT_AFTER = 60_000;

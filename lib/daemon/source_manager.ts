@@ -10,7 +10,7 @@ import { staleSourceAlerts } from "../ingest/stale_sources.ts";
 import type { Overlap } from "../publish/merge/union.ts";
 import { Warmup, type WarmupOptions } from "../ingest/warmup.ts";
 import { monotonicClock } from "../base/clock.ts";
-import type { Alert, HeldCandidate } from "../publish/types.ts";
+import type { HeldCandidate, Hold } from "../publish/types.ts";
 import type { Collections } from "../publish/source_states.ts";
 import { resourceCount, type Snapshot } from "../snapshot/snapshot.ts";
 import type { ListenerStatus } from "../net/listen/listeners.ts";
@@ -21,17 +21,20 @@ import { shortHostDomain } from "../model/full_host.ts";
 import { replicaSink } from "../model/kubernetes_sinks.ts";
 import { pluginOf } from "../plugin/plugin.ts";
 import { RunningSource } from "../plugin/running_source.ts";
-import type { Hold } from "../plugin/problem_report.ts";
 import type { Source, SourceDefaults, SourceStreams } from "../plugin/source.ts";
 import type { Finding } from "../model/finding.ts";
 import * as kinds from "../sources/mod.ts";
 import { reportServing, type Verdicts } from "./serving_report.ts";
 import { sourceStatuses } from "./source_status.ts";
 import { ReceiverListener, type ReceiverListenerOptions } from "../sources/mcp/listener.ts";
+import type { Alert } from "../model/alerts.ts";
+import type { Standing } from "../ingest/source_context.ts";
+import type { BlockedAt } from "../admin/blocked.ts";
 
 export interface SourceManagerOptions
   extends Omit<ReceiverListenerOptions, "registry" | "validate" | "serving"> {
   readonly verdicts: Verdicts;
+  readonly standingOf: (name: string) => Standing;
   readonly store: SourceStore;
   readonly warmup: Omit<WarmupOptions, "clock" | "sources">;
   /** Publishes a source's resources; see `Publisher.offer`. */
@@ -81,8 +84,12 @@ export class SourceManager implements AsyncDisposable {
       suggest: options.suggest,
       store: options.store,
       clock: monotonicClock,
+      // A replica's sources go to its cluster instead of the union.
       offer: (name, collections, offer) =>
-        options.offer(name, collections, this.#isReplica ? { ...offer, trusted: true } : offer),
+        this.#isReplica
+          ? options.offer(name, undefined, { ...offer, trusted: true })
+          : options.offer(name, collections, offer),
+      standingOf: (name) => this.#isReplica ? undefined : options.standingOf(name),
       pause: options.pause,
       allowed: options.allowed,
       onEvent: (event) => {
@@ -101,8 +108,7 @@ export class SourceManager implements AsyncDisposable {
       ...options,
       registry: this.sources,
       validate,
-      serving: (name) =>
-        this.#isReplica ? undefined : reportServing(name, this.sources, options.verdicts),
+      serving: (name) => reportServing(name, this.sources, options.verdicts),
     });
     const { folder, sender, pullLog: log } = options;
     const streams = { ...options.streams, registry: this.sources, validate, sender };
@@ -139,6 +145,13 @@ export class SourceManager implements AsyncDisposable {
     });
   }
 
+  /** Returns the blocked objects of each source that has any. */
+  blocks(): BlockedAt[] {
+    return this.sources.status().flatMap(({ name, blocks }) =>
+      blocks ? [{ source: name, blocks }] : []
+    );
+  }
+
   /** Returns the findings of the `include` entries. */
   findings(): Finding[] {
     return this.#pulls.tasks.flatMap(({ findings }) => findings);
@@ -164,7 +177,10 @@ export class SourceManager implements AsyncDisposable {
 
   /** Loads and publishes the stored sources. `restored` is the snapshot served in the meantime. */
   async load(restored: Snapshot | undefined): Promise<void> {
-    if (restored !== undefined) this.sources.configure(rulesOf(restored.settings));
+    if (restored !== undefined) {
+      this.#isReplica = replicaSink(restored.settings) !== undefined;
+      this.sources.configure(rulesOf(restored.settings));
+    }
     const { collections = NO_COLLECTIONS, origins = NO_COLLECTIONS } = restored ?? {};
     await this.sources.load({ served: collections, origins });
     await this.#warmup.load(restored === undefined ? 0 : resourceCount(restored));
@@ -175,7 +191,9 @@ export class SourceManager implements AsyncDisposable {
     const { pull, instance, push, defaults: { namespace, exportTo } } = settings;
     const isNewLimit = push.guard !== this.#guardLimit;
     this.#guardLimit = push.guard;
+    const wasReplica = this.#isReplica;
     this.#isReplica = replicaSink(settings) !== undefined;
+    if (this.#isReplica !== wasReplica) this.sources.offerAll();
     this.sources.configure(rulesOf(settings));
     this.#warmup.configure(rulesOf(settings));
     // A change of `warmup` alone must not reconnect.

@@ -5,7 +5,7 @@ import { truncate, withoutPrefix } from "../base/text.ts";
 import { FILE_MOUNT_RULE, findStaleMount } from "../config/files/file_mounts.ts";
 import type { SinkStatus } from "../plugin/sink.ts";
 import { CONTESTED_NAME_RULE } from "../publish/merge/conflict_findings.ts";
-import type { Member } from "../rollout/member.ts";
+import { type Member, shortfallOf } from "../rollout/member.ts";
 import type { Rollout } from "../rollout/rollout.ts";
 import { summarizeNames, type WaveStatus } from "../rollout/rollout_status.ts";
 import type { SessionInfo } from "../server/session/session_info.ts";
@@ -68,7 +68,7 @@ function warningsOf(
 
 function* configObstacles(
   disk: DiskState,
-  { config: path, reload, publisher, withheld }: AdminServiceSources,
+  { config: path, reload, holds, withheld }: AdminServiceSources,
   { offline }: Commands,
 ): Iterable<Obstacle> {
   const config = (message: string) => ({ kind: "config", message });
@@ -84,8 +84,7 @@ function* configObstacles(
   }
   const stale = findStaleMount(path, reload()?.findings ?? []);
   if (stale !== undefined) yield config(`${stale.message}; ${stale.hint}`);
-  const { held, heldParts = [] } = publisher().status();
-  for (const { part, message } of held ? [held, ...heldParts] : heldParts) {
+  for (const { part, message } of holds().list()) {
     yield { kind: "held", ...(part !== undefined && { subject: part }), message };
   }
   for (const { message } of withheld()) yield { kind: "withheld", message };
@@ -157,11 +156,12 @@ function describeDelay({ wave, phase, parked, waitingFor }: WaveStatus, admin: S
 
 /** Returns why a member lacks the snapshot that its wave is served, if it does. */
 function lagOf(
-  { wave, answered, refusal }: Member,
+  { wave, answered, refusal, blocks }: Member,
   session: SessionInfo | undefined,
   rollout: Rollout,
 ): string | undefined {
-  if (refusal) return `it rejected a push: ${truncate(refusal.message, MAX_PEER_TEXT)}`;
+  const shortfall = shortfallOf(refusal, blocks);
+  if (shortfall !== undefined) return truncate(shortfall, MAX_PEER_TEXT);
   const { step = 1, snapshot } = rollout.of(wave) ?? {};
   // A change of `peers` alters a stream's view without starting a new step.
   const isStreamCurrent = session === undefined ||

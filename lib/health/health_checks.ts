@@ -3,13 +3,14 @@ import type { Clock } from "../base/clock.ts";
 import { isMapping } from "../base/is_mapping.ts";
 import type { Logger } from "../log/log.ts";
 import { suppressedField, Throttle } from "../log/throttle.ts";
-import type { Alert } from "../publish/types.ts";
 import { summarizeNames } from "../rollout/rollout_status.ts";
 import { HealthEditor, type HealthEditorOptions } from "./health_editor.ts";
 import { HealthMonitor } from "./monitor.ts";
 import type { Monitor, MonitorOptions, SavedTarget } from "./monitor_types.ts";
 import { HealthReport } from "./report.ts";
 import { addressOfKey } from "./target.ts";
+import type { Alert } from "../model/alerts.ts";
+import type { WithdrawalCheck } from "../admin/blocked.ts";
 
 /** Limits the log lines for each new state, over all endpoints. */
 const LOG_LIMIT = { period: 10_000, burst: 20, trailing: true } as const;
@@ -18,6 +19,7 @@ const LOG_LIMIT = { period: 10_000, burst: 20, trailing: true } as const;
 const BLOCKED_FOR = 60_000;
 
 export interface HealthChecksOptions extends Pick<HealthEditorOptions, "file" | "refresh"> {
+  readonly withdrawals?: () => WithdrawalCheck;
   /** Absolute base folder for relative paths. */
   readonly folder: string;
   /** The content of the store's file. */
@@ -52,7 +54,7 @@ export class HealthChecks implements AsyncDisposable {
     });
     const onServed = (keys: readonly string[]) => keys.forEach((key) => this.#record(key));
     this.editor = new HealthEditor({ ...options, monitor, onServed });
-    this.report = new HealthReport(this.editor, monitor);
+    this.report = new HealthReport(this.editor, monitor, options.withdrawals);
   }
 
   /** Forgets the saved state of the endpoints that no snapshot has. */

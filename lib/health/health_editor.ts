@@ -11,10 +11,10 @@ import {
   type ServiceEdit,
 } from "../rollout/overlay.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
-import type { HealthFile } from "../store/health_file.ts";
 import { CheckedServices } from "./checked_services.ts";
 import type { Monitor } from "./monitor_types.ts";
 import { withdraw } from "./withdraw.ts";
+import type { HealthFile } from "../store/state_file.ts";
 
 /** Milliseconds for which results are collected into one save and one push. */
 export const COLLECT = 50;
@@ -133,7 +133,10 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
   async #save(budget: number): Promise<void> {
     const { clock, file, monitor } = this.#options;
     this.#unsavedSince = undefined;
-    const saving: Promise<void> = this.#saving = file.save(monitor.saved()).then(() => {
+    const unhealthy = monitor.saved();
+    const saving: Promise<void> = this.#saving = file.save(
+      unhealthy.length > 0 ? unhealthy : undefined,
+    ).then(() => {
       if (this.#saving === saving) this.#saving = undefined;
     });
     const done = new AbortController();

@@ -2,13 +2,15 @@
 import type { AilingService, CheckCounters, CheckResults } from "../admin/checks.ts";
 import type { EndpointHealth, HealthSummary } from "../admin/checks_schema.ts";
 import { formatHostPort } from "../base/host_port.ts";
-import type { Alert } from "../publish/types.ts";
 import type { HealthEditor } from "./health_editor.ts";
 import type { Monitor } from "./monitor_types.ts";
 import type { CheckTarget } from "./target.ts";
+import type { Alert } from "../model/alerts.ts";
+import type { WithdrawalCheck } from "../admin/blocked.ts";
 
 /** Maximum endpoints listed in the status. */
 const MAX_LISTED = 100;
+const MAX_AWAITED = 5;
 
 /** Maximum services with an alert of their own. A network partition can affect thousands. */
 export const MAX_ALERTS = 20;
@@ -19,16 +21,24 @@ const NOTHING_TO_WITHDRAW = "it has no endpoints that could be withdrawn";
 interface Row {
   readonly target: CheckTarget;
   readonly withdrawn: boolean;
+  /** The destinations that have not confirmed its withdrawal. */
+  readonly awaited: readonly string[];
 }
 
 export class HealthReport implements CheckResults {
   readonly changes = { healthy: 0, unhealthy: 0 };
   readonly #editor: HealthEditor;
   readonly #monitor: Monitor;
+  readonly #withdrawals: () => WithdrawalCheck;
   /** When each service began to fail open, oldest first, as of the last call of `alerts`. */
   #failingSince = new Map<string, number>();
 
-  constructor(editor: HealthEditor, monitor: Monitor) {
+  constructor(
+    editor: HealthEditor,
+    monitor: Monitor,
+    withdrawals: () => WithdrawalCheck = () => () => [],
+  ) {
+    this.#withdrawals = withdrawals;
     this.#editor = editor;
     this.#monitor = monitor;
   }
@@ -38,8 +48,9 @@ export class HealthReport implements CheckResults {
     if (services.size === 0) return undefined;
     const counts = { healthy: 0, unhealthy: 0, unknown: 0, withdrawn: 0 };
     const [unhealthy, failing]: [EndpointHealth[], EndpointHealth[]] = [[], []];
+    const check = this.#withdrawals();
     for (const name of services.names()) {
-      for (const row of this.#rowsOf(name)) {
+      for (const row of this.#rowsOf(name, check)) {
         const { failures, blocked } = this.#monitor.healthOf(row.target.key)!;
         const state = this.#stateOf(row.target);
         counts[state]++;
@@ -53,12 +64,16 @@ export class HealthReport implements CheckResults {
 
   endpoints(service?: string): EndpointHealth[] {
     const names = service === undefined ? [...this.#editor.services.names()].sort() : [service];
-    return names.flatMap((name) => this.#rowsOf(name).map((row) => this.#describe(name, row)));
+    const check = this.#withdrawals();
+    return names.flatMap((name) =>
+      this.#rowsOf(name, check).map((row) => this.#describe(name, row))
+    );
   }
 
   ailing(): AilingService[] {
+    const check = this.#withdrawals();
     return Array.from(this.#editor.ailing, (name) => {
-      const rows = this.#unhealthyRowsOf(name);
+      const rows = this.#unhealthyRowsOf(name, check);
       const withdrawn = rows.filter((row) => row.withdrawn).length;
       const isFailingOpen = this.#failOpenReason(name) !== undefined;
       return { name, unhealthy: rows.length, withdrawn, isFailingOpen };
@@ -105,17 +120,21 @@ export class HealthReport implements CheckResults {
       (this.#monitor.healthOf(key)?.lastError ?? "no details");
   }
 
-  #unhealthyRowsOf(name: string): Row[] {
-    return this.#rowsOf(name).filter(({ target }) => this.#editor.isUnhealthy(target.key));
+  #unhealthyRowsOf(name: string, check?: WithdrawalCheck): Row[] {
+    return this.#rowsOf(name, check).filter(({ target }) => this.#editor.isUnhealthy(target.key));
   }
 
-  /** An endpoint counts as withdrawn if the first wave that has it does not get it. */
-  #rowsOf(name: string): Row[] {
+  /** An endpoint counts as withdrawn if the first wave that has it does not get it, and `check` agrees. */
+  #rowsOf(name: string, check?: WithdrawalCheck): Row[] {
     const rows = new Map<string, Row>();
     for (const { endpoints, decision } of this.#editor.services.versionsOf(name)) {
       for (const { target, index = -1 } of endpoints) {
         if (rows.has(target.key)) continue;
-        rows.set(target.key, { target, withdrawn: decision?.withdrawn.has(index) ?? false });
+        const isLeftOut = decision?.withdrawn.has(index) ?? false;
+        const awaited = isLeftOut && check
+          ? check(name, this.#monitor.healthOf(target.key)!.since)
+          : [];
+        rows.set(target.key, { target, withdrawn: isLeftOut && awaited.length === 0, awaited });
       }
     }
     return [...rows.values()];
@@ -127,17 +146,21 @@ export class HealthReport implements CheckResults {
     return this.#monitor.healthOf(key)!.state === "healthy" ? "healthy" : "unknown";
   }
 
-  #describe(service: string, { target, withdrawn }: Row): EndpointHealth {
+  #describe(service: string, { target, withdrawn, awaited }: Row): EndpointHealth {
     const { key, address, port, check } = target;
     const { since, failures, lastError, lastErrorAt, dampedUntil, blocked } = this.#monitor
       .healthOf(key)!;
     const detail = check.kind === "http" ? check.path : check.kind === "grpc" ? check.service : "";
     return {
-      ...{ service, address, port },
+      service,
+      address,
+      port,
       check: [check.kind, detail, check.tls && "(TLS)"].filter(Boolean).join(" "),
       state: this.#stateOf(target),
       since: timestampOf(since),
-      ...{ withdrawn, failures },
+      withdrawn,
+      ...(awaited.length > 0 && { withdrawingFrom: awaited.slice(0, MAX_AWAITED) }),
+      failures,
       ...(lastError !== undefined && { lastError }),
       ...(lastErrorAt !== undefined && { lastErrorAt: timestampOf(lastErrorAt) }),
       ...(dampedUntil !== undefined && { dampedUntil: timestampOf(dampedUntil) }),

@@ -1,7 +1,6 @@
 /** Removes unhealthy endpoints from a service's record and from its ServiceEntry. */
 import { canonicalJson } from "../base/canonical_json.ts";
 import { endpointsInService } from "../convert/drain.ts";
-import { encodeResource } from "../convert/encode_resource.ts";
 import { withFailoverLabels } from "../convert/failover.ts";
 import { dropLabels } from "../convert/labels.ts";
 import { completeServiceEntry } from "../convert/messages.ts";
@@ -16,6 +15,7 @@ import { type DecodedEntry, decodeEntry } from "../wire/decode_entry.ts";
 import { contentHash } from "../wire/hash.ts";
 import { serviceEntryCodec, type WorkloadEntry } from "../wire/messages.ts";
 import { decide, type Decision } from "./fail_open.ts";
+import { encodeResource } from "../wire/encode_resource.ts";
 
 export interface Withdrawal {
   readonly decision: Decision;

@@ -2,7 +2,6 @@
  * Completes the short hosts in a source's traffic rules. Sets are stored as received and completed
  * when they are served, so a change of the domain also applies to disconnected sources.
  */
-import { encodeResource } from "../convert/encode_resource.ts";
 import { isDomain } from "../convert/rules/names.ts";
 import { completeShortHosts } from "../convert/short_hosts.ts";
 import type { Resource } from "../model/resource.ts";
@@ -12,6 +11,7 @@ import { specCodec } from "../wire/istio.ts";
 import { keepUnknownFields } from "../wire/keep_unknown_fields.ts";
 import { mcpResourceCodec } from "../wire/messages.ts";
 import { WireError } from "../wire/wire_error.ts";
+import { encodeResource } from "../wire/encode_resource.ts";
 
 const RULE_KINDS = ["VirtualService", "DestinationRule"] as const;
 
@@ -42,6 +42,12 @@ export class HostCompletion {
       if (completed !== received) result = new Map(result).set(kind, completed);
     }
     return result;
+  }
+
+  /** Completes one resource that is not in the set. */
+  completeOne(kind: string, resource: Resource): Resource {
+    const ruleKind = RULE_KINDS.find((one) => one === kind);
+    return ruleKind && this.#domain ? completeResource(ruleKind, resource, this.#domain) : resource;
   }
 
   #completeKind(kind: RuleKind, received: Collection, domain: string): Collection {

@@ -2,6 +2,7 @@
 import type { Finding } from "../model/finding.ts";
 import type { Resource } from "../model/resource.ts";
 import type { Collection } from "../snapshot/collection.ts";
+import type { BlockCause } from "../model/blocks.ts";
 
 /** The fields of a push other than its resources. */
 export interface PushHead {
@@ -39,13 +40,26 @@ export interface RejectedPush {
   readonly message: string;
 }
 
-/** A push that passed validation. */
+/** An invalid or forbidden object in a push of a source that takes verdicts. */
+export interface RefusedResource {
+  /** As it was sent. It is never served. */
+  readonly resource: Resource;
+  readonly cause: BlockCause;
+  readonly hasRefusedEndpoints: boolean;
+}
+
+export interface RefusedObject extends RefusedResource {
+  readonly kind: string;
+}
+
+/** A push that passed validation, apart from the objects in `refused`. */
 export interface AcceptedPush {
   readonly kind: "accepted";
   readonly head: PushHead;
   /** The Kubernetes kind. Undefined for a trigger, or an empty push of an unknown type. */
   readonly kindName: string | undefined;
   readonly resources: readonly ReceivedResource[];
+  readonly refused?: readonly RefusedResource[];
   /** The names of deleted resources. Empty unless the push is incremental. */
   readonly removed: readonly string[];
   /** At most 20 warnings, each with its resource as `subject`. */
@@ -57,6 +71,8 @@ export interface ValidationOptions {
   readonly protocol: "mcp" | "sotw" | "delta";
   /** Patterns of the namespaces that the source may write to. Empty allows all. */
   readonly namespaces: readonly string[];
+  /** Whether an invalid object is refused alone, instead of with its push. */
+  readonly perObject?: boolean;
   /**
    * Identifies the source for fair scheduling: pushes in one queue share one source's worker time.
    * If absent, the push has its own queue.

@@ -1,5 +1,6 @@
 /** The interface between source streams, inbound or pulled, and the registry of their resources. */
-import type { AcceptedPush, RejectedPush, SourceSet } from "./received.ts";
+import type { AcceptedPush, RefusedObject, RejectedPush, SourceSet } from "./received.ts";
+import { type BlockedObject, Blocks } from "../model/blocks.ts";
 
 /** Describes a source that has opened a stream. */
 export interface SourceStreamInfo {
@@ -45,8 +46,16 @@ export interface SourceConnection extends Disposable {
   requested?(types: readonly string[], isReceiving?: () => boolean): void;
   /** Returns `initial_resource_versions` for an MCP collection or type URL. */
   initialVersions(type: string): Readonly<Record<string, string>>;
-  /** Applies a valid push. Resolves when it is saved or the attempt has failed. Never rejects. */
-  take(result: AcceptedPush, signal: AbortSignal): Promise<TakeResult>;
+  /** The objects of this source that are not served as it sent them. */
+  readonly blocks: Blocks;
+  /** The objects that validation has refused, by key. They are not in `collections`. */
+  readonly refusedObjects: ReadonlyMap<string, RefusedObject>;
+  /** Sets the listener for changes of `blocks` that no push of this source has caused. */
+  onBlocks(listener: () => void): void;
+  /** Records what the cluster of a replica has made of a set. */
+  setDelivered(collections: SourceSet["collections"], blocked: readonly BlockedObject[]): void;
+  /** Applies the pushes of one change. Resolves when they are saved or that has failed. Never rejects. */
+  take(pushes: readonly AcceptedPush[], signal: AbortSignal): Promise<TakeResult>;
   /** Records that a push was rejected. */
   refused(result: RejectedPush): void;
 }

@@ -13,19 +13,19 @@ import { HostCompletion } from "./host_completion.ts";
 import type { OfferOptions } from "../publish/types.ts";
 import { countByKind, limitTo } from "./limit_set.ts";
 import type { SourceStatus } from "./source_events.ts";
-import { isAuthenticated } from "./source_rules.ts";
+import { isAuthenticated, siteSourceName } from "./source_rules.ts";
 import { RejectedPushes } from "./rejected_pushes.ts";
 import { SetSaver } from "./store/set_saver.ts";
-import type { Collection } from "../snapshot/collection.ts";
 import {
   addMissing,
-  applyPush,
   byteLengthOf,
   initialVersions,
   sizeProblem,
-  withEntries,
+  withCollections,
 } from "./source_set.ts";
-import type { SourceContext } from "./source_context.ts";
+import type { SourceContext, Standing } from "./source_context.ts";
+import { type BlockedObject, Blocks } from "../model/blocks.ts";
+import type { Conflicts } from "./blocked_changes.ts";
 
 /** A registered source, connected or not. */
 export class KnownSource {
@@ -44,6 +44,9 @@ export class KnownSource {
   readonly #expiry: Expiry;
   #lastPushAt: number | undefined;
   readonly #rejected = new RejectedPushes<ActiveStream | undefined>();
+  #blocks = Blocks.NONE;
+  /** On a replica, the set on which the cluster has last reported. */
+  #confirmed: SourceSet["collections"] = new Map();
   #held: boolean;
   #leaving: boolean;
   #retired = false;
@@ -95,6 +98,15 @@ export class KnownSource {
     return this.#accepted;
   }
 
+  /** On a replica, the objects that the cluster has as this source sent them. */
+  get delivered(): SourceSet["collections"] {
+    if (this.#blocks.size === 0) return this.#confirmed;
+    return new Map(Array.from(this.#confirmed, ([kind, all]) => {
+      const blocked = this.#blocks.ofKind(kind).listed.map(({ name }) => name);
+      return [kind, all.patch([], blocked)];
+    }));
+  }
+
   /** The name of the site that the source is a member of. */
   get site(): string | undefined {
     return this.#site;
@@ -104,9 +116,11 @@ export class KnownSource {
     return this.#stream?.connectedSince !== undefined;
   }
 
-  /** Whether the current stream has delivered every requested collection. */
+  /** Whether the current stream has delivered every requested collection, and not only refused objects. */
   get isSynced(): boolean {
-    return this.#stream?.isSynced === true;
+    const stream = this.#stream;
+    if (stream?.isSynced !== true) return false;
+    return stream.blocked.objects.length === 0 || byteLengthOf(this.#set) > 0;
   }
 
   /** Whether the current state is in the store. */
@@ -164,11 +178,20 @@ export class KnownSource {
 
   /** Adopts the set of the active member, subject to the guard. Only for sites. */
   replace(set: SourceSet): void {
-    if (set === this.#set) return;
-    const pause = this.#context.pause();
-    this.#set = set;
-    this.#offer({ changedAt: this.#context.clock.now() });
-    void this.#saver.commit(this.#state, pause);
+    if (set !== this.#set) void this.#adopt(set, false);
+  }
+
+  /** Judges the blocked changes again, after a hold or another source has changed. */
+  review(): void {
+    const stream = this.#stream;
+    const before = this.#blocks;
+    if (stream?.blocked.objects.some(({ code }) => code === "conflict")) {
+      const { set, blocked } = stream.blocked.apply(this.#set, [], this.#conflicts());
+      stream.blocked = blocked;
+      if (set !== this.#set) void this.#adopt(set, false);
+    }
+    this.#updateBlocks();
+    if (this.#blocks !== before) stream?.onBlocks?.();
   }
 
   /** Saves a set that has no file: one rebuilt from the snapshot, or taken over. */
@@ -221,12 +244,24 @@ export class KnownSource {
       get collections() {
         return source.hosts.complete(source.#set.collections);
       },
+      get blocks() {
+        return source.#blocks;
+      },
+      get refusedObjects() {
+        return stream.blocked.refused;
+      },
+      onBlocks: (listener) => stream.onBlocks = listener,
+      setDelivered: (collections, blocked) => {
+        if (stream !== this.#stream) return;
+        this.#confirmed = collections;
+        this.#setBlocked(blocked);
+      },
       cautious: info.resumes !== true,
       requested: (types, isReceiving) => stream.trackSync(types, isReceiving, () => this.#synced()),
       // Includes a set that the guard holds, because the source got an ACK for it.
       initialVersions: (type) => initialVersions(this.#set, type),
-      take: (result, signal) => this.#take(stream, result, signal),
-      patch: (result, signal) => this.#take(stream, result, signal, true),
+      take: (pushes, signal) => this.#take(stream, pushes, signal),
+      patch: (result, signal) => this.#take(stream, [result], signal, true),
       setConnected: (is) => stream === this.#stream && this.#setConnected(stream, is),
       refused: (result) => {
         if (stream === this.#stream) stream.markConnected();
@@ -255,7 +290,11 @@ export class KnownSource {
   status(): SourceStatus {
     const { name } = this;
     const { address, instance } = this.#stream?.info ?? {};
-    const refused = this.#rejected.latest;
+    const blocks = this.#blocks;
+    const [first] = blocks.listed;
+    const isRejected = first?.code === "rejected" || first?.code === "unwritable";
+    const refused = this.#rejected.latest ??
+      (isRejected ? { at: first.since, message: blocks.describe() } : undefined);
     return {
       name,
       state: this.isConnected ? "connected" : "stale",
@@ -267,6 +306,7 @@ export class KnownSource {
       streams: this.#stream === undefined ? 0 : 1,
       ...(this.#lastPushAt === undefined ? {} : { lastPushAt: this.#lastPushAt }),
       ...(refused && { refused }),
+      ...(blocks.size > 0 && { blocks }),
       held: this.#held,
       ...(this.#saver.error === undefined ? {} : { saveError: this.#saver.error }),
     };
@@ -293,7 +333,7 @@ export class KnownSource {
 
   async #take(
     stream: ActiveStream,
-    push: AcceptedPush,
+    pushes: readonly AcceptedPush[],
     signal: AbortSignal,
     isManaged = false,
   ): Promise<TakeResult> {
@@ -303,37 +343,36 @@ export class KnownSource {
       return { ok: false, message: "the stream is closed" };
     }
     if (!isManaged) stream.markConnected();
-    const { head, resources, removed } = push;
-    const { clock, onEvent } = this.#context;
+    const { clock, onEvent, maxSetBytes } = this.#context;
     this.#lastPushAt = clock.now();
-    this.#rejected.accepted(head.type, stream);
-    const next = applyPush(this.#set, push);
-    if (next === this.#set && this.isSaved) {
-      stream.progress?.accepted(head.type);
-      return { ok: true };
+    for (const { head } of pushes) this.#rejected.accepted(head.type, stream);
+    const before = this.#set;
+    const { set, blocked } = stream.blocked.apply(
+      before,
+      pushes,
+      isManaged ? undefined : this.#conflicts(),
+    );
+    const message = sizeProblem(before, set, maxSetBytes, blocked.byteLength);
+    if (message !== undefined) {
+      for (const { head } of pushes) {
+        this.#recordRejection({ kind: "refused", head, findings: [], message });
+      }
+      return { ok: false, message };
     }
-    const tooLarge = sizeProblem(this.#set, next, this.#context.maxSetBytes);
-    if (tooLarge !== undefined) {
-      this.#recordRejection({ kind: "refused", head, findings: [], message: tooLarge });
-      return { ok: false, message: tooLarge };
-    }
-    this.#set = next;
-    // Save before publishing, so that a restart does not serve less than was served before.
-    const pause = this.#context.pause();
+    stream.blocked = blocked;
     // A trusted offer would release a hold that a change of the settings has caused.
-    this.#offer({ changedAt: this.#lastPushAt, trusted: isManaged && !this.#held });
-    this.#context.changed(this);
-    onEvent({
-      kind: "pushed",
-      name: this.name,
-      type: head.type,
-      version: head.version,
-      resources: resources.length,
-      removed: removed.length,
-      held: this.#held,
-    });
-    const problem = await this.#saver.commit(this.#state, pause, signal);
-    stream.progress?.accepted(head.type);
+    const saving = this.#adopt(set, isManaged && !this.#held, signal);
+    if (!isManaged) this.#updateBlocks();
+    for (const { head: { type, version }, kindName = "", resources, removed } of pushes) {
+      if (
+        set.upstreamVersions.get(kindName) === before.upstreamVersions.get(kindName) &&
+        set.collections.get(kindName) === before.collections.get(kindName)
+      ) continue;
+      const counts = { resources: resources.length, removed: removed.length };
+      onEvent({ kind: "pushed", name: this.name, type, version, ...counts, held: this.#held });
+    }
+    const problem = saving && await saving;
+    for (const { head } of pushes) stream.progress?.accepted(head.type);
     if (problem === undefined) return { ok: true };
     return {
       ok: false,
@@ -341,8 +380,53 @@ export class KnownSource {
     };
   }
 
+  /** Offers and saves a set, if it is new or unsaved. Resolves with the error of the save. */
+  #adopt(
+    set: SourceSet,
+    trusted: boolean,
+    signal?: AbortSignal,
+  ): Promise<string | undefined> | undefined {
+    if (set === this.#set && this.isSaved) return undefined;
+    this.#set = set;
+    // Save before publishing, so that a restart does not serve less than was served before.
+    const pause = this.#context.pause();
+    this.#offer({ changedAt: this.#context.clock.now(), trusted });
+    this.#context.changed(this);
+    return this.#saver.commit(this.#state, pause, signal);
+  }
+
+  /** A member of a site is judged as its site. */
+  #standing(): Standing | undefined {
+    return this.#context.standingOf?.(
+      this.#site === undefined ? this.name : siteSourceName(this.#site),
+    );
+  }
+
+  #conflicts(): Conflicts | undefined {
+    const standing = this.#standing();
+    return standing && { ...standing, complete: (kind, one) => this.hosts.completeOne(kind, one) };
+  }
+
+  #updateBlocks(): void {
+    const standing = this.#standing();
+    if (standing === undefined) return;
+    this.#setBlocked([
+      ...standing.undelivered,
+      ...standing.lost,
+      ...this.#stream?.blocked.objects ?? [],
+    ]);
+  }
+
+  #setBlocked(objects: readonly BlockedObject[]): void {
+    const before = this.#blocks;
+    this.#blocks = before.next(objects, this.#context.clock.now());
+    if (!this.#blocks.refusesMoreThan(before)) return;
+    this.#context.onEvent({ kind: "blocked", name: this.name, message: this.#blocks.describe() });
+  }
+
   #offer(options: OfferOptions): void {
-    const onPassed = (entries: Collection) => this.#accepted = withEntries(this.#accepted, entries);
+    const onPassed = (passed: SourceSet["collections"]) =>
+      this.#accepted = withCollections(this.#accepted, passed);
     const collections = () => this.hosts.complete(this.#set.collections);
     // The set of a site member is offered, and guarded, by its site.
     this.#held = this.#site === undefined &&

@@ -4,6 +4,13 @@ import type { OfferOptions } from "../publish/types.ts";
 import type { Collections, OfferResult } from "../publish/source_states.ts";
 import type { StoredSource } from "./received.ts";
 import type { SourceEvent } from "./source_events.ts";
+import type { Conflicts } from "./blocked_changes.ts";
+import type { BlockedObject } from "../model/blocks.ts";
+
+export interface Standing extends Omit<Conflicts, "complete"> {
+  /** The objects that wait for a confirmation, or that this instance's cluster does not take. */
+  readonly undelivered: readonly BlockedObject[];
+}
 
 /** The services that the registry passes on from its owner. */
 export interface SourceServices {
@@ -21,6 +28,8 @@ export interface SourceServices {
    * allows all.
    */
   readonly allowed: (name: string, namespaces: readonly string[]) => void;
+  /** Returns the union's decisions on a source's resources. A replica has none: its cluster decides. */
+  readonly standingOf?: (name: string) => Standing | undefined;
   /** Must not throw. */
   readonly onEvent: (event: SourceEvent) => void;
 }

@@ -1,4 +1,5 @@
 /** Source events and status, as reported in logs, metrics and the admin API. */
+import { Blocks } from "../model/blocks.ts";
 
 export type SourceEvent =
   | {
@@ -27,6 +28,8 @@ export type SourceEvent =
     readonly type: string;
     readonly message: string;
   }
+  /** An object is newly blocked. */
+  | { readonly kind: "blocked"; readonly name: string; readonly message: string }
   /** The stored set was lost and has been rebuilt from the snapshot. */
   | { readonly kind: "recovered"; readonly name: string; readonly resources: number }
   | { readonly kind: "saveFailed"; readonly name: string; readonly error: unknown }
@@ -59,6 +62,7 @@ export interface SourceStatus {
   readonly lastPushAt?: number;
   /** The last rejected push, until an accepted push supersedes it. */
   readonly refused?: { readonly at: number; readonly message: string };
+  readonly blocks?: Blocks;
   /** Whether the latest set is waiting for confirmation. */
   readonly held: boolean;
   /** The error of the last save, until a save succeeds. */

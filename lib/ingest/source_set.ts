@@ -2,7 +2,7 @@
 import { kindByCollection, kindByTypeUrl, MCP_RESOURCE_TYPE_URL } from "../model/kind.ts";
 import type { Resource } from "../model/resource.ts";
 import { Collection } from "../snapshot/collection.ts";
-import type { AcceptedPush, ReceivedResource, SourceSet } from "./received.ts";
+import type { AcceptedPush, PushHead, ReceivedResource, SourceSet } from "./received.ts";
 import { UpstreamVersions } from "./upstream_versions.ts";
 
 const EMPTY_COLLECTION = Collection.empty(MCP_RESOURCE_TYPE_URL);
@@ -22,7 +22,9 @@ export function emptySet(): SourceSet {
  */
 export function applyPush(
   set: SourceSet,
-  push: AcceptedPush,
+  push: Pick<AcceptedPush, "kindName" | "resources" | "removed"> & {
+    readonly head: Pick<PushHead, "incremental">;
+  },
 ): SourceSet {
   const { kindName, resources } = push;
   if (kindName === undefined) return set;
@@ -61,9 +63,14 @@ export function addMissing(set: SourceSet, others: SourceSet["collections"]): So
   return collections === set.collections ? set : { ...set, collections };
 }
 
-/** Returns the set with other versions of the same ServiceEntries. */
-export function withEntries(set: SourceSet, entries: Collection): SourceSet {
-  return { ...set, collections: new Map(set.collections).set("ServiceEntry", entries) };
+/** Returns the set with other resources. Those that differ get no upstream version. */
+export function withCollections(set: SourceSet, collections: SourceSet["collections"]): SourceSet {
+  const upstreamVersions = new Map(Array.from(collections, ([kind, collection]) => {
+    const { changed, removed } = collection.diff(set.collections.get(kind) ?? EMPTY_COLLECTION);
+    const versions = UpstreamVersions.of(set.upstreamVersions.get(kind) ?? NO_VERSIONS);
+    return [kind, versions.patch(changed.map(({ name }) => [name, ""]), removed)];
+  }));
+  return { collections, upstreamVersions };
 }
 
 /** Returns the total size of all resources, in bytes. */
@@ -78,8 +85,9 @@ export function sizeProblem(
   before: SourceSet,
   next: SourceSet,
   maxSetBytes: number,
+  blockedBytes = 0,
 ): string | undefined {
-  const size = byteLengthOf(next);
+  const size = byteLengthOf(next) + blockedBytes;
   if (size <= maxSetBytes || size < byteLengthOf(before)) return undefined;
   return `the resources of this source would total ${size} bytes; the limit is ${maxSetBytes}`;
 }

@@ -41,6 +41,8 @@ const MAX_SET_BYTES = 128 * 1024 * 1024;
 /** From this many sources on, a new one replaces one that is disconnected and has no resources. */
 export const EVICTION_SIZE = 1000;
 
+/** Milliseconds. Many changes share one review, which visits every source. */
+const REVIEW_DELAY = 200;
 /** How long disposal waits for pending saves, in milliseconds. */
 const CLOSE_TIMEOUT = 2000;
 
@@ -53,6 +55,7 @@ export class Sources implements PullRegistry, AsyncDisposable {
   /** Removals in progress, by name. A source that reconnects is saved after its removal. */
   readonly #removing = new Map<string, Promise<boolean>>();
   readonly #sites = new Sites(this.#sources, (name) => this.#addSite(name));
+  #isReviewDue = false;
   #rules: SourceRules = { pull: [] };
   /** The latest `firstSeen` of any source. */
   #latestFirstSeen = -Infinity;
@@ -176,6 +179,22 @@ export class Sources implements PullRegistry, AsyncDisposable {
     return `${name} has authenticated before and must present a certificate or token`;
   }
 
+  /** Soon judges the blocked objects of all sources again. Call it when holds or owners change. */
+  review(): void {
+    if (this.#isReviewDue || this.#sources.size === 0) return;
+    this.#isReviewDue = true;
+    const { signal } = this.#end;
+    void this.#options.clock.sleep(REVIEW_DELAY, signal).then(() => {
+      this.#isReviewDue = false;
+      for (const source of signal.aborted ? [] : this.#sources.values()) source.review();
+    });
+  }
+
+  /** Offers every accepted set again, after the process has become a replica or stopped being one. */
+  offerAll(): void {
+    for (const source of this.#sources.values()) source.offerAccepted();
+  }
+
   /** Called when a held change of this source is confirmed. */
   confirmed(name: string): void {
     const source = this.#sources.get(name);
@@ -196,6 +215,11 @@ export class Sources implements PullRegistry, AsyncDisposable {
   standing(name: string): (SourceStatus & { readonly differing: number | undefined }) | undefined {
     const source = this.#sources.get(name);
     return source && { ...source.status(), differing: this.#sites.standbyDifference(source) };
+  }
+
+  /** See {@link KnownSource.delivered}. */
+  delivered(): Map<string, Collections> {
+    return new Map(this.#sources.values().map(({ name, delivered }) => [name, delivered]));
   }
 
   has(name: string): boolean {

@@ -1,10 +1,10 @@
 /** Detects disconnected sources whose resources are served in place of a connected source's. */
 import { forgetArguments, plainCommand, type Suggest } from "../base/shell.ts";
 import { quote } from "../convert/rules/names.ts";
-import type { Alert } from "../publish/types.ts";
 import type { SourceStatus } from "./source_events.ts";
 import { siteSourceName } from "./source_rules.ts";
 import type { Overlap } from "../publish/merge/union.ts";
+import type { Alert } from "../model/alerts.ts";
 
 /** How long a source may be disconnected before it raises an alert, in milliseconds. */
 export const STALE_AFTER = 10_000;

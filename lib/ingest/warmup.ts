@@ -6,12 +6,12 @@ import { plainCommand, type Suggest } from "../base/shell.ts";
 import { formatNames } from "../convert/rules/names.ts";
 import type { Clock } from "../base/clock.ts";
 import { SAVE_TIMEOUT } from "../publish/publisher_status.ts";
-import type { Alert } from "../publish/types.ts";
 import { type Expectation, expectedSources } from "./expected_sources.ts";
 import { Expiry } from "./expiry.ts";
 import type { SourceRules } from "./source_rules.ts";
 import type { Sources } from "./sources.ts";
-import type { WarmupMarker } from "./store/warmup_marker.ts";
+import type { Alert } from "../model/alerts.ts";
+import type { WarmupMarker } from "../store/state_file.ts";
 
 /** Interval at which unsaved sources are checked before the marker is updated, in milliseconds. */
 const SAVE_POLL = 100;

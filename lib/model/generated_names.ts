@@ -29,6 +29,12 @@ export function generatedNames(
   };
 }
 
+/** Returns the names of the services that could have generated an object. */
+export function generatorsOf(kind: string, name: string): string[] {
+  if (kind === "DestinationRule") return [name, name.replace(/-host-\d+$/, "")];
+  return GENERATED_KINDS.some((one) => one === kind) ? [name] : [];
+}
+
 /**
  * Each host needs its own DestinationRule. The first takes the service's name, and the others add a
  * numbered suffix.

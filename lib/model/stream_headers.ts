@@ -10,7 +10,7 @@ export const INSTANCE_HEADER = "x-pinnace-instance";
  */
 export const RESUMES_HEADER = "x-pinnace-resumes";
 
-/** A source sets this header to `1` if it understands the NACK of `protocol/retained.ts`. */
+/** A source sets this header to `1` if it understands the retained NACK of `protocol/verdicts.ts`. */
 export const RETAINS_HEADER = "x-pinnace-retained-nack";
 
 /** The longest time that a source leaves its stream idle, as a decimal number of milliseconds. */
@@ -25,8 +25,8 @@ export const WITHHELD_HEADER = "x-pinnace-withheld";
  */
 export const FEATURES_HEADER = "x-pinnace-features";
 
-/** `gzip` is compressed messages, and `digest` is the short resume of `protocol/resume/`. */
-const FEATURES = ["gzip", "digest"] as const;
+/** See `net/grpc/gzip.ts`, `protocol/resume/` and `protocol/verdicts.ts`. */
+const FEATURES = ["gzip", "digest", "verdicts"] as const;
 
 /** The header of this release. */
 export const FEATURES_OFFER: Readonly<Record<string, string>> = {

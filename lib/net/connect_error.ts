@@ -5,6 +5,14 @@ export type ConnectCode =
   | "unreachable"
   /** The proxy was reached, but opened no tunnel. */
   | "proxy"
+  /** The proxy could not reach the server. */
+  | "proxyUpstream"
+  | "needsTls"
+  /** The server answered plaintext with HTTP/1. */
+  | "http1"
+  | "notHttp2"
+  /** The server closed the connection in place of answering the TLS handshake. */
+  | "closed"
   | "notTls"
   | "unknownCa"
   | "wrongName"
@@ -13,11 +21,32 @@ export type ConnectCode =
   /** The TLS handshake failed for another reason, such as a refused client certificate. */
   | "handshake";
 
-/** Callers choose a remedy by `code`, because they know which settings the user has. */
 export class ConnectError extends Error {
   override readonly name: string = "ConnectError";
+  /** In terms of the settings `tls` and `proxy`. A caller with other settings goes by `code`. */
+  readonly remedy: string | undefined;
+  /** The message without the advice that it has for a log. */
+  readonly detail: string;
 
-  constructor(readonly code: ConnectCode, message: string, options?: ErrorOptions) {
-    super(message, options);
+  constructor(readonly code: ConnectCode, detail: string, options: ConnectErrorOptions = {}) {
+    super(options.advice === undefined ? detail : `${detail}; ${options.advice}`, options);
+    this.remedy = options.remedy;
+    this.detail = detail;
   }
+}
+
+export interface ConnectErrorOptions extends ErrorOptions {
+  readonly remedy?: string | undefined;
+  readonly advice?: string | undefined;
+}
+
+/** Finds a {@link ConnectError} among an error and its causes. */
+export function connectErrorOf(error: unknown): ConnectError | undefined {
+  if (error instanceof ConnectError) return error;
+  return error instanceof Error ? connectErrorOf(error.cause) : undefined;
+}
+
+/** A connection or an answer has exceeded its time limit. */
+export class TimeoutError extends Error {
+  override readonly name = "TimeoutError";
 }

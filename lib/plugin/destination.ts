@@ -5,6 +5,8 @@
 import type { EndStatus } from "../net/grpc/push_stream.ts";
 import type { Collections } from "../publish/source_states.ts";
 import type { StreamLabel } from "../server/session/duplicate_streams.ts";
+import type { RefusedObject } from "../ingest/received.ts";
+import type { BlockedObject } from "../model/blocks.ts";
 
 /** A source that has opened a stream. */
 export interface Claimant {
@@ -15,13 +17,15 @@ export interface Claimant {
   readonly label: StreamLabel | undefined;
 }
 
-/** The state of the destination for one call of {@link Delivery.update}. */
-export interface DeliveryReport {
-  /** Why the destination lacks some resources of a kind. */
-  readonly failures: ReadonlyMap<string, string>;
-  /** The kinds whose result is not known yet. */
-  readonly pending: ReadonlySet<string>;
+/** The resources of one source. */
+export interface DeliveryState {
+  readonly collections: Collections;
+  /** Newer versions that must not be written, by key. The destination keeps what it has of them. */
+  readonly refused: ReadonlyMap<string, RefusedObject>;
 }
+
+/** The objects that the destination does not have as one call of {@link Delivery.update} asked. */
+export type DeliveryReport = readonly BlockedObject[];
 
 /** The exclusive right to write one source's resources. Disposing it gives up that right. */
 export interface Delivery extends Disposable {
@@ -31,7 +35,7 @@ export interface Delivery extends Disposable {
    * Replaces the resources. Kinds that are missing are left alone. `report` is called with the
    * result, and again whenever that may have changed. It may be skipped for a superseded update.
    */
-  update(collections: Collections, report: (report: DeliveryReport) => void): void;
+  update(state: DeliveryState, report: (report: DeliveryReport) => void): void;
 }
 
 export interface Destination {

@@ -2,12 +2,9 @@
 import { FindingLog } from "../log/finding_log.ts";
 import type { Logger } from "../log/log.ts";
 import type { Finding } from "../model/finding.ts";
-import type { HeldCandidate } from "../publish/types.ts";
-
-/** A deletion that a plugin's own guard holds. `part` names the source, if it concerns only one. */
-export interface Hold extends HeldCandidate {
-  confirm(): void;
-}
+import type { Hold } from "../publish/types.ts";
+import { explainHold } from "../publish/holds.ts";
+import { plainCommand } from "../base/shell.ts";
 
 export interface Problems {
   readonly findings: readonly Finding[];
@@ -32,7 +29,9 @@ export class ProblemReport implements Problems {
     this.findings = [...Map.groupBy(findings, ({ rule }) => rule).values()].flatMap(limited);
     this.#findingLog.logNow(this.findings);
     const known = new Set(this.holds.map(({ id }) => id));
-    for (const { id, message } of holds) if (!known.has(id)) this.#log.error(message, { id });
+    for (const hold of holds) {
+      if (!known.has(hold.id)) this.#log.error(explainHold(hold, plainCommand), { id: hold.id });
+    }
     this.holds = holds;
   }
 }

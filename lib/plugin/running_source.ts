@@ -1,14 +1,15 @@
 /** Gives each source its status, backoff, findings and persistence. */
 import type { Suggest } from "../base/shell.ts";
-import type { Alert } from "../publish/types.ts";
 import type { ManagedConnection, PullRegistry } from "../ingest/registry.ts";
 import type { Finding } from "../model/finding.ts";
 import { kindByName } from "../model/kind.ts";
 import type { SourceSettings } from "../model/settings.ts";
 import { type PluginContext, PluginTask } from "./plugin.ts";
 import type { StoredServices } from "./service_set.ts";
-import { type Hold, ProblemReport, type Problems } from "./problem_report.ts";
+import { ProblemReport, type Problems } from "./problem_report.ts";
 import type { PullStatus, Source, SourceContext, SourceDefaults, SourceStreams } from "./source.ts";
+import type { Hold } from "../publish/types.ts";
+import type { Alert } from "../model/alerts.ts";
 
 /** How long a source may be down before it raises an alert. Milliseconds. */
 const ALERT_AFTER = 60_000;

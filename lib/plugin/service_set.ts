@@ -83,7 +83,7 @@ export class StoredServices implements ServiceSet {
     const push = toPush(resources, [], false);
     const taken = errors.size > 0
       ? refuse(connection, push.head, errors.values(), services.length)
-      : await connection.take(push, this.#options.signal);
+      : await connection.take([push], this.#options.signal);
     this.answers[taken.ok ? "acks" : "nacks"]++;
     return taken;
   }

@@ -10,8 +10,10 @@ import type { Sessions } from "../server/session/sessions.ts";
 import { type LinkObserver, type Plugin, type PluginContext, PluginTask } from "./plugin.ts";
 import type { LinkStatus } from "./reconnect_loop.ts";
 import type { StatefulSinkServices } from "./sink_host.ts";
-import { type Lag, type NackOptions, SinkMember } from "./sink_member.ts";
-import { type Hold, ProblemReport, type Problems } from "./problem_report.ts";
+import { type Lag, SinkMember } from "./sink_member.ts";
+import { ProblemReport, type Problems } from "./problem_report.ts";
+import type { Hold } from "../publish/types.ts";
+import type { BlockedObject } from "../model/blocks.ts";
 
 /** A destination for the published resources: an entry of `sinks`. */
 export interface Sink<Config = object> extends Plugin<Config, SinkSettings, SinkContext> {
@@ -28,10 +30,15 @@ export interface SinkContext extends PluginContext, StatefulSinkServices {
    * run gets the current state; later calls wait until its resources change. Rejects when aborted.
    */
   next(signal: AbortSignal): Promise<DesiredState>;
-  /** Reports that the destination holds this state. The wave waits for it. */
+  /** Reports that the destination holds this state, apart from the blocked objects. The wave waits for it. */
   ack(state: DesiredState): void;
   /** Reports that the destination rejects this state. For an outage, throw from `run` instead. */
-  nack(state: DesiredState, message: string, options?: NackOptions): void;
+  nack(state: DesiredState, message: string): void;
+  /**
+   * Replaces the objects that the destination does not hold as desired. A sink that writes objects
+   * singly calls this before each `ack`, instead of `nack`, and keeps trying them.
+   */
+  blocked(objects: readonly BlockedObject[]): void;
   /** Sets or clears the reason why the destination lacks the state, which the status then shows. */
   waitingFor(obstacle: string | undefined): void;
   /** Shows the sink as up at this address, before it has answered. */
@@ -50,6 +57,8 @@ export interface SinkStreams {
   readonly resolve: Resolve;
   /** Maps MCP collections to kinds, under the current settings. */
   readonly collections: () => Resolver;
+  /** Returns the sources that are pulled from the instance with this name. */
+  readonly pulledFrom?: (server: string) => readonly string[];
   readonly observer: LinkObserver;
   /** Called at each failed lookup of a sink's host name. Must not throw. */
   readonly unresolved: (sink: string, host: string, reason: string) => void;
@@ -75,6 +84,8 @@ export interface SinkHost extends PluginContext, StatefulSinkServices {
   readonly streams: SinkStreams;
   /** Passes a NACK to the rollout. */
   readonly onNack: (member: Member) => void;
+  /** Called when the blocked objects of a sink may have changed. */
+  readonly onBlocked?: () => void;
   readonly observe: (sink: SinkSettings) => AnswerObserver;
 }
 
@@ -102,6 +113,24 @@ export class RunningSink implements AsyncDisposable {
       if (this.#member === undefined) throw new TypeError("a streaming sink has no desired state");
       return this.#member;
     };
+    let newRefusal: string | undefined;
+    let lastAnswer: { readonly state: DesiredState; readonly isAck: boolean } | undefined;
+    const answer = (state: DesiredState, message?: string): void => {
+      if (task.isStopped) return;
+      const reason = message ?? newRefusal;
+      newRefusal = undefined;
+      member().answer(state, message);
+      task.up();
+      // A state that is answered again counts only if that ends its refusal or adds another.
+      const isRepeat = state === lastAnswer?.state &&
+        (lastAnswer.isAck || member().describe().blocks?.hasRefusal);
+      if (reason === undefined && isRepeat) return;
+      lastAnswer = { state, isAck: reason === undefined };
+      this.#observer.answered(state, reason === undefined ? "ack" : "nack");
+      if (reason === undefined) return;
+      host.log.warn("the sink rejected a change", { sink: config.name, reason });
+      host.onNack(member().describe());
+    };
     const context: SinkContext = {
       ...host,
       next: async (signal) => {
@@ -109,19 +138,11 @@ export class RunningSink implements AsyncDisposable {
         this.#observer.delivered(state);
         return state;
       },
-      ack: (state) => {
-        if (task.isStopped) return;
-        member().answer(state);
-        task.up();
-        this.#observer.answered(state, "ack");
-      },
-      nack: (state, message, options) => {
-        if (task.isStopped) return;
-        member().answer(state, message, options);
-        task.up();
-        this.#observer.answered(state, "nack");
-        host.log.warn("the sink rejected a change", { sink: config.name, reason: message });
-        host.onNack(member().describe());
+      ack: (state) => answer(state),
+      nack: answer,
+      blocked: (objects) => {
+        newRefusal = member().setBlocked(objects)?.describe() ?? newRefusal;
+        host.onBlocked?.();
       },
       waitingFor: (obstacle) => member().waitingFor(obstacle),
       connected: (address) => {
@@ -156,7 +177,7 @@ export class RunningSink implements AsyncDisposable {
 
   /** Undefined for a streaming sink, whose sessions are the consumers. */
   consumer(): Consumer | undefined {
-    return this.#member && { ...this.#member.asConsumer(), findings: this.findings };
+    return this.#member?.asConsumer();
   }
 
   status(): SinkStatus {

@@ -4,9 +4,10 @@ import { collectionsId } from "../snapshot/snapshot.ts";
 import type { Clock } from "../base/clock.ts";
 import { untilAborted } from "../base/until_aborted.ts";
 import type { SinkSettings } from "../model/settings.ts";
-import type { Member, Nack } from "../rollout/member.ts";
-import { type DesiredState, needsUnparked } from "../server/session/membership.ts";
+import { type Member, type Nack, shortfallOf } from "../rollout/member.ts";
+import { type DesiredState, needsVariant } from "../server/session/membership.ts";
 import type { Sessions } from "../server/session/sessions.ts";
+import { type BlockedObject, Blocks } from "../model/blocks.ts";
 
 /** Longest NACK message that is kept, in characters. */
 const MAX_MESSAGE = 2000;
@@ -16,14 +17,6 @@ export interface Lag {
   /** Milliseconds since the epoch. */
   readonly since: number;
   readonly reason: string;
-}
-
-export interface NackOptions {
-  /**
-   * Set if the destination has applied everything that the message does not name. The same message
-   * for a later state then means that the later change was accepted.
-   */
-  readonly partial?: boolean;
 }
 
 /** Tracks the desired state of one sink and its answers. */
@@ -46,6 +39,9 @@ export class SinkMember implements Disposable {
   #withoutParked = false;
   #behindSince: number | undefined;
   #obstacle: string | undefined;
+  /** The latest report, and the one that came with the last answer. */
+  #blocks: Blocks | undefined;
+  #answeredBlocks: Blocks | undefined;
 
   constructor(config: SinkSettings, sessions: Sessions, clock: Clock) {
     this.#config = config;
@@ -66,7 +62,9 @@ export class SinkMember implements Disposable {
   waitingFor(obstacle: string | undefined): void {
     this.#obstacle = obstacle;
     if (obstacle !== undefined) this.#behindSince ??= this.#clock.now();
-    else if (this.#isAnswered && this.#nack === undefined) this.#behindSince = undefined;
+    else if (this.#isAnswered && this.#nack === undefined && !this.#blocks?.size) {
+      this.#behindSince = undefined;
+    }
   }
 
   async next(signal: AbortSignal): Promise<DesiredState> {
@@ -77,21 +75,29 @@ export class SinkMember implements Disposable {
     return this.#delivered = { ...this.#desired }; // a copy, so that each delivery needs its answer
   }
 
+  /** Replaces the blocked objects. Returns them if any is newly refused. */
+  setBlocked(objects: readonly BlockedObject[]): Blocks | undefined {
+    const before = this.#blocks ?? Blocks.NONE;
+    this.#blocks = before.next(objects, this.#clock.now());
+    this.#update();
+    return this.#blocks.refusesMoreThan(before) ? this.#blocks : undefined;
+  }
+
   /** Records an ACK, or with a message a NACK. */
-  answer(state: DesiredState, message?: string, { partial = false }: NackOptions = {}): void {
+  answer(state: DesiredState, message?: string): void {
     this.#answered = state;
+    this.#answeredBlocks = this.#blocks;
     if (message === undefined) {
       this.#acknowledged = state;
       this.#nack = undefined;
       this.#nacks ??= 0;
       // A sink that keeps up with constant changes is only as late as its last ACK.
-      this.#behindSince = this.#isAnswered ? undefined : this.#clock.now();
+      if (this.#blocks?.size) this.#behindSince ??= this.#clock.now();
+      else this.#behindSince = this.#isAnswered ? undefined : this.#clock.now();
       return;
     }
     message = message.slice(0, MAX_MESSAGE);
-    const isRepeat = partial && message === this.#nack?.message;
-    if (this.#nacks !== undefined && !isRepeat) this.#nacks++;
-    if (partial) this.#nacks ??= 0;
+    if (this.#nacks !== undefined) this.#nacks++;
     const total = this.#nacks === undefined;
     this.#nack = { count: this.#nacks ?? 0, total, withoutParked: this.#withoutParked, message };
     this.#behindSince ??= this.#clock.now();
@@ -103,7 +109,13 @@ export class SinkMember implements Disposable {
     const state = this.#isAnswered ? this.#desired : this.#answered;
     if (state?.wave !== this.#wave) return { ...member, answered: 0 };
     const { step } = state;
-    return { ...member, answered: step, refusal: this.#nack && { ...this.#nack, step } };
+    // The answer to the other variant of this step does not count.
+    const blocks =
+      this.#isAnswered || state.id === this.#desired?.id || step !== this.#desired?.step
+        ? this.#answeredBlocks
+        : undefined;
+    const refusal = this.#nack && { ...this.#nack, step };
+    return { ...member, answered: step, refusal, ...(blocks && { blocks, hasOwnHolds: true }) };
   }
 
   asConsumer(): Consumer {
@@ -112,6 +124,7 @@ export class SinkMember implements Disposable {
       kind: "istio",
       desired: this.#desired,
       acknowledged: this.#acknowledged,
+      blocks: this.#blocks,
       member: () => this.describe(),
       accepted: (kind) => this.#acknowledged?.view.collections.get(kind),
     };
@@ -119,10 +132,11 @@ export class SinkMember implements Disposable {
 
   /** Returns undefined if the sink is current. `error` is set while the sink is down. */
   lag(error: string | undefined): Lag | undefined {
+    const shortfall = shortfallOf(this.#nack, this.#blocks);
     let reason: string;
     if (error !== undefined) reason = `not connected: ${error}`;
     else if (this.#obstacle !== undefined) reason = this.#obstacle;
-    else if (this.#nack !== undefined) reason = `it rejected a push: ${this.#nack.message}`;
+    else if (shortfall !== undefined) reason = shortfall;
     else if (this.#desired === undefined || this.#isAnswered) return undefined;
     else reason = "it has not acknowledged the latest push";
     return { since: this.#behindSince ??= this.#clock.now(), reason };
@@ -145,7 +159,13 @@ export class SinkMember implements Disposable {
   #update(): void {
     const { wave, withoutParked, state } = this.#sessions.assignSink(
       this.#config,
-      (publication) => this.#withoutParked || needsUnparked(publication, this.#nack),
+      (publication) =>
+        needsVariant(publication, {
+          name: this.#config.name,
+          givesVerdicts: this.#blocks !== undefined,
+          hasVariant: this.#withoutParked,
+          refusal: this.#nack,
+        }),
     );
     this.#wave = wave;
     this.#withoutParked = withoutParked;

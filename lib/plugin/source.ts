@@ -72,6 +72,8 @@ export interface SourceStreams {
   readonly dial: Dial;
   readonly resolve: Resolve;
   readonly observer: PullObserver;
+  /** Called with the name that the server of a source gives itself, before its data is taken. */
+  readonly identified?: (source: string, server: string) => void;
   /** Whether an xDS client with this node id is connected from this IP address. Detects loops. */
   readonly hasClient?: (nodeId: string, address: string) => boolean;
 }

@@ -14,6 +14,7 @@ import type {
 } from "./stream.ts";
 import type { PeerTraits } from "./subscription.ts";
 import { type MachineOptions, Subscriptions } from "./subscriptions.ts";
+import { Blocks } from "../model/blocks.ts";
 
 /** The state of one stream. Subclasses implement `receive` for their protocol. */
 export abstract class Machine<Request> implements StreamMachine<Request> {
@@ -51,6 +52,10 @@ export abstract class Machine<Request> implements StreamMachine<Request> {
 
   accepted(type: string): Collection | undefined {
     return this.subscriptions.accepted(type);
+  }
+
+  get blocks(): Blocks | undefined {
+    return this.subscriptions.blocks;
   }
 
   get transition(): TransitionStatus | undefined {

@@ -7,10 +7,13 @@
  * content is never offered twice.
  *
  * If a NACK names resources, only those are held back, and the rest is offered again immediately.
+ * Later changes to the endpoints of a parked service are offered in a push of their own.
  */
 import type { Resource } from "../model/resource.ts";
 import type { Collection, Diff } from "../snapshot/collection.ts";
 import { hasPlaceholder, isPlaceholder, placeholderResource } from "./initial_versions.ts";
+import { outlineOf, SERVICE_ENTRY } from "../snapshot/instances.ts";
+import { isolateSet } from "../snapshot/isolation.ts";
 
 /** Maximum number of rejected collection versions remembered. The oldest are evicted first. */
 const MAX_REJECTED_VERSIONS = 256;
@@ -35,6 +38,8 @@ export interface Proposal {
   readonly collection: Collection;
   /** The previously parked changes, if this is a full retry. The peer may have applied some. */
   readonly retried?: Diff;
+  /** Set if only the endpoints of parked services are offered. */
+  readonly isEndpointsOnly?: true;
 }
 
 /** The accepted, parked and rejected content of one subscription. */
@@ -52,6 +57,11 @@ export class Parking {
   #inferred = false;
   /** The last rejected diff. The peer may have applied the resources that its NACK did not name. */
   #partlyApplied: Diff | undefined;
+  /** The target of the last answered push, while the peer lacks a part of it. */
+  #offered: Collection | undefined;
+
+  /** `hasEndpoints` is set for ServiceEntries. */
+  constructor(readonly hasEndpoints = false) {}
 
   /** The last collection that the peer accepted, or undefined if its state is unknown. */
   get accepted(): Collection | undefined {
@@ -83,6 +93,8 @@ export class Parking {
   propose(target: Collection, whole: boolean): Proposal | undefined {
     const neverRejected = this.#lastRejected === undefined && this.#parked === undefined;
     if (neverRejected) return { target, collection: target };
+    const endpoints = this.#proposeEndpoints(target, whole);
+    if (endpoints !== undefined) return endpoints;
     const proposal = this.#withoutRejected(this.#closestProposal(target, whole), whole);
     if (!this.#rejectedVersions.has(proposal.collection.version)) return proposal;
     this.#parked = target;
@@ -102,8 +114,16 @@ export class Parking {
   }
 
   /** Records an ACK. */
-  accept({ target, collection }: Proposal): void {
+  accept({ target, collection, isEndpointsOnly }: Proposal): void {
+    if (isEndpointsOnly) {
+      // A service that is now up to date must not count as a parked change.
+      const current = collection.diff(this.#accepted!).changed
+        .filter(({ name, version }) => target.get(name)?.version === version);
+      this.#parked = this.#parked?.patch(current, []);
+    }
     this.#accepted = collection;
+    this.#offered = collection === target ? undefined : target;
+    if (isEndpointsOnly) return;
     this.#parked = collection === target ? undefined : target;
     this.#partlyApplied = undefined;
     this.#namedNacks = 0;
@@ -114,7 +134,9 @@ export class Parking {
    * Records a NACK. `sent` is the diff as it was sent, including names that the peer has since
    * unsubscribed from. `named` lists the changed resources that the NACK mentions.
    */
-  reject({ target }: Proposal, sent: Diff, named: readonly Resource[] = []): void {
+  reject({ target, isEndpointsOnly }: Proposal, sent: Diff, named: readonly Resource[] = []): void {
+    this.#offered = target;
+    if (isEndpointsOnly) return this.#recordRejected(named.length > 0 ? named : sent.changed);
     const { to: { version }, changed, removed } = sent;
     this.#lastRejected = version;
     const isNamed = this.isKnown && named.length > 0 && ++this.#namedNacks <= MAX_NAMED_NACKS;
@@ -146,6 +168,23 @@ export class Parking {
   restrict(restrict: (collection: Collection) => Collection): void {
     if (this.#accepted !== undefined) this.#accepted = restrict(this.#accepted);
     if (this.#parked !== undefined) this.#parked = restrict(this.#parked);
+  }
+
+  /**
+   * Returns the accepted services with the endpoints that have changed since the last push, if the
+   * next push would retry rejected configuration. They would be rejected along with it.
+   */
+  #proposeEndpoints(target: Collection, whole: boolean): Proposal | undefined {
+    const accepted = this.#accepted;
+    const offered = this.#offered;
+    if (!this.hasEndpoints || accepted === undefined || offered === undefined) return undefined;
+    const updated = newEndpointsOf(accepted, offered, target)
+      .filter(({ name, version }) => this.#rejectedResources.get(name) !== version);
+    const collection = accepted.patch(updated, []);
+    const isNew = collection !== accepted && collection.version !== target.version &&
+      !this.#rejectedVersions.has(collection.version);
+    if (!isNew || (whole && hasPlaceholder(collection))) return undefined;
+    return { target, collection, isEndpointsOnly: true };
   }
 
   #recordRejected(rejected: readonly Resource[]): void {
@@ -188,6 +227,27 @@ export class Parking {
     this.#parked = undefined;
     return { target, collection: target, retried };
   }
+}
+
+/** Returns no entries unless the endpoints of a parked one differ between `offered` and `target`. */
+function newEndpointsOf(accepted: Collection, offered: Collection, target: Collection): Resource[] {
+  const changed = target.diff(offered).changed.filter((entry) => {
+    const before = offered.get(entry.name);
+    return before !== undefined && outlineOf(before) === outlineOf(entry);
+  });
+  const parked = changed.filter(({ name }) =>
+    accepted.get(name)?.version !== offered.get(name)!.version
+  );
+  if (parked.length === 0) return [];
+  const { removed } = target.diff(accepted);
+  const entries = (collection: Collection) => new Map([[SERVICE_ENTRY, collection]]);
+  const { served } = isolateSet(
+    entries(accepted),
+    entries(accepted.patch(changed, removed)),
+    new Map([[SERVICE_ENTRY, [...parked.map(({ name }) => name), ...removed]]]),
+    { code: "rejected", reason: "", remedy: "" },
+  );
+  return [...served.get(SERVICE_ENTRY)!.diff(accepted).changed];
 }
 
 /** Whether any parked resource has changed in `target` since it was rejected. */

@@ -7,6 +7,7 @@
  */
 import type { Collection, Diff } from "../snapshot/collection.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
+import { Blocks } from "../model/blocks.ts";
 
 /** A response to write. `lib/server` encodes it with `lib/wire/compose.ts`. */
 export interface Push {
@@ -105,6 +106,8 @@ export interface TransitionStatus {
 export interface ReplySummary {
   /** Whether everything was sent and answered. */
   readonly complete: boolean;
+  /** The latest report of a peer that gives verdicts. */
+  readonly blocks?: Blocks;
   /** Present while the peer lacks a resource because it rejected it. */
   readonly refusal?: {
     /** The number of NACKs for types that the peer had ACKed before. */
@@ -139,6 +142,8 @@ export interface StreamMachine<Request> {
   names?(type: string): ReadonlySet<string> | undefined;
   /** Returns the resources of a type that the peer has accepted, if they are known. */
   accepted?(type: string): Collection | undefined;
+  /** See {@link ReplySummary.blocks}. */
+  readonly blocks?: Blocks | undefined;
   /** The transition in progress, if any. Any method call can start or end one. */
   readonly transition?: TransitionStatus | undefined;
   /** Ends the transition with this number after a timeout. Does nothing if it is already over. */

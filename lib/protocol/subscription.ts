@@ -13,10 +13,13 @@ import { Parking, type Proposal } from "./parking.ts";
 import { Renewals } from "./renewals.ts";
 import { ReplyTally } from "./reply_tally.ts";
 import { Resends } from "./resends.ts";
-import { isRetained } from "./retained.ts";
 import type { ServedType } from "./resolve.ts";
 import { adaptSelection } from "./adapt_selection.ts";
 import type { Content, Event, Push, SubscriptionStatus } from "./stream.ts";
+import { isRetained } from "./verdicts.ts";
+import { shortTypeName } from "../model/kind.ts";
+import { SERVICE_ENTRY } from "../snapshot/instances.ts";
+import type { Blocks } from "../model/blocks.ts";
 
 /** Maximum number of names in a `nack` event. */
 const MAX_NACK_NAMES = 20;
@@ -56,7 +59,7 @@ export class Subscription {
   /** Whether pushes contain only changes. Set by the latest request. */
   incremental = false;
   readonly #traits: PeerTraits;
-  readonly #parking = new Parking();
+  readonly #parking: Parking;
   readonly #resends = new Resends();
   readonly #replies = new ReplyTally();
   readonly #renewals = new Renewals();
@@ -75,12 +78,17 @@ export class Subscription {
   #lastNonce: string | undefined;
   #sentVersion: string | undefined;
   #ackedVersion: string | undefined;
+  /** The peer's blocks of this type, if it gives verdicts. */
+  #blocked: Blocks | undefined;
+  /** The last ACK, while the result of one of its writes is unknown. */
+  #provisionalAck: Event | undefined;
 
   constructor(type: string, served: ServedType, traits: PeerTraits) {
     this.type = type;
     this.served = served;
     this.subscribed = new SubscribedResources({ wildcardAllowed: served.wildcard });
     this.#traits = traits;
+    this.#parking = new Parking(shortTypeName(type) === SERVICE_ENTRY);
   }
 
   /** The nonce of the last push, or undefined before the first. */
@@ -142,8 +150,29 @@ export class Subscription {
   /** Whether the peer has answered every push but is out of date because of a NACK. */
   get isRejecting(): boolean {
     const { retainedNack, nacks } = this.#replies;
+    if (this.#blocked !== undefined) {
+      return this.#parking.size > 0 && this.#pending === undefined && !this.isInSync(this.#all!);
+    }
     if (retainedNack !== undefined) return true;
     return nacks > 0 && this.#pending === undefined && !this.isInSync(this.#all!);
+  }
+
+  /** Whether the resources have changed since the last push. Only for wildcard subscriptions. */
+  get hasUnsentChange(): boolean {
+    return this.#all?.version !== this.#sentVersion && this.#parking.size === 0;
+  }
+
+  /** Records a report, and returns the ACK that it completes, if any. */
+  setBlocked(blocks: Blocks): Event | undefined {
+    this.#blocked = blocks;
+    if (blocks.isPending) return undefined;
+    const ack = this.#provisionalAck;
+    this.#provisionalAck = undefined;
+    if (ack !== undefined || (blocks.size === 0 && this.#replies.retainedNack !== undefined)) {
+      this.#replies.ack();
+      this.#ackedVersion = this.accepted?.version;
+    }
+    return ack;
   }
 
   /** Whether the peer has taken no push at all. */
@@ -266,9 +295,20 @@ export class Subscription {
     this.#renewals.accepted(nonce);
     this.#stateUnknown = false;
     if (error !== undefined) return this.#handleRetainedNack(error, pending);
+    const ack = {
+      kind: "ack",
+      type: this.type,
+      nonce,
+      version,
+      collection: proposal.collection,
+    } as const;
+    if (this.#blocked?.isPending) {
+      this.#provisionalAck = ack;
+      return { kind: "stale", type: this.type, nonce };
+    }
     this.#replies.ack();
     this.#ackedVersion = version;
-    return { kind: "ack", type: this.type, nonce, version, collection: proposal.collection };
+    return ack;
   }
 
   /** Returns the next push with this nonce, if one is due, and marks it as sent. */
@@ -312,7 +352,7 @@ export class Subscription {
       acks,
       nacks,
       ...(lastNack === undefined ? {} : { lastNack }),
-      parked: this.#parking.size,
+      parked: this.#parking.size + (this.#blocked?.size ?? 0),
     };
   }
 

@@ -17,6 +17,10 @@ import { releaseStandIns } from "./stand_ins.ts";
 import { type PeerTraits, Subscription } from "./subscription.ts";
 import { Transition } from "./transition.ts";
 import { unionOf } from "./union.ts";
+import type { Status } from "../wire/messages.ts";
+import { Blocks } from "../model/blocks.ts";
+import { decodeVerdicts, MORE_FOLLOWS, VERDICTS_TYPE } from "./verdicts.ts";
+import { shortTypeName } from "../model/kind.ts";
 
 /** Options shared by all server-side state machines. */
 export interface MachineOptions {
@@ -27,6 +31,8 @@ export interface MachineOptions {
   readonly typedNonces?: boolean;
   /** Default: {@link STREAM_LIMITS}. */
   readonly limits?: StreamLimits;
+  /** Whether the peer has the extension of `verdicts.ts`. Called after its first request. */
+  readonly givesVerdicts?: () => boolean;
 }
 
 /** An error that ends the stream. */
@@ -36,6 +42,8 @@ export type Failure = Extract<Received, { ok: false }>;
 export type SubscriptionResult =
   | { readonly ok: true; readonly subscription: Subscription; readonly created: boolean }
   | Failure;
+
+const ENDPOINT_KINDS = ["ServiceEntry", "WorkloadEntry"];
 
 export class Subscriptions {
   readonly limits: StreamLimits;
@@ -51,6 +59,10 @@ export class Subscriptions {
   /** The number of the current or last transition. Each leg gets its own number. */
   #transitions = 0;
   #nonces = 0;
+  /** The peer's latest report. */
+  #blocks: Blocks | undefined;
+  /** Whether the last push has announced another. */
+  #isMidChange = false;
   /**
    * The endpoints that belong to the CDS push in flight. Envoy ACKs clusters only once they are
    * warm, so their endpoints are served until then, even if they are deleted.
@@ -135,6 +147,23 @@ export class Subscriptions {
     this.#advance();
   }
 
+  get blocks(): Blocks | undefined {
+    return this.#blocks;
+  }
+
+  /** Handles a request that carries a report. Returns undefined for any other request. */
+  receiveVerdicts(type: string, status: Status | undefined): Received | undefined {
+    if (type !== VERDICTS_TYPE || !this.#options.givesVerdicts?.()) return undefined;
+    const blocks = decodeVerdicts(status);
+    if (blocks === undefined) {
+      return { ok: false, code: "INVALID_ARGUMENT", message: `invalid ${VERDICTS_TYPE} request` };
+    }
+    this.#blocks = blocks;
+    const events = [...this.#byType.values()]
+      .flatMap((one) => one.setBlocked(blocks.ofKind(shortTypeName(one.type))) ?? []);
+    return { ok: true, events };
+  }
+
   /** Sets a new target. Compares one reference per subscription, and rarely a version. */
   retarget(snapshot: Snapshot): void {
     const before = this.#snapshot;
@@ -172,8 +201,10 @@ export class Subscriptions {
         subscription.absent.releaseLacking();
       }
       // If a push is pending, its ACK or NACK queues the subscription again.
-      const push = subscription.push(this.#nonce(subscription));
+      const hasMore = this.#hasMoreAfter(subscription);
+      const push = subscription.push(this.#nonce(subscription) + (hasMore ? MORE_FOLLOWS : ""));
       if (push === undefined) continue;
+      this.#isMidChange = hasMore;
       this.#nonces++;
       if (subscription === this.#xds.get("Cluster") && subscription.subscribed.wildcard) {
         this.#warming = this.#transition?.target("ClusterLoadAssignment") ??
@@ -196,12 +227,14 @@ export class Subscriptions {
     const all = [...this.#byType.values()];
     // Envoy does not answer a push once it has no subscribed names.
     const complete = this.#snapshot !== undefined && this.#transition === undefined &&
+      !this.#blocks?.isPending &&
       all.every((one) => one.subscribed.empty || (one.hasTarget && this.#isIdle(one)));
     const rejecting = all.filter((one) => one.isRejecting);
-    if (rejecting.length === 0) return { complete };
+    const summary = { complete, ...(this.#blocks && { blocks: this.#blocks }) };
+    if (rejecting.length === 0) return summary;
     const count = all.reduce((sum, one) => sum + one.nacksSinceFirstAck, 0);
     const total = rejecting.some((one) => one.hasTakenNothing);
-    return { complete, refusal: { count, total, message: rejecting[0]!.status().lastNack! } };
+    return { ...summary, refusal: { count, total, message: rejecting[0]!.status().lastNack! } };
   }
 
   /** Returns the subscribed names of a type, or undefined for a wildcard or no subscription. */
@@ -270,6 +303,27 @@ export class Subscriptions {
     return releaseStandIns(this.#xds, this.#isIdle, snapshot);
   }
 
+  /** Whether another kind has a change that can be sent right after that of `subscription`. */
+  #hasMoreAfter(subscription: Subscription): boolean {
+    return this.#blocks !== undefined &&
+      this.#byType.values().some((other) =>
+        other !== subscription && other.pendingNonce === undefined && other.hasUnsentChange &&
+        !this.#waitsForOthers(other)
+      );
+  }
+
+  /**
+   * A peer that gives verdicts must see rules together with the changes that they may depend on, so
+   * rules wait while such a change is queued behind an unanswered push. Endpoints never wait.
+   */
+  #waitsForOthers({ type }: Subscription): boolean {
+    if (this.#blocks === undefined || ENDPOINT_KINDS.includes(shortTypeName(type))) return false;
+    return this.#byType.values().some((other) =>
+      other.pendingNonce !== undefined && other.hasUnsentChange &&
+      shortTypeName(other.type) !== "WorkloadEntry"
+    );
+  }
+
   #nonce({ type }: Subscription): string {
     const { prefix, typedNonces = false } = this.#options;
     return `${prefix}${this.#nonces + 1}${typedNonces ? `/${type}` : ""}`;
@@ -282,6 +336,7 @@ export class Subscriptions {
       const subscription = this.#waiting.at(index)!;
       const { xds } = subscription.served;
       if (xds !== undefined && this.#transition?.blocks(xds)) continue;
+      if (!this.#isMidChange && this.#waitsForOthers(subscription)) continue;
       if (first === undefined || subscription.served.priority < first.served.priority) {
         first = subscription;
       }

@@ -3,10 +3,11 @@
  * usually a mistake, such as an emptied folder or a failed generator, so it is held for
  * confirmation.
  */
-import type { Suggest } from "../base/shell.ts";
 import { plural } from "../base/text.ts";
 import type { Collection } from "../snapshot/collection.ts";
 import { countLosses, listLosses, LOSS_WINDOW } from "../snapshot/loss.ts";
+import type { BlockCause } from "../model/blocks.ts";
+import { plainCommand } from "../base/shell.ts";
 
 /** Minimum resource count for the limit to apply. Small configurations change in large steps. */
 const GUARD_MIN_RESOURCES = 20;
@@ -73,11 +74,11 @@ export class Guard {
     if (step.removed > 0 && limit < 1) {
       const totals = this.#baselines.map(({ collections }) => compare(collections, after, limit));
       const failed = [step, ...totals].find(({ pass }) => !pass);
-      this.#holding = failed !== undefined || this.#strict;
-      if (this.#holding) {
-        return { ...failed ?? step, pass: false, lost: nameLosses(accepted, after) };
-      }
-      this.#recordLoss(accepted, now);
+      // Additions pass during a hold, and must not make the held loss look smaller.
+      const isHeld = failed !== undefined || this.#strict;
+      if (!isHeld || !this.#holding) this.#recordLoss(accepted, now);
+      this.#holding = isHeld;
+      if (isHeld) return { ...failed ?? step, pass: false, lost: nameLosses(accepted, after) };
     }
     this.#holding = this.#strict = false;
     return step;
@@ -99,11 +100,10 @@ export class Guard {
 }
 
 /**
- * Describes a held change and how to confirm it. The caller prepends the sentence's subject.
+ * Describes a held change. The caller prepends the sentence's subject.
  * `whyStrict` explains the hold of a loss below the limit.
  */
 export function describeHold(
-  id: string,
   verdict: Verdict,
   whyStrict = "the resources were served before this start",
 ): string {
@@ -112,18 +112,15 @@ export function describeHold(
     ? `push.guard holds a loss of ${Number((limit * 100).toFixed(2))}% or more`
     : whyStrict;
   return `would remove ${removed} of ${plural(of, "resource")}, counting those left without ` +
-    `endpoints; ${why}; if the removal is intended, run: pinnace snapshots confirm ${id}`;
+    `endpoints or hosts; ${why}`;
 }
 
-/**
- * Completes the command in a message from {@link describeHold}. The message itself has no flags,
- * because a replica sends it to the source.
- */
-export function completeHold(message: string, suggest: Suggest): string {
-  return message.replace(
-    /^(.* run(?:: | `))pinnace snapshots confirm (\w+)/s,
-    (_, before, id) => before + suggest("snapshots", "confirm", id),
-  );
+/** Returns the cause of the blocks of a hold, for a source that runs on another machine. */
+export function heldCause({ id, message }: { id: string; message: string }): BlockCause {
+  const remedy =
+    "if the removal is intended, run on the instance that holds it, with its --config: " +
+    plainCommand("snapshots", "confirm", id);
+  return { code: "held", reason: message, remedy };
 }
 
 function compare(before: Collections, after: Collections, limit: number): Verdict {

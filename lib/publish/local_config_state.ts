@@ -6,8 +6,12 @@ import { type Cause, mergeCauses } from "../model/cause.ts";
 import type { Settings } from "../model/settings.ts";
 import { applyChangesInSteps } from "../snapshot/apply.ts";
 import { emptySnapshot, type Snapshot } from "../snapshot/snapshot.ts";
-import { describeHold, Guard, type Verdict } from "./guard.ts";
+import { describeHold, Guard, heldCause, type Verdict } from "./guard.ts";
 import type { HeldCandidate, Load, TakeOptions } from "./types.ts";
+import { listLosses } from "../snapshot/loss.ts";
+import { isolateSet } from "../snapshot/isolation.ts";
+import { keyOf } from "../model/blocks.ts";
+import { Difference } from "../snapshot/difference.ts";
 
 /** A change that is in effect but not yet published. */
 export interface PendingChange {
@@ -29,8 +33,8 @@ interface Held extends HeldCandidate {
 /** The result of checking a candidate or applying a confirmed one. */
 export interface Step {
   readonly due: PendingChange;
-  /** The snapshot now in effect. Absent if the candidate is held. */
-  readonly adopted?: Snapshot;
+  /** The snapshot now in effect. It lacks the changes that are held. */
+  readonly adopted: Snapshot;
   readonly confirmed: boolean;
 }
 
@@ -58,7 +62,6 @@ export class LocalConfigState {
   /** The cumulative result of all loads, whether or not it is in effect. */
   #loaded: Snapshot | undefined;
   #inEffect: Snapshot | undefined;
-  #settings: Settings | undefined;
   /** The newest snapshot that the guard has not checked yet. */
   #candidate: Candidate | undefined;
   /** A snapshot that an operator confirmed. It is applied before any candidate. */
@@ -74,14 +77,14 @@ export class LocalConfigState {
     this.#hooks = hooks;
   }
 
-  /** The accepted snapshot, possibly unsaved. Its settings can be older than {@link settings}. */
+  /** The accepted snapshot, possibly unsaved. */
   get inEffect(): Snapshot | undefined {
     return this.#inEffect;
   }
 
   /** The newest settings. */
   get settings(): Settings | undefined {
-    return this.#settings;
+    return this.#inEffect?.settings;
   }
 
   /** The snapshot that is held for confirmation. */
@@ -92,7 +95,6 @@ export class LocalConfigState {
   /** Puts `snapshot` into effect without consulting the guard. */
   adopt(snapshot: Snapshot): void {
     this.#inEffect = snapshot;
-    this.#settings = snapshot.settings;
   }
 
   /** Holds the next load if it removes anything. */
@@ -140,12 +142,13 @@ export class LocalConfigState {
     if (confirmed === undefined) this.#candidate = undefined;
     const { snapshot, changedAt, causes } = next;
     const step = { due: { changedAt, causes }, confirmed: confirmed !== undefined };
-    if (confirmed === undefined && !this.#checkGuard(next)) return step;
-    this.adopt(snapshot);
-    return { ...step, adopted: snapshot };
+    const passes = confirmed !== undefined || this.#checkGuard(next);
+    const adopted = passes ? snapshot : withoutLosses(this.#inEffect!, snapshot);
+    this.adopt(adopted);
+    return { ...step, adopted };
   }
 
-  /** Whether the guard accepts a candidate. If not, holds it and applies only its settings. */
+  /** Whether the guard accepts a candidate. If not, holds it. */
   #checkGuard({ snapshot, causes }: Candidate): boolean {
     const options = { limit: snapshot.settings.push.guard, now: this.#now(), strict: this.#strict };
     this.#strict = false;
@@ -153,16 +156,13 @@ export class LocalConfigState {
     this.#release("replaced");
     const accepted = this.#inEffect?.collections ?? new Map();
     const verdict = this.#guard.check(accepted, snapshot.collections, options);
-    if (!verdict.pass) {
-      this.#settings = snapshot.settings;
-      this.#hold(snapshot, verdict, causes);
-    }
+    if (!verdict.pass) this.#hold(snapshot, verdict, causes);
     return verdict.pass;
   }
 
   #hold(snapshot: Snapshot, verdict: Verdict, causes: readonly Cause[]): void {
     const { id } = snapshot;
-    const message = `snapshot ${id} ${describeHold(id, verdict)}`;
+    const message = `snapshot ${id} ${describeHold(verdict)}`;
     this.#held = { id, snapshot, verdict, since: this.#now(), message, causes };
     this.#hooks.held(id, verdict);
   }
@@ -172,4 +172,18 @@ export class LocalConfigState {
     this.#held = undefined;
     if (held !== undefined) this.#hooks.released(held.id, why);
   }
+}
+
+/** Returns the held snapshot with its losses, and the changes that depend on them, undone. */
+function withoutLosses(inEffect: Snapshot, held: Snapshot): Snapshot {
+  const { collections } = held;
+  const losses = listLosses(inEffect.collections, collections);
+  const { blocks } = isolateSet(
+    inEffect.collections,
+    collections,
+    losses,
+    heldCause({ id: held.id, message: "" }),
+  );
+  const keys = new Set(blocks.map(keyOf));
+  return new Difference(inEffect, held, (key) => keys.has(key)).revertIn(held);
 }

@@ -22,8 +22,7 @@ import {
   SourceStates,
 } from "./source_states.ts";
 import type {
-  Alert,
-  Confirmation,
+  Hold,
   Load,
   OfferOptions,
   PublisherEvent,
@@ -32,17 +31,11 @@ import type {
 } from "./types.ts";
 import { describePublishing, SAVE_TIMEOUT } from "./publisher_status.ts";
 import { type SaveOutcome, Saver } from "../store/saver.ts";
+import type { Alert } from "../model/alerts.ts";
+import type { BlockedObject } from "../model/blocks.ts";
 
 export { SAVE_TIMEOUT as SAVE_BUDGET } from "./publisher_status.ts";
-export type {
-  Alert,
-  Confirmation,
-  HeldCandidate,
-  Load,
-  PublisherEvent,
-  PublisherStatus,
-  TakeOptions,
-} from "./types.ts";
+export type { HeldCandidate, Load, PublisherEvent, PublisherStatus, TakeOptions } from "./types.ts";
 
 export interface PublisherOptions {
   readonly cache: SnapshotCache;
@@ -176,7 +169,7 @@ export class Publisher implements AsyncDisposable {
       now: this.#clock.now(),
     }, (passed) => {
       this.#change(part, passed, { causes, changedAt });
-      options.onPassed?.(passed.get("ServiceEntry")!);
+      options.onPassed?.(passed);
     });
     if (offered === "accepted") {
       this.#change(part, collections, { causes, changedAt });
@@ -184,30 +177,27 @@ export class Publisher implements AsyncDisposable {
     return offered;
   }
 
-  /** Confirms the held change with this ID. An error also lists `otherIds`, held elsewhere. */
-  confirm(id: string, otherIds: readonly string[] = []): Confirmation {
-    if (this.#local.confirm(id)) {
-      this.#start();
-      return { ok: true };
-    }
+  /** Returns the objects of a source that wait for a confirmation. */
+  heldObjects(part: string): readonly BlockedObject[] {
+    return this.#sources.heldObjects(part);
+  }
+
+  /** Returns the changes that the guard holds, the local one first. */
+  holds(): Hold[] {
+    const all = [this.#local.held ?? [], this.#sources.held].flat();
+    return all.map(({ id, part, verdict, since, message }) => (
+      { id, ...(part && { part }), verdict, since, message, confirm: () => this.#confirm(id) }
+    ));
+  }
+
+  #confirm(id: string): void {
+    if (this.#local.confirm(id)) return this.#start();
     const part = this.#sources.confirm(id);
-    if (part !== undefined) {
-      const { name, collections } = part;
-      const causes: readonly Cause[] = [{ kind: "source", name }, { kind: "confirmed", id }];
-      // Measure latency from now, to exclude the wait for the operator.
-      this.#change(name, collections, { causes, changedAt: this.#clock.now() });
-      return { ok: true };
-    }
-    const { held } = this.#local;
-    const waiting = [...(held === undefined ? [] : [held]), ...this.#sources.held];
-    const ids = [...waiting.map((one) => one.id), ...otherIds];
-    const cause = ids.some((one) => one.startsWith(id))
-      ? `the full snapshot ID is required, not the prefix ${id}`
-      : `snapshot ${id} is not held`;
-    const message = ids.length === 0
-      ? "no snapshot is waiting for confirmation"
-      : `${cause}; waiting for confirmation: ${ids.join(", ")}`;
-    return { ok: false, message };
+    if (part === undefined) return;
+    const { name, collections } = part;
+    const causes: readonly Cause[] = [{ kind: "source", name }, { kind: "confirmed", id }];
+    // Measure latency from now, to exclude the wait for the operator.
+    this.#change(name, collections, { causes, changedAt: this.#clock.now() });
   }
 
   /** Schedules a publication after the merge settings have changed. */
@@ -248,8 +238,6 @@ export class Publisher implements AsyncDisposable {
     return describePublishing({
       current: this.#cache.current,
       publishedAt: this.#publishedAt,
-      held: this.#local.held,
-      heldParts: this.#sources.held,
       save: this.#saver.status,
       deferred: this.#deferred.id,
       store: this.#store,
@@ -290,7 +278,7 @@ export class Publisher implements AsyncDisposable {
       const step = this.#local.step();
       if (step === undefined) return this.#compose();
       const { due, adopted, confirmed } = step;
-      if (adopted !== undefined) this.#merged.set(LOCAL_PART, adopted.collections);
+      this.#merged.set(LOCAL_PART, adopted.collections);
       this.#pending = mergePending(this.#pending, due);
       // Publish a confirmed snapshot exactly as it was held, before any later load.
       if (confirmed) return this.#compose();

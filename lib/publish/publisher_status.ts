@@ -1,9 +1,10 @@
-/** Reports the status of the publisher: the published snapshot, held changes and alerts. */
+/** Reports the status of the publisher: the published snapshot and the alerts about the store. */
 import type { Publication } from "../snapshot/cache.ts";
 import { resourceCount } from "../snapshot/snapshot.ts";
 import type { SnapshotStore } from "../store/store.ts";
-import type { Alert, HeldCandidate, PublisherStatus } from "./types.ts";
+import type { PublisherStatus } from "./types.ts";
 import type { SaverStatus } from "../store/saver.ts";
+import type { Alert } from "../model/alerts.ts";
 
 /** Maximum milliseconds that a publication waits for its save. */
 export const SAVE_TIMEOUT = 250;
@@ -12,8 +13,6 @@ export const SAVE_TIMEOUT = 250;
 export interface PublisherStatusInput {
   readonly current: Publication | undefined;
   readonly publishedAt: number;
-  readonly held: HeldCandidate | undefined;
-  readonly heldParts: readonly HeldCandidate[];
   readonly save: SaverStatus;
   /** The ID of the snapshot whose save is deferred. */
   readonly deferred: string | undefined;
@@ -25,7 +24,7 @@ export interface PublisherStatusInput {
 }
 
 export function describePublishing(input: PublisherStatusInput): PublisherStatus {
-  const { current, publishedAt, held, heldParts, save, store } = input;
+  const { current, publishedAt, save, store } = input;
   return {
     ...(current && {
       published: {
@@ -37,8 +36,6 @@ export function describePublishing(input: PublisherStatusInput): PublisherStatus
           (input.deferred === current.snapshot.id && save.failing === undefined)),
       },
     }),
-    ...(held && { held: withoutResources(held) }),
-    heldParts: heldParts.map(withoutResources),
     save,
     store: {
       place: store.place,
@@ -51,7 +48,7 @@ export function describePublishing(input: PublisherStatusInput): PublisherStatus
 }
 
 function alertsOf(input: PublisherStatusInput): Alert[] {
-  const { held, heldParts, save: { failing, running }, store, now } = input;
+  const { save: { failing, running }, store, now } = input;
   const alerts: Alert[] = [];
   if (!store.durable) {
     const message = "snapshots are kept in memory only and will be lost on restart; " +
@@ -63,9 +60,6 @@ function alertsOf(input: PublisherStatusInput): Alert[] {
     alerts.push({ kind: "storeUnwritable", since, message: `${message}; ${hint}` });
   }
   if (input.restoreFailed !== undefined) alerts.push(input.restoreFailed);
-  for (const hold of held === undefined ? heldParts : [held, ...heldParts]) {
-    alerts.push(heldAlert(hold, hold.part));
-  }
   if (failing !== undefined) {
     const message = `${failing.message} (tried ${failing.failures} times; a restart would ` +
       "serve the last saved snapshot)";
@@ -76,22 +70,4 @@ function alertsOf(input: PublisherStatusInput): Alert[] {
     alerts.push({ kind: "saveSlow", since: running.since, message });
   }
   return alerts;
-}
-
-export function heldAlert(
-  { since, message, verdict: { lost } }: HeldCandidate,
-  subject: string | undefined,
-): Alert {
-  return {
-    kind: "held",
-    ...(subject !== undefined && { subject }),
-    since,
-    message,
-    ...(lost && { resources: lost }),
-  };
-}
-
-/** Copies a held candidate without its resources. */
-function withoutResources({ id, part, verdict, since, message }: HeldCandidate): HeldCandidate {
-  return { id, ...(part === undefined ? {} : { part }), verdict, since, message };
 }

@@ -3,10 +3,13 @@
  * faulty source does not block the others.
  */
 import type { Collection } from "../snapshot/collection.ts";
-import { isLargeLoss, isRoutineChange, withEndpointChanges } from "../snapshot/routine_change.ts";
+import { isLargeLoss, isRoutineChange } from "../snapshot/routine_change.ts";
 import { collectionsId } from "../snapshot/snapshot.ts";
-import { describeHold, Guard, type GuardOptions } from "./guard.ts";
+import { describeHold, Guard, type GuardOptions, heldCause } from "./guard.ts";
 import type { HeldCandidate } from "./types.ts";
+import type { BlockedObject } from "../model/blocks.ts";
+import { isolateSet } from "../snapshot/isolation.ts";
+import { listLosses } from "../snapshot/loss.ts";
 
 /** Collections by Kubernetes kind. */
 export type Collections = ReadonlyMap<string, Collection>;
@@ -35,6 +38,7 @@ interface HeldUpdate extends HeldCandidate {
   readonly collections: Collections;
   /** The number of losses when the hold got its ID. */
   readonly firstRemoved: number;
+  readonly blocks: readonly BlockedObject[];
 }
 
 /** The result of an offer. `same` means that nothing changed. */
@@ -61,9 +65,14 @@ export class SourceStates {
     return [...this.#states.values()].flatMap(({ held }) => held === undefined ? [] : [held]);
   }
 
+  /** Returns the objects of a source that wait for a confirmation. */
+  heldObjects(name: string): readonly BlockedObject[] {
+    return this.#states.get(name)?.held?.blocks ?? [];
+  }
+
   /**
-   * Accepts an update from a source unless its guard holds it. Endpoint changes that follow a held
-   * update pass on their own, and `onPassed` gets the accepted resources that result.
+   * Accepts an update from a source unless its guard holds it. Only the losses of a held update
+   * wait, with what depends on them, and `onPassed` gets the accepted resources that result.
    */
   offer(
     name: string,
@@ -84,17 +93,34 @@ export class SourceStates {
       this.#accept(name, collections, guard);
       return "accepted";
     }
-    // The ID outlasts routine changes, or a busy source could never be confirmed.
-    const isSameHold = earlier !== undefined && isRoutineChange(earlier.collections, after) &&
+    // The ID outlasts routine losses, or a busy source could never be confirmed.
+    const isSameHold = earlier !== undefined &&
+      (listLosses(earlier.collections, after).size === 0 ||
+        isRoutineChange(earlier.collections, after)) &&
       !isLargeLoss(verdict.removed - earlier.firstRemoved, verdict.of);
     if (!isSameHold) this.#release(name, "replaced");
     const { id, since, firstRemoved } = isSameHold
       ? earlier
       : { id: contentId, since: options.now, firstRemoved: verdict.removed };
     const subject = collections ? `source ${name}` : `${name} is no longer configured, which`;
-    const message = `${subject} ${describeHold(id, verdict)}`;
-    const held = { id, part: name, verdict, since, message, collections: after, firstRemoved };
-    const accepted = earlier ? withLaterEndpoints(before, earlier.collections, after) : before;
+    const message = `${subject} ${describeHold(verdict)}`;
+    const cause = heldCause({ id, message });
+    const { served: accepted, blocks } = isolateSet(
+      before,
+      after,
+      listLosses(before, after),
+      cause,
+    );
+    const held = {
+      id,
+      part: name,
+      verdict,
+      since,
+      message,
+      collections: after,
+      firstRemoved,
+      blocks,
+    };
     this.#states.set(name, { accepted, guard, held });
     if (!isSameHold) this.#hooks.held(held);
     if (accepted !== before) onPassed(accepted);
@@ -126,17 +152,6 @@ export class SourceStates {
     this.#states.set(name, { accepted: part.accepted, guard: part.guard });
     this.#hooks.released(part.held, why);
   }
-}
-
-/** Returns `accepted` with the endpoint changes between two held updates. */
-function withLaterEndpoints(
-  accepted: Collections,
-  from: Collections,
-  to: Collections,
-): Collections {
-  const [base, before, after] = [accepted, from, to].map((one) => one.get("ServiceEntry"));
-  const entries = base && before && after && withEndpointChanges(base, before, after);
-  return !entries || entries === base ? accepted : new Map(accepted).set("ServiceEntry", entries);
 }
 
 /** Returns a merger that supports only the local configuration. */

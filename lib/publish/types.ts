@@ -9,6 +9,7 @@ import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { SaveReport, StoredSnapshot } from "../store/store.ts";
 import type { Verdict } from "./guard.ts";
 import type { SaveOutcome, SaverStatus } from "../store/saver.ts";
+import type { Alert } from "../model/alerts.ts";
 
 /** The fields of `LoadResult` that the publisher reads. */
 export interface Load {
@@ -35,8 +36,8 @@ export interface OfferOptions {
   readonly trusted?: boolean;
   /** Restores a stored hold: any loss is held, unless `push.guard` is 1. Default: false. */
   readonly held?: boolean;
-  /** Called with the accepted ServiceEntries if endpoint changes in a held update have passed. */
-  readonly onPassed?: (entries: Collection) => void;
+  /** Called with the accepted resources if a part of a held update has passed. */
+  readonly onPassed?: (accepted: ReadonlyMap<string, Collection>) => void;
   /** Default: the source. */
   readonly causes?: readonly Cause[];
 }
@@ -87,34 +88,15 @@ export interface HeldCandidate {
   readonly verdict: Verdict;
   /** In milliseconds since the epoch. */
   readonly since: number;
-  /** Explains why the change is held and how to confirm it. */
+  /** Explains why the change is held. */
   readonly message: string;
 }
 
-/** Alerts that are logged when they fire and resolve. The others are logged at their origin. */
-export const LOGGED_ALERTS = [
-  ...["pinned", "refused", "rolloutLost", "rolloutUnsaved", "verifyFailed"],
-  ...["checksBlocked", "failingOpen"],
-  ...["waveStalled", "waveStopped", "waveWaiting"],
-  ...["configIncomplete", "sinkBehind", "sourceDown", "staleSource", "warmupExpired"],
-] as const;
-
-/** All alert kinds, described in docs/operations.md. */
-export const ALERT_KINDS = [
-  ...["held", "notDurable", "restoreFailed", "saveFailed", "saveSlow", "storeUnwritable"],
-  ...LOGGED_ALERTS,
-] as const;
-
-/** A condition that needs an operator's attention. */
-export interface Alert {
-  readonly kind: typeof ALERT_KINDS[number];
-  /** The wave, source or snapshot that distinguishes this alert from others of its kind. */
-  readonly subject?: string;
-  /** In milliseconds since the epoch. */
-  readonly since: number;
-  readonly message: string;
-  /** For `held`, the first resources that the change would remove. */
-  readonly resources?: readonly string[];
+/** A held change of the publisher, a source or a sink. */
+export interface Hold extends HeldCandidate {
+  /** Another command that confirms it, from any machine. */
+  readonly alternative?: string | undefined;
+  confirm(): void;
 }
 
 /** Times are in milliseconds since the epoch. */
@@ -127,9 +109,6 @@ export interface PublisherStatus {
     /** Whether a durable store has this snapshot, or the sources' sets that make it. */
     readonly saved: boolean;
   };
-  readonly held?: HeldCandidate;
-  /** Updates from other sources that are held for confirmation. */
-  readonly heldParts?: readonly HeldCandidate[];
   readonly save: SaverStatus;
   readonly store: {
     readonly place: string;
@@ -141,7 +120,7 @@ export interface PublisherStatus {
   readonly alerts: readonly Alert[];
 }
 
-/** The result of `Publisher.confirm`. */
+/** The result of confirming a hold. */
 export type Confirmation =
   | { readonly ok: true }
   | { readonly ok: false; readonly message: string };

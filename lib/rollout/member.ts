@@ -1,4 +1,5 @@
 /** The state of a peer as seen by a rollout. */
+import { BLOCK_CODES, Blocks } from "../model/blocks.ts";
 
 /** Records that a peer rejected or did not apply a push. */
 export interface Nack {
@@ -27,4 +28,25 @@ export interface Member {
   /** The latest wave step for which the peer has ACKed or NACKed every push, or 0 if none. */
   readonly answered: number;
   readonly refusal?: Nack | undefined;
+  /** Set if the peer judges each object: those that it does not serve, as of `answered`. */
+  readonly blocks?: Blocks | undefined;
+  /** Set if its holds are those of this process, which raise their own alert. */
+  readonly hasOwnHolds?: true;
+}
+
+/** Returns the message of a NACK, or describes the objects that a member refuses. */
+export function refusalOf({ refusal, blocks, hasOwnHolds }: Member): string | undefined {
+  const isRefusing = blocks?.listed.some(({ code }) =>
+    BLOCK_CODES[code].isRefusal && !(hasOwnHolds && code === "held")
+  );
+  return refusal?.message ?? (isRefusing ? blocks!.describe() : undefined);
+}
+
+/** Says why a peer lacks a part of what it has answered, if it does. */
+export function shortfallOf(
+  refusal: { readonly message: string } | undefined,
+  blocks: Blocks | undefined,
+): string | undefined {
+  if (refusal !== undefined) return `it rejected a push: ${refusal.message}`;
+  return blocks?.size ? blocks.describe() : undefined;
 }

@@ -1,11 +1,9 @@
 /** Gives the newest instances of a registry's services to the waves that lag or are pinned. */
-import { encodeResource } from "../convert/encode_resource.ts";
 import type { Resource } from "../model/resource.ts";
 import { outlineOf, registryOf } from "../snapshot/instances.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
-import { decodeEntry } from "../wire/decode_entry.ts";
-import { serviceEntryCodec, type ServiceEntryPort, type WorkloadEntry } from "../wire/messages.ts";
 import { type EndpointEditor, entriesOf, type OverlayInput, type ServiceEdit } from "./overlay.ts";
+import { withInstancesOf } from "../snapshot/endpoints.ts";
 
 export class NewestInstances implements EndpointEditor {
   #newest: Snapshot | undefined;
@@ -41,36 +39,4 @@ export class NewestInstances implements EndpointEditor {
 
 function hasRemote({ origins }: Snapshot, name: string): boolean {
   return origins?.get("ServiceEntry")?.get(name) !== undefined;
-}
-
-/** Returns `own` with the endpoints of `live`, whose hosts, ports or labels are different. */
-function withInstancesOf(live: Resource, own: Resource): Resource {
-  const [from, to] = [decodeEntry(live)?.entry, decodeEntry(own)];
-  if (from === undefined || to === undefined) return own;
-  const endpoints = from.endpoints.flatMap((one) => onPorts(one, from.ports, to.entry.ports) ?? []);
-  const [namespace, name] = own.name.split("/") as [string, string];
-  const body = serviceEntryCodec.pack({ ...to.entry, resolution: from.resolution, endpoints });
-  const { labels, annotations, createTime } = to;
-  return encodeResource({ namespace, name, labels, annotations }, body, createTime);
-}
-
-/**
- * Expresses an endpoint's ports in the port names of another version of its service. A port without
- * a namesake or an equal number corresponds to the port at its position.
- */
-function onPorts(
-  endpoint: WorkloadEntry,
-  from: readonly ServiceEntryPort[],
-  to: readonly ServiceEntryPort[],
-): WorkloadEntry | undefined {
-  const servesAll = Object.keys(endpoint.ports).length === 0;
-  const ports = to.flatMap(({ name, number }, index) => {
-    const port = from.find((one) => one.name === name) ??
-      from.find((one) => one.number === number) ??
-      (from.length === to.length ? from[index] : undefined);
-    if (port === undefined) return [];
-    if (Object.hasOwn(endpoint.ports, port.name)) return [[name, endpoint.ports[port.name]!]];
-    return servesAll ? [[name, port.targetPort || port.number]] : [];
-  });
-  return ports.length === 0 ? undefined : { ...endpoint, ports: Object.fromEntries(ports) };
 }

@@ -50,7 +50,7 @@ interface Lane {
 export class Overlay {
   readonly #options: OverlayOptions;
   readonly #subscribers = new Set<() => void>();
-  /** Keyed by wave. The key `-wave` holds the variant without parked changes. */
+  /** Keyed by wave. The key `-wave` holds its publication's variant. */
   #lanes = new Map<number, Lane>();
   #newest: Snapshot | undefined;
 
@@ -93,7 +93,7 @@ export class Overlay {
       const snapshot = edited.get(publication.snapshot) ??
         this.#edit(publication.snapshot, before.get(key) ?? before.get(1), names);
       edited.set(publication.snapshot, snapshot);
-      const parts = { snapshot, unparked: key > 0 ? lanes.get(-key) : undefined, changedAt };
+      const parts = { snapshot, variant: key > 0 ? lanes.get(-key) : undefined, changedAt };
       lanes.set(key, nextLane(before.get(key), publication, parts));
     }
     this.#newest = newest;
@@ -103,13 +103,13 @@ export class Overlay {
     if (!isSame) { for (const changed of [...this.#subscribers]) changed(); }
   }
 
-  /** Returns the rollout's publications, each after its variant without parked changes. */
+  /** Returns the rollout's publications, each after its variant. */
   #given(): Map<number, Publication> {
     const { rollout } = this.#options;
     const given = new Map<number, Publication>();
     for (const wave of rollout.waves) {
       const publication = rollout.of(wave)!;
-      if (publication.unparked) given.set(-wave, publication.unparked);
+      if (publication.variant) given.set(-wave, publication.variant);
       given.set(wave, publication);
     }
     return given;
@@ -165,16 +165,16 @@ export function entriesOf({ collections }: Snapshot): Collection {
 
 interface LaneParts {
   readonly snapshot: Snapshot;
-  readonly unparked: Lane | undefined;
+  readonly variant: Lane | undefined;
   readonly changedAt: number;
 }
 
 /** Returns `before` itself if peers have nothing new to get. */
 function nextLane(before: Lane | undefined, given: Publication, parts: LaneParts): Lane {
-  const { snapshot, unparked } = parts;
+  const { snapshot, variant } = parts;
   const { served: last } = before ?? {};
   if (before?.given === given && last!.snapshot === snapshot) {
-    if (last!.unparked === unparked?.served) return before;
+    if (last!.variant === variant?.served) return before;
   }
   // Without a new step, only live endpoints can have changed, and their latency starts later.
   const isSameStep = last !== undefined && last.step === given.step;
@@ -187,8 +187,9 @@ function nextLane(before: Lane | undefined, given: Publication, parts: LaneParts
     ...given,
     snapshot,
     changedAt: Math.max(given.changedAt, liveAt),
-    ...(unparked && { unparked: unparked.served }),
-    ...(unparked && editsParked(given.snapshot, unparked) && { hasParkedEndpoints: true }),
+    ...(variant && { variant: variant.served }),
+    ...(variant && !given.retrying && editsParked(given.snapshot, variant) &&
+      { hasParkedEndpoints: true }),
   };
   return { given, served };
 }

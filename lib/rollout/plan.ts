@@ -89,7 +89,9 @@ export class Plan {
 
   /** Handles a NACK immediately, because the peer may disconnect before the next poll. */
   handleNack(member: Member, now: number): void {
-    this.#waves.find(({ number }) => number === member.wave)?.handleNack(member, now);
+    const wave = this.#waves.find(({ number }) => number === member.wave);
+    wave?.parkBlocked(member, now);
+    wave?.handleNack(member, now);
   }
 
   /** Evaluates all members and advances the changes that are ready. */

@@ -6,7 +6,7 @@ import { errorMessage } from "../base/error_message.ts";
 import { viewSettings } from "../snapshot/difference.ts";
 import type { Publication, SnapshotCache } from "../snapshot/cache.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
-import { type SnapshotStore } from "../store/store.ts";
+import type { SnapshotStore } from "../store/store.ts";
 import type { Clock } from "../base/clock.ts";
 import { plainCommand, type Suggest } from "../base/shell.ts";
 import type { Member } from "./member.ts";
@@ -40,7 +40,9 @@ export interface RolloutOptions {
 interface WaveTarget {
   readonly number: number;
   readonly target: Snapshot;
-  readonly candidate: Snapshot;
+  /** See `Publication`. It equals `target` if no member needs a variant. */
+  readonly variant: Snapshot;
+  readonly retrying: readonly string[] | undefined;
   readonly step: number;
 }
 
@@ -297,9 +299,10 @@ export class Rollout implements AsyncDisposable {
     const newest = cache.current!;
     const before = this.#served;
     this.#served = waveTargets.map((waveTarget) => {
-      const { number, target, candidate, step } = waveTarget;
+      const { number, target, variant, retrying, step } = waveTarget;
       const previous = before.find((one) => one.number === number);
-      const isSame = previous?.target === target && previous.candidate === candidate &&
+      const isSame = previous?.target === target && previous.variant === variant &&
+        String(previous.retrying) === String(retrying) &&
         previous.step === step;
       if (isSame && this.#newest === newest) return previous;
       const isNewStep = previous?.step !== step;
@@ -316,8 +319,9 @@ export class Rollout implements AsyncDisposable {
         changedAt,
         step,
       });
-      const unparked = candidate.id === target.id ? {} : { unparked: of(candidate) };
-      return { ...waveTarget, publication: { ...of(target), ...unparked } };
+      const parked = variant.id !== target.id &&
+        { variant: of(variant), ...(retrying && { retrying }) };
+      return { ...waveTarget, publication: { ...of(target), ...parked } };
     });
     this.#newest = newest;
     const isSame = before.length === waveTargets.length &&
@@ -327,7 +331,11 @@ export class Rollout implements AsyncDisposable {
 }
 
 function waveTargetsOf({ waves }: Plan): WaveTarget[] {
-  return waves.map(({ number, target, candidate, step }) => ({ number, target, candidate, step }));
+  return waves.map(({ number, target, candidate, input, retrying, step }) =>
+    target === candidate && retrying.length > 0
+      ? { number, target, step, variant: input, retrying }
+      : { number, target, step, variant: candidate, retrying: undefined }
+  );
 }
 
 /** Returns `content` with the newest peer rules and permissions, which no wave or pin delays. */

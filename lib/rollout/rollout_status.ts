@@ -2,11 +2,11 @@
 import type { Suggest } from "../base/shell.ts";
 import { DEFAULT_WAVES } from "../model/settings.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
-import type { Member } from "./member.ts";
+import { type Member, refusalOf } from "./member.ts";
 import type { Pin, Plan } from "./plan.ts";
-import type { Alert } from "../publish/types.ts";
 import type { SaverStatus } from "../store/saver.ts";
 import type { Phase, StopReason, Wave } from "./wave.ts";
+import type { Alert } from "../model/alerts.ts";
 
 /** Milliseconds that a wave can wait for responses before it raises an alert. */
 export const STALLED_AFTER = 60_000;
@@ -131,7 +131,7 @@ function* waveAlerts(
   const subject = `wave ${wave}`;
   const promote = (...flags: string[]) =>
     suggest("snapshots", "promote", "--wave", String(wave), ...flags);
-  const rejecting = members.filter(({ refusal }) => refusal !== undefined);
+  const rejecting = members.filter((member) => refusalOf(member) !== undefined);
   if (parked !== undefined) {
     const message = `${parked.peer} in ${subject} rejected a change: ${parked.message}; ` +
       `${parked.rolledBack ? "rolled back" : "parked"}: ${
@@ -141,7 +141,7 @@ function* waveAlerts(
     yield { kind: "waveStopped", subject, since: parked.since, message };
   } else if (rejecting.length > 0) {
     const message = `rejected by ${summarizeNames(rejecting.map(({ name }) => name))}: ` +
-      rejecting[0]!.refusal!.message;
+      refusalOf(rejecting[0]!);
     yield { kind: "refused", subject, since: since(`refused ${wave}`), message };
   }
   if (phase === "manual") {

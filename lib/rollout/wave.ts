@@ -1,7 +1,7 @@
 /**
  * The state machine of one wave. A wave receives the snapshot that the previous wave passed and
  * passes on the changes that its members accept. It does no I/O; callers supply the members and the
- * time in milliseconds. See docs/rollout.md.
+ * time in milliseconds. See docs/safety.md.
  *
  *     input ──(minus parked changes)──► candidate ──(all answered)──► acked ──(hold)──► passed
  */
@@ -43,7 +43,7 @@ export interface WaveState<S = Snapshot> {
   readonly stop?: (StopReason & { readonly input: S; readonly candidate: S }) | undefined;
 }
 
-/** The phases of a wave, described in docs/rollout.md. */
+/** The phases of a wave, described in docs/safety.md. */
 export const PHASES = ["settled", "returning", "pushing", "holding", "manual", "stopped"] as const;
 
 export type Phase = typeof PHASES[number];
@@ -73,6 +73,8 @@ export class Wave {
   readonly #handledNacks = new Map<number, HandledNack>();
   /** Candidates of recent steps that a member may still respond to, by step. */
   readonly #unanswered = new Map<number, Snapshot>();
+  /** The parked objects that members report as blocked, by key, each with that member's name. */
+  readonly #blockedBy = new Map<string, string>();
   #members: number;
   /** Deadline for members to reconnect after a restart. */
   #reconnectDeadline: number | undefined;
@@ -86,6 +88,7 @@ export class Wave {
     this.#input = stop?.input ?? acked;
     this.#candidate = stop?.candidate ?? acked;
     this.#stop = stop && { peer: stop.peer, message: stop.message, since: stop.since };
+    for (const key of stop ? this.parked.keys : []) this.#blockedBy.set(key, stop!.peer);
     this.#target = this.#input;
     this.#members = members;
     this.#reconnectDeadline = members > 0 ? now + RECONNECT_TIMEOUT : undefined;
@@ -110,6 +113,16 @@ export class Wave {
   /** The input without the parked changes. */
   get candidate(): Snapshot {
     return this.#candidate;
+  }
+
+  /** The snapshot that the previous wave passed. */
+  get input(): Snapshot {
+    return this.#input;
+  }
+
+  /** The members that keep getting the input after a rollback, to report when their blocks end. */
+  get retrying(): readonly string[] {
+    return [...new Set(this.#blockedBy.values())];
   }
 
   /** The snapshot passed to the next wave. */
@@ -201,9 +214,68 @@ export class Wave {
     this.#handledNacks.set(key, { ...refusal, preexisting, parked: this.#stop !== undefined });
   }
 
+  /** Parks the changes of the objects that a member reports as blocked, and no others. */
+  parkBlocked({ name, answered, blocks }: Member, now: number): void {
+    if (blocks === undefined || blocks.size === 0) return;
+    const parked = new Set(this.parked.keys);
+    for (const key of parked) {
+      if (this.#blockedBy.has(key) && blocks.parks(key)) this.#blockedBy.set(key, name);
+    }
+    const isDue = (key: string) => blocks.parks(key) && !parked.has(key);
+    // A report on an earlier step says nothing about an object that has changed since.
+    const judged = answered >= this.#step
+      ? this.#candidate
+      : this.#unanswered.get(answered) ?? this.#passed;
+    const changedSince = new Set(new Difference(judged, this.#candidate).keys);
+    if (this.#trial && this.#trial.step <= answered && changedSince.values().some(isDue)) {
+      this.#trial = undefined;
+    }
+    for (const base of [this.#acked, this.#passed]) {
+      const change = new Difference(
+        base,
+        this.#candidate,
+        (key) => isDue(key) && !changedSince.has(key),
+      );
+      const { keys } = change;
+      if (keys.length === 0) continue;
+      for (const key of keys) {
+        parked.add(key);
+        this.#blockedBy.set(key, name);
+      }
+      this.#candidate = change.revertIn(this.#candidate);
+      this.#acked = change.revertIn(this.#acked);
+      this.#stop ??= { peer: name, message: blocks.describe(), since: now };
+      this.#trial = undefined;
+    }
+    this.#updateTarget(now);
+  }
+
+  /** Unparks each object once the member that blocked it is up to date and no member blocks it. */
+  #releaseUnblocked(members: readonly Member[], now: number): void {
+    if (this.#blockedBy.size === 0) return;
+    const judges = members.filter(({ blocks }) => blocks !== undefined);
+    const isReleased = (key: string) => {
+      const own = judges.filter(({ name }) => name === this.#blockedBy.get(key));
+      return own.length > 0 && own.every((one) => one.answered >= this.#step && !one.refusal) &&
+        !judges.some(({ blocks }) => blocks!.parks(key));
+    };
+    const before = this.parked.keys;
+    const still = new Difference(this.#candidate, this.#input, (key) => !isReleased(key));
+    const kept = new Set(still.keys);
+    if (kept.size === before.length) return;
+    for (const key of before) if (!kept.has(key)) this.#blockedBy.delete(key);
+    this.#candidate = kept.size === 0 ? this.#input : still.revertIn(this.#input);
+    if (kept.size === 0) this.#retry();
+    this.#updateTarget(now);
+  }
+
   /** Evaluates the members and passes the trial if it is ready. */
   evaluate(members: readonly Member[], now: number): void {
-    for (const member of members) this.handleNack(member, now);
+    this.#releaseUnblocked(members, now);
+    for (const member of members) {
+      this.parkBlocked(member, now);
+      this.handleNack(member, now);
+    }
     const rejecting = new Set(members.filter(({ refusal }) => refusal).map(({ key }) => key));
     for (const key of this.#handledNacks.keys()) {
       if (!rejecting.has(key)) this.#handledNacks.delete(key);
@@ -235,6 +307,7 @@ export class Wave {
   settle(now: number, snapshot: Snapshot = this.#input): void {
     this.#input = this.#candidate = this.#acked = snapshot;
     this.#stop = undefined;
+    this.#blockedBy.clear();
     for (const [key, one] of this.#handledNacks) {
       this.#handledNacks.set(key, { ...one, parked: false });
     }
@@ -251,6 +324,7 @@ export class Wave {
   /** Unparks the changes. A member that still rejects them stops the wave again. */
   #retry(): void {
     this.#stop = undefined;
+    this.#blockedBy.clear();
     for (const [key, { parked }] of this.#handledNacks) if (parked) this.#handledNacks.delete(key);
   }
 

@@ -13,8 +13,10 @@ export interface Publication {
   readonly routine?: true;
   /** This content's sequence number within its wave. Set only when served through a rollout. */
   readonly step?: number;
-  /** The same publication without the wave's parked changes. Set only if this one includes them. */
-  readonly unparked?: Publication;
+  /** While changes are parked: the publication without them, or with them after a rollback. */
+  readonly variant?: Publication;
+  /** Set after a rollback: the members that get the variant, to report when their blocks end. */
+  readonly retrying?: readonly string[];
   /** Set if endpoints of a parked service changed, which a peer that rejects it would miss. */
   readonly hasParkedEndpoints?: true;
 }

@@ -8,6 +8,9 @@ import type { Settings } from "../model/settings.ts";
 import type { Collection } from "./collection.ts";
 import { sameButForInstances, SERVICE_ENTRY } from "./instances.ts";
 import { makeSnapshot, NO_MANIFESTS, NO_ORIGINS, type Snapshot } from "./snapshot.ts";
+import { keyOf } from "../model/blocks.ts";
+import { generatorsOf } from "../model/generated_names.ts";
+import { KINDS } from "../model/kind.ts";
 
 const SERVICES = "services";
 const MANIFESTS = "manifests";
@@ -35,22 +38,31 @@ export class Difference {
   readonly #names: ReadonlyMap<string, readonly string[]>;
   readonly #settings: boolean;
 
-  /** Takes time proportional to the size of the difference. */
-  constructor(from: Snapshot, to: Snapshot) {
+  /**
+   * Takes time proportional to the size of the difference. `only` limits it to some objects, by key.
+   * A local service counts as one with all the objects that it generates.
+   */
+  constructor(from: Snapshot, to: Snapshot, only?: (key: string) => boolean) {
     this.#from = from;
     this.#to = to;
-    this.#settings = !sameViewSettings(from, to);
-    this.#names = new Map(
-      partsOf(to).map((part) => [part, [...changedNames(part, from, to)]]),
-    );
+    this.#settings = only === undefined && !sameViewSettings(from, to);
+    const names = new Map(partsOf(to).map((part) => [part, [...changedNames(part, from, to)]]));
+    this.#names = only === undefined ? names : limitTo(only, names);
+  }
+
+  /** The keys of the resources that differ. */
+  get keys(): string[] {
+    return [...this.#to.collections.keys()]
+      .flatMap((kind) => this.#names.get(kind)!.map((name) => keyOf({ kind, name })));
   }
 
   /** Returns `Kind namespace/name` for each resource, plus `settings` if view settings differ. */
   labels(): string[] {
-    const of = (part: string, kind = part) => this.#names.get(part)!.map((one) => `${kind} ${one}`);
-    const resources = [...this.#to.collections.keys()].flatMap((kind) => of(kind));
+    const { keys } = this;
     // Some service fields, such as aliases, appear in no resource.
-    const shown = resources.length > 0 ? resources : of(SERVICES, "service");
+    const shown = keys.length > 0
+      ? keys
+      : this.#names.get(SERVICES)!.map((one) => `service ${one}`);
     return this.#settings ? [...shown, "settings"] : shown;
   }
 
@@ -85,6 +97,30 @@ export class Difference {
       settings: { ...later.settings, ...(this.#settings && viewSettings(from.settings)) },
     });
   }
+}
+
+function limitTo(
+  only: (key: string) => boolean,
+  names: ReadonlyMap<string, readonly string[]>,
+): Map<string, readonly string[]> {
+  const services = new Set(names.get(SERVICES));
+  const manifests = new Set(names.get(MANIFESTS));
+  const unitOf = (kind: string, name: string): string => {
+    if (kind === SERVICES || kind === MANIFESTS) return name;
+    const key = keyOf({ kind, name });
+    return manifests.has(key)
+      ? key
+      : generatorsOf(kind, name).find((one) => services.has(one)) ?? key;
+  };
+  const units = new Set<string>();
+  for (const { kind } of KINDS) {
+    for (const name of names.get(kind) ?? []) {
+      if (only(keyOf({ kind, name }))) units.add(unitOf(kind, name));
+    }
+  }
+  return new Map(
+    Array.from(names, ([part, all]) => [part, all.filter((name) => units.has(unitOf(part, name)))]),
+  );
 }
 
 function* changedNames(part: string, from: Snapshot, to: Snapshot): Generator<string, void> {

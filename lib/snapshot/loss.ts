@@ -1,10 +1,11 @@
 /** Finds the resources that a change removes from a mesh. */
 import { LabelledItems } from "../base/indexes/label_indexes.ts";
-import { namespaceOf } from "../model/resource.ts";
-import { type Labels, readEndpointSource } from "../wire/entry_head.ts";
+import { namespaceOf, type Resource } from "../model/resource.ts";
+import { type Labels, readEndpointSource, readEntryHead } from "../wire/entry_head.ts";
 import type { Collection } from "./collection.ts";
 import { isOutOfService } from "./instances.ts";
 import { labelsOfWorkload, selectorIndexes, workloadIndexes } from "./selection_indexes.ts";
+import { WireError } from "../wire/wire_error.ts";
 
 /** Removals within this many milliseconds count as one loss. */
 export const LOSS_WINDOW = 60_000;
@@ -13,8 +14,8 @@ type Collections = ReadonlyMap<string, Collection>;
 
 /**
  * Returns the names of lost resources by kind, omitting kinds with no losses. A resource is lost if
- * it is removed. A ServiceEntry is also lost if it loses all its endpoints, inline or selected,
- * unless its registry reports them out of service.
+ * it is removed. A ServiceEntry is also lost if it loses all its hosts, or all its endpoints,
+ * inline or selected, unless its registry reports them out of service.
  */
 export function listLosses(
   before: Collections,
@@ -38,6 +39,20 @@ export function countLosses(before: Collections, after: Collections): ReadonlyMa
   return new Map(listLosses(before, after).entries().map(([kind, { length }]) => [kind, length]));
 }
 
+/** Both lists must be in lower case. */
+export function losesAllHosts(before: readonly string[], after: readonly string[]): boolean {
+  return before.length > 0 && new Set(before).isDisjointFrom(new Set(after));
+}
+
+function hostsOf({ bytes }: Resource): string[] {
+  try {
+    return readEntryHead(bytes).hosts.map((host) => host.toLowerCase());
+  } catch (error) {
+    if (!(error instanceof WireError)) throw error;
+    return [];
+  }
+}
+
 function listEmptied(
   old: Collection,
   entries: Collection | undefined,
@@ -48,6 +63,7 @@ function listEmptied(
   return [...new Set([...changed, ...workloads.services])].sort().filter((name) => {
     const [previous, entry, namespace] = [old.get(name), entries.get(name)!, namespaceOf(name)];
     if (previous === undefined) return false;
+    if (losesAllHosts(hostsOf(previous), hostsOf(entry))) return true;
     const { inline, selector } = readEndpointSource(entry.bytes);
     if (inline || workloads.has(namespace, selector) || isOutOfService(entry)) return false;
     const was = readEndpointSource(previous.bytes);

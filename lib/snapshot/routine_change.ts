@@ -1,11 +1,11 @@
 /**
  * Tells routine changes from changes of configuration. Instances come and go all day, so their
- * changes must not displace configuration from the history, or wait behind a held deletion.
+ * changes must not displace configuration from the history.
  */
 import { canonicalJson } from "../base/canonical_json.ts";
-import { differsOnlyInEndpoints, readEndpointSource } from "../wire/entry_head.ts";
+import { differsOnlyInEndpoints } from "../wire/entry_head.ts";
 import type { Collection } from "./collection.ts";
-import { isOfRegistry, isOutOfService, outlineOf } from "./instances.ts";
+import { isOfRegistry } from "./instances.ts";
 import { countLosses } from "./loss.ts";
 import type { Snapshot } from "./snapshot.ts";
 
@@ -40,24 +40,6 @@ export function isRoutineChange(before: Collections, after: Collections): boolea
 
 export function isLargeLoss(lost: number, of: number): boolean {
   return lost >= Math.max(LARGE_LOSS.count, LARGE_LOSS.share * of);
-}
-
-/**
- * Returns the ServiceEntries of `base` with the endpoint changes between `before` and `after`. An
- * entry is left as it is if it would count as lost, or if it differs in anything else.
- */
-export function withEndpointChanges(
-  base: Collection,
-  before: Collection,
-  after: Collection,
-): Collection {
-  const changed = after.diff(before).changed.filter((entry) => {
-    const old = base.get(entry.name);
-    if (!old || !(readEndpointSource(entry.bytes).inline || isOutOfService(entry))) return false;
-    return differsOnlyInEndpoints(old.bytes, entry.bytes) ||
-      (isOfRegistry(old) && isOfRegistry(entry) && outlineOf(old) === outlineOf(entry));
-  });
-  return base.patch(changed, []);
 }
 
 function areRoutine(before: Collection, after: Collection): boolean {

@@ -29,6 +29,8 @@ export interface ConfigRecord {
   readonly held: boolean;
   /** The namespaces that Kubernetes sinks have written to, most recent first. */
   readonly namespaces?: readonly string[];
+  /** The instance name that the server of each `xds://` source last gave. */
+  readonly servers?: Readonly<Record<string, string>>;
   /** Hashes from the last error-free load: main files, all files and the published result. */
   readonly loaded?: { readonly main: string; readonly all: string; readonly published: string };
 }

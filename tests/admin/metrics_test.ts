@@ -2,6 +2,7 @@ import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/
 import type { CheckResults } from "../../lib/admin/checks.ts";
 import { Metrics, type MetricSources } from "../../lib/admin/metrics.ts";
 import { statusSources } from "./statuses.ts";
+import { Blocks } from "../../lib/model/blocks.ts";
 
 const EDGE = "spiffe://example.org/edge/fra";
 
@@ -20,13 +21,18 @@ const CHECKS: CheckResults = {
 };
 
 function sources(changed: Partial<MetricSources> = {}): MetricSources {
-  const { snapshot, publisher, now } = statusSources();
+  const { snapshot, publisher, held, now } = statusSources();
   return {
     version: "0.1.0",
     startedAt: now,
     now: () => now,
     snapshot: () => snapshot,
     publisher: () => publisher,
+    held: () => held,
+    blocked: () => [{
+      destination: "hq",
+      blocks: new Blocks([{ kind: "Sidecar", name: "a/b", code: "held" }], 2),
+    }],
     rollout: () => statusSources().rollout,
     alerts: () => publisher.alerts,
     notices: () => ({ delivered: 1 }),
@@ -137,6 +143,7 @@ Deno.test("metrics: exports labelled values in seconds and bytes", async () => {
       `pinnace_resources{kind="ServiceEntry"} 1`,
       `pinnace_largest_response_bytes{kind="ServiceEntry"} 1`,
       `pinnace_snapshot_held 1`,
+      `pinnace_blocked_objects{destination="hq",source="",code="held"} 3`,
       `pinnace_store_write_seconds_sum 0.007`,
       `pinnace_store_writes_total{result="error"} 1`,
     ]

@@ -37,6 +37,12 @@ export function statusSources(): StatusSources {
         waitingFor: [],
       }],
     },
+    held: {
+      id: "held",
+      verdict: { pass: false, removed: 20, of: 30, limit: 0.5 },
+      since: NOW - 10,
+      message: "it would remove too much",
+    },
     publisher: {
       published: {
         id: snapshot.id,
@@ -44,12 +50,6 @@ export function statusSources(): StatusSources {
         publishedAt: NOW - 49_000,
         resources: 1,
         saved: true,
-      },
-      held: {
-        id: "held",
-        verdict: { pass: false, removed: 20, of: 30, limit: 0.5 },
-        since: NOW - 10,
-        message: "it would remove too much",
       },
       save: {},
       store: { place: "/var/lib/pinnace", durable: true, writable: true, findings: [] },

@@ -1,7 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import fc from "../fast_check.ts";
 import protobuf from "protobufjs/light.js";
-import { encodeResource } from "../../lib/convert/encode_resource.ts";
 import { renderResource } from "../../lib/convert/render.ts";
 import { KINDS } from "../../lib/model/kind.ts";
 import { encode } from "../../lib/wire/codec.ts";
@@ -9,6 +8,7 @@ import { readIstioJson } from "../../lib/wire/istio_json.ts";
 import { arbitraryMessage, root } from "../wire/arbitrary.ts";
 import { toJsonSafe } from "./json_safe.ts";
 import { runs } from "../scale.ts";
+import { encodeResource } from "../../lib/wire/encode_resource.ts";
 
 for (const { kind, message } of KINDS) {
   Deno.test(`render: a rendered ${kind} parses back to the same message`, () => {

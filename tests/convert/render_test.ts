@@ -1,11 +1,11 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { convertService } from "../../lib/convert/convert.ts";
-import { encodeResource } from "../../lib/convert/encode_resource.ts";
 import { renderResource } from "../../lib/convert/render.ts";
 import { specCodec } from "../../lib/wire/istio.ts";
 import { WireError } from "../../lib/wire/wire_error.ts";
 import { virtualServiceCodec, workloadEntryCodec } from "../../lib/wire/messages.ts";
 import { endpoint, service } from "./service.ts";
+import { encodeResource } from "../../lib/wire/encode_resource.ts";
 
 Deno.test("render: emits keys in conventional order", () => {
   const { resource } = convertService(service({

@@ -14,6 +14,7 @@ import type { SnapshotStore } from "../../lib/store/store.ts";
 import { rolloutOn } from "../rollout/site.ts";
 import { SETTINGS, snapshotOf } from "../snapshot/snapshots.ts";
 import { bench as logBench } from "../log/log_bench.ts";
+import { Holds } from "../../lib/publish/holds.ts";
 
 const OPEN = { ...SETTINGS, admin: "127.0.0.1:0" };
 
@@ -35,6 +36,9 @@ class Fixture implements AsyncDisposable {
       cache,
       store,
       publisher: () => this.#publisher,
+      snapshot: () => cache.current?.snapshot,
+      holds: () => new Holds(this.#publisher),
+      blocked: () => [],
       rollout: () => this.#rollout,
       consumers: () => [],
       checks: () => undefined,

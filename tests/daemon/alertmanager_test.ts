@@ -7,9 +7,9 @@ import {
   REPEAT,
 } from "../../lib/daemon/alertmanager.ts";
 import { HttpCallError } from "../../lib/net/http/json_call.ts";
-import type { Alert } from "../../lib/publish/types.ts";
 import { FakeClock } from "../base/fake_clock.ts";
 import { normalise, wrong } from "../config/testdata/settings_input.ts";
+import type { Alert } from "../../lib/model/alerts.ts";
 
 const BEHIND: Alert = { kind: "sinkBehind", subject: "hub", since: 0, message: "m" };
 

@@ -31,8 +31,8 @@ function addressesOf(snapshot: Snapshot, name: string): number[] | undefined {
 /** Compares the overlay's incremental result with one that is computed from nothing. */
 function verify(site: HealthSite): void {
   const given = site.rollout.waves.flatMap((wave) => {
-    const { snapshot, unparked } = site.rollout.of(wave)!;
-    return [[wave, snapshot] as const, ...unparked ? [[-wave, unparked.snapshot] as const] : []];
+    const { snapshot, variant } = site.rollout.of(wave)!;
+    return [[wave, snapshot] as const, ...variant ? [[-wave, variant.snapshot] as const] : []];
   });
   for (const [wave, snapshot] of given) {
     for (const name of "abrs") {

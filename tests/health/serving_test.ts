@@ -1,13 +1,13 @@
 import { assert, assertEquals, assertMatch, assertStrictEquals } from "@std/assert";
 import { MAX_ALERTS } from "../../lib/health/report.ts";
 import { entriesOf } from "../../lib/rollout/overlay.ts";
-import { HEALTH_FILE } from "../../lib/store/health_file.ts";
 import { encodeJsonFile } from "../../lib/store/json_file.ts";
 import { ModelSink, wavesOf } from "../rollout/site.ts";
 import { CHECK, checked, HealthSite, NOTICED, plain } from "./site.ts";
+import { HEALTH_STATE } from "../../lib/store/state_file.ts";
 
 const MANUAL = wavesOf([1, 2], { waves: { advance: "manual", hold: 0 } });
-const PATH = `/store/${HEALTH_FILE}`;
+const PATH = `/store/${HEALTH_STATE.file}`;
 
 Deno.test("health: a change reaches every wave, and keeps the rollout's bookkeeping", async () => {
   await using site = await HealthSite.start(MANUAL);

@@ -23,13 +23,13 @@ import {
   type Snapshot,
 } from "../../lib/snapshot/snapshot.ts";
 import { makeFolders } from "../../lib/store/file_system.ts";
-import { HealthFile } from "../../lib/store/health_file.ts";
 import { MemoryStore } from "../../lib/store/memory_store.ts";
 import { decodeEntry } from "../../lib/wire/decode_entry.ts";
 import { FakeClock } from "../base/fake_clock.ts";
 import { rolloutOn } from "../rollout/site.ts";
 import { resource, SETTINGS } from "../snapshot/snapshots.ts";
 import { SimulatedDisk } from "../store/simulated_disk.ts";
+import { HEALTH_STATE, type HealthFile, StateFile } from "../../lib/store/state_file.ts";
 
 export const CHECK: HealthCheck = {
   ...{ kind: "tcp", port: "http" },
@@ -132,7 +132,7 @@ export class HealthSite implements AsyncDisposable {
 
   /** Returns the last numbers of a service's served addresses. Its record must have the same. */
   served(name: string, wave = 1): number[] | undefined {
-    const { snapshot } = wave < 0 ? this.overlay.of(-wave)!.unparked! : this.overlay.of(wave)!;
+    const { snapshot } = wave < 0 ? this.overlay.of(-wave)!.variant! : this.overlay.of(wave)!;
     const entry = entriesOf(snapshot).get(`default/${name}`);
     const record = snapshot.services.get(`default/${name}`);
     const [forIstio, forClients] = [
@@ -175,7 +175,7 @@ export class HealthSite implements AsyncDisposable {
     const store = new RolloutStore("/store", { files, now: () => 0 });
     this.rollout = rolloutOn(cache, { clock, history, store, members: () => this.members });
     await this.rollout.restore();
-    const file = this.file = new HealthFile("/store", { files });
+    const file = this.file = new StateFile(HEALTH_STATE, "/store", { files });
     const log = new Log({
       level: "info",
       format: "text",
@@ -183,7 +183,7 @@ export class HealthSite implements AsyncDisposable {
       colours: false,
     });
     const { editor } = this.checks = new HealthChecks({
-      ...{ folder: "/", clock, file, saved: await file.load(), log: log.logger("health") },
+      ...{ folder: "/", clock, file, saved: await file.load() ?? [], log: log.logger("health") },
       refresh: (names, at) => this.overlay.refresh(names, at),
       createMonitor: (options) =>
         new HealthMonitor(options, {

@@ -1,6 +1,5 @@
 import { assert, assertEquals, assertNotEquals, assertStrictEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
-import { encodeResource } from "../../lib/convert/encode_resource.ts";
 import { HostCompletion } from "../../lib/ingest/host_completion.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
 import type { Resource } from "../../lib/model/resource.ts";
@@ -9,6 +8,7 @@ import { Collection } from "../../lib/snapshot/collection.ts";
 import { specCodec } from "../../lib/wire/istio.ts";
 import { mcpResourceCodec } from "../../lib/wire/messages.ts";
 import { Bench, push, RECEIVE, SIGNAL } from "./sources_bench.ts";
+import { encodeResource } from "../../lib/wire/encode_resource.ts";
 
 const KIND = "VirtualService";
 const CODEC = specCodec(KIND);
@@ -92,7 +92,7 @@ Deno.test("host completion: a stored set follows the domain without its source",
   {
     using source = first.connect("edge");
     const resources = [{ resource: rule("shop/a", "a"), upstreamVersion: "7" }];
-    assert((await source.take({ ...push(), kindName: KIND, resources }, SIGNAL)).ok);
+    assert((await source.take([{ ...push(), kindName: KIND, resources }], SIGNAL)).ok);
     assertEquals(hostsOf(source.collections), ["a.shop.svc.one"]);
     assertEquals(source.initialVersions(`networking.istio.io/v1/${KIND}`), { "shop/a": "7" });
   }

@@ -92,7 +92,7 @@ export class Bench implements AsyncDisposable {
           { limit, strict: held, now: 0 },
           (passed) => {
             this.#put(name, passed);
-            onPassed?.(passed.get("ServiceEntry")!);
+            onPassed?.(passed);
           },
         );
         if (offered === "accepted") this.#put(name, collections);
@@ -146,7 +146,7 @@ export function bench(
 
 export const SIGNAL = new AbortController().signal;
 export const take = (source: SourceConnection, ...names: string[]) =>
-  source.take(push(...names), SIGNAL);
+  source.take([push(...names)], SIGNAL);
 
 /** Connects a source that delivers these ServiceEntries as its complete state. */
 export async function sync(on: Bench, name: string, ...names: string[]): Promise<SourceConnection> {

@@ -62,13 +62,13 @@ Deno.test("sources: a flood of names locks out no source and evicts no set", asy
   const { sources, offered } = registry({ guard: 0.5 });
   await using _ = sources;
   const sender = connect(sources, "giver");
-  await sender.take(push(["a/x"]), SIGNAL);
+  await sender.take([push(["a/x"])], SIGNAL);
   sender[Symbol.dispose]();
   // A held source keeps its slot even though its latest set is empty.
   const many = Array.from({ length: 30 }, (_, i) => `b/${i}`);
   const emptied = connect(sources, "emptied");
-  await emptied.take(push(many), SIGNAL);
-  await emptied.take(push([], many), SIGNAL);
+  await emptied.take([push(many)], SIGNAL);
+  await emptied.take([push([], many)], SIGNAL);
   emptied[Symbol.dispose]();
   for (let i = 0; i < 2 * EVICTION_SIZE; i++) connect(sources, `try-${i}`)[Symbol.dispose]();
   const known = sources.status();
@@ -92,13 +92,13 @@ Deno.test("sources: rejects a push over the set size limit and accepts a smaller
   const { sources, offered } = registry({ maxSetBytes: 1000 });
   await using _ = sources;
   const edge = connect(sources, "edge");
-  assertEquals(await edge.take(push(["a/1", "a/2", "a/3"]), SIGNAL), { ok: true });
-  const refused = await edge.take(push(["a/4", "a/5", "a/6"]), SIGNAL);
+  assertEquals(await edge.take([push(["a/1", "a/2", "a/3"])], SIGNAL), { ok: true });
+  const refused = await edge.take([push(["a/4", "a/5", "a/6"])], SIGNAL);
   assert(!refused.ok);
   assertMatch(refused.message, /would total \d+ bytes; the limit is 1000/);
   assertMatch(sources.status()[0]!.refused!.message, /the limit is 1000/);
   assertEquals(offered.get("edge"), 3, "no part of the push is applied");
-  assertEquals(await edge.take(push([], ["a/3"]), SIGNAL), { ok: true });
+  assertEquals(await edge.take([push([], ["a/3"])], SIGNAL), { ok: true });
   assertEquals(offered.get("edge"), 2);
   assertEquals(sources.status()[0]!.refused, undefined);
 });

@@ -371,7 +371,7 @@ Deno.test("sources: a rejection stays in the status until its own kind is accept
   const refused = () => b.sources.status()[0]!.refused?.message;
   source.refused({ kind: "refused", head, findings: [], message: "forbidden" });
   const gateways = { ...head, type: "istio/networking/v1alpha3/gateways" };
-  await source.take({ ...push(), head: gateways, kindName: "Gateway" }, SIGNAL);
+  await source.take([{ ...push(), head: gateways, kindName: "Gateway" }], SIGNAL);
   assertEquals(refused(), "forbidden");
   await take(source, "a/x");
   assertEquals(refused(), undefined);

@@ -3,10 +3,10 @@ import type { ReceiveSettings } from "../../lib/model/settings.ts";
 import { expectedSources } from "../../lib/ingest/expected_sources.ts";
 import { SYNC_SILENCE, SyncProgress } from "../../lib/ingest/sync_progress.ts";
 import { Warmup } from "../../lib/ingest/warmup.ts";
-import { WarmupMarker } from "../../lib/ingest/store/warmup_marker.ts";
 import { disk } from "../../lib/store/file_system.ts";
 import { FakeClock, settle } from "../base/fake_clock.ts";
 import { type Bench, bench, PULL, RECEIVE, SIGNAL, sync, TYPE } from "./sources_bench.ts";
+import { StateFile, WARMUP_STATE } from "../../lib/store/state_file.ts";
 
 const rule = (source: string, site?: string) => ({ source, namespaces: [], ...(site && { site }) });
 const rules = (more: Partial<ReceiveSettings>) => ({ receive: { ...RECEIVE, ...more }, pull: [] });
@@ -138,7 +138,7 @@ Deno.test("warm-up: serves on a full disk, but keeps the marker until the source
 Deno.test("warm-up marker: a failed write is retried, and a damaged file still counts", async () => {
   const root = await Deno.makeTempDir();
   await using _ = { [Symbol.asyncDispose]: () => Deno.remove(root, { recursive: true }) };
-  const marker = new WarmupMarker(`${root}/store`, { files: disk });
+  const marker = new StateFile<string>(WARMUP_STATE, `${root}/store`, { files: disk });
   await marker.save(["a"]);
   assertEquals(await marker.check(), false);
   await Deno.mkdir(`${root}/store`);

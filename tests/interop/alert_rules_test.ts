@@ -1,10 +1,9 @@
 /** Unit tests of packaging/monitoring/alerts.yaml, run by promtool. */
 import { assertEquals } from "@std/assert";
 import { dump, load } from "js-yaml";
-import { SEVERITIES } from "../../lib/daemon/alertmanager.ts";
-import { ALERT_KINDS } from "../../lib/publish/types.ts";
 import { TempFolder } from "../net/tls/certificates.ts";
 import { promtool, RULES_FILE } from "./lib/monitoring.ts";
+import { ALERT_KINDS, ALERTS } from "../../lib/model/alerts.ts";
 
 /** Series in promtool's notation, with one value a minute. */
 type Series = Readonly<Record<string, string>>;
@@ -55,7 +54,7 @@ const HEALTHY: Series = {
 
 /** The rule of each kind in `pinnace_alerts`, and its delay in minutes. */
 const KINDS: Readonly<
-  Record<Exclude<keyof typeof SEVERITIES, "sinkBehind" | "sourceDown">, [string, number]>
+  Record<Exclude<keyof typeof ALERTS, "sinkBehind" | "sourceDown">, [string, number]>
 > = {
   checksBlocked: ["ChecksBlocked", 5],
   configIncomplete: ["ConfigIncomplete", 1],
@@ -83,12 +82,12 @@ const CASES: readonly Case[] = [
   ...Object.entries(KINDS).map(([kind, [alert, delay]]): Case => ({
     series: { [`pinnace_alerts{kind="${kind}"}`]: outage(0, 1) },
     fires: [alert, 20 + delay, 89],
-    severity: SEVERITIES[kind as keyof typeof KINDS],
+    severity: ALERTS[kind as keyof typeof KINDS].severity,
   })),
   {
     series: { [BEHIND]: outage(0, 61), 'pinnace_alerts{kind="sinkBehind"}': outage(0, 1) },
     fires: ["SinkBehind", 21, 89],
-    severity: SEVERITIES.sinkBehind,
+    severity: ALERTS.sinkBehind.severity,
   },
   { series: { up: outage(1, 0), pinnace_build_info: "1x19 stale" }, fires: ["Down", 22, 89] },
   { series: { 'up{job="pinnace",instance="new:1"}': outage(1, 0) }, fires: ["Down", 22, 89] },
@@ -99,7 +98,7 @@ const CASES: readonly Case[] = [
   {
     series: { [CONNECTED]: outage(1, 0), 'pinnace_alerts{kind="sourceDown"}': outage(0, 1) },
     fires: ["SourceDown", 30, 89],
-    severity: SEVERITIES.sourceDown,
+    severity: ALERTS.sourceDown.severity,
   },
   { series: { [CERTIFICATE]: outage(2 * WEEK, WEEK) }, fires: ["CertificateExpiring", 25, 89] },
   { series: { [CERTIFICATE]: outage(2 * WEEK, 0) }, fires: ["CertificateExpired", 20, 89] },

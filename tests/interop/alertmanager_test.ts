@@ -1,14 +1,14 @@
 /** Sends alerts to Debian's Alertmanager, and checks its API and what its receiver gets. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { Alertmanager, REPEAT, SEVERITIES } from "../../lib/daemon/alertmanager.ts";
+import { Alertmanager, REPEAT } from "../../lib/daemon/alertmanager.ts";
 import { postJson } from "../../lib/net/http/json_call.ts";
-import { ALERT_KINDS } from "../../lib/publish/types.ts";
 import { FakeClock } from "../base/fake_clock.ts";
 import { TempFolder } from "../net/tls/certificates.ts";
 import { startAlertmanager } from "./lib/monitoring.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import { freePort } from "./lib/ports.ts";
 import { until } from "./lib/wait.ts";
+import { ALERT_KINDS, ALERTS } from "../../lib/model/alerts.ts";
 
 interface Received {
   readonly status: unknown;
@@ -100,7 +100,7 @@ Deno.test("alertmanager: gets every kind from a wrong clock, and again after a r
   await lists(all);
   for (const { labels } of await listed(port)) {
     assertEquals(labels.subject, odd.toWellFormed());
-    assertEquals(labels.severity, SEVERITIES[labels.kind as keyof typeof SEVERITIES]);
+    assertEquals(labels.severity, ALERTS[labels.kind as keyof typeof ALERTS].severity);
   }
   const notified = (status: string) =>
     server.expect(`every kind is ${status}`, () => {

@@ -1,6 +1,5 @@
 /** Tests that every proxyless gRPC client accepts and follows VirtualService routes. */
 import { assert, assertEquals } from "@std/assert";
-import { encodeResource } from "../../lib/convert/encode_resource.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
 import {
   type Partially,
@@ -17,6 +16,7 @@ import { interopTest } from "./lib/binaries.ts";
 import { GRPC_CLIENTS, GrpcClient } from "./lib/grpc_client.ts";
 import { HOST, orders, Servers, TARGET } from "./lib/grpc_world.ts";
 import { Pinnace } from "./lib/pinnace.ts";
+import { encodeResource } from "../../lib/wire/encode_resource.ts";
 
 /** Replaces the source's resources with one VirtualService that has these routes. */
 function publish(source: ProbedServer, http: Partially<VirtualService>["http"]): void {

@@ -4,7 +4,6 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { dumpYaml } from "../../lib/cli/output/dump_yaml.ts";
-import { encodeResource } from "../../lib/convert/encode_resource.ts";
 import { renderResource } from "../../lib/convert/render.ts";
 import { runRules } from "../../lib/convert/rules/rule.ts";
 import { rulesOf } from "../../lib/convert/rules/kind_rules.ts";
@@ -21,6 +20,7 @@ import { restyled } from "./validation/restyled.ts";
 import type { KindObject } from "./validation/samples.ts";
 import { SEED } from "../seed.ts";
 import { scaled } from "../scale.ts";
+import { encodeResource } from "../../lib/wire/encode_resource.ts";
 
 /** Set `KINDS` to test only some kinds. */
 const kinds = Deno.env.get("KINDS")?.split(",").filter(isKindName) ?? KIND_NAMES;

@@ -4,7 +4,6 @@
  * istiod.
  */
 import { assertEquals, assertNotEquals } from "@std/assert";
-import { encodeResource } from "../../lib/convert/encode_resource.ts";
 import { renderResource } from "../../lib/convert/render.ts";
 import { completeShortHosts } from "../../lib/convert/short_hosts.ts";
 import { KINDS } from "../../lib/model/kind.ts";
@@ -19,6 +18,7 @@ import { Sink } from "./lib/sink.ts";
 import { XdsClient } from "./lib/xds_client.ts";
 import { askIstio, VALIDATION } from "./validation/program.ts";
 import { objectsOf } from "./validation/samples.ts";
+import { encodeResource } from "../../lib/wire/encode_resource.ts";
 
 /** The largest sample of each kind, each in its own namespace, with full hosts. */
 const MANIFESTS: readonly Manifest[] = KINDS.map(({ kind }): Manifest => {

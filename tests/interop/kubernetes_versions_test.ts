@@ -33,6 +33,31 @@ async function mixedReplicas(s, release) {
   }
 }
 
+/** The replica of 0.2.0 rejects whole pushes, and a new edge still gets its endpoints through. */
+async function refusedByOldReplica(s, release) {
+  const receive = { from: [{ source: "*", namespaces: [s.name] }] };
+  const { sink } = await startReplica(s, "old", { receive }, releaseLaunch(release));
+  const edge = await s.edge({ cam: A, pos: A }, { sinks: [sink] });
+  for (const address of [A, B, C]) {
+    await edge.edit({
+      services: [s.service("cam", address, { namespace: "typo" }), s.service("pos", address)],
+    });
+    await edge.behind(/rejected a push: .*typo/);
+    await s.holds({ cam: address, pos: address });
+  }
+  await s.publish(edge, { cam: A, pos: B });
+}
+
+async function missingNamespace(s, edgeLaunch, replicaLaunch) {
+  const { sink } = await startReplica(s, "replica", {}, replicaLaunch);
+  const services = [s.service("a"), s.service("b", A, { namespace: `${s.name}-new` })];
+  const edge = await s.start({ sinks: [sink], services }, edgeLaunch);
+  await edge.behind(/kubectl create namespace/);
+  await s.holds({ a: A });
+  await s.holds({ b: A }, await s.namespace("new"));
+  await edge.synced();
+}
+
 async function upgradedSink(s, release) {
   const services = s.services({ kept: A, removed: A });
   const edge = await s.start({ services }, releaseLaunch(release));
@@ -89,6 +114,12 @@ for (const release of CLUSTER_RELEASES) {
       recordedObjects(s, release),
     [`an edge moves between a replica of ${release} and a new one`]: (s) =>
       mixedReplicas(s, release),
+    [`endpoints pass a rejection by a replica of ${release}`]: (s) =>
+      refusedByOldReplica(s, release),
+    [`an edge of ${release} learns of a block and of its end`]: (s) =>
+      missingNamespace(s, releaseLaunch(release)),
+    [`a replica of ${release} reports a block and its end`]: (s) =>
+      missingNamespace(s, undefined, releaseLaunch(release)),
     [`upgrading a sink from ${release} rewrites nothing`]: (s) => upgradedSink(s, release),
   });
 }

@@ -47,6 +47,7 @@ const LONG = [
   "dubbo",
   "kubernetes_replicas",
   "install",
+  "isolation",
   "soak",
   "envoy_meaning",
   "kubernetes_sink",

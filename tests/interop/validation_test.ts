@@ -7,7 +7,6 @@
  * `UPDATE_GOLDEN=1` rewrites them.
  */
 import { assert, assertEquals } from "@std/assert";
-import { encodeResource } from "../../lib/convert/encode_resource.ts";
 import { renderResource } from "../../lib/convert/render.ts";
 import { serviceEntryCodec, workloadEntryCodec } from "../../lib/wire/messages.ts";
 import { GENERATED_KINDS } from "../../lib/model/generated_names.ts";
@@ -26,6 +25,7 @@ import {
 import { SEED } from "../seed.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { scaled } from "../scale.ts";
+import { encodeResource } from "../../lib/wire/encode_resource.ts";
 
 const GOLDEN = new URL("../testdata/convert/istio_verdicts.txt", import.meta.url);
 

@@ -114,18 +114,27 @@ Deno.test("sink: a streaming sink that cannot start is behind", async () => {
   assertEquals(sink.status().behind?.reason, "not connected: HOST is not set");
 });
 
-Deno.test("sink: a repeated partial NACK does not blame the later change", async () => {
+Deno.test("sink: each blocked object is one NACK, and keeps the sink behind until it is delivered", async () => {
   await using bench = new Bench();
   const { sink, states, nacks, context } = start(bench);
   await using _ = sink;
-  for (const [at, message] of ["a", "a", "b"].entries()) {
+  const reasons = [];
+  for (const [at, names] of [["a"], ["a"], ["b"], []].entries()) {
     await bench.publish(`${at}`);
-    context.nack(states[at]!, message, { partial: true });
+    context.blocked(
+      names.map((name) => ({
+        kind: "Sidecar",
+        name,
+        code: "rejected",
+        reason: "bad",
+        remedy: "fix it",
+      })),
+    );
+    context.ack(states[at]!);
+    reasons.push(sink.status().behind?.reason);
   }
-  assertEquals(nacks.map(({ refusal }) => [refusal!.count, refusal!.total]), [[0, false], [
-    0,
-    false,
-  ], [1, false]]);
+  assertEquals(nacks.map(({ blocks }) => blocks.listed[0].name), ["a", "b"]);
+  assertEquals(reasons.slice(2), ["1 object blocked: Sidecar b: bad; fix it", undefined]);
 });
 
 Deno.test("sink: is behind while it reports an obstacle, even after its ACK", async () => {

@@ -1,5 +1,4 @@
 import { assertEquals } from "@std/assert";
-import { encodeResource } from "../../lib/convert/encode_resource.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
 import type { Resource } from "../../lib/model/resource.ts";
 import { Guard } from "../../lib/publish/guard.ts";
@@ -9,6 +8,7 @@ import type { Snapshot } from "../../lib/snapshot/snapshot.ts";
 import { workloadEntryCodec } from "../../lib/wire/messages.ts";
 import { entries, entry } from "./merge/entries.ts";
 import { SETTINGS, snapshotOf } from "../snapshot/snapshots.ts";
+import { encodeResource } from "../../lib/wire/encode_resource.ts";
 
 function guard(published: Snapshot | undefined, { collections, settings }: Snapshot) {
   const options = { limit: settings.push.guard, now: 0 };

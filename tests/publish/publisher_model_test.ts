@@ -12,6 +12,7 @@ import { snapshotOf } from "../snapshot/snapshots.ts";
 import { FakeClock, settle } from "../base/fake_clock.ts";
 import { entriesOf, loadOf, names, ScriptedStore } from "./loads.ts";
 import { runs } from "../scale.ts";
+import { Holds } from "../../lib/publish/holds.ts";
 
 type Step =
   | { readonly do: "take"; readonly from: number; readonly to: number; readonly text: string }
@@ -88,10 +89,10 @@ class World {
   }
 
   #confirm(): void {
-    const { held } = this.#publisher.status();
+    const [held] = this.#publisher.holds();
     if (held === undefined) return;
     this.#confirmed.add(held.id);
-    assertEquals(this.#publisher.confirm(held.id), { ok: true });
+    assertEquals(new Holds(this.#publisher).confirm(held.id), { ok: true });
   }
 
   async #restart(finishing: boolean): Promise<void> {
@@ -118,7 +119,8 @@ class World {
       await this.clock.advance(60_000);
     }
     await this.#publisher.idle();
-    const { published, held, save } = this.#publisher.status();
+    const [held] = this.#publisher.holds();
+    const { published, save } = this.#publisher.status();
     const configured = snapshotOf(this.#configured).id;
     assert(
       [published?.id, held?.id].includes(configured),

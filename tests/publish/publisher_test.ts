@@ -9,6 +9,7 @@ import { FakeClock } from "../base/fake_clock.ts";
 import { changeOf, entriesOf, loadOf, names, ScriptedStore } from "./loads.ts";
 import { fullTest } from "../scale.ts";
 import { cpuTime } from "../cpu_time.ts";
+import { Holds } from "../../lib/publish/holds.ts";
 
 interface Bench extends AsyncDisposable {
   readonly clock: FakeClock;
@@ -293,27 +294,29 @@ Deno.test("publisher: holds a mass deletion until it is confirmed", async () => 
   b.publisher.take(loadOf({}, names(10, 100)), { changedAt: 2 });
   await b.publisher.idle();
   const { id } = snapshotOf(entriesOf(names(0, 10)));
-  const { held, alerts, published } = b.publisher.status();
+  const [held] = new Holds(b.publisher).list();
+  const alerts = new Holds(b.publisher).alerts();
+  const { published } = b.publisher.status();
   assertEquals([held?.id, held?.verdict.removed, held?.verdict.of], [id, 90, 100]);
   assertStringIncludes(held!.message, `pinnace snapshots confirm ${id}`);
   assertStringIncludes(held!.message, "90 of 100");
   assertEquals(alerts.map((a) => a.kind), ["held"]);
   assertEquals([published?.resources, store.begun.length], [100, 1]);
 
-  const wrong = b.publisher.confirm("0123456789abcdef");
+  const wrong = new Holds(b.publisher).confirm("0123456789abcdef");
   assert(!wrong.ok && wrong.message.includes(id) && wrong.message.includes("is not held"));
-  const prefix = b.publisher.confirm(id.slice(0, 6));
+  const prefix = new Holds(b.publisher).confirm(id.slice(0, 6));
   assert(!prefix.ok && prefix.message.startsWith("the full snapshot ID is required"));
   assertEquals(b.published.length, 1);
 
   await b.clock.advance(5000);
-  assertEquals(b.publisher.confirm(id), { ok: true });
+  assertEquals(new Holds(b.publisher).confirm(id), { ok: true });
   await b.publisher.idle();
   assertEquals(b.cache.current?.snapshot.id, id);
   assertEquals(b.cache.current?.changedAt, b.clock.now());
   assertEquals(store.savedId, id);
   assertEquals(b.publisher.status().alerts, []);
-  const again = b.publisher.confirm(id);
+  const again = new Holds(b.publisher).confirm(id);
   assert(!again.ok && again.message.includes("no snapshot is waiting"));
   assertEquals(b.kinds(), ["published", "held", "released", "published"]);
 });
@@ -325,32 +328,33 @@ Deno.test("publisher: reports a hold once, and releases it when replaced or reve
   await b.publisher.idle();
   b.publisher.take(loadOf({}, names(10, 100)), { changedAt: 2 });
   await b.publisher.idle();
-  const first = b.publisher.status().held?.id;
+  const first = b.publisher.holds()[0]?.id;
   b.publisher.take(loadOf({}), { changedAt: 3 });
   await b.publisher.idle();
   assertEquals(b.kinds(), ["published", "held"]);
   b.publisher.take(loadOf({}, names(0, 10)), { changedAt: 4 });
   await b.publisher.idle();
-  assertEquals(b.publisher.status().held?.id, snapshotOf({}).id);
-  assert(!b.publisher.confirm(first!).ok, "a replaced candidate cannot be confirmed");
+  assertEquals(b.publisher.holds()[0]?.id, snapshotOf({}).id);
+  assert(!new Holds(b.publisher).confirm(first!).ok, "a replaced candidate cannot be confirmed");
   b.publisher.take(loadOf(all), { changedAt: 5 });
   await b.publisher.idle();
-  assertEquals(b.publisher.status().held, undefined);
+  assertEquals(b.publisher.holds()[0], undefined);
   assertEquals(b.published.length, 1);
   assertEquals(b.kinds(), ["published", "held", "released", "held", "released"]);
 });
 
-Deno.test("publisher: holds other changes with a mass deletion until it is reverted", async () => {
+Deno.test("publisher: passes other changes while it holds a mass deletion", async () => {
   await using b = bench(new ScriptedStore());
   b.publisher.take(loadOf(entriesOf(names(0, 100))), { changedAt: 1 });
   await b.publisher.idle();
   b.publisher.take(loadOf({}, names(10, 100)), { changedAt: 2 });
   b.publisher.take(loadOf({ "a/svc-0": "changed" }), { changedAt: 3 });
   await b.publisher.idle();
-  assertEquals(b.published.length, 1);
+  const expected = snapshotOf({ ...entriesOf(names(0, 100)), "a/svc-0": "changed" });
+  assertEquals([b.cache.current?.snapshot.id, b.publisher.holds().length], [expected.id, 1]);
   b.publisher.take(loadOf(entriesOf(names(10, 100))), { changedAt: 4 });
   await b.publisher.idle();
-  const expected = snapshotOf({ ...entriesOf(names(0, 100)), "a/svc-0": "changed" });
+  assertEquals(b.publisher.holds(), []);
   assertEquals(b.cache.current?.snapshot.id, expected.id);
 });
 
@@ -365,7 +369,7 @@ Deno.test("publisher: the guard holds across restarts", async () => {
   await b.publisher.restore();
   b.publisher.take(loadOf({}), { changedAt: 1 });
   await b.publisher.idle();
-  assertEquals(b.publisher.status().held?.verdict.removed, 100);
+  assertEquals(b.publisher.holds()[0]?.verdict.removed, 100);
   assertEquals(b.publisher.status().published?.resources, 100);
 });
 
@@ -376,8 +380,8 @@ Deno.test("publisher: publishes a confirmed snapshot, then checks a newer one ag
   await b.publisher.idle();
   b.publisher.take(loadOf({}, names(40, 100)), { changedAt: 2 });
   await b.publisher.idle();
-  const { id } = b.publisher.status().held!;
-  b.publisher.confirm(id);
+  const { id } = b.publisher.holds()[0]!;
+  new Holds(b.publisher).confirm(id);
   b.publisher.take(loadOf({}, names(30, 40)), { changedAt: 3 });
   await b.publisher.idle();
   assertEquals(idsOf(b.published).slice(1), [id, snapshotOf(entriesOf(names(0, 30))).id]);
@@ -395,7 +399,7 @@ Deno.test("publisher: a held event listener may load and confirm synchronously",
       if (event.kind === "published") publishedIds.push(event.publication.snapshot.id);
       if (event.kind !== "held") return;
       publisher.take(loadOf({ "a/new": "x" }), { changedAt: 3 });
-      assert(publisher.confirm(event.id).ok);
+      assert(new Holds(publisher).confirm(event.id).ok);
     },
   });
   publisher.take(loadOf(entriesOf(names(0, 100))), { changedAt: 1 });

@@ -1,6 +1,5 @@
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import { EventLog } from "../../lib/admin/events.ts";
-import { encodeResource } from "../../lib/convert/encode_resource.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
 import {
   OUT_OF_SERVICE_ANNOTATION,
@@ -22,6 +21,7 @@ import { FakeClock, settle } from "../base/fake_clock.ts";
 import { Bench, push, RECEIVE, restarted, SIGNAL } from "../ingest/sources_bench.ts";
 import { SimulatedDisk } from "../store/simulated_disk.ts";
 import { loadOf } from "./loads.ts";
+import { encodeResource } from "../../lib/wire/encode_resource.ts";
 
 /** Creates a ServiceEntry whose one endpoint is numbered `at`. 0 gives it none. */
 function entry(
@@ -174,7 +174,7 @@ Deno.test("routine changes: pass a held deletion, which keeps its ID", async () 
   const edge = first.connect("edge");
   const send = (...all: Resource[]) => {
     const resources = all.map((resource) => ({ resource, upstreamVersion: resource.version }));
-    return edge.take({ ...push(), resources }, SIGNAL);
+    return edge.take([{ ...push(), resources }], SIGNAL);
   };
   const served = (on: Bench, name: string) =>
     on.effect.get("edge")!.get("ServiceEntry")!.get(`shop/${name}`)!.version;
@@ -183,8 +183,8 @@ Deno.test("routine changes: pass a held deletion, which keeps its ID", async () 
   const { id } = first.parts.held[0]!;
   await send(entry("s0", 2), entry("s1", 3), entry("s2", 0));
   assertEquals([first.parts.held[0]!.id, first.names("edge").length], [id, 30]);
-  // The change that came with the deletion waits, and so does the loss of a last endpoint.
-  const expected = [entry("s0", 1), entry("s1", 3), entry("s2", 1)].map(({ version }) => version);
+  // Only the loss of a last endpoint waits with the deletion.
+  const expected = [entry("s0", 2), entry("s1", 3), entry("s2", 1)].map(({ version }) => version);
   assertEquals(["s0", "s1", "s2"].map((name) => served(first, name)), expected);
   await settle();
   await using second = await restarted(first);
@@ -192,10 +192,12 @@ Deno.test("routine changes: pass a held deletion, which keeps its ID", async () 
   assert(second.parts.held.length === 1);
 
   await send(entry("s0", 2), entry("s1", 4, { port: 81 }), entry("s2", 0));
+  assertEquals(first.parts.held[0]!.id, id);
+  assertEquals(served(first, "s1"), entry("s1", 4, { port: 81 }).version);
+  await send(entry("s1", 4, { port: 81 }), entry("s2", 0));
   assertNotEquals(first.parts.held[0]!.id, id);
-  assertEquals(served(first, "s1"), entry("s1", 3).version);
   first.confirm();
-  assertEquals(first.names("edge").length, 3);
+  assertEquals(first.names("edge").length, 2);
 });
 
 Deno.test("routine changes: a receiver withdraws a registry's unhealthy services, also during a hold", async () => {
@@ -204,7 +206,7 @@ Deno.test("routine changes: a receiver withdraws a registry's unhealthy services
   const edge = bench.connect("edge");
   const send = (all: Resource[]) => {
     const resources = all.map((resource) => ({ resource, upstreamVersion: resource.version }));
-    return edge.take({ ...push(), resources }, SIGNAL);
+    return edge.take([{ ...push(), resources }], SIGNAL);
   };
   const services = (count: number, at: number, isOut = false) =>
     Array.from({ length: count }, (_, n) => entry(`s${n}`, at, { isRegistry: true, isOut }));

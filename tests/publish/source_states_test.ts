@@ -1,13 +1,13 @@
 import { assertEquals } from "@std/assert";
 import { MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
-import { SourceStates } from "../../lib/publish/source_states.ts";
+import { type Collections, type Merger, SourceStates } from "../../lib/publish/source_states.ts";
 import { Publisher } from "../../lib/publish/publisher.ts";
-import type { Collections, Merger } from "../../lib/publish/source_states.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
 import { SnapshotCache } from "../../lib/snapshot/cache.ts";
 import { resource, SETTINGS, snapshotOf } from "../snapshot/snapshots.ts";
 import { FakeClock, settle } from "../base/fake_clock.ts";
 import { entriesOf, loadOf, names, ScriptedStore } from "./loads.ts";
+import { Holds } from "../../lib/publish/holds.ts";
 
 const LIMIT = { limit: 0.5, now: 0 };
 
@@ -126,10 +126,11 @@ Deno.test("publisher: a held source blocks no others and is published once confi
   publisher.take(loadOf(entriesOf(names(2, 3))), { changedAt: 2 });
   await publisher.idle();
   assertEquals(served(), 43);
-  const { heldParts = [], alerts } = publisher.status();
+  const heldParts = publisher.holds();
+  const alerts = new Holds(publisher).alerts();
   assertEquals(heldParts.map(({ part }) => part), ["edge"]);
   assertEquals(alerts.map(({ kind }) => kind), ["held"]);
-  assertEquals(publisher.confirm(heldParts[0]!.id), { ok: true });
+  assertEquals(new Holds(publisher).confirm(heldParts[0]!.id), { ok: true });
   await publisher.idle();
   assertEquals(served(), 8);
 });

@@ -75,7 +75,9 @@ export class ModelSink {
   /** Receives and answers all pending pushes. */
   follow(rollout: Pick<Rollout, "of"> & Partial<Pick<Rollout, "refused">>): void {
     const whole = rollout.of(this.wave)!;
-    const { snapshot, step } = this.#membership.shouldOmitParked(whole) ? whole.unparked! : whole;
+    const { snapshot, step } = this.#membership.chooseVariant(whole, () => "")
+      ? whole.variant!
+      : whole;
     this.#machine.retarget(snapshot);
     this.#membership.setDesired({ wave: this.wave, step: step!, id: snapshot.id, view: snapshot });
     for (let push; !this.frozen && (push = this.#machine.next());) {

@@ -3,7 +3,11 @@ import { namespaceOf, type Resource } from "../../lib/model/resource.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
 import { listLosses } from "../../lib/snapshot/loss.ts";
 import type { Snapshot } from "../../lib/snapshot/snapshot.ts";
-import { readEndpointSource, readWorkloadLabels } from "../../lib/wire/entry_head.ts";
+import {
+  readEndpointSource,
+  readEntryHead,
+  readWorkloadLabels,
+} from "../../lib/wire/entry_head.ts";
 import fc from "../fast_check.ts";
 import { runs } from "../scale.ts";
 import { anEntry, snapshotOf } from "../view/istio_objects.ts";
@@ -22,7 +26,9 @@ function lostServices(before: Snapshot, after: Snapshot): string[] {
   };
   return [...before.collections.get("ServiceEntry")!].filter((old) => {
     const entry = after.collections.get("ServiceEntry")!.get(old.name);
-    return entry === undefined || (hasEndpoints(old, before) && !hasEndpoints(entry, after));
+    const hostsOf = ({ bytes }: Resource) => readEntryHead(bytes).hosts;
+    return entry === undefined || hostsOf(old).every((host) => !hostsOf(entry).includes(host)) ||
+      (hasEndpoints(old, before) && !hasEndpoints(entry, after));
   }).map(({ name }) => name);
 }
 

@@ -1,11 +1,14 @@
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
-import { encodeResource } from "../../lib/convert/encode_resource.ts";
 import { toServiceEntry } from "../../lib/convert/service_entry.ts";
 import type { Resource } from "../../lib/model/resource.ts";
 import type { Service } from "../../lib/model/service.ts";
-import { ORIGINS_ANY_TYPE, type Snapshot } from "../../lib/snapshot/snapshot.ts";
+import {
+  emptySnapshot,
+  makeSnapshot,
+  ORIGINS_ANY_TYPE,
+  type Snapshot,
+} from "../../lib/snapshot/snapshot.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
-import { emptySnapshot, makeSnapshot } from "../../lib/snapshot/snapshot.ts";
 import { CatalogueBuilder } from "../../lib/view/catalogue.ts";
 import type { Catalogue } from "../../lib/view/served_service.ts";
 import { PLAIN_TRAFFIC } from "../../lib/view/rules/traffic_rules.ts";
@@ -22,6 +25,7 @@ import {
 } from "../../lib/wire/messages.ts";
 import { SETTINGS } from "../snapshot/snapshots.ts";
 import { anEndpoint, aService } from "./services.ts";
+import { encodeResource } from "../../lib/wire/encode_resource.ts";
 
 /** The contents of a test snapshot. */
 interface World {

@@ -1,5 +1,4 @@
 /** Builds snapshots from Istio objects, for tests of rules that `services` cannot express. */
-import { encodeResource } from "../../lib/convert/encode_resource.ts";
 import { emptySnapshot, makeSnapshot, type Snapshot } from "../../lib/snapshot/snapshot.ts";
 import { CatalogueBuilder } from "../../lib/view/catalogue.ts";
 import type { ClientWorkload } from "../../lib/view/client_workload.ts";
@@ -19,6 +18,7 @@ import type {
 } from "../../lib/wire/messages.ts";
 import { SETTINGS } from "../snapshot/snapshots.ts";
 import { decodeView, type GrpcView } from "./grpc/world.ts";
+import { encodeResource } from "../../lib/wire/encode_resource.ts";
 
 /** Specs by kind, then by `namespace/name`. */
 export interface Objects {

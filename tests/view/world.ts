@@ -6,7 +6,6 @@ import { check } from "../../lib/config/check.ts";
 import { normaliseService } from "../../lib/config/services/normalise.ts";
 import { serviceSchema } from "../../lib/config/services/schema.ts";
 import { convertService } from "../../lib/convert/convert.ts";
-import { encodeResource } from "../../lib/convert/encode_resource.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
 import type { Resource } from "../../lib/model/resource.ts";
 import type { Addresses, Service } from "../../lib/model/service.ts";
@@ -29,6 +28,7 @@ import {
   virtualServiceCodec,
 } from "../../lib/wire/messages.ts";
 import { SETTINGS } from "../snapshot/snapshots.ts";
+import { encodeResource } from "../../lib/wire/encode_resource.ts";
 
 /** The input of a golden case. */
 export interface World {

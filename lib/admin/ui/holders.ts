@@ -5,6 +5,8 @@ import type { Consumer } from "../consumer.ts";
 import { changedServices, type Resources, type Service } from "./changed_services.ts";
 import type { State } from "./markup.ts";
 import type { PageInput } from "./page.ts";
+import { Blocks, explainBlock, keyOf } from "../../model/blocks.ts";
+import { GENERATED_KINDS } from "../../model/generated_names.ts";
 
 export interface Holding extends State {
   readonly reason: string;
@@ -16,6 +18,7 @@ export interface Holding extends State {
 export interface Holder {
   readonly name: string;
   readonly consumer: Consumer | undefined;
+  readonly hasAll?: true;
 }
 
 const holding = (tone: State["tone"], label: string, reason: string, wanted = true): Holding => (
@@ -30,7 +33,11 @@ const REJECTED = holding("bad", "Unconfirmed", "It rejected a push");
 const UNUSED = holding("idle", "Not sent", "It did not request it, or may not see it", false);
 
 /** Lists the sinks first, then the peers that connected to Pinnace. */
-export function holdersOf({ status, consumers }: PageInput): Holder[] {
+export function holdersOf({ status, consumers, sources }: PageInput): Holder[] {
+  // A replica lists only what its cluster has.
+  if (sources.isReplica?.()) {
+    return status.sinks.map(({ name }) => ({ name, consumer: undefined, hasAll: true }));
+  }
   const bySink = Map.groupBy(consumers, ({ sink }) => sink);
   const sinks = status.sinks.flatMap(({ name, links }): Holder[] => {
     const streams = links.some(({ state }) => state === "up") ? bySink.get(name) : undefined;
@@ -45,9 +52,10 @@ export function holdersOf({ status, consumers }: PageInput): Holder[] {
 
 /** Returns a function that says whether the holder has a service as the page's snapshot has it. */
 export function* holdingOf(
-  { consumer }: Holder,
+  { consumer, hasAll }: Holder,
   { snapshot, waveSnapshots }: PageInput,
 ): Generator<void, (service: Service) => Holding> {
+  if (hasAll) return () => HAS_IT;
   if (consumer?.desired === undefined) return () => consumer ? PENDING : UNKNOWN;
   const { kind, desired } = consumer;
   const member = consumer.member?.();
@@ -59,17 +67,18 @@ export function* holdingOf(
   const isUnconfirmed = isSettled
     ? () => false
     : yield* changedServices(acceptedBy(consumer), resourcesOf(desired.view));
-  const errors = consumer.findings?.filter(({ severity }) => severity === "error") ?? [];
-  const general = errors.find(({ subject }) => subject === undefined);
+  const { blocks = Blocks.NONE } = consumer;
   const accepted = consumer.accepted?.(kind === "istio" ? "ServiceEntry" : "Cluster");
   const offered = desired.view.collections.get("ServiceEntry");
   return (service) => {
     const { entry: { name }, spec } = service;
-    const error = errors.find(({ subject }) => subject === name);
-    if (error !== undefined) return holding("bad", "Not written", error.message);
+    const block = GENERATED_KINDS.map((kind) => blocks.get(keyOf({ kind, name }))).find(Boolean);
+    if (block !== undefined) return holding("bad", "Blocked", explainBlock(block));
     if (isUnreleased(service)) return OLDER;
     if (offered?.get(name) === undefined) return UNUSED;
-    if (general) return holding("warn", "Unknown", `Some objects are missing: ${general.message}`);
+    if (blocks.omitted > 0) {
+      return holding("warn", "Unknown", "It blocks more objects than it can list");
+    }
     if (isUnconfirmed(service)) return member?.refusal === undefined ? PENDING : REJECTED;
     // A direct client has clusters instead of ServiceEntries.
     const hasIt = kind === "istio"
@@ -105,5 +114,11 @@ function hostsOf(clusters: Collection): ReadonlySet<string> {
 export function lackingServices(consumer: Consumer): readonly string[] {
   const accepted = acceptedBy(consumer)("ServiceEntry");
   const diff = accepted && consumer.desired?.view.collections.get("ServiceEntry")?.diff(accepted);
-  return diff === undefined ? [] : [...diff.changed.map(({ name }) => name), ...diff.removed];
+  const blocked = consumer.blocks?.ofKind("ServiceEntry").listed ?? [];
+  return [
+    ...new Set([
+      ...[...blocked, ...diff?.changed ?? []].map(({ name }) => name),
+      ...diff?.removed ?? [],
+    ]),
+  ];
 }

@@ -30,6 +30,7 @@ import {
 import type { Page, PageInput } from "./page.ts";
 import { type Problem, problemsOf } from "./problems.ts";
 import { serviceLink } from "./service_summary.ts";
+import { blockedSection } from "./blocked.ts";
 
 /** Further problems are collapsed, so that the diagram stays in reach. */
 const MAX_DETAILED = 5;
@@ -57,6 +58,7 @@ export function overviewPage(input: PageInput): Page {
         rest.length > 0 && html`<details>${others}</details>`,
       ),
       section("Delivery", diagram(input)),
+      blockedSection(input),
       healthOverview(input),
       rolloutSection(input.status.rollout),
       section(

@@ -13,7 +13,10 @@ export interface PageInput {
   /** The snapshots that the waves are served, by ID. */
   readonly waveSnapshots: ReadonlyMap<string, Snapshot>;
   readonly consumers: readonly Consumer[];
-  readonly sources: Pick<AdminSources, "events" | "snapshots" | "rollout" | "checks">;
+  readonly sources: Pick<
+    AdminSources,
+    "blocked" | "isReplica" | "events" | "snapshots" | "rollout" | "checks"
+  >;
   readonly query: Readonly<Record<string, string>>;
   /** Milliseconds since the epoch. */
   readonly now: number;

@@ -5,8 +5,6 @@
 import { duration } from "../../base/display.ts";
 import { forgetArguments } from "../../base/shell.ts";
 import { FILE_MOUNT_RULE } from "../../config/files/file_mounts.ts";
-import { ALERT_TITLES } from "../../publish/alert_titles.ts";
-import type { Alert } from "../../publish/types.ts";
 import type { Consumer } from "../consumer.ts";
 import type { Status } from "../status.ts";
 import { EXPIRY_WARNING_MS } from "../thresholds.ts";
@@ -14,6 +12,7 @@ import { checkFix, locationOf } from "./findings.ts";
 import { type Action, byUrgency, count, href } from "./markup.ts";
 import { adminCommand, configCommand, type PageInput } from "./page.ts";
 import { canForget, filesState, peerName, sourceState, States } from "./states.ts";
+import { type AlertKind, ALERTS } from "../../model/alerts.ts";
 
 export interface Problem {
   readonly tone: "bad" | "warn";
@@ -72,6 +71,7 @@ const RETRY = {
 
 const VERBS: Readonly<Record<string, string>> = {
   Connecting: "has not connected",
+  Blocking: "does not serve some objects",
   Rejecting: "rejected a push",
   Rejected: "sent a push that was rejected",
   Waiting: "has not synced",
@@ -98,7 +98,7 @@ function* sinkProblems(status: Status, states: States): Iterable<Problem> {
       since,
       consumers: states.streamsOf(name),
       more,
-      ...(label === "Rejecting" ? RETRY : { action }),
+      ...(label === "Rejecting" ? RETRY : label !== "Blocking" && { action }),
     };
   }
 }
@@ -179,19 +179,9 @@ function* certificateProblems({ status, now }: PageInput): Iterable<Problem> {
   }
 }
 
-const SEVERE_ALERTS = [
-  "held",
-  "configIncomplete",
-  "failingOpen",
-  "waveStopped",
-  "storeUnwritable",
-  "restoreFailed",
-  "saveFailed",
-];
-
 function alertProblem(alert: Status["alerts"][number], status: Status): Problem {
-  const tone = SEVERE_ALERTS.includes(alert.kind) ? "bad" : "warn";
-  const title = ALERT_TITLES[alert.kind as Alert["kind"]];
+  const { severity, title } = ALERTS[alert.kind as AlertKind];
+  const tone = severity === "critical" ? "bad" : "warn";
   const action = actionFor(alert, status);
   const reason = action === undefined
     ? alert.message

@@ -30,6 +30,7 @@ import {
   type ServiceSpec,
   specOf,
 } from "./service_summary.ts";
+import { blockedSection } from "./blocked.ts";
 
 export async function servicePage(input: PageInput): Promise<Page> {
   const { snapshot, status, query, sliced } = input;
@@ -41,7 +42,13 @@ export async function servicePage(input: PageInput): Promise<Page> {
     return {
       title: "Unknown service",
       status: 404,
-      content: [heading, pinNote(status), missing, changesOf([name], input)],
+      content: [
+        heading,
+        pinNote(status),
+        missing,
+        blockedSection(input, name),
+        changesOf([name], input),
+      ],
     };
   }
   const spec = specOf(entry);
@@ -62,6 +69,7 @@ export async function servicePage(input: PageInput): Promise<Page> {
         command: configCommand(status, "explain", name, ...(isLive ? ["--running"] : [])),
       }),
       findings.length > 0 && section("Findings", findingTable(findings, status)),
+      blockedSection(input, name),
       section("Who has it", await sliced(holders({ entry, spec }, input))),
       healthSection(checks, input),
       section("Endpoints", endpointList(endpoints, query)),

@@ -51,6 +51,8 @@ export class States {
     }
     const rejection = streams.map((one) => one.member?.()?.refusal).find(Boolean);
     if (rejection) return { tone: "bad", label: "Rejecting", reason: rejection.message, since };
+    const blocks = streams.find(({ blocks }) => blocks?.hasRefusal)?.blocks;
+    if (blocks) return { tone: "bad", label: "Blocking", reason: blocks.describe(), since };
     if (behind === undefined) return this.#released(streams[0]);
     const isLate = this.#isOverdue(since) || links.some(({ state }) => state === "waiting");
     const state: State = isLate ? { tone: "warn", label: "Behind" } : SYNCING;
@@ -61,6 +63,9 @@ export class States {
     const stream = this.#byKey.get(key);
     const { refusal: rejection, answered = 0 } = stream?.member?.() ?? {};
     if (rejection) return { tone: "bad", label: "Rejecting", reason: rejection.message };
+    if (stream?.blocks?.size) {
+      return { tone: "bad", label: "Blocking", reason: stream.blocks.describe() };
+    }
     if (subscriptions.length === 0) return { tone: "idle", label: "Not subscribed" };
     if (oldestUnackedMs === undefined) {
       // Between the phases of an update, nothing is in flight although the client is not done.

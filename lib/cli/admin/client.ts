@@ -203,3 +203,19 @@ function tokenFileOf({ tokenFile, config, store }: AdminOptions): string | undef
   if (store !== undefined) return join(resolve(store), TOKEN_FILE);
   return config === undefined ? undefined : join(defaultStore(resolve(config)), TOKEN_FILE);
 }
+
+/** Requests a route that older releases lack, and resolves with undefined if this one does. */
+export async function requestOptional<Body>(
+  options: AdminOptions,
+  path: string,
+  schema: { safeParse(value: unknown): { readonly data?: Body | undefined } },
+): Promise<Body | undefined> {
+  try {
+    const { data } = schema.safeParse(await requestAdmin(options, path));
+    if (data !== undefined) return data;
+  } catch (error) {
+    if (error instanceof AdminError && error.status === 404) return undefined;
+    throw error;
+  }
+  throw new AdminError(`not a compatible Pinnace version: invalid response to ${path}`);
+}

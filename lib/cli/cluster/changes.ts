@@ -9,7 +9,6 @@ import { ObjectIndex } from "../../sinks/kubernetes/object_index.ts";
 import {
   FIELD_MANAGER,
   isGone,
-  keyOf,
   type LiveObject,
   MANAGED_BY,
   manifestOf,
@@ -17,9 +16,12 @@ import {
   ownerNameOf,
   VERSION_KEY,
 } from "../../sinks/kubernetes/objects.ts";
-import { plan, type Write } from "../../sinks/kubernetes/plan.ts";
+import { plan, type RefusedWrite, type Write } from "../../sinks/kubernetes/plan.ts";
 import type { JsonObject } from "../../wire/proto_json.ts";
 import { type ComparedObject, diffObjects, type DiffReport } from "../diff/report.ts";
+import { keyOf } from "../../model/blocks.ts";
+import { type ClusterChange, withReferences } from "../../sinks/kubernetes/blocked_objects.ts";
+import { Dependences } from "../../snapshot/dependence.ts";
 
 export interface ChangesInput {
   readonly owner: string;
@@ -53,8 +55,10 @@ export function changesOf(input: ChangesInput): Changes {
   const { owner, desired, contentOf, isRemote } = input;
   const objects = new ObjectIndex();
   for (const live of input.live) objects.observe(live);
-  const { writes, orphans, problems, unservedHosts } = plan({
-    ...{ owner, desired, objects },
+  const { writes, orphans, problems, refused } = plan({
+    owner,
+    desired,
+    objects,
     isWatched: () => true,
     storedAs: new WeakMap(),
     serviceDomains: [],
@@ -70,6 +74,17 @@ export function changesOf(input: ChangesInput): Changes {
     const isTaken = rule === RULES.nameConflict.id;
     return { kind, name, reason: isTaken ? nameTaken(objects.get(kind, name)!) : message };
   });
+  const local = orphans.filter((live) => !isRemote(live));
+  const changes: (ClusterChange & Pick<RefusedWrite, "cause">)[] = [
+    ...refused,
+    ...writes,
+    ...local.map((live) => ({ kind: live.kind, name: live.name, live })),
+  ];
+  const blocked = new Dependences(changes.map(withReferences)).block(({ cause }) => cause);
+  for (const [{ kind, name, resource }, { waitsFor }] of blocked) {
+    const reason = `not ${resource ? "written" : "deleted"}: it waits for ${waitsFor}`;
+    if (waitsFor !== undefined) skipped.push({ kind, name, reason });
+  }
   const skippedKeys = new Set(skipped.map(keyOf));
   const writeByKey = new Map(writes.map((write) => [keyOf(write), write]));
   const [before, after]: [ComparedObject[], ComparedObject[]] = [[], []];
@@ -84,12 +99,8 @@ export function changesOf(input: ChangesInput): Changes {
       after.push(compared(named, now));
     }
   }
-  const local = orphans.filter((live) => !isRemote(live));
   for (const live of local) {
-    if (live.hosts.some((host) => unservedHosts.has(host))) {
-      const reason = "not deleted: the entry that takes over its host is not written";
-      skipped.push({ kind: live.kind, name: live.name, reason });
-    } else before.push(compared(live, liveFields(contentOf(live))));
+    if (!skippedKeys.has(keyOf(live))) before.push(compared(live, liveFields(contentOf(live))));
   }
   const { equal, ...differences } = diffObjects(before, after);
   return {

@@ -4,7 +4,7 @@ import { listFirst, plural } from "../../base/text.ts";
 import { MAX_IN_FLIGHT } from "../../sinks/kubernetes/api/client.ts";
 import { ApiError } from "../../sinks/kubernetes/api/errors.ts";
 import type { ApiObject } from "../../sinks/kubernetes/api/resources.ts";
-import { keyOf, type LiveObject, ownerLabel } from "../../sinks/kubernetes/objects.ts";
+import { type LiveObject, ownerLabel } from "../../sinks/kubernetes/objects.ts";
 import {
   instanceOf,
   LEASE_SECONDS,
@@ -17,6 +17,7 @@ import type { ClusterCommandFlags } from "./flags.ts";
 import { type Inventory, type Owner, takeInventory } from "./inventory.ts";
 import { findLeases, type OwnerLease } from "./leases.ts";
 import { writtenFor } from "./search.ts";
+import { keyOf } from "../../model/blocks.ts";
 
 /** An object to delete, in the state in which it was listed. */
 interface Deletion {

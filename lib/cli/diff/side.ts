@@ -9,6 +9,10 @@ import { AdminError, type AdminOptions, streamAdminLines } from "../admin/client
 import { objectsOf } from "../config_objects.ts";
 import { inputName, isPipe } from "../input/paths.ts";
 import { describeFindings, describeOffline, type ReadConfig, readConfig } from "../read_config.ts";
+import { fetchBlocked } from "../status/blocked.ts";
+import { explainBlock, keyOf } from "../../model/blocks.ts";
+import { placeOfBlock } from "../../admin/blocked.ts";
+import { escapeControls } from "../../base/display.ts";
 
 /** An Istio object and its source. */
 export interface SideObject {
@@ -49,7 +53,10 @@ export async function readSide(
 ): Promise<DiffSide> {
   try {
     const running = /^(https?:\/\/[^/]+)\/?$/i.exec(location);
-    if (running !== null) return await runningSide({ ...options, admin: running[1]! });
+    if (running !== null) {
+      const instance = { ...options, admin: running[1]! };
+      return { ...await runningSide(instance), remarks: await describeBlocked(instance) };
+    }
     if (/^https?:/i.test(location)) {
       throw new SideError(
         `invalid admin address ${location}: expected a URL like http://127.0.0.1:15014`,
@@ -136,6 +143,19 @@ export async function runningSide(options: AdminOptions, id?: string): Promise<D
     throw new SideError(`truncated response from ${label}`);
   }
   return { label, snapshot, objects, localOnly: false };
+}
+
+/** The blocked objects that a comparison names. */
+const MAX_BLOCKED = 20;
+
+/** An instance's resources are what it offers. These lines say which have not arrived. */
+async function describeBlocked(options: AdminOptions): Promise<string> {
+  const { count, objects } = await fetchBlocked(options);
+  const lines = objects.slice(0, MAX_BLOCKED).map((one) =>
+    `${keyOf(one)} is blocked (${placeOfBlock(one)}) since ${one.since}: ${explainBlock(one)}`
+  );
+  if (count > lines.length) lines.push(`${count - lines.length} more objects are blocked`);
+  return lines.map((line) => `warning: ${escapeControls(line)}\n`).join("");
 }
 
 function tryParseJson(line: string): unknown {

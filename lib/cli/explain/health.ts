@@ -6,10 +6,11 @@ import type { Service } from "../../model/service.ts";
 import { entriesOf } from "../../rollout/overlay.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { makeSnapshot } from "../../snapshot/snapshot.ts";
-import { AdminError, type AdminOptions, requestAdmin } from "../admin/client.ts";
+import { type AdminOptions, requestOptional } from "../admin/client.ts";
 import type { KnownService } from "./find.ts";
 import type { Explanation } from "./schema.ts";
 import { explainService, type ExplainSources } from "./service.ts";
+import { fetchBlocked } from "../status/blocked.ts";
 
 /** Explains a service as it is served, without its withdrawn endpoints. Rejects with an AdminError. */
 export async function explainWithHealth(
@@ -18,7 +19,12 @@ export async function explainWithHealth(
   options: AdminOptions,
 ): Promise<Explanation> {
   const health = await fetchHealth(known.key, options);
-  const configured = { ...explainService(known, sources), ...(health.length > 0 && { health }) };
+  const blocked = await fetchBlocked(options, known.key);
+  const configured = {
+    ...explainService(known, sources),
+    ...(blocked.count > 0 && { blocked }),
+    ...(health.length > 0 && { health }),
+  };
   const { snapshot } = sources;
   const [record, entries] = [snapshot.services.get(known.key), entriesOf(snapshot)];
   const failed = withdrawnOf(known.service, health);
@@ -49,7 +55,10 @@ export async function explainWithHealth(
 /** Returns the withdrawn endpoints, in the form that {@link withdraw} takes. */
 function withdrawnOf(service: Service, health: readonly EndpointHealth[]): Map<number, number> {
   const ports = new Map(checkedEndpoints(service).map(({ index, target }) => [index, target.port]));
-  const byAddress = Map.groupBy(health.filter(({ withdrawn }) => withdrawn), (one) => one.address);
+  const byAddress = Map.groupBy(
+    health.filter((one) => one.withdrawn || one.withdrawingFrom),
+    (one) => one.address,
+  );
   return new Map(service.endpoints.flatMap(({ address }, index) => {
     // The files may have lost the check that the instance still runs.
     const found = byAddress.get(address)?.find(({ port }) => port === (ports.get(index) ?? port));
@@ -58,15 +67,6 @@ function withdrawnOf(service: Service, health: readonly EndpointHealth[]): Map<n
 }
 
 async function fetchHealth(service: string, options: AdminOptions): Promise<EndpointHealth[]> {
-  let answer: unknown;
-  try {
-    answer = await requestAdmin(options, `/api/v1/checks?${new URLSearchParams({ service })}`);
-  } catch (error) {
-    // An instance that is too old to have the route runs no checks.
-    if (error instanceof AdminError && error.status === 404) return [];
-    throw error;
-  }
-  const parsed = checksSchema.safeParse(answer);
-  if (parsed.success) return parsed.data.endpoints;
-  throw new AdminError("not a compatible Pinnace version: invalid health check results");
+  const path = `/api/v1/checks?${new URLSearchParams({ service })}`;
+  return (await requestOptional(options, path, checksSchema))?.endpoints ?? [];
 }

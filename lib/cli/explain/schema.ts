@@ -2,6 +2,7 @@
 import * as z from "zod";
 import { endpointHealthSchema } from "../../admin/checks_schema.ts";
 import { findingSchema } from "../../admin/status_schema.ts";
+import { blockedSchema } from "../../admin/blocked_schema.ts";
 
 const port = z.object({
   name: z.string(),
@@ -91,6 +92,9 @@ export const explanationSchema = z.object({
   resolution: z.string(),
   selector: z.record(z.string(), z.string()).optional(),
   endpoints: z.array(endpoint),
+  blocked: blockedSchema.optional().describe(
+    "With --running, the objects of this name that a destination does not serve, if any.",
+  ),
   health: z.array(endpointHealthSchema).optional().describe(
     "With --running, the results of the service's health checks, if it has any.",
   ),

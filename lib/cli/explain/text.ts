@@ -7,12 +7,18 @@ import { escapeControls } from "../../base/display.ts";
 import { createStyler, type Styler } from "../output/terminal.ts";
 import { type Cell, cell, tableLines } from "../output/text_table.ts";
 import { CLIENT_NAMES } from "../../view/view_builders.ts";
+import { BLOCKED_COLUMNS, blockedRows } from "../status/blocked.ts";
 
 /** Formats a service's endpoints, objects, visibility, findings and per-client resources. */
 export function explanationLines(explained: Explanation, colours: boolean): readonly string[] {
   const styled = createStyler(colours);
   const layout = { colours };
+  const { blocked } = explained;
   const sections: readonly (readonly [string, readonly string[]])[] = [
+    [
+      "BLOCKED",
+      blocked ? tableLines(BLOCKED_COLUMNS, blockedRows(blocked, Date.now()), layout) : [],
+    ],
     ["ENDPOINTS", endpointLines(explained, layout)],
     ["HEALTH", healthLines(explained, layout)],
     ["ISTIO OBJECTS", objectLines(explained, layout)],

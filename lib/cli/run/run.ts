@@ -6,12 +6,10 @@ import { Log, StreamSink } from "../../log/log.ts";
 import type { Finding } from "../../model/finding.ts";
 import { openSourceStore } from "../../ingest/store/open_source_store.ts";
 import type { SourceStore } from "../../ingest/received.ts";
-import { WarmupMarker } from "../../ingest/store/warmup_marker.ts";
 import { monotonicClock } from "../../base/clock.ts";
 import { RolloutStore } from "../../rollout/rollout_store.ts";
 import { ConfigRecordStore, type StoredConfigRecord } from "../../store/config_record.ts";
 import { disk } from "../../store/file_system.ts";
-import { HealthFile } from "../../store/health_file.ts";
 import { resourceCount } from "../../snapshot/snapshot.ts";
 import { type OpenedStore, openStore } from "../../store/open_store.ts";
 import { type SnapshotStore, StoreError } from "../../store/store.ts";
@@ -24,6 +22,13 @@ import { EXIT } from "../exit.ts";
 import { onReload, onStop } from "../interrupt.ts";
 import { startReclaiming } from "./reclaim.ts";
 import { chooseStore, type StoreFlags } from "./store_choice.ts";
+import {
+  HEALTH_STATE,
+  type HealthFile,
+  StateFile,
+  WARMUP_STATE,
+  type WarmupMarker,
+} from "../../store/state_file.ts";
 
 export type RunOptions = StoreFlags & Pick<DaemonOptions, "workerUrl" | "ownsProcess">;
 
@@ -100,9 +105,9 @@ async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
     await openSourceStore(place, { files, durable, onFinding, mayWrite }),
   );
   const rollouts = new RolloutStore(place, { files, now: Date.now, onFinding, mayWrite });
-  const health = new HealthFile(place, { files, onFinding, mayWrite });
+  const health = new StateFile(HEALTH_STATE, place, { files, onFinding, mayWrite });
   const records = new ConfigRecordStore(place, files, mayWrite);
-  const warmup = new WarmupMarker(place, { files, onFinding, mayWrite });
+  const warmup = new StateFile<string>(WARMUP_STATE, place, { files, onFinding, mayWrite });
   if (record?.copied) await warmup.save([]); // peers may have newer data than a backup
   const others = [sources, records, rollouts, health, warmup];
   opening.use(watchStore(place, { snapshots, others, log }));

@@ -19,6 +19,7 @@ import {
   textOf,
 } from "../output/text_table.ts";
 import { plural, withoutPrefix } from "../../base/text.ts";
+import { BLOCKED_COLUMNS, blockedRows } from "./blocked.ts";
 
 export interface StatusLayout extends Layout {
   /** The time that ages are measured against, in milliseconds since the epoch. */
@@ -39,8 +40,10 @@ const ROTATION_MS = 4000;
 /** Formats the status to fit within the layout's `width` and `rows`. */
 export function statusLines(status: Status, layout: StatusLayout): string[] {
   const findings = findingRows(status.findings, layout.verbose);
+  const blocked = status.blocked ? blockedRows(status.blocked, layout.now) : [];
   const failing = status.health?.endpoints.map((one) => healthRow(one, layout.now)) ?? [];
   const sections: readonly Section[] = [
+    { title: "BLOCKED", ...section(BLOCKED_COLUMNS, blocked, layout) },
     { title: "FINDINGS", ...section(FINDING_COLUMNS, findings, layout) },
     { title: "HEALTH", ...section(HEALTH_COLUMNS, failing, layout) },
     { title: "WAVES", ...section(WAVE_COLUMNS, waveRows(status.rollout), layout) },

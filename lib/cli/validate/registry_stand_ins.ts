@@ -4,12 +4,12 @@
  */
 import { suppliedHosts } from "../../config/supplied_hosts.ts";
 import { factsOf } from "../../convert/analysis/read_facts.ts";
-import { encodeResource } from "../../convert/encode_resource.ts";
 import { shortHostDomain } from "../../model/full_host.ts";
 import { supplierOf } from "../../model/supplied_hosts.ts";
 import { makeSnapshot, type Snapshot } from "../../snapshot/snapshot.ts";
 import { serviceEntryCodec } from "../../wire/messages.ts";
 import { hostsInRules } from "./sample.ts";
+import { encodeResource } from "../../wire/encode_resource.ts";
 
 /** The real port is unknown. This one is unlikely to clash with a local service. */
 const PORT = { name: "http", number: 1, protocol: "HTTP" };

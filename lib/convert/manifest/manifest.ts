@@ -27,11 +27,9 @@ import {
   checkSpecLimits,
   CRD_LIMIT_RULE,
 } from "../crd/limits.ts";
-import { encodeResource } from "../encode_resource.ts";
 import { rulesOf } from "../rules/kind_rules.ts";
 import { quote } from "../rules/names.ts";
 import {
-  type Metadata,
   type Path,
   type Problem,
   type Roots,
@@ -44,6 +42,7 @@ import {
 import { checkKeptHosts, completeShortHosts, SHORT_SNI_RULE } from "../short_hosts.ts";
 import { identifyKind } from "./identify.ts";
 import { type ParsedMetadata, readMetadata } from "./object_metadata.ts";
+import { encodeResource, type Metadata } from "../../wire/encode_resource.ts";
 
 /** The kind is missing or unsupported. */
 const KIND_RULE: RuleInfo = { id: "pinnace/manifest-kind", severity: "error" };

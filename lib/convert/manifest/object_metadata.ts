@@ -4,7 +4,8 @@ import { isMapping } from "../../base/is_mapping.ts";
 import { parseGoTime } from "../../wire/istio_json/go_time.ts";
 import type { StringMap, Timestamp } from "../../wire/messages.ts";
 import { isLabelValue, isQualifiedName, quote, suggestLabelValue } from "../rules/names.ts";
-import type { Metadata, Path, Problem } from "../rules/rule.ts";
+import type { Path, Problem } from "../rules/rule.ts";
+import type { Metadata } from "../../wire/encode_resource.ts";
 
 /** The parsed metadata, with the creation time if the manifest specifies one. */
 export interface ParsedMetadata {

@@ -1,6 +1,6 @@
 /** Validation rule types, and functions that run rules and turn their problems into findings. */
 import type { Finding, Severity } from "../../model/finding.ts";
-import type { StringMap } from "../../wire/messages.ts";
+import type { Metadata } from "../../wire/encode_resource.ts";
 
 /** The keys and indices that lead to a value, starting at the root of the object. */
 export type Path = readonly (string | number)[];
@@ -15,14 +15,6 @@ export interface Problem {
 
 /** Callback through which a rule reports a problem. */
 export type Report = (problem: Problem) => void;
-
-/** The object metadata that is sent to sinks. */
-export interface Metadata {
-  readonly name: string;
-  readonly namespace: string;
-  readonly labels: StringMap;
-  readonly annotations: StringMap;
-}
 
 /** The object being validated. */
 export interface Subject<Spec> {

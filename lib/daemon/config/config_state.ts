@@ -5,12 +5,7 @@ import type { DigestResult, LoadResult } from "../../config/worker/messages.ts";
 import { canonicalJson } from "../../base/canonical_json.ts";
 import { plainCommand } from "../../base/shell.ts";
 import { monotonicClock } from "../../base/clock.ts";
-import {
-  type Alert,
-  type Publisher,
-  type PublisherEvent,
-  SAVE_BUDGET,
-} from "../../publish/publisher.ts";
+import { type Publisher, type PublisherEvent, SAVE_BUDGET } from "../../publish/publisher.ts";
 import { Saver } from "../../store/saver.ts";
 import {
   CONFIG_RECORD,
@@ -23,9 +18,12 @@ import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { StoredSnapshot } from "../../store/store.ts";
 import { type NamespaceRecord, withNamespaces } from "../../plugin/sink_host.ts";
 import { contentHash } from "../../wire/hash.ts";
+import type { Alert } from "../../model/alerts.ts";
 
 /** Hashes only speed up the next start, so they are recorded once edits pause. Milliseconds. */
 const HASH_AFTER = 1000;
+
+const MAX_SERVER_NAME = 256;
 
 const OUTDATED =
   "the store was restored or lost its newest snapshot, so sinks may have newer data; " +
@@ -65,13 +63,14 @@ export class ConfigState implements AsyncDisposable {
   constructor(options: ConfigStateOptions) {
     const { config, record, records, warn } = this.#options = options;
     const { instance = Deno.hostname(), incomplete = false, held = false } = record ?? {};
-    const { loaded, namespaces } = record ?? {};
+    const { loaded, namespaces, servers } = record ?? {};
     this.#record = {
       instance,
       incomplete,
       held,
       ...(loaded && { loaded }),
       ...(namespaces && { namespaces }),
+      ...(servers && { servers }),
       outdated: record !== undefined && (record.outdated || record.copied),
       config: { absolute: config, relative: relative(records.place, config) },
     };
@@ -105,6 +104,23 @@ export class ConfigState implements AsyncDisposable {
         if (namespaces !== undefined) await this.#update({ namespaces });
       },
     };
+  }
+
+  /** Records the name of a source's server. Returns true if it is new. */
+  setServer(source: string, server: string): boolean {
+    const name = server.slice(0, MAX_SERVER_NAME);
+    const { servers = {} } = this.#record;
+    if ((servers[source] ?? "") === name) return false;
+    const pull = this.#options.cache.current?.snapshot.settings.pull ?? [];
+    const kept = Object.entries(servers).filter(([url]) => pull.some((one) => one.url === url));
+    void this.#update({ servers: { ...Object.fromEntries(kept), [source]: name } });
+    return true;
+  }
+
+  /** Returns the sources whose server has this name. It is known before they reconnect. */
+  pulledFrom(server: string): string[] {
+    const { servers = {} } = this.#record;
+    return Object.keys(servers).filter((url) => server !== "" && servers[url] === server);
   }
 
   /** False while a restored store substitutes for the files, because sinks may have newer data. */
@@ -190,7 +206,8 @@ export class ConfigState implements AsyncDisposable {
     const { publisher, withhold, onMayDial } = this.#options;
     const [complete, isClean] = [this.#complete, this.#cleanLoad !== undefined];
     await publisher.flushed();
-    const { held, published } = publisher.status();
+    const { published } = publisher.status();
+    const held = publisher.holds().find(({ part }) => part === undefined);
     const isServed = complete && held === undefined;
     if (isServed) {
       this.#withholdReason = undefined;

@@ -49,6 +49,11 @@ export function logSources(log: Log, changes: Throttle): (event: SourceEvent) =>
           };
           logger.warn("rejected a push from the source (NACK)", fields);
         });
+      case "blocked":
+        return throttle.run(`${source} blocked`, (suppressed) => {
+          const fields = { source, reason: event.message, ...suppressedField(suppressed) };
+          logger.warn("some objects of the source are blocked", fields);
+        });
       case "recovered": {
         const { resources } = event;
         return logger.warn("source's stored set is lost; rebuilt it from the snapshot", {

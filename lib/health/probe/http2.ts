@@ -4,7 +4,7 @@ import http2, { type ClientHttp2Stream, type IncomingHttpHeaders } from "node:ht
 import type { Socket } from "node:net";
 import { status as GrpcStatus } from "@grpc/grpc-js";
 import { monotonicNow } from "../../base/monotonic_time.ts";
-import { drainReason, violationReason } from "../../net/dial/dial_failure.ts";
+import { drainReason, violationError } from "../../net/dial/dial_failure.ts";
 import { Http2Filter } from "../../net/http2/filter.ts";
 import { healthCheckRequestCodec, healthCheckResponseCodec } from "../../wire/grpc_messages.ts";
 import type { CheckTarget } from "../target.ts";
@@ -30,7 +30,7 @@ export function http2Request(socket: Socket, target: CheckTarget): Promise<Probe
       singleStream: true,
       hooks: {
         drain: (notice) => cause = drainReason(notice),
-        violation: (violation) => cause = violationReason(violation),
+        violation: (violation) => cause = violationError(violation).message,
       },
     });
     const scheme = check.tls === undefined ? "http" : "https";

@@ -4,14 +4,10 @@ import { errorMessage } from "../../base/error_message.ts";
 import { monotonicNow } from "../../base/monotonic_time.ts";
 import { expandTls } from "../../config/settings/expand_dial.ts";
 import type { ClientTlsSettings } from "../../model/settings.ts";
-import {
-  type ClientTlsMaterial,
-  explainTls,
-  readClientTls,
-  secureClient,
-} from "../../net/tls/client_tls.ts";
+import { type ClientTlsMaterial, readClientTls, secureClient } from "../../net/tls/client_tls.ts";
 import { TlsFilesError } from "../../net/tls/tls_files.ts";
 import type { CheckTarget } from "../target.ts";
+import { tlsError } from "../../net/tls/tls_errors.ts";
 
 /** The TLS client of one target. */
 export interface Secure {
@@ -46,7 +42,9 @@ export class TlsCache {
     return {
       start: (socket, signal) => secureClient(socket, material, signal),
       explain: (error) =>
-        /fatal alert/.test(errorMessage(error)) ? explainTls(error, material) : errorMessage(error),
+        /fatal alert/.test(errorMessage(error))
+          ? tlsError(error, material).message
+          : errorMessage(error),
     };
   }
 

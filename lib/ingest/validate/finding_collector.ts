@@ -11,7 +11,7 @@ export const MAX_MESSAGE = 2000;
 const SUFFIX_RESERVE = 80;
 
 /** The maximum length of one finding in a message, in characters. */
-const MAX_PART = 600;
+export const MAX_PART = 600;
 
 /** The maximum length of a map key in a finding's path, in characters. */
 const MAX_KEY = 80;
@@ -73,7 +73,7 @@ function truncatePath(finding: Finding): Finding {
   return { ...finding, path: short };
 }
 
-function formatPath(path: readonly (string | number)[]): string {
+export function formatPath(path: readonly (string | number)[]): string {
   return path.map((part, index) =>
     typeof part === "number" ? `[${part}]` : index === 0 ? part : `.${part}`
   ).join("");

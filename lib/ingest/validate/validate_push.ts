@@ -1,12 +1,19 @@
-/** Validates a push from a source. A push is accepted or rejected as a whole. */
+/** Validates a push from a source. MCP rejects a push as a whole, unless both ends agree otherwise. */
 import type { RuleInfo } from "../../convert/rules/rule.ts";
 import type { Finding } from "../../model/finding.ts";
 import { isTrigger } from "../../model/kind.ts";
 import { WireError } from "../../wire/wire_error.ts";
 import { subjectOf, validateResource } from "./validate_resource.ts";
-import { type Push, readPush } from "./read_push.ts";
-import type { ReceivedResource, ValidationOptions, ValidationResult } from "../received.ts";
-import { describeFinding, FindingCollector } from "./finding_collector.ts";
+import { type Push, type PushItem, readPush } from "./read_push.ts";
+import type {
+  ReceivedResource,
+  RefusedResource,
+  ValidationOptions,
+  ValidationResult,
+} from "../received.ts";
+import { describeFinding, FindingCollector, formatPath, MAX_PART } from "./finding_collector.ts";
+import { mcpResourceCodec } from "../../wire/messages.ts";
+import { truncate } from "../../base/text.ts";
 
 /** Rules for received resources. `istio/*` errors also reject a push; `pinnace/*` rules warn. */
 export const RECEIVE_RULES: readonly RuleInfo[] = [
@@ -40,10 +47,14 @@ export function validatePush(bytes: Uint8Array, options: ValidationOptions): Val
   if (kind === undefined) return validateUnknownType(push, options);
   const collector = new FindingCollector();
   const resources: ReceivedResource[] = [];
+  const refused: RefusedResource[] = [];
   const names = new DuplicateNames(push.removed);
   for (const item of push.items) {
     const { received, findings } = validateResource(item, { ...options, kind });
-    collector.add([...findings, ...names.check(item.resource?.metadata?.name)]);
+    const duplicates = names.check(item.resource?.metadata?.name);
+    const alone = options.perObject ? refuseAlone(item, findings) : undefined;
+    if (alone !== undefined) refused.push(alone);
+    collector.add(alone ? duplicates : [...findings, ...duplicates]);
     if (received !== undefined) resources.push(received);
   }
   if (collector.hasErrors) {
@@ -56,8 +67,31 @@ export function validatePush(bytes: Uint8Array, options: ValidationOptions): Val
     head,
     kindName: kind.kind,
     resources,
+    ...(refused.length > 0 && { refused }),
     removed,
     findings: collector.warnings,
+  };
+}
+
+/** Returns undefined for a valid object, and for one without a usable name. */
+function refuseAlone(
+  { resource, upstreamVersion: version }: PushItem,
+  findings: readonly Finding[],
+): RefusedResource | undefined {
+  const errors = findings.filter(({ severity }) => severity === "error");
+  const name = resource?.metadata?.name;
+  if (!errors[0] || !name || errors.some(({ rule }) => rule === "receive/name")) return undefined;
+  const { path, message, rule, hint = "correct the object" } = errors[0];
+  const reason = `${path?.length ? `${formatPath(path)}: ` : ""}${message} [${rule}]`;
+  return {
+    // A view of a pooled buffer would take the whole pool out of the worker.
+    resource: { name, version, bytes: new Uint8Array(mcpResourceCodec.encode(resource!)) },
+    cause: {
+      code: "rejected",
+      reason: truncate(reason, MAX_PART),
+      remedy: truncate(hint, MAX_PART),
+    },
+    hasRefusedEndpoints: errors.some(({ path }) => path?.[0] === "endpoints"),
   };
 }
 

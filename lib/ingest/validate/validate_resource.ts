@@ -1,5 +1,4 @@
 /** Validates one resource received from a source. */
-import { CREATE_TIME, encodeResource, isExplicitTime } from "../../convert/encode_resource.ts";
 import { KUBERNETES_NAME_RULES } from "../../convert/rules/metadata_rules.ts";
 import { rulesOf } from "../../convert/rules/kind_rules.ts";
 import {
@@ -8,7 +7,7 @@ import {
   quote,
   suggestLabelValue,
 } from "../../convert/rules/names.ts";
-import { type Metadata, type Rule, runRules, withoutReplaced } from "../../convert/rules/rule.ts";
+import { type Rule, runRules, withoutReplaced } from "../../convert/rules/rule.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { Kind } from "../../model/kind.ts";
 import {
@@ -22,6 +21,12 @@ import type { Any, McpMetadata, Timestamp } from "../../wire/messages.ts";
 import { WireError } from "../../wire/wire_error.ts";
 import type { PushItem } from "./read_push.ts";
 import type { ReceivedResource } from "../received.ts";
+import {
+  CREATE_TIME,
+  encodeResource,
+  isExplicitTime,
+  type Metadata,
+} from "../../wire/encode_resource.ts";
 
 export interface ResourceContext {
   readonly kind: Kind;
@@ -169,7 +174,9 @@ function checkNameAndNamespace(
     problems.push({
       rule: "receive/namespace",
       message: `this source may not write to namespace ${subjectOf(namespace)}`,
-      hint: `the receiver's settings allow ${allowed.slice(0, 10).join(", ")}`,
+      hint: `correct the namespace, or have it granted: the receiver's settings allow ${
+        allowed.slice(0, 10).join(", ")
+      }`,
     });
   }
   return problems;

@@ -4,7 +4,7 @@ import type { Socket } from "node:net";
 import { formatHostPort } from "../../base/host_port.ts";
 import { sanitizeStatusMessage } from "../grpc/grpc_bytes.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
-import { ConnectError } from "../connect_error.ts";
+import { type ConnectCode, ConnectError, type ConnectErrorOptions } from "../connect_error.ts";
 
 export interface Proxy {
   /** Host name or IP address. */
@@ -18,8 +18,11 @@ export interface Proxy {
 export class ProxyError extends ConnectError {
   override readonly name = "ProxyError";
 
-  constructor(message: string) {
-    super("proxy", message);
+  constructor(message: string, options?: ConnectErrorOptions, code: ConnectCode = "proxy") {
+    super(code, message, {
+      remedy: "check that the proxy URL names an HTTP proxy that supports CONNECT",
+      ...options,
+    });
   }
 }
 
@@ -97,11 +100,22 @@ function checkResponse(head: string, hasCredentials: boolean): void {
   const [, code, reason = ""] = status;
   if (code!.startsWith("2")) return;
   const refusal = `the proxy refused: ${sanitizeStatusMessage(`${code} ${reason}`.trim())}`;
-  throw new ProxyError(
-    code === "407"
-      ? `${refusal}; ${hasCredentials ? BAD_CREDENTIALS_HINT : NO_CREDENTIALS_HINT}`
-      : refusal,
-  );
+  if (code!.startsWith("5")) {
+    const remedy =
+      "the proxy could not connect: check the address, that the server is running, and that the " +
+      "proxy can resolve and reach it";
+    throw new ProxyError(refusal, { remedy }, "proxyUpstream");
+  }
+  if (code === "403") {
+    throw new ProxyError(refusal, {
+      remedy: "have the proxy allow CONNECT to this host and port; many allow only port 443",
+    });
+  }
+  if (code !== "401" && code !== "407") throw new ProxyError(refusal);
+  const remedy = hasCredentials
+    ? "correct the user and password in the proxy URL; only Basic authentication is supported"
+    : NO_CREDENTIALS_HINT;
+  throw new ProxyError(refusal, { remedy, advice: hasCredentials ? BAD_CREDENTIALS_HINT : remedy });
 }
 
 const NO_CREDENTIALS_HINT = "add credentials to the proxy URL: http://USER:PASSWORD@PROXY";

@@ -5,10 +5,10 @@ import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import { hasFeature } from "../../model/stream_headers.ts";
 import { ENCODING_HEADER } from "../grpc/compressed_write.ts";
-import { type ClientTlsMaterial, explainTls, secureClient } from "../tls/client_tls.ts";
+import { type ClientTlsMaterial, secureClient } from "../tls/client_tls.ts";
 import { connectThrough, type Proxy } from "./connect_proxy.ts";
 import { filteredCredentials } from "./credentials.ts";
-import { drainReason, failureOf, notGrpc, violationReason, wrongProtocol } from "./dial_failure.ts";
+import { drainReason, failureOf, notGrpc, violationError, wrongProtocol } from "./dial_failure.ts";
 import type { FrameLimits } from "../http2/frame_rules.ts";
 import { RECEIVE_WINDOW } from "../http2/frames.ts";
 import type { Http2Filter } from "../http2/filter.ts";
@@ -20,6 +20,7 @@ import type { PushStream } from "../grpc/push_stream.ts";
 import { connectTcp } from "./tcp.ts";
 import { unaryCall } from "./unary_call.ts";
 import { type HttpCall, unframedClient } from "./unframed_client.ts";
+import { closedError, tlsError } from "../tls/tls_errors.ts";
 
 export interface DialAddress {
   /** IP address or host name. A channel connects to one of a name's addresses. */
@@ -110,7 +111,7 @@ class DialledCall {
   readonly #opening = Promise.withResolvers<DialledStream>();
   #stream: PieceStream | undefined;
   #filter: Http2Filter | undefined;
-  #reason: string | undefined;
+  #reason: Error | undefined;
   #contentType: string | undefined;
   #http: HttpCall | undefined;
   #ended = false;
@@ -172,13 +173,13 @@ class DialledCall {
           this.#reason = undefined; // discard the failure of an earlier address
         },
         failed: (error) => {
-          this.#reason = errorMessage(error);
+          this.#reason = new Error(errorMessage(error), { cause: error });
         },
         drain: (notice) => {
-          this.#reason = drainReason(notice);
+          this.#reason = new Error(drainReason(notice));
         },
         violation: (violation) => {
-          this.#reason = violationReason(violation);
+          this.#reason = violationError(violation);
         },
       },
     });
@@ -202,7 +203,7 @@ class DialledCall {
     const secured = await secureClient(socket, tls, signal);
     onStage?.("tls");
     secured.once("error", (error) => {
-      this.#reason ??= explainTls(error, tls);
+      this.#reason ??= tlsError(error, tls);
     });
     return secured;
   }
@@ -243,9 +244,11 @@ class DialledCall {
   }
 
   #end(status: grpc.StatusObject): void {
-    const failure = this.#wrongProtocol() ?? this.#reason ?? this.#refusedAfterTls() ??
-      this.#failureOf(status);
-    this.#opening.reject(new DialError(failure ?? "the peer ended the stream immediately"));
+    const cause = this.#wrongProtocol() ?? this.#reason ?? this.#refusedAfterTls();
+    const failure = cause?.message ?? this.#failureOf(status);
+    this.#opening.reject(
+      new DialError(failure ?? "the peer ended the stream immediately", { cause }),
+    );
     this.#close(failure);
   }
 
@@ -270,21 +273,17 @@ class DialledCall {
     });
   }
 
-  #wrongProtocol(): string | undefined {
+  #wrongProtocol(): Error | undefined {
     if (this.#options.tls !== undefined || this.#filter === undefined) return undefined;
     return wrongProtocol(this.#filter.greeting);
   }
 
-  /** Explains a silent close after TLS setup: some servers reject a client certificate that way. */
-  #refusedAfterTls(): string | undefined {
+  #refusedAfterTls(): Error | undefined {
     const { tls } = this.#options;
     if (tls === undefined || this.#filter === undefined || this.#stream !== undefined) {
       return undefined;
     }
-    const closed = "the server closed the connection after the TLS handshake";
-    return tls.cert === undefined
-      ? `${closed}; it may require a client certificate`
-      : `${closed}; it may have rejected the client certificate`;
+    return closedError("the server closed the connection after the TLS handshake", tls);
   }
 
   #closeAfter(ms: number): void {

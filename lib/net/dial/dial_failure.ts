@@ -3,6 +3,7 @@ import * as grpc from "@grpc/grpc-js";
 import type { Violation } from "../http2/frame_rules.ts";
 import type { DrainNotice } from "../http2/frame_scanner.ts";
 import { sanitizeStatusMessage } from "../grpc/grpc_bytes.ts";
+import { ConnectError } from "../connect_error.ts";
 
 /** Describes a call's final status. Returns undefined for OK. */
 export function failureOf({ code, details }: grpc.StatusObject): string | undefined {
@@ -31,19 +32,27 @@ export function notGrpc(
 }
 
 /** Explains a failed plaintext connection from the server's first bytes, if they show the cause. */
-export function wrongProtocol(greeting: string): string | undefined {
+export function wrongProtocol(greeting: string): Error | undefined {
   const remedy = "enable `tls` for this address";
   // A TLS alert record: content type 21, major version 3 (RFC 8446, section 5.1).
   if (greeting.startsWith("\x15\x03")) {
-    return `the port requires TLS, but the connection is plaintext: ${remedy}`;
+    return new ConnectError(
+      "needsTls",
+      `the port requires TLS, but the connection is plaintext: ${remedy}`,
+    );
   }
   if (greeting.startsWith("HTTP/1.")) {
-    return "the peer does not speak HTTP/2: it answered plaintext with HTTP/1. " +
-      `If the port requires TLS, ${remedy}; if it is a proxy, enable HTTP/2 there`;
+    return new ConnectError(
+      "http1",
+      "the peer does not speak HTTP/2: it answered plaintext with HTTP/1. " +
+        `If the port requires TLS, ${remedy}; if it is a proxy, enable HTTP/2 there`,
+    );
   }
   if (greeting !== "") return undefined;
-  return "the server closed the plaintext connection without answering. " +
-    `The port may require TLS (${remedy}), or be a proxy without a backend`;
+  return new Error(
+    "the server closed the plaintext connection without answering. " +
+      `The port may require TLS (${remedy}), or be a proxy without a backend`,
+  );
 }
 
 /** Describes a GOAWAY. */
@@ -53,8 +62,8 @@ export function drainReason({ code, debug }: DrainNotice): string {
 }
 
 /** Describes the server's HTTP/2 violation. */
-export function violationReason({ reason, detail }: Violation): string {
+export function violationError({ reason, detail }: Violation): Error {
   return reason === "preface"
-    ? "the peer does not speak HTTP/2"
-    : `the peer violated the HTTP/2 protocol: ${detail}`;
+    ? new ConnectError("notHttp2", "the peer does not speak HTTP/2")
+    : new Error(`the peer violated the HTTP/2 protocol: ${detail}`);
 }

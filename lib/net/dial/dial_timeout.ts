@@ -2,6 +2,7 @@
 import type { Clock } from "../../base/clock.ts";
 import type { PushStream } from "../grpc/push_stream.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
+import { TimeoutError } from "../connect_error.ts";
 
 export interface DialTimeoutOptions {
   /** Timeout in milliseconds. */
@@ -24,7 +25,7 @@ export async function dialWithTimeout<Stream extends PushStream>(
   const cancelTimer = new AbortController();
   clock.sleep(deadline, cancelTimer.signal).then(() => {
     if (cancelTimer.signal.aborted) return;
-    timeout.abort(new Error(`no connection within ${deadline / 1000} s`));
+    timeout.abort(new TimeoutError(`no connection within ${deadline / 1000} s`));
   });
   const either = AbortSignal.any([signal, timeout.signal]);
   try {

@@ -8,11 +8,10 @@ import http from "node:http";
 import { pipeline, type Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { formatHostPort } from "../../base/host_port.ts";
-import { explainTls } from "../tls/client_tls.ts";
 import { type HttpConnection, type HttpRoute, openRoute } from "./route.ts";
 import { TlsFilesError } from "../tls/tls_files.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
-import { ConnectError } from "../connect_error.ts";
+import { tlsError } from "../tls/tls_errors.ts";
 
 export interface HttpRequest {
   readonly method: string;
@@ -168,7 +167,7 @@ function exchange(
 function explain(error: NodeJS.ErrnoException, tls: HttpConnection["tls"]): Error {
   // With TLS 1.3, a server refuses our certificate only after our handshake has completed.
   if (tls !== undefined && error.message.includes("fatal alert")) {
-    return new ConnectError("handshake", explainTls(error, tls));
+    return tlsError(error, tls);
   }
   if (error.code?.startsWith("HPE_")) {
     const hint = tls === undefined ? "; if the port uses TLS, use https://" : "";

@@ -20,7 +20,8 @@ import {
   tlsPaths,
 } from "./tls_files.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
-import { type ConnectCode, ConnectError } from "../connect_error.ts";
+import { type ConnectCode, ConnectError, type ConnectErrorOptions } from "../connect_error.ts";
+import { CLOSED, isReset, REISSUE_SERVER, tlsError, wrongNameRemedy } from "./tls_errors.ts";
 
 /** CAs that are trusted in addition to `ca`. */
 export interface DefaultCas {
@@ -152,70 +153,9 @@ export async function secureClient(
     secured.destroy();
     socket.destroy();
     if (signal.aborted || error instanceof ConnectError) throw error;
-    const silent = isReset(error) && socket.bytesRead === before;
-    const reason = silent
-      ? `${CLOSED}; the port may be plaintext, or at its connection limit`
-      : explainTls(error, material);
-    throw new ConnectError(isNotTls(error) ? "notTls" : "handshake", reason, { cause: error });
-  }
-}
-
-/** Explains an error on a TLS connection. Some servers reject a client only after the handshake. */
-export function explainTls(error: unknown, material: ClientTlsMaterial): string {
-  const { message, code } = error as NodeJS.ErrnoException;
-  const alert = /received fatal alert: (\w+)/.exec(message)?.[1];
-  if (alert !== undefined) return explainAlert(alert, material);
-  if (isNotTls(error)) return "the server does not speak TLS";
-  // The runtime aborts only if it cannot check the handshake signature, but reports a chain error.
-  if (/^UNABLE_TO_|SELF_SIGNED_/.test(code ?? "")) {
-    return "the server's certificate has an unsupported critical extension, a repeated extension " +
-      "or an unsupported key, or the server does not hold its private key";
-  }
-  if (isReset(error)) {
-    return material.cert === undefined
-      ? `${CLOSED}; it may require a client certificate`
-      : `${CLOSED}; it may have rejected the client certificate`;
-  }
-  return `the TLS handshake failed: ${message}`;
-}
-
-const CLOSED = "the server closed the connection during the TLS handshake";
-
-function isNotTls(error: unknown): boolean {
-  return (error as NodeJS.ErrnoException).code === "ERR_SSL_WRONG_VERSION_NUMBER";
-}
-
-function isReset(error: unknown): boolean {
-  return (error as NodeJS.ErrnoException).code === "ECONNRESET";
-}
-
-function explainAlert(alert: string, { cert, serverName, protocol }: ClientTlsMaterial): string {
-  const hasClientCert = cert !== undefined;
-  switch (alert) {
-    case "CertificateRequired":
-    case "BadCertificate":
-    case "CertificateExpired":
-    case "CertificateRevoked":
-    case "CertificateUnknown":
-    case "UnknownCA":
-    case "UnsupportedCertificate":
-    case "AccessDenied":
-      return hasClientCert
-        ? `the server rejected the client certificate (${alert})`
-        : "the server requires a client certificate, but none is configured";
-    case "HandshakeFailure":
-      return hasClientCert
-        ? "the server refused the TLS handshake; its key type may be unsupported"
-        : "the server refused the TLS handshake; it may require a client certificate, or its key " +
-          "type may be unsupported";
-    case "NoApplicationProtocol":
-      return `the server supports TLS, but not ${protocol === "http/1.1" ? "HTTP/1.1" : "HTTP/2"}`;
-    case "ProtocolVersion":
-      return "the server supports neither TLS 1.2 nor TLS 1.3";
-    case "UnrecognisedName":
-      return `the server has no certificate for ${serverName}`;
-    default:
-      return `the server aborted the TLS handshake (${alert})`;
+    if (!isReset(error) || socket.bytesRead > before) throw tlsError(error, material);
+    const reason = `${CLOSED}; the port may be plaintext, or at its connection limit`;
+    throw new ConnectError("closed", reason, { cause: error });
   }
 }
 
@@ -241,8 +181,11 @@ function handshake(secured: tls.TLSSocket): Promise<void> {
   });
 }
 
-function untrusted(code: ConnectCode, detail: string): ConnectError {
-  return new ConnectError(code, `the server's certificate ${detail}`);
+function untrusted(code: ConnectCode, detail: string, options?: ConnectErrorOptions): ConnectError {
+  return new ConnectError(code, `the server's certificate ${detail}`, {
+    remedy: REISSUE_SERVER,
+    ...options,
+  });
 }
 
 /** Rejects with a {@link ConnectError} unless the server is trusted. */
@@ -259,14 +202,32 @@ async function verifyServer(
     now: Date.now(),
     hasRuntimeRoot: runtimeRoots && secured.authorized,
   });
-  if (fault?.kind === "invalid") throw untrusted("invalidCertificate", fault.detail);
+  if (fault?.kind === "invalid") {
+    const remedy =
+      `${REISSUE_SERVER}; if only its dates are wrong, renew that certificate (see \`pinnace certs renew --help\`), or correct this machine's clock`;
+    throw untrusted("invalidCertificate", fault.detail, { remedy });
+  }
   if (fault !== undefined) {
-    const unknown = ca === undefined
-      ? `is signed by a CA that this system does not trust ${fault.detail}; set ca to that CA`
-      : `is signed by a CA that is not in ca${caFile ? ` file ${caFile}` : ""} ${fault.detail}`;
+    const problem = systemProblem === undefined ? "" : ` (${systemProblem})`;
+    if (ca === undefined) {
+      throw untrusted(
+        "unknownCa",
+        `is signed by a CA that this system does not trust ${fault.detail}`,
+        {
+          advice: `set ca to that CA${problem}`,
+          remedy: "put the server's CA in ca.crt of the `tls` folder, or name its file in `tls.ca`",
+        },
+      );
+    }
+    const file = caFile ? ` file ${caFile}` : "";
     throw untrusted(
       "unknownCa",
-      systemProblem === undefined ? unknown : `${unknown} (${systemProblem})`,
+      `is signed by a CA that is not in ca${file} ${fault.detail}${problem}`,
+      {
+        remedy:
+          "add the server's CA to the CA file of `tls`; if an intermediate CA signed the certificate, " +
+          "the server must send that too",
+      },
     );
   }
   const names = certificateNames(chain[0]!);
@@ -277,7 +238,9 @@ async function verifyServer(
   const more = all.length - MAX_LISTED_NAMES;
   const listed = more > 0 ? [...all.slice(0, MAX_LISTED_NAMES), `and ${more} more`] : all;
   if (listed.length > 0) {
-    throw untrusted("wrongName", `is for ${listed.join(", ")}, not for ${serverName}`);
+    throw untrusted("wrongName", `is for ${listed.join(", ")}, not for ${serverName}`, {
+      remedy: wrongNameRemedy(listed, serverName),
+    });
   }
   const name = `${net.isIP(serverName) === 0 ? "DNS" : "IP"}:${serverName}`;
   throw untrusted(

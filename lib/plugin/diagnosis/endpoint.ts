@@ -18,6 +18,8 @@ export interface Outcome {
   readonly response?: Uint8Array;
   /** The error in the words of `run`. A gRPC status begins with the name of its code. */
   readonly failure?: string;
+  /** Set if the call failed on this side. */
+  readonly error?: unknown;
 }
 
 /** The size limit of a response, in bytes. */
@@ -72,7 +74,7 @@ export class Endpoint {
       const answer = await within(timeout, clock, () => exchange(stream, request));
       return { stages, connectTime, ...answer };
     } catch (error) {
-      return { stages, failure: errorMessage(error) };
+      return { stages, failure: errorMessage(error), error };
     } finally {
       over.abort();
     }

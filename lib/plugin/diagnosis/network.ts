@@ -6,11 +6,7 @@ import { listFirst } from "../../base/text.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
 import { NameLookup } from "../../net/dns/lookup.ts";
 import { type DiagnosisContext, failed, ok, type Step } from "./step.ts";
-
-/** An operation of a check has exceeded its time limit. */
-export class TimeoutError extends Error {
-  override readonly name = "TimeoutError";
-}
+import { TimeoutError } from "../../net/connect_error.ts";
 
 /** Runs `task` for at most `ms` milliseconds, and aborts its signal when it ends either way. */
 export async function within<T>(

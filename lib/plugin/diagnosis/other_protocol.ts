@@ -4,6 +4,7 @@ import { sendRequest } from "../../net/http/client.ts";
 import type { Endpoint, Outcome } from "./endpoint.ts";
 import { within } from "./network.ts";
 import { failed, type Step } from "./step.ts";
+import { type ConnectCode, connectErrorOf, TimeoutError } from "../../net/connect_error.ts";
 
 /** A method that changes nothing. Only the connection before it matters. */
 const HARMLESS_PATH = "/grpc.health.v1.Health/Check";
@@ -23,32 +24,42 @@ const NO_TLS = failed(
 /** Returns the failed step if the port needs TLS, has no TLS, or speaks only HTTP/1. */
 export async function explainOtherProtocol(
   endpoint: Endpoint,
-  { stages, failure = "" }: Outcome,
+  { stages, error }: Outcome,
 ): Promise<Step | undefined> {
+  const code = connectErrorOf(error)?.code;
   if (endpoint.target.tls === undefined) {
-    if (failure.startsWith("the port requires TLS") || await speaksTls(endpoint)) return NEEDS_TLS;
-    return isHttp1(failure) ? await explainHttp1(endpoint) : undefined;
+    if (code === "needsTls" || await speaksTls(endpoint)) return NEEDS_TLS;
+    return code === "http1" ? await explainHttp1(endpoint) : undefined;
   }
-  if (/supports TLS, but not HTTP\/2|does not speak HTTP\/2/.test(failure)) {
+  if (code === "notHttp2") {
     return await explainHttp1(endpoint);
   }
-  if (stages.has("tls") || !/does not speak TLS|may be plaintext|^no conn/.test(failure)) {
+  if (
+    stages.has("tls") || !(code === "notTls" || code === "closed" || error instanceof TimeoutError)
+  ) {
     return undefined;
   }
   const plain = endpoint.anonymous(false);
   const outcome = await plain.call(HARMLESS_PATH, new Uint8Array());
-  if (isHttp1(outcome.failure ?? "")) return { ...await explainHttp1(plain), step: "tls" };
-  return outcome.stages.has("http2") || failure.includes("not speak TLS") ? NO_TLS : undefined;
+  if (connectErrorOf(outcome.error)?.code === "http1") {
+    return { ...await explainHttp1(plain), step: "tls" };
+  }
+  return outcome.stages.has("http2") || code === "notTls" ? NO_TLS : undefined;
 }
 
-function isHttp1(failure: string): boolean {
-  return failure.includes("answered plaintext with HTTP/1");
-}
+/** The failures that only a TLS server can cause. */
+const TLS_ANSWERS: readonly (ConnectCode | undefined)[] = [
+  "unknownCa",
+  "wrongName",
+  "invalidCertificate",
+  "handshake",
+  "notHttp2",
+];
 
 async function speaksTls(endpoint: Endpoint): Promise<boolean> {
-  const { stages, failure = "" } = await endpoint.anonymous(true).call(HARMLESS_PATH);
+  const { stages, error } = await endpoint.anonymous(true).call(HARMLESS_PATH);
   return stages.has("tls") ||
-    /^the server('s certificate| supports| requires| refused| aborted| has no)/.test(failure);
+    TLS_ANSWERS.includes(connectErrorOf(error)?.code);
 }
 
 async function explainHttp1(endpoint: Endpoint): Promise<Step> {

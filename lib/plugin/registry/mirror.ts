@@ -163,7 +163,7 @@ export class Mirror implements AsyncDisposable {
       id,
       verdict,
       since,
-      message: `source ${name} ${describeHold(id, verdict, why)}`,
+      message: `source ${name} ${describeHold(verdict, why)}`,
       confirm: () => {
         this.#reported.time = -Infinity;
         this.#step((now) => {

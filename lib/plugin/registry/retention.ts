@@ -54,6 +54,8 @@ export class Retention {
   /** The losses of the current step, and the number of services before it. */
   readonly #lost = new Map<Slot, Fate>();
   #services = 0;
+  /** Services whose instances the registry has reported gone, and that only a hold has kept. */
+  readonly #keptByHold = new WeakSet<Slot>();
   #now = 0;
   /** Whether any known service, and any service at all, has had instances since the last sync. */
   #hasAnyReturned = false;
@@ -197,7 +199,10 @@ export class Retention {
   #settle(isStrict: boolean): void {
     const held = this.#losses.check(this.#lost, this.#services, this.#now, isStrict);
     if (held.length === 0) this.#applyAll(this.#lost, false);
-    for (const slot of held) this.#clear(slot);
+    for (const slot of held) {
+      this.#clear(slot);
+      this.#keptByHold.add(slot);
+    }
     this.#lost.clear();
   }
 
@@ -234,7 +239,8 @@ export class Retention {
     if (isBack) {
       this.#hasAnyReturned = true;
       this.#awaited.delete(slot);
-      const unseen = slot.hasOldFilter ? [] : this.#catalogue.entriesOf(slot).flatMap(toInstances);
+      const isOutdated = this.#keptByHold.delete(slot) || slot.hasOldFilter;
+      const unseen = isOutdated ? [] : this.#catalogue.entriesOf(slot).flatMap(toInstances);
       // A connection that keeps failing must not keep dead instances for ever.
       const until = this.#returning.get(slot)?.until ??
         this.#now + Math.min(RETURN_TIME, this.#options.grace);

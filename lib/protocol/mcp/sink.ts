@@ -11,9 +11,9 @@ import type { RequestResources, Status } from "../../wire/messages.ts";
 import { STREAM_LIMITS } from "../limits.ts";
 import { quote } from "../quote.ts";
 import { digestOf, listDifferences, type Versions } from "../resume/digest.ts";
-import { isRetained } from "../retained.ts";
 import { type SinkPush, type SinkWatchStatus, Watch } from "./sink_watch.ts";
 import type { StreamErrorCode } from "../stream.ts";
+import { isRetained } from "../verdicts.ts";
 
 export interface McpSinkOptions {
   /** `sink_node.id`, which identifies this sink in the source's log. */

@@ -1,5 +1,6 @@
 /** Tracks a source's pushes of one collection, and keeps their ACKs and NACKs in order. */
 import type { Status } from "../../wire/messages.ts";
+import { isRetained } from "../verdicts.ts";
 
 /** The fields of a push other than its resources. */
 export interface SinkPush {
@@ -88,7 +89,9 @@ export class Watch {
     const push = this.#waiting.find((one) => one.nonce === nonce && one.answer === undefined);
     if (push === undefined) return false;
     push.answer = error === undefined ? { nonce } : { nonce, error };
-    if (error !== undefined && push.isRequestedFull) this.needsFullPush = true;
+    if (error !== undefined && !isRetained(error) && push.isRequestedFull) {
+      this.needsFullPush = true;
+    }
     return true;
   }
 

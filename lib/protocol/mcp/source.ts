@@ -30,7 +30,8 @@ export class McpSourceMachine extends Machine<RequestResources> {
 
   override receive(request: RequestResources): Received {
     if (this.#dialOut && isTrigger(request.collection)) return { ok: true, events: [] };
-    return handleMcpRequest(request, this.subscriptions);
+    return this.subscriptions.receiveVerdicts(request.collection, request.errorDetail) ??
+      handleMcpRequest(request, this.subscriptions);
   }
 }
 

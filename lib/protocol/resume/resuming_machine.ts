@@ -24,6 +24,7 @@ import {
   type Versions,
   versionsOf,
 } from "./digest.ts";
+import { Blocks } from "../../model/blocks.ts";
 
 /** A request of MCP or of delta xDS. */
 type ResumeRequest =
@@ -110,6 +111,10 @@ export class ResumingMachine<Request extends ResumeRequest> implements StreamMac
   replySummary(): ReplySummary {
     const summary = this.#inner.replySummary();
     return this.#resumes.size === 0 ? summary : { ...summary, complete: false };
+  }
+
+  get blocks(): Blocks | undefined {
+    return this.#inner.blocks;
   }
 
   names(type: string): ReadonlySet<string> | undefined {

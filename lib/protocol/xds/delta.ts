@@ -25,6 +25,8 @@ export class DeltaMachine extends Machine<DeltaDiscoveryRequest> {
   override receive(request: DeltaDiscoveryRequest): Received {
     const nodeError = this.#node.check(request.node);
     if (nodeError !== undefined) return nodeError;
+    const report = this.subscriptions.receiveVerdicts(request.typeUrl, request.errorDetail);
+    if (report !== undefined) return report;
     if (request.resourceLocatorsSubscribe.length > 0) {
       return dynamicParametersError("resource_names_subscribe");
     }

@@ -22,6 +22,7 @@ import {
   assignFollowers,
   explainNoGroup,
   explainNotMerged,
+  findMergeBlocker,
   MERGE_BOUNDS,
   type MergeBounds,
   MergeGroup,
@@ -82,6 +83,20 @@ export class HostConflictResolver {
   /** Returns up to `limit` entries that are not served, oldest rejection first. */
   conflicts(limit: number): readonly HostConflict[] {
     return Array.from(this.#rejected.values().take(limit), (name) => this.#conflict(name));
+  }
+
+  /** Returns the conflict that an offer would lose. Changes nothing. */
+  predict(offer: Offer): HostConflict | undefined {
+    const claim = hostClaimOf(offer);
+    const owner = this.#index.findOwner(claim);
+    if (owner === undefined) return undefined;
+    const { leader } = owner;
+    const limits = this.#limits;
+    const outranks = limits.mayWrite(claim.source.name, leader.namespace) &&
+      !limits.mayWrite(leader.source.name, claim.namespace);
+    const merges = this.#mode === "endpoints" && claim.key === leader.key &&
+      findMergeBlocker(leader, claim, limits) === undefined;
+    return outranks || merges ? undefined : { offer, ...owner };
   }
 
   /** Clears all state and makes the offers leaders. They must all come from one source. */

@@ -98,6 +98,10 @@ export class HostIndex {
   /** Returns a leader from another source that owns one of the claim's hosts, and that host. */
   findOwner({ hosts, source }: HostClaim): { host: string; leader: HostClaim } | undefined {
     for (const host of hosts) {
+      const sole = this.#byHost.get(host);
+      if (sole && !(sole instanceof Map) && sole.source !== source && this.leads(sole)) {
+        return { host, leader: sole };
+      }
       for (const [other, { leaders }] of this.claimsBySource(host) ?? []) {
         const [leader] = other === source ? [] : leaders;
         if (leader !== undefined) return { host, leader };

@@ -77,6 +77,19 @@ export class KindUnion {
     return this.#hosts?.conflicts(limit) ?? [];
   }
 
+  /** Returns the source to which an offer would lose its name, or else a host. Changes nothing. */
+  predict(offer: Offer): { readonly winner: string; readonly host?: string } | undefined {
+    if (this.#sources.size === (this.#sources.has(offer.source) ? 1 : 0)) return undefined;
+    const { name, version } = offer.resource;
+    const owner = this.#owners.get(name) ?? this.#offers(name)[0]?.source ?? offer.source;
+    if (owner !== offer.source) {
+      const isIdentical = this.#sources.get(owner)!.get(name)!.version === version;
+      return isIdentical ? undefined : { winner: owner.name };
+    }
+    const conflict = this.#hosts?.predict(offer);
+    return conflict && { winner: conflict.leader.source.name, host: conflict.host };
+  }
+
   /** Returns the source whose resource is served under a name. */
   owner(name: string): MergeSource | undefined {
     if (this.collection.get(name) === undefined) return undefined;

@@ -4,9 +4,11 @@ import type { Finding } from "../../model/finding.ts";
 import type { MergeMode, ReceiveSettings } from "../../model/settings.ts";
 import { Origins } from "./origins.ts";
 import { type Hidden, type Overlap, Union } from "./union.ts";
-import type { Merger } from "../source_states.ts";
+import { LOCAL_PART, type Merger } from "../source_states.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { FindingLog } from "../../log/finding_log.ts";
+import type { Resource } from "../../model/resource.ts";
+import type { BlockedObject } from "../../model/blocks.ts";
 
 /** Owns the union, which is created when the publisher requests it. */
 export class MergeController implements Disposable {
@@ -78,6 +80,11 @@ export class MergeController implements Disposable {
     return this.#union?.hidden(source) ?? [];
   }
 
+  /** See {@link Union.predict}. */
+  predict(source: string, kind: string, resource: Resource): Hidden | undefined {
+    return this.#union?.predict(source, kind, resource);
+  }
+
   /** Logs the conflicts, skipping those that were already logged and still exist. */
   logFindings(): void {
     this.#findingLog.logNow(this.findings());
@@ -90,4 +97,17 @@ export class MergeController implements Disposable {
 
 function mergeModeOf(receive: ReceiveSettings | undefined): MergeMode {
   return receive?.merge ?? "refuse";
+}
+
+/** Describes a lost conflict for its source, which must not learn the names of other sources. */
+export function conflictBlock({ kind, name, host, winner }: Hidden): BlockedObject {
+  const owner = winner === LOCAL_PART ? "the receiver's own configuration" : "another source";
+  const change = host === undefined ? "use another name or namespace" : "use another host";
+  return {
+    kind,
+    name,
+    code: "conflict",
+    reason: `${host === undefined ? "its name" : `its host ${host}`} belongs to ${owner}`,
+    remedy: `${change}, or have the owner remove its object`,
+  };
 }

@@ -1,6 +1,5 @@
 /** Merges ServiceEntries with the same hosts by adding the endpoints of the others to the first. */
 import type { Resource } from "../../model/resource.ts";
-import { encodeResource } from "../../convert/encode_resource.ts";
 import { formatNames, suggestLabelValue } from "../../convert/rules/names.ts";
 import { contentHash } from "../../wire/hash.ts";
 import {
@@ -11,6 +10,7 @@ import {
 import { decodeEntry } from "../../wire/decode_entry.ts";
 import type { Offer } from "./offer.ts";
 import { LOCAL_PART } from "../source_states.ts";
+import { encodeResource } from "../../wire/encode_resource.ts";
 
 /** The label that records the source of each endpoint in a merged entry. */
 const SOURCE_LABEL = "pinnace-source";

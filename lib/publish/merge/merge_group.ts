@@ -114,7 +114,7 @@ export function explainNoGroup(
 }
 
 /** Returns the reason why two entries can never be merged, or undefined if they can. */
-function findMergeBlocker(
+export function findMergeBlocker(
   leader: HostClaim,
   other: HostClaim,
   limits: NamespaceLimits,

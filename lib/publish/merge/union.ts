@@ -30,6 +30,8 @@ import { NamespaceLimits } from "./namespace_limits.ts";
 import { MERGE_BOUNDS, type MergeBounds } from "./merge_group.ts";
 import type { MergeSource, Offer } from "./offer.ts";
 import { LOCAL_PART } from "../source_states.ts";
+import { Multimap } from "../../base/indexes/multimap.ts";
+import type { Resource } from "../../model/resource.ts";
 
 export interface UnionOptions {
   readonly merge: MergeMode;
@@ -75,6 +77,7 @@ export class Union {
   #served: ReadonlyMap<string, Collection> | undefined;
   #collections: ReadonlyMap<string, Collection>;
   #lastOrder = 0;
+  #hidden: Multimap<Hidden> | undefined;
   #overlaps: readonly Overlap[] | undefined;
 
   constructor({ merge, served, bounds = MERGE_BOUNDS }: UnionOptions) {
@@ -125,7 +128,7 @@ export class Union {
     for (const [kind, union] of this.#kinds) {
       union.set(entry, collections?.get(kind) ?? EMPTY, this.#served?.get(kind));
     }
-    this.#overlaps = undefined;
+    this.#overlaps = this.#hidden = undefined;
   }
 
   /**
@@ -147,14 +150,14 @@ export class Union {
     if (!this.#limits.set(source, namespaces) || known === undefined) return false;
     const before = this.collections;
     for (const union of this.#kinds.values()) union.updateLimits(known);
-    this.#overlaps = undefined;
+    this.#overlaps = this.#hidden = undefined;
     return this.collections !== before;
   }
 
   /** Sets how entries with the same hosts but different names and sources are handled. */
   setMerge(merge: MergeMode): void {
     for (const union of this.#kinds.values()) union.setMerge(merge);
-    this.#overlaps = undefined;
+    this.#overlaps = this.#hidden = undefined;
   }
 
   /**
@@ -196,21 +199,35 @@ export class Union {
   }
 
   /** Returns a source's resources that lost a conflict, unless an identical one is served. */
-  *hidden(source: string): Iterable<Hidden> {
+  hidden(source: string): Iterable<Hidden> {
+    return (this.#hidden ??= this.#findHidden()).get(source);
+  }
+
+  /** Returns the conflict that a known source would lose with this resource. Changes nothing. */
+  predict(name: string, kind: string, resource: Resource): Hidden | undefined {
+    const source = this.#sources.get(name);
+    const conflict = source && this.#kinds.get(kind)?.predict({ source, resource });
+    return conflict && { kind, name: resource.name, ...conflict };
+  }
+
+  #findHidden(): Multimap<Hidden> {
+    const bySource = new Multimap<Hidden>();
     for (const [kind, union] of this.#kinds) {
-      const identical = new Set<string>();
+      const identical = new Multimap();
       for (const { name, owner, others } of union.nameConflicts(Infinity)) {
-        const own = others.find((offer) => offer.source.name === source);
-        if (own === undefined) continue;
-        if (own.resource.version === owner.resource.version) identical.add(name);
-        else yield { kind, name, winner: owner.source.name };
+        for (const { source, resource } of others) {
+          if (resource.version === owner.resource.version) identical.add(name, source.name);
+          else bySource.add(source.name, { kind, name, winner: owner.source.name });
+        }
       }
       for (const { offer, host, leader } of union.hostConflicts(Infinity)) {
         const { name } = offer.resource;
-        if (offer.source.name !== source && !identical.has(name)) continue;
-        yield { kind, name, host, winner: leader.source.name };
+        for (const source of [offer.source.name, ...identical.get(name)]) {
+          bySource.add(source, { kind, name, host, winner: leader.source.name });
+        }
       }
     }
+    return bySource;
   }
 
   /** Returns the source served under this name, if any. For a merged entry, it is the leader's. */

@@ -27,6 +27,8 @@ export interface AdmissionReport {
 
 /** The state of the resources that a source last pushed. It names no other source or its data. */
 export interface ServingReport {
+  /** Describes all blocked objects, including those that the other fields cover. */
+  readonly blocked?: string | undefined;
   /** The NACK of a push that no later push has superseded. */
   readonly refused?: string | undefined;
   /** An update of the source or its site that the guard holds. */

@@ -48,7 +48,8 @@ export function addServices(server: PushServer, options: ServiceOptions): void {
   server.addStream(ADS_PATHS.delta, (stream) => {
     const resumes = hasFeature(stream.metadata, "digest");
     const machine = (prefix: string, kind: () => ClientKind) => {
-      const options = { prefix, limits, resolver: resolvers(kind) };
+      const givesVerdicts = () => hasFeature(stream.metadata, "verdicts");
+      const options = { prefix, limits, resolver: resolvers(kind), givesVerdicts };
       const plain = new DeltaMachine(options);
       return resumes ? new ResumingMachine(plain, options) : plain;
     };

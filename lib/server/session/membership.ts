@@ -15,14 +15,25 @@ export interface DesiredState {
 }
 
 /** The last step that a stream fully answered, and its NACK, if any. */
-export type AckState = Pick<Member, "answered" | "refusal">;
+export type AckState = Pick<Member, "answered" | "refusal" | "blocks">;
 
-/** Whether a peer with this NACK would miss more than the parked changes if it were sent them. */
-export function needsUnparked(
-  { hasParkedEndpoints }: Publication,
-  refusal: { readonly total: boolean } | undefined,
-): boolean {
-  return refusal !== undefined && (refusal.total || hasParkedEndpoints === true);
+/** The facts about a peer that decide which variant of a publication it gets. */
+export interface VariantUser {
+  readonly name: string;
+  readonly givesVerdicts: boolean;
+  readonly hasVariant: boolean;
+  readonly refusal: { readonly total: boolean } | undefined;
+}
+
+/**
+ * Without a rollback, the variant is for a peer that would miss more than the parked changes if it
+ * were sent them: it has accepted nothing, or endpoints of a parked service have changed.
+ */
+export function needsVariant(publication: Publication, peer: VariantUser): boolean {
+  const { retrying, hasParkedEndpoints = false } = publication;
+  if (retrying !== undefined) return peer.givesVerdicts && retrying.includes(peer.name);
+  return peer.hasVariant ||
+    (peer.refusal !== undefined && (peer.refusal.total || hasParkedEndpoints));
 }
 
 const NO_ACKS: AckState = { answered: 0 };
@@ -33,6 +44,7 @@ export class Membership {
   #desired: DesiredState | undefined;
   #acknowledged: DesiredState | undefined;
   #ackState = NO_ACKS;
+  #hasVariant = false;
   #withoutParked = false;
 
   constructor(answers: () => ReplySummary) {
@@ -49,17 +61,23 @@ export class Membership {
     return this.#acknowledged;
   }
 
-  /**
-   * Updates and returns whether the peer gets the `unparked` variant of its wave's publication, which
-   * omits parked changes. A peer that connects while a change is parked, and rejects the whole push
-   * because of it, would otherwise have no resources and could not test later changes.
-   */
-  shouldOmitParked(publication?: Publication): boolean {
-    const withoutParked = publication?.unparked !== undefined &&
-      (this.#withoutParked || needsUnparked(publication, this.#answers().refusal));
+  /** Updates and returns whether the peer gets the variant of its wave's publication. */
+  chooseVariant(publication: Publication | undefined, name: () => string): boolean {
+    let hasVariant = false;
+    if (publication?.variant !== undefined) {
+      const { refusal, blocks } = this.#answers();
+      const peer = {
+        name: name(),
+        givesVerdicts: blocks !== undefined,
+        hasVariant: this.#withoutParked,
+        refusal,
+      };
+      hasVariant = needsVariant(publication, peer);
+    }
     // Earlier ACKs were for the other variant.
-    if (withoutParked !== this.#withoutParked) this.#desired = undefined;
-    return this.#withoutParked = withoutParked;
+    if (hasVariant !== this.#hasVariant) this.#desired = undefined;
+    this.#withoutParked = hasVariant && publication?.retrying === undefined;
+    return this.#hasVariant = hasVariant;
   }
 
   /** Records the state that was passed to the stream's state machine. */
@@ -82,11 +100,12 @@ export class Membership {
   ackStateFor(wave: number): AckState {
     if (this.#desired?.wave !== wave) return NO_ACKS;
     const { step } = this.#desired;
-    const { complete, refusal } = this.#answers();
+    const { complete, refusal, blocks } = this.#answers();
     if (complete) {
       if (refusal === undefined) this.#acknowledged = this.#desired;
       this.#ackState = {
         answered: step,
+        ...(blocks && { blocks }),
         refusal: refusal && { ...refusal, step, withoutParked: this.#withoutParked },
       };
     }

@@ -32,6 +32,8 @@ import type {
 import { TransitionTimer } from "./transition_timer.ts";
 import type { WaveAssignments } from "./wave_assignments.ts";
 import type { Withholding } from "./withholding.ts";
+import type { Snapshot } from "../../snapshot/snapshot.ts";
+import { Blocks } from "../../model/blocks.ts";
 
 export type * from "./session_info.ts";
 
@@ -54,6 +56,8 @@ export interface SessionOptions<Request> {
   readonly wave?: number;
   /** Sent before the first push, and whenever {@link Session.trigger} is called. */
   readonly opening?: Message;
+  /** Narrows the view for the peer with this node id. */
+  readonly filter?: (view: Snapshot, node: string) => Snapshot;
 }
 
 /** Serves one stream, and ends with it. */
@@ -71,6 +75,7 @@ export class Session<Request> implements SessionInfo {
   readonly #membership = new Membership(() => this.#machine.replySummary());
   /** The types requested so far. The state machine limits their number. */
   readonly #requestedTypes = new Set<string>();
+  readonly #name = (): string => this.sink ?? (this.#peer?.id.slice(0, 256) || this.address);
   #assignment: Assignment = UNASSIGNED;
   /** The version of the rules behind the assignment. Undefined before the first request. */
   #rulesVersion: number | undefined;
@@ -174,11 +179,14 @@ export class Session<Request> implements SessionInfo {
     return this.#machine.replySummary().complete;
   }
 
+  get blocks(): Blocks | undefined {
+    return this.#machine.blocks;
+  }
+
   member(): Member | undefined {
     if (this.#rulesVersion === undefined) return undefined;
     const { key, wave } = this;
-    const name = this.sink ?? (this.#peer?.id.slice(0, 256) || this.address);
-    return { key, name, wave, ...this.#membership.ackStateFor(wave) };
+    return { key, name: this.#name(), wave, ...this.#membership.ackStateFor(wave) };
   }
 
   subscriptions(): readonly SubscriptionStatus[] {
@@ -202,16 +210,17 @@ export class Session<Request> implements SessionInfo {
     const waves = this.#options.assignments;
     const assignments = waves.of(
       this.wave,
-      this.#membership.shouldOmitParked(waves.of(this.wave).publication),
+      this.#membership.chooseVariant(waves.of(this.wave).publication, this.#name),
     );
     const snapshot = assignments.snapshotOf(this.#assignment, this.#endpointsOnly);
     if (snapshot === undefined) return;
+    const view = this.#options.filter?.(snapshot, this.#peer?.id ?? "") ?? snapshot;
     this.#publication = assignments.publication!;
     if (assignments.isCurrent(this.#assignment, snapshot)) {
       const { step = 1, snapshot: { id } } = this.#publication;
-      this.#membership.setDesired({ wave: this.wave, step, id, view: snapshot });
+      this.#membership.setDesired({ wave: this.wave, step, id, view });
     }
-    this.#machine.retarget(snapshot);
+    this.#machine.retarget(view);
     this.#transitions.update(this.#machine.transition);
     this.#attachment.wake();
   }
@@ -276,8 +285,9 @@ export class Session<Request> implements SessionInfo {
       if (latency !== undefined) stream.solicited?.();
       observer.event(this, event, latency);
       if (event.kind === "nack" || this.#isResubscription(event)) this.#throttle.record();
-      if (event.kind === "nack" && this.#publication?.unparked !== undefined) this.retarget();
     }
+    // A NACK or a first report can change the variant that the peer needs.
+    if (this.#publication?.variant !== undefined) this.retarget();
     this.#attachment.wake();
   }
 

@@ -7,6 +7,7 @@ import type { Message } from "../../wire/compose.ts";
 import type { BriefNode } from "./brief_node.ts";
 import type { DesiredState } from "./membership.ts";
 import { fanOut } from "../../base/fan_out.ts";
+import { Blocks } from "../../model/blocks.ts";
 
 /** The wire protocols a session can speak. */
 export type ProtocolName =
@@ -109,6 +110,8 @@ export interface SessionInfo {
   readonly acknowledged?: DesiredState | undefined;
   /** Whether everything for the desired state was sent and answered. */
   readonly isAnswered?: boolean;
+  /** The latest report of a peer that gives verdicts. */
+  readonly blocks?: Blocks | undefined;
   /** Returns the session's rollout state, or undefined before its first request. */
   member?(): Member | undefined;
   subscriptions(): readonly SubscriptionStatus[];

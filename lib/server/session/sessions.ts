@@ -7,13 +7,18 @@ import type { Clock } from "../../base/clock.ts";
 import type { Publication } from "../../snapshot/cache.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { type PeerFacts, sinkFacts } from "../../model/peer_rules.ts";
-import type { Message } from "../../wire/compose.ts";
 import type { ClientViews } from "../../view/client_views.ts";
 import { DubboStartups } from "./dubbo_startup.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
 import { type Sibling, Siblings } from "./siblings.ts";
-import { Session, type SessionCodec, type SessionInfo, type SessionObserver } from "./session.ts";
+import {
+  Session,
+  type SessionCodec,
+  type SessionInfo,
+  type SessionObserver,
+  type SessionOptions,
+} from "./session.ts";
 import type { Traffic } from "../../net/http2/traffic.ts";
 import { UnackedWatch } from "./unacked_watch.ts";
 import { type Targets, WaveAssignments } from "./wave_assignments.ts";
@@ -84,7 +89,7 @@ export class Sessions implements Disposable {
     stream: PushStream,
     machine: (noncePrefix: string, kind: () => ClientKind) => StreamMachine<Request>,
     codec: SessionCodec<Request>,
-    extra: { sink?: string; wave?: number; opening?: Message } = {},
+    extra: Pick<SessionOptions<Request>, "sink" | "wave" | "opening" | "filter"> = {},
   ): Session<Request> {
     const key = this.nextKey();
     const { sender, clock } = this.#options;
@@ -129,19 +134,20 @@ export class Sessions implements Disposable {
   }
 
   /**
-   * Returns the wave and the desired state of a sink that has no stream. If `omitParked` agrees,
-   * the state leaves out parked changes. There is no state before the first publication or while
+   * Returns the wave and the desired state of a sink that has no stream. If `wantsVariant` agrees,
+   * it gets the publication's variant. There is no state before the first publication or while
    * withholding.
    */
   assignSink(
     { name, wave: configured }: Pick<SinkSettings, "name" | "wave">,
-    omitParked: (publication: Publication) => boolean,
+    wantsVariant: (publication: Publication) => boolean,
   ): { readonly wave: number; readonly withoutParked: boolean; readonly state?: DesiredState } {
     const assignment = this.#assignments.assign(sinkFacts(name), configured);
     const wave = assignment.wave ?? configured;
     const { publication } = this.#assignments.of(wave);
-    const withoutParked = publication?.unparked !== undefined && omitParked(publication);
-    const assignments = this.#assignments.of(wave, withoutParked);
+    const isVariant = publication?.variant !== undefined && wantsVariant(publication);
+    const withoutParked = isVariant && publication.retrying === undefined;
+    const assignments = this.#assignments.of(wave, isVariant);
     const view = this.withholding.active ? undefined : assignments.snapshotOf(assignment);
     if (view === undefined) return { wave, withoutParked };
     const { step = 1, snapshot: { id } } = assignments.publication!;

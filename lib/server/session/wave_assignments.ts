@@ -24,7 +24,7 @@ export class WaveAssignments {
   readonly #targets: Targets;
   readonly #views: ClientViews | undefined;
   readonly #selected = new SnapshotViews();
-  /** Keyed by wave. The key `-wave` holds the variant without parked changes. */
+  /** Keyed by wave. The key `-wave` holds its publication's variant. */
   readonly #byWave = new Map<number, Assignments>();
   #rulesVersion = 0;
 
@@ -41,9 +41,9 @@ export class WaveAssignments {
     return this.#rulesVersion;
   }
 
-  /** Returns the assignments of a wave, optionally for the variant without parked changes. */
-  of(wave: number, withoutParked = false): Assignments {
-    const key = withoutParked ? -wave : wave;
+  /** Returns the assignments of a wave, optionally for its publication's variant. */
+  of(wave: number, isVariant = false): Assignments {
+    const key = isVariant ? -wave : wave;
     let assignments = this.#byWave.get(key);
     if (assignments === undefined) {
       const views = key === 1 ? this.#views : this.#views?.fork();
@@ -64,7 +64,7 @@ export class WaveAssignments {
   update(): void {
     for (const [key, assignments] of this.#byWave) {
       const whole = this.#targets.of(Math.abs(key));
-      const publication = key < 0 ? whole?.unparked ?? whole : whole;
+      const publication = key < 0 ? whole?.variant ?? whole : whole;
       if (publication === undefined || publication === assignments.publication) continue;
       const { rules } = assignments;
       assignments.update(publication);

@@ -5,15 +5,19 @@ import type { Collections } from "../../publish/source_states.ts";
 import { Collection } from "../../snapshot/collection.ts";
 import { isOutOfService } from "../../snapshot/instances.ts";
 import { contentHash } from "../../wire/hash.ts";
-import { keyOf, type LiveObject, summarizeDesired } from "./objects.ts";
-import type { Plan } from "./plan.ts";
+import { isCreatedDuringHold, type LiveObject, summarizeDesired } from "./objects.ts";
+import type { Plan, Write } from "./plan.ts";
+import { keyOf } from "../../model/blocks.ts";
+import { losesAllHosts } from "../../snapshot/loss.ts";
 
-/** A loss that needs confirmation. Nothing of its owner is written meanwhile. */
-export interface Hold {
+/** A loss that needs confirmation. */
+export interface ClusterHold {
   /** The same for the same lost objects, in every process. */
   readonly id: string;
   readonly verdict: Verdict;
   readonly since: number;
+  /** The keys of the objects whose loss waits. */
+  readonly lost: ReadonlySet<string>;
 }
 
 export interface GuardInput {
@@ -29,9 +33,9 @@ export interface GuardInput {
   readonly now: number;
 }
 
-/** Describes a hold and how to confirm it. The caller prepends the sentence's subject. */
-export function describeClusterHold({ id, verdict }: Hold): string {
-  return describeHold(id, verdict, "they may belong to another edge with the same name");
+/** Describes a hold. The caller prepends the sentence's subject. */
+export function describeClusterHold({ verdict }: ClusterHold): string {
+  return describeHold(verdict, "they may belong to another edge with the same name");
 }
 
 const NO_BYTES = new Uint8Array(0);
@@ -42,7 +46,7 @@ export class DeletionGuard {
   readonly #guard = new Guard();
   /** The UIDs of losses that have passed but are not carried out yet. */
   #approved: ReadonlySet<string> = new Set();
-  #hold: Hold | undefined;
+  #hold: ClusterHold | undefined;
   #confirmed: string | undefined;
 
   /** `scope` makes the IDs of holds unique. */
@@ -56,15 +60,10 @@ export class DeletionGuard {
     return this.#hold?.id === id;
   }
 
-  /** Returns the hold if the plan must not be carried out. */
-  check(input: GuardInput): Hold | undefined {
+  /** Returns the hold if the losses of the plan must wait. */
+  check(input: GuardInput): ClusterHold | undefined {
     const { writes, orphans } = input.plan;
-    const emptied = writes.flatMap(({ live, resource }) =>
-      live?.hasEndpoints && !summarizeDesired(resource).hasEndpoints && !isOutOfService(resource)
-        ? [live]
-        : []
-    );
-    const losses = [...orphans, ...emptied];
+    const losses = [...orphans, ...writes.filter(losesService).map(({ live }) => live!)];
     const unchecked = losses.filter((one) => !this.#approved.has(one.uid) && !input.isVetted(one));
     if (unchecked.length > 0 || this.#hold !== undefined) {
       this.#hold = this.#checkLosses(new Set(losses), new Set(unchecked), input);
@@ -78,15 +77,27 @@ export class DeletionGuard {
     losses: ReadonlySet<LiveObject>,
     unchecked: ReadonlySet<LiveObject>,
     { owned, limit, isUnproven, now }: GuardInput,
-  ): Hold | undefined {
-    const id = contentHash([this.#scope, ...Array.from(unchecked, keyOf).sort()]);
-    if (id === this.#confirmed) return void this.#guard.reset();
-    const kept = [...owned].filter((one) => !one.isTerminating && !losses.has(one));
-    const [before, after] = [namesOf([...kept, ...unchecked]), namesOf(kept)];
-    const strict = isUnproven && kept.length === 0;
-    const verdict = this.#guard.check(before, after, { limit, strict, now });
-    return verdict.pass ? undefined : { id, verdict, since: this.#hold?.since ?? now };
+  ): ClusterHold | undefined {
+    const lost = new Set(Array.from(unchecked, keyOf));
+    const id = contentHash([this.#scope, ...[...lost].sort()]);
+    if (id === this.#confirmed) {
+      this.#guard.reset();
+      return undefined;
+    }
+    const staying = [...owned].filter((one) => !one.isTerminating && !losses.has(one));
+    const kept = staying.filter((one) => !isCreatedDuringHold(one));
+    const strict = kept.length === 0 && (isUnproven || staying.length > 0);
+    const before = namesOf([...kept, ...unchecked]);
+    const verdict = this.#guard.check(before, namesOf(kept), { limit, strict, now });
+    return verdict.pass ? undefined : { id, verdict, lost, since: this.#hold?.since ?? now };
   }
+}
+
+function losesService({ live, resource }: Write): boolean {
+  if (live === undefined) return false;
+  const { hosts, hasEndpoints } = summarizeDesired(resource);
+  const isEmptied = live.hasEndpoints && !hasEndpoints && !isOutOfService(resource);
+  return isEmptied || losesAllHosts(live.hosts, hosts);
 }
 
 /** Returns collections that have only the names of the objects. */

@@ -4,7 +4,8 @@ import { listFirst, plural } from "../../base/text.ts";
 import type { Finding } from "../../model/finding.ts";
 import { resourceNameOf, type Scope } from "./api/resources.ts";
 import type { ScopeFailure } from "./cluster.ts";
-import { keyOf, type LiveObject, OWNER_KEY, ownerLabel, ownerNameOf } from "./objects.ts";
+import { type LiveObject, OWNER_KEY, ownerLabel, ownerNameOf } from "./objects.ts";
+import { type BlockCause, type BlockCode, keyOf } from "../../model/blocks.ts";
 
 export const RULES = {
   nameConflict: { id: "kubernetes/name-conflict", severity: "error" },
@@ -24,6 +25,8 @@ export const KUBERNETES_RULES: readonly RuleInfo[] = Object.values(RULES);
 /** A finding about one object, or about all objects of a kind in a namespace. */
 export interface Problem extends Finding {
   readonly kind: string;
+  /** Set if it is about a whole namespace. */
+  readonly namespace?: string;
 }
 
 type Named = Pick<LiveObject, "kind" | "name">;
@@ -36,7 +39,7 @@ export const CANNOT_SEARCH: Problem = {
   hint: "list the account's namespaces in kubernetes.namespaces",
 };
 
-/** The problems that a NACK or the status quotes. The rest are counted. */
+/** The finalizers that a message names. The rest are counted. */
 const MAX_QUOTED = 3;
 
 export function problem(rule: RuleInfo, about: Named, message: string, hint: string): Problem {
@@ -44,13 +47,17 @@ export function problem(rule: RuleInfo, about: Named, message: string, hint: str
   return { kind, subject, rule: rule.id, severity: rule.severity, message, hint };
 }
 
-/** Joins problems into one message. */
-export function describeProblems(problems: readonly Problem[]): string {
-  const lines = problems.slice(0, MAX_QUOTED).map(({ subject, message, hint }) =>
-    `${subject === undefined ? "" : `${subject}: `}${message}; ${hint}`
-  );
-  const more = problems.length - lines.length;
-  return [...lines, ...(more > 0 ? [`and ${more} more`] : [])].join(" | ");
+const BLOCK_CODE_BY_RULE: Readonly<Record<string, BlockCode>> = {
+  [RULES.rejected.id]: "rejected",
+  [RULES.blocked.id]: "unwritable",
+  [RULES.invalidMetadata.id]: "unsupported",
+  [RULES.terminating.id]: "terminating",
+  [RULES.removalDeferred.id]: "deferred",
+};
+
+/** Returns the cause of the blocks that a problem leads to. */
+export function blockCauseOf({ rule, message, hint = "" }: Problem): BlockCause {
+  return { code: BLOCK_CODE_BY_RULE[rule] ?? "conflict", reason: message, remedy: hint };
 }
 
 export function nameConflict(live: LiveObject, owner: string): Problem {
@@ -138,7 +145,7 @@ export function scopeProblem({ kind, namespace }: Scope, failure: ScopeFailure):
   const { id: rule, severity } = RULES.blocked;
   const [cause, hint] = explainScope({ kind, namespace }, failure);
   const message = `cannot write ${kind} objects in the namespace ${namespace}: ${cause}`;
-  return { kind, rule, severity, message, hint };
+  return { kind, namespace, rule, severity, message, hint };
 }
 
 function explainScope({ kind, namespace }: Scope, failure: ScopeFailure): [string, string] {

@@ -2,7 +2,8 @@
 import { namespaceOf } from "../../model/resource.ts";
 import type { ApiObject, Scope } from "./api/resources.ts";
 import { canonicalJson } from "../../base/canonical_json.ts";
-import { keyOf, type LiveObject, summarizeLive } from "./objects.ts";
+import { type LiveObject, summarizeLive } from "./objects.ts";
+import { keyOf } from "../../model/blocks.ts";
 
 /** Called with the old and the new state of an object that changed. Must not throw. */
 export type ObjectListener = (object: LiveObject) => void;

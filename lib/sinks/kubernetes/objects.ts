@@ -16,6 +16,11 @@ export const OWNER_KEY = "pinnace/owner";
 /** The annotation with the resource's version. It reveals a label that must be removed. */
 export const VERSION_KEY = "pinnace/version";
 
+/**
+ * The annotation of an object that was created during a hold, until the hold ends. The guard of a
+ * restarted process must not count such objects, or the held loss would look smaller.
+ */
+export const DURING_HOLD_KEY = "pinnace/created-during-hold";
 export const MANAGED_BY = { "app.kubernetes.io/managed-by": "pinnace" } as const;
 
 interface Content {
@@ -42,6 +47,8 @@ export interface LiveObject extends Content {
   readonly kind: string;
   /** `namespace/name`. */
   readonly name: string;
+  /** `spec` as JSON. Kept only for objects that have an owner. */
+  readonly spec: string;
   readonly uid: string;
   readonly resourceVersion: string;
   readonly generation: number;
@@ -79,11 +86,6 @@ export function ownerNameOf({ owner, annotations }: LiveObject): string | undefi
   return name !== undefined && ownerLabel(name) === owner ? name : owner;
 }
 
-/** Returns a key that is unique across kinds. It also names the object in messages. */
-export function keyOf({ kind, name }: Pick<LiveObject, "kind" | "name">): string {
-  return `${kind} ${name}`;
-}
-
 export function summarizeLive(kind: string, { metadata, spec }: ApiObject): LiveObject {
   const { labels = NONE, annotations = NONE, managedFields = [] } = metadata;
   const isWritten = managedFields.some(({ manager }) => manager === FIELD_MANAGER);
@@ -92,6 +94,7 @@ export function summarizeLive(kind: string, { metadata, spec }: ApiObject): Live
   return {
     kind,
     name: `${metadata.namespace}/${metadata.name}`,
+    spec: JSON.stringify(owner === undefined ? {} : spec ?? {}),
     uid: metadata.uid,
     resourceVersion: metadata.resourceVersion,
     generation: metadata.generation ?? 0,
@@ -114,6 +117,10 @@ export function summarizeLive(kind: string, { metadata, spec }: ApiObject): Live
  */
 export function isGone({ isTerminating, finalizers }: LiveObject): boolean {
   return isTerminating && finalizers.length === 0;
+}
+
+export function isCreatedDuringHold({ annotations }: LiveObject): boolean {
+  return Object.hasOwn(annotations, DURING_HOLD_KEY);
 }
 
 /** Whether an entry of `managedFields` claims a part of `spec` for anything but our own apply. */

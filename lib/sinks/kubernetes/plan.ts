@@ -1,9 +1,9 @@
 /** Compares the resources of one owner with the cluster. Does no I/O. */
-import type { Resource } from "../../model/resource.ts";
-import { namespaceOf } from "../../model/resource.ts";
+import { namespaceOf, type Resource } from "../../model/resource.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import { type Scope, SERVICE } from "./api/resources.ts";
 import {
+  blockCauseOf,
   hostConflict,
   invalidMetadata,
   nameConflict,
@@ -18,12 +18,15 @@ import type { ObjectIndex } from "./object_index.ts";
 import {
   hasMetadata,
   isAsStored,
+  isCreatedDuringHold,
   isGone,
   type LiveObject,
   ownerLabel,
   ownerNameOf,
   summarizeDesired,
 } from "./objects.ts";
+import { type BlockCause, keyOf, type ObjectName } from "../../model/blocks.ts";
+import type { RefusedObject } from "../../ingest/received.ts";
 
 /** Creates an object, or updates it if `live` is set. */
 export interface Write {
@@ -33,16 +36,22 @@ export interface Write {
   readonly live: LiveObject | undefined;
 }
 
+/** A write that is not attempted. `live` is set only if the object is the owner's, and stays. */
+export interface RefusedWrite extends Write {
+  /** Absent if its scope cannot be watched. */
+  readonly cause?: BlockCause;
+  readonly hasRefusedEndpoints?: boolean;
+}
+
 export interface Plan {
   readonly writes: readonly Write[];
+  readonly refused: readonly RefusedWrite[];
+  /** Writes that would only remove the mark of a hold. */
+  readonly marked: readonly Write[];
   /** The owner's objects that are no longer desired. */
   readonly orphans: readonly LiveObject[];
   /** The owner's ServiceEntries whose host another owner is entitled to. They are deleted. */
   readonly displaced: readonly LiveObject[];
-  /** The hosts of the desired entries that a conflict or their metadata keeps out of the cluster. */
-  readonly unservedHosts: ReadonlySet<string>;
-  /** The other kinds with a new object whose metadata keeps it out. It may replace any orphan. */
-  readonly unservedKinds: ReadonlySet<string>;
   /** The hosts of all desired entries. */
   readonly hosts: ReadonlySet<string>;
   readonly problems: readonly Problem[];
@@ -52,6 +61,8 @@ export interface PlanInput {
   readonly owner: string;
   /** Objects of a kind that is missing here are left alone. */
   readonly desired: Collections;
+  /** The objects that a receiver has refused, by key. They override those in `desired`. */
+  readonly refused?: ReadonlyMap<string, RefusedObject> | undefined;
   readonly objects: ObjectIndex;
   /** Resources in any other scope are skipped. */
   readonly isWatched: (scope: Scope) => boolean;
@@ -72,35 +83,50 @@ export function plan(input: PlanInput): Plan {
   const writes: Write[] = [];
   const displaced: LiveObject[] = [];
   const problems: Problem[] = [];
-  const [hosts, unservedHosts] = [new Set<string>(), new Set<string>()];
-  const unservedKinds = new Set<string>();
+  const refused: RefusedWrite[] = [];
+  const marked: Write[] = [];
+  const hosts = new Set<string>();
+  const own = (live: LiveObject | undefined) =>
+    live?.owner === label && !isGone(live) ? live : undefined;
+  const refuse = (write: Write, why: Problem) => {
+    problems.push(why);
+    refused.push({ ...write, live: own(write.live), cause: blockCauseOf(why) });
+  };
+  const isRefused = (object: ObjectName) =>
+    Boolean(input.refused?.size && input.refused.has(keyOf(object)));
+  for (const object of input.refused?.values() ?? []) {
+    const { name } = object.resource;
+    refused.push({ ...object, name, live: own(objects.get(object.kind, name)) });
+  }
   for (const [kind, collection] of desired) {
     for (const resource of collection) {
       const { name } = resource;
+      const live = objects.get(kind, name);
+      const write = { kind, name, resource, live };
+      if (isRefused(write)) continue;
       const wanted = summarizeDesired(resource);
       if (wanted.invalid !== undefined) {
-        problems.push(invalidMetadata({ kind, name }, wanted.invalid));
-        for (const host of wanted.hosts) unservedHosts.add(host);
-        if (wanted.hosts.length === 0 && !objects.get(kind, name)) unservedKinds.add(kind);
+        refuse(write, invalidMetadata(write, wanted.invalid));
         continue;
       }
-      if (!input.isWatched({ kind, namespace: namespaceOf(name) })) continue;
-      const write = { kind, name, resource, live: objects.get(kind, name) };
-      const { live } = write;
+      if (!input.isWatched({ kind, namespace: namespaceOf(name) })) {
+        refused.push({ ...write, live: undefined });
+        continue;
+      }
       for (const host of wanted.hosts) hosts.add(host);
       if (wanted.problem !== undefined) {
-        problems.push(problem(RULES.rejected, write, wanted.problem, "upgrade Pinnace"));
+        refuse(write, problem(RULES.rejected, write, wanted.problem, "upgrade Pinnace"));
         continue;
       }
       const conflict = live !== undefined && live.owner !== label
         ? { problem: nameConflict(live, owner) }
         : findHostConflict(write, label, input);
-      if (conflict !== undefined) problems.push(conflict.problem);
       if (conflict?.problem.severity === "error") {
-        for (const host of wanted.hosts) unservedHosts.add(host);
+        refuse(conflict.displaces ? { ...write, live: undefined } : write, conflict.problem);
         if (conflict.displaces && !live!.isTerminating) displaced.push(live!);
         continue;
       }
+      if (conflict !== undefined) problems.push(conflict.problem);
       for (const host of wanted.hosts) {
         const service = serviceOf(host, input.serviceDomains);
         if (service && objects.get(SERVICE, service)) {
@@ -108,6 +134,7 @@ export function plan(input: PlanInput): Plan {
         }
       }
       if (!isCurrent(write, input)) writes.push(write);
+      else if (isCreatedDuringHold(live!)) marked.push(write);
     }
   }
   const orphans: LiveObject[] = [];
@@ -115,11 +142,11 @@ export function plan(input: PlanInput): Plan {
     const collection = desired.get(live.kind);
     if (collection === undefined || isGone(live)) continue;
     if (live.isTerminating) problems.push(terminating(live));
-    else if (collection.get(live.name) !== undefined) continue;
+    else if (collection.get(live.name) !== undefined || isRefused(live)) continue;
     else if (live.isWritten) orphans.push(live);
     else problems.push(unmanagedCopy(live));
   }
-  return { writes, orphans, displaced, unservedHosts, unservedKinds, hosts, problems };
+  return { writes, refused, marked, orphans, displaced, hosts, problems };
 }
 
 function isCurrent({ live, resource }: Write, { owner, storedAs }: PlanInput): boolean {

@@ -1,29 +1,18 @@
 /** Keeps the objects of one owner equal to its desired state. */
-import { forEachConcurrently } from "../../base/semaphore.ts";
 import { inBatches } from "../../base/slices.ts";
-import { listFirst } from "../../base/text.ts";
 import type { Logger } from "../../log/log.ts";
 import { shortHostDomain } from "../../model/full_host.ts";
-import type { Resource } from "../../model/resource.ts";
 import type { Settings } from "../../model/settings.ts";
 import type { NamespaceRecord } from "../../plugin/sink_host.ts";
 import type { Collections } from "../../publish/source_states.ts";
-import { MAX_IN_FLIGHT } from "./api/client.ts";
 import { SERVICE } from "./api/resources.ts";
 import type { Cluster } from "./cluster.ts";
-import {
-  isSummarized,
-  keyOf,
-  type LiveObject,
-  ownerLabel,
-  summarizeDesired,
-  VERSION_KEY,
-} from "./objects.ts";
+import { isSummarized, ownerLabel, summarizeDesired } from "./objects.ts";
 import { type Plan, plan, type PlanInput } from "./plan.ts";
-import { Retries } from "./retries.ts";
 import { OwnerScopes } from "./scopes.ts";
-import { type Outcome, type Review, type Step, Steps } from "./steps.ts";
+import { type Outcome, type Review, Steps, type StepsInput } from "./steps.ts";
 import { Writer } from "./writer.ts";
+import { StepRunner } from "./step_runner.ts";
 
 export interface ReconcilerOptions<State> extends Pick<PlanInput, "owner" | "mayWrite"> {
   readonly cluster: Cluster;
@@ -31,6 +20,8 @@ export interface ReconcilerOptions<State> extends Pick<PlanInput, "owner" | "may
   readonly namespaces: NamespaceRecord;
   readonly settings: () => Pick<Settings, "defaults">;
   readonly review: (plan: Plan, state: State) => Review;
+  readonly describeHold: StepsInput["describeHold"];
+  readonly sourceOf?: StepsInput["sourceOf"];
   /** Called after each plan. The result is awaited before each request that carries it out. */
   readonly fence?: () => () => Promise<void>;
   /** Called again for the same state whenever the cluster has changed. */
@@ -43,17 +34,15 @@ const SUPERSEDE_AFTER = 1000;
 /** The interval at which problems that no event reports are checked again, in milliseconds. */
 const RECHECK_INTERVAL = 2500;
 
-/** The objects that a log line names. */
-const MAX_LOGGED = 5;
-
 /** Resources that are converted without yielding to the event loop. */
 const SLICE = 200;
 
-export class Reconciler<State extends { readonly collections: Collections }> {
+export class Reconciler<
+  State extends Pick<PlanInput, "refused"> & { readonly collections: Collections },
+> {
   readonly #options: ReconcilerOptions<State>;
   readonly #scopes: OwnerScopes;
-  readonly #retries = new Retries();
-  readonly #storedAs = new WeakMap<Resource, LiveObject>();
+  readonly #runner: StepRunner;
   #state: State | undefined;
   #hosts: ReadonlySet<string> = new Set();
   /** Aborted when there may be work. */
@@ -62,6 +51,7 @@ export class Reconciler<State extends { readonly collections: Collections }> {
   constructor(options: ReconcilerOptions<State>) {
     this.#options = options;
     this.#scopes = new OwnerScopes(options.cluster, options.owner, options.namespaces);
+    this.#runner = new StepRunner(options.cluster.clock, options.log, () => this.wake());
   }
 
   set(state: State): void {
@@ -97,28 +87,33 @@ export class Reconciler<State extends { readonly collections: Collections }> {
 
   /** Works on one state until nothing more can be done now. Returns the time to continue. */
   async #reconcile(state: State, signal: AbortSignal): Promise<number> {
-    const { cluster: { clock }, review, onOutcome, mayWrite } = this.#options;
-    const startedAt = clock.now();
-    const isSuperseded = () => this.#state !== state && clock.now() - startedAt > SUPERSEDE_AFTER;
+    const { cluster, owner, fence, onOutcome, mayWrite, describeHold, sourceOf } = this.#options;
+    const { clock } = cluster;
+    const progress = this.#runner;
+    // A step that fails is not tried again in this call, so that the call ends with an outcome.
+    const time = clock.now();
     await this.#summarize(state.collections, signal);
     if (mayWrite !== undefined) await this.#scopes.watchAllHosts();
     while (true) {
-      const blocked = await this.#scopes.watch(state.collections, signal);
-      const plan = this.#plan(state.collections);
-      const reviewed = review(plan, state);
-      if (reviewed.hold === undefined) await this.#scopes.record();
-      const steps = new Steps(plan, reviewed, blocked, this.#retries);
-      // A step that fails is not tried again in this call, so that the call ends with an outcome.
-      const batch = steps.due(startedAt);
-      if (batch.length > 0) {
-        if (await this.#execute(batch, startedAt, isSuperseded, signal)) continue;
-        return -Infinity;
-      }
+      const unwatched = await this.#scopes.watch(state.collections, signal);
+      progress.throwIfFailed();
+      const plan = this.#plan(state);
+      const review = this.#options.review(plan, state);
+      const steps = new Steps({ plan, review, unwatched, progress, describeHold, sourceOf, time });
+      const ready = steps.ready();
+      const batch = ready.length > 0 ? ready : steps.repeats();
+      if (review.hold === undefined || batch.length > 0) await this.#scopes.record();
       signal.throwIfAborted();
-      onOutcome(state, steps.outcome());
-      const isWaiting = blocked.length + reviewed.problems.length > 0 ||
-        reviewed.hold !== undefined;
-      return Math.min(steps.nextDue, isWaiting ? clock.now() + RECHECK_INTERVAL : Infinity);
+      if (ready.length === 0) onOutcome(state, steps.outcome());
+      if (batch.length === 0) {
+        const isWaiting = unwatched.length + review.problems.length > 0 ||
+          review.hold !== undefined;
+        return Math.min(steps.nextDue, isWaiting ? clock.now() + RECHECK_INTERVAL : Infinity);
+      }
+      const isSuperseded = () =>
+        this.#state !== state && (batch !== ready || clock.now() - time > SUPERSEDE_AFTER);
+      const writer = new Writer(cluster, owner, signal, fence?.());
+      if (!await progress.run(batch, writer, time, isSuperseded)) return -Infinity;
     }
   }
 
@@ -131,58 +126,21 @@ export class Reconciler<State extends { readonly collections: Collections }> {
     signal.throwIfAborted();
   }
 
-  #plan(desired: Collections): Plan {
+  #plan({ collections: desired, refused }: State): Plan {
     const { cluster, owner, mayWrite, settings } = this.#options;
     const serviceDomains = ["svc.cluster.local", shortHostDomain(settings().defaults)];
     const result = plan({
-      ...{ owner, desired, mayWrite, serviceDomains },
+      owner,
+      desired,
+      refused,
+      mayWrite,
+      serviceDomains,
       objects: cluster.objects,
       isWatched: (scope) => cluster.isWatched(scope),
-      storedAs: this.#storedAs,
+      storedAs: this.#runner.storedAs,
     });
     this.#hosts = result.hosts;
     this.#scopes.watchServices(result.hosts, serviceDomains);
     return result;
   }
-
-  /** Resolves with false if it left steps out because the state is superseded. */
-  async #execute(
-    batch: readonly Step[],
-    startedAt: number,
-    isSuperseded: () => boolean,
-    signal: AbortSignal,
-  ): Promise<boolean> {
-    const { cluster, owner, fence } = this.#options;
-    const writer = new Writer(cluster, owner, signal, fence?.());
-    let [started, isComplete] = [0, true];
-    const done: Step[] = [];
-    await forEachConcurrently(batch, MAX_IN_FLIGHT, async (step) => {
-      // Small batches always finish, or constant edits on a slow link would starve the later phases.
-      isComplete &&= started++ < MAX_IN_FLIGHT || !isSuperseded();
-      if (!isComplete || this.#retries.dueAt(step) > startedAt) return; // its scope may have failed
-      const result = await (step.write ? writer.write(step.write) : writer.delete(step.live));
-      const isStored = typeof result === "object" && "uid" in result;
-      if (isStored || result === "deleted") done.push(step);
-      if (isStored) this.#storedAs.set(step.write!.resource, result);
-      const failure = isStored || result === "deleted" ? undefined : result;
-      this.#retries.record(step, failure, cluster.clock.now());
-    }).finally(() => this.#log(done));
-    return isComplete;
-  }
-
-  #log(done: readonly Step[]): void {
-    for (const [action, steps] of Map.groupBy(done, describe)) {
-      const fields = { count: steps.length, objects: listFirst(steps.map(keyOf), MAX_LOGGED) };
-      this.#options.log.info(action, fields);
-    }
-  }
-}
-
-function describe(step: Step): string {
-  const { verb, write } = step;
-  if (!step.write && step.live.finalizers.length > 0) {
-    return "requested a deletion that waits for finalizers";
-  }
-  const isDrift = write && write.live?.annotations[VERSION_KEY] === write.resource.version;
-  return isDrift && verb === "update" ? "undid drift in the cluster" : `${verb}d in the cluster`;
 }

@@ -3,8 +3,9 @@ import { listFirst } from "../../base/text.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import { DeletionGuard, type GuardInput } from "./deletion_guard.ts";
 import { type Problem, problem, removalDeferred, RULES } from "./findings.ts";
-import { keyOf, type LiveObject } from "./objects.ts";
+import type { LiveObject } from "./objects.ts";
 import type { Review } from "./steps.ts";
+import { keyOf } from "../../model/blocks.ts";
 
 export interface RemovalInput extends Omit<GuardInput, "isVetted"> {
   readonly desired: Collections;

@@ -2,8 +2,8 @@
 import { backoffDelay } from "../../base/backoff.ts";
 import { namespaceOf } from "../../model/resource.ts";
 import { type Problem, problem, RULES } from "./findings.ts";
-import { keyOf } from "./objects.ts";
 import type { Failure } from "./writer.ts";
+import { keyOf } from "../../model/blocks.ts";
 
 /** One write or deletion. */
 export interface Change {
@@ -12,6 +12,8 @@ export interface Change {
   readonly verb: "create" | "update" | "delete";
   /** The version to be written, or the UID to be deleted. */
   readonly target: string;
+  /** Set if only the endpoints of a blocked service are written. Each list has its own attempts. */
+  readonly endpoints?: readonly object[];
 }
 
 interface Attempts {
@@ -44,6 +46,11 @@ export class Retries {
     return failures < 1 ? -Infinity : attempts.at + backoffDelay(failures, 0, BACKOFF);
   }
 
+  /** Whether the last attempt at the change, or at its whole scope, has failed. */
+  hasFailed(change: Change): boolean {
+    return this.#of(change)?.failure !== undefined;
+  }
+
   /** Returns what keeps the change from succeeding, once that is worth reporting. */
   problemOf(change: Change): Problem | undefined {
     const { count = 0, failure } = this.#of(change) ?? {};
@@ -59,7 +66,9 @@ export class Retries {
 
   record(change: Change, failure: Failure | undefined, now: number): void {
     const scope = scopeKey(change);
-    const [key, target] = failure?.type === "scope" ? [scope, ""] : [keyOf(change), change.target];
+    const [key, target] = failure?.type === "scope"
+      ? [scope, ""]
+      : [attemptKey(change), change.target];
     if (key !== scope) this.#attempts.delete(scope);
     // Requests that were in flight together count once.
     else if (now < this.dueAt(change)) return;
@@ -76,7 +85,7 @@ export class Retries {
   }
 
   #of(change: Change): Attempts | undefined {
-    const own = this.#attempts.get(keyOf(change));
+    const own = this.#attempts.get(attemptKey(change));
     return this.#attempts.get(scopeKey(change)) ??
       (own?.target === change.target ? own : undefined);
   }
@@ -84,4 +93,8 @@ export class Retries {
 
 function scopeKey({ verb, kind, name }: Change): string {
   return `${verb}:${kind}/${namespaceOf(name)}`;
+}
+
+export function attemptKey(change: Change): string {
+  return change.endpoints ? `${keyOf(change)} ${change.target}` : keyOf(change);
 }

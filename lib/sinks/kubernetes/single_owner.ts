@@ -1,18 +1,18 @@
 /** Runs a sink that writes its whole view under one owner name, as a member of its wave. */
-import { listAll } from "../../base/text.ts";
 import type { KubernetesSinkSettings } from "../../model/settings.ts";
 import type { SinkContext } from "../../plugin/sink.ts";
-import type { Collections } from "../../publish/source_states.ts";
+import { type Collections, LOCAL_PART } from "../../publish/source_states.ts";
 import type { DesiredState } from "../../server/session/membership.ts";
 import { ruleFor, sinkFacts } from "../../model/peer_rules.ts";
 import { hasStatus } from "./api/errors.ts";
 import type { Cluster } from "./cluster.ts";
-import { describeClusterHold } from "./deletion_guard.ts";
-import { describeProblems, RULES } from "./findings.ts";
+import { type ClusterHold, describeClusterHold } from "./deletion_guard.ts";
 import { ownerLabel } from "./objects.ts";
 import { Reconciler } from "./reconciler.ts";
 import { Removals } from "./removals.ts";
-import type { Outcome } from "./steps.ts";
+import { keyOf, type ObjectName } from "../../model/blocks.ts";
+import { heldCause } from "../../publish/guard.ts";
+import type { Snapshot } from "../../snapshot/snapshot.ts";
 
 interface State {
   readonly collections: Collections;
@@ -50,16 +50,19 @@ export async function runSingleOwner(
     })
   );
   context.connected(server);
-  const answers = new Answers(
-    context,
-    name,
-    (id) => removals.guard.confirm(id) && reconciler.wake(),
-  );
+  const describe = (hold: ClusterHold) => `sink ${name} ${describeClusterHold(hold)}`;
+  const sources = new ObjectSources();
   const reconciler: Reconciler<State> = new Reconciler<State>({
-    ...{ cluster, owner, namespaces, settings },
+    cluster,
+    owner,
+    namespaces,
+    settings,
+    describeHold: (hold) => heldCause({ id: hold.id, message: describe(hold) }),
+    sourceOf: (object) => sources.get(object),
     log: context.log.with({ sink: name }),
-    review: (plan, { collections, delivered: { view } }) =>
-      removals.review({
+    review: (plan, { collections, delivered: { view } }) => {
+      sources.update(view, plan.orphans);
+      return removals.review({
         plan,
         desired: collections,
         filter: JSON.stringify(ruleFor(view.settings.peers, sinkFacts(name)) ?? null),
@@ -68,8 +71,15 @@ export async function runSingleOwner(
         limit: settings().push.guard,
         isUnproven: isNewStore,
         now: clock.now(),
-      }),
-    onOutcome: ({ delivered }, outcome) => answers.report(delivered, outcome),
+      });
+    },
+    onOutcome: ({ delivered }, { problems, hold, blocked }) => {
+      const confirm = () => removals.guard.confirm(hold!.id) && reconciler.wake();
+      const holds = hold ? [{ ...hold, message: describe(hold), confirm }] : [];
+      context.problems({ findings: problems, holds });
+      context.blocked(blocked);
+      if (blocked.every(({ code }) => code !== "slow")) context.ack(delivered);
+    },
   });
   const follow = async () => {
     while (true) {
@@ -80,49 +90,20 @@ export async function runSingleOwner(
   await Promise.all([reconciler.run(signal), follow()]);
 }
 
-/** Turns outcomes into ACKs, NACKs and status. */
-class Answers {
-  readonly #context: SinkContext;
-  readonly #name: string;
-  readonly #confirm: (id: string) => unknown;
-  #last: { readonly state: DesiredState; readonly rejection: string } | undefined;
+/** Knows the source of each desired object, and of each removed one that this process has wanted. */
+class ObjectSources {
+  #view: Snapshot | undefined;
+  #ofOrphans: ReadonlyMap<string, string | undefined> = new Map();
 
-  constructor(context: SinkContext, name: string, confirm: (id: string) => unknown) {
-    this.#context = context;
-    this.#name = name;
-    this.#confirm = confirm;
+  update(view: Snapshot, orphans: readonly ObjectName[]): void {
+    this.#ofOrphans = new Map(orphans.map((object) => [keyOf(object), this.get(object)]));
+    this.#view = view;
   }
 
-  report(state: DesiredState, { problems, hold, pending }: Outcome): void {
-    const context = this.#context;
-    const held = hold &&
-      { ...hold, message: `sink ${this.#name} ${describeClusterHold(hold)}` };
-    const holds = held ? [{ ...held, confirm: () => void this.#confirm(held.id) }] : [];
-    context.problems({ findings: problems, holds });
-    const errorsOf = ({ id }: { readonly id: string }) =>
-      describeProblems(
-        problems.filter(({ rule, severity }) => rule === id && severity === "error"),
-      );
-    const rejected = errorsOf(RULES.rejected);
-    // A deletion that waits for a rejected object must not pass to the next wave either.
-    const deferred = problems.filter(({ rule }) => rule === RULES.removalDeferred.id);
-    const rejection = rejected &&
-      [rejected, describeProblems(deferred)].filter(Boolean).join(" | ");
-    const obstacle = held?.message || errorsOf(RULES.blocked) ||
-      (pending.size > 0 ? `retrying changes to ${listAll([...pending])} objects` : undefined);
-    const terminating = problems.filter(({ rule }) => rule === RULES.terminating.id);
-    // These do not stop the wave, but the cluster differs from the state.
-    const difference = rejection
-      ? ""
-      : errorsOf(RULES.nameConflict) || errorsOf(RULES.invalidMetadata) ||
-        describeProblems([...deferred, ...terminating]);
-    context.waitingFor(obstacle ?? (difference || undefined));
-    const isNews = rejection !== (this.#last?.rejection ?? "");
-    // Any answer but a new rejection would let the wave pass.
-    if (obstacle !== undefined && !(isNews && rejection !== "")) return;
-    if (!isNews && state === this.#last?.state) return;
-    this.#last = { state, rejection };
-    if (rejection === "") context.ack(state);
-    else context.nack(state, rejection, { partial: true });
+  get(object: ObjectName): string | undefined {
+    const { kind, name } = object;
+    const { collections, origins } = this.#view ?? {};
+    if (collections?.get(kind)?.get(name) === undefined) return this.#ofOrphans.get(keyOf(object));
+    return origins?.get(kind)?.get(name)?.version ?? LOCAL_PART;
   }
 }

@@ -1,14 +1,26 @@
-/** Orders the changes of a plan, and describes those that remain. Does no I/O. */
-import type { Hold } from "./deletion_guard.ts";
-import { type Problem, removalDeferred } from "./findings.ts";
-import { isGone, type LiveObject } from "./objects.ts";
+/** Decides which changes of a plan can be made, in which order, and why the others wait. No I/O. */
+import {
+  type BlockCause,
+  type BlockCode,
+  type BlockedObject,
+  keyOf,
+  type ObjectName,
+} from "../../model/blocks.ts";
+import type { ClusterHold } from "./deletion_guard.ts";
+import { isCreatedDuringHold, isGone, type LiveObject } from "./objects.ts";
+import { blockCauseOf, type Problem, removalDeferred, RULES } from "./findings.ts";
+import { attemptKey, type Change, Retries } from "./retries.ts";
+import { type ClusterChange, endpointUpdates, withReferences } from "./blocked_objects.ts";
+import { namespaceOf, type Resource } from "../../model/resource.ts";
 import type { Plan, Write } from "./plan.ts";
-import type { Change, Retries } from "./retries.ts";
+import { MAX_IN_FLIGHT } from "./api/client.ts";
+import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
+import { Dependences } from "../../snapshot/dependence.ts";
 
 /** The decision on what a plan would remove. */
 export interface Review {
-  readonly hold: Hold | undefined;
-  /** The orphans that may be deleted. */
+  readonly hold: ClusterHold | undefined;
+  /** The orphans that may be deleted, unless they are held. */
   readonly removable: readonly LiveObject[];
   /** The reasons why the others stay. */
   readonly problems: readonly Problem[];
@@ -17,101 +29,237 @@ export interface Review {
 /** The state of the cluster after everything possible has been done for one desired state. */
 export interface Outcome {
   readonly problems: readonly Problem[];
-  readonly hold: Hold | undefined;
-  /** The kinds with changes that are held, or that wait for a retry without a known problem. */
-  readonly pending: ReadonlySet<string>;
+  readonly hold: ClusterHold | undefined;
+  readonly blocked: readonly BlockedObject[];
 }
 
-/** A planned change: a write, or the deletion of `live`. */
-export type Step =
-  & Change
-  & ({ readonly write: Write } | { readonly write?: never; readonly live: LiveObject });
+/** One request. It writes `endpoints` if they are set, or else `resource`, or else deletes `live`. */
+export interface Step extends Change, ClusterChange {
+  /** Set if the write is only tested, because other writes must not precede its rejection. */
+  readonly isDryRun?: boolean;
+  readonly isDuringHold?: boolean;
+}
+
+/** What earlier requests have shown. */
+export interface Progress {
+  readonly retries: Retries;
+  /** The requests that have not been answered yet, by {@link attemptKey}. */
+  readonly running: ReadonlyMap<string, Step>;
+  /** The resources that have passed a dry run. */
+  readonly tested: Pick<WeakSet<Resource>, "has">;
+  /** The digest of an entry that the endpoints of this resource do not change, as a webhook undoes them. */
+  readonly unchangedBy: Pick<WeakMap<Resource, string>, "get">;
+}
+
+export interface StepsInput {
+  readonly plan: Plan;
+  readonly review: Review;
+  /** The problems of the scopes that the plan could not cover. */
+  readonly unwatched: readonly Problem[];
+  readonly progress: Progress;
+  readonly describeHold: (hold: ClusterHold) => BlockCause;
+  readonly sourceOf?: ((object: ObjectName) => string | undefined) | undefined;
+  /** Steps are due if their time has come by then. */
+  readonly time: number;
+}
+
+interface Planned extends ClusterChange {
+  /** Absent if the change is refused or held. */
+  readonly step?: Step;
+  readonly cause: BlockCause | undefined;
+}
 
 /** Routes are written after the hosts and subsets that they refer to, and deleted before them. */
 const ROUTE_KIND = "VirtualService";
 
-const NOT_REPLACED = "a new object that may be its replacement is not in the cluster";
+/** The slow requests that may outlast their batch. The other connections stay free for new changes. */
+export const MAX_SLOW = MAX_IN_FLIGHT / 2;
+
+const UNCONFIRMED: BlockCause = {
+  code: "slow",
+  reason: "the API server has not confirmed the change yet",
+  remedy: "it is retried; if this lasts, check the cluster's admission webhooks and etcd",
+};
 
 export class Steps {
-  readonly #review: Review;
-  readonly #retries: Retries;
-  readonly #problems: readonly Problem[];
-  /** In order of execution. */
-  readonly #phases: readonly (readonly Step[])[];
-  readonly #deferred: readonly LiveObject[];
+  readonly #input: StepsInput;
+  readonly #ready: Step[] = [];
+  /** The steps that have failed or were undone before. They yield to all others. */
+  readonly #repeats: Step[] = [];
+  readonly #blocked: BlockedObject[] = [];
+  readonly #problems = new Set<Problem>();
 
-  /** `blocked` has the problems of the scopes that the plan could not cover. */
-  constructor(plan: Plan, review: Review, blocked: readonly Problem[], retries: Retries) {
-    this.#review = review;
-    this.#retries = retries;
-    this.#problems = [...blocked, ...plan.problems, ...review.problems];
-    // Updates come first, so that a backlog of creates does not delay an edit.
-    const { update = [], create = [] } = Object.groupBy(
-      plan.writes.map(writeStep),
-      (one) => one.verb,
-    );
-    // A removed object may have been renamed, so it stays until its replacement exists.
-    const lacksNew = create.length > 0 || blocked.some(({ severity }) => severity === "error");
-    const { due = [], deferred = [] } = Object.groupBy(
-      review.removable,
-      ({ kind, hosts }) =>
-        lacksNew || plan.unservedKinds.has(kind) || hosts.some((one) => plan.unservedHosts.has(one))
-          ? "deferred"
-          : "due",
-    );
-    this.#deferred = deferred;
-    const deletions = [...due, ...plan.displaced].map(deleteStep);
-    this.#phases = [...routesLast([...update, ...create]), ...routesLast(deletions).reverse()];
+  constructor(input: StepsInput) {
+    this.#input = input;
+    const planned = this.#listChanges();
+    const isSimple = planned.every(({ cause }) => cause === undefined) &&
+      (planned.length < 2 || planned.every(({ kind, live }) => kind === SERVICE_ENTRY && !live));
+    if (isSimple) { for (const { step } of planned) this.#ready.push(step!); }
+    else this.#isolate(planned);
+    for (const live of input.plan.displaced) this.#schedule(deleteStep(live));
   }
 
-  /** Returns the steps of the first phase that has any which are due at `time`. */
-  due(time: number): readonly Step[] {
-    if (this.#review.hold !== undefined) return [];
-    return this.#phases.values()
-      .map((steps) => steps.filter((step) => this.#retries.dueAt(step) <= time))
-      .find(({ length }) => length > 0) ?? [];
+  /** Returns the next steps that have not failed before. */
+  ready(): readonly Step[] {
+    return firstPhase(this.#ready);
   }
 
-  /** The earliest time at which a step is due. */
+  /** Returns the next steps that are due for another attempt. */
+  repeats(): readonly Step[] {
+    const { progress: { retries, running }, time } = this.#input;
+    if (running.size >= MAX_SLOW) return [];
+    return firstPhase(this.#repeats.filter((step) => retries.dueAt(step) <= time));
+  }
+
+  /** The earliest time at which another attempt is due. */
   get nextDue(): number {
-    if (this.#review.hold !== undefined) return Infinity;
-    return this.#phases.flat().reduce(
-      (at, step) => Math.min(at, this.#retries.dueAt(step)),
-      Infinity,
-    );
+    const { retries, running } = this.#input.progress;
+    if (running.size >= MAX_SLOW) return Infinity;
+    return this.#repeats.reduce((at, step) => Math.min(at, retries.dueAt(step)), Infinity);
   }
 
-  /** Describes the cluster, given that no step is due. */
+  /** Describes the cluster, given that no step is ready. */
   outcome(): Outcome {
-    const { hold } = this.#review;
-    const steps = this.#phases.flat();
-    const failures = steps.map((step) => hold ? undefined : this.#retries.problemOf(step));
-    const pending = steps.filter((_, at) => failures[at] === undefined);
-    const isDeferralPending = hold !== undefined || pending.some(({ verb }) => verb === "create");
+    const { plan, review, unwatched, progress } = this.#input;
+    const blocked: BlockedObject[] = [];
+    for (const { kind, name } of progress.running.values()) {
+      blocked.push({ kind, name, ...UNCONFIRMED });
+    }
+    for (const one of plan.problems.filter(({ rule }) => rule === RULES.terminating.id)) {
+      blocked.push({ kind: one.kind, name: one.subject!, ...blockCauseOf(one) });
+    }
+    const removable = new Set(review.removable);
+    for (const { kind, name } of plan.orphans.filter((live) => !removable.has(live))) {
+      const why = review.problems.find((one) =>
+        one.kind === kind && one.rule === RULES.removalDeferred.id
+      );
+      if (why !== undefined) blocked.push({ kind, name, ...blockCauseOf(why) });
+    }
     return {
-      hold,
-      pending: new Set(
-        [...pending, ...isDeferralPending ? this.#deferred : []].map(({ kind }) => kind),
-      ),
-      problems: [
-        ...new Set(failures.filter((one) => one !== undefined)),
-        ...this.#problems,
-        ...removalDeferred(isDeferralPending ? [] : this.#deferred, NOT_REPLACED),
-      ],
+      hold: review.hold,
+      blocked: [...blocked, ...this.#blocked],
+      problems: [...unwatched, ...plan.problems, ...this.#problems, ...review.problems],
     };
   }
+
+  #listChanges(): Planned[] {
+    const { plan, review: { hold, removable }, unwatched, describeHold } = this.#input;
+    const held = hold && describeHold(hold);
+    const writes = hold ? plan.writes : [...plan.writes, ...plan.marked];
+    const steps = [
+      ...writes.map((one) => writeStep(one, hold !== undefined)),
+      ...removable.map(deleteStep),
+    ];
+    const scopes = new Map(
+      unwatched.map((one) => [`${one.kind} ${one.namespace}`, blockCauseOf(one)]),
+    );
+    return [
+      ...plan.refused.map((write) => ({
+        ...write,
+        cause: write.cause ?? scopes.get(`${write.kind} ${namespaceOf(write.name)}`) ?? UNCONFIRMED,
+      })),
+      ...steps.map((step) =>
+        hold?.lost.has(keyOf(step))
+          ? { ...step, cause: held }
+          : { ...step, step, cause: this.#causeOf(step) }
+      ),
+    ];
+  }
+
+  /** Returns why a step is not expected to succeed now, if it is not. */
+  #causeOf(step: Step): BlockCause | undefined {
+    if (this.#isReady(step)) return undefined;
+    const problem = this.#input.progress.retries.problemOf(step);
+    if (problem === undefined) return UNCONFIRMED;
+    this.#problems.add(problem);
+    return blockCauseOf(problem);
+  }
+
+  #isReady(step: Step): boolean {
+    const { progress: { retries, running }, time } = this.#input;
+    return !retries.hasFailed(step) && retries.dueAt(step) <= time &&
+      !running.has(attemptKey(step));
+  }
+
+  #schedule(step: Step): void {
+    if (this.#isReady(step)) this.#ready.push(step);
+    else if (!this.#input.progress.running.has(attemptKey(step))) this.#repeats.push(step);
+  }
+
+  #isolate(planned: readonly Planned[]): void {
+    const { sourceOf, progress: { tested } } = this.#input;
+    const changes = planned.map((one) => ({ ...withReferences(one), source: sourceOf?.(one) }));
+    const dependences = new Dependences(changes);
+    const blocked = dependences.block(({ cause }) => cause);
+    const visited = new Set<string>();
+    const waiting = new Set(
+      blocked.keys().flatMap((one) => dependences.dependentsOf(one, visited)),
+    );
+    const deferred: ObjectName[] = [];
+    for (const change of changes) {
+      const { kind, name, step, resource } = change;
+      const cause = blocked.get(change);
+      if (cause === undefined) {
+        const isDryRun = resource !== undefined && !tested.has(resource) &&
+          dependences.dependentsOf(change).some((other) =>
+            other.step && phaseOf(other.step) <= phaseOf(step!)
+          );
+        this.#ready.push({ ...step!, isDryRun });
+        continue;
+      }
+      // A failed step that also waits for another is only tested, to learn when its own cause ends.
+      if (step && change.cause) this.#schedule({ ...step, isDryRun: waiting.has(change) });
+      const isStale = this.#updateEndpoints(change, dependences.newestOf(change), cause.code);
+      this.#blocked.push({ kind, name, ...cause, ...(isStale && { staleEndpoints: true }) });
+      if (!resource && !change.cause && cause.code !== "slow") deferred.push(change);
+    }
+    for (const one of removalDeferred(deferred, "a change that it depends on is blocked")) {
+      this.#problems.add(one);
+    }
+  }
+
+  /** Schedules the newest endpoints for a blocked entry. Returns whether it has outdated ones. */
+  #updateEndpoints(
+    { kind, name, live }: Planned,
+    newest: Planned | undefined,
+    code: BlockCode,
+  ): boolean {
+    if (kind !== SERVICE_ENTRY || !live || isGone(live) || !newest?.resource) return false;
+    const { resource } = newest;
+    const { choices, isStale } = endpointUpdates(live, newest, code);
+    const { retries, unchangedBy } = this.#input.progress;
+    const isOwnWritePending = code === "slow" && newest.name === name && newest.cause !== undefined;
+    if (isOwnWritePending || unchangedBy.get(resource) === live.digest) return isStale;
+    for (const choice of choices) {
+      const step: Step = { kind, name, verb: "update", live, resource, ...choice };
+      this.#schedule(step);
+      if (!retries.hasFailed(step)) break;
+    }
+    return isStale;
+  }
 }
 
-function routesLast(steps: readonly Step[]): Step[][] {
-  return [false, true].map((routes) =>
-    steps.filter(({ kind }) => (kind === ROUTE_KIND) === routes)
+function firstPhase(steps: readonly Step[]): Step[] {
+  const first = steps.reduce((lowest, step) => Math.min(lowest, phaseOf(step)), Infinity);
+  // Updates come first, so that a backlog of creates does not delay an edit.
+  const { create = [], other = [] } = Object.groupBy(
+    steps.filter((step) => phaseOf(step) === first),
+    ({ verb }) => verb === "create" ? verb : "other",
   );
+  return [...other, ...create];
 }
 
-function writeStep(write: Write): Step {
-  const { kind, name, resource, live } = write;
-  const verb = live === undefined || isGone(live) ? "create" : "update";
-  return { kind, name, verb, target: resource.version, write };
+function phaseOf({ kind, verb, isDryRun }: Step): number {
+  if (isDryRun) return 0;
+  if (verb === "delete") return kind === ROUTE_KIND ? 3 : 4;
+  return kind === ROUTE_KIND ? 2 : 1;
+}
+
+function writeStep(write: Write, isHeld: boolean): Step {
+  const { resource, live } = write;
+  const isNew = live === undefined || isGone(live);
+  const isDuringHold = isHeld && (isNew || isCreatedDuringHold(live));
+  return { ...write, verb: isNew ? "create" : "update", target: resource.version, isDuringHold };
 }
 
 function deleteStep(live: LiveObject): Step {

@@ -8,6 +8,7 @@ import type { ApiObject } from "./api/resources.ts";
 import type { Cluster } from "./cluster.ts";
 import { type Problem, problem, RULES, scopeProblem } from "./findings.ts";
 import {
+  DURING_HOLD_KEY,
   FIELD_MANAGER,
   isGone,
   type LiveObject,
@@ -18,6 +19,7 @@ import {
 } from "./objects.ts";
 import type { Write } from "./plan.ts";
 import { TIMED_OUT } from "./api/client.ts";
+import type { ObjectName } from "../../model/blocks.ts";
 
 /** A failed request. */
 export interface Failure {
@@ -29,6 +31,14 @@ export interface Failure {
    */
   readonly type: "rejected" | "scope" | "transient" | "slow";
   readonly problem: Problem;
+}
+
+interface WriteOptions {
+  /** Replaces only the endpoints of the live object. */
+  readonly endpoints?: readonly object[];
+  /** https://kubernetes.io/docs/reference/using-api/api-concepts/#dry-run */
+  readonly isDryRun?: boolean;
+  readonly isDuringHold?: boolean;
 }
 
 /** An apply with this version creates a missing object, and conflicts with an existing one. */
@@ -63,23 +73,30 @@ export class Writer {
   }
 
   /** Resolves with the stored object, or with undefined if the plan was outdated. */
-  async write(write: Write): Promise<LiveObject | Failure | undefined> {
-    const { kind, name, resource } = write;
+  async write(write: Write & WriteOptions): Promise<LiveObject | "tested" | Failure | undefined> {
+    const { kind, name, resource, endpoints, isDryRun, isDuringHold } = write;
     let { live } = write;
     const manifest = manifestOf(resource, this.#owner);
     const apiVersion = this.#cluster.resources.apiVersion(kind);
     try {
       if (live !== undefined && isGone(live)) return await this.#awaitDeletion(live);
-      if (live?.isShared && live.digest !== summarizeDesired(resource).digest) {
+      if (endpoints) {
+        return summarizeLive(kind, await this.#replace(live!, "/spec/endpoints", endpoints));
+      }
+      if (!isDryRun && live?.isShared && live.digest !== summarizeDesired(resource).digest) {
         live = summarizeLive(kind, await this.#replace(live, "/spec", manifest.spec));
       }
       const version = live === undefined ? CREATE_ONLY : versionOf(live);
+      const annotations = {
+        ...manifest.metadata.annotations,
+        ...(isDuringHold && { [DURING_HOLD_KEY]: "true" }),
+      };
       const applied = await this.#patch(write, APPLY_OPTIONS, "application/apply-patch+yaml", {
         ...manifest,
         apiVersion,
-        metadata: { ...manifest.metadata, ...version },
+        metadata: { ...manifest.metadata, annotations, ...version },
       });
-      return await this.#dropOtherManagers(kind, applied);
+      return isDryRun ? "tested" : await this.#dropOtherManagers(kind, applied);
     } catch (error) {
       if (isUnknownPath(error) && await this.#servesOtherVersion(write, apiVersion)) {
         return undefined;
@@ -90,15 +107,19 @@ export class Writer {
   }
 
   /** Resolves with undefined if the plan was outdated. */
-  async delete(live: LiveObject): Promise<"deleted" | Failure | undefined> {
+  async delete(
+    live: LiveObject,
+    isDryRun = false,
+  ): Promise<"deleted" | "tested" | Failure | undefined> {
     const { resources, objects } = this.#cluster;
     try {
       await resources.client.call({
         method: "DELETE",
         path: this.#pathOf(live),
-        body: { preconditions: versionOf(live) },
+        body: { preconditions: versionOf(live), ...(isDryRun && { dryRun: ["All"] }) },
         precondition: this.#precondition,
       }, this.#signal);
+      if (isDryRun) return "tested";
       // The entry stays until the watch reports it, so that an earlier event cannot restore it.
       const known = objects.get(live.kind, live.name);
       if (known?.uid === live.uid) objects.written({ ...known, isTerminating: true });
@@ -121,7 +142,7 @@ export class Writer {
     await this.#cluster.refresh(live.kind, live.name, this.#signal);
     if (this.#cluster.objects.get(live.kind, live.name)?.uid !== live.uid) return undefined;
     const message = `the ${live.kind} cannot be created again while its deletion is pending`;
-    const hint = "check its finalizers";
+    const hint = "it is retried";
     return { type: "transient", problem: problem(RULES.blocked, live, message, hint) };
   }
 
@@ -146,18 +167,20 @@ export class Writer {
   }
 
   async #patch(
-    object: Pick<LiveObject, "kind" | "name">,
+    object: ObjectName & WriteOptions,
     query: string,
     contentType: string,
     body: unknown,
   ): Promise<ApiObject> {
+    const dryRun = object.isDryRun ? "&dryRun=All" : "";
     const response = await this.#cluster.resources.client.call<ApiObject>({
       method: "PATCH",
-      path: `${this.#pathOf(object)}?fieldManager=${FIELD_MANAGER}${query}`,
+      path: `${this.#pathOf(object)}?fieldManager=${FIELD_MANAGER}${query}${dryRun}`,
       contentType,
       body,
       precondition: this.#precondition,
     }, this.#signal);
+    if (object.isDryRun) return response;
     const { objects } = this.#cluster;
     const { hasAppeared: _, ...stored } = objects.summarize(object.kind, response);
     objects.written(stored);

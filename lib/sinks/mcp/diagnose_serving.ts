@@ -7,6 +7,7 @@ import type { LostConflicts, ServingReport } from "../../server/services/admissi
 
 export const servingSchema: z.ZodType<ServingReport> = z.object({
   refused: z.string().optional(),
+  blocked: z.string().optional(),
   held: z.object({ id: z.string(), removed: z.number(), of: z.number() }).optional(),
   standby: z.object({ site: z.string(), differing: z.number() }).optional(),
   conflicts: z.array(z.object({
@@ -20,12 +21,14 @@ export const servingSchema: z.ZodType<ServingReport> = z.object({
 const STEP = "serving";
 
 /** Returns a warning for each reason that pushed resources are not served, or else one `ok`. */
-export function servingSteps({ refused, held, standby, conflicts }: ServingReport): Step[] {
+export function servingSteps(
+  { refused, blocked, held, standby, conflicts }: ServingReport,
+): Step[] {
   const steps = conflicts.map(conflictStep);
   if (refused !== undefined) {
     steps.push(warning(
       STEP,
-      `the receiver rejected the last push: ${refused}`,
+      `the receiver rejects: ${refused}`,
       "correct that, and let the running edge push again",
     ));
   }
@@ -38,6 +41,15 @@ export function servingSteps({ refused, held, standby, conflicts }: ServingRepor
         plainCommand("snapshots", "confirm", held.id),
     ));
   }
+  if (blocked !== undefined && steps.length === 0) {
+    steps.push(
+      warning(
+        STEP,
+        `at the receiver, ${blocked}`,
+        "`pinnace status` lists all blocked objects",
+      ),
+    );
+  }
   const role = standby && `this source is a standby of site ${standby.site}`;
   if (standby?.differing) {
     steps.push(warning(
@@ -49,7 +61,7 @@ export function servingSteps({ refused, held, standby, conflicts }: ServingRepor
   }
   if (steps.length > 0) return steps;
   const detail = role === undefined
-    ? "the last push is not held, and lost no conflict"
+    ? "the receiver serves all of this edge's services"
     : `${role}, which serves the same resources`;
   return [ok(STEP, detail)];
 }

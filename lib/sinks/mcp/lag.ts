@@ -3,8 +3,12 @@ import { isIP } from "node:net";
 import { KINDS } from "../../model/kind.ts";
 import type { Lag } from "../../plugin/sink_member.ts";
 import type { SessionInfo } from "../../server/session/session_info.ts";
+import { shortfallOf } from "../../rollout/member.ts";
 
-type LagSession = Pick<SessionInfo, "desired" | "member" | "subscriptions" | "oldestUnacked">;
+type LagSession = Pick<
+  SessionInfo,
+  "desired" | "blocks" | "member" | "subscriptions" | "oldestUnacked"
+>;
 
 /**
  * Whether an address that has never answered may be ignored: it belongs to a dual-stack name, and
@@ -54,8 +58,8 @@ export class LagTracker {
   }
 
   #blocker(session: LagSession): string | undefined {
-    const refusal = session.member?.()?.refusal;
-    if (refusal !== undefined) return `it rejected a push: ${refusal.message}`;
+    const shortfall = shortfallOf(session.member?.()?.refusal, session.blocks);
+    if (shortfall !== undefined) return shortfall;
     const requested = new Set(session.subscriptions().map(({ type }) => type));
     const missing = KINDS.filter(({ kind, collection }) =>
       (session.desired?.view.collections.get(kind)?.size ?? 0) > 0 && !requested.has(collection) &&

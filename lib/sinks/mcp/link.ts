@@ -32,6 +32,8 @@ import { limitedResolver } from "../../protocol/limited_resolver.ts";
 import { LagTracker } from "./lag.ts";
 import { explainSinkEnd } from "./failure.ts";
 import { ANSWER_DEADLINE, watchHeartbeat } from "./heartbeat.ts";
+import { PulledObjectFilter } from "./pulled_objects.ts";
+import type { Snapshot } from "../../snapshot/snapshot.ts";
 
 /** Milliseconds between redials of a standby address, which may by then lead to another replica. */
 const STANDBY_CHECK_INTERVAL = 30_000;
@@ -226,11 +228,20 @@ export class SinkLink implements AsyncDisposable {
     const resolver = limitedResolver(collections(), this.#target.collections);
     const { name: sink, wave, heartbeat } = this.#target;
     const machine = (prefix: string) => {
-      const options = { prefix, resolver, dialOut: true };
+      const givesVerdicts = () => hasFeature(stream.responseHeaders, "verdicts");
+      const options = { prefix, resolver, dialOut: true, givesVerdicts };
       return new ResumingMachine(new McpSourceMachine(options), options);
     };
     const opening = triggerMessage();
-    const session = sessions.open(stream, machine, mcpCodec("mcp-sink"), { sink, wave, opening });
+    const pulled = new PulledObjectFilter();
+    const filter = (view: Snapshot, node: string) =>
+      pulled.apply(view, this.#context.pulledFrom?.(node) ?? []);
+    const session = sessions.open(stream, machine, mcpCodec("mcp-sink"), {
+      sink,
+      wave,
+      opening,
+      filter,
+    });
     const receiver = this.#receiver ?? id;
     const open = {
       target: this.#target,

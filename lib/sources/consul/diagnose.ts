@@ -6,7 +6,6 @@ import { urlAddress } from "../../base/url_address.ts";
 import type { SourceSettings } from "../../model/settings.ts";
 import { connectTcp } from "../../net/dial/tcp.ts";
 import type { HttpTarget } from "../../net/http/json_call.ts";
-import { explainCertificate } from "../../plugin/diagnosis/causes.ts";
 import { readFiles } from "../../plugin/diagnosis/dial_steps.ts";
 import { connectFailure, lookUp, within } from "../../plugin/diagnosis/network.ts";
 import {
@@ -26,27 +25,22 @@ import { fold, SERVICES, STAMPS } from "./queries.ts";
 import { readServices } from "./reader.ts";
 import { RIGHTS, selectionOf, sharedKeys } from "./selection.ts";
 import { addressesOf, targetOf } from "./target.ts";
+import { connectErrorOf, TimeoutError } from "../../net/connect_error.ts";
+import { explainConnectError } from "../../plugin/diagnosis/causes.ts";
 
 type Entry = ConsulConfig & SourceSettings;
 
 const CHECK_PORT = "check that this is the HTTP port of a Consul agent (8500, or 8501 with TLS)";
 
-/** The steps and remedies of the errors that are not about certificates. */
+/** The steps and remedies of errors that only the text of Consul or a proxy tells apart. */
 const CAUSES: readonly (readonly [pattern: RegExp, step: string, remedy: string])[] = [
-  [/^(?:cannot connect to )?the proxy|socks/i, "proxy", "check the proxy, or use NO_PROXY"],
-  [/HTTP request to an HTTPS|sent to HTTPS|use https:\/\//, "tls", "write https:// in the address"],
-  [/not speak TLS/, "tls", "write http:// in the address, or use Consul's HTTPS port"],
-  [/TLS/, "tls", CHECK_PORT],
-  [/HTTP 40[13]/, "authorization", `put a valid token in \`tokenFile\`; it needs ${RIGHTS}`],
+  [/HTTP request to an HTTPS|sent to HTTPS|HPE_/, "tls", "write https:// in the address"],
   [
     /No path to datacenter/i,
     "protocol",
     "correct `datacenter`; `consul catalog datacenters` lists them",
   ],
   [/leader/, "protocol", "restore the quorum of Consul's servers, and their link to this agent"],
-  [/HTTP 429/, "protocol", "raise Consul's `limits`, or those of the proxy in front of it"],
-  [/HTTP 5/, "protocol", "read the log of Consul, and of any proxy in front of it"],
-  [/^no answer within/, "protocol", `the port accepts connections but stays silent: ${CHECK_PORT}`],
 ];
 
 /** Tests each address, and reads the services through the first that works. */
@@ -153,7 +147,39 @@ async function surveySteps(api: ConsulApi): Promise<Step[]> {
 
 function explain(error: unknown): Step {
   const message = errorMessage(error);
-  const [, step = "protocol", remedy = CHECK_PORT] =
-    CAUSES.find(([pattern]) => pattern.test(message)) ?? [];
-  return explainCertificate(message) ?? failed(step, message, remedy);
+  const code = connectErrorOf(error)?.code;
+  if (code === "proxy" || code === "proxyUpstream") {
+    return failed("proxy", message, "check the proxy, or use NO_PROXY");
+  }
+  if (code === "notTls") {
+    return failed("tls", message, "write http:// in the address, or use Consul's HTTPS port");
+  }
+  if (code !== undefined) {
+    return explainConnectError(error) ??
+      failed(code === "unreachable" ? "tcp" : "tls", message, CHECK_PORT);
+  }
+  const status = error instanceof ResponseError ? error.status : 0;
+  if (status === 401 || status === 403) {
+    return failed(
+      "authorization",
+      message,
+      `put a valid token in \`tokenFile\`; it needs ${RIGHTS}`,
+    );
+  }
+  const known = CAUSES.find(([pattern]) => pattern.test(message));
+  if (known !== undefined) return failed(known[1], message, known[2]);
+  if (status === 429) {
+    return failed(
+      "protocol",
+      message,
+      "raise Consul's `limits`, or those of the proxy in front of it",
+    );
+  }
+  if (status >= 500) {
+    return failed("protocol", message, "read the log of Consul, and of any proxy in front of it");
+  }
+  const silence = error instanceof TimeoutError
+    ? "the port accepts connections but stays silent: "
+    : "";
+  return failed("protocol", message, silence + CHECK_PORT);
 }

@@ -2,7 +2,6 @@
 import type { McpSinkMachine } from "../../protocol/mcp/sink.ts";
 import type { PushHead } from "../../ingest/received.ts";
 import type { Clock } from "../../base/clock.ts";
-import { retainedNack } from "../../protocol/retained.ts";
 import type { Status } from "../../wire/messages.ts";
 import { DIAL_BACKOFF } from "../../base/backoff.ts";
 import { Pacer } from "../../base/pace.ts";
@@ -40,10 +39,8 @@ export class PushResponder {
   }
 
   /** Reports a problem with a push that is kept. A source does not resend it, so no backoff applies. */
-  retain(head: PushHead, message: string): Status {
-    const status = retainedNack(message);
+  retain(head: PushHead, status: Status): void {
     this.#settle(head, status);
-    return status;
   }
 
   /** Runs `act` after `wait` milliseconds, unless the stream has ended by then. */

@@ -1,5 +1,5 @@
 /** Handles one inbound ResourceSink stream. Each push is validated and saved before its ACK. */
-import { RETAINS_HEADER, WITHHELD_HEADER } from "../../model/stream_headers.ts";
+import { hasFeature, RETAINS_HEADER, WITHHELD_HEADER } from "../../model/stream_headers.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import type { McpSinkMachine } from "../../protocol/mcp/sink.ts";
@@ -10,10 +10,13 @@ import type {
   RejectedPush,
   ValidationResult,
 } from "../../ingest/received.ts";
-import { requestResourcesCodec, resourcesCodec } from "../../wire/messages.ts";
+import {
+  type RequestResources,
+  requestResourcesCodec,
+  resourcesCodec,
+} from "../../wire/messages.ts";
 import { readResourcesHead, type ResourcesHead } from "../../wire/resources_head.ts";
 import { CollectionRequester } from "./collection_requester.ts";
-import { DeliveryAnswers } from "./delivery_answers.ts";
 import type { Inbox } from "../../base/inbox.ts";
 import { Pacer } from "../../base/pace.ts";
 import { PushResponder } from "./push_responder.ts";
@@ -27,15 +30,16 @@ import { awaitSilence } from "./source_silence.ts";
 import { UnsavedPushes } from "./unsaved_pushes.ts";
 import { UploadReports } from "./upload_reports.ts";
 import { isTrigger } from "../../model/kind.ts";
+import { MAX_NACK_LENGTH, VerdictReports } from "../../ingest/verdict_reports.ts";
+import { PushGroups } from "../../ingest/push_groups.ts";
+import { PushAnswers } from "./push_answers.ts";
+import { VERDICTS_TYPE } from "../../protocol/verdicts.ts";
 
 /** Backoff for unsolicited messages: a heartbeat is answered at once, but a flood is slowed. */
 const UNSOLICITED_BACKOFF = { initial: 50, max: 2000 };
 
 /** The maximum number of unanswered triggers. */
 const MAX_PENDING_TRIGGERS = 16;
-
-/** The maximum length of a NACK message, in characters. */
-const MAX_NACK_LENGTH = 2000;
 
 const TOO_MANY_PUSHES =
   "too many pending pushes; wait for the response before pushing a collection again";
@@ -55,7 +59,9 @@ export class ReceiverStream implements ReceivedStreamInfo {
   readonly #responder: PushResponder;
   readonly #unsolicitedBackoff = new Pacer(UNSOLICITED_BACKOFF);
   readonly #unsaved: UnsavedPushes;
-  readonly #delivered: DeliveryAnswers | undefined;
+  readonly #verdicts: VerdictReports | undefined;
+  readonly #groups: PushGroups | undefined;
+  readonly #answers: PushAnswers;
   readonly #reports = new UploadReports();
   #bytesReceived = 0;
   #lastSent: number;
@@ -87,7 +93,16 @@ export class ReceiverStream implements ReceivedStreamInfo {
       signal: stream.signal,
       end: (message) => this.end({ code: "UNAVAILABLE", message }),
     });
-    this.#delivered = this.#answerAfterDelivery();
+    if (hasFeature(stream.metadata, "verdicts")) this.#verdicts = new VerdictReports();
+    this.#answers = this.#createAnswers();
+    if (this.#verdicts !== undefined || context.delivery !== undefined) {
+      this.#groups = new PushGroups({
+        types: context.collections.filter((one) => !context.skip.has(one)),
+        clock,
+        signal: stream.signal,
+        take: (pushes) => this.#accept(pushes).catch((error) => this.#fail(error)),
+      });
+    }
     this.#attachment = sender.attach(stream, () => this.#next(), {
       onCut: (reason) => this.#reason ??= reason,
     });
@@ -156,24 +171,30 @@ export class ReceiverStream implements ReceivedStreamInfo {
     return this.#context.stream.signal;
   }
 
-  #answerAfterDelivery(): DeliveryAnswers | undefined {
-    const { delivery, collections, clock, stream: { signal, metadata }, observer } = this.#context;
-    if (delivery === undefined) return undefined;
-    void delivery.lost.then((message) => this.end({ code: "UNAVAILABLE", message }));
-    // Other sources would base their next diff on the state before a rejected push.
-    const mayNack = RETAINS_HEADER in metadata;
-    return new DeliveryAnswers({
-      ...{ delivery, collections, clock, signal },
-      answer: (head, failure) => {
-        if (failure === undefined || !mayNack) return this.#ack(head);
-        const message = failure.slice(0, MAX_NACK_LENGTH);
-        this.#context.connection.refused({ kind: "refused", head, findings: [], message });
-        observer.nacked(this, head, this.#responder.retain(head, message));
+  #createAnswers(): PushAnswers {
+    const { connection, delivery, stream: { metadata }, observer } = this.#context;
+    const reports = this.#verdicts;
+    const wake = () => this.#attachment.wake();
+    void delivery?.lost.then((message) => this.end({ code: "UNAVAILABLE", message }));
+    if (reports !== undefined) {
+      connection.onBlocks(() => {
+        reports.update(connection.blocks);
+        wake();
+      });
+    }
+    return new PushAnswers({
+      connection,
+      delivery,
+      reports,
+      takesRetainedNacks: reports === undefined && RETAINS_HEADER in metadata,
+      answer: (head, nack) => {
+        if (this.#signal.aborted) return;
+        if (nack === undefined) return this.#ack(head);
+        observer.nacked(this, head, nack);
+        this.#responder.retain(head, nack);
       },
-      refresh: (collection) => {
-        if (mayNack) this.#machine.refresh(collection);
-        this.#attachment.wake();
-      },
+      refresh: (collection) => this.#machine.refresh(collection),
+      wake,
     });
   }
 
@@ -189,7 +210,10 @@ export class ReceiverStream implements ReceivedStreamInfo {
   }
 
   #next() {
-    const request = this.#machine.next();
+    const errorDetail = this.#verdicts?.next();
+    const request: Partial<RequestResources> | undefined = errorDetail
+      ? { collection: VERDICTS_TYPE, errorDetail }
+      : this.#machine.next();
     if (request?.responseNonce === "") this.#requester.requested();
     const bytes = request ? requestResourcesCodec.encode(request) : this.#reports.next();
     if (bytes) this.#lastSent = this.#context.clock.now();
@@ -273,6 +297,7 @@ export class ReceiverStream implements ReceivedStreamInfo {
       protocol: "mcp",
       namespaces: connection.namespaces,
       queue: connection.name,
+      ...(this.#verdicts && { perObject: true }),
     } as const;
     let result: ValidationResult;
     try {
@@ -285,9 +310,10 @@ export class ReceiverStream implements ReceivedStreamInfo {
     if (result.kind === "unreadable") {
       return this.end({ code: "INVALID_ARGUMENT", message: result.message });
     }
-    if (result.kind === "refused") return this.#reject(result, length);
-    observer.push(this, result, length);
-    await this.#accept(result);
+    if (result.kind === "refused") this.#reject(result, length);
+    else observer.push(this, result, length);
+    if (this.#groups !== undefined) await this.#groups.add(result);
+    else if (result.kind === "accepted") await this.#accept([result]);
   }
 
   /** Handles an internal validation failure. The push may be valid, so the source may retry. */
@@ -303,19 +329,22 @@ export class ReceiverStream implements ReceivedStreamInfo {
     this.#nack(push.head, STATUS_CODES.INVALID_ARGUMENT, push.message);
   }
 
-  async #accept(push: AcceptedPush): Promise<void> {
-    const { head, resources, removed } = push;
-    const take = () => this.#context.connection.take(push, this.#signal);
-    const isEmpty = resources.length + removed.length === 0; // as most are after a reconnect
+  async #accept(pushes: readonly AcceptedPush[]): Promise<void> {
+    const take = () => this.#context.connection.take(pushes, this.#signal);
+    // Most pushes after a reconnect are empty.
+    const isEmpty = pushes.every(({ resources, removed }) =>
+      resources.length + removed.length === 0
+    );
     const result = await (isEmpty ? take() : this.#context.batches.run(take));
     if (this.#signal.aborted) return;
-    if (!result.ok) {
-      this.#nack(head, STATUS_CODES.UNAVAILABLE, result.message);
-      return this.#unsaved.add(head.type, result.message);
+    for (const { head } of pushes) {
+      if (result.ok) this.#unsaved.delete(head.type);
+      else {
+        this.#nack(head, STATUS_CODES.UNAVAILABLE, result.message);
+        this.#unsaved.add(head.type, result.message);
+      }
     }
-    this.#unsaved.delete(head.type);
-    if (this.#delivered === undefined) this.#ack(head);
-    else this.#delivered.add(head, this.#context.connection.collections);
+    if (result.ok) this.#answers.add(pushes.map(({ head }) => head));
   }
 
   #ack(head: PushHead): void {

@@ -238,7 +238,8 @@ export class PullLink implements AsyncDisposable {
       clock,
       instance,
       hasClient,
-      answered: () => {
+      answered: (server) => {
+        this.#context.identified?.(url, server);
         this.#addressesWithoutTypes = 0;
         this.#loop.up();
         observer.up(url, this.#address!, variant);

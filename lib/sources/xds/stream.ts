@@ -26,6 +26,9 @@ import { PullVersions } from "./versions.ts";
 import type { ServerCapabilities, StreamEnd } from "./server_capabilities.ts";
 import { type PushStream, STATUS_CODES, type StatusName } from "../../net/grpc/push_stream.ts";
 import type { Attachment, Sender } from "../../net/grpc/sender.ts";
+import { VerdictReports } from "../../ingest/verdict_reports.ts";
+import { PushGroups } from "../../ingest/push_groups.ts";
+import { VERDICTS_TYPE } from "../../protocol/verdicts.ts";
 
 export interface PullStreamOptions {
   readonly stream: PushStream;
@@ -37,8 +40,8 @@ export interface PullStreamOptions {
   /** The local instance name, used to detect pull loops. */
   readonly instance: string;
   readonly hasClient: AdsClientCheck;
-  /** Called once, on the first response. */
-  readonly answered: () => void;
+  /** Called once, with the `control_plane.identifier` of the first response. */
+  readonly answered: (server: string) => void;
   /** Aborted when the response headers have arrived. */
   readonly headersArrived?: AbortSignal;
 }
@@ -69,6 +72,9 @@ export class PullStream {
   /** Types with a rejected delta. Any later delta would build on state that was not stored. */
   readonly #outOfSync = new Set<string>();
   readonly #unrequested = new TokenBucket(UNREQUESTED_RATE);
+  readonly #verdicts = new VerdictReports();
+  /** Set if the server takes verdicts. */
+  #groups: PushGroups | undefined;
   #wake: () => void = () => {};
   #answered = false;
   /** Set when the wait for older API versions has expired and empty responses must be applied. */
@@ -141,6 +147,10 @@ export class PullStream {
   }
 
   #next(): Message | undefined {
+    const errorDetail = this.#verdicts.next();
+    if (errorDetail !== undefined) {
+      return messageOf({ variant: "delta", message: { typeUrl: VERDICTS_TYPE, errorDetail } });
+    }
     const request = this.#machine.next();
     if (request !== undefined) return messageOf(request);
     if (this.#endAfterFlush !== undefined) this.end(this.#endAfterFlush);
@@ -170,7 +180,7 @@ export class PullStream {
     }
     if (!this.#answered) {
       this.#answered = true;
-      this.#options.answered();
+      this.#options.answered(head.controlPlane);
     }
     this.#wake();
   }
@@ -208,9 +218,17 @@ export class PullStream {
       return this.end("an earlier delta was rejected; reconnecting to request the full state");
     }
     const { validate, source: { name: queue, namespaces } } = this.#options;
-    const result = await validate(bytes, { protocol: this.#variant, namespaces, queue }, signal);
+    const groups = this.#groups ??= this.#negotiateVerdicts(signal);
+    const options = {
+      protocol: this.#variant,
+      namespaces,
+      queue,
+      ...(groups && { perObject: true }),
+    };
+    const result = await validate(bytes, options, signal);
     if (signal.aborted) return;
     if (result.kind === "unreadable") return this.end(result.message);
+    if (groups !== undefined && result.kind === "accepted") return await groups.add(result);
     const refusal = result.kind === "refused"
       ? this.#reject(result)
       : await this.#store(result, received.first, signal);
@@ -220,6 +238,35 @@ export class PullStream {
       this.#machine.settle(type, nonce, { ...refusal, details: [] });
       if (this.#variant === "delta") this.#outOfSync.add(type);
     }
+    this.#attachment.wake();
+  }
+
+  #negotiateVerdicts(signal: AbortSignal): PushGroups | undefined {
+    const { stream, source, capabilities, clock } = this.#options;
+    if (this.#variant !== "delta" || !hasFeature(stream.responseHeaders, "verdicts")) {
+      return undefined;
+    }
+    source.onBlocks(() => {
+      this.#verdicts.update(source.blocks);
+      this.#attachment.wake();
+    });
+    const types = capabilities.types(clock.now()).map(({ typeUrl }) => typeUrl);
+    const take = (responses: readonly AcceptedPush[]) =>
+      this.#storeGroup(responses, signal).catch((error) => this.end(errorMessage(error)));
+    return new PushGroups({ types, clock, signal, take });
+  }
+
+  async #storeGroup(responses: readonly AcceptedPush[], signal: AbortSignal): Promise<void> {
+    const { source } = this.#options;
+    const taken = await source.take(responses, signal);
+    if (signal.aborted) return;
+    for (const { head: { type, nonce } } of responses) {
+      const nack = taken.ok
+        ? this.#verdicts.answer(type, source.blocks)
+        : { code: STATUS_CODES.UNAVAILABLE, message: taken.message, details: [] };
+      this.#machine.settle(type, nonce, nack);
+    }
+    if (!taken.ok) this.#endAfterFlush = `the server's response was not accepted: ${taken.message}`;
     this.#attachment.wake();
   }
 
@@ -243,7 +290,7 @@ export class PullStream {
     const { toStore: take, ask } = this.#versions.decide(result, Object.keys(held));
     if (ask !== undefined) this.#machine.subscribe({ typeUrl: ask });
     for (const one of take) {
-      const taken = await source.take(one, signal);
+      const taken = await source.take([one], signal);
       if (taken.ok) continue;
       this.#endAfterFlush = `the server's response was not accepted: ${taken.message}`;
       return { code: STATUS_CODES.UNAVAILABLE, message: taken.message };
@@ -255,7 +302,7 @@ export class PullStream {
   async #applyDeferred(signal: AbortSignal): Promise<void> {
     this.#deferralExpired = false;
     for (const response of this.#versions.flushDeferred()) {
-      const taken = await this.#options.source.take(response, signal);
+      const taken = await this.#options.source.take([response], signal);
       if (signal.aborted) return;
       if (!taken.ok) return this.end(`the server's response was not accepted: ${taken.message}`);
     }

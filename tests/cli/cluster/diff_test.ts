@@ -79,7 +79,7 @@ Deno.test("cluster diff: shows that a conflict also keeps a renamed entry", asyn
   const { code, stdout } = await diff(stub, "p.yaml");
   assertEquals(stdout.split("\n").slice(2), [
     "! ServiceEntry shop/a  not written: the name belongs to fra",
-    "! ServiceEntry shop/old  not deleted: the entry that takes over its host is not written",
+    "! ServiceEntry shop/old  not deleted: it waits for ServiceEntry shop/a",
     "",
     "skipped 2 objects (!)",
     "",

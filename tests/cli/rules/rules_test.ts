@@ -7,8 +7,18 @@ import { pinnace } from "../command.ts";
 
 /** Labels, annotations and collections that have the form of a rule id. */
 const NOT_RULES = [
-  ...["authenticated", "confirm", "healthy", "instance", "namespaces", "none", "owner", "source"],
-  ...["stream", "synced", "version"],
+  "authenticated",
+  "confirm",
+  "healthy",
+  "instance",
+  "namespaces",
+  "none",
+  "owner",
+  "source",
+  "stream",
+  "synced",
+  "version",
+  "created-during-hold",
 ].map((name) => `pinnace/${name}`);
 
 Deno.test("rules command: documents exactly the rule ids in the source", () => {

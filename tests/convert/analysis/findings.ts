@@ -2,9 +2,9 @@
 import { assertEquals } from "@std/assert";
 import { load } from "js-yaml";
 import { Analysis, type AnalysisInput } from "../../../lib/convert/analysis/analyse.ts";
-import { encodeResource } from "../../../lib/convert/encode_resource.ts";
 import { type KindName, specCodec } from "../../../lib/wire/istio.ts";
 import { readIstioJson } from "../../../lib/wire/istio_json.ts";
+import { encodeResource } from "../../../lib/wire/encode_resource.ts";
 
 /** An object with its spec in Istio's JSON form. */
 export interface TestObject {

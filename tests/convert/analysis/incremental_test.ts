@@ -4,12 +4,12 @@ import {
   ANALYSIS_RULES,
   type AnalysisInput,
 } from "../../../lib/convert/analysis/analyse.ts";
-import { encodeResource } from "../../../lib/convert/encode_resource.ts";
 import { REVISION_LABEL } from "../../../lib/model/resource.ts";
 import { type KindName, specCodec } from "../../../lib/wire/istio.ts";
 import fc from "../../fast_check.ts";
 import { FULL, runs } from "../../scale.ts";
 import { CONTEXT } from "./findings.ts";
+import { encodeResource } from "../../../lib/wire/encode_resource.ts";
 
 const one = fc.constantFrom;
 const listOf = <T>(item: fc.Arbitrary<T>, minLength = 1) =>

@@ -1,8 +1,9 @@
 import { rulesOf } from "../../../lib/convert/rules/kind_rules.ts";
-import { type Metadata, runRules } from "../../../lib/convert/rules/rule.ts";
+import { runRules } from "../../../lib/convert/rules/rule.ts";
 import { type KindName, specCodec } from "../../../lib/wire/istio.ts";
 import { decode, encode } from "../../../lib/wire/codec.ts";
 import { readIstioJson } from "../../../lib/wire/istio_json.ts";
+import type { Metadata } from "../../../lib/wire/encode_resource.ts";
 
 /**
  * Runs the rules of `kind` on a spec in Istio's JSON form. Returns one line per finding: `severity

@@ -6,6 +6,7 @@ import { Publisher } from "../../../lib/publish/publisher.ts";
 import { SnapshotCache } from "../../../lib/snapshot/cache.ts";
 import { FakeClock, settle } from "../../base/fake_clock.ts";
 import { entriesOf, loadOf, names, ScriptedStore } from "../../publish/loads.ts";
+import { Holds } from "../../../lib/publish/holds.ts";
 
 class Fixture implements AsyncDisposable {
   readonly clock = new FakeClock();
@@ -89,8 +90,8 @@ Deno.test("events: a held change becomes an event only when it is confirmed", as
   publisher.take(loadOf({}, all.slice(0, 30)), { changedAt: clock.now(), causes });
   await publisher.idle();
   assertEquals(events.list().length, 1);
-  const { id } = publisher.status().held!;
-  publisher.confirm(id);
+  const { id } = publisher.holds()[0]!;
+  new Holds(publisher).confirm(id);
   await publisher.idle();
   const [confirmed] = events.list();
   assertEquals(confirmed!.causes.at(-1), { kind: "confirmed", id });

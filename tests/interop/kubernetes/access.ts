@@ -17,7 +17,7 @@ export const ACCESS: Scenarios = {
     const edge = await s.start({ services: s.services({ a: A }), sinks: [await s.limitedSink()] });
     const remedy = "grant list, watch, create, patch and delete on serviceentries.networking";
     const lacks = async (verb: string) => {
-      await edge.behind(new RegExp(`^cannot write .*cannot ${verb} resource.*${remedy}`));
+      await edge.behind(new RegExp(`/a: cannot write .*cannot ${verb} resource.*${remedy}`));
       await grant(verb);
     };
     for (const verb of ["list", "watch", "patch", "create"]) await lacks(verb);
@@ -27,7 +27,11 @@ export const ACCESS: Scenarios = {
     await s.holds({ b: A });
     await edge.synced();
     await edge.noFindings();
-    assertEquals((await edge.metrics()).sum("pinnace_nacks_total"), 0);
+    assertEquals(
+      (await edge.metrics()).sum("pinnace_nacks_total"),
+      2,
+      "the creation and the deletion",
+    );
   },
 
   async "a token file is read again after its token is revoked"(s) {

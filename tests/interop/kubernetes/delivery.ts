@@ -91,7 +91,7 @@ export const DELIVERY: Scenarios = {
     );
     await first.stop();
     await heldAt(await startEdge(s, "ams", shared, s.services({ c: A })), "2 of 2");
-    assertEquals(await s.entries(), { a: A, b: A });
+    assertEquals(await s.entries(), { a: A, b: A, c: A });
     await Deno.remove(folder, { recursive: true });
   },
 

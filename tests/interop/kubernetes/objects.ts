@@ -1,7 +1,6 @@
 /** Scenarios in which an edge writes objects, undoes drift and respects other owners. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { dump, loadAll } from "js-yaml";
-import { encodeResource } from "../../../lib/convert/encode_resource.ts";
 import { completeShortHosts } from "../../../lib/convert/short_hosts.ts";
 import { renderResource } from "../../../lib/convert/render.ts";
 import { type Kind, kindByName, KINDS } from "../../../lib/model/kind.ts";
@@ -12,6 +11,7 @@ import { until } from "../lib/wait.ts";
 import { objectsOf } from "../validation/samples.ts";
 import type { Config, Instance } from "./instance.ts";
 import { A, B, C, entryRule, type Scenario, type Scenarios } from "./scenario.ts";
+import { encodeResource } from "../../../lib/wire/encode_resource.ts";
 
 /** The kind whose CRD the API server starts without. */
 export const LATE_KIND = "Telemetry";
@@ -255,7 +255,7 @@ export const OBJECTS: Scenarios = {
     const before = [await s.createByHand("manual", B), await s.entry("theirs")];
     const edge = await s.start({ services: s.services({ manual: A, own: A, theirs: A }) });
     await edge.behind(/manual: the ServiceEntry is not written/);
-    assertEquals((await edge.metrics()).sum("pinnace_acks_total", { protocol: "kubernetes" }), 1);
+    assertEquals((await edge.metrics()).sum("pinnace_blocked_objects", { code: "conflict" }), 2);
     assertEquals(await s.entries(), { manual: B, own: A, theirs: B });
     const findings = await edge.findings();
     assertEquals(findings.map(({ rule, subject }) => `${rule} ${subject}`), [
@@ -305,7 +305,7 @@ export const OBJECTS: Scenarios = {
     const second = await s.start({ services: s.services({ b: B }) });
     const { id, message } = await second.held();
     assertMatch(message, /may belong to another edge with the same name/);
-    assertEquals(await s.entries(), { a: A });
+    assertEquals(await s.entries(), { a: A, b: B });
     await second.confirm(id);
     await s.holds({ a: A, b: B });
     for (const edge of [first, second]) {

@@ -40,7 +40,7 @@ export const PRUNING: Scenarios = {
     await edge.stop();
     assertEquals((await (await edge.start()).held()).id, id);
     assertEquals((await edge.post("/api/v1/snapshots/0123456789abcdef/confirm")).status, 409);
-    assertEquals(await s.entries(), many(24));
+    assertEquals(await s.entries(), { ...many(24), "svc-0": B });
     await edge.confirm(id);
     await edge.synced();
     assertEquals(await s.entries(), { "svc-0": B });

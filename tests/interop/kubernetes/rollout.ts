@@ -37,7 +37,7 @@ export const ROLLOUT: Scenarios = {
     const { edge, later } = await withSecondWave(s, [await s.sink()]);
     await s.banAddress(B);
     await edge.edit({ services: s.services({ a: A, bad: B }) });
-    await edge.behind(new RegExp(`rejected a push: ${s.name}/bad: .*${B} is banned`));
+    await edge.behind(new RegExp(`ServiceEntry ${s.name}/bad: .*${B} is banned`));
     const parked = await edge.expect("parked", async () => (await firstWave(edge)).parked);
     assertEquals([parked.peer, parked.count], ["cluster", 1]);
     assertMatch(parked.message, /is banned/);
@@ -84,13 +84,23 @@ export const ROLLOUT: Scenarios = {
     assertEquals((await firstWave(edge)).phase, "stopped");
   },
 
-  async "with automatic rollback, a rejection reverts the rest of its change in the cluster"(s) {
-    const edge = await s.edge({ a: A, b: A }, { push: { rollback: "auto" } });
-    await s.banAddress(B);
-    await edge.edit({ services: s.services({ a: C, b: B }) });
+  async "with automatic rollback, the rest of the wave loses a rejected object until it is accepted"(
+    s,
+  ) {
+    const peer = await s.receiver("peer", { sinks: [] });
+    const edge = await s.edge({ a: A }, {
+      sinks: [await s.sink(), peer.sink],
+      push: { rollback: "auto" },
+    });
+    const allow = await s.banAddress(B);
+    await edge.edit({ services: s.services({ a: C, bad: B, good: A }) });
     await edge.expect("rolled back", async () => (await firstWave(edge)).parked?.rolledBack);
-    await s.holds({ a: A, b: A });
-    await s.publish(edge, { a: C, b: C });
+    await s.holds({ a: C, good: A });
+    await receives(peer, ["a", "good"]);
+    await allow();
+    await receives(peer, ["a", "bad", "good"]);
+    await s.holds({ a: C, bad: B, good: A });
+    await edge.synced();
   },
 
   async "an outage keeps wave 2 waiting, and delays no other sink of wave 1"(s) {
@@ -109,15 +119,19 @@ export const ROLLOUT: Scenarios = {
     assertEquals(await s.entries(), { a: A, b: A });
   },
 
-  async "a missing namespace is reported with its remedy, and keeps wave 2 waiting"(s) {
+  async "a missing namespace is reported with its remedy, and keeps only its objects from wave 2"(
+    s,
+  ) {
     const { edge, later } = await withSecondWave(s, [await s.sink()]);
     const namespace = `${s.name}-new`;
-    await edge.edit({ services: [s.service("a", B), s.service("b", A, { namespace })] });
+    await edge.edit({
+      services: [...s.services({ a: B, c: A }), s.service("b", A, { namespace })],
+    });
     await edge.behind(new RegExp(`does not exist; run: kubectl create namespace ${namespace}$`));
-    await assertWaveWaits(edge, later);
-    assertEquals(await s.entries(), { a: B });
+    await receives(later, ["a", "c"]);
+    assertEquals(await s.entries(), { a: B, c: A });
     await s.namespace("new");
-    await receives(later, ["b", "a"]);
+    await receives(later, ["b", "a", "c"]);
     assertEquals(await s.entries(namespace), { b: A });
     await edge.noFindings();
   },

@@ -47,7 +47,7 @@ export async function readWrites(file: string): Promise<KubeWrite[]> {
     const { auditID, verb, requestURI, user, objectRef, responseStatus }: AuditEvent = JSON.parse(
       line,
     );
-    if (objectRef === undefined) continue;
+    if (objectRef === undefined || requestURI.includes("dryRun=")) continue;
     const code = responseStatus?.code;
     writes.set(auditID, { ...objectRef, user: user.username, verb, uri: requestURI, code });
   }

@@ -5,10 +5,10 @@
  * @module
  */
 import { loadAll } from "js-yaml";
-import type { Metadata } from "../../../lib/convert/rules/rule.ts";
 import { decode, encode } from "../../../lib/wire/codec.ts";
 import { type KindName, specCodec } from "../../../lib/wire/istio.ts";
 import { readIstioJson } from "../../../lib/wire/istio_json.ts";
+import type { Metadata } from "../../../lib/wire/encode_resource.ts";
 
 /** An object with its decoded spec. */
 export interface KindObject {

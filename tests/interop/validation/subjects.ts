@@ -4,7 +4,6 @@
  *
  * @module
  */
-import type { Metadata } from "../../../lib/convert/rules/rule.ts";
 import type { Partially, ServiceEntry, WorkloadEntry } from "../../../lib/wire/messages.ts";
 import {
   ADDRESSES,
@@ -20,6 +19,7 @@ import {
   PROTOCOLS,
   RESOLUTIONS,
 } from "./pools.ts";
+import type { Metadata } from "../../../lib/wire/encode_resource.ts";
 
 /** An object to validate. */
 export type Subject =

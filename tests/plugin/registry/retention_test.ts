@@ -49,7 +49,7 @@ Deno.test("registry retention: if nothing returns, a removal of any size needs c
     return (await bridge.hold())!;
   };
   const { id, message } = await restartEmpty();
-  assertMatch(message, /remove 2 of 2 .* none of them has registered again.* confirm \w+$/);
+  assertMatch(message, /remove 2 of 2 .* none of them has registered again/);
   assertEquals((await restartEmpty()).id, id);
   await bridge.update(service("new", 3));
   assertEquals([bridge.served, (await bridge.hold())!.id], [{ a: [1], b: [2], new: [3] }, id]);
@@ -57,6 +57,18 @@ Deno.test("registry retention: if nothing returns, a removal of any size needs c
   assertEquals(bridge.problems.holds, []);
   await bridge.clock.advance(LEAVE_TIME);
   assertEquals(bridge.served, { b: [], new: [3] });
+});
+
+Deno.test("registry retention: a hold does not keep an instance beside its successor", async () => {
+  const names = Array.from({ length: 20 }, (_, at) => `db${at}`);
+  await using bridge = await Bridge.start(names.map((name) => service(name, 1)));
+  for (const name of names.slice(0, 12)) await bridge.update(service(name));
+  assertEquals(bridge.served.db0, [1]);
+  // The hold ends after the third, and the others then return within the grace period.
+  for (const name of names.slice(0, 12)) {
+    await bridge.update(service(name, 2));
+    assertEquals(bridge.served[name], [2]);
+  }
 });
 
 Deno.test("registry retention: a mass loss is held, however it is batched", async () => {

@@ -2,9 +2,9 @@ import { assertEquals } from "@std/assert";
 import { McpSinkMachine } from "../../../lib/protocol/mcp/sink.ts";
 import { McpSourceMachine } from "../../../lib/protocol/mcp/source.ts";
 import { collectionResolver } from "../../../lib/protocol/resolve.ts";
-import { retainedNack } from "../../../lib/protocol/retained.ts";
 import { requestResourcesCodec as codec } from "../../../lib/wire/messages.ts";
 import { type Contents, snapshotOf } from "../fixtures.ts";
+import { retainedNack } from "../../../lib/protocol/verdicts.ts";
 
 const type = "istio/networking/v1alpha3/serviceentries";
 

@@ -1,5 +1,4 @@
 /** ServiceEntry fixtures for merge tests. */
-import { encodeResource } from "../../../lib/convert/encode_resource.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
 import type { Resource } from "../../../lib/model/resource.ts";
 import { Collection } from "../../../lib/snapshot/collection.ts";
@@ -9,6 +8,7 @@ import {
   type ServiceEntry,
   serviceEntryCodec,
 } from "../../../lib/wire/messages.ts";
+import { encodeResource } from "../../../lib/wire/encode_resource.ts";
 
 /** Creates the ServiceEntry `namespace/name`, by default with one host and one port. */
 export function entry(

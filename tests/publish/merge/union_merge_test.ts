@@ -5,7 +5,6 @@ import {
   assertNotEquals,
   assertStrictEquals,
 } from "@std/assert";
-import { encodeResource } from "../../../lib/convert/encode_resource.ts";
 import type { Resource } from "../../../lib/model/resource.ts";
 import { sourceLabel } from "../../../lib/publish/merge/merge_endpoints.ts";
 import { Union } from "../../../lib/publish/merge/union.ts";
@@ -18,6 +17,7 @@ import {
 } from "../../../lib/wire/messages.ts";
 import { decoded, entries, entry } from "./entries.ts";
 import { createUnion, served, shared } from "./unions.ts";
+import { encodeResource } from "../../../lib/wire/encode_resource.ts";
 
 const mergedUnion = (parts: Readonly<Record<string, readonly Resource[]>>) =>
   createUnion(parts, "endpoints");

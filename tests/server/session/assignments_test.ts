@@ -7,8 +7,8 @@ import type { Publication } from "../../../lib/snapshot/cache.ts";
 import { makeSnapshot, SERVICES_ANY_TYPE, type Snapshot } from "../../../lib/snapshot/snapshot.ts";
 import { Assignments } from "../../../lib/server/session/assignments.ts";
 import type { PeerFacts } from "../../../lib/model/peer_rules.ts";
-import { encodeResource } from "../../../lib/convert/encode_resource.ts";
 import { SETTINGS } from "../../snapshot/snapshots.ts";
+import { encodeResource } from "../../../lib/wire/encode_resource.ts";
 
 const BODY = {
   typeUrl: "type.googleapis.com/istio.networking.v1alpha3.Gateway",

@@ -1,5 +1,4 @@
 /** Builds desired resources and live objects for the tests of the Kubernetes sink. */
-import { encodeResource } from "../../../lib/convert/encode_resource.ts";
 import { convertManifest } from "../../../lib/convert/manifest/manifest.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
 import type { Resource } from "../../../lib/model/resource.ts";
@@ -12,6 +11,7 @@ import {
 import { plan, type PlanInput } from "../../../lib/sinks/kubernetes/plan.ts";
 import { Collection } from "../../../lib/snapshot/collection.ts";
 import { mcpResourceCodec } from "../../../lib/wire/messages.ts";
+import { encodeResource } from "../../../lib/wire/encode_resource.ts";
 
 /** A ServiceEntry named `namespace/name`. Its default host is `name.example.org`. */
 export function entry(fullName: string, spec: object = {}, labels: object = {}): Resource {

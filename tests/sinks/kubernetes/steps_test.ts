@@ -14,24 +14,32 @@ function failure(type: Failure["type"]): Failure {
 }
 
 function stepsOf(plan: Plan, retries = new Retries()): Steps {
-  return new Steps(plan, { hold: undefined, removable: plan.orphans, problems: [] }, [], retries);
+  return new Steps({
+    plan,
+    review: { hold: undefined, removable: plan.orphans, problems: [] },
+    unwatched: [],
+    progress: { retries, running: new Map(), tested: new WeakSet(), unchangedBy: new WeakMap() },
+    time: 0,
+  });
 }
 
 Deno.test("steps: routes are written last and deleted first", () => {
   const plan = planOf([entry("shop/a"), entry("shop/b")], []);
   const writes = [{ ...plan.writes[0]!, kind: "VirtualService" }, plan.writes[1]!];
-  assertEquals(names(stepsOf({ ...plan, writes }).due(0)), ["shop/b"]);
+  assertEquals(names(stepsOf({ ...plan, writes }).ready()), ["shop/b"]);
   const orphans = [stored(entry("shop/a")), { ...stored(entry("shop/b")), kind: "VirtualService" }];
-  assertEquals(names(stepsOf({ ...plan, writes: [], orphans }).due(0)), ["shop/b"]);
+  assertEquals(names(stepsOf({ ...plan, writes: [], orphans }).ready()), ["shop/b"]);
 });
 
-Deno.test("steps: a removed object stays while a new one is rejected", () => {
-  const plan = planOf([entry("shop/new")], [stored(entry("shop/old"))]);
+Deno.test("steps: a removed object stays while its replacement is rejected", () => {
+  const plan = planOf([entry("shop/new", { hosts: ["old.example.org"] })], [
+    stored(entry("shop/old")),
+  ]);
   const retries = new Retries();
-  retries.record(stepsOf(plan).due(0)[0]!, failure("rejected"), 0);
+  retries.record(stepsOf(plan).ready()[0]!, failure("rejected"), 0);
   const steps = stepsOf(plan, retries);
-  const { problems, pending } = steps.outcome();
-  assertEquals([steps.due(0), steps.nextDue, pending.size], [[], 500, 0]);
+  const { problems, blocked } = steps.outcome();
+  assertEquals([steps.ready(), steps.nextDue, names(blocked)], [[], 500, ["shop/new", "shop/old"]]);
   assertEquals(problems.map(({ rule }) => rule), [
     "kubernetes/rejected",
     "kubernetes/removal-deferred",
@@ -45,7 +53,7 @@ Deno.test("steps: a name conflict keeps only the removed entry with the same hos
     stored(entry("shop/gone")),
     handMade(entry("shop/taken")),
   ];
-  assertEquals(names(stepsOf(planOf([renamed], live)).due(0)), ["shop/gone"]);
+  assertEquals(names(stepsOf(planOf([renamed], live)).ready()), ["shop/gone"]);
 });
 
 Deno.test("steps: invalid metadata blocks nothing but the removal of the same host", () => {
@@ -60,9 +68,9 @@ Deno.test("steps: invalid metadata blocks nothing but the removal of the same ho
   ) {
     const [other, live] = [entry("shop/other"), [stored(old), stored(entry("shop/gone"))]];
     assertEquals([...scopesOf(desiredOf([invalid, other])).keys()], ["ServiceEntry/shop"]);
-    assertEquals(names(stepsOf(planOf([invalid, other], live)).due(0)), ["shop/other"]);
+    assertEquals(names(stepsOf(planOf([invalid, other], live)).ready()), ["shop/other"]);
     const steps = stepsOf(planOf([invalid, other], [...live, stored(other)]));
-    assertEquals(names(steps.due(0)), ["shop/gone"]);
+    assertEquals(names(steps.ready()), ["shop/gone"]);
     assertEquals(steps.outcome().problems.map(({ rule }) => rule), [
       "kubernetes/invalid-metadata",
       "kubernetes/removal-deferred",
@@ -70,10 +78,26 @@ Deno.test("steps: invalid metadata blocks nothing but the removal of the same ho
   }
 });
 
-Deno.test("steps: a removed rule stays while a new one of its kind has an invalid name", () => {
-  const plan = { ...planOf([], []), unservedKinds: new Set(["VirtualService"]) };
-  const orphans = [stored(entry("shop/a")), { ...stored(entry("shop/b")), kind: "VirtualService" }];
-  assertEquals(names(stepsOf({ ...plan, orphans }).due(0)), ["shop/a"]);
+Deno.test("steps: a rejected entry gets all new endpoints, or else as many as are accepted", () => {
+  const at = (...hosts) => ({ endpoints: hosts.map((host) => ({ address: `192.0.2.${host}` })) });
+  const plan = planOf([entry("shop/a", at(1, 3, 4), { bad: "yes" })], [
+    stored(entry("shop/a", at(1, 2))),
+  ]);
+  const retries = new Retries();
+  const tried = [];
+  while (stepsOf(plan, retries).ready().length > 0) {
+    const [step] = stepsOf(plan, retries).ready();
+    tried.push(step.endpoints?.map(({ address }) => address.at(-1)).join("") ?? "whole");
+    retries.record(step, failure("rejected"), 0);
+  }
+  assertEquals(tried, ["whole", "134", "1", "13", "14"]);
+  assertEquals(stepsOf(plan, retries).outcome().blocked[0].staleEndpoints, true);
+});
+
+Deno.test("steps: the entry that takes over a host is tested before the other gives it up", () => {
+  const old = entry("shop/a", { hosts: ["a.example.org", "b.example.org"] });
+  const steps = stepsOf(planOf([entry("shop/a"), entry("shop/b")], [stored(old)]));
+  assertEquals(steps.ready().map(({ name, isDryRun }) => [name, isDryRun]), [["shop/b", true]]);
 });
 
 Deno.test("retries: the delay grows to 10 s, and new content is tried at once", () => {

@@ -30,6 +30,7 @@ import {
 import { resourceOf, snapshotOf } from "../../protocol/fixtures.ts";
 import { type Call, Caller, Serving } from "../../server/serving.ts";
 import { now, until } from "../../net/sockets.ts";
+import { Blocks } from "../../../lib/model/blocks.ts";
 
 /** The ServiceEntry collection. */
 export const ENTRIES = KINDS[0]!.collection;
@@ -148,17 +149,20 @@ export class Bench implements AsyncDisposable {
           namespaces: source.namespaces ?? [],
           initialVersions: (collection) => record.held.get(collection) ?? {},
           cautious: this.cautious,
-          take: async (push, signal) => {
+          blocks: Blocks.NONE,
+          onBlocks: () => {},
+          take: async (pushes, signal) => {
             await this.saving;
             if (this.unsaved !== undefined) return { ok: false, message: this.unsaved };
             if (signal.aborted) return { ok: false, message: "too late" };
-            const { head: { type, incremental }, resources, removed } = push;
-            const set = incremental ? { ...record.held.get(type) } : {};
-            for (const { resource, upstreamVersion } of resources) {
-              set[resource.name] = upstreamVersion;
+            for (const { head: { type, incremental }, resources, removed } of pushes) {
+              const set = incremental ? { ...record.held.get(type) } : {};
+              for (const { resource, upstreamVersion } of resources) {
+                set[resource.name] = upstreamVersion;
+              }
+              for (const name of removed) delete set[name];
+              record.held.set(type, set);
             }
-            for (const name of removed) delete set[name];
-            record.held.set(type, set);
             return { ok: true };
           },
           refused: ({ message }) => void this.log.push(`refused ${message}`),

@@ -29,6 +29,7 @@ import {
 } from "../../../lib/wire/messages.ts";
 import { mcpResource } from "../../ingest/pushes.ts";
 import { FakeClock, FakeStream, settle } from "../../net/fakes.ts";
+import { Blocks } from "../../../lib/model/blocks.ts";
 
 /** The default type URL of responses. */
 export const SERVICE_ENTRY = "networking.istio.io/v1/ServiceEntry";
@@ -64,7 +65,10 @@ export class MemoryRegistry implements SourceRegistry {
       namespaces: [],
       cautious: false,
       initialVersions: (type) => Object.fromEntries(kinds.get(type.split("/").at(-1)!) ?? []),
-      take: (result) => this.#take(kinds, result),
+      blocks: Blocks.NONE,
+      onBlocks: () => {},
+      take: async (results) =>
+        (await Promise.all(results.map((one) => this.#take(kinds, one)))).at(-1),
       refused: ({ head, message }) => void this.log.push(`refused ${head.nonce}: ${message}`),
       [Symbol.dispose]: () => void this.connected--,
     };

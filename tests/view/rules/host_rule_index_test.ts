@@ -1,7 +1,6 @@
 import { policyFor } from "../../../lib/view/rules/traffic_policies.ts";
 import { unservedPolicies } from "../../../lib/view/rules/unserved_policies.ts";
 import { assertEquals } from "@std/assert";
-import { encodeResource } from "../../../lib/convert/encode_resource.ts";
 import { toDestinationRules } from "../../../lib/convert/traffic.ts";
 import { withFailoverLabels } from "../../../lib/convert/failover.ts";
 import { emptySnapshot } from "../../../lib/snapshot/snapshot.ts";
@@ -17,6 +16,7 @@ import {
 } from "../../../lib/wire/messages.ts";
 import { SETTINGS } from "../../snapshot/snapshots.ts";
 import { anEndpoint, aService, CONTEXT } from "../services.ts";
+import { encodeResource } from "../../../lib/wire/encode_resource.ts";
 
 const HOST = "orders.shop.example.com";
 const orders = aService("shop/orders", { hosts: [HOST] });

@@ -1,5 +1,4 @@
 import { assertEquals } from "@std/assert";
-import { encodeResource } from "../../../lib/convert/encode_resource.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
 import { Collection } from "../../../lib/snapshot/collection.ts";
 import { CatalogueBuilder } from "../../../lib/view/catalogue.ts";
@@ -7,6 +6,7 @@ import { workloadOf } from "../../../lib/view/client_workload.ts";
 import { Sidecars, type SidecarScope } from "../../../lib/view/rules/sidecars.ts";
 import { specCodec } from "../../../lib/wire/istio.ts";
 import { readWorld, snapshotOf } from "../world.ts";
+import { encodeResource } from "../../../lib/wire/encode_resource.ts";
 
 /**
  * Sidecars by `namespace/name`, with the hosts of each egress listener and the workload selector.

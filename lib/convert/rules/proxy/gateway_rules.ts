@@ -7,9 +7,10 @@ import { isIstioLabel, quote, suggestLabel } from "../names.ts";
 import { checkNamespacedHost } from "../namespaced_hosts.ts";
 import { forParts, type Located, locateParts, type PartRule } from "../part_rules.ts";
 import { isHttp, isTls } from "../protocols.ts";
-import type { Metadata, Rule } from "../rule.ts";
+import type { Rule } from "../rule.ts";
 import { SERVER_TLS_RULES } from "./server_tls_rules.ts";
 import { checkUnixPath, isUnix } from "../syntax/unix_sockets.ts";
+import type { Metadata } from "../../../wire/encode_resource.ts";
 
 type ServerRule = PartRule<Server>;
 

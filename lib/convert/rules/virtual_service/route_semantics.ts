@@ -1,5 +1,5 @@
 /** Detects VirtualServices made from Gateway API routes, which Istio validates less strictly. */
-import type { Metadata } from "../rule.ts";
+import type { Metadata } from "../../../wire/encode_resource.ts";
 
 /** Whether the object is annotated as generated from a Gateway API route. */
 export function isFromGatewayApi({ annotations }: Metadata): boolean {

@@ -11,13 +11,18 @@ import { type ClusterAccess, KubeconfigError } from "./kubeconfig.ts";
 
 export const CHECK_SERVER = "check that `server` in the kubeconfig is the cluster's API server";
 
-const OUTAGES: Readonly<Record<ConnectCode, Partial<Outage> & Pick<Outage, "step">>> = {
+const OUTAGES: Readonly<Partial<Record<ConnectCode, Partial<Outage> & Pick<Outage, "step">>>> = {
   unreachable: { step: "tcp" },
   proxy: {
     step: "proxy",
     remedy: "check the user and password in the proxy URL, and that the proxy allows and reaches " +
       "this host and port",
   },
+  proxyUpstream: {
+    step: "proxy",
+    remedy: "check that the proxy can resolve and reach this host and port",
+  },
+  closed: { step: "tls", remedy: CHECK_SERVER },
   notTls: { step: "tls", remedy: CHECK_SERVER },
   unknownCa: {
     step: "tls",

@@ -3,12 +3,13 @@ import { errorMessage } from "../../../base/error_message.ts";
 import { formatHostPort } from "../../../base/host_port.ts";
 import { urlAddress } from "../../../base/url_address.ts";
 import { connectTcp } from "../../../net/dial/tcp.ts";
-import { connectFailure, lookUp, TimeoutError, within } from "../../../plugin/diagnosis/network.ts";
+import { connectFailure, lookUp, within } from "../../../plugin/diagnosis/network.ts";
 import { type DiagnosisContext, failed, ok, type Step } from "../../../plugin/diagnosis/step.ts";
 import { type ApiRequest, TIMEOUT } from "../api/client.ts";
 import { hasStatus, OutageError } from "../api/errors.ts";
 import { CHECK_SERVER, proxyOf } from "../api/route.ts";
 import type { ClusterAccess } from "../api/kubeconfig.ts";
+import { TimeoutError } from "../../../net/connect_error.ts";
 
 /** Calls the API server within the check's time limit. */
 export type Call = <T>(request: ApiRequest) => Promise<T>;

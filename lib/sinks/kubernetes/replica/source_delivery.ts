@@ -2,13 +2,12 @@
 import { matchesAny } from "../../../base/pattern.ts";
 import { policyOf } from "../../../ingest/source_rules.ts";
 import type { Settings } from "../../../model/settings.ts";
-import type { DeliveryReport } from "../../../plugin/destination.ts";
+import type { DeliveryReport, DeliveryState } from "../../../plugin/destination.ts";
 import type { Problems } from "../../../plugin/problem_report.ts";
 import type { Collections } from "../../../publish/source_states.ts";
 import { emptySnapshot } from "../../../snapshot/snapshot.ts";
 import { SnapshotViews } from "../../../view/select.ts";
-import { DeletionGuard, describeClusterHold, type Hold } from "../deletion_guard.ts";
-import { describeProblems, RULES } from "../findings.ts";
+import { type ClusterHold, DeletionGuard, describeClusterHold } from "../deletion_guard.ts";
 import { ownerLabel } from "../objects.ts";
 import type { Plan } from "../plan.ts";
 import { Reconciler } from "../reconciler.ts";
@@ -22,9 +21,10 @@ import {
 } from "./delivery.ts";
 import { HeldLease } from "./lease.ts";
 import { ANNOTATIONS, type Claim, instanceOf, leaseName, type LeaseObject } from "./lease_rules.ts";
+import type { Hold } from "../../../publish/types.ts";
+import { plainCommand } from "../../../base/shell.ts";
 
-interface State {
-  readonly collections: Collections;
+interface State extends DeliveryState {
   readonly report: (report: DeliveryReport) => void;
 }
 
@@ -53,7 +53,16 @@ export class SourceDelivery implements RunningDelivery {
     const lease = this.#lease = new HeldLease(leases, claim, taken, cluster.clock, signal);
     this.#guard = new DeletionGuard(owner);
     this.#reconciler = new Reconciler<State>({
-      ...{ cluster, owner, settings },
+      cluster,
+      owner,
+      settings,
+      describeHold: (hold) => {
+        const { id, message: reason, alternative } = this.#toHold(hold);
+        const remedy =
+          `if the removal is intended, run \`${plainCommand("snapshots", "confirm", id)}\` ` +
+          `on the replica ${instanceOf(claim.holder)}, or: ${alternative}`;
+        return { code: "held", reason, remedy };
+      },
       namespaces: lease,
       fence: () => lease.fence(),
       mayWrite: (name, namespace) => mayWrite(settings(), name, namespace),
@@ -71,12 +80,14 @@ export class SourceDelivery implements RunningDelivery {
     });
   }
 
-  update(all: Collections, report: State["report"]): void {
+  update({ collections: all, refused }: DeliveryState, report: State["report"]): void {
     const { select, settings } = this.#context;
-    this.#hasSynced ||= all.has("ServiceEntry");
+    // A member of a site that sends nothing valid must yield to another.
+    const entries = all.get("ServiceEntry");
+    this.#hasSynced ||= entries !== undefined && (entries.size > 0 || refused.size === 0);
     const view = select &&
       this.#views.of(select, { ...emptySnapshot(settings()), collections: all });
-    this.#reconciler.set({ collections: view?.collections ?? all, report });
+    this.#reconciler.set({ collections: view?.collections ?? all, refused, report });
   }
 
   [Symbol.dispose](): void {
@@ -119,37 +130,30 @@ export class SourceDelivery implements RunningDelivery {
     if (this.#guard.confirm(id)) this.#reconciler.wake();
   }
 
-  #report({ report }: State, { problems, hold, pending }: Outcome): void {
-    const held = hold && { ...hold, part: this.#claim.name, message: this.#describeHold(hold) };
+  #report({ report }: State, { problems, hold, blocked }: Outcome): void {
+    const held = hold && this.#toHold(hold);
     const before = this.problems;
     this.problems = held === undefined && problems.length === 0 ? NO_PROBLEMS : {
       findings: problems.map((one) => ({
         ...one,
         message: `${one.message} (source ${this.#claim.name})`,
       })),
-      holds: held ? [{ ...held, confirm: () => this.#confirm(held.id) }] : [],
+      holds: held ? [held] : [],
     };
     if (this.problems !== before) this.#context.onProblems();
-    const failing = problems.filter(({ severity, rule }) =>
-      severity === "error" || rule === RULES.removalDeferred.id || rule === RULES.otherWriter.id
-    );
-    const failures = new Map(
-      Array.from(
-        Map.groupBy(failing, ({ kind }) => kind),
-        ([kind, all]) => [kind, describeProblems(all)],
-      ),
-    );
-    if (held !== undefined) { for (const kind of pending) failures.set(kind, held.message); }
-    report({ failures, pending: held ? new Set() : pending });
+    report(blocked);
   }
 
-  #describeHold(hold: Hold): string {
-    const { name, owner, holder } = this.#claim;
-    const annotate = `kubectl annotate --overwrite -n ${this.#context.leases.namespace} lease ` +
-      `${leaseName(owner)} ${ANNOTATIONS.confirm}=${hold.id}`;
-    // Backquotes show where the command ends, because more text follows it.
-    const what = describeClusterHold(hold).replace(/: (pinnace .*)$/, " `$1`");
-    return `source ${name} ${what} on the replica ${instanceOf(holder)}, or: ${annotate}`;
+  #toHold(hold: ClusterHold): Hold {
+    const { name, owner } = this.#claim;
+    return {
+      ...hold,
+      part: name,
+      message: `source ${name} ${describeClusterHold(hold)}`,
+      alternative: `kubectl annotate --overwrite -n ${this.#context.leases.namespace} lease ` +
+        `${leaseName(owner)} ${ANNOTATIONS.confirm}=${hold.id}`,
+      confirm: () => this.#confirm(hold.id),
+    };
   }
 }
 

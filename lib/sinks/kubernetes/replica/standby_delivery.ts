@@ -2,9 +2,8 @@
  * The stream of a site's inactive member. It writes nothing. To take over, it ends, because only
  * data that is requested after the Lease is taken is known to be current.
  */
-import type { DeliveryReport } from "../../../plugin/destination.ts";
+import type { DeliveryReport, DeliveryState } from "../../../plugin/destination.ts";
 import type { Problems } from "../../../plugin/problem_report.ts";
-import type { Collections } from "../../../publish/source_states.ts";
 import {
   describeEnd,
   NO_PROBLEMS,
@@ -27,9 +26,9 @@ export class StandbyDelivery implements RunningDelivery {
     this.done = this.lost.then(() => {});
   }
 
-  update(_: Collections, report: (report: DeliveryReport) => void): void {
+  update(_: DeliveryState, report: (report: DeliveryReport) => void): void {
     this.#hasData = true;
-    report({ failures: new Map(), pending: new Set() });
+    report([]);
   }
 
   [Symbol.dispose](): void {

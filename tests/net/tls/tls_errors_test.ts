@@ -1,14 +1,14 @@
 import { assertEquals } from "@std/assert";
-import { wrongNameRemedy } from "../../lib/plugin/diagnosis/causes.ts";
+import { wrongNameRemedy } from "../../../lib/net/tls/tls_errors.ts";
 
-Deno.test("causes: the command for a wrong name keeps the present names", () => {
+Deno.test("TLS errors: the command for a wrong name keeps the present names", () => {
   const cases = {
     "a.example, *.b.example, ::1": "a.example '*.b.example' ::1",
     "a.example, and 3 more": "PRESENT_NAMES",
     "--ca-key": "PRESENT_NAMES",
   };
   for (const [listed, names] of Object.entries(cases)) {
-    const remedy = wrongNameRemedy(`the server's certificate is for ${listed}, not for c.example`);
+    const remedy = wrongNameRemedy(listed.split(", "), "c.example");
     const command = `pinnace certs issue SERVER_TLS_DIR ${names} c.example --server --force`;
     assertEquals(remedy.slice(remedy.indexOf("pinnace ")), command);
   }

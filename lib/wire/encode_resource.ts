@@ -3,9 +3,16 @@
  * module, so equal content always has the same version and bytes.
  */
 import type { Resource } from "../model/resource.ts";
-import { contentHash } from "../wire/hash.ts";
-import { type Any, mcpResourceCodec, type StringMap, type Timestamp } from "../wire/messages.ts";
-import type { Metadata } from "./rules/rule.ts";
+import { contentHash } from "./hash.ts";
+import { type Any, mcpResourceCodec, type StringMap, type Timestamp } from "./messages.ts";
+
+/** The object metadata that is sent to sinks. */
+export interface Metadata {
+  readonly name: string;
+  readonly namespace: string;
+  readonly labels: StringMap;
+  readonly annotations: StringMap;
+}
 
 /** The fixed creation time (2020-01-01T00:00:00Z) of resources that do not specify one. */
 export const CREATE_TIME: Timestamp = { seconds: 1577836800, nanos: 0 };

@@ -1,0 +1,106 @@
+/** Presents the blocked objects of all destinations in the status and the metrics. */
+import type { BlockedItem, BlockedList } from "./blocked_schema.ts";
+import { Blocks, keyOf } from "../model/blocks.ts";
+import type { Consumer } from "./consumer.ts";
+import { timestampOf } from "../base/monotonic_time.ts";
+import { Meters, type Reading } from "./meters.ts";
+import { truncateLabel } from "./counters.ts";
+import { SERVICE_ENTRY } from "../snapshot/instances.ts";
+import { readEndpointAddresses } from "../wire/entry_head.ts";
+
+/** The blocks at a sink or peer, or those of a source at this instance. */
+export interface BlockedAt {
+  readonly destination?: string;
+  readonly source?: string;
+  readonly blocks: Blocks;
+}
+
+/** The objects that `/api/v1/blocked` lists. */
+export const MAX_LISTED_BLOCKS = 10_000;
+/** Maximum distinct values of a label. */
+const MAX_LABELS = 200;
+
+export function blocksOf(consumers: readonly Consumer[]): BlockedAt[] {
+  return consumers.flatMap((consumer) => {
+    const { blocks } = consumer;
+    return blocks?.size ? [{ destination: nameOf(consumer), blocks }] : [];
+  });
+}
+
+function nameOf(consumer: Consumer): string {
+  return consumer.sink ?? consumer.member?.()?.name ?? "";
+}
+
+/** Lists up to `limit` objects, which the destinations share. `name` selects those of one name. */
+export function listBlocked(all: readonly BlockedAt[], limit: number, name?: string): BlockedList {
+  const share = Math.ceil(limit / all.length);
+  const objects: BlockedItem[] = [];
+  let count = 0;
+  for (const { blocks, ...place } of all) {
+    const selected = blocks.listed.filter((block) => block.name === (name ?? block.name));
+    count += name === undefined ? blocks.size : selected.length;
+    for (const block of selected.slice(0, Math.min(share, limit - objects.length))) {
+      objects.push({ ...place, ...block, since: timestampOf(block.since) });
+    }
+  }
+  return { count, objects };
+}
+
+/** Says where an object is blocked. */
+export function placeOfBlock({ destination, source }: BlockedItem): string {
+  return destination ?? `here, from ${source}`;
+}
+
+export function addBlockMetrics(meters: Meters, blocked: () => readonly BlockedAt[]): void {
+  meters.gauge(
+    "pinnace_blocked_objects",
+    "Objects that a destination does not serve as their source wants them, by cause.",
+    () => {
+      const readings = new Map<string, Reading>();
+      for (const [index, { destination = "", source = "", blocks }] of blocked().entries()) {
+        const label = (name: string) =>
+          name && (index < MAX_LABELS ? truncateLabel(name) : "other");
+        for (const [code, { length }] of Map.groupBy(blocks.listed, ({ code }) => code)) {
+          const labels = { destination: label(destination), source: label(source), code };
+          const key = JSON.stringify(labels);
+          const omitted = code === blocks.listed.at(-1)!.code ? blocks.omitted : 0;
+          readings.set(key, { labels, value: (readings.get(key)?.value ?? 0) + length + omitted });
+        }
+      }
+      return [...readings.values()];
+    },
+  );
+}
+
+/** Returns the destinations that may still serve an endpoint that was withdrawn at `since`. */
+export type WithdrawalCheck = (service: string, since: number) => readonly string[];
+
+/** Only sinks and Istio peers count: they acknowledge the ServiceEntry itself. */
+export function lackingWithdrawals(
+  consumers: readonly Consumer[],
+  sinks: readonly { readonly name: string; readonly behind?: { readonly since: number } }[],
+): WithdrawalCheck {
+  const connected = consumers.filter(({ kind, desired }) => kind === "istio" && desired);
+  const down = sinks.filter(({ name }) => !connected.some(({ sink }) => sink === name));
+  // The old half of a rename has the endpoints of the entry that it waits for.
+  const stale = new Map(connected.map((consumer) => {
+    const blocks = consumer.blocks?.listed.filter(({ staleEndpoints }) => staleEndpoints) ?? [];
+    return [consumer, new Set(blocks.flatMap((block) => [keyOf(block), block.waitsFor]))];
+  }));
+  const lacks = (consumer: Consumer, name: string): boolean => {
+    if (stale.get(consumer)!.has(keyOf({ kind: SERVICE_ENTRY, name }))) return true;
+    const wanted = consumer.desired!.view.collections.get(SERVICE_ENTRY)?.get(name);
+    const accepted = consumer.accepted?.(SERVICE_ENTRY);
+    if (wanted === undefined) return false;
+    if (accepted === undefined) return consumer.sink !== undefined;
+    const had = accepted.get(name);
+    if (had === undefined || had.version === wanted.version) return had === undefined;
+    return String(readEndpointAddresses(had.bytes)) !== String(readEndpointAddresses(wanted.bytes));
+  };
+  return (service, since) => [
+    ...new Set([
+      ...down.filter(({ behind }) => behind && behind.since <= since).map(({ name }) => name),
+      ...connected.filter((consumer) => lacks(consumer, service)).map(nameOf),
+    ]),
+  ];
+}

@@ -1,0 +1,30 @@
+/** Gives the admin routes of a replica the objects that it has delivered. It publishes none. */
+import type { Collections, Merger } from "../publish/source_states.ts";
+import type { Snapshot } from "../snapshot/snapshot.ts";
+
+/** Merges the sources' sets only when they are asked for, so that a push does not pay for it. */
+export class ReplicaListing {
+  readonly #merger: Merger;
+  #sets: ReadonlyMap<string, Collections> = new Map();
+  #last: { readonly published: Snapshot; readonly listed: Snapshot } | undefined;
+
+  constructor(merger: Merger) {
+    this.#merger = merger;
+  }
+
+  /** Returns `published` with the delivered objects of each source. */
+  of(published: Snapshot, sets: ReadonlyMap<string, Collections>): Snapshot {
+    for (const name of new Set([...this.#sets.keys(), ...sets.keys()])) {
+      if (sets.get(name) !== this.#sets.get(name)) this.#merger.set(name, sets.get(name));
+    }
+    this.#sets = sets;
+    const { collections, origins } = this.#merger;
+    if (this.#last?.published !== published || this.#last.listed.collections !== collections) {
+      this.#last = {
+        published,
+        listed: { ...published, collections, ...(origins && { origins }) },
+      };
+    }
+    return this.#last.listed;
+  }
+}

@@ -1,0 +1,176 @@
+/**
+ * Keeps the changes that a source has sent but that cannot enter its set. They are not stored: the
+ * set's versions differ from the source's, so it sends them again after a reconnect. Does no I/O.
+ */
+import { type BlockCause, type BlockedObject, keyOf, type ObjectName } from "../model/blocks.ts";
+import type { Collections } from "../publish/source_states.ts";
+import type {
+  AcceptedPush,
+  ReceivedResource,
+  RefusedObject,
+  RefusedResource,
+  SourceSet,
+} from "./received.ts";
+import type { Resource } from "../model/resource.ts";
+import { applyPush } from "./source_set.ts";
+import { SERVICE_ENTRY } from "../snapshot/instances.ts";
+import { isolate, type IsolatedObject, type ResourceChange } from "../snapshot/isolation.ts";
+
+/** The newest state of an object at its source. It is removed if both fields are absent. */
+interface SentChange extends ObjectName {
+  readonly received?: ReceivedResource;
+  readonly refused?: RefusedResource;
+}
+
+/** The conflicts of one source with the others. */
+export interface Conflicts {
+  /** The objects of its set that are not served. */
+  readonly lost: readonly BlockedObject[];
+  /** Returns the conflict that a resource would lose. */
+  predict(kind: string, resource: Resource): BlockedObject | undefined;
+  /** Returns a resource as it would be served, with complete hosts. */
+  complete(kind: string, resource: Resource): Resource;
+}
+
+export interface AppliedPushes {
+  readonly set: SourceSet;
+  readonly blocked: BlockedChanges;
+}
+
+/** An immutable list of the blocked changes of one stream. */
+export class BlockedChanges {
+  static readonly NONE: BlockedChanges = new BlockedChanges([], []);
+
+  private constructor(
+    private readonly changes: readonly SentChange[],
+    readonly objects: readonly BlockedObject[],
+  ) {}
+
+  /** An estimate of the memory that the changes take, in bytes. */
+  get byteLength(): number {
+    return this.changes.reduce((sum, one) => sum + 1000 + (resourceOf(one)?.bytes.length ?? 0), 0);
+  }
+
+  /** The objects that validation has refused, by key. */
+  get refused(): ReadonlyMap<string, RefusedObject> {
+    return new Map(
+      this.changes.flatMap((change) =>
+        change.refused ? [[keyOf(change), { ...change.refused, kind: change.kind }]] : []
+      ),
+    );
+  }
+
+  /**
+   * Applies the pushes of one change, and the earlier changes that are no longer blocked. Without
+   * `conflicts`, only refused objects stay out, because the destination judges the rest.
+   */
+  apply(set: SourceSet, pushes: readonly AcceptedPush[], conflicts?: Conflicts): AppliedPushes {
+    const isClean = ({ kindName = "", refused, resources }: AcceptedPush) =>
+      !refused && !resources.some(({ resource }) => conflicts?.predict(kindName, resource));
+    if (this.changes.length === 0 && !conflicts?.lost.length && pushes.every(isClean)) {
+      return { set: pushes.reduce(applyPush, set), blocked: this };
+    }
+    const sent = this.#merge(set, pushes);
+    const isolated = conflicts ? judge(set.collections, sent, conflicts) : onlyRefused(sent);
+    const waiting: SentChange[] = [];
+    let next = set;
+    for (const [kindName, changes] of Map.groupBy(sent.values(), ({ kind }) => kind)) {
+      const resources: ReceivedResource[] = [];
+      const removed: string[] = [];
+      for (const change of changes) {
+        const object = isolated.get(keyOf(change));
+        if (object === undefined) {
+          if (change.received) resources.push(change.received);
+          else removed.push(change.name);
+          continue;
+        }
+        waiting.push(change);
+        const { served } = object;
+        const isUpdated = kindName === SERVICE_ENTRY &&
+          served?.version !== set.collections.get(kindName)?.get(change.name)?.version;
+        if (served && isUpdated) resources.push({ resource: served, upstreamVersion: "" });
+      }
+      next = applyPush(next, { head: { incremental: true }, kindName, resources, removed });
+    }
+    const known = new Set(this.changes);
+    const changes = waiting.map((change) => known.has(change) ? change : copyOf(change));
+    const objects = waiting.map((change) => isolated.get(keyOf(change))!.block);
+    return { set: next, blocked: new BlockedChanges(changes, objects) };
+  }
+
+  #merge(set: SourceSet, pushes: readonly AcceptedPush[]): Map<string, SentChange> {
+    const sent = new Map(this.changes.map((change) => [keyOf(change), change]));
+    const add = (change: SentChange) => sent.set(keyOf(change), change);
+    for (const { head, kindName: kind, resources, refused = [], removed } of pushes) {
+      if (kind === undefined) continue;
+      if (!head.incremental) {
+        for (const [key, change] of sent) if (change.kind === kind) sent.delete(key);
+        for (const { name } of set.collections.get(kind) ?? []) add({ kind, name });
+      }
+      for (const name of removed) add({ kind, name });
+      for (const received of resources) add({ kind, name: received.resource.name, received });
+      for (const one of refused) add({ kind, name: one.resource.name, refused: one });
+    }
+    return sent;
+  }
+}
+
+/**
+ * A contested object that has no served version enters the set, where it takes over as soon as its
+ * rival goes. It still keeps the changes that depend on it waiting.
+ */
+function judge(
+  stored: Collections,
+  sent: ReadonlyMap<string, SentChange>,
+  { lost, predict, complete }: Conflicts,
+): Map<string, IsolatedObject> {
+  const unserved = new Map(lost.map((object) => [keyOf(object), object]));
+  const changes: ResourceChange[] = [];
+  const entering: string[] = [];
+  for (const [key, change] of sent) {
+    const { kind, name, refused } = change;
+    const before = unserved.delete(key) ? undefined : stored.get(kind)?.get(name);
+    const after = resourceOf(change);
+    if (refused === undefined && before?.version === after?.version) continue;
+    const delivered = before && complete(kind, before);
+    const desired = after && complete(kind, after);
+    const conflict = refused || !desired ? undefined : predict(kind, desired);
+    if (conflict !== undefined && delivered === undefined) entering.push(key);
+    const cause = refused?.cause ?? (conflict && causeOf(conflict));
+    const hasRefusedEndpoints = refused?.hasRefusedEndpoints;
+    changes.push({ kind, name, delivered, desired, cause, hasRefusedEndpoints });
+  }
+  for (const object of changes.length === 0 ? [] : unserved.values()) {
+    const { kind, name } = object;
+    const resource = stored.get(kind)?.get(name);
+    const desired = resource && complete(kind, resource);
+    changes.push({ kind, name, delivered: undefined, desired, cause: causeOf(object) });
+  }
+  const isolated = isolate(changes);
+  for (const key of entering) isolated.delete(key);
+  return isolated;
+}
+
+function onlyRefused(sent: ReadonlyMap<string, SentChange>): Map<string, IsolatedObject> {
+  const isolated = new Map<string, IsolatedObject>();
+  for (const [key, { kind, name, refused }] of sent) {
+    if (refused) isolated.set(key, { block: { kind, name, ...refused.cause }, served: undefined });
+  }
+  return isolated;
+}
+
+function causeOf({ code, reason, remedy }: BlockedObject): BlockCause {
+  return { code, reason, remedy };
+}
+
+function resourceOf({ received, refused }: SentChange): Resource | undefined {
+  return (received ?? refused)?.resource;
+}
+
+/** A received resource is a view of its whole push, which must not stay in memory. */
+function copyOf(change: SentChange): SentChange {
+  const { received } = change;
+  if (received === undefined) return change;
+  const resource = { ...received.resource, bytes: new Uint8Array(received.resource.bytes) };
+  return { ...change, received: { ...received, resource } };
+}

@@ -1,0 +1,66 @@
+/** The kinds of alert, which docs/operations.md describes. */
+
+interface AlertKindInfo {
+  /** The rules in packaging/monitoring/alerts.yaml use the same values. */
+  readonly severity: "critical" | "warning" | "info";
+  readonly title: string;
+  /** Other alerts are logged when they fire and resolve. */
+  readonly isLoggedAtOrigin?: true;
+}
+
+const TABLE = {
+  held: {
+    severity: "critical",
+    title: "A change is held for confirmation",
+    isLoggedAtOrigin: true,
+  },
+  configIncomplete: { severity: "critical", title: "The configuration is incomplete" },
+  sinkBehind: { severity: "critical", title: "A sink lacks the current data" },
+  sourceDown: { severity: "warning", title: "A source is unreachable" },
+  failingOpen: { severity: "critical", title: "A service has too few healthy endpoints" },
+  checksBlocked: { severity: "warning", title: "Health checks cannot run" },
+  warmupExpired: { severity: "warning", title: "A source missed the warm-up" },
+  staleSource: { severity: "warning", title: "A disconnected source hides newer resources" },
+  refused: { severity: "warning", title: "A peer rejected a push" },
+  waveStopped: { severity: "critical", title: "The rollout has stopped" },
+  waveWaiting: { severity: "info", title: "The rollout is waiting for promotion" },
+  waveStalled: { severity: "warning", title: "The rollout is waiting for responses" },
+  verifyFailed: { severity: "warning", title: "An istiod cannot be verified" },
+  pinned: { severity: "info", title: "A snapshot is pinned" },
+  rolloutUnsaved: { severity: "warning", title: "The rollout state cannot be saved" },
+  rolloutLost: { severity: "warning", title: "The rollout state was lost" },
+  notDurable: {
+    severity: "warning",
+    title: "Snapshots are kept in memory only",
+    isLoggedAtOrigin: true,
+  },
+  storeUnwritable: {
+    severity: "warning",
+    title: "The store cannot be written",
+    isLoggedAtOrigin: true,
+  },
+  restoreFailed: {
+    severity: "warning",
+    title: "The store could not be read",
+    isLoggedAtOrigin: true,
+  },
+  saveFailed: { severity: "warning", title: "A snapshot cannot be saved", isLoggedAtOrigin: true },
+  saveSlow: { severity: "warning", title: "Saving is slow", isLoggedAtOrigin: true },
+} as const;
+
+export type AlertKind = keyof typeof TABLE;
+
+export const ALERTS: Readonly<Record<AlertKind, AlertKindInfo>> = TABLE;
+export const ALERT_KINDS = Object.keys(TABLE) as readonly AlertKind[];
+
+/** A condition that needs an operator's attention. */
+export interface Alert {
+  readonly kind: AlertKind;
+  /** The wave, source or snapshot that distinguishes this alert from others of its kind. */
+  readonly subject?: string;
+  /** In milliseconds since the epoch. */
+  readonly since: number;
+  readonly message: string;
+  /** For `held`, the first resources that the change would remove. */
+  readonly resources?: readonly string[];
+}

@@ -1,0 +1,79 @@
+/**
+ * The extension with which a Pinnace judges each object of a push, as docs/protocols.md specifies.
+ * The sink keeps every push, and reports the objects that it does not serve whenever they change.
+ */
+import type { Status } from "../wire/messages.ts";
+import { type Block, BLOCK_CODES, Blocks } from "../model/blocks.ts";
+import { utf8Length } from "../wire/utf8.ts";
+import { truncate } from "../base/text.ts";
+
+/** The collection or type URL of the request that carries a report. */
+export const VERDICTS_TYPE = "$verdicts";
+/** Ends the nonce of a push if another push of the same change follows at once. */
+export const MORE_FOLLOWS = "+";
+
+const REPORT_URL = "type.googleapis.com/pinnace.Verdicts";
+const RETAINED_URL = "type.googleapis.com/pinnace.PushRetained";
+/** `google.rpc.Code.FAILED_PRECONDITION`. */
+const FAILED_PRECONDITION = 9;
+/** Blocks beyond this size of a report are only counted. In bytes. */
+const MAX_REPORT_SIZE = 512 * 1024;
+/** The longest name, reason or remedy, in UTF-16 code units. */
+const MAX_TEXT = 1100;
+
+export function encodeVerdicts({ listed, size }: Blocks): Status {
+  const items: string[] = [];
+  let bytes = 0;
+  for (const block of listed) {
+    const item = JSON.stringify(readBlock(block));
+    bytes += utf8Length(item) + 1;
+    if (bytes > MAX_REPORT_SIZE) break;
+    items.push(item);
+  }
+  const json = `{"blocks":[${items.join()}],"omitted":${size - items.length}}`;
+  const details = [{ typeUrl: REPORT_URL, value: new TextEncoder().encode(json) }];
+  return { code: FAILED_PRECONDITION, message: "", details };
+}
+
+/** Returns undefined for an invalid report. */
+export function decodeVerdicts(status: Status | undefined): Blocks | undefined {
+  const bytes = status?.details.find(({ typeUrl }) => typeUrl === REPORT_URL)?.value;
+  if (bytes === undefined || bytes.length > 2 * MAX_REPORT_SIZE) return undefined;
+  try {
+    const { blocks, omitted } = JSON.parse(new TextDecoder().decode(bytes));
+    if (!Number.isSafeInteger(omitted) || omitted < 0) return undefined;
+    return new Blocks(blocks.map(readBlock), omitted);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Copies the known fields, and throws if one is invalid. A later release's code counts as a rejection. */
+function readBlock(block: Block): Block {
+  const text = (value: unknown): string => {
+    if (typeof value !== "string") throw new TypeError("expected a string");
+    return truncate(value, MAX_TEXT);
+  };
+  const since = Math.round(block.since);
+  if (!(since >= 0 && since < Date.UTC(9999))) throw new TypeError("expected a time");
+  return {
+    kind: text(block.kind),
+    name: text(block.name),
+    code: Object.hasOwn(BLOCK_CODES, text(block.code)) ? block.code : "rejected",
+    since,
+    reason: text(block.reason),
+    remedy: text(block.remedy),
+    ...(block.waitsFor !== undefined && { waitsFor: text(block.waitsFor) }),
+    ...(block.staleEndpoints === true && { staleEndpoints: true }),
+  };
+}
+
+/** Returns the NACK of a push that the sink keeps. The source bases its next diff on that push. */
+export function retainedNack(message: string): Status {
+  const details = [{ typeUrl: RETAINED_URL, value: new Uint8Array(0) }];
+  return { code: FAILED_PRECONDITION, message, details };
+}
+
+export function isRetained({ details }: Status): boolean {
+  return details?.some(({ typeUrl }) => typeUrl === RETAINED_URL) ?? false;
+}

@@ -1,0 +1,115 @@
+/** Sends the requests of one owner, and remembers their results for the next plans. */
+import { keyOf } from "../../model/blocks.ts";
+import { MAX_SLOW, type Progress, type Step } from "./steps.ts";
+import { attemptKey, Retries } from "./retries.ts";
+import type { Resource } from "../../model/resource.ts";
+import { isCreatedDuringHold, type LiveObject, VERSION_KEY } from "./objects.ts";
+import type { Clock } from "../../base/clock.ts";
+import { Logger } from "../../log/log.ts";
+import { Writer } from "./writer.ts";
+import { MAX_IN_FLIGHT } from "./api/client.ts";
+import { forEachConcurrently } from "../../base/semaphore.ts";
+import { listFirst } from "../../base/text.ts";
+
+/** How long a batch waits for its last requests, in milliseconds. They then finish on their own. */
+const SLOW_AFTER = 2000;
+/** The objects that a log line names. */
+const MAX_LOGGED = 5;
+
+export class StepRunner implements Progress {
+  readonly retries: Retries = new Retries();
+  readonly running = new Map<string, Step>();
+  readonly tested = new WeakSet<Resource>();
+  readonly unchangedBy = new WeakMap<Resource, string>();
+  /** The object that the server made of each resource. */
+  readonly storedAs = new WeakMap<Resource, LiveObject>();
+  readonly #clock: Clock;
+  readonly #log: Logger;
+  readonly #onLateResult: () => void;
+  #lateFailure: { readonly error: unknown } | undefined;
+
+  constructor(clock: Clock, log: Logger, onLateResult: () => void) {
+    this.#clock = clock;
+    this.#log = log;
+    this.#onLateResult = onLateResult;
+  }
+
+  /** Throws the error, such as an outage, of a request that has outlasted its batch. */
+  throwIfFailed(): void {
+    if (this.#lateFailure !== undefined) throw this.#lateFailure.error;
+  }
+
+  /** Runs the steps that are due at `time`. Resolves with false if it was superseded before the last. */
+  async run(
+    batch: readonly Step[],
+    writer: Writer,
+    time: number,
+    isSuperseded: () => boolean,
+  ): Promise<boolean> {
+    // Steps that have failed may be slow again, and must not use up the connections.
+    const width = batch.some((step) => this.retries.hasFailed(step)) ? MAX_SLOW : MAX_IN_FLIGHT;
+    const done: Step[] = [];
+    let started = 0;
+    let isComplete = true;
+    let isDetached = false;
+    const timer = new AbortController();
+    const finished = forEachConcurrently(
+      batch,
+      Math.max(1, width - this.running.size),
+      async (step) => {
+        // Small batches always finish, or constant edits on a slow link would starve the later phases.
+        isComplete &&= started++ < width || !isSuperseded();
+        if (isDetached || !isComplete || this.retries.dueAt(step) > time) return; // its scope may have failed
+        if (await this.#attempt(step, writer)) done.push(step);
+        if (isDetached) this.#onLateResult();
+      },
+    ).catch((error) => {
+      this.#lateFailure = { error };
+      this.#onLateResult();
+    }).finally(() => {
+      this.#logDone(done);
+      timer.abort(null);
+    });
+    while (!timer.signal.aborted && !isDetached) {
+      await this.#clock.sleep(SLOW_AFTER, timer.signal);
+      isDetached = this.running.size <= MAX_SLOW && (started >= batch.length || isSuperseded());
+    }
+    if (timer.signal.aborted) await finished;
+    this.throwIfFailed();
+    return isComplete && started >= batch.length;
+  }
+
+  /** Resolves with true if the step has changed the cluster. */
+  async #attempt(step: Step, writer: Writer): Promise<boolean> {
+    const { resource, live } = step;
+    this.running.set(attemptKey(step), step);
+    const request = resource
+      ? writer.write({ ...step, resource })
+      : writer.delete(live!, step.isDryRun);
+    const result = await request.finally(() => this.running.delete(attemptKey(step)));
+    const failure = typeof result === "object" && "problem" in result ? result : undefined;
+    this.retries.record(step, failure, this.#clock.now());
+    if (result === "tested" && resource) this.tested.add(resource);
+    if (typeof result !== "object" || "problem" in result) return result === "deleted";
+    if (step.endpoints === undefined) this.storedAs.set(resource!, result);
+    else if (result.digest === live!.digest) this.unchangedBy.set(resource!, result.digest);
+    return true;
+  }
+
+  #logDone(done: readonly Step[]): void {
+    for (const [action, steps] of Map.groupBy(done, describe)) {
+      const fields = { count: steps.length, objects: listFirst(steps.map(keyOf), MAX_LOGGED) };
+      this.#log.info(action, fields);
+    }
+  }
+}
+
+function describe({ verb, live, resource, endpoints }: Step): string {
+  if (endpoints !== undefined) return "updated the endpoints of blocked services in the cluster";
+  if (verb === "delete" && live!.finalizers.length > 0) {
+    return "requested a deletion that waits for finalizers";
+  }
+  const isDrift = verb === "update" && live!.annotations[VERSION_KEY] === resource!.version &&
+    !isCreatedDuringHold(live!);
+  return isDrift ? "undid drift in the cluster" : `${verb}d in the cluster`;
+}

@@ -1,0 +1,138 @@
+/**
+ * Defines, for every route, which changes must wait for a blocked one. A change waits if it:
+ *
+ * 1. gives up a name, host or selector that the blocked change takes over (the old half of a rename);
+ * 2. takes over a name or host that the blocked change gives up (the new half);
+ * 3. starts to need something that the blocked change adds, as a route needs a subset;
+ * 4. removes something that the blocked object needs until its own change is made; or
+ * 5. could open access that a blocked security policy is meant to close.
+ */
+import { type BlockCause, keyOf, type ObjectName } from "../model/blocks.ts";
+import type { References } from "./references.ts";
+import { Multimap } from "../base/indexes/multimap.ts";
+import { namespaceOf } from "../model/resource.ts";
+import { kindByName } from "../model/kind.ts";
+
+/** The difference between what a destination has and what it should have, for one object. */
+export interface ObjectChange extends ObjectName {
+  readonly before: References | undefined;
+  readonly after: References | undefined;
+  /** The source of the object, where several share a destination. Their changes are independent. */
+  readonly source?: string | undefined;
+}
+
+/** Istio's default root namespace, whose policies apply to the whole mesh. */
+const ROOT_NAMESPACE = "istio-system";
+
+/** Beyond this many changed policies, selectors are not compared, which takes quadratic time. */
+const MAX_COMPARED_POLICIES = 200;
+
+type Part = "identities" | "roles" | "provides" | "needs";
+
+/** The dependences among a set of changes. */
+export class Dependences<Change extends ObjectChange> {
+  readonly #changes: readonly Change[];
+  readonly #index = new Multimap<Change>();
+
+  constructor(changes: readonly Change[]) {
+    this.#changes = changes;
+    for (const change of changes) {
+      for (const one of removed(change, "provides")) this.#index.add(`removes ${one}`, change);
+      for (const one of added(change, "identities")) this.#index.add(`takes ${one}`, change);
+      if (isPolicy(change) && !(change.before === undefined && change.after?.denies)) {
+        this.#index.add("policy", change);
+        this.#index.add(`policy ${namespaceOf(change.name)}`, change);
+      }
+      // A new service does no harm without its rules, or with only some of its workloads.
+      if (change.kind === "ServiceEntry" && change.before === undefined) continue;
+      for (const one of added(change, "needs")) this.#index.add(`needs ${one}`, change);
+    }
+  }
+
+  /**
+   * Yields the changes that must not be made before `change`: all rules but the second. Calls that
+   * share `visited` may skip what an earlier one has yielded.
+   */
+  *dependentsOf(change: Change, visited?: Set<string>): Generator<Change, void> {
+    const kept = [...added(change, "roles"), ...removed(change, "needs")];
+    yield* this.#find(change, kept.map((one) => `removes ${one}`), visited);
+    yield* this.#find(change, added(change, "provides").map((one) => `needs ${one}`), visited);
+    const { name, after } = change;
+    if (!isPolicy(change) || after === undefined) return;
+    // A workload's policies take effect together, so part of a change can allow what neither the old
+    // nor the new set does. https://istio.io/latest/docs/concepts/security/#implicit-enablement
+    const keys = namespaceOf(name) === ROOT_NAMESPACE
+      ? ["policy"]
+      : [`policy ${namespaceOf(name)}`, `policy ${ROOT_NAMESPACE}`];
+    if (this.#index.count("policy") > MAX_COMPARED_POLICIES) {
+      yield* this.#find(change, keys, visited);
+    } else yield* this.#find(change, keys).filter((other) => mayShareWorkloads(other, after));
+  }
+
+  /** Returns the change that has the newest version of an object: its own, or its only successor. */
+  newestOf(change: Change): Change | undefined {
+    if (change.after !== undefined) return change;
+    const [first] = this.#successorsOf(change);
+    return this.#successorsOf(change).every((one) => one === first) ? first : undefined;
+  }
+
+  /** Returns the blocked changes and all that depend on them, each with the original cause. */
+  block(causeOf: (change: Change) => BlockCause | undefined): Map<Change, BlockCause> {
+    const blocked = new Map<Change, BlockCause>();
+    for (const change of this.#changes) {
+      const cause = causeOf(change);
+      if (cause !== undefined) blocked.set(change, cause);
+    }
+    const visited = new Set<string>();
+    // The loop also visits the entries that it adds.
+    for (const [change, cause] of blocked) {
+      const successors = cause.waitsFor === undefined ? this.#successorsOf(change, visited) : [];
+      const waitsFor = cause.waitsFor ?? keyOf(change);
+      for (const dependent of [...this.dependentsOf(change, visited), ...successors]) {
+        if (!blocked.has(dependent)) blocked.set(dependent, { ...cause, waitsFor });
+      }
+    }
+    return blocked;
+  }
+
+  #successorsOf(change: Change, visited?: Set<string>): Generator<Change, void> {
+    return this.#find(change, removed(change, "identities").map((one) => `takes ${one}`), visited);
+  }
+
+  *#find(change: Change, keys: readonly string[], visited?: Set<string>): Generator<Change, void> {
+    const { source } = change;
+    for (const key of keys) {
+      if (!this.#index.has(key) || visited?.has(`${source} ${key}`)) continue;
+      visited?.add(`${source} ${key}`);
+      for (const other of this.#index.get(key)) {
+        const isSameSource = source === undefined || (other.source ?? source) === source;
+        if (other !== change && isSameSource) yield other;
+      }
+    }
+  }
+}
+
+function added({ before, after }: ObjectChange, part: Part): readonly string[] {
+  return without(after?.[part], before?.[part]);
+}
+
+function removed({ before, after }: ObjectChange, part: Part): readonly string[] {
+  return without(before?.[part], after?.[part]);
+}
+
+function without(all: readonly string[] = [], others?: readonly string[]): readonly string[] {
+  if (others === undefined) return all;
+  const excluded = new Set(others);
+  return all.filter((one) => !excluded.has(one));
+}
+
+function isPolicy({ kind }: ObjectName): boolean {
+  return kindByName(kind)?.group === "security.istio.io";
+}
+
+function mayShareWorkloads(change: ObjectChange, { selector }: References): boolean {
+  return [change.before, change.after].some((version) =>
+    version !== undefined &&
+    Object.entries(version.selector).every(([key, value]) => (selector[key] ?? value) === value)
+  );
+}

@@ -1,0 +1,160 @@
+/** Gives the newest endpoints of a service to an older version of its configuration. */
+import type { Resource } from "../model/resource.ts";
+import { type DecodedEntry, decodeEntry } from "../wire/decode_entry.ts";
+import { canonicalJson } from "../base/canonical_json.ts";
+import { isOfRegistry, isOutOfService } from "./instances.ts";
+import { serviceEntryCodec } from "../wire/messages.ts";
+import { encodeResource } from "../wire/encode_resource.ts";
+
+interface Port {
+  readonly name: string;
+  readonly number: number;
+  readonly targetPort?: number;
+}
+
+export interface EndpointFields {
+  readonly address?: string;
+  readonly ports?: Readonly<Record<string, number>>;
+}
+
+/** The fields of a ServiceEntry that are alike in a decoded message and in Istio's JSON. */
+export interface EntryFields<Endpoint extends EndpointFields = EndpointFields> {
+  readonly hosts?: readonly string[];
+  readonly ports?: readonly Port[];
+  readonly resolution?: unknown;
+  readonly endpoints?: readonly Endpoint[];
+}
+
+export interface FitOptions {
+  /** Whether the newest version has another name, so that it may be another service. */
+  readonly isRenamed: boolean;
+  /** Whether the newest version comes from a registry, whose instances have their own ports. */
+  readonly isOfRegistry: boolean;
+  /** Whether the service may be left without endpoints. */
+  readonly mayEmpty: boolean;
+}
+
+export interface FittedEndpoints<Endpoint> {
+  /** The lists to try, best first. Later ones leave out endpoints that may be refused. */
+  readonly choices: readonly (readonly Endpoint[])[];
+  /** The delivered endpoints that the newest version still has. */
+  readonly kept: readonly Endpoint[];
+}
+
+/** The new endpoints that are tried singly after they were refused together. */
+const MAX_SINGLE_TRIES = 8;
+
+export function fitEndpoints<Endpoint extends EndpointFields>(
+  delivered: EntryFields<Endpoint>,
+  newest: EntryFields<Endpoint>,
+  { isRenamed, isOfRegistry, mayEmpty }: FitOptions,
+): FittedEndpoints<Endpoint> {
+  const { endpoints: current = [], ports = [], hosts = [] } = delivered;
+  const all = (newest.endpoints ?? [])
+    .flatMap((one) => onPorts(one, newest.ports ?? [], ports, isOfRegistry) ?? []);
+  const placeOf = (one: Endpoint) =>
+    `${one.address} ${ports.map((port) => one.ports?.[port.name] ?? targetOf(port))}`;
+  const wanted = new Set(all.map(placeOf));
+  const kept = current.filter((one) => wanted.has(placeOf(one)));
+
+  // Without an endpoint in common, these may be the backends of another service or other ports.
+  const isSameService = !isRenamed || hosts.some((host) => newest.hosts?.includes(host));
+  const hasSamePorts = isOfRegistry ||
+    ports.every((port) => newest.ports?.some((other) => targetOf(other) === targetOf(port)));
+  if (kept.length === 0 && !(isSameService && hasSamePorts)) return { choices: [], kept };
+
+  const known = new Set(kept.map(placeOf));
+  const singles = all.filter((one) => !known.has(placeOf(one))).slice(0, MAX_SINGLE_TRIES);
+  const canAdd = delivered.resolution === newest.resolution && (current.length > 0 || isOfRegistry);
+  const choices = canAdd ? [all, kept, ...singles.map((one) => [...kept, one])] : [kept];
+  return { choices: choices.filter((list) => mayEmpty || list.length > 0), kept };
+}
+
+export interface UpdatedEntry {
+  readonly resource: Resource;
+  /** Whether it still has endpoints that the newest version lacks. */
+  readonly isStale: boolean;
+}
+
+/** `add: false` only withdraws endpoints, and `empty: false` never withdraws the last. */
+export function withNewestEndpoints(
+  delivered: Resource,
+  newest: Resource,
+  may: { readonly add: boolean; readonly empty: boolean },
+): UpdatedEntry {
+  const to = decodeEntry(delivered);
+  const from = decodeEntry(newest);
+  if (to === undefined || from === undefined) return { resource: delivered, isStale: true };
+  const options = fitOptionsOf(delivered.name, newest, may.empty);
+  const { choices, kept } = fitEndpoints(to.entry, from.entry, options);
+  const endpoints = choices.find((list) => may.add || list === kept);
+  if (endpoints === undefined) {
+    return { resource: delivered, isStale: kept.length < to.entry.endpoints.length };
+  }
+  const isSame = canonicalJson(endpoints) === canonicalJson(to.entry.endpoints);
+  return { resource: isSame ? delivered : edit(delivered, to, { endpoints }), isStale: false };
+}
+
+/** Only a registry can empty a blocked service. In a file, that may be part of the mistake. */
+export function fitOptionsOf(
+  deliveredName: string,
+  newest: Resource,
+  mayEmpty: boolean,
+): FitOptions {
+  return {
+    isRenamed: deliveredName !== newest.name,
+    isOfRegistry: isOfRegistry(newest),
+    mayEmpty: isOutOfService(newest) || (mayEmpty && isOfRegistry(newest)),
+  };
+}
+
+/** Returns a registry's entry `own` with the instances of `live`, whose hosts or ports differ. */
+export function withInstancesOf(live: Resource, own: Resource): Resource {
+  const from = decodeEntry(live)?.entry;
+  const to = decodeEntry(own);
+  if (from === undefined || to === undefined) return own;
+  const endpoints = from.endpoints
+    .flatMap((one) => onPorts(one, from.ports, to.entry.ports, true) ?? []);
+  return edit(own, to, { resolution: from.resolution, endpoints });
+}
+
+function edit(
+  resource: Resource,
+  { entry, labels, annotations, createTime }: DecodedEntry,
+  fields: Partial<DecodedEntry["entry"]>,
+): Resource {
+  const [namespace, name] = resource.name.split("/") as [string, string];
+  const body = serviceEntryCodec.pack({ ...entry, ...fields });
+  return encodeResource({ namespace, name, labels, annotations }, body, createTime);
+}
+
+function targetOf({ targetPort, number }: Port): number {
+  return targetPort || number;
+}
+
+/**
+ * Expresses an endpoint's ports in the port names of another version of its service. A port without
+ * a namesake or an equal number corresponds to the port at its position. An endpoint in a file that
+ * has no port of its own follows the service's, whose change is configuration.
+ */
+function onPorts<Endpoint extends EndpointFields>(
+  endpoint: Endpoint,
+  from: readonly Port[],
+  to: readonly Port[],
+  isInstance: boolean,
+): Endpoint | undefined {
+  const own = endpoint.ports ?? {};
+  const servesAll = Object.keys(own).length === 0;
+  if (servesAll && (!isInstance || canonicalJson(from) === canonicalJson(to))) return endpoint;
+  const ports = to.flatMap((kept, index) => {
+    const { name, number } = kept;
+    const port = from.find((one) => one.name === name) ??
+      from.find((one) => one.number === number) ??
+      (from.length === to.length ? from[index] : undefined);
+    if (port === undefined) return [];
+    if (!isInstance && own[port.name] === targetOf(port)) return [[name, targetOf(kept)]];
+    if (Object.hasOwn(own, port.name)) return [[name, own[port.name]!]];
+    return servesAll ? [[name, targetOf(port)]] : [];
+  });
+  return ports.length === 0 ? undefined : { ...endpoint, ports: Object.fromEntries(ports) };
+}

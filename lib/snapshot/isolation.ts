@@ -1,0 +1,101 @@
+/** Works out what to serve while some changes are blocked. */
+import { type BlockCause, type BlockedObject, keyOf, type ObjectName } from "../model/blocks.ts";
+import { Collection } from "./collection.ts";
+import type { Resource } from "../model/resource.ts";
+import { MCP_RESOURCE_TYPE_URL } from "../model/kind.ts";
+import { Dependences } from "./dependence.ts";
+import { referencesOfResource } from "./references.ts";
+import { SERVICE_ENTRY } from "./instances.ts";
+import { type UpdatedEntry, withNewestEndpoints } from "./endpoints.ts";
+
+type Collections = ReadonlyMap<string, Collection>;
+
+export interface ResourceChange extends ObjectName {
+  readonly delivered: Resource | undefined;
+  readonly desired: Resource | undefined;
+  /** Set if the change itself is blocked. */
+  readonly cause?: BlockCause | undefined;
+  readonly hasRefusedEndpoints?: boolean | undefined;
+}
+
+export interface IsolatedObject {
+  readonly block: BlockedObject;
+  /** The delivered version, with the newest endpoints that fit it. */
+  readonly served: Resource | undefined;
+}
+
+const EMPTY = Collection.empty(MCP_RESOURCE_TYPE_URL);
+
+/** Returns the objects whose change is blocked or depends on a blocked one, by key. */
+export function isolate(changes: readonly ResourceChange[]): Map<string, IsolatedObject> {
+  const isolated = new Map<string, IsolatedObject>();
+  if (changes.every(({ cause }) => cause === undefined)) return isolated;
+  const dependences = new Dependences(changes.map((change) => ({
+    ...change,
+    before: change.delivered && referencesOfResource(change.kind, change.delivered),
+    after: change.desired && referencesOfResource(change.kind, change.desired),
+  })));
+  for (const [change, cause] of dependences.block(({ cause }) => cause)) {
+    const { kind, name, delivered } = change;
+    const newest = dependences.newestOf(change);
+    const updated = kind === SERVICE_ENTRY && delivered && newest
+      ? update(delivered, newest, cause)
+      : undefined;
+    const block = { kind, name, ...cause, ...(updated?.isStale && { staleEndpoints: true }) };
+    isolated.set(keyOf(change), { block, served: updated?.resource ?? delivered });
+  }
+  return isolated;
+}
+
+/** The last result for each desired entry. Every later change of its source asks for it again. */
+const updates = new WeakMap<Resource, UpdatedEntry & { readonly input: string }>();
+
+function update(delivered: Resource, newest: ResourceChange, { code }: BlockCause): UpdatedEntry {
+  const input = `${delivered.name} ${delivered.version} ${code}`;
+  const known = updates.get(newest.desired!);
+  if (known?.input === input) return known;
+  const may = { add: !newest.hasRefusedEndpoints, empty: code !== "held" };
+  const updated = withNewestEndpoints(delivered, newest.desired!, may);
+  updates.set(newest.desired!, { ...updated, input });
+  return updated;
+}
+
+export interface Isolation {
+  /** `delivered` with every change that is not blocked. It is the same object if there is none. */
+  readonly served: Collections;
+  readonly blocks: readonly BlockedObject[];
+}
+
+/** Applies the changes between two sets, except those in `blocked`, which lists names by kind. */
+export function isolateSet(
+  delivered: Collections,
+  desired: Collections,
+  blocked: ReadonlyMap<string, readonly string[]>,
+  cause: BlockCause,
+): Isolation {
+  const changes = [...new Set([...delivered.keys(), ...desired.keys()])].flatMap((kind) => {
+    const from = delivered.get(kind) ?? EMPTY;
+    const to = desired.get(kind) ?? EMPTY;
+    const { changed, removed } = to.diff(from);
+    const names = new Set(blocked.get(kind));
+    return [...changed.map(({ name }) => name), ...removed].map((name): ResourceChange => ({
+      kind,
+      name,
+      delivered: from.get(name),
+      desired: to.get(name),
+      cause: names.has(name) ? cause : undefined,
+    }));
+  });
+  const isolated = isolate(changes);
+  let served = delivered;
+  for (const [kind, own] of Map.groupBy(changes, ({ kind }) => kind)) {
+    const resources = own.flatMap((change) => {
+      const object = isolated.get(keyOf(change));
+      return (object ? object.served : change.desired) ?? [];
+    });
+    const before = delivered.get(kind) ?? EMPTY;
+    const after = before.patch(resources, own.map(({ name }) => name));
+    if (after !== before) served = new Map(served).set(kind, after);
+  }
+  return { served, blocks: Array.from(isolated.values(), ({ block }) => block) };
+}

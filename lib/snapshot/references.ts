@@ -1,0 +1,125 @@
+/** Lists what an Istio object provides and what it needs, as strings that can be indexed. */
+import { mcpResourceCodec, type StringMap } from "../wire/messages.ts";
+import type { ObjectName } from "../model/blocks.ts";
+import { namespaceOf, type Resource } from "../model/resource.ts";
+import { canonicalJson } from "../base/canonical_json.ts";
+import { isKindName, specCodec } from "../wire/istio.ts";
+import { WireError } from "../wire/wire_error.ts";
+
+interface Destination {
+  readonly host?: string;
+  readonly subset?: string;
+}
+
+interface Route {
+  readonly route?: readonly { readonly destination?: Destination }[];
+  readonly delegate?: { readonly name?: string; readonly namespace?: string };
+}
+
+/** The fields that refer to other objects. They are alike in a decoded message and in Istio's JSON. */
+export interface ReferringSpec {
+  readonly host?: string;
+  readonly hosts?: readonly string[];
+  readonly address?: string;
+  readonly labels?: StringMap;
+  readonly subsets?: readonly { readonly name?: string }[];
+  readonly gateways?: readonly string[];
+  readonly http?: readonly Route[];
+  readonly tls?: readonly Route[];
+  readonly tcp?: readonly Route[];
+  readonly selector?: { readonly matchLabels?: StringMap };
+  readonly workloadSelector?: { readonly labels?: StringMap };
+  readonly action?: string;
+}
+
+export interface References {
+  /** Its name without the namespace, and its hosts or address. A renamed object keeps one of them. */
+  readonly identities: readonly string[];
+  /** Its identities, and everything else that a replacement takes over. */
+  readonly roles: readonly string[];
+  /** Its roles, and everything else that another object can need. */
+  readonly provides: readonly string[];
+  readonly needs: readonly string[];
+  /** The labels of the workloads that it applies to. */
+  readonly selector: StringMap;
+  /** Whether it is an AuthorizationPolicy that can only close access. */
+  readonly denies: boolean;
+}
+
+export function referencesOf(
+  { kind, name }: ObjectName,
+  spec: ReferringSpec,
+  labels: StringMap,
+): References {
+  const namespace = namespaceOf(name);
+  const selector = spec.selector?.matchLabels ?? spec.workloadSelector?.labels ?? {};
+  const hosts = [...spec.hosts ?? [], spec.host]
+    .flatMap((host) => host ? [host.toLowerCase()] : []);
+  const identities = [
+    `${kind} named ${name.slice(namespace.length + 1)}`,
+    ...hosts.map((host) => `${kind} for ${host}`),
+  ];
+  const roles: string[] = [];
+  const provides = [`${kind} ${name}`];
+  const needs: string[] = [];
+  const workloads = (labels: StringMap) =>
+    Object.entries(labels).map(([key, value]) => `workload ${namespace} ${key}=${value}`);
+
+  if (kind === "ServiceEntry") {
+    for (const host of hosts) {
+      needs.push(`DestinationRule for ${host}`, `VirtualService for ${host}`);
+    }
+    for (const label of workloads(selector)) needs.push(label);
+  } else if (kind === "WorkloadEntry") {
+    const all = { ...spec.labels, ...labels };
+    identities.push(`${kind} at ${spec.address} ${canonicalJson(all)}`);
+    for (const label of workloads(all)) provides.push(label);
+  } else if (kind === "DestinationRule") {
+    for (const subset of spec.subsets ?? []) roles.push(`subset ${hosts[0]} ${subset.name}`);
+  } else if (kind === "VirtualService") {
+    for (const need of routeNeeds(spec, namespace, hosts)) needs.push(need);
+  } else roles.push(`${kind} selecting ${canonicalJson(selector)}`);
+  return {
+    identities,
+    roles: [...identities, ...roles],
+    provides: [...identities, ...roles, ...provides],
+    needs,
+    selector,
+    denies: spec.action === "DENY",
+  };
+}
+
+function* routeNeeds(
+  { gateways = [], http = [], tls = [], tcp = [] }: ReferringSpec,
+  namespace: string,
+  ownHosts: readonly string[],
+): Iterable<string> {
+  for (const name of gateways) yield `Gateway ${name.includes("/") ? "" : `${namespace}/`}${name}`;
+  for (const { route = [], delegate } of [...http, ...tls, ...tcp]) {
+    if (delegate) yield `VirtualService ${delegate.namespace || namespace}/${delegate.name}`;
+    for (const { destination } of route) {
+      const host = destination?.host?.toLowerCase() ?? "";
+      if (!ownHosts.includes(host)) yield `ServiceEntry for ${host}`;
+      if (destination?.subset) yield `subset ${host} ${destination.subset}`;
+    }
+  }
+}
+
+const decoded = new WeakMap<Resource, References>();
+
+/** A resource that cannot be decoded is known only by its name. */
+export function referencesOfResource(kind: string, resource: Resource): References {
+  let references = decoded.get(resource);
+  if (references !== undefined) return references;
+  const object = { kind, name: resource.name };
+  try {
+    const { metadata, body } = mcpResourceCodec.decode(resource.bytes);
+    const spec = body && isKindName(kind) ? specCodec(kind).decode(body.value) : {};
+    references = referencesOf(object, spec as ReferringSpec, metadata?.labels ?? {});
+  } catch (error) {
+    if (!(error instanceof WireError)) throw error;
+    references = referencesOf(object, {}, {});
+  }
+  decoded.set(resource, references);
+  return references;
+}
