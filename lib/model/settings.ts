@@ -224,6 +224,8 @@ export interface DefaultSettings {
   readonly domain: string;
   readonly clusterDomain?: string;
   readonly exportTo: readonly string[];
+  /** The CIDR from which TCP services without addresses get one. Absent if none do. */
+  readonly addresses?: string;
 }
 
 export interface EnvoySettings {

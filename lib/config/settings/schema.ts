@@ -4,6 +4,7 @@ import type { DefaultSettings, LogSettings, WatchSettings } from "../../model/se
 import { healthCheckSchema } from "../services/health_schema.ts";
 import { toHealthSettings } from "../services/normalise_health.ts";
 import { namespaceName, serviceSchema } from "../services/schema.ts";
+import { addressRange } from "./address_range.ts";
 import { adminSchema } from "./admin.ts";
 import { envoySchema } from "./envoy.ts";
 import { duration, mapping, PLAIN_NAME, plainName, text, toModel } from "./fields.ts";
@@ -51,6 +52,7 @@ export const settingsSchema = mapping({
       ).optional(),
     exportTo: z.array(text("A namespace, . for the service's namespace, or * for all."))
       .describe("Namespaces in which a service is visible.").default(["*"]),
+    addresses: addressRange.optional(),
     healthCheck: healthCheckSchema.describe(
       "Health check of the local services. Their own `healthCheck` overrides it key by key.",
     ).optional(),
