@@ -4,7 +4,7 @@ import { imports, type SourceFile, sources } from "./source_files.ts";
 
 /** Every thread that reads a configuration needs the keys of the registries. */
 const KEYS =
-  /^lib\/(sources\/\w+\/(mod|keys|config|servers)|plugin\/registry\/(keys|host_template))\.ts$/;
+  /^lib\/(sources\/\w+\/(mod|keys|config|servers)|plugin\/registry\/(keys|host_template|mistakes))\.ts$/;
 
 /** Tells whether a snapshot has a health check. */
 const MARKER = "lib/health/check_marker.ts";

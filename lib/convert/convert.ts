@@ -26,6 +26,7 @@ import { checkTraffic } from "./rules/traffic_rules.ts";
 import { toServiceEntry } from "./service_entry.ts";
 import { toDestinationRules, toVirtualService } from "./traffic.ts";
 import { encodeResource } from "../wire/encode_resource.ts";
+import { localNetworkFirst, withSharedAddressMark } from "./ambient_endpoints.ts";
 
 export interface Conversion {
   /** The ServiceEntry. Absent if any finding is an error. */
@@ -50,11 +51,11 @@ export function convertService(service: Service): Conversion {
   const findings = [...dropped, ...found, ...checkTraffic(clean), ...drained];
   if (findings.some(({ severity }) => severity === "error")) return { resources: [], findings };
   try {
-    const served = withFailoverLabels(endpoints, clean);
+    const served = localNetworkFirst(withFailoverLabels(endpoints, clean));
     const entry = served === clean.endpoints
       ? message
       : toServiceEntry({ ...clean, endpoints: served });
-    const resource = encodeResource(clean, serviceEntryCodec.pack(entry));
+    const resource = encodeResource(withSharedAddressMark(clean), serviceEntryCodec.pack(entry));
     const rules = encodeTrafficRules(clean, endpoints);
     const resources = [{ kind: "ServiceEntry", resource } as const, ...rules];
     const exceeded = checkServiceLimits(clean, { entry, endpoints, resources });

@@ -7,7 +7,7 @@ import { Publisher, type PublisherEvent } from "../publish/publisher.ts";
 import type { Sessions } from "../server/session/sessions.ts";
 import { hasAdsClient } from "../sources/xds/node.ts";
 import type { SnapshotStore } from "../store/store.ts";
-import { RegistryRuleFindings } from "./registry_rule_findings.ts";
+import { ServedFindings } from "./served_findings.ts";
 import { portOptions, type SharedParts } from "./shared_parts.ts";
 import { SourceManager } from "./source_manager.ts";
 import { logTokenProblems, reportWarmup } from "./telemetry/source_log.ts";
@@ -35,13 +35,13 @@ interface IntakeHooks {
 export class Intake {
   readonly merge: MergeController;
   readonly publisher: Publisher;
-  readonly rules: RegistryRuleFindings;
+  readonly rules: ServedFindings;
   readonly sources: SourceManager;
 
   constructor(shared: SharedParts, options: IntakeOptions, hooks: IntakeHooks) {
     const { log, telemetry } = shared;
     const merge = this.merge = new MergeController(log);
-    this.rules = new RegistryRuleFindings(log);
+    this.rules = new ServedFindings(log);
     const publisher = this.publisher = new Publisher({
       cache: shared.cache,
       store: options.store,
@@ -52,6 +52,7 @@ export class Intake {
         if (event.kind === "released" && event.why === "confirmed" && event.part !== undefined) {
           this.sources.sources.confirmed(event.part);
         }
+        if (event.kind === "published") this.sources.published(event.publication.snapshot);
         hooks.onEvent(event);
         telemetry.publisher(event);
         if (["published", "held", "released"].includes(event.kind)) this.sources.sources.review();

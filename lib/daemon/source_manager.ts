@@ -30,6 +30,9 @@ import { ReceiverListener, type ReceiverListenerOptions } from "../sources/mcp/l
 import type { Alert } from "../model/alerts.ts";
 import type { Standing } from "../ingest/source_context.ts";
 import type { BlockedAt } from "../admin/blocked.ts";
+import { Collection } from "../snapshot/collection.ts";
+import { type TlsTarget, tlsTargetsIn } from "../snapshot/tls_targets.ts";
+import { matchesAny } from "../base/pattern.ts";
 
 export interface SourceManagerOptions
   extends Omit<ReceiverListenerOptions, "registry" | "validate" | "serving"> {
@@ -73,6 +76,9 @@ export class SourceManager implements AsyncDisposable {
   readonly #validator: ValidationWorker;
   readonly #listener: ReceiverListener;
   readonly #pulls: Supervisor<PullKey, RunningSource>;
+  #settings: Settings | undefined;
+  #rules: Collection | undefined;
+  #tlsTargets: readonly TlsTarget[] = [];
   #guardLimit = 1;
   /** On a replica, the cluster is the guard's baseline and decides conflicts. */
   #isReplica = false;
@@ -178,6 +184,7 @@ export class SourceManager implements AsyncDisposable {
   /** Loads and publishes the stored sources. `restored` is the snapshot served in the meantime. */
   async load(restored: Snapshot | undefined): Promise<void> {
     if (restored !== undefined) {
+      this.published(restored);
       this.#isReplica = replicaSink(restored.settings) !== undefined;
       this.sources.configure(rulesOf(restored.settings));
     }
@@ -188,7 +195,7 @@ export class SourceManager implements AsyncDisposable {
 
   /** Applies the settings that can change at run time: the pulls and the write permissions. */
   configure(settings: Settings): void {
-    const { pull, instance, push, defaults: { namespace, exportTo } } = settings;
+    const { push } = settings;
     const isNewLimit = push.guard !== this.#guardLimit;
     this.#guardLimit = push.guard;
     const wasReplica = this.#isReplica;
@@ -196,13 +203,33 @@ export class SourceManager implements AsyncDisposable {
     if (this.#isReplica !== wasReplica) this.sources.offerAll();
     this.sources.configure(rulesOf(settings));
     this.#warmup.configure(rulesOf(settings));
-    // A change of `warmup` alone must not reconnect.
-    this.#pulls.configure(pull.map(({ warmup: _, ...config }) => ({
-      config,
-      instance,
-      defaults: config.kind === undefined ? UNUSED_DEFAULTS : { namespace, exportTo },
-    })));
+    this.#settings = settings;
+    this.#configurePulls(settings);
     if (isNewLimit) { for (const source of this.#pulls.tasks) source.guardLimitChanged(); }
+  }
+
+  /** Follows the local rules that affect how registries are read. */
+  published(snapshot: Snapshot): void {
+    const rules = snapshot.collections.get("DestinationRule");
+    if (rules === this.#rules || !snapshot.settings.pull.some(({ kind }) => kind)) return;
+    this.#rules = rules;
+    this.#tlsTargets = tlsTargetsIn(snapshot);
+    if (this.#settings !== undefined) this.#configurePulls(this.#settings);
+  }
+
+  #configurePulls(
+    { pull, instance, defaults: { namespace, exportTo, addresses } }: Settings,
+  ): void {
+    this.#pulls.configure(pull.map((entry) => {
+      // A change of `warmup` alone must not reconnect.
+      const { warmup: _, ...config } = entry;
+      if (config.kind === undefined) return { config, instance, defaults: UNUSED_DEFAULTS };
+      const hosts = pluginOf<Source>(kinds, config.kind).hosts?.(entry) ?? [];
+      const tlsTargets = this.#tlsTargets
+        .filter(({ host }) => host.startsWith("*") || matchesAny(hosts, host));
+      const defaults = { namespace, exportTo, tlsTargets, ...(addresses && { addresses }) };
+      return { config, instance, defaults };
+    }));
   }
 
   /** Sets the receiver's access rules. They also apply to open streams. */
@@ -219,6 +246,7 @@ export class SourceManager implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#settings = undefined;
     this.sources.stop();
     this.#warmup[Symbol.dispose]();
     await Promise.all([

@@ -8,6 +8,7 @@ import type { LinkObserver, Plugin, PluginContext } from "./plugin.ts";
 import type { LinkStatus } from "./reconnect_loop.ts";
 import type { Problems } from "./problem_report.ts";
 import type { SourceService, StoredService } from "./source_service.ts";
+import type { TlsTarget } from "../snapshot/tls_targets.ts";
 
 /** A supplier of services besides the local files: an entry of `include`. */
 export type Source<Config = object> = Plugin<Config, SourceSettings, SourceContext>;
@@ -43,7 +44,10 @@ export interface SourceContext extends PluginContext {
   readonly streams: SourceStreams;
 }
 
-export type SourceDefaults = Pick<DefaultSettings, "namespace" | "exportTo">;
+export interface SourceDefaults
+  extends Pick<DefaultSettings, "namespace" | "exportTo" | "addresses"> {
+  readonly tlsTargets?: readonly TlsTarget[];
+}
 
 /** The services of one source, including those stored before a restart, by `namespace/name`. */
 export interface ServiceSet {

@@ -137,7 +137,7 @@ function targetOf({ targetPort, number }: Port): number {
  * a namesake or an equal number corresponds to the port at its position. An endpoint in a file that
  * has no port of its own follows the service's, whose change is configuration.
  */
-function onPorts<Endpoint extends EndpointFields>(
+export function onPorts<Endpoint extends EndpointFields>(
   endpoint: Endpoint,
   from: readonly Port[],
   to: readonly Port[],

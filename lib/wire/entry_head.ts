@@ -22,6 +22,7 @@ export interface EntryHead {
 const BODY = 2;
 const VALUE = 2;
 const HOSTS = 1;
+const PORTS = 3;
 const ENDPOINTS = 6;
 const EXPORT_TO = 7;
 const WORKLOAD_SELECTOR = 9;
@@ -29,6 +30,9 @@ const METADATA = 1;
 
 /** The `address` field number in WorkloadEntry. */
 const ADDRESS = 1;
+
+/** The `protocol` field number in ServicePort. */
+const PROTOCOL = 2;
 
 /** `labels` field numbers in WorkloadSelector, WorkloadEntry and `istio.mcp.v1alpha1.Metadata`. */
 const SELECTOR_LABELS = 1;
@@ -60,20 +64,29 @@ export function readEntryHead(bytes: Uint8Array): EntryHead {
 
 /** Reads the addresses of a ServiceEntry's endpoints. Returns undefined for malformed bytes. */
 export function readEndpointAddresses(bytes: Uint8Array): string[] | undefined {
-  const addresses: string[] = [];
+  return readFromEach(bytes, ENDPOINTS, ADDRESS);
+}
+
+/** Reads the protocols of a ServiceEntry's ports. Returns undefined for malformed bytes. */
+export function readProtocolNames(bytes: Uint8Array): string[] | undefined {
+  return readFromEach(bytes, PORTS, PROTOCOL);
+}
+
+function readFromEach(bytes: Uint8Array, list: number, member: number): string[] | undefined {
+  const texts: string[] = [];
   try {
     forEachInSpec(bytes, (field, reader, end) => {
-      if (field !== ENDPOINTS) return;
-      let address = "";
+      if (field !== list) return;
+      let text = "";
       forEachUpTo(reader, end, (field, _reader, end) => {
-        if (field === ADDRESS) address = textUpTo(reader, end);
+        if (field === member) text = textUpTo(reader, end);
       });
-      addresses.push(address);
+      texts.push(text);
     });
   } catch {
     return undefined;
   }
-  return addresses;
+  return texts;
 }
 
 export type Labels = ReadonlyMap<string, string>;

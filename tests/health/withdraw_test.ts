@@ -25,7 +25,11 @@ Deno.test("withdraw: the result equals the service without the endpoint", () => 
   const sameHost = endpoint(1, { ports: { http: 8081 } });
   const { edit, reason } = run(checked("a", [1, sameHost, 2], more), { 0: 0 });
   const without = checked("a", [sameHost, 2], more);
-  assertEquals(edit, { entry: convertService(without).resource, record: recordOf(without) });
+  const annotations = { note: "b", "pinnace-shared-address": "true" }; // health keeps the shape
+  assertEquals(edit, {
+    entry: convertService({ ...without, annotations }).resource,
+    record: recordOf(without),
+  });
   assertEquals(reason, undefined);
 });
 

@@ -32,6 +32,7 @@ const DEFAULT_RULES = {
   "destinationrules.networking.istio.io": WRITE,
   "serviceentries.networking.istio.io": WRITE,
   "virtualservices.networking.istio.io": WRITE,
+  "workloadentries.networking.istio.io": WRITE,
   services: "list watch",
 };
 

@@ -13,15 +13,23 @@ import {
   MANAGED_BY,
   manifestOf,
   OWNER_KEY,
+  ownerLabel,
   ownerNameOf,
+  selectsGenerated,
   VERSION_KEY,
 } from "../../sinks/kubernetes/objects.ts";
-import { plan, type RefusedWrite, type Write } from "../../sinks/kubernetes/plan.ts";
+import {
+  plan,
+  type PlanInput,
+  type RefusedWrite,
+  type Write,
+} from "../../sinks/kubernetes/plan.ts";
 import type { JsonObject } from "../../wire/proto_json.ts";
 import { type ComparedObject, diffObjects, type DiffReport } from "../diff/report.ts";
 import { keyOf } from "../../model/blocks.ts";
 import { type ClusterChange, withReferences } from "../../sinks/kubernetes/blocked_objects.ts";
 import { Dependences } from "../../snapshot/dependence.ts";
+import { Shapes } from "../../sinks/kubernetes/workloads/shapes.ts";
 
 export interface ChangesInput {
   readonly owner: string;
@@ -52,17 +60,25 @@ interface Fields {
 const SINK_KEYS: readonly string[] = [OWNER_KEY, VERSION_KEY, ...Object.keys(MANAGED_BY)];
 
 export function changesOf(input: ChangesInput): Changes {
-  const { owner, desired, contentOf, isRemote } = input;
+  const { owner, contentOf, isRemote } = input;
   const objects = new ObjectIndex();
   for (const live of input.live) objects.observe(live);
-  const { writes, orphans, problems, refused } = plan({
-    owner,
-    desired,
+  const planInput: PlanInput = {
+    ...input,
     objects,
     isWatched: () => true,
     storedAs: new WeakMap(),
     serviceDomains: [],
-  });
+  };
+  // The sink's permissions decide whether another entry gets a selector, so it is shown inline.
+  const selecting = input.live.filter((live) =>
+    live.owner === ownerLabel(owner) && selectsGenerated(live)
+  );
+  const { desired, steps } = new Shapes().shape(
+    new Set(selecting.map(({ name }) => name)),
+    { ...planInput, problemOf: () => undefined },
+  );
+  const { writes, orphans, problems, refused } = plan({ ...planInput, desired });
   // An object that should be gone and is not is a difference.
   const isLeftOver = ({ rule, kind, subject = "" }: Problem) =>
     rule === RULES.terminating.id && desired.get(kind)?.get(subject) === undefined;
@@ -101,6 +117,10 @@ export function changesOf(input: ChangesInput): Changes {
   }
   for (const live of local) {
     if (!skippedKeys.has(keyOf(live))) before.push(compared(live, liveFields(contentOf(live))));
+  }
+  for (const step of steps) {
+    if (step.live) before.push(compared(step, liveFields(contentOf(step.live))));
+    if (step.resource) after.push(compared(step, desiredFields(step.resource)));
   }
   const { equal, ...differences } = diffObjects(before, after);
   return {

@@ -65,7 +65,9 @@ function namesOf({ name, namespace, hosts, aliases, addresses }: Service): strin
 /** The entries of a service's further ports are not named after the host, and have none. */
 function registryNamesOf({ name, hosts, annotations }: Service): string[] {
   const origin = name === hosts[0] ? readOrigin(annotations) : undefined;
-  return origin === undefined ? [] : [origin.id, origin.names.service ?? origin.id];
+  return origin === undefined || origin.of !== undefined
+    ? []
+    : [origin.id, origin.names.service ?? origin.id];
 }
 
 function wildcardFor(host: string, services: readonly KnownService[]): KnownService | undefined {

@@ -9,6 +9,8 @@ const port = z.object({
   number: z.int(),
   protocol: z.string(),
   targetPort: z.int().optional(),
+  protocolFrom: z.enum(["config", "declared", "tag", "check", "port", "default", "edge"]).optional()
+    .describe("For a registry's service, what decided the protocol."),
 });
 
 const endpoint = z.object({

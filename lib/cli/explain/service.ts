@@ -18,6 +18,7 @@ import type { KnownService } from "./find.ts";
 import type { Explanation } from "./schema.ts";
 import { findingJson } from "../validate/findings_report.ts";
 import { type ReadConfig, shortPath, withShortPath } from "../read_config.ts";
+import { protocolSource } from "./protocol_source.ts";
 
 export interface ExplainSources {
   readonly read: ReadConfig;
@@ -44,13 +45,17 @@ export function explainService(known: KnownService, sources: ExplainSources): Ex
   );
   const endpoints = endpointsOf(service, catalogue.services.get(key)?.service);
   const { resolution, location, addresses, ports, aliases, exportTo, workloadSelector } = service;
+  const position = positionOf(key, sources);
   return {
     service: key,
-    ...positionOf(key, sources),
+    ...position,
     hosts: hostsOf(known, catalogue),
     aliases: [...aliases],
     addresses: [...addresses],
-    ports: ports.map((port) => ({ ...port })),
+    ports: ports.map((port) => {
+      const protocolFrom = protocolSource(service, port, position.file, snapshot);
+      return { ...port, ...(protocolFrom && { protocolFrom }) };
+    }),
     location,
     resolution,
     ...(workloadSelector === undefined ? {} : { selector: { ...workloadSelector } }),

@@ -8,6 +8,7 @@ import { createStyler, type Styler } from "../output/terminal.ts";
 import { type Cell, cell, tableLines } from "../output/text_table.ts";
 import { CLIENT_NAMES } from "../../view/view_builders.ts";
 import { BLOCKED_COLUMNS, blockedRows } from "../status/blocked.ts";
+import { PROTOCOL_SOURCES } from "./protocol_source.ts";
 
 /** Formats a service's endpoints, objects, visibility, findings and per-client resources. */
 export function explanationLines(explained: Explanation, colours: boolean): readonly string[] {
@@ -67,9 +68,12 @@ function hostText({ host, takenBy }: Explanation["hosts"][number]): string {
   return takenBy === undefined ? host : `${host} (xDS clients reach ${takenBy} instead)`;
 }
 
-function portText({ name, number, protocol, targetPort }: Explanation["ports"][number]): string {
+function portText(
+  { name, number, protocol, targetPort, protocolFrom }: Explanation["ports"][number],
+): string {
   const target = targetPort === undefined ? "" : ` → ${targetPort}`;
-  return `${number}${target} ${protocol} (${name})`;
+  const why = protocolFrom === undefined ? "" : `; ${PROTOCOL_SOURCES[protocolFrom]}`;
+  return `${number}${target} ${protocol} (${name}${why})`;
 }
 
 const ENDPOINT_COLUMNS = ["ADDRESS", "PORTS", "LABELS", "LOCALITY", "NETWORK", "WEIGHT", "STATE"]

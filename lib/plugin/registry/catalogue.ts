@@ -2,13 +2,19 @@
 import { quote } from "../../convert/rules/names.ts";
 import { contentHash } from "../../wire/hash.ts";
 import type { SourceService } from "../source_service.ts";
-import { entryName, type EntryOptions, portOf, toEntries } from "./entries.ts";
+import { portsOf, toEntries } from "./entries.ts";
 import type { RegistryService } from "./feed.ts";
-import { describeInstances, RegistryFindings } from "./findings.ts";
+import {
+  describeInstances,
+  describeSeparate,
+  describeWithheld,
+  RegistryFindings,
+} from "./findings.ts";
 import { compare } from "./instances.ts";
 import { hostOf } from "./naming.ts";
 import { readOrigin } from "./origin.ts";
 import type { Port } from "./ports.ts";
+import { type EntryOptions, keysFor } from "./options.ts";
 
 /** The entries of a source, by `namespace/name`. A write is visible to `get` at once. */
 export interface EntryStore {
@@ -38,6 +44,8 @@ export interface Slot {
   /** `namespace/host`. */
   readonly key: string;
   readonly id: string;
+  /** The `namespace/name` of each entry. */
+  names: readonly string[];
   ports: readonly Port[];
   endpoints: number;
   /** The hash of the entries, if they were converted in this run. */
@@ -52,6 +60,8 @@ export class Catalogue {
   readonly #options: EntryOptions;
   readonly #limits: Limits;
   readonly #slots = new Map<string, Slot>();
+  /** The slots by the names of their further entries, some of which are hosts too. */
+  readonly #further = new Map<string, Slot>();
   readonly #byId = new Map<string, Slot>();
   /** The slots that services had under an earlier `host` or `namespace`, by ID. */
   readonly #former = new Map<string, Slot[]>();
@@ -82,19 +92,29 @@ export class Catalogue {
     return this.#byId.get(id);
   }
 
+  /** Returns the slot whose host a service waits for. */
+  awaitedBy(id: string): Slot | undefined {
+    const key = this.#waitingFor.get(id);
+    return key === undefined ? undefined : this.#slots.get(key);
+  }
+
+  isAwaited({ key }: Slot): boolean {
+    return this.#waiting.has(key);
+  }
+
   formerSlotsOf(id: string): readonly Slot[] {
     return this.#former.get(id) ?? [];
   }
 
   /** Takes over the stored entries. Returns the slots of the services that are not selected. */
   *load(selects: (names: RegistryService["names"]) => boolean): Generator<void, Slot[]> {
-    const { port, filter } = this.#options;
+    const { filter } = this.#options;
     const deselected: Slot[] = [];
     for (const name of this.#store.names()) {
       const entry = this.#store.get(name)!;
       const origin = readOrigin(entry.annotations);
-      const isOurs = origin !== undefined && entry.ports.length === 1;
-      const key = isOurs ? `${entry.namespace}/${entry.hosts[0]}` : name;
+      const isOurs = origin !== undefined && entry.ports.length > 0;
+      const key = isOurs ? `${entry.namespace}/${origin.of ?? entry.hosts[0]}` : name;
       let slot = this.#slots.get(key);
       if (slot === undefined) {
         slot = newSlot(key, origin?.id ?? name);
@@ -104,9 +124,14 @@ export class Catalogue {
         else if (this.#keyOf(origin.names) === key) this.#byId.set(slot.id, slot);
         else this.#former.set(slot.id, [...this.formerSlotsOf(slot.id), slot]);
       }
-      const stored = isOurs ? portOf(entry) : { number: 0, protocol: "", isMain: true };
-      const isUnset = stored.isMain && origin?.port !== undefined && port === undefined;
-      slot.ports = [...slot.ports, isUnset ? { ...stored, isUnset } : stored];
+      slot.names = [...slot.names, name];
+      if (name !== key) this.#further.set(name, slot);
+      const isUnset = origin?.port !== undefined &&
+        keysFor(this.#options, origin.names).port === undefined;
+      for (const stored of portsOf([entry])) {
+        if (slot.ports.some(({ number }) => number === stored.number)) continue;
+        slot.ports = [...slot.ports, stored.isMain && isUnset ? { ...stored, isUnset } : stored];
+      }
       this.#count(slot, slot.endpoints + (entry.endpoints?.length ?? 0));
       yield;
     }
@@ -120,21 +145,24 @@ export class Catalogue {
     const refusal = existing ? undefined : this.#refusal(service);
     if (refusal !== undefined) return this.findings.limits.set(id, refusal);
     const key = existing?.key ?? this.#keyOf(names);
-    const holder = this.#slots.get(key);
-    if (holder !== undefined && holder.id !== id) return this.#wait(holder, service);
+    const holder = this.#slots.get(key) ?? this.#further.get(key);
+    if (holder !== undefined && holder.id !== id) return this.#wait(key, holder.id, service);
     this.#stopWaiting(id);
     const slot = holder ?? newSlot(key, id);
     const { ports } = holder ?? this.formerSlotsOf(id)[0] ?? slot;
     const { endpoints, endpointsPerService } = this.#limits;
     const free = Math.max(0, endpoints - this.#endpoints);
     const room = Math.min(endpointsPerService, slot.endpoints + free);
-    const { entries, problems, excess } = toEntries(
+    const { entries, problems, excess, withheld, separate } = toEntries(
       service,
       hostIn(key),
       ports,
       this.#options,
       room,
+      (host) => !this.#slots.has(`${this.#options.namespace}/${host}`),
     );
+    this.findings.protocols.set(id, describeWithheld(withheld));
+    this.findings.ports.set(id, describeSeparate(hostIn(key), separate));
     this.findings.instances.set(id, describeInstances(problems));
     this.findings.limits.set(id, excess === 0 ? undefined : this.#describeExcess(room));
     if (entries.length === 0) return;
@@ -146,19 +174,17 @@ export class Catalogue {
   /** Forgets the instances that a service had. Its entries stay. */
   withdraw(id: string): void {
     this.#stopWaiting(id);
-    this.findings.instances.set(id);
-    this.findings.limits.set(id);
+    for (const list of this.findings.ofInstances) list.set(id);
   }
 
   withdrawAll(): void {
     this.#waiting.clear();
     this.#waitingFor.clear();
-    const { collisions, instances, limits } = this.findings;
-    for (const list of [collisions, instances, limits]) list.clear();
+    for (const list of this.findings.ofInstances) list.clear();
   }
 
   entriesOf(slot: Slot): SourceService[] {
-    return namesOf(slot).flatMap((name) => this.#store.get(name) ?? []);
+    return slot.names.flatMap((name) => this.#store.get(name) ?? []);
   }
 
   /** Removes the endpoints of a service, and keeps its host and ports. */
@@ -171,8 +197,8 @@ export class Catalogue {
 
   /** Removes a service. Its host goes to a service that waits for it. */
   remove(slot: Slot): void {
-    const { key, id } = slot;
-    for (const name of namesOf(slot)) this.#store.delete(name);
+    const { key, id, names } = slot;
+    slot.names = [];
     this.#count(slot, 0);
     slot.ports = [];
     this.#slots.delete(key);
@@ -180,6 +206,16 @@ export class Catalogue {
     const former = this.formerSlotsOf(id).filter((one) => one !== slot);
     if (former.length === 0) this.#former.delete(id);
     else this.#former.set(id, former);
+    this.#delete(names);
+    this.#handOver(key);
+  }
+
+  #delete(names: readonly string[]): void {
+    for (const name of names) this.#store.delete(name);
+    for (const name of names.filter((one) => this.#further.delete(one))) this.#handOver(name);
+  }
+
+  #handOver(key: string): void {
     const waiting = [...this.#waiting.get(key)?.values() ?? []];
     for (const service of waiting.sort(byClaim)) this.write(service);
   }
@@ -192,13 +228,17 @@ export class Catalogue {
   }
 
   #put(slot: Slot, entries: readonly SourceService[], digest?: string): void {
-    const before = namesOf(slot);
-    const { key, id } = slot;
-    slot.ports = entries.map(portOf);
+    const { key, id, names: before } = slot;
+    slot.ports = portsOf(entries);
     slot.digest = digest;
-    const after = namesOf(slot);
-    for (const name of before) if (!after.includes(name)) this.#store.delete(name);
-    entries.forEach((entry, index) => this.#store.set(after[index]!, entry));
+    slot.names = entries.map((entry) => {
+      const name = `${entry.namespace}/${entry.name}`;
+      this.#store.set(name, entry);
+      if (name === key) return key;
+      this.#further.set(name, slot);
+      return name;
+    });
+    this.#delete(before.filter((name) => !slot.names.includes(name)));
     this.#count(slot, entries.reduce((sum, { endpoints = [] }) => sum + endpoints.length, 0));
     if (this.#slots.has(key)) return;
     this.#slots.set(key, slot);
@@ -232,7 +272,7 @@ export class Catalogue {
       : `is served in part: a source has at most ${endpoints} endpoints`;
   }
 
-  #wait({ key, id: owner }: Slot, service: RegistryService): void {
+  #wait(key: string, owner: string, service: RegistryService): void {
     const { id } = service;
     this.#waiting.set(key, (this.#waiting.get(key) ?? new Map()).set(id, service));
     this.#waitingFor.set(id, key);
@@ -266,9 +306,5 @@ export function hostIn(key: string): string {
 }
 
 function newSlot(key: string, id: string): Slot {
-  return { key, id, ports: [], endpoints: 0, digest: undefined, hasOldFilter: false };
-}
-
-function namesOf({ key, ports }: Slot): string[] {
-  return ports.map((port) => entryName(key, port));
+  return { key, id, names: [], ports: [], endpoints: 0, digest: undefined, hasOldFilter: false };
 }

@@ -6,9 +6,9 @@ import { quote } from "../../convert/rules/names.ts";
 import type { SourceSettings } from "../../model/settings.ts";
 import { type DiagnosisContext, failed, ok, type Step, warning } from "../diagnosis/step.ts";
 import { byClaim, Catalogue, type EntryStore, hostIn } from "./catalogue.ts";
-import { entryOptions, namespaceProblem } from "./entries.ts";
 import type { RegistrySelection, RegistryService } from "./feed.ts";
 import { type RegistryKeys, selectsService } from "./keys.ts";
+import { entryOptions, namespaceProblem } from "./options.ts";
 
 /** The hosts, and the findings of each rule, that are shown. */
 const MAX_SHOWN = 3;

@@ -10,9 +10,31 @@ export interface RegistryInstance {
   readonly healthy: boolean;
   /** The protocol that the instance declares, in the registry's spelling, such as `tri`. */
   readonly protocol?: string | undefined;
+  /** Plain tags, which may name the protocol or the purpose of the port. */
+  readonly tags?: readonly string[] | undefined;
+  /** Whether it declares TLS, as Spring Cloud does with `secure=true`. It counts as the tag `https`. */
+  readonly isSecure?: boolean | undefined;
+  /** The protocol, in Istio's spelling, with which the registry checks this very port. */
+  readonly checkedWith?: string | undefined;
+  readonly morePorts?: readonly FurtherPort[] | undefined;
+  /** Set on a stored endpoint that is kept: the number of the service's port that leads to it. */
+  readonly servedOn?: number;
   /** `region/zone/subzone`, or a prefix of it. */
   readonly locality?: string | undefined;
   readonly metadata: Readonly<Record<string, string>>;
+}
+
+/** A port of an instance besides the registered one. */
+export interface FurtherPort {
+  readonly port: number;
+  /** It counts as a tag, and ports of different names are never pooled. */
+  readonly name: string;
+}
+
+/** Reads the metadata in which grpc-spring and Spring Cloud register a gRPC server. */
+export function grpcPortOf(metadata: RegistryInstance["metadata"]): FurtherPort[] {
+  const port = Number(metadata.gRPC_port ?? metadata["gRPC.port"]);
+  return port > 0 ? [{ port, name: "grpc" }] : [];
 }
 
 export interface RegistryService {

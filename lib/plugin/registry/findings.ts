@@ -3,6 +3,7 @@ import { duration } from "../../base/display.ts";
 import { listFirst, plural, truncate } from "../../base/text.ts";
 import { quote } from "../../convert/rules/names.ts";
 import type { Finding } from "../../model/finding.ts";
+import { portHost } from "./entries.ts";
 
 /** The findings of one rule that are listed. The rest are counted. */
 const MAX_LISTED = 20;
@@ -72,9 +73,24 @@ export class RegistryFindings {
     "pinnace/registry-unreadable",
     "check the registry's log, and the permissions of the credentials",
   );
+  readonly protocols = new FindingList(
+    "pinnace/registry-protocol",
+    "set `defaults: { addresses: auto }` to serve it as TCP; if it does speak HTTP, set " +
+      "`overrides: { NAME: { protocol: http } }` in the registry's entry",
+  );
+  readonly ports = new FindingList(
+    "pinnace/registry-ports",
+    "let clients call that host, and keep it with `overrides: { NAME: { portHosts: true } }` in " +
+      "the registry's entry; or register every port on every machine",
+  );
+
+  /** The lists whose findings go with the instances of their service. */
+  get ofInstances(): FindingList[] {
+    return [this.collisions, this.instances, this.limits, this.protocols, this.ports];
+  }
 
   get #lists(): FindingList[] {
-    return [this.collisions, this.instances, this.limits, this.unreadable];
+    return [...this.ofInstances, this.unreadable];
   }
 
   /** Increases with each change. */
@@ -90,6 +106,20 @@ export class RegistryFindings {
 export function describeInstances(problems: readonly string[]): string | undefined {
   if (problems.length === 0) return undefined;
   return `has ${plural(problems.length, "invalid instance")}: ${listFirst(problems.toSorted(), 3)}`;
+}
+
+export function describeWithheld(ports: ReadonlySet<number>): string | undefined {
+  if (ports.size === 0) return undefined;
+  const first = ports.values().reduce((a, b) => Math.min(a, b));
+  return `seems to speak plain TCP on port ${first}, but is served as HTTP, because TCP without ` +
+    "an address would capture that port in every sidecar";
+}
+
+export function describeSeparate(host: string, ports: readonly number[]): string | undefined {
+  if (ports.length === 0) return undefined;
+  const hosts = listFirst(ports.map((port) => `${portHost(host, port)}:${port}`), 3);
+  return `has machines that lack some of its ports, so ambient mode serves only its first port ` +
+    `at ${host}, and TCP may fail there with DNS capture; the others are also at ${hosts}`;
 }
 
 export function describeUnreadable(reason: string): string {

@@ -82,5 +82,6 @@ export function hostPatterns(
       : ["*"];
     patterns = patterns.flatMap((pattern) => texts.map((text) => pattern.replace(variable, text)));
   }
-  return [...new Set(patterns)];
+  const portHosts = patterns.filter((one) => !one.startsWith("*")).map((one) => `port-*.${one}`);
+  return [...new Set([...patterns, ...portHosts])];
 }

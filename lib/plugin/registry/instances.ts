@@ -1,17 +1,18 @@
-/** Validates the address, port, protocol and weight of instances, and converts them to endpoints. */
+/** Validates the address, port and weight of instances, and converts them to endpoints. */
 import { formatHostPort } from "../../base/host_port.ts";
 import { isDomain, quote } from "../../convert/rules/names.ts";
 import { endsInNumber, isIpv4 } from "../../model/address_syntax.ts";
 import type { SourceService } from "../source_service.ts";
 import type { RegistryInstance } from "./feed.ts";
-import { PROTOCOLS, type RegistryKeys } from "./keys.ts";
+import type { RegistryKeys } from "./keys.ts";
 import { labelsOf, localityOf } from "./labels.ts";
 
 export type SourceEndpoint = NonNullable<SourceService["endpoints"]>[number];
 
-/** An instance with a canonical address, a valid port and one of Istio's protocols. */
+/** One port of an instance, with a canonical address and a valid number. */
 export interface Instance extends RegistryInstance {
-  readonly protocol: string;
+  /** Set if this is one of the instance's `morePorts`. */
+  readonly portName?: string;
 }
 
 export type PortKeys = Pick<RegistryKeys, "port" | "protocol">;
@@ -32,7 +33,7 @@ export function checkInstances(
 ): { readonly valid: Instance[]; readonly invalid: string[] } {
   const valid: Instance[] = [];
   const invalid: string[] = [];
-  for (const instance of instances) {
+  for (const instance of instances.flatMap((one) => eachPort(one, keys))) {
     const address = canonicalAddress(instance.address);
     const port = instance.port || (keys.port ?? 0);
     if (address === undefined) {
@@ -42,11 +43,27 @@ export function checkInstances(
     } else if (!(instance.weight >= 0)) {
       invalid.push(`${formatHostPort(address, port)} has weight ${instance.weight}`);
     } else {
-      const protocol = keys.protocol ?? protocolOf(instance.protocol);
-      valid.push({ ...instance, address, port, protocol });
+      valid.push({ ...instance, address, port });
     }
   }
   return { valid, invalid };
+}
+
+/** With the `protocol` key, an instance has one port: for gRPC its gRPC port, if it names one. */
+function eachPort(instance: RegistryInstance, keys: PortKeys): Instance[] {
+  const { morePorts = [], address, weight, healthy, locality, metadata } = instance;
+  if (morePorts.length === 0) return [instance];
+  const grpc = morePorts.find(({ name }) => name === "grpc");
+  if (keys.protocol === "GRPC" && grpc !== undefined) return [{ ...instance, port: grpc.port }];
+  if (keys.protocol !== undefined) return [instance];
+  const own = morePorts.filter(({ port }) => port === instance.port);
+  const others = morePorts.filter(({ port }) => port !== instance.port);
+  const tags = (instance.tags ?? []).filter((tag) => !others.some(({ name }) => name === tag));
+  const shared = { address, weight, healthy, locality, metadata };
+  return [
+    { ...instance, tags: [...tags, ...own.map(({ name }) => name)] },
+    ...others.map(({ port, name }) => ({ ...shared, port, portName: name, tags: [name] })),
+  ];
 }
 
 /** Identifies an instance within its service. */
@@ -73,30 +90,35 @@ export function servingInstances(instances: readonly Instance[]): Instance[] {
     .filter((one, at, all) => at === 0 || placeOf(one) !== placeOf(all[at - 1]!));
 }
 
-/** Converts the result of {@link servingInstances}. */
-export function toEndpoints(instances: readonly Instance[], portName: string): SourceEndpoint[] {
-  const weights = integerWeights(instances.map(({ weight }) => weight));
-  return instances.map(({ address, port, metadata, locality }, index) => ({
-    address,
-    ports: { [portName]: port },
-    labels: labelsOf(metadata),
-    locality: localityOf(locality),
+/** Converts rows that have one instance for each port name, all on one address. The first leads. */
+export function toEndpoints(
+  rows: readonly (readonly Instance[])[],
+  portNames: readonly string[],
+): SourceEndpoint[] {
+  const weights = integerWeights(rows.map(([first]) => first!.weight));
+  return rows.map((row, index) => ({
+    address: row[0]!.address,
+    ports: Object.fromEntries(row.map(({ port }, at) => [portNames[at]!, port])),
+    labels: labelsOf(row.map(({ metadata }) => metadata).reduce((a, b) => ({ ...b, ...a }))),
+    locality: localityOf(row[0]!.locality),
     weight: weights[index]!,
   }));
 }
 
 /** The inverse of {@link toEndpoints}, for a served entry. */
-export function toInstances({ ports: [port], endpoints = [] }: SourceService): Instance[] {
-  if (port === undefined) return [];
-  return endpoints.map(({ address, ports, weight = WEIGHT_FACTOR, labels = {}, locality }) => ({
-    address,
-    port: ports?.[port.name] ?? port.number,
-    weight: weight / WEIGHT_FACTOR,
-    healthy: true,
-    protocol: port.protocol,
-    locality,
-    metadata: labels,
-  }));
+export function toInstances({ ports: served, endpoints = [] }: SourceService): Instance[] {
+  return endpoints.flatMap(({ address, ports, weight = WEIGHT_FACTOR, labels = {}, locality }) =>
+    served.map(({ name, number, protocol }) => ({
+      address,
+      port: ports?.[name] ?? number,
+      weight: weight / WEIGHT_FACTOR,
+      healthy: true,
+      protocol,
+      servedOn: number,
+      locality,
+      metadata: labels,
+    }))
+  );
 }
 
 /** Scales down in steps of ten, so that few changes affect the other endpoints. */
@@ -107,14 +129,6 @@ function integerWeights(weights: readonly number[]): number[] {
     );
     if (scaled.reduce((sum, weight) => sum + weight, 0) <= MAX_WEIGHT_SUM) return scaled;
   }
-}
-
-/** An unknown protocol is TCP, which passes any bytes. */
-function protocolOf(declared = ""): string {
-  const name = declared.trim().toLowerCase();
-  if (/^(?:|rest|ws|http\/?1(?:\.[01])?)$/.test(name)) return "HTTP";
-  if (/^(?:h2c?|http\/2(?:\.0)?)$/.test(name)) return "HTTP2";
-  return PROTOCOLS.get(name) ?? "TCP";
 }
 
 function canonicalAddress(text: string): string | undefined {

@@ -9,15 +9,23 @@ import { type Location, LOCATIONS } from "../../model/service.ts";
 import type { ClientTlsSettings } from "../../model/settings.ts";
 import { templateProblem } from "./host_template.ts";
 
-export interface RegistryKeys {
+/** The keys that can be set for all services of an entry, and for some in `overrides`. */
+export interface ServiceKeys {
+  readonly port?: number | undefined;
+  /** Upper case, as Istio writes it. */
+  readonly protocol?: string | undefined;
+  /** Whether each further port is always, and only, served under a host of its own. */
+  readonly portHosts?: boolean | undefined;
+}
+
+export interface RegistryKeys extends ServiceKeys {
   /** Patterns of service names. Empty selects all. */
   readonly services: readonly string[];
   readonly namespace: string | undefined;
   /** The host template. */
   readonly host: string;
-  readonly port: number | undefined;
-  /** Upper case, as Istio writes it. */
-  readonly protocol: string | undefined;
+  /** By pattern of service names. */
+  readonly overrides?: Readonly<Record<string, ServiceKeys>> | undefined;
   readonly location: Location;
   readonly tls?: ClientTlsSettings | undefined;
   /** Milliseconds. */
@@ -41,6 +49,7 @@ export const PROTOCOLS: ReadonlyMap<string, string> = new Map([
 ]);
 
 const MAX_ADDRESSES = 32;
+const MAX_OVERRIDES = 1000;
 
 /** Returns the schemas of {@link RegistryKeys}, to be spread into a kind's `keys`. */
 export function registryKeys(
@@ -49,6 +58,19 @@ export function registryKeys(
 ): { readonly [Key in keyof RegistryKeys]-?: z.ZodType<RegistryKeys[Key]> } {
   const { z, text, rules, orEmpty, duration, portNumber, dialKeys } = tools;
   const protocols = [...PROTOCOLS.keys()];
+  const serviceKeys = {
+    port: portNumber("Port that clients use. Default: the port of the first instances.").optional(),
+    protocol: z.string().regex(
+      new RegExp(`^(?:${protocols.map(inAnyCase).join("|")})$`),
+      `must be one of ${protocols.join(", ")}`,
+    ).meta({
+      description: "Protocol of the services. Default: as their registrations show, or HTTP.",
+      examples: ["HTTP", "GRPC", "TCP"],
+    }).transform((name) => PROTOCOLS.get(name.toLowerCase())!).optional(),
+    portHosts: z.boolean()
+      .describe("Serves each port but the first only under a host of its own, port-NUMBER.HOST.")
+      .optional(),
+  };
   return {
     services: orEmpty(
       rules(text("A service name, with * as a wildcard."))
@@ -69,19 +91,19 @@ export function registryKeys(
       (value) => typeof value === "object" ? `quote the template: host: "${host}"` : undefined,
     ).describe(`Host template. Variables: ${variables.map((one) => `{${one}}`).join(", ")}.`)
       .default(host),
-    port: portNumber("Port that clients use. Default: the port of the first instances.").optional(),
-    protocol: z.string().regex(
-      new RegExp(`^(?:${protocols.map(inAnyCase).join("|")})$`),
-      `must be one of ${protocols.join(", ")}`,
-    ).meta({
-      description: "Protocol of every service. Default: as the instances declare, or else HTTP.",
-      examples: ["HTTP", "GRPC", "TCP"],
-    }).transform((name) => PROTOCOLS.get(name.toLowerCase())!).optional(),
+    ...serviceKeys,
+    overrides: z.record(z.string().min(1), tools.mapping(serviceKeys))
+      .refine(
+        (all) => Object.keys(all).length <= MAX_OVERRIDES,
+        `must have at most ${MAX_OVERRIDES} items; use * in names`,
+      )
+      .describe("Keys for single services, by name as in the registry, with * as a wildcard.")
+      .optional(),
     location: z.enum(LOCATIONS).describe("Whether the services are part of the mesh.")
       .default("MESH_EXTERNAL"),
     tls: dialKeys.tls,
     grace: duration(
-      "How long a service that is missing after a reconnect keeps its endpoints.",
+      "How long a missing service keeps its entry, and after a reconnect its endpoints.",
       "1s",
       "24h",
     ).prefault("5m"),

@@ -4,12 +4,12 @@ import { contentHash } from "../../wire/hash.ts";
 import type { ServiceSet, SourceContext } from "../source.ts";
 import { Alarm } from "./alarm.ts";
 import { Catalogue } from "./catalogue.ts";
-import { entryOptions } from "./entries.ts";
 import type { RegistryFeed, RegistrySelection, RegistryService } from "./feed.ts";
 import { type RegistryKeys, selectsService } from "./keys.ts";
 import type { HeldLoss } from "./losses.ts";
 import { Outbox } from "./outbox.ts";
 import { Retention } from "./retention.ts";
+import { entryOptions } from "./options.ts";
 
 /** The least time between reports, so that a hold that grows by the service floods no log. */
 export const REPORT_INTERVAL = 250;

@@ -6,15 +6,29 @@ import { isMapping } from "../../base/is_mapping.ts";
 import { REGISTRY_ANNOTATION } from "../../model/registry_annotation.ts";
 import type { RegistryService } from "./feed.ts";
 
+/** A clue to the protocol of a port. */
+export type Evidence = "tag" | "check" | "port";
+
+export interface PortOrigin {
+  readonly by?: Evidence | undefined;
+  /** The name of its instances' role, if another port has the same protocol. */
+  readonly role?: string | undefined;
+}
+
 export interface Origin extends Omit<RegistryService, "instances"> {
   /** `RegistrySelection.filter` when the entry was written. */
   readonly filter?: string | undefined;
   /** The `port` key when the entry was written. */
   readonly port?: number | undefined;
+  /** By port number. Absent if there is nothing to record. */
+  readonly ports?: Readonly<Record<number, PortOrigin>> | undefined;
+  /** The service's host, in an entry that serves one port under a host of its own. */
+  readonly of?: string | undefined;
 }
 
-export function writeOrigin({ id, names, filter, port }: Origin): Record<string, string> {
-  return { [REGISTRY_ANNOTATION]: JSON.stringify({ id, names, filter, port }) };
+export function writeOrigin(origin: Origin): Record<string, string> {
+  const { id, names, filter, port, ports, of } = origin;
+  return { [REGISTRY_ANNOTATION]: JSON.stringify({ id, names, filter, port, ports, of }) };
 }
 
 export function readOrigin(annotations: Readonly<Record<string, string>> = {}): Origin | undefined {

@@ -8,19 +8,21 @@ import type { Finding } from "../../model/finding.ts";
 import { byClaim, type Catalogue, type Slot } from "./catalogue.ts";
 import type { RegistryService } from "./feed.ts";
 import { describeUnreadable, emptyFinding, missingFinding } from "./findings.ts";
-import { checkInstances, type Instance, placeOf, type PortKeys, toInstances } from "./instances.ts";
+import { checkInstances, type Instance, placeOf, toInstances } from "./instances.ts";
 import { type Fate, type Fates, type HeldLoss, Losses } from "./losses.ts";
+import type { RegistryKeys, ServiceKeys } from "./keys.ts";
+import { keysFor } from "./options.ts";
 
 /** The time for the other instances of a service to register again after its first has. */
 export const RETURN_TIME = 10_000;
 
 /**
- * The time that an unlisted service stays without endpoints. A pinned wave keeps a removed service
- * as it last was, which must not be with dead endpoints.
+ * The least time that an unlisted service stays without endpoints. A pinned wave keeps a removed
+ * service as it last was, which must not be with dead endpoints.
  */
 export const LEAVE_TIME = 1000;
 
-export interface RetentionOptions extends PortKeys {
+export interface RetentionOptions extends ServiceKeys, Pick<RegistryKeys, "overrides"> {
   readonly grace: number;
   /** The value of `push.guard`. */
   readonly guardLimit: number;
@@ -51,6 +53,11 @@ export class Retention {
   readonly #awaited = new Map<Slot, Awaited>();
   readonly #returning = new Map<Slot, Returning>();
   readonly #leaving = new Map<Slot, Timed>();
+  /** Unlisted services that may only be restarting. Their entries keep the virtual IP and ports. */
+  readonly #restarting = new Map<Slot, Timed>();
+  readonly #timers = [this.#awaited, this.#returning, this.#leaving, this.#restarting];
+  /** Services that have had their grace period, or whose removal was confirmed. */
+  readonly #expired = new WeakSet<Slot>();
   /** The losses of the current step, and the number of services before it. */
   readonly #lost = new Map<Slot, Fate>();
   #services = 0;
@@ -79,8 +86,7 @@ export class Retention {
 
   /** The time at which {@link tick} is due, or Infinity. */
   get deadline(): number {
-    const maps = [this.#awaited, this.#returning, this.#leaving];
-    const firsts = maps.map((map) => map.values().next().value?.until ?? Infinity);
+    const firsts = this.#timers.map((map) => map.values().next().value?.until ?? Infinity);
     return Math.min(this.#losses.deadline, ...firsts);
   }
 
@@ -117,6 +123,7 @@ export class Retention {
       const { id } = slot;
       const fate = emptyIds.has(id) && this.#catalogue.slotOf(id) === slot ? "emptied" : "unlisted";
       if (presentIds.has(id) || this.#losses.amend(slot, fate)) continue;
+      if (fate === "unlisted" && this.#restarting.has(slot)) continue;
       const isFilteredOut = slot.hasOldFilter && !this.#isEmpty && !this.#isUnreadable(slot);
       if (isFilteredOut) this.#lose(slot, fate === "emptied" ? fate : "deselected");
       else this.#await(slot, fate);
@@ -152,10 +159,12 @@ export class Retention {
   tick(now: number): void {
     this.#step(now, () => {
       for (const [slot] of takeDue(this.#leaving, now)) this.#catalogue.remove(slot);
+      for (const [slot] of takeDue(this.#restarting, now)) this.#catalogue.remove(slot);
       for (const [, { latest }] of takeDue(this.#returning, now)) this.#catalogue.write(latest);
       const expired = takeDue(this.#awaited, now);
       const isStrict = !this.#hasAnyReturned && expired.some(([slot]) => slot.endpoints > 0);
       for (const [slot, { fate }] of expired) {
+        this.#expired.add(slot);
         if (this.#isUnreadable(slot)) this.#await(slot, fate);
         else if (isStrict) this.#lost.set(slot, fate);
         else this.#lose(slot, fate);
@@ -166,7 +175,11 @@ export class Retention {
 
   /** Applies the held losses. Without a connection no time passes, so removals cannot wait. */
   confirm(now: number, isConnected: boolean): void {
-    this.#step(now, () => this.#applyAll(this.#losses.release(), !isConnected));
+    this.#step(now, () => {
+      const fates = this.#losses.release();
+      for (const slot of fates.keys()) this.#expired.add(slot);
+      this.#applyAll(fates, !isConnected);
+    });
   }
 
   setGuardLimit(limit: number, now: number, isConnected: boolean): void {
@@ -184,7 +197,7 @@ export class Retention {
 
   #begin(now: number): void {
     this.#now = now;
-    this.#services = this.#catalogue.size;
+    this.#services = this.#catalogue.size - this.#restarting.size;
   }
 
   #end(): void {
@@ -223,6 +236,8 @@ export class Retention {
     const slot = this.#catalogue.slotOf(service.id);
     const unseen = slot === undefined ? [] : this.#resume(slot, service, isSync);
     this.#catalogue.write({ ...service, instances: [...service.instances, ...unseen] });
+    const holder = this.#catalogue.awaitedBy(service.id);
+    if (holder !== undefined && this.#restarting.delete(holder)) this.#leave(holder);
     const created = slot === undefined ? this.#catalogue.slotOf(service.id) : undefined;
     if (created !== undefined) this.#losses.cancel(created);
     for (const former of this.#catalogue.formerSlotsOf(service.id)) {
@@ -236,6 +251,8 @@ export class Retention {
     const isBack = this.#losses.cancel(slot) || isSync || this.#awaited.has(slot);
     this.#lost.delete(slot);
     this.#leaving.delete(slot);
+    this.#restarting.delete(slot);
+    this.#expired.delete(slot);
     if (isBack) {
       this.#hasAnyReturned = true;
       this.#awaited.delete(slot);
@@ -248,7 +265,8 @@ export class Retention {
     }
     const returning = this.#returning.get(slot);
     if (returning === undefined) return [];
-    const seen = new Set(checkInstances(service.instances, this.#options).valid.map(placeOf));
+    const { port } = keysFor(this.#options, service.names);
+    const seen = new Set(checkInstances(service.instances, { port }).valid.map(placeOf));
     returning.latest = service;
     returning.unseen = returning.unseen.filter((one) => !seen.has(placeOf(one)));
     if (returning.unseen.length === 0) this.#returning.delete(slot);
@@ -261,8 +279,9 @@ export class Retention {
     const slot = this.#catalogue.slotOf(id);
     if (slot === undefined || this.#losses.amend(slot, fate)) return;
     const awaited = this.#awaited.get(slot);
+    const isGoing = this.#leaving.has(slot) || this.#restarting.has(slot);
     if (awaited !== undefined) awaited.fate = fate;
-    else if (fate !== "unlisted" || !this.#leaving.has(slot)) this.#lose(slot, fate);
+    else if (fate !== "unlisted" || !isGoing) this.#lose(slot, fate);
   }
 
   /** Keeps a service as it is. A reconnect does not extend a grace period that has begun. */
@@ -270,6 +289,7 @@ export class Retention {
     const until = this.#awaited.get(slot)?.until ?? this.#now + this.#options.grace;
     this.#returning.delete(slot);
     this.#leaving.delete(slot);
+    this.#restarting.delete(slot);
     if (slot.endpoints === 0 && fate === "emptied") this.#awaited.delete(slot);
     else this.#awaited.set(slot, { until, fate });
   }
@@ -286,15 +306,21 @@ export class Retention {
 
   #apply(slot: Slot, fate: Fate, isImmediate = false): void {
     if (fate === "emptied") return this.#catalogue.empty(slot);
-    if (fate === "deselected" || isImmediate || slot.endpoints === 0) {
+    const isFinal = this.#expired.has(slot) || this.#catalogue.isAwaited(slot);
+    if (fate === "deselected" || isImmediate || (isFinal && slot.endpoints === 0)) {
       return this.#catalogue.remove(slot);
     }
     this.#catalogue.empty(slot);
+    if (isFinal) this.#leave(slot);
+    else this.#restarting.set(slot, { until: this.#now + this.#options.grace });
+  }
+
+  #leave(slot: Slot): void {
     this.#leaving.set(slot, { until: this.#now + LEAVE_TIME });
   }
 
   #clear(slot: Slot): void {
-    for (const map of [this.#awaited, this.#returning, this.#leaving]) map.delete(slot);
+    for (const map of this.#timers) map.delete(slot);
   }
 
   #isUnreadable({ id }: Slot): boolean {

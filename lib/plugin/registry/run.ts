@@ -3,10 +3,10 @@ import { type Backoff, backoffDelay } from "../../base/backoff.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import type { SourceSettings } from "../../model/settings.ts";
 import type { SourceContext } from "../source.ts";
-import { entryOptions, namespaceProblem } from "./entries.ts";
 import type { RegistryClient } from "./feed.ts";
 import type { RegistryKeys } from "./keys.ts";
 import { Mirror } from "./mirror.ts";
+import { entryOptions, namespaceProblem } from "./options.ts";
 
 /** Short, because endpoints go stale while the registry is not followed. */
 const BACKOFF: Backoff = { initial: 250, max: 5000 };

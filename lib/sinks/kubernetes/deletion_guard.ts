@@ -5,7 +5,7 @@ import type { Collections } from "../../publish/source_states.ts";
 import { Collection } from "../../snapshot/collection.ts";
 import { isOutOfService } from "../../snapshot/instances.ts";
 import { contentHash } from "../../wire/hash.ts";
-import { isCreatedDuringHold, type LiveObject, summarizeDesired } from "./objects.ts";
+import { isCreatedDuringHold, type LiveObject, parentOf, summarizeDesired } from "./objects.ts";
 import type { Plan, Write } from "./plan.ts";
 import { keyOf } from "../../model/blocks.ts";
 import { losesAllHosts } from "../../snapshot/loss.ts";
@@ -84,7 +84,9 @@ export class DeletionGuard {
       this.#guard.reset();
       return undefined;
     }
-    const staying = [...owned].filter((one) => !one.isTerminating && !losses.has(one));
+    const staying = [...owned].filter((one) =>
+      !one.isTerminating && !losses.has(one) && parentOf(one) === undefined
+    );
     const kept = staying.filter((one) => !isCreatedDuringHold(one));
     const strict = kept.length === 0 && (isUnproven || staying.length > 0);
     const before = namesOf([...kept, ...unchecked]);

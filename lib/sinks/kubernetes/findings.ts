@@ -18,6 +18,9 @@ export const RULES = {
   removalDeferred: { id: "kubernetes/removal-deferred", severity: "warning" },
   terminating: { id: "kubernetes/terminating", severity: "warning" },
   unmanagedCopy: { id: "kubernetes/unmanaged-copy", severity: "warning" },
+  sharedAddress: { id: "kubernetes/shared-address", severity: "warning" },
+  addressConflict: { id: "kubernetes/address-conflict", severity: "warning" },
+  mutated: { id: "kubernetes/mutated", severity: "warning" },
 } as const satisfies Record<string, RuleInfo>;
 
 export const KUBERNETES_RULES: readonly RuleInfo[] = Object.values(RULES);
@@ -105,6 +108,35 @@ export function serviceHost(entry: Named, host: string, service: string): Proble
     `its host ${host} is that of the Kubernetes Service ${service}, so Istio may ignore the ` +
       "entry or send the Service's traffic to its endpoints",
     "give the entry another host, or delete the Service",
+  );
+}
+
+export function addressConflict(entry: Named, listener: string, holder: LiveObject): Problem {
+  return problem(
+    RULES.addressConflict,
+    entry,
+    `its address ${listener} is also that of ${holder.name} ${whose(holder)}, so one of them ` +
+      "gets the connections of both",
+    "change `addresses` of one entry, or give each edge its own range in `defaults.addresses`",
+  );
+}
+
+export function sharedAddress(name: string, obstacle: Pick<Problem, "message" | "hint">): Problem {
+  return problem(
+    RULES.sharedAddress,
+    { kind: "ServiceEntry", name },
+    "ambient mode keeps only one of its endpoints on each address; they stay inline, because " +
+      obstacle.message,
+    obstacle.hint ?? "",
+  );
+}
+
+export function mutated(live: LiveObject): Problem {
+  return problem(
+    RULES.mutated,
+    live,
+    `the cluster's admission changes the ${live.kind}, so it differs from the configuration`,
+    "`pinnace diff --sink` shows how; make the same change in the configuration",
   );
 }
 

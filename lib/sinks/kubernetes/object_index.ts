@@ -32,11 +32,16 @@ export class ObjectIndex {
     return isKnown && !known.isTerminating ? known : summarizeLive(kind, object);
   }
 
+  ofKind(kind: string): IteratorObject<LiveObject> {
+    return (this.#byKind.get(kind) ?? NO_OBJECTS).values();
+  }
+
   /** `label` is a value of the owner label. */
   ownedBy(label: string): ReadonlySet<LiveObject> {
     return this.#byOwner.get(label) ?? NO_OBJECTS;
   }
 
+  /** Also takes an item of `listeners`. */
   withHost(host: string): ReadonlySet<LiveObject> {
     return this.#byHost.get(host) ?? NO_OBJECTS;
   }
@@ -77,17 +82,21 @@ export class ObjectIndex {
     if (before !== undefined) {
       this.#byKind.get(before.kind)!.delete(before.name);
       if (before.owner !== undefined) removeFrom(this.#byOwner, before.owner, before);
-      for (const host of before.hosts) removeFrom(this.#byHost, host, before);
+      for (const host of hostsOf(before)) removeFrom(this.#byHost, host, before);
     }
     if (after !== undefined) {
       const named = this.#byKind.get(after.kind) ?? new Map<string, LiveObject>();
       this.#byKind.set(after.kind, named.set(after.name, after));
       if (after.owner !== undefined) addTo(this.#byOwner, after.owner, after);
-      for (const host of after.hosts) addTo(this.#byHost, host, after);
+      for (const host of hostsOf(after)) addTo(this.#byHost, host, after);
     }
     if (before !== undefined && after !== undefined && isSameState(before, after)) return;
     for (const object of [before, after]) if (object !== undefined) this.#onChange(object);
   }
+}
+
+function hostsOf({ hosts, listeners }: LiveObject): readonly string[] {
+  return listeners === undefined ? hosts : [...hosts, ...listeners];
 }
 
 function seen(known: LiveObject | undefined, object: LiveObject): LiveObject {

@@ -1,5 +1,4 @@
 /** Ownership labels, and the summaries by which desired and live objects are compared. */
-import { canonicalJson } from "../../base/canonical_json.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { type RenderedObject, renderResource } from "../../convert/render.ts";
 import type { Resource } from "../../model/resource.ts";
@@ -7,6 +6,7 @@ import { contentHash } from "../../wire/hash.ts";
 import type { StringMap } from "../../wire/messages.ts";
 import { type ApiObject, type ManagedFields, SERVICE } from "./api/resources.ts";
 import { findInvalidMetadata } from "./metadata_limits.ts";
+import { type SpecSummary, summarizeSpec } from "./spec_summary.ts";
 
 export const FIELD_MANAGER = "pinnace";
 
@@ -23,13 +23,13 @@ export const VERSION_KEY = "pinnace/version";
 export const DURING_HOLD_KEY = "pinnace/created-during-hold";
 export const MANAGED_BY = { "app.kubernetes.io/managed-by": "pinnace" } as const;
 
-interface Content {
-  /** A hash of `spec`. */
-  readonly digest: string;
-  /** The hosts of a ServiceEntry, in lower case. */
-  readonly hosts: readonly string[];
-  /** Whether a ServiceEntry has endpoints or a selector. */
-  readonly hasEndpoints: boolean;
+/** The annotation of a generated WorkloadEntry, with the `namespace/name` of its ServiceEntry. */
+export const ENTRY_KEY = "pinnace/entry";
+
+/** The label by which an entry selects its generated WorkloadEntries. Registrants cannot set it. */
+export const SELECTOR_KEY = "pinnace-entry";
+
+interface Content extends SpecSummary {
   readonly labels: StringMap;
   readonly annotations: StringMap;
 }
@@ -119,6 +119,15 @@ export function isGone({ isTerminating, finalizers }: LiveObject): boolean {
   return isTerminating && finalizers.length === 0;
 }
 
+/** Returns the name of the ServiceEntry that a WorkloadEntry was generated for, if any. */
+export function parentOf({ kind, annotations }: LiveObject): string | undefined {
+  return kind === "WorkloadEntry" ? annotations[ENTRY_KEY] : undefined;
+}
+
+export function selectsGenerated(live: LiveObject): boolean {
+  return live.selector?.[SELECTOR_KEY] !== undefined && !isGone(live);
+}
+
 export function isCreatedDuringHold({ annotations }: LiveObject): boolean {
   return Object.hasOwn(annotations, DURING_HOLD_KEY);
 }
@@ -190,14 +199,4 @@ function cachedOwnerLabel(name: string): string {
 function contains(all: StringMap, part: StringMap): boolean {
   for (const key in part) if (all[key] !== part[key]) return false;
   return true;
-}
-
-function summarizeSpec(kind: string, spec: ApiObject["spec"] = {}) {
-  const { hosts, endpoints, workloadSelector } = kind === "ServiceEntry" ? spec : {} as typeof spec;
-  return {
-    digest: kind === SERVICE ? "" : contentHash([canonicalJson(spec)]),
-    hosts: Array.isArray(hosts) ? hosts.map((host) => String(host).toLowerCase()) : NO_NAMES,
-    hasEndpoints: workloadSelector !== undefined ||
-      (Array.isArray(endpoints) && endpoints.length > 0),
-  };
 }

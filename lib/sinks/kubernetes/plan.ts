@@ -3,9 +3,11 @@ import { namespaceOf, type Resource } from "../../model/resource.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import { type Scope, SERVICE } from "./api/resources.ts";
 import {
+  addressConflict,
   blockCauseOf,
   hostConflict,
   invalidMetadata,
+  mutated,
   nameConflict,
   type Problem,
   problem,
@@ -23,6 +25,7 @@ import {
   type LiveObject,
   ownerLabel,
   ownerNameOf,
+  parentOf,
   summarizeDesired,
 } from "./objects.ts";
 import { type BlockCause, keyOf, type ObjectName } from "../../model/blocks.ts";
@@ -127,20 +130,16 @@ export function plan(input: PlanInput): Plan {
         continue;
       }
       if (conflict !== undefined) problems.push(conflict.problem);
-      for (const host of wanted.hosts) {
-        const service = serviceOf(host, input.serviceDomains);
-        if (service && objects.get(SERVICE, service)) {
-          problems.push(serviceHost(write, host, service));
-        }
-      }
+      problems.push(...findOverlaps(write, input));
       if (!isCurrent(write, input)) writes.push(write);
       else if (isCreatedDuringHold(live!)) marked.push(write);
+      else if (live!.digest !== wanted.digest) problems.push(mutated(live!));
     }
   }
   const orphans: LiveObject[] = [];
   for (const live of objects.ownedBy(label)) {
     const collection = desired.get(live.kind);
-    if (collection === undefined || isGone(live)) continue;
+    if (collection === undefined || isGone(live) || parentOf(live) !== undefined) continue;
     if (live.isTerminating) problems.push(terminating(live));
     else if (collection.get(live.name) !== undefined || isRefused(live)) continue;
     else if (live.isWritten) orphans.push(live);
@@ -149,7 +148,24 @@ export function plan(input: PlanInput): Plan {
   return { writes, refused, marked, orphans, displaced, hosts, problems };
 }
 
-function isCurrent({ live, resource }: Write, { owner, storedAs }: PlanInput): boolean {
+/** Reports the Services and the other owners' entries that compete for an entry's traffic. */
+function findOverlaps(write: Write, { objects, serviceDomains }: PlanInput): Problem[] {
+  const { hosts, listeners = [] } = summarizeDesired(write.resource);
+  const problems: Problem[] = [];
+  for (const host of hosts) {
+    const service = serviceOf(host, serviceDomains);
+    if (service && objects.get(SERVICE, service)) problems.push(serviceHost(write, host, service));
+  }
+  for (const listener of listeners) {
+    const other = objects.withHost(listener).values().find((one) =>
+      one.owner !== write.live?.owner && !one.hosts.some((host) => hosts.includes(host))
+    );
+    if (other !== undefined) problems.push(addressConflict(write, listener, other));
+  }
+  return problems;
+}
+
+export function isCurrent({ live, resource }: Write, { owner, storedAs }: PlanInput): boolean {
   if (live === undefined || isGone(live)) return false;
   const stored = storedAs.get(resource);
   if (stored !== undefined && isAsStored(live, stored)) return true;

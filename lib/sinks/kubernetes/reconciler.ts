@@ -10,9 +10,12 @@ import type { Cluster } from "./cluster.ts";
 import { isSummarized, ownerLabel, summarizeDesired } from "./objects.ts";
 import { type Plan, plan, type PlanInput } from "./plan.ts";
 import { OwnerScopes } from "./scopes.ts";
-import { type Outcome, type Review, Steps, type StepsInput } from "./steps.ts";
+import { type Outcome, type Review, type Step, Steps, type StepsInput } from "./steps.ts";
 import { Writer } from "./writer.ts";
 import { StepRunner } from "./step_runner.ts";
+import { entriesToShape, scopesToShape, Shapes } from "./workloads/shapes.ts";
+import type { Resource } from "../../model/resource.ts";
+import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 
 export interface ReconcilerOptions<State> extends Pick<PlanInput, "owner" | "mayWrite"> {
   readonly cluster: Cluster;
@@ -34,6 +37,9 @@ const SUPERSEDE_AFTER = 1000;
 /** The interval at which problems that no event reports are checked again, in milliseconds. */
 const RECHECK_INTERVAL = 2500;
 
+/** The same for permissions that a mesh of sidecars may never get. */
+const OPTIONAL_RECHECK_INTERVAL = 10_000;
+
 /** Resources that are converted without yielding to the event loop. */
 const SLICE = 200;
 
@@ -43,6 +49,8 @@ export class Reconciler<
   readonly #options: ReconcilerOptions<State>;
   readonly #scopes: OwnerScopes;
   readonly #runner: StepRunner;
+  readonly #shapes = new Shapes();
+  #hasShapes = false;
   #state: State | undefined;
   #hosts: ReadonlySet<string> = new Set();
   /** Aborted when there may be work. */
@@ -67,8 +75,9 @@ export class Reconciler<
   async run(signal: AbortSignal): Promise<never> {
     const { cluster, owner } = this.#options;
     const label = ownerLabel(owner);
-    using _ = cluster.subscribe(({ kind, name, owner, hosts }) => {
+    using _ = cluster.subscribe(({ kind, name, owner, hosts, selector, rule }) => {
       const isRelevant = owner === label || kind === SERVICE ||
+        (this.#hasShapes && (selector ?? rule) !== undefined) ||
         this.#state?.collections.get(kind)?.get(name) !== undefined ||
         hosts.some((host) => this.#hosts.has(host));
       if (isRelevant) this.wake();
@@ -96,10 +105,22 @@ export class Reconciler<
     if (mayWrite !== undefined) await this.#scopes.watchAllHosts();
     while (true) {
       const unwatched = await this.#scopes.watch(state.collections, signal);
+      const toShape = entriesToShape(state.collections, cluster.objects, owner);
+      this.#hasShapes = toShape.size > 0;
+      await this.#scopes.watchOptional(scopesToShape(toShape));
       progress.throwIfFailed();
-      const plan = this.#plan(state);
+      const { plan, workloads } = this.#plan(state, toShape);
       const review = this.#options.review(plan, state);
-      const steps = new Steps({ plan, review, unwatched, progress, describeHold, sourceOf, time });
+      const steps = new Steps({
+        plan,
+        workloads,
+        review,
+        unwatched,
+        progress,
+        describeHold,
+        sourceOf,
+        time,
+      });
       const ready = steps.ready();
       const batch = ready.length > 0 ? ready : steps.repeats();
       if (review.hold === undefined || batch.length > 0) await this.#scopes.record();
@@ -108,7 +129,8 @@ export class Reconciler<
       if (batch.length === 0) {
         const isWaiting = unwatched.length + review.problems.length > 0 ||
           review.hold !== undefined;
-        return Math.min(steps.nextDue, isWaiting ? clock.now() + RECHECK_INTERVAL : Infinity);
+        const idle = workloads.problems.length > 0 ? OPTIONAL_RECHECK_INTERVAL : Infinity;
+        return Math.min(steps.nextDue, clock.now() + (isWaiting ? RECHECK_INTERVAL : idle));
       }
       const isSuperseded = () =>
         this.#state !== state && (batch !== ready || clock.now() - time > SUPERSEDE_AFTER);
@@ -126,10 +148,13 @@ export class Reconciler<
     signal.throwIfAborted();
   }
 
-  #plan({ collections: desired, refused }: State): Plan {
+  #plan(
+    { collections: desired, refused }: State,
+    toShape: ReadonlySet<string>,
+  ): Required<Pick<StepsInput, "plan" | "workloads">> {
     const { cluster, owner, mayWrite, settings } = this.#options;
     const serviceDomains = ["svc.cluster.local", shortHostDomain(settings().defaults)];
-    const result = plan({
+    const input: PlanInput = {
       owner,
       desired,
       refused,
@@ -138,9 +163,16 @@ export class Reconciler<
       objects: cluster.objects,
       isWatched: (scope) => cluster.isWatched(scope),
       storedAs: this.#runner.storedAs,
-    });
+    };
+    const problemOf = (step: Step) => this.#runner.retries.problemOf(step);
+    const shaped = this.#shapes.shape(toShape, { ...input, problemOf });
+    const result = plan({ ...input, desired: shaped.desired });
+    const inlineOf = (planned: Resource) =>
+      shaped.desired.get(SERVICE_ENTRY)?.get(planned.name) === planned
+        ? desired.get(SERVICE_ENTRY)!.get(planned.name)!
+        : planned;
     this.#hosts = result.hosts;
     this.#scopes.watchServices(result.hosts, serviceDomains);
-    return result;
+    return { plan: result, workloads: { ...shaped, inlineOf } };
   }
 }

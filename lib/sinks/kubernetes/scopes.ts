@@ -11,6 +11,8 @@ import type { Cluster } from "./cluster.ts";
 import { CANNOT_SEARCH, type Problem, scopeProblem } from "./findings.ts";
 import { ownerLabel } from "./objects.ts";
 import { serviceOf } from "./plan.ts";
+import { WORKLOAD_ENTRY } from "./workloads/shapes.ts";
+import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 
 /** Returns the scopes that have resources, by `kind/namespace`. Omits impossible namespaces. */
 export function scopesOf(desired: Collections): ReadonlyMap<string, Scope> {
@@ -90,8 +92,14 @@ export class OwnerScopes {
 
   /** Watches the ServiceEntries in all of `kubernetes.namespaces`, where that is allowed. */
   watchAllHosts(): Promise<void> {
-    return forEachConcurrently(this.#cluster.namespaces ?? [], MAX_IN_FLIGHT, async (namespace) => {
-      await this.#cluster.watch({ kind: "ServiceEntry", namespace });
+    const { namespaces = [] } = this.#cluster;
+    return this.watchOptional(namespaces.map((namespace) => ({ kind: SERVICE_ENTRY, namespace })));
+  }
+
+  /** Watches these scopes where that is allowed. */
+  watchOptional(scopes: readonly Scope[]): Promise<void> {
+    return forEachConcurrently(scopes, MAX_IN_FLIGHT, async (scope) => {
+      await this.#cluster.watch(scope);
     });
   }
 
@@ -108,7 +116,11 @@ export class OwnerScopes {
 
   async #search(desired: Collections, wanted: readonly string[], signal: AbortSignal) {
     if (this.#isBlind && wanted.join() !== this.#wanted.join()) this.#searched.clear();
-    const kinds = [...desired.keys()].filter((kind) => !this.#searched.has(kind));
+    // Entries may have generated WorkloadEntries, also where no source may send that kind.
+    const generated = desired.has(SERVICE_ENTRY) ? [WORKLOAD_ENTRY] : [];
+    const kinds = [...new Set([...desired.keys(), ...generated])].filter((kind) =>
+      !this.#searched.has(kind)
+    );
     if (kinds.length === 0) return;
     const { namespaces, resources } = this.#cluster;
     const known = [resources.client.access.namespace, ...wanted, ...this.#record.known ?? []];

@@ -1,6 +1,6 @@
 /** Sends the requests of one owner, and remembers their results for the next plans. */
 import { keyOf } from "../../model/blocks.ts";
-import { MAX_SLOW, type Progress, type Step } from "./steps.ts";
+import { createsFurtherPort, MAX_SLOW, type Progress, type Step } from "./steps.ts";
 import { attemptKey, Retries } from "./retries.ts";
 import type { Resource } from "../../model/resource.ts";
 import { isCreatedDuringHold, type LiveObject, VERSION_KEY } from "./objects.ts";
@@ -13,6 +13,9 @@ import { listFirst } from "../../base/text.ts";
 
 /** How long a batch waits for its last requests, in milliseconds. They then finish on their own. */
 const SLOW_AFTER = 2000;
+/** The resolution of `creationTimestamp`, in milliseconds. */
+const TIMESTAMP_UNIT = 1000;
+
 /** The objects that a log line names. */
 const MAX_LOGGED = 5;
 
@@ -26,6 +29,7 @@ export class StepRunner implements Progress {
   readonly #clock: Clock;
   readonly #log: Logger;
   readonly #onLateResult: () => void;
+  #lastCreate = -Infinity;
   #lateFailure: { readonly error: unknown } | undefined;
 
   constructor(clock: Clock, log: Logger, onLateResult: () => void) {
@@ -53,6 +57,8 @@ export class StepRunner implements Progress {
     let isComplete = true;
     let isDetached = false;
     const timer = new AbortController();
+    const gap = this.#lastCreate + TIMESTAMP_UNIT - this.#clock.now();
+    if (gap > 0 && batch.some(createsFurtherPort)) await this.#clock.sleep(gap, timer.signal);
     const finished = forEachConcurrently(
       batch,
       Math.max(1, width - this.running.size),
@@ -91,6 +97,7 @@ export class StepRunner implements Progress {
     this.retries.record(step, failure, this.#clock.now());
     if (result === "tested" && resource) this.tested.add(resource);
     if (typeof result !== "object" || "problem" in result) return result === "deleted";
+    if (step.verb === "create" && !createsFurtherPort(step)) this.#lastCreate = this.#clock.now();
     if (step.endpoints === undefined) this.storedAs.set(resource!, result);
     else if (result.digest === live!.digest) this.unchangedBy.set(resource!, result.digest);
     return true;

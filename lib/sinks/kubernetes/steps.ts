@@ -7,14 +7,14 @@ import {
   type ObjectName,
 } from "../../model/blocks.ts";
 import type { ClusterHold } from "./deletion_guard.ts";
-import { isCreatedDuringHold, isGone, type LiveObject } from "./objects.ts";
+import { isCreatedDuringHold, isGone, type LiveObject, selectsGenerated } from "./objects.ts";
 import { blockCauseOf, type Problem, removalDeferred, RULES } from "./findings.ts";
 import { attemptKey, type Change, Retries } from "./retries.ts";
 import { type ClusterChange, endpointUpdates, withReferences } from "./blocked_objects.ts";
 import { namespaceOf, type Resource } from "../../model/resource.ts";
 import type { Plan, Write } from "./plan.ts";
 import { MAX_IN_FLIGHT } from "./api/client.ts";
-import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
+import { isOfRegistry, SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { Dependences } from "../../snapshot/dependence.ts";
 
 /** The decision on what a plan would remove. */
@@ -38,9 +38,11 @@ export interface Step extends Change, ClusterChange {
   /** Set if the write is only tested, because other writes must not precede its rejection. */
   readonly isDryRun?: boolean;
   readonly isDuringHold?: boolean;
+  /** Set for a generated WorkloadEntry: the name of its ServiceEntry. */
+  readonly parent?: string;
 }
 
-/** What earlier requests have shown. */
+/** The results of earlier requests. */
 export interface Progress {
   readonly retries: Retries;
   /** The requests that have not been answered yet, by {@link attemptKey}. */
@@ -54,6 +56,12 @@ export interface Progress {
 export interface StepsInput {
   readonly plan: Plan;
   readonly review: Review;
+  readonly workloads?: {
+    readonly steps: readonly Step[];
+    readonly problems: readonly Problem[];
+    /** Returns a desired entry with its endpoints, also if it is planned with a selector. */
+    readonly inlineOf: (planned: Resource) => Resource;
+  };
   /** The problems of the scopes that the plan could not cover. */
   readonly unwatched: readonly Problem[];
   readonly progress: Progress;
@@ -97,6 +105,7 @@ export class Steps {
     if (isSimple) { for (const { step } of planned) this.#ready.push(step!); }
     else this.#isolate(planned);
     for (const live of input.plan.displaced) this.#schedule(deleteStep(live));
+    this.#scheduleWorkloads();
   }
 
   /** Returns the next steps that have not failed before. */
@@ -122,8 +131,8 @@ export class Steps {
   outcome(): Outcome {
     const { plan, review, unwatched, progress } = this.#input;
     const blocked: BlockedObject[] = [];
-    for (const { kind, name } of progress.running.values()) {
-      blocked.push({ kind, name, ...UNCONFIRMED });
+    for (const { kind, name, parent } of progress.running.values()) {
+      if (parent === undefined) blocked.push({ kind, name, ...UNCONFIRMED });
     }
     for (const one of plan.problems.filter(({ rule }) => rule === RULES.terminating.id)) {
       blocked.push({ kind: one.kind, name: one.subject!, ...blockCauseOf(one) });
@@ -140,6 +149,20 @@ export class Steps {
       blocked: [...blocked, ...this.#blocked],
       problems: [...unwatched, ...plan.problems, ...this.#problems, ...review.problems],
     };
+  }
+
+  #scheduleWorkloads(): void {
+    const { plan, workloads, progress: { retries } } = this.#input;
+    for (const one of workloads?.problems ?? []) this.#problems.add(one);
+    const absent = new Set(plan.refused.filter(({ live }) => !live).map(keyOf));
+    const blocked = new Set(this.#blocked.map(keyOf));
+    for (const [name, steps] of Map.groupBy(workloads?.steps ?? [], ({ parent }) => parent!)) {
+      const entry = { kind: SERVICE_ENTRY, name };
+      const needed = steps.filter(({ verb }) => verb === "delete" || !absent.has(keyOf(entry)));
+      for (const step of needed) this.#schedule(step);
+      const isPending = needed.length > 0 && !needed.some((step) => retries.problemOf(step));
+      if (isPending && !blocked.has(keyOf(entry))) this.#blocked.push({ ...entry, ...UNCONFIRMED });
+    }
   }
 
   #listChanges(): Planned[] {
@@ -225,8 +248,9 @@ export class Steps {
     code: BlockCode,
   ): boolean {
     if (kind !== SERVICE_ENTRY || !live || isGone(live) || !newest?.resource) return false;
-    const { resource } = newest;
-    const { choices, isStale } = endpointUpdates(live, newest, code);
+    if (selectsGenerated(live)) return false;
+    const resource = this.#input.workloads?.inlineOf(newest.resource) ?? newest.resource;
+    const { choices, isStale } = endpointUpdates(live, { ...newest, resource }, code);
     const { retries, unchangedBy } = this.#input.progress;
     const isOwnWritePending = code === "slow" && newest.name === name && newest.cause !== undefined;
     if (isOwnWritePending || unchangedBy.get(resource) === live.digest) return isStale;
@@ -249,19 +273,30 @@ function firstPhase(steps: readonly Step[]): Step[] {
   return [...other, ...create];
 }
 
-function phaseOf({ kind, verb, isDryRun }: Step): number {
-  if (isDryRun) return 0;
-  if (verb === "delete") return kind === ROUTE_KIND ? 3 : 4;
-  return kind === ROUTE_KIND ? 2 : 1;
+function phaseOf(step: Step): number {
+  const { kind, verb, isDryRun, parent } = step;
+  if (parent !== undefined) return verb === "delete" ? 7 : 0;
+  if (isDryRun) return 1;
+  if (verb === "delete") return kind === ROUTE_KIND ? 5 : 6;
+  if (createsFurtherPort(step)) return 3;
+  return kind === ROUTE_KIND ? 4 : 2;
 }
 
-function writeStep(write: Write, isHeld: boolean): Step {
+/**
+ * Whether a step creates a second entry for a registry's host. Ambient mode keeps only the oldest,
+ * by whole seconds, which must be that of the main port.
+ */
+export function createsFurtherPort({ verb, name, resource, isDryRun }: Step): boolean {
+  return verb === "create" && !isDryRun && /\.\d+$/.test(name) && isOfRegistry(resource!);
+}
+
+export function writeStep(write: Write, isHeld: boolean): Step {
   const { resource, live } = write;
   const isNew = live === undefined || isGone(live);
   const isDuringHold = isHeld && (isNew || isCreatedDuringHold(live));
   return { ...write, verb: isNew ? "create" : "update", target: resource.version, isDuringHold };
 }
 
-function deleteStep(live: LiveObject): Step {
+export function deleteStep(live: LiveObject): Step {
   return { kind: live.kind, name: live.name, verb: "delete", target: live.uid, live };
 }

@@ -25,7 +25,7 @@ export function parseAddress(
   if (!expansion.ok) return expansion;
   const invalid = (cause: string, hint = HINT) =>
     ({ ok: false, message: `invalid Consul address: ${cause}`, hint }) as const;
-  const written = expansion.text.trim();
+  const written = expansion.text.trim().replace(/^consul:\/\//i, "");
   const [, scheme, authority = ""] = /^(?:([a-z][a-z0-9+.-]*):\/\/)?([^/?#]*)/i.exec(written)!;
   if (scheme !== undefined && !/^https?$/i.test(scheme)) {
     return invalid(`${scheme}:// is not supported`);

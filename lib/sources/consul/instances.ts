@@ -1,6 +1,6 @@
 /** Converts Consul's registrations into instances: health, weight, labels and locality. */
-import type { RegistryInstance } from "../../plugin/registry/feed.ts";
-import type { Check, Registration } from "./queries.ts";
+import { grpcPortOf, type RegistryInstance } from "../../plugin/registry/feed.ts";
+import { type Check, fold, type Registration } from "./queries.ts";
 
 /** The label of a tag that is not `key=value`. Its value is `true`. */
 const TAG_PREFIX = "consul.tag/";
@@ -34,12 +34,14 @@ export function toMember(registration: Registration, now: number, previous?: Mem
     const healthy = failing.length === 0;
     // With discard_check_output no probe ever has an output, so silence proves nothing.
     const isProven = healthy && !checks.some(isSilentProbe);
-    return { id, node, instance: toInstance(registration, healthy), isProven };
+    return { id, node, instance: toInstance(registration, healthy, previous), isProven };
   }
   const awaitedUntil = previous?.awaitedUntil ?? now + FIRST_RESULT_TIMEOUT;
   const isAwaited = now < awaitedUntil;
   const isProven = isAwaited && previous?.isProven === true;
-  const instance = isAwaited && !isProven ? undefined : toInstance(registration, isProven);
+  const instance = isAwaited && !isProven
+    ? undefined
+    : toInstance(registration, isProven, previous);
   return { id, node, instance, isProven, awaitedUntil };
 }
 
@@ -48,22 +50,41 @@ function isSilentProbe({ type, hasOutput }: Check): boolean {
 }
 
 /** As in Consul's DNS, an instance with a warning gets traffic by its warning weight. */
-function toInstance(registration: Registration, healthy: boolean): RegistryInstance {
+function toInstance(
+  registration: Registration,
+  healthy: boolean,
+  previous?: Member,
+): RegistryInstance {
   const { address, port, weights, checks, tags, meta, nodeMeta } = registration;
   const own = { ...Object.fromEntries(tags.map(toLabel)), ...meta };
   const inherited = Object.entries(nodeMeta).filter(([key]) => !key.startsWith("consul-"));
   const metadata = { ...Object.fromEntries(inherited), ...own };
   const hasWarning = checks.some(({ status }) => status === "warning");
+  const plainTags = tags.filter((tag) => !tag.includes("=")).map(fold);
+  const morePorts = [...registration.ports ?? [], ...grpcPortOf(own)];
   return {
     address,
     port,
     weight: hasWarning ? weights.warning : weights.passing,
     healthy,
     protocol: own.protocol,
+    tags: plainTags.length === 0 ? undefined : plainTags,
+    isSecure: own.secure === "true" || registration.isConnectNative,
+    checkedWith: checkedWith(registration, previous?.instance),
+    morePorts: morePorts.length === 0 ? undefined : morePorts,
     locality: localityOf(registration.locality) ??
       localityOf([metadata.region, metadata.zone, metadata.subzone]),
     metadata,
   };
+}
+
+/** A check that fails or has not run may not show its target, so the earlier one stands. */
+function checkedWith(
+  { checks, port }: Registration,
+  before?: RegistryInstance,
+): string | undefined {
+  const own = checks.find(({ instance, target }) => instance !== "" && target?.port === port);
+  return own?.target?.protocol ?? (before?.port === port ? before.checkedWith : undefined);
 }
 
 function toLabel(tag: string): [key: string, value: string] {

@@ -1,4 +1,4 @@
-/** Serves the services of a Consul catalog. See docs/consul.md. */
+/** Serves the services of a Consul catalog. See docs/registries.md. */
 import { isLoopback } from "../../base/loopback.ts";
 import { urlAddress } from "../../base/url_address.ts";
 import { problem, warning } from "../../config/problem.ts";
@@ -7,6 +7,7 @@ import { hostPatterns } from "../../plugin/registry/host_template.ts";
 import { addressList, registryKeys } from "../../plugin/registry/keys.ts";
 import type { Source } from "../../plugin/source.ts";
 import { type ConsulConfig, parseAddress } from "./config.ts";
+import { checkRegistryKeys } from "../../plugin/registry/mistakes.ts";
 
 const source: Source<ConsulConfig> = {
   keys(tools) {
@@ -32,7 +33,8 @@ const source: Source<ConsulConfig> = {
     };
   },
 
-  check({ consul, tls, tokenFile }, entry, environment, tools) {
+  check(config, entry, environment, tools) {
+    const { consul, tls, tokenFile, tags } = config;
     const { kind: _, ...files } = tls?.files ?? {};
     const parsed = consul.map((text) => parseAddress(text, tls !== undefined, environment));
     const exposed = parsed.flatMap((one) => one.ok ? [new URL(one.address)] : [])
@@ -43,6 +45,12 @@ const source: Source<ConsulConfig> = {
         const rule = one.unset === undefined ? "config/value" : "config/environment";
         const path = [...entry, "consul", ...(consul.length > 1 ? [at] : [])];
         return [problem(rule, path, one.message, one.hint)];
+      }),
+      ...checkRegistryKeys(config, entry),
+      ...tags.flatMap((tag, at) => {
+        const hint = adviceForTag(tag);
+        const message = `${JSON.stringify(tag)} is read as one tag, exactly as it is written`;
+        return hint ? [warning("config/value", [...entry, "tags", at], message, hint)] : [];
       }),
       ...tools.checkDial({ tls: files }, { name: "Consul", address: "" }, entry, environment),
       ...checkPath(tokenFile, [...entry, "tokenFile"], environment),
@@ -61,5 +69,13 @@ const source: Source<ConsulConfig> = {
   run: async (...args) => await (await import("./run.ts")).run(...args),
   diagnose: async (...args) => await (await import("./diagnose.ts")).diagnose(...args),
 };
+
+function adviceForTag(tag: string): string | undefined {
+  if (/^!|\*/.test(tag)) return "list whole tags; they have no wildcard or negation";
+  const parts = tag.split(/[\s,;|]+/).filter(Boolean);
+  // The value of `key=value` may be a list.
+  const isList = parts.length > 1 && (!parts[0]!.includes("=") || parts[1]!.includes("="));
+  return isList ? `to require each, write tags: [${parts.join(", ")}]` : undefined;
+}
 
 export default source;

@@ -1,6 +1,8 @@
 /** The routes of Consul's HTTP API that the source reads, and the parts of them that it uses. */
 import { isMapping } from "../../base/is_mapping.ts";
 import { parseJson } from "../../net/http/client.ts";
+import { type CheckTarget, checkTarget } from "./check_target.ts";
+import type { FurtherPort } from "../../plugin/registry/feed.ts";
 
 /** A GET request. `parse` throws if the body has another shape, which must not count as empty. */
 export interface Query<T> {
@@ -21,6 +23,7 @@ export interface Check {
   /** For example `http` or `ttl`. Empty unless an agent runs the check. */
   readonly type: string;
   readonly hasOutput: boolean;
+  readonly target?: CheckTarget | undefined;
 }
 
 /** An instance with its node and the checks of both. */
@@ -33,8 +36,12 @@ export interface Registration {
   readonly nodeIndex: number;
   /** Empty except for Connect proxies and gateways. */
   readonly kind: string;
+  /** It speaks only mutual TLS: https://developer.hashicorp.com/consul/docs/connect/native */
+  readonly isConnectNative?: boolean;
   readonly address: string;
   readonly port: number;
+  /** The named ports, from Consul 1.22 on. They include `port`. */
+  readonly ports?: readonly FurtherPort[];
   readonly weights: { readonly passing: number; readonly warning: number };
   readonly tags: readonly string[];
   readonly meta: Readonly<Record<string, string>>;
@@ -132,10 +139,15 @@ export function parseDenials(body: string): Resource[] {
   }));
 }
 
+/** Bounds the instances that one registration can turn into. */
+const MAX_PORTS = 16;
+
 function toRegistration(entry: Mapping): Registration {
   const [node, service] = [mapping(entry.Node), mapping(entry.Service)];
   const weights = mapping(service.Weights ?? {});
   const { Region, Zone } = mapping(service.Locality ?? node.Locality ?? {});
+  const ports = mappings(service.Ports).slice(0, MAX_PORTS);
+  const defaultPort = ports.find(({ Default }) => Default === true) ?? ports[0];
   return {
     id: text(service.ID),
     node: name(node.Node),
@@ -143,8 +155,13 @@ function toRegistration(entry: Mapping): Registration {
     index: num(service.ModifyIndex),
     nodeIndex: num(node.ModifyIndex),
     kind: text(service.Kind),
+    isConnectNative: mapping(service.Connect ?? {}).Native === true,
     address: text(service.Address) || text(node.Address),
-    port: num(service.Port),
+    port: num(service.Port) || num(defaultPort?.Port),
+    ports: ports.map(({ Name, Port }) => ({
+      name: fold(text(Name)).slice(0, 63),
+      port: num(Port),
+    })),
     weights: { passing: num(weights.Passing ?? 1), warning: num(weights.Warning ?? 1) },
     tags: texts(service.Tags),
     meta: textsByKey(service.Meta),
@@ -163,6 +180,7 @@ function toCheck(check: Mapping): Check {
     status: text(check.Status),
     type: text(check.Type),
     hasOutput: text(check.Output) !== "",
+    target: checkTarget(mapping(check.Definition ?? {}), text(check.Output)),
   };
 }
 

@@ -1,6 +1,6 @@
 /** Converts Nacos's instances, with the metadata that Dubbo and Spring Cloud add. */
 import { isMapping } from "../../base/is_mapping.ts";
-import type { RegistryInstance } from "../../plugin/registry/feed.ts";
+import { grpcPortOf, type RegistryInstance } from "../../plugin/registry/feed.ts";
 import type { Body } from "./payload.ts";
 
 type Metadata = RegistryInstance["metadata"];
@@ -40,7 +40,12 @@ export function instancesOf(hosts: readonly Body[]): RegistryInstance[] {
       locality: localityOf(own),
       metadata: typeof cluster === "string" && cluster !== "" ? { ...own, cluster } : own,
     };
-    return portsOf(typeof port === "number" ? port : 0, own).map((one) => ({ ...shared, ...one }));
+    const morePorts = grpcPortOf(own);
+    return portsOf(typeof port === "number" ? port : 0, own).map((one, at) => ({
+      ...shared,
+      ...one,
+      ...(at === 0 && morePorts.length > 0 && { morePorts }),
+    }));
   });
 }
 

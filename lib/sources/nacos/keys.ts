@@ -9,6 +9,7 @@ import type { SchemaTools } from "../../config/settings/kinds.ts";
 import type { SourceSettings } from "../../model/settings.ts";
 import { addressList, type RegistryKeys, registryKeys } from "../../plugin/registry/keys.ts";
 import { GRPC_OFFSET, nameOf, parseServers, type Server, type ServerKeys } from "./servers.ts";
+import { checkRegistryKeys } from "../../plugin/registry/mistakes.ts";
 
 export interface NacosConfig extends RegistryKeys, ServerKeys {
   readonly nacos: readonly string[];
@@ -97,6 +98,7 @@ export function check(
     ...tools.checkDial({ tls }, { name: "Nacos", address: "" }, path, environment),
     ...checkCredentials(config, path, environment),
     ...checkPlaintext(config, servers, path),
+    ...checkRegistryKeys(config, path),
     ...checkNamespaces(config, path),
   ];
 }

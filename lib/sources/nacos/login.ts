@@ -104,7 +104,8 @@ export class Login {
     const rejection = statuses.find((status) => REJECTED.includes(status));
     if (rejection !== undefined) {
       const detail = `Nacos at ${name} rejected the user name or password (HTTP ${rejection})`;
-      throw new LoginError("authorization", detail, "correct the user, or `passwordFile`");
+      const hint = "correct the user, or `passwordFile`; remove both if authentication is off";
+      throw new LoginError("authorization", detail, hint);
     }
     throw new LoginError(
       "login",

@@ -99,7 +99,7 @@ fullTest("status --wait: does not succeed while a receiver rejects the push", as
     sinks: [address],
     services: services(1),
   });
-  await blocked(edge, /sink .*: it rejected a push/);
+  await blocked(edge, /sink .*: 1 object blocked/);
   const { stdout } = await pinnace("status", "--admin", edge.admin);
   assertMatch(stdout, /\nSINKS\n.*\n\S+ +\S+ +behind .*it rejected a push.*\n\nCHANGES/);
 });

@@ -1,14 +1,23 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { OUT_OF_SERVICE_ANNOTATION } from "../../../lib/model/registry_annotation.ts";
 import { Catalogue, LIMITS } from "../../../lib/plugin/registry/catalogue.ts";
-import { entryOptions, portOf, toEntries } from "../../../lib/plugin/registry/entries.ts";
+import { portsOf as storedPorts, toEntries } from "../../../lib/plugin/registry/entries.ts";
 import { MAX_WEIGHT_SUM } from "../../../lib/plugin/registry/instances.ts";
 import { labelsOf, localityOf } from "../../../lib/plugin/registry/labels.ts";
 import { Outbox } from "../../../lib/plugin/registry/outbox.ts";
 import type { Port } from "../../../lib/plugin/registry/ports.ts";
 import fc from "../../fast_check.ts";
 import { runs } from "../../scale.ts";
-import { Bridge, CONFIG, DEFAULTS, type InstanceInput, MemorySet, service } from "./fixture.ts";
+import {
+  Bridge,
+  CONFIG,
+  DEFAULTS,
+  GRACE,
+  type InstanceInput,
+  MemorySet,
+  service,
+} from "./fixture.ts";
+import { entryOptions } from "../../../lib/plugin/registry/options.ts";
 
 const OPTIONS = entryOptions(CONFIG, DEFAULTS);
 
@@ -23,8 +32,10 @@ function weightsOf(...weights: number[]) {
 
 /** Describes each entry as its name, its port and the ports of its endpoints. */
 function portsOf({ set }: Bridge): string[] {
-  return set.names().map((name) => set.get(name)!).map(({ name, ports: [port], endpoints }) =>
-    `${name} ${port!.number}/${port!.protocol} ${endpoints.map(({ ports }) => ports[port!.name])}`
+  return set.names().map((name) => set.get(name)!).flatMap(({ name, ports, endpoints }) =>
+    ports.map((port) =>
+      `${name} ${port.number}/${port.protocol} ${endpoints.map((one) => one.ports[port.name])}`
+    )
   );
 }
 
@@ -46,13 +57,17 @@ Deno.test("registry entries: each protocol has its own port and only its own end
   const [dubbo, tri] = [{ port: 20880, protocol: "dubbo" }, { port: 50051, protocol: "tri" }];
   await using bridge = await Bridge.start([service("a", dubbo)]);
   await bridge.update(service("a", tri, dubbo));
-  assertEquals(portsOf(bridge), ["a.test 20880/TCP 20880", "a.test.50051 50051/GRPC 50051"]);
+  assertEquals(portsOf(bridge), ["a.test 20880/TCP 20880", "a.test 50051/GRPC 50051"]);
   await bridge.update(service("a", { ...tri, port: 50052 }));
   await bridge.restart();
   await bridge.sync(service("a", { ...tri, port: 50052 }));
-  assertEquals(portsOf(bridge), ["a.test 20880/TCP ", "a.test.50051 50051/GRPC 50052"]);
+  assertEquals(portsOf(bridge), [
+    "a.test 20880/TCP ",
+    "a.test.50051 50051/GRPC 50052",
+    "port-50051.a.test 50051/GRPC 50052",
+  ]);
   await bridge.unlist("a");
-  await bridge.clock.advance(1000);
+  await bridge.clock.advance(GRACE);
   assertEquals(portsOf(bridge), []);
 });
 
@@ -180,9 +195,9 @@ Deno.test("registry entries: any instances give valid entries, in any order", ()
         const { entries } = convert(instances, ports, keys);
         assertEquals(convert(instances.toReversed(), ports, keys).entries, entries);
         new MemorySet().apply(entries, []);
-        ports = entries.map(portOf);
+        ports = storedPorts(entries);
         assertEquals(new Set(ports.map(({ number }) => number)).size, ports.length);
-        assertEquals(new Set(entries.map(({ name }) => name)).size, ports.length);
+        assertEquals(new Set(entries.map(({ name }) => name)).size, entries.length);
         assertEquals(new Set(ports.map(({ protocol }) => protocol)).size, ports.length);
       }
     }),
@@ -208,7 +223,7 @@ Deno.test("registry entries: limits refuse new services and endpoints, and keep 
 Deno.test("registry entries: are marked only while no registered instance takes traffic", () => {
   const { entries: [first] } = convert([{}]);
   const isMarked = (...instances: InstanceInput[]) =>
-    OUT_OF_SERVICE_ANNOTATION in convert(instances, [portOf(first!)]).entries[0]!.annotations!;
+    OUT_OF_SERVICE_ANNOTATION in convert(instances, storedPorts([first!])).entries[0]!.annotations!;
   assert(isMarked({ healthy: false }) && isMarked({ weight: 0 }));
   assert(!isMarked({ healthy: false }, { port: 81 }) && !isMarked({ address: "not valid" }));
 });

@@ -8,7 +8,7 @@ Deno.test("registry failures: the last instance leaves, and its endpoint goes", 
   await bridge.update(service("a"));
   await bridge.unlist("b");
   assertEquals(bridge.served, { a: [], b: [] });
-  await bridge.clock.advance(LEAVE_TIME);
+  await bridge.clock.advance(GRACE);
   assertEquals(bridge.served, { a: [] });
   assertEquals(bridge.problems, { findings: [], holds: [] });
 });

@@ -1,7 +1,6 @@
 /** Drives the state machine with random histories of a registry, and checks it against a model. */
 import { assert, assertEquals } from "@std/assert";
 import { Catalogue } from "../../../lib/plugin/registry/catalogue.ts";
-import { entryOptions } from "../../../lib/plugin/registry/entries.ts";
 import type { RegistryService } from "../../../lib/plugin/registry/feed.ts";
 import { readOrigin } from "../../../lib/plugin/registry/origin.ts";
 import { Retention } from "../../../lib/plugin/registry/retention.ts";
@@ -9,6 +8,7 @@ import type { SourceService } from "../../../lib/plugin/source_service.ts";
 import fc from "../../fast_check.ts";
 import { runs } from "../../scale.ts";
 import { CONFIG, DEFAULTS, GRACE, service } from "./fixture.ts";
+import { entryOptions } from "../../../lib/plugin/registry/options.ts";
 
 /** Enough for the guard to apply. The last two collide with the first two. */
 const IDS = [...Array.from({ length: 24 }, (_, at) => `s${at}`), "S0", "S1"];

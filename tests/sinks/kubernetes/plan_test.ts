@@ -64,7 +64,9 @@ Deno.test("kubernetes plan: deletes nothing of a kind that was not delivered", (
 Deno.test("kubernetes plan: accepts the spec that a mutating webhook made", () => {
   const live = { ...stored(a), digest: "mutated" };
   assertEquals(summary(planOf([a], [live])), { writes: ["shop/a"] });
-  assertEquals(summary(planOf([a], [live], { storedAs: new WeakMap([[a, live]]) })), {});
+  assertEquals(summary(planOf([a], [live], { storedAs: new WeakMap([[a, live]]) })), {
+    problems: ["warning kubernetes/mutated"],
+  });
 });
 
 Deno.test("kubernetes plan: a host stays with the object that has it", () => {

@@ -21,7 +21,6 @@ export interface ApiRequest {
   readonly body?: unknown;
   /** Default for both: JSON. */
   readonly contentType?: string;
-  readonly accept?: string;
   /** Skips the queue, so that a backlog of writes cannot delay it. */
   readonly urgent?: boolean;
   /** Reports a failed connection or a 401 at once, instead of trying again. */
@@ -251,10 +250,10 @@ export class ApiClient implements Disposable {
     }
   }
 
-  async #headers({ accept, body, contentType }: ApiRequest): Promise<Record<string, string>> {
+  async #headers({ body, contentType }: ApiRequest): Promise<Record<string, string>> {
     const token = await this.#currentToken();
     return {
-      "accept": accept ?? "application/json",
+      "accept": "application/json",
       "user-agent": `pinnace/${VERSION}`,
       ...(body !== undefined && { "content-type": contentType ?? "application/json" }),
       ...(token && { authorization: `Bearer ${token}` }),

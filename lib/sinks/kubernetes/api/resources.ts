@@ -40,7 +40,7 @@ export type WatchEvent<T> =
   | { readonly type: "listed"; readonly objects: readonly T[] }
   | { readonly type: "changed" | "deleted"; readonly object: T };
 
-/** The core kind, of which only the names are read. */
+/** The core kind, of which only the names and selectors are read. */
 export const SERVICE = "Service";
 
 const PAGE_SIZE = 250;
@@ -158,10 +158,9 @@ export class Resources {
   ) {
     const objects: T[] = [];
     const search = new URLSearchParams({ ...query, limit: `${PAGE_SIZE}` });
-    const accept = acceptOf(scope, "PartialObjectMetadataList");
     for (let page = 0; page < MAX_PAGES; page++) {
       const path = `${this.path(scope, apiVersion)}?${search}`;
-      const { metadata, items } = await this.client.call<Page>({ path, accept }, signal);
+      const { metadata, items } = await this.client.call<Page>({ path }, signal);
       if (metadata?.resourceVersion === undefined) {
         throw this.client.badResponse("it is not a Kubernetes API server");
       }
@@ -184,7 +183,6 @@ export class Resources {
     });
     return this.client.open({
       path: `${this.path(scope)}?${search}`,
-      accept: acceptOf(scope, "PartialObjectMetadata"),
       idleTimeout: 1000 * WATCH_SECONDS + WATCH_GRACE,
     }, signal);
   }
@@ -204,11 +202,6 @@ function apiVersions(kind: string): readonly string[] {
   if (kind === SERVICE) return ["v1"];
   const { group, versions } = kindByName(kind)!;
   return versions.map((version) => `${group}/${version}`);
-}
-
-function acceptOf({ kind }: Scope, as: string): string {
-  if (kind !== SERVICE) return "application/json";
-  return `application/json;as=${as};g=meta.k8s.io;v=v1,application/json`;
 }
 
 /** Yields the events of a watch, one per line. Throws for an `ERROR` event, such as a 410. */

@@ -69,7 +69,10 @@ TrafficExtension: istio/extensions/v1alpha1/trafficextensions
 {{/* The RBAC rules for the namespaces that the receiver writes to. */}}
 {{- define "receiver.rules" -}}
 {{- $collections := include "receiver.collections" . | fromYaml -}}
-{{- range .Values.kinds }}
+{{- $kinds := .Values.kinds -}}
+{{- /* The receiver generates WorkloadEntries. Only `kinds` lets edges send them. */ -}}
+{{- if has "ServiceEntry" $kinds }}{{ $kinds = append $kinds "WorkloadEntry" | uniq }}{{ end -}}
+{{- range $kinds }}
 {{- $parts := get $collections . | splitList "/" }}
 - apiGroups: [{{ index $parts 1 }}.istio.io]
   resources: [{{ last $parts }}]

@@ -1,4 +1,4 @@
-/** Checks the local traffic rules against the services of registries, soon after each change. */
+/** Checks what the loader cannot, such as the services of registries, soon after each change. */
 import { FindingLog } from "../log/finding_log.ts";
 import { explain, type Log, type Logger } from "../log/log.ts";
 import type { Finding } from "../model/finding.ts";
@@ -8,11 +8,12 @@ import type { DanglingRules } from "../plugin/registry/dangling_rules.ts";
 import type { Source } from "../plugin/source.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import * as kinds from "../sources/mod.ts";
+import { misdirectedTraffic } from "./misdirected_traffic.ts";
 
 /** Milliseconds. A check reads every service, so it must neither precede a push nor follow each. */
 const DELAY = 500;
 
-export class RegistryRuleFindings implements Disposable {
+export class ServedFindings implements Disposable {
   readonly #log: FindingLog;
   readonly #logger: Logger;
   #rules: DanglingRules | undefined;
@@ -29,9 +30,9 @@ export class RegistryRuleFindings implements Disposable {
     return this.#findings;
   }
 
-  /** Without a registry and a manifest, this loads nothing and starts no timer. */
+  /** Without a remote source or a sink, this starts no timer. */
   published(snapshot: Snapshot): void {
-    const isNeeded = snapshot.manifests !== undefined && suppliedIn(snapshot).length > 0;
+    const isNeeded = snapshot.origins !== undefined || snapshot.settings.sinks.length > 0;
     this.#latest = isNeeded ? snapshot : undefined;
     if (isNeeded) this.#timer ??= setTimeout(() => this.#check(), DELAY);
     else this.#report([]);
@@ -45,7 +46,9 @@ export class RegistryRuleFindings implements Disposable {
 
   async #check(): Promise<void> {
     try {
-      this.#rules ??= new (await import("../plugin/registry/dangling_rules.ts")).DanglingRules();
+      if (this.#latest?.manifests !== undefined && suppliedIn(this.#latest).length > 0) {
+        this.#rules ??= new (await import("../plugin/registry/dangling_rules.ts")).DanglingRules();
+      }
     } catch (error) {
       // The timer stays set, so that this is logged only once.
       const fields = { error: explain(error) };
@@ -53,7 +56,8 @@ export class RegistryRuleFindings implements Disposable {
     }
     this.#timer = undefined;
     if (this.#latest === undefined) return;
-    this.#report(this.#rules.findings(this.#latest, suppliedIn(this.#latest)));
+    const dangling = this.#rules?.findings(this.#latest, suppliedIn(this.#latest)) ?? [];
+    this.#report([...dangling, ...misdirectedTraffic(this.#latest)]);
   }
 
   #report(findings: readonly Finding[]): void {

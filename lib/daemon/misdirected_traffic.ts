@@ -1,0 +1,125 @@
+/** Finds the served entries, from any source, that lead connections to the wrong backend. */
+import type { Finding } from "../model/finding.ts";
+import type { Settings } from "../model/settings.ts";
+import type { Snapshot } from "../snapshot/snapshot.ts";
+import type { Resource } from "../model/resource.ts";
+import { isOfRegistry, SERVICE_ENTRY } from "../snapshot/instances.ts";
+import { readEndpointAddresses, readProtocolNames } from "../wire/entry_head.ts";
+import { isLoopback } from "../base/loopback.ts";
+import { isOpaque } from "../model/opaque_protocol.ts";
+import { decodeEntry } from "../wire/decode_entry.ts";
+import { listFirst, plural } from "../base/text.ts";
+import { parseHostPort } from "../config/settings/address.ts";
+
+/** The findings of one rule that are listed. */
+const MAX_FINDINGS = 20;
+const MAX_NAMED = 5;
+
+interface Facts {
+  readonly host: string;
+  readonly addresses: readonly string[];
+  readonly opaquePorts: readonly number[];
+  /** A loopback endpoint of a registry's service. */
+  readonly loopback: string | undefined;
+}
+
+interface Entry extends Facts {
+  readonly name: string;
+}
+
+/** Null for the usual entry, which has nothing to report. */
+const known = new WeakMap<Resource, Facts | null>();
+
+export function misdirectedTraffic(snapshot: Snapshot): Finding[] {
+  const { collections, origins, settings } = snapshot;
+  const entries: Entry[] = [];
+  for (const resource of collections.get(SERVICE_ENTRY)!) {
+    if (!known.has(resource)) known.set(resource, readFacts(resource));
+    const facts = known.get(resource);
+    if (facts) entries.push({ ...facts, name: resource.name });
+  }
+  const isRemote = ({ name }: Entry) => origins?.get(SERVICE_ENTRY)?.get(name) !== undefined;
+  return [
+    capturedPorts(entries.filter((one) => settings.sinks.length > 0 || isRemote(one))),
+    takenAddresses(entries, isRemote),
+    servesOtherMachines(settings) ? loopbackEndpoints(entries) : [],
+  ].flatMap(bounded);
+}
+
+function readFacts(resource: Resource): Facts | null {
+  const loopback = readEndpointAddresses(resource.bytes)
+    ?.find((address) => /^(?:127\.|::|localhost$)/.test(address) && isLoopback(address));
+  const isLocal = loopback !== undefined && isOfRegistry(resource);
+  const entry = readProtocolNames(resource.bytes)?.some(isOpaque)
+    ? decodeEntry(resource)?.entry
+    : undefined;
+  if (entry === undefined && !isLocal) return null;
+  // With resolution NONE, a connection goes on to the address that it was made to.
+  const ports = entry === undefined || entry.resolution === "NONE" ? [] : entry.ports;
+  return {
+    host: entry?.hosts[0] ?? "",
+    addresses: entry?.addresses ?? [],
+    opaquePorts: ports.filter(({ protocol }) => isOpaque(protocol)).map(({ number }) => number),
+    loopback: isLocal ? loopback : undefined,
+  };
+}
+
+/** https://istio.io/latest/docs/ops/configuration/traffic-management/dns-proxy/#external-tcp-services-without-vips */
+function capturedPorts(entries: readonly Entry[]): Finding[] {
+  return entries.filter((one) => one.addresses.length === 0 && one.opaquePorts.length > 0)
+    .map(({ name, host, opaquePorts }) => ({
+      severity: "warning",
+      rule: "pinnace/tcp-captures-port",
+      subject: name,
+      message: `${host} is TCP without an address, so a sidecar without DNS capture may send it ` +
+        `the connections to any host on port ${listFirst(opaquePorts.map(String), MAX_NAMED)}`,
+      hint: "set `defaults: { addresses: auto }` where the service is defined, or give it " +
+        "`addresses`; clients must then resolve its host to that address",
+    }));
+}
+
+/** The loader reports collisions among local services. */
+function takenAddresses(entries: readonly Entry[], isRemote: (entry: Entry) => boolean): Finding[] {
+  const holders = new Map<string, Entry>();
+  const findings: Finding[] = [];
+  for (const entry of entries) {
+    const { name, host, addresses, opaquePorts } = entry;
+    for (const listener of addresses.flatMap((one) => opaquePorts.map((at) => `${one}:${at}`))) {
+      const holder = holders.get(listener) ?? entry;
+      holders.set(listener, holder);
+      if (holder.host === host || !(isRemote(entry) || isRemote(holder))) continue;
+      findings.push({
+        severity: "warning",
+        rule: "pinnace/tcp-port-taken",
+        subject: name,
+        message: `${host} shares ${listener} with ${holder.name}, so only one of them is reached`,
+        hint: "change `addresses` of one, or set another range in `defaults.addresses`",
+      });
+    }
+  }
+  return findings;
+}
+
+function loopbackEndpoints(entries: readonly Entry[]): Finding[] {
+  return entries.filter(({ loopback }) => loopback !== undefined).map(({ name, loopback }) => ({
+    severity: "warning",
+    rule: "pinnace/registry-loopback",
+    subject: name,
+    message: `has the loopback endpoint ${loopback}, which leads a client on another machine, or ` +
+      "in a pod, to itself",
+    hint: "register an address that clients can reach, or leave the service out with `services`",
+  }));
+}
+
+function servesOtherMachines({ sinks, listen }: Settings): boolean {
+  const isOwn = (address: string) =>
+    address.startsWith("unix:") || isLoopback(parseHostPort(address)?.host ?? "");
+  return [...sinks, ...listen].some((one) => !("address" in one) || !isOwn(String(one.address)));
+}
+
+function bounded(findings: readonly Finding[]): readonly Finding[] {
+  if (findings.length <= MAX_FINDINGS) return findings;
+  const { subject: _, ...first } = findings[0]!;
+  const message = `the same applies to ${plural(findings.length - MAX_FINDINGS, "more service")}`;
+  return [...findings.slice(0, MAX_FINDINGS), { ...first, message }];
+}

@@ -1,0 +1,80 @@
+/** The parts of an object's `spec` that plans read. Nothing in a cluster's object is trusted. */
+import { type ApiObject, SERVICE } from "./api/resources.ts";
+import type { StringMap } from "../../wire/messages/common.ts";
+import { contentHash } from "../../wire/hash.ts";
+import { canonicalJson } from "../../base/canonical_json.ts";
+import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
+import { isOpaque } from "../../model/opaque_protocol.ts";
+import { hasSharedAddress } from "../../model/shared_address.ts";
+import { isMapping } from "../../base/is_mapping.ts";
+
+export interface SpecSummary {
+  /** A hash of `spec`. */
+  readonly digest: string;
+  /** The hosts of a ServiceEntry, in lower case. */
+  readonly hosts: readonly string[];
+  /** Whether a ServiceEntry has endpoints or a selector. */
+  readonly hasEndpoints: boolean;
+  /** Set if a ServiceEntry has different endpoints on one IP address. */
+  readonly sharesAddress?: true;
+  /** The `address:port` of each of a ServiceEntry's opaque ports, if it has addresses. */
+  readonly listeners?: readonly string[];
+  /** The labels by which a Service or ServiceEntry selects workloads. */
+  readonly selector?: StringMap;
+  /** The labels that a DestinationRule uses, as `key=value`, or as `key` for any value. */
+  readonly rule?: { readonly host: string; readonly labels: readonly string[] };
+}
+
+type Spec = NonNullable<ApiObject["spec"]>;
+
+const NO_HOSTS: readonly string[] = [];
+
+export function summarizeSpec(kind: string, spec: Spec = {}): SpecSummary {
+  const digest = kind === SERVICE ? "" : contentHash([canonicalJson(spec)]);
+  if (kind === SERVICE_ENTRY) return summarizeEntry(spec, digest);
+  const plain = { digest, hosts: NO_HOSTS, hasEndpoints: false };
+  if (kind === SERVICE) return { ...plain, ...selectorOf(spec.selector) };
+  if (kind !== "DestinationRule") return plain;
+  return { ...plain, rule: { host: String(spec.host), labels: usedLabels(spec) } };
+}
+
+function summarizeEntry(spec: Spec, digest: string): SpecSummary {
+  const { hosts, addresses, ports, workloadSelector, resolution } = spec;
+  const endpoints = mappings(spec.endpoints);
+  const listeners = list(addresses).flatMap((address) =>
+    mappings(ports).filter(({ protocol }) => isOpaque(String(protocol)))
+      .map(({ number }) => `${address}:${number}`)
+  );
+  return {
+    digest,
+    hosts: list(hosts).map((host) => String(host).toLowerCase()),
+    hasEndpoints: workloadSelector !== undefined || endpoints.length > 0,
+    ...(resolution === "STATIC" && hasSharedAddress(endpoints) && { sharesAddress: true }),
+    ...(listeners.length > 0 && { listeners }),
+    ...(isMapping(workloadSelector) && selectorOf(workloadSelector.labels)),
+  };
+}
+
+function selectorOf(labels: unknown): Pick<SpecSummary, "selector"> {
+  return isMapping(labels) ? { selector: labels as StringMap } : {};
+}
+
+function usedLabels(spec: Spec): string[] {
+  const subsets = mappings(spec.subsets);
+  const child = (parents: readonly Spec[], key: string) => mappings(parents.map((one) => one[key]));
+  const policies = child([spec, ...subsets], "trafficPolicy")
+    .flatMap((policy) => [policy, ...mappings(policy.portLevelSettings)]);
+  const localities = child(child(policies, "loadBalancer"), "localityLbSetting");
+  return [
+    ...child(subsets, "labels").flatMap(Object.entries).map(([key, value]) => `${key}=${value}`),
+    ...localities.flatMap(({ failoverPriority }) => list(failoverPriority).map(String)),
+  ];
+}
+
+function list(value: unknown): readonly unknown[] {
+  return Array.isArray(value) ? value : [];
+}
+
+function mappings(value: unknown): Spec[] {
+  return list(value).filter(isMapping);
+}

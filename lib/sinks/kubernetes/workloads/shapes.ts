@@ -1,0 +1,250 @@
+/**
+ * Chooses between inline endpoints and WorkloadEntries for each ServiceEntry. Does no I/O.
+ *
+ * Ambient mode identifies an inline endpoint by its address, so it keeps one per machine:
+ * https://github.com/istio/istio/blob/master/pilot/pkg/serviceregistry/ambient/helpers.go
+ *
+ * An entry gets its selector once its WorkloadEntries exist, and loses it before they go. It is
+ * inline whenever they cannot be kept right, so a failure costs only what ambient mode drops.
+ */
+import { resourceNameOf, type Scope, SERVICE } from "../api/resources.ts";
+import { nameConflict, type Problem, sharedAddress, terminating } from "../findings.ts";
+import { isCurrent, type PlanInput, type Write } from "../plan.ts";
+import { deleteStep, type Step, writeStep } from "../steps.ts";
+import { generate, type Generated, type Parent } from "./generate.ts";
+import {
+  isGone,
+  type LiveObject,
+  MANAGED_BY,
+  OWNER_KEY,
+  ownerLabel,
+  parentOf,
+  selectsGenerated,
+  summarizeDesired,
+} from "../objects.ts";
+import type { Collections } from "../../../publish/source_states.ts";
+import { namespaceOf, type Resource } from "../../../model/resource.ts";
+import { LabelUsers } from "./label_users.ts";
+import { isOutOfService, SERVICE_ENTRY } from "../../../snapshot/instances.ts";
+import { keyOf } from "../../../model/blocks.ts";
+import { contentHash } from "../../../wire/hash.ts";
+import { ObjectIndex } from "../object_index.ts";
+import {
+  OUT_OF_SERVICE_ANNOTATION,
+  REGISTRY_ANNOTATION,
+  SHARED_ADDRESS_ANNOTATION,
+} from "../../../model/registry_annotation.ts";
+import { isKubernetesLabel } from "../../../convert/rules/names.ts";
+import { formatLabels } from "../../../convert/analysis/label_index.ts";
+
+export const WORKLOAD_ENTRY = "WorkloadEntry";
+
+export interface ShapeInput extends Omit<PlanInput, "mayWrite"> {
+  /** Returns why a step keeps failing, if it does. */
+  readonly problemOf: (step: Step) => Problem | undefined;
+}
+
+export interface Shaped {
+  /** The desired state, in which some entries have a selector. It has no generated WorkloadEntry. */
+  readonly desired: Collections;
+  /** The changes of generated WorkloadEntries, each with its `parent`. */
+  readonly steps: readonly Step[];
+  readonly problems: readonly Problem[];
+}
+
+type Obstacle = Pick<Problem, "message" | "hint">;
+
+interface Cached extends Generated {
+  readonly inline: Resource;
+  readonly key: string;
+}
+
+/** The decision for one entry. */
+interface Shape {
+  readonly steps: readonly Step[];
+  readonly withSelector?: Resource;
+  readonly obstacle?: Obstacle | undefined;
+}
+
+const HANDWRITTEN: Obstacle = {
+  message: "it is a manifest, or comes from an earlier release",
+  hint: "list it under `services`, or write WorkloadEntries and a workloadSelector",
+};
+
+export class Shapes {
+  /** By the name of the entry. */
+  readonly #cache = new Map<string, Cached>();
+
+  /** `names` come from {@link entriesToShape}. */
+  shape(names: ReadonlySet<string>, input: ShapeInput): Shaped {
+    const { desired, objects, serviceDomains } = input;
+    for (const name of this.#cache.keys()) if (!names.has(name)) this.#cache.delete(name);
+    if (names.size === 0) return { desired, steps: [], problems: [] };
+    const existing = existingWorkloads(input);
+    const users = new LabelUsers(objects, desired, serviceDomains.at(-1) ?? "");
+    const shapes = Array.from(names, (name) => ({
+      name,
+      ...this.#shapeOne(name, existing.get(name) ?? [], users, input),
+    }));
+    const reshaped = shapes.flatMap(({ withSelector }) => withSelector ?? []);
+    return {
+      desired: new Map(desired).set(SERVICE_ENTRY, desired.get(SERVICE_ENTRY)!.patch(reshaped, [])),
+      steps: shapes.flatMap(({ name, steps }) => steps.map((step) => ({ ...step, parent: name }))),
+      problems: shapes.flatMap(({ name, obstacle }) =>
+        obstacle ? sharedAddress(name, obstacle) : []
+      ),
+    };
+  }
+
+  #shapeOne(
+    name: string,
+    existing: readonly LiveObject[],
+    users: LabelUsers,
+    input: ShapeInput,
+  ): Shape {
+    const { owner, objects, desired } = input;
+    if (!input.isWatched({ kind: SERVICE_ENTRY, namespace: namespaceOf(name) })) {
+      return { steps: [] };
+    }
+    const found = objects.get(SERVICE_ENTRY, name);
+    const live = found?.owner === ownerLabel(owner) && selectsGenerated(found) ? found : undefined;
+    const refused = input.refused?.get(keyOf({ kind: SERVICE_ENTRY, name }));
+    const own = desired.get(SERVICE_ENTRY)!.get(name);
+    const isWanted = own !== undefined && !refused && wantsWorkloads(own, live !== undefined);
+    if (!isWanted && live === undefined) {
+      const isShared = own !== undefined && !refused && summarizeDesired(own).sharesAddress;
+      return { steps: deletesFor(existing), obstacle: isShared ? HANDWRITTEN : undefined };
+    }
+    const newest = refused?.resource ?? own ?? successorOf(live!, input);
+    const generated = newest && this.#generate(newest, {
+      name,
+      id: contentHash([owner, name]),
+      livePorts: live && JSON.parse(live.spec).ports,
+      usedLabels: users.usedFor([...summarizeDesired(newest).hosts, ...live?.hosts ?? []]),
+    });
+    if (generated === undefined) return { steps: [] };
+    const unsafe = findObstacle(name, generated, users, input);
+    if (unsafe && live === undefined) return { steps: deletesFor(existing), obstacle: unsafe };
+    const mayWrite = !unsafe && generated.isStatic && !refused?.hasRefusedEndpoints;
+    const writes = mayWrite ? writesFor(generated, input) : [];
+    const stale = existing.filter((one) => !generated.workloads.has(one.name));
+    // The last endpoints go with a change of the entry, which the guard reviews.
+    const mayDelete = stale.length < existing.length || writes.length > 0 ||
+      isOutOfService(newest!);
+    const steps = [...writes, ...mayDelete ? deletesFor(stale) : []];
+    if (!isWanted || !generated.isStatic) return { steps };
+    const stuck = stale.filter(({ isTerminating }) => isTerminating).map(terminating);
+    const obstacle = unsafe ?? stuck[0] ?? steps.values().map(input.problemOf).find(Boolean);
+    if (obstacle || (live === undefined && steps.length > 0)) return { steps, obstacle };
+    return { steps, withSelector: generated.entry };
+  }
+
+  #generate(inline: Resource, parent: Parent): Generated | undefined {
+    const known = this.#cache.get(parent.name);
+    const key = JSON.stringify(parent);
+    if (known?.inline === inline && known.key === key) return known;
+    const generated = generate(inline, parent, known);
+    if (generated !== undefined) this.#cache.set(parent.name, { ...generated, inline, key });
+    return generated;
+  }
+}
+
+/** Returns the names of the entries that have or may need WorkloadEntries. */
+export function entriesToShape(
+  desired: Collections,
+  objects: ObjectIndex,
+  owner: string,
+): Set<string> {
+  const entries = desired.get(SERVICE_ENTRY);
+  const names = new Set<string>();
+  if (entries === undefined) return names;
+  for (const resource of entries) {
+    const { sharesAddress, annotations } = summarizeDesired(resource);
+    if (sharesAddress || SHARED_ADDRESS_ANNOTATION in annotations) names.add(resource.name);
+  }
+  for (const live of objects.ownedBy(ownerLabel(owner))) {
+    const name = selectsGenerated(live) ? live.name : parentOf(live);
+    if (name !== undefined) names.add(name);
+  }
+  return names;
+}
+
+/** Returns the scopes that {@link Shapes} reads for these entries. */
+export function scopesToShape(names: Iterable<string>): Scope[] {
+  const namespaces = new Set(Array.from(names, namespaceOf).filter(isKubernetesLabel));
+  return [SERVICE_ENTRY, WORKLOAD_ENTRY, "DestinationRule", SERVICE]
+    .flatMap((kind) => Array.from(namespaces, (namespace) => ({ kind, namespace })));
+}
+
+function existingWorkloads(input: ShapeInput): Map<string | undefined, LiveObject[]> {
+  const { owner, objects, desired } = input;
+  const label = ownerLabel(owner);
+  const own = objects.ofKind(WORKLOAD_ENTRY).filter((live) =>
+    live.owner === label && !isGone(live) && !desired.get(live.kind)?.get(live.name)
+  );
+  return Map.groupBy(own, parentOf);
+}
+
+/** A registry's entry keeps its selector, so that instances that come and go do not rewrite it. */
+function wantsWorkloads(resource: Resource, hasSelector: boolean): boolean {
+  const { annotations, sharesAddress, hasEndpoints, selector } = summarizeDesired(resource);
+  if (selector || !(hasEndpoints || OUT_OF_SERVICE_ANNOTATION in annotations)) return false;
+  return SHARED_ADDRESS_ANNOTATION in annotations ||
+    (REGISTRY_ANNOTATION in annotations && (sharesAddress === true || hasSelector));
+}
+
+/** Finds the new name of an entry whose rename is blocked. */
+function successorOf(live: LiveObject, input: ShapeInput): Resource | undefined {
+  const label = ownerLabel(input.owner);
+  const refused = [...input.refused?.values() ?? []].filter((one) => !one.hasRefusedEndpoints);
+  return [...input.desired.get(SERVICE_ENTRY)!, ...refused.map(({ resource }) => resource)].find(
+    (one) =>
+      summarizeDesired(one).hosts.includes(live.hosts[0]!) &&
+      input.objects.get(SERVICE_ENTRY, one.name)?.owner !== label,
+  );
+}
+
+function writesFor({ workloads }: Generated, input: ShapeInput): Step[] {
+  return Array.from(workloads, ([name, { resource }]): Write => {
+    return { kind: WORKLOAD_ENTRY, name, resource, live: input.objects.get(WORKLOAD_ENTRY, name) };
+  }).filter((write) => !isCurrent(write, input)).map((write) => writeStep(write, false));
+}
+
+function deletesFor(objects: readonly LiveObject[]): Step[] {
+  return objects.filter(({ isTerminating }) => !isTerminating).map(deleteStep);
+}
+
+function findObstacle(
+  name: string,
+  { workloads, dropsLabels }: Generated,
+  users: LabelUsers,
+  { owner, objects, isWatched }: ShapeInput,
+): Obstacle | undefined {
+  const namespace = namespaceOf(name);
+  const needs = (kind: string, verbs: string, purpose: string) =>
+    isWatched({ kind, namespace }) ? undefined : {
+      message: `the account may not ${purpose}`,
+      hint: `grant ${verbs} on ${
+        kind === SERVICE ? "services" : resourceNameOf(kind)
+      } in ${namespace}`,
+    };
+  const keepsLabels = workloads.values().some(({ labels }) => Object.keys(labels).length > 0);
+  const missing = [
+    needs(WORKLOAD_ENTRY, "list, watch, create, patch and delete", "use WorkloadEntries"),
+    dropsLabels && needs("DestinationRule", "list and watch", "read which labels rules use"),
+    keepsLabels && needs(SERVICE, "list and watch", "read which labels Services select"),
+  ].find(Boolean);
+  if (missing) return missing;
+  const marks = { ...MANAGED_BY, [OWNER_KEY]: ownerLabel(owner) };
+  for (const [workload, { labels }] of workloads) {
+    const live = objects.get(WORKLOAD_ENTRY, workload);
+    if (live !== undefined && live.owner !== marks[OWNER_KEY]) return nameConflict(live, owner);
+    const other = users.selectorOf(namespace, { ...labels, ...marks });
+    if (other === undefined) continue;
+    return {
+      message: `the ${keyOf(other)} would select its WorkloadEntries, and send them its traffic`,
+      hint: `let its subsets use other labels than ${formatLabels(other.selector!)}`,
+    };
+  }
+  return undefined;
+}
