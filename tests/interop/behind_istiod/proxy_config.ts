@@ -18,6 +18,7 @@ export interface Proxy {
   readonly type: "sidecar" | "router";
   readonly namespace: string;
   readonly labels: Readonly<Record<string, string>>;
+  readonly capturesDns?: boolean;
 }
 
 /** Resources by message and name, such as `Cluster outbound|80||a.test`. */
@@ -29,12 +30,17 @@ let connections = 0;
 /** Connects as the proxy, follows all references to routes and endpoints, and disconnects. */
 export async function readConfig(
   istiod: Istiod,
-  { type, namespace, labels }: Proxy,
+  { type, namespace, labels, capturesDns }: Proxy,
   domain: string,
 ): Promise<ProxyConfig> {
   const pod = `proxy-${connections++}.${namespace}`;
   const id = `${type}~10.9.9.9~${pod}~${namespace}.svc.${domain}`;
-  const metadata = { NAMESPACE: namespace, LABELS: labels, WORKLOAD_NAME: "proxy" };
+  const metadata = {
+    NAMESPACE: namespace,
+    LABELS: labels,
+    WORKLOAD_NAME: "proxy",
+    ...(capturesDns && { DNS_CAPTURE: "true" }),
+  };
   using proxy = MeshProxy.envoy(istiod.xds, id, metadata, [CDS, LDS]);
   const read = async (typeUrls: string[], types: string[]) => {
     await until(`${types} for ${pod}`, () => typeUrls.every((url) => proxy.isAnswered(url)));

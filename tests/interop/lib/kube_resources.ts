@@ -30,6 +30,7 @@ export interface KubeObject {
 const v1 = (group: string, plural: string): Resource => ({ group, version: "v1", plural });
 
 export const SERVICE_ENTRIES = v1("networking.istio.io", "serviceentries");
+export const WORKLOAD_ENTRIES = v1("networking.istio.io", "workloadentries");
 export const AUTHORIZATION_POLICIES = v1("security.istio.io", "authorizationpolicies");
 export const LEASES = v1("coordination.k8s.io", "leases");
 

@@ -36,10 +36,11 @@ const { root: TYPES } = protobuf.parse(`
   message Any { bytes value = 2; }
 
   message Address { Workload workload = 1; Service service = 2; }
-  message Service { string hostname = 3; repeated NetworkAddress addresses = 4; }
+  message Service { string hostname = 3; repeated NetworkAddress addresses = 4; repeated Port ports = 5; }
   message NetworkAddress { bytes address = 2; }
   message Workload { repeated bytes addresses = 3; map<string, PortList> services = 22; }
-  message PortList {}
+  message PortList { repeated Port ports = 1; }
+  message Port { uint32 service_port = 1; uint32 target_port = 2; }
 
   message Authorization { Action action = 4; }
   enum Action { ALLOW = 0; DENY = 1; }
@@ -55,9 +56,13 @@ interface Response {
   readonly removedResources: readonly string[];
 }
 
+interface PortList {
+  readonly ports: readonly { servicePort: number; targetPort: number }[];
+}
+
 interface Address {
-  readonly service: { addresses: { address: Uint8Array }[] } | null;
-  readonly workload: { addresses: Uint8Array[]; services: Record<string, unknown> } | null;
+  readonly service: { addresses: { address: Uint8Array }[] } & PortList | null;
+  readonly workload: { addresses: Uint8Array[]; services: Record<string, PortList> } | null;
 }
 
 /** A service as ztunnel knows it. The addresses are IPv4 only, and sorted. */
@@ -144,6 +149,17 @@ export class MeshProxy implements Disposable {
       });
     }
     return services;
+  }
+
+  /** Returns the sorted `address:port` of the workloads behind a port of `namespace/host`. */
+  backends(name: string, port: number): string[] {
+    const all = new Map(this.#decoded<Address>(ADDRESS));
+    const onPort = (list?: PortList | null) => list?.ports.find((one) => one.servicePort === port);
+    if (onPort(all.get(name)?.service) === undefined) return [];
+    return [...all.values()].flatMap(({ workload }) => {
+      const target = onPort(workload?.services[name])?.targetPort;
+      return target === undefined ? [] : [`${ipv4(workload!.addresses)}:${target}`];
+    }).sort();
   }
 
   /** Returns the action of each authorization policy by `namespace/name`. */

@@ -36,6 +36,8 @@ import {
 } from "../../../model/registry_annotation.ts";
 import { isKubernetesLabel } from "../../../convert/rules/names.ts";
 import { formatLabels } from "../../../convert/analysis/label_index.ts";
+import { withReferences } from "../blocked_objects.ts";
+import { referencesOfResource } from "../../../snapshot/references.ts";
 
 export const WORKLOAD_ENTRY = "WorkloadEntry";
 
@@ -196,12 +198,14 @@ function wantsWorkloads(resource: Resource, hasSelector: boolean): boolean {
 /** Finds the new name of an entry whose rename is blocked. */
 function successorOf(live: LiveObject, input: ShapeInput): Resource | undefined {
   const label = ownerLabel(input.owner);
-  const refused = [...input.refused?.values() ?? []].filter((one) => !one.hasRefusedEndpoints);
-  return [...input.desired.get(SERVICE_ENTRY)!, ...refused.map(({ resource }) => resource)].find(
-    (one) =>
-      summarizeDesired(one).hosts.includes(live.hosts[0]!) &&
-      input.objects.get(SERVICE_ENTRY, one.name)?.owner !== label,
-  );
+  const refused = [...input.refused?.values() ?? []]
+    .filter(({ kind, hasRefusedEndpoints }) => kind === SERVICE_ENTRY && !hasRefusedEndpoints);
+  const { identities } = withReferences({ ...live, live }).before!;
+  return [...input.desired.get(SERVICE_ENTRY)!, ...refused.map(({ resource }) => resource)]
+    .filter(({ name }) => input.objects.get(SERVICE_ENTRY, name)?.owner !== label)
+    .find((one) =>
+      referencesOfResource(SERVICE_ENTRY, one).identities.some((id) => identities.includes(id))
+    );
 }
 
 function writesFor({ workloads }: Generated, input: ShapeInput): Step[] {
