@@ -91,7 +91,10 @@ export function lackingWithdrawals(
     if (stale.get(consumer)!.has(keyOf({ kind: SERVICE_ENTRY, name }))) return true;
     const wanted = consumer.desired!.view.collections.get(SERVICE_ENTRY)?.get(name);
     const accepted = consumer.accepted?.(SERVICE_ENTRY);
-    if (wanted === undefined) return false;
+    if (wanted === undefined) {
+      // A destination that holds the removal of a service gets no further endpoints for it.
+      return consumer.blocks?.get(keyOf({ kind: SERVICE_ENTRY, name }))?.code === "held";
+    }
     if (accepted === undefined) return consumer.sink !== undefined;
     const had = accepted.get(name);
     if (had === undefined || had.version === wanted.version) return had === undefined;

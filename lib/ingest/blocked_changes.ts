@@ -12,7 +12,7 @@ import type {
   SourceSet,
 } from "./received.ts";
 import type { Resource } from "../model/resource.ts";
-import { applyPush } from "./source_set.ts";
+import { addMissing, applyPush, withCollections } from "./source_set.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
 import { isolate, type IsolatedObject, type ResourceChange } from "../snapshot/isolation.ts";
 
@@ -96,6 +96,21 @@ export class BlockedChanges {
     const changes = waiting.map((change) => known.has(change) ? change : copyOf(change));
     const objects = waiting.map((change) => isolated.get(keyOf(change))!.block);
     return { set: next, blocked: new BlockedChanges(changes, objects) };
+  }
+
+  /**
+   * Adds to the set of a site's member the objects of the site that its blocked changes replace, so
+   * that a failover to it removes no service.
+   */
+  inherit(set: SourceSet, ofSite: SourceSet, conflicts: Conflicts): AppliedPushes {
+    const { collections } = addMissing(set, ofSite.collections);
+    const removals = [...collections].flatMap(([kind, all]) =>
+      [...all].filter(({ name }) => !set.collections.get(kind)?.get(name))
+        .map(({ name }) => ({ kind, name }))
+    );
+    if (removals.length === 0) return { set, blocked: this };
+    return new BlockedChanges([...removals, ...this.changes], [])
+      .apply(withCollections(set, collections), [], conflicts);
   }
 
   #merge(set: SourceSet, pushes: readonly AcceptedPush[]): Map<string, SentChange> {

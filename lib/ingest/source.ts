@@ -25,7 +25,7 @@ import {
 } from "./source_set.ts";
 import type { SourceContext, Standing } from "./source_context.ts";
 import { type BlockedObject, Blocks } from "../model/blocks.ts";
-import type { Conflicts } from "./blocked_changes.ts";
+import type { AppliedPushes, Conflicts } from "./blocked_changes.ts";
 
 /** A registered source, connected or not. */
 export class KnownSource {
@@ -347,11 +347,7 @@ export class KnownSource {
     this.#lastPushAt = clock.now();
     for (const { head } of pushes) this.#rejected.accepted(head.type, stream);
     const before = this.#set;
-    const { set, blocked } = stream.blocked.apply(
-      before,
-      pushes,
-      isManaged ? undefined : this.#conflicts(),
-    );
+    const { set, blocked } = this.#apply(stream, pushes, isManaged);
     const message = sizeProblem(before, set, maxSetBytes, blocked.byteLength);
     if (message !== undefined) {
       for (const { head } of pushes) {
@@ -378,6 +374,14 @@ export class KnownSource {
       ok: false,
       message: `the push is ${this.#held ? "held" : "served"} but not saved: ${problem}`,
     };
+  }
+
+  #apply(stream: ActiveStream, pushes: readonly AcceptedPush[], isManaged: boolean): AppliedPushes {
+    const conflicts = isManaged ? undefined : this.#conflicts();
+    const own = stream.blocked.apply(this.#set, pushes, conflicts);
+    const site = own.blocked.objects.length > 0 && this.#context.siteOf(this);
+    if (!site || conflicts === undefined) return own;
+    return own.blocked.inherit(own.set, limitTo(site.set, this.#namespaces), conflicts);
   }
 
   /** Offers and saves a set, if it is new or unsaved. Resolves with the error of the save. */

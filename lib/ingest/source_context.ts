@@ -43,6 +43,7 @@ export interface SourceContext<Source> extends SourceServices {
   readonly expired: (source: Source) => void;
   /** Called when the set or connection of a source changes, so that its site can be updated. */
   readonly changed: (source: Source) => void;
+  readonly siteOf: (member: Source) => Source | undefined;
   /** The maximum size of one source's set, in bytes. */
   readonly maxSetBytes: number;
 }

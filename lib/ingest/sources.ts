@@ -79,6 +79,7 @@ export class Sources implements PullRegistry, AsyncDisposable {
       signal: this.#end.signal,
       expired: (source) => void this.#removeWithSite(source, "expired"),
       changed: (source) => this.#updateSiteOf(source),
+      siteOf: (member) => this.#sites.of(member),
     };
   }
 

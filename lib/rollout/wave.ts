@@ -75,6 +75,8 @@ export class Wave {
   readonly #unanswered = new Map<number, Snapshot>();
   /** The parked objects that members report as blocked, by key, each with that member's name. */
   readonly #blockedBy = new Map<string, string>();
+  /** False after a restart, until a member confirms that blocks caused the stop. */
+  #hasVerdicts = false;
   #members: number;
   /** Deadline for members to reconnect after a restart. */
   #reconnectDeadline: number | undefined;
@@ -170,17 +172,29 @@ export class Wave {
     return { wave, members: this.#members, passed: this.#passed, acked: this.#acked, stop };
   }
 
-  /** Applies what the previous wave passed. Retries all parked changes if any of them changed. */
+  /** Applies what the previous wave passed. An edit of a parked change retries it. */
   update(input: Snapshot, policy: WavePolicy, now: number): void {
     this.#policy = policy;
     if (input !== this.#input) {
       const parked = this.#stop && this.parked;
-      const isIntact = parked !== undefined && parked.isIntactIn(input);
+      const kept = parked && (parked.isIntactIn(input) ? parked : this.#stillBlockedIn(input));
       this.#input = input;
-      this.#candidate = isIntact ? parked.revertIn(input) : input;
-      if (parked !== undefined && !isIntact) this.#retry();
+      this.#candidate = kept?.revertIn(input) ?? input;
+      if (parked !== undefined && kept === undefined) this.#retry();
     }
     this.#updateTarget(now);
+  }
+
+  /** Returns the unedited parked changes. After a NACK there are none: any edit may be its fix. */
+  #stillBlockedIn(input: Snapshot): Difference | undefined {
+    if (!this.#hasVerdicts || this.parked.keys.some((key) => !this.#blockedBy.has(key))) {
+      return undefined;
+    }
+    for (const key of new Difference(this.#input, input).keys) this.#blockedBy.delete(key);
+    const kept = new Difference(this.#candidate, input, (key) => this.#blockedBy.has(key));
+    const [member] = this.#blockedBy.values();
+    for (const key of kept.keys) this.#blockedBy.set(key, this.#blockedBy.get(key) ?? member!);
+    return kept.keys.length === 0 ? undefined : kept;
   }
 
   /** Parks the changes that a member rejected, unless the NACK is already handled or outdated. */
@@ -217,6 +231,7 @@ export class Wave {
   /** Parks the changes of the objects that a member reports as blocked, and no others. */
   parkBlocked({ name, answered, blocks }: Member, now: number): void {
     if (blocks === undefined || blocks.size === 0) return;
+    this.#hasVerdicts = true;
     const parked = new Set(this.parked.keys);
     for (const key of parked) {
       if (this.#blockedBy.has(key) && blocks.parks(key)) this.#blockedBy.set(key, name);
@@ -244,7 +259,7 @@ export class Wave {
       }
       this.#candidate = change.revertIn(this.#candidate);
       this.#acked = change.revertIn(this.#acked);
-      this.#stop ??= { peer: name, message: blocks.describe(), since: now };
+      this.#stop = { peer: name, message: blocks.describe(), since: this.#stop?.since ?? now };
       this.#trial = undefined;
     }
     this.#updateTarget(now);

@@ -27,7 +27,7 @@ const ROOT_NAMESPACE = "istio-system";
 /** Beyond this many changed policies, selectors are not compared, which takes quadratic time. */
 const MAX_COMPARED_POLICIES = 200;
 
-type Part = "identities" | "roles" | "provides" | "needs";
+type Part = "identities" | "roles" | "provides" | "needs" | "uses";
 
 /** The dependences among a set of changes. */
 export class Dependences<Change extends ObjectChange> {
@@ -54,7 +54,7 @@ export class Dependences<Change extends ObjectChange> {
    * share `visited` may skip what an earlier one has yielded.
    */
   *dependentsOf(change: Change, visited?: Set<string>): Generator<Change, void> {
-    const kept = [...added(change, "roles"), ...removed(change, "needs")];
+    const kept = [...added(change, "roles"), ...removed(change, "uses")];
     yield* this.#find(change, kept.map((one) => `removes ${one}`), visited);
     yield* this.#find(change, added(change, "provides").map((one) => `needs ${one}`), visited);
     const { name, after } = change;

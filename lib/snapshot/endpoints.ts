@@ -14,20 +14,18 @@ interface Port {
 
 export interface EndpointFields {
   readonly address?: string;
+  readonly labels?: Readonly<Record<string, string>>;
   readonly ports?: Readonly<Record<string, number>>;
 }
 
 /** The fields of a ServiceEntry that are alike in a decoded message and in Istio's JSON. */
 export interface EntryFields<Endpoint extends EndpointFields = EndpointFields> {
-  readonly hosts?: readonly string[];
   readonly ports?: readonly Port[];
   readonly resolution?: unknown;
   readonly endpoints?: readonly Endpoint[];
 }
 
 export interface FitOptions {
-  /** Whether the newest version has another name, so that it may be another service. */
-  readonly isRenamed: boolean;
   /** Whether the newest version comes from a registry, whose instances have their own ports. */
   readonly isOfRegistry: boolean;
   /** Whether the service may be left without endpoints. */
@@ -47,27 +45,37 @@ const MAX_SINGLE_TRIES = 8;
 export function fitEndpoints<Endpoint extends EndpointFields>(
   delivered: EntryFields<Endpoint>,
   newest: EntryFields<Endpoint>,
-  { isRenamed, isOfRegistry, mayEmpty }: FitOptions,
+  { isOfRegistry, mayEmpty }: FitOptions,
 ): FittedEndpoints<Endpoint> {
-  const { endpoints: current = [], ports = [], hosts = [] } = delivered;
-  const all = (newest.endpoints ?? [])
+  const { endpoints: current = [], ports = [] } = delivered;
+  const fitting = (newest.endpoints ?? [])
     .flatMap((one) => onPorts(one, newest.ports ?? [], ports, isOfRegistry) ?? []);
   const placeOf = (one: Endpoint) =>
     `${one.address} ${ports.map((port) => one.ports?.[port.name] ?? targetOf(port))}`;
+  // In a file, labels are configuration, by which the delivered subsets still select.
+  const before = new Map(isOfRegistry ? [] : current.map((one) => [placeOf(one), one]));
+  const all = fitting.map((one) => withLabelsOf(before.get(placeOf(one)), one));
   const wanted = new Set(all.map(placeOf));
   const kept = current.filter((one) => wanted.has(placeOf(one)));
 
-  // Without an endpoint in common, these may be the backends of another service or other ports.
-  const isSameService = !isRenamed || hosts.some((host) => newest.hosts?.includes(host));
+  // Without an endpoint in common, these may be backends that lack the delivered ports.
   const hasSamePorts = isOfRegistry ||
     ports.every((port) => newest.ports?.some((other) => targetOf(other) === targetOf(port)));
-  if (kept.length === 0 && !(isSameService && hasSamePorts)) return { choices: [], kept };
+  if (kept.length === 0 && !hasSamePorts) return { choices: [], kept };
 
   const known = new Set(kept.map(placeOf));
   const singles = all.filter((one) => !known.has(placeOf(one))).slice(0, MAX_SINGLE_TRIES);
   const canAdd = delivered.resolution === newest.resolution && (current.length > 0 || isOfRegistry);
   const choices = canAdd ? [all, kept, ...singles.map((one) => [...kept, one])] : [kept];
   return { choices: choices.filter((list) => mayEmpty || list.length > 0), kept };
+}
+
+function withLabelsOf<Endpoint extends EndpointFields>(
+  delivered: Endpoint | undefined,
+  newest: Endpoint,
+): Endpoint {
+  if (delivered?.labels === undefined) return newest;
+  return { ...newest, labels: { ...newest.labels, ...delivered.labels } };
 }
 
 export interface UpdatedEntry {
@@ -85,7 +93,7 @@ export function withNewestEndpoints(
   const to = decodeEntry(delivered);
   const from = decodeEntry(newest);
   if (to === undefined || from === undefined) return { resource: delivered, isStale: true };
-  const options = fitOptionsOf(delivered.name, newest, may.empty);
+  const options = fitOptionsOf(newest, may.empty);
   const { choices, kept } = fitEndpoints(to.entry, from.entry, options);
   const endpoints = choices.find((list) => may.add || list === kept);
   if (endpoints === undefined) {
@@ -97,12 +105,10 @@ export function withNewestEndpoints(
 
 /** Only a registry can empty a blocked service. In a file, that may be part of the mistake. */
 export function fitOptionsOf(
-  deliveredName: string,
   newest: Resource,
   mayEmpty: boolean,
 ): FitOptions {
   return {
-    isRenamed: deliveredName !== newest.name,
     isOfRegistry: isOfRegistry(newest),
     mayEmpty: isOutOfService(newest) || (mayEmpty && isOfRegistry(newest)),
   };

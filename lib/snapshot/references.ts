@@ -22,7 +22,8 @@ export interface ReferringSpec {
   readonly hosts?: readonly string[];
   readonly address?: string;
   readonly labels?: StringMap;
-  readonly subsets?: readonly { readonly name?: string }[];
+  readonly subsets?: readonly { readonly name?: string; readonly labels?: StringMap }[];
+  readonly endpoints?: readonly { readonly labels?: StringMap }[];
   readonly gateways?: readonly string[];
   readonly http?: readonly Route[];
   readonly tls?: readonly Route[];
@@ -40,6 +41,8 @@ export interface References {
   /** Its roles, and everything else that another object can need. */
   readonly provides: readonly string[];
   readonly needs: readonly string[];
+  /** Its needs, and the endpoint labels of its subsets, which may come after it but not go before. */
+  readonly uses: readonly string[];
   /** The labels of the workloads that it applies to. */
   readonly selector: StringMap;
   /** Whether it is an AuthorizationPolicy that can only close access. */
@@ -65,7 +68,12 @@ export function referencesOf(
   const workloads = (labels: StringMap) =>
     Object.entries(labels).map(([key, value]) => `workload ${namespace} ${key}=${value}`);
 
+  const endpointLabels = (holders: ReferringSpec["endpoints"] = []) => {
+    const pairs = new Set(holders.flatMap((one) => Object.entries(one.labels ?? {}).map(String)));
+    return Array.from(pairs, (pair) => `endpoint ${hosts[0]} ${pair}`);
+  };
   if (kind === "ServiceEntry") {
+    for (const label of endpointLabels(spec.endpoints)) provides.push(label);
     for (const host of hosts) {
       needs.push(`DestinationRule for ${host}`, `VirtualService for ${host}`);
     }
@@ -84,6 +92,7 @@ export function referencesOf(
     roles: [...identities, ...roles],
     provides: [...identities, ...roles, ...provides],
     needs,
+    uses: [...needs, ...endpointLabels(spec.subsets)],
     selector,
     denies: spec.action === "DENY",
   };

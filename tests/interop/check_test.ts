@@ -83,7 +83,7 @@ interopTest(
       ],
       expired: [
         { address: outdated.address, tls },
-        /failed tls: the server's .*expired on .* => renew/,
+        /failed tls: the server's .*expired on .* => .*renew/,
       ],
       noLogin: [{ address, proxy: proxy("") }, /^dns; failed proxy: .*407.* => add credentials/],
       password: [{ address, proxy: proxy(wrong) }, /^dns; failed proxy: .* => correct the user/],

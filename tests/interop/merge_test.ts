@@ -88,10 +88,11 @@ interopTest(
     await holds(istiod, { "a/orders": ["10.1.0.1@edge-a", "10.2.0.2@edge-b"] });
     const other = { ...orders("b", "10.2.0.2"), ports: ["99/TCP"] };
     await b.write(edge("edge-b", dialled, [other]));
-    await holds(istiod, { "a/orders": ["10.1.0.1"] });
-    const [message, ...more] = await hostConflicts(receiver);
-    assert(message !== undefined && more.length === 0);
-    assert(message.includes("b/orders") && message.includes("their ports differ"), message);
+    await b.process.expect(
+      "the edge learns that its change is blocked",
+      async () => /b\/orders.*belongs to another/.test(JSON.stringify((await b.status()).blocked)),
+    );
+    await holds(istiod, { "a/orders": ["10.1.0.1@edge-a", "10.2.0.2@edge-b"] });
     await b.write(edge("edge-b", dialled, [orders("b", "10.2.0.2")]));
     await holds(istiod, { "a/orders": ["10.1.0.1@edge-a", "10.2.0.2@edge-b"] });
 

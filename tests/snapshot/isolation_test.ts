@@ -112,6 +112,11 @@ Deno.test("endpoints: a kept service gets only those that can be its own", () =>
   }]);
   assertEquals(fitted(spec("c", moved)), undefined);
   assertEquals(fitted(spec("ac", { resolution: "DNS" })), "a");
-  assertEquals(fitted(spec("c", hosts("g")), { isRenamed: true }), undefined);
+  assertEquals(fitted(spec("c", hosts("g"))), "c");
+  const labelled = (version) => spec("", { endpoints: [{ address: "a", labels: { version } }] });
+  assertEquals(
+    fitEndpoints(labelled("v1"), labelled("v3"), {}).choices[0],
+    labelled("v1").endpoints,
+  );
   assertEquals([fitted(spec("")), fitted(spec(""), { mayEmpty: true })], [undefined, ""]);
 });

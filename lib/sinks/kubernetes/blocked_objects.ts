@@ -61,7 +61,7 @@ export function endpointUpdates(
   if (summarizeDesired(newest).problem !== undefined) return { choices: [], isStale: true };
   const delivered: EntryFields = JSON.parse(live.spec);
   const { endpoints: current = [] } = delivered;
-  const options = fitOptionsOf(live.name, newest, code !== "held");
+  const options = fitOptionsOf(newest, code !== "held");
   const { choices, kept } = fitEndpoints(delivered, renderResource(newest).spec, options);
   const hashOf = (endpoints: readonly object[]) => contentHash([canonicalJson(endpoints)]);
   const currentHash = hashOf(current);

@@ -97,7 +97,10 @@ export class ReceiverStream implements ReceivedStreamInfo {
     this.#answers = this.#createAnswers();
     if (this.#verdicts !== undefined || context.delivery !== undefined) {
       this.#groups = new PushGroups({
-        types: context.collections.filter((one) => !context.skip.has(one)),
+        // A source that closes streams on unknown collections may not last until it has sent all.
+        types: context.cautious && !context.resumes
+          ? []
+          : context.collections.filter((one) => !context.skip.has(one)),
         clock,
         signal: stream.signal,
         take: (pushes) => this.#accept(pushes).catch((error) => this.#fail(error)),

@@ -6,6 +6,7 @@ import { fullTest } from "../../scale.ts";
 import { Instance, services } from "../admin/instance.ts";
 import { pinnace } from "../command.ts";
 import { summary } from "./checking.ts";
+import { until } from "../../interop/lib/wait.ts";
 
 /** Starts a receiver and two edges without services. */
 async function start(stack: AsyncDisposableStack, from: unknown[], more: object = {}) {
@@ -20,9 +21,12 @@ async function start(stack: AsyncDisposableStack, from: unknown[], more: object 
       assert(!stdout.includes(instance === "first" ? "second" : "first"), stdout);
       return `${code} ${summary(JSON.parse(stdout).checks[0])}`;
     };
-    const deploy = async (all: object[]) => {
+    const deploy = async (all: object[], blocked?: string) => {
       running.write({ ...base, services: all });
-      assertEquals((await running.wait()).code, 0);
+      await until("the receiver's verdict", async () => {
+        const { code, stderr } = await running.wait("--timeout", "0s");
+        return blocked === undefined ? code === 0 : stderr.includes(blocked);
+      });
       return await check();
     };
     assertEquals((await running.wait()).code, 0);
@@ -50,7 +54,7 @@ fullTest("check: the loser of a conflict is warned, and so is --wait on the rece
     ...services(30, "10.0.0.2"),
     hosting("b", "web.example.com"),
     hosting("own", "other.example.com"),
-  ]);
+  ], "32 objects");
   assertMatch(lost, /^1 .*30 resources not served, because another .* name: [^;]* and 25 more =>/);
   assertMatch(lost, /another source has the same host: ServiceEntry \S+\/b \(web.example.com\)/);
   assertMatch(lost, /own configuration has the same name: ServiceEntry \S+\/own =>/);
@@ -70,7 +74,7 @@ for (const site of [undefined, "fra"]) {
     await using stack = new AsyncDisposableStack();
     const { receiver, first } = await start(stack, [{ source: "first", site }, "second"]);
     assertMatch(await first.deploy(services(20)), SERVED);
-    const held = await first.deploy(services(1));
+    const held = await first.deploy(services(1), "19 objects");
     assertMatch(held, /^1 .*guard holds .* 19 of 20 resources => .*snapshots confirm \w+$/);
     const flags = ["--config", receiver.config, "--store", receiver.store];
     await pinnace("snapshots", "confirm", held.split(" ").at(-1)!, ...flags);

@@ -101,7 +101,7 @@ fullTest("status --wait: does not succeed while a receiver rejects the push", as
   });
   await blocked(edge, /sink .*: 1 object blocked/);
   const { stdout } = await pinnace("status", "--admin", edge.admin);
-  assertMatch(stdout, /\nSINKS\n.*\n\S+ +\S+ +behind .*it rejected a push.*\n\nCHANGES/);
+  assertMatch(stdout, /\nSINKS\n.*\n\S+ +\S+ +behind .*1 object blocked/);
 });
 
 Deno.test("status --wait: fails at once for an instance without the route", async () => {

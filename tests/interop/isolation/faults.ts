@@ -32,6 +32,10 @@ export const FAULTS = {
 
     await route.restartDestination();
     await route.restartEdge();
+    await (route.middle ?? edge).stop();
+    machines.down = ONE;
+    await (route.middle ?? edge).start();
+    await route.settles({ cam: TWO, pos: TWO, new: A }, blocked);
     machines.down = undefined;
     await route.settles({ cam: BOTH, pos: BOTH, new: A }, blocked);
   },
