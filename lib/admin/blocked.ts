@@ -73,7 +73,21 @@ export function addBlockMetrics(meters: Meters, blocked: () => readonly BlockedA
 }
 
 /** Returns the destinations that may still serve an endpoint that was withdrawn at `since`. */
-export type WithdrawalCheck = (service: string, since: number) => readonly string[];
+export type WithdrawalCheck = (
+  service: string,
+  since: number,
+  workload?: string,
+) => readonly string[];
+
+function lacksWorkload(consumer: Consumer, name: string): boolean {
+  const kind = "WorkloadEntry";
+  const wanted = consumer.desired!.view.collections.get(kind)?.get(name);
+  if (wanted === undefined) return false;
+  if (consumer.blocks?.listed.some((block) => keyOf(block) === keyOf({ kind, name }))) return true;
+  const accepted = consumer.accepted?.(kind);
+  if (accepted === undefined) return consumer.sink !== undefined;
+  return accepted.get(name)?.version !== wanted.version;
+}
 
 /** Only sinks and Istio peers count: they acknowledge the ServiceEntry itself. */
 export function lackingWithdrawals(
@@ -97,10 +111,12 @@ export function lackingWithdrawals(
     if (had === undefined || had.version === wanted.version) return had === undefined;
     return String(readEndpointAddresses(had.bytes)) !== String(readEndpointAddresses(wanted.bytes));
   };
-  return (service, since) => [
+  return (service, since, workload) => [
     ...new Set([
       ...down.filter(({ behind }) => behind && behind.since <= since).map(({ name }) => name),
-      ...connected.filter((consumer) => lacks(consumer, service)).map(nameOf),
+      ...connected.filter((consumer) =>
+        workload === undefined ? lacks(consumer, service) : lacksWorkload(consumer, workload)
+      ).map(nameOf),
     ]),
   ];
 }

@@ -2,7 +2,7 @@
 import * as z from "zod";
 import { isMapping } from "../base/is_mapping.ts";
 import type { Path } from "./problem.ts";
-import { COMMA_SEPARATED, respell } from "./settings/spellings.ts";
+import { booleanOf, COMMA_SEPARATED, respell } from "./settings/spellings.ts";
 import { formsOf, type Schema, schemasAt, traitsOf } from "./settings/traits.ts";
 import { isUnexpanded, UNEXPANDED_HINT } from "./settings/variables.ts";
 
@@ -50,9 +50,7 @@ export function adviceFor(
 function otherType(value: unknown): number | boolean | string | undefined {
   if (value === false) return "off";
   if (typeof value !== "string") return undefined;
-  if (/^(?:true|yes|on)$/i.test(value)) return true;
-  if (/^(?:false|no|off)$/i.test(value)) return false;
-  return /^\d+(?:\.\d+)?$/.test(value) ? Number(value) : undefined;
+  return /^\d+(?:\.\d+)?$/.test(value) ? Number(value) : booleanOf(value);
 }
 
 /** Returns whether the key at `path` must be present. */

@@ -2,6 +2,7 @@
 import { shortHostDomain } from "../model/full_host.ts";
 import type { Finding } from "../model/finding.ts";
 import type { EntryOutline } from "../model/conversion.ts";
+import type { Service } from "../model/service.ts";
 import type { FileChoice } from "./conflicts.ts";
 import type { AnyObject, Converter } from "./converter.ts";
 import type { Decision } from "./decide.ts";
@@ -12,15 +13,14 @@ import type { LoadedService } from "./services/services.ts";
 import { checkListenerPorts } from "./settings/envoy.ts";
 import type { Content, SourceFile } from "./source_file.ts";
 import { suppliedHosts } from "./supplied_hosts.ts";
+import { checkSelectedWorkloads } from "./unchecked_selectors.ts";
 
 /** Returns warnings about the effective content. They have paths only in files that are current. */
 export function checkAcrossFiles(decision: Decision, converter: Converter): Finding[] {
   return [...checkServices(decision, converter), ...analyseObjects(decision, converter)];
 }
 
-const servicesOf = cachedConcat<EntryOutline>(({ services }) =>
-  services.map(({ service }) => service)
-);
+const servicesOf = cachedConcat<Service>(({ services }) => services.map(({ service }) => service));
 
 const entriesOf = cachedConcat<EntryOutline>(({ manifests }) =>
   manifests.flatMap(({ value }) => value.outline ?? [])
@@ -28,9 +28,14 @@ const entriesOf = cachedConcat<EntryOutline>(({ manifests }) =>
 
 function checkServices({ choices, settings }: Decision, converter: Converter): Finding[] {
   const services = servicesOf(choices);
-  const found = converter.checkAcrossServices(services.concat(entriesOf(choices)));
+  const entries = [...services, ...entriesOf(choices)];
+  const found = converter.checkAcrossServices(entries);
   const ports = settings === undefined ? [] : checkListenerPorts(settings.envoy, services);
-  const all = [...found, ...ports.map(({ service, problem }) => ({ service, finding: problem }))];
+  const all = [
+    ...found,
+    ...checkSelectedWorkloads(services, choices),
+    ...ports.map(({ service, problem }) => ({ service, finding: problem })),
+  ];
   if (all.length === 0) return [];
   const origins = new Origins(all.map(({ service }) => service));
   for (const choice of choices) {

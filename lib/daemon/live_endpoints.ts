@@ -35,6 +35,7 @@ export class LiveEndpoints implements AsyncDisposable {
     const health: EndpointEditor = {
       follow: (input, names) => this.#follow(input, names),
       edit: (name, snapshot) => this.#checks?.editor.edit(name, snapshot),
+      editWorkloads: (snapshot) => this.#checks?.editor.editWorkloads(snapshot) ?? [],
     };
     const editors = [health, new NewestInstances()];
     this.overlay = new Overlay({ rollout, cache: shared.cache, editors, isEditable: mayHaveCheck });

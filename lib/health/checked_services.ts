@@ -2,11 +2,11 @@
  * Indexes the services that have checks, and keeps the monitor's targets equal to theirs. The
  * waves and the newest snapshot can each have another version of a service.
  */
-import type { Resource } from "../model/resource.ts";
 import type { OverlayInput } from "../rollout/overlay.ts";
 import { mayHaveCheck } from "./check_marker.ts";
 import type { Decision } from "./fail_open.ts";
 import type { Monitor } from "./monitor_types.ts";
+import type { ResolvedRecord, SelectedWorkloads } from "./selected_workloads.ts";
 import { addressOfKey, type CheckedEndpoint, checkedEndpoints } from "./target.ts";
 import { parseRecord } from "./withdraw.ts";
 
@@ -15,6 +15,7 @@ export interface CheckedService {
   readonly name: string;
   readonly version: string;
   readonly endpoints: readonly CheckedEndpoint[];
+  readonly workloads: ResolvedRecord["workloads"];
   /** Whether it has no check of its own, and uses the results of the newest version. */
   readonly isBorrowed: boolean;
   /** Whether a wave has this version. Otherwise it is checked so that it is known when released. */
@@ -25,11 +26,13 @@ export interface CheckedService {
 
 export class CheckedServices {
   readonly #monitor: Monitor;
+  readonly #selected: SelectedWorkloads;
   readonly #byName = new Map<string, readonly CheckedService[]>();
   /** The names of the services that use each target. */
   readonly #users = new Map<string, Set<string>>();
 
-  constructor(monitor: Monitor) {
+  constructor(monitor: Monitor, selected: SelectedWorkloads) {
+    this.#selected = selected;
     this.#monitor = monitor;
   }
 
@@ -55,13 +58,14 @@ export class CheckedServices {
     const removed: CheckedService[] = [];
     for (const name of names) {
       const before = this.versionsOf(name);
-      const own = (record: Resource | undefined) =>
+      const own = (record: ResolvedRecord | undefined) =>
         before.find(({ version, isBorrowed }) => version === record?.version && !isBorrowed) ??
           (record && read(record));
-      const latest = own(newest.services.get(name));
+      const newestRecord = this.#selected.recordOf(newest, name);
+      const latest = own(newestRecord);
       const after: CheckedService[] = [];
-      for (const [index, { services }] of [...served, newest].entries()) {
-        const record = services.get(name);
+      for (const [index, snapshot] of [...served, newest].entries()) {
+        const record = snapshot === newest ? newestRecord : this.#selected.recordOf(snapshot, name);
         if (record === undefined || after.some(({ version }) => version === record.version)) {
           continue;
         }
@@ -102,7 +106,7 @@ export class CheckedServices {
   }
 }
 
-function read(record: Resource): CheckedService | undefined {
+function read(record: ResolvedRecord): CheckedService | undefined {
   if (!mayHaveCheck(record)) return undefined;
   return versionOf(record, checkedEndpoints(parseRecord(record).service), false);
 }
@@ -111,7 +115,7 @@ function read(record: Resource): CheckedService | undefined {
  * Applies the results of `latest` to an older version without a check, so that a pin or a later wave
  * does not serve an endpoint that is known to be dead. It starts no further checks.
  */
-function borrow(record: Resource, latest: CheckedService): CheckedService | undefined {
+function borrow(record: ResolvedRecord, latest: CheckedService): CheckedService | undefined {
   const targets = new Map(targetsOf(latest).map((target) => [addressOfKey(target.key), target]));
   const healthCheck = latest.endpoints[0]!.target.check;
   const endpoints = checkedEndpoints({ ...parseRecord(record).service, healthCheck })
@@ -123,12 +127,12 @@ function borrow(record: Resource, latest: CheckedService): CheckedService | unde
 }
 
 function versionOf(
-  { name, version }: Resource,
+  { name, version, workloads }: ResolvedRecord,
   endpoints: readonly CheckedEndpoint[],
   isBorrowed: boolean,
 ): CheckedService | undefined {
   if (endpoints.length === 0) return undefined;
-  return { name, version, endpoints, isBorrowed, isServed: false, decision: undefined };
+  return { name, version, endpoints, workloads, isBorrowed, isServed: false, decision: undefined };
 }
 
 function targetsOf({ endpoints }: CheckedService) {

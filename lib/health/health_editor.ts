@@ -9,11 +9,16 @@ import {
   entriesOf,
   type OverlayInput,
   type ServiceEdit,
+  workloadsOf,
 } from "../rollout/overlay.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
-import { CheckedServices } from "./checked_services.ts";
+import type { Resource } from "../model/resource.ts";
+import { type CheckedService, CheckedServices } from "./checked_services.ts";
+import { decide } from "./fail_open.ts";
 import type { Monitor } from "./monitor_types.ts";
-import { withdraw } from "./withdraw.ts";
+import { SelectedWorkloads } from "./selected_workloads.ts";
+import { parseRecord, withdraw } from "./withdraw.ts";
+import { agreeOnWithdrawals, asWithdrawn, type Proposal } from "./withdraw_workloads.ts";
 import type { HealthFile } from "../store/state_file.ts";
 
 /** Milliseconds for which results are collected into one save and one push. */
@@ -41,6 +46,7 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
   /** The `goodUntil` of each target that is served as unhealthy. It trails the monitor by a save. */
   readonly #unhealthy = new Map<string, number>();
   readonly #ailing = new Set<string>();
+  readonly #selected = new SelectedWorkloads();
   readonly #closed = new AbortController();
   #pending = new Set<string>();
   /** When the first unsaved change happened. */
@@ -50,7 +56,7 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
 
   constructor(options: HealthEditorOptions) {
     this.#options = options;
-    this.services = new CheckedServices(options.monitor);
+    this.services = new CheckedServices(options.monitor, this.#selected);
   }
 
   /** The services with an unhealthy endpoint in some version, in the order in which they got it. */
@@ -70,7 +76,8 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
     if (!this.#closed.signal.aborted) this.#loop ??= this.#run();
   }
 
-  follow(input: OverlayInput, names: ReadonlySet<string>): void {
+  follow(input: OverlayInput, changed: ReadonlySet<string>): void {
+    const names = changed.union(this.#selected.follow([input.newest, ...input.served]));
     // A target that starts as unhealthy is withdrawn at once, or it would be served until the save.
     const keys = this.services.update(input, names);
     if (keys.filter((key) => this.#adopt(key, this.#goodUntilOf(key))).length > 0) this.changed([]);
@@ -87,17 +94,37 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
     if (!this.#ailing.has(name)) return undefined;
     const record = snapshot.services.get(name);
     const service = this.services.versionsOf(name).find((one) => one.version === record?.version);
-
-    const failed = new Map<number, number>();
-    for (const { index, target } of service?.endpoints ?? []) {
-      const goodUntil = this.#unhealthy.get(target.key);
-      if (index !== undefined && goodUntil !== undefined) failed.set(index, goodUntil);
-    }
+    const failed = this.#failedOf(service);
     if (failed.size === 0) return undefined;
     const { check } = service!.endpoints[0]!.target;
     const { decision, edit } = withdraw(record!, entriesOf(snapshot).get(name), failed, check);
     service!.decision = decision;
     return edit;
+  }
+
+  editWorkloads(snapshot: Snapshot): readonly Resource[] {
+    if (workloadsOf(snapshot).size === 0) return [];
+    const proposals = new Map<string, Proposal & { readonly service: CheckedService }>();
+    for (const name of this.#ailing) {
+      const record = this.#selected.recordOf(snapshot, name);
+      if (record?.workloads === undefined) continue;
+      const service = this.services.versionsOf(name).find((one) => one.version === record.version);
+      if (service === undefined) continue;
+      const healthCheck = service.endpoints[0]!.target.check;
+      const checked = { ...parseRecord(record).service, healthCheck };
+      const decision = decide(checked, this.#failedOf(service));
+      proposals.set(name, { service, decision, workloads: record.workloads });
+    }
+    const decisions = agreeOnWithdrawals(
+      proposals,
+      (one) => this.#selected.selecting(snapshot, one),
+    );
+    const withdrawn = new Set<string>();
+    for (const [name, { service, workloads }] of proposals) {
+      service.decision = decisions.get(name)!;
+      for (const index of service.decision.withdrawn) withdrawn.add(workloads[index]!);
+    }
+    return Array.from(withdrawn, (name) => asWithdrawn(workloadsOf(snapshot).get(name)!));
   }
 
   /** Saves the results that are not saved yet, and serves no more. */
@@ -142,6 +169,16 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
     const done = new AbortController();
     await Promise.race([saving, clock.sleep(budget, done.signal)]);
     done.abort();
+  }
+
+  /** Returns the `goodUntil` of each unhealthy endpoint, by index. */
+  #failedOf(service: CheckedService | undefined): Map<number, number> {
+    const failed = new Map<number, number>();
+    for (const { index, target } of service?.endpoints ?? []) {
+      const goodUntil = this.#unhealthy.get(target.key);
+      if (index !== undefined && goodUntil !== undefined) failed.set(index, goodUntil);
+    }
+    return failed;
   }
 
   #goodUntilOf(key: string): number | undefined {

@@ -127,12 +127,12 @@ export class HealthReport implements CheckResults {
   /** An endpoint counts as withdrawn if the first wave that has it does not get it, and `check` agrees. */
   #rowsOf(name: string, check?: WithdrawalCheck): Row[] {
     const rows = new Map<string, Row>();
-    for (const { endpoints, decision } of this.#editor.services.versionsOf(name)) {
+    for (const { endpoints, workloads, decision } of this.#editor.services.versionsOf(name)) {
       for (const { target, index = -1 } of endpoints) {
         if (rows.has(target.key)) continue;
         const isLeftOut = decision?.withdrawn.has(index) ?? false;
         const awaited = isLeftOut && check
-          ? check(name, this.#monitor.healthOf(target.key)!.since)
+          ? check(name, this.#monitor.healthOf(target.key)!.since, workloads?.[index])
           : [];
         rows.set(target.key, { target, withdrawn: isLeftOut && awaited.length === 0, awaited });
       }

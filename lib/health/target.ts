@@ -2,6 +2,7 @@
 import { formatHostPort } from "../base/host_port.ts";
 import { type HealthCheck, isCheckable } from "../model/health_check.ts";
 import type { Endpoint, Service } from "../model/service.ts";
+import { contentHash } from "../wire/hash.ts";
 
 /** One check of one address. */
 export interface CheckTarget {
@@ -11,7 +12,7 @@ export interface CheckTarget {
   readonly address: string;
   readonly port: number;
   readonly check: HealthCheck;
-  /** The Host header and default TLS server name. Absent for a plain TCP check. */
+  /** The default Host header and TLS server name. Absent for a plain TCP check. */
   readonly host?: string;
   /** The service's `subjectAltNames`, if the check uses TLS and there are any. */
   readonly subjectAltNames?: readonly string[];
@@ -29,7 +30,7 @@ export function checkedEndpoints(service: Service): readonly CheckedEndpoint[] {
   const { healthCheck: check, endpoints, hosts } = service;
   if (check === undefined) return [];
   const names = hosts.filter((host) => !host.startsWith("*"));
-  if (endpoints.length === 0) {
+  if (endpoints.length === 0 && service.workloadSelector === undefined) {
     return names.map((address) => ({
       target: targetOf(service, check, { address, ports: {} }, address),
     }));
@@ -68,6 +69,7 @@ function targetOf(
     ...(check.kind === "tcp" && tls === undefined ? {} : { host }),
     ...(tls === undefined || subjectAltNames.length === 0 ? {} : { subjectAltNames }),
   };
+  const options = [check.host, check.status, check.headers];
   const key = [
     formatHostPort(address, port),
     `${interval}/${timeout}/${unhealthyAfter}/${healthyAfter}`,
@@ -75,6 +77,7 @@ function targetOf(
     ...(check.kind === "tcp" ? [] : [check.kind === "http" ? check.path : check.service]),
     ...Object.values(names),
     ...(tls === undefined ? [] : [JSON.stringify(tls)]),
+    ...(options.some(Boolean) ? [contentHash([JSON.stringify(options)])] : []),
   ].join(" ");
   return { key, address, port, check, ...names };
 }

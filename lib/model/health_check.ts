@@ -1,5 +1,5 @@
 /** The normalised `healthCheck` of a service. */
-import type { ClientTlsSettings } from "./settings.ts";
+import type { CheckRequest, ClientTlsSettings } from "./settings.ts";
 
 /** The request that a check makes. An empty gRPC `service` asks about the whole server. */
 export type ProbeKind =
@@ -19,7 +19,7 @@ export interface CheckTiming {
 }
 
 /** A health check with all defaults applied. */
-export type HealthCheck = ProbeKind & CheckTiming & {
+export type HealthCheck = ProbeKind & CheckTiming & CheckRequest & {
   /** The name of a port of the service, or a port number on the endpoints. */
   readonly port: string | number;
   /** Its paths are as written: unexpanded, and relative to the configuration folder. */

@@ -205,8 +205,21 @@ export interface LogSettings {
   readonly format: "text" | "json";
 }
 
+/** The lowest and highest of some HTTP status codes. */
+export type StatusRange = readonly [first: number, last: number];
+
+/** Options of a health check. Unwritten ones are absent, which keeps saved health applicable. */
+export interface CheckRequest {
+  /** The Host header, which may have a port. */
+  readonly host?: string;
+  /** The codes that pass. Default: 200 to 299. */
+  readonly status?: readonly StatusRange[];
+  /** Variables are not expanded, because services are stored. */
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
 /** A `healthCheck` mapping as written, with durations in milliseconds. */
-export interface HealthCheckSettings {
+export interface HealthCheckSettings extends CheckRequest {
   readonly tcp?: true;
   readonly http?: string;
   readonly grpc?: string | true;

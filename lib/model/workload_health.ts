@@ -48,3 +48,21 @@ export function withHealth(annotations: Annotations, isHealthy: boolean): Annota
 export function isMarkedUnhealthy(annotations: Annotations): boolean {
   return hasHealthChecks(annotations) && annotations[HEALTHY_ANNOTATION] === "false";
 }
+
+/** The metadata labels that a withdrawn entry had, as a URL query. Filters for peers still use them. */
+const LABELS_ANNOTATION = "pinnace-withdrawn-labels";
+
+/** Returns the annotations of an entry that failed Pinnace's own check, and loses its `labels`. */
+export function withWithdrawal(annotations: Annotations, labels: Annotations): Annotations {
+  return {
+    ...withHealth(annotations, false),
+    [HEALTH_CHECKS_ANNOTATION]: "true",
+    [LABELS_ANNOTATION]: new URLSearchParams(labels).toString(),
+  };
+}
+
+/** Returns the labels that {@link withWithdrawal} saved, if it did. */
+export function labelsBeforeWithdrawal(annotations: Annotations): Annotations | undefined {
+  const saved = annotations[LABELS_ANNOTATION];
+  return saved === undefined ? undefined : Object.fromEntries(new URLSearchParams(saved));
+}

@@ -10,6 +10,8 @@ import { SERVICE_ENTRY } from "../snapshot/instances.ts";
 import { NO_ORIGINS, type Snapshot } from "../snapshot/snapshot.ts";
 import type { Rollout } from "./rollout.ts";
 
+export const WORKLOAD_ENTRY = "WorkloadEntry";
+
 /** Replacements for the ServiceEntry and the record of a service. */
 export interface ServiceEdit {
   readonly entry?: Resource | undefined;
@@ -29,6 +31,8 @@ export interface EndpointEditor {
   follow(input: OverlayInput, names: ReadonlySet<string>): void;
   /** Returns the replacements for a service of one of the served snapshots, if it needs any. */
   edit(name: string, snapshot: Snapshot): ServiceEdit | undefined;
+  /** Returns all replacements for a served snapshot's WorkloadEntries, which services may share. */
+  editWorkloads?(snapshot: Snapshot): readonly Resource[];
 }
 
 export interface OverlayOptions {
@@ -151,12 +155,30 @@ export class Overlay {
     };
     const entries = update(entriesOf, "entry");
     const services = update(({ services }) => services, "record");
-    if (entries === entriesOf(given) && services === given.services) return given;
+    const workloads = this.#editWorkloads(given, previous);
+    const isResult = (snapshot: Snapshot): boolean =>
+      entries === entriesOf(snapshot) && services === snapshot.services &&
+      workloads === workloadsOf(snapshot);
+    if (isResult(given)) return given;
     const last = previous?.given.snapshot === given ? previous.served.snapshot : undefined;
-    if (last && entries === entriesOf(last) && services === last.services) return last;
+    if (last && isResult(last)) return last;
     const collections = new Map(given.collections).set(SERVICE_ENTRY, entries);
+    collections.set(WORKLOAD_ENTRY, workloads);
     return { ...given, collections, services };
   }
+
+  /** Returns the lane's previous collection if it is equal, so that peers are not woken. */
+  #editWorkloads(given: Snapshot, previous: Lane | undefined): Collection {
+    const replaced = this.#options.editors.flatMap((editor) => editor.editWorkloads?.(given) ?? []);
+    if (replaced.length === 0) return workloadsOf(given);
+    const next = workloadsOf(given).patch(replaced, []);
+    const last = previous && workloadsOf(previous.served.snapshot);
+    return last?.version === next.version ? last : next;
+  }
+}
+
+export function workloadsOf({ collections }: Snapshot): Collection {
+  return collections.get(WORKLOAD_ENTRY)!;
 }
 
 export function entriesOf({ collections }: Snapshot): Collection {
@@ -178,7 +200,7 @@ function nextLane(before: Lane | undefined, given: Publication, parts: LaneParts
   }
   // Without a new step, only live endpoints can have changed, and their latency starts later.
   const isSameStep = last !== undefined && last.step === given.step;
-  const liveAt = isSameStep && entriesOf(last.snapshot) !== entriesOf(snapshot)
+  const liveAt = isSameStep && EDITED.some((part) => part(last.snapshot) !== part(snapshot))
     ? parts.changedAt
     : isSameStep
     ? last.changedAt
@@ -194,13 +216,16 @@ function nextLane(before: Lane | undefined, given: Publication, parts: LaneParts
   return { given, served };
 }
 
-/** Whether a service that differs from its parked version in `whole` has an edit. */
+/** Whether an object that differs from its parked version in `whole` has an edit. */
 function editsParked(whole: Snapshot, { given, served }: Lane): boolean {
-  const [plain, edited] = [entriesOf(given.snapshot), entriesOf(served.snapshot)];
-  return plain !== edited &&
-    plain.diff(entriesOf(whole)).changed.some(({ name, version }) =>
-      edited.get(name)?.version !== version
-    );
+  return EDITED.some((part) => {
+    const plain = part(given.snapshot);
+    const edited = part(served.snapshot);
+    return plain !== edited &&
+      plain.diff(part(whole)).changed.some(({ name, version }) =>
+        edited.get(name)?.version !== version
+      );
+  });
 }
 
 /** Adds the services whose ServiceEntry, record or source differs. */
@@ -213,6 +238,8 @@ function addChanges(names: Set<string>, from: Snapshot, to: Snapshot): void {
     for (const name of removed) names.add(name);
   }
 }
+
+const EDITED: readonly ((snapshot: Snapshot) => Collection)[] = [entriesOf, workloadsOf];
 
 const PARTS: readonly ((snapshot: Snapshot) => Collection)[] = [
   entriesOf,

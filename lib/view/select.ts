@@ -8,6 +8,7 @@ import { canonicalJson } from "../base/canonical_json.ts";
 import { matchesAny } from "../base/pattern.ts";
 import { type Resource, REVISION_LABEL } from "../model/resource.ts";
 import type { ServiceRecord } from "../model/service.ts";
+import { labelsBeforeWithdrawal } from "../model/workload_health.ts";
 import type { Collection } from "../snapshot/collection.ts";
 import { makeSnapshot, type Snapshot, type SnapshotParts } from "../snapshot/snapshot.ts";
 import { mcpResourceCodec, type StringMap } from "../wire/messages.ts";
@@ -254,7 +255,10 @@ class LabelCache {
   readonly #known = new WeakMap<Resource, StringMap>();
 
   ofResource(resource: Resource): StringMap {
-    return this.#cached(resource, () => mcpResourceCodec.decode(resource.bytes).metadata?.labels);
+    return this.#cached(resource, () => {
+      const { metadata } = mcpResourceCodec.decode(resource.bytes);
+      return metadata && { ...labelsBeforeWithdrawal(metadata.annotations), ...metadata.labels };
+    });
   }
 
   ofService(resource: Resource): StringMap {

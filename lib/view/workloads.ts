@@ -65,7 +65,7 @@ export class Workloads {
 }
 
 /** Returns the names of entries whose resource, manifest or source changed. */
-function touchedNames(snapshot: Snapshot, before: Snapshot): ReadonlySet<string> {
+export function touchedNames(snapshot: Snapshot, before: Snapshot): ReadonlySet<string> {
   return new Set([
     ...changedNames(snapshot.collections.get(KIND), before.collections.get(KIND)),
     ...changedManifests(KIND, snapshot, before),
@@ -76,7 +76,11 @@ function touchedNames(snapshot: Snapshot, before: Snapshot): ReadonlySet<string>
 /** The endpoint of each entry, shared by all catalogues, and the manifest that it was read with. */
 const endpoints = new WeakMap<Resource, readonly [Resource | undefined, Endpoint | undefined]>();
 
-function usedEndpoint(entry: Resource, manifest: Resource | undefined): Endpoint | undefined {
+/** Returns undefined for an entry that gets no traffic. */
+export function usedEndpoint(
+  entry: Resource,
+  manifest: Resource | undefined,
+): Endpoint | undefined {
   const known = endpoints.get(entry);
   if (known !== undefined && known[0] === manifest) return known[1];
   const endpoint = isZeroWeighted(manifest) ? undefined : endpointOf(entry);

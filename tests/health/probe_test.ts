@@ -67,7 +67,7 @@ async function check(port: number, healthCheck: string, options: Options = {}): 
   return result.outcome === "passed" ? "passed" : `${result.outcome}: ${result.error}`;
 }
 
-const OK = "HTTP/1.1 200 OK\r\n\r\n";
+const OK = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
 
 Deno.test("probe: TCP passes on an open port, and fails on a closed one", async () => {
   await using server = await Server.start();
@@ -236,4 +236,74 @@ Deno.test("probe: a name fails only if it does not exist or all its addresses fa
   const hung = withResolver(() => new Promise(() => {}), timeout.signal);
   timeout.abort();
   assert((await hung).startsWith("blocked"));
+});
+
+Deno.test("probe: `status` selects the codes that pass", async () => {
+  await using server = await Server.start();
+  const passed: number[] = [];
+  for (const code of [200, 201, 204, 205, 300, 399, 400, 401]) {
+    server.respond = (socket) => socket.end(`HTTP/1.1 ${code} X\r\n\r\n`);
+    const result = await check(server.port, "http: /, status: [201-204, 3xx, 401]");
+    if (result === "passed") passed.push(code);
+  }
+  assertEquals(passed, [201, 204, 300, 399, 401]);
+});
+
+Deno.test("probe: sends `host` and expanded `headers`, which only then change the key", async () => {
+  await using server = await Server.start();
+  server.respond = (socket) => socket.write(OK);
+  const own = "http: /, host: 'a.test:81', headers: { accept: '${PINNACE_UNSET:-a/b}' }";
+  assertEquals(await check(server.port, own), "passed");
+  assertEquals(server.requests[0]!.match(/^(?:host|accept): .*/gim), [
+    "Host: a.test:81",
+    "accept: a/b",
+  ]);
+  assertMatch(await check(server.port, "http: /, headers: { a: '${HOST_PORT}' }"), /^blocked/);
+  const keyOf = (keys: string): string => targetsOf(`${SERVICE}\nhealthCheck: { ${keys} }`)[0]!.key;
+  assertEquals(keyOf("http: /"), "127.0.0.1:80 10000/2000/3/2 http / web.test");
+  assertMatch(keyOf(own), / web.test [\da-f]{16}$/);
+});
+
+Deno.test("probe: reads a small body before it closes, and only the status decides", async () => {
+  await using server = await Server.start();
+  await using other = await Server.start();
+  const chunked = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
+  const http2 = Buffer.concat([
+    frame(FrameType.settings, 0, 0, []),
+    headers({ ":status": "200" }, false),
+  ]);
+  // Without a body, the check times out.
+  for (
+    const [protocol, head, body] of [
+      ["HTTP", chunked, "2\r\nUP\r\n0\r\n\r\n"],
+      ["HTTP", "HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\n", "UP"],
+      ["HTTP", chunked, "x".repeat(11_000)],
+      ["HTTP", chunked, undefined],
+      ["HTTP2", http2, frame(FrameType.data, 1, 1, [85, 80])],
+      ["HTTP2", http2, frame(FrameType.data, 0, 1, new Uint8Array(11_000))],
+      ["HTTP2", http2, undefined],
+    ] as const
+  ) {
+    const timeout = new AbortController();
+    let hasWaited = false;
+    server.respond = async (socket) => {
+      socket.write(head);
+      // These round trips let the probe read the head.
+      for (let turn = 0; turn < 10; turn++) await check(other.port, "tcp: true");
+      hasWaited = true;
+      if (body === undefined) timeout.abort();
+      else socket.write(body);
+    };
+    const [target] = targetsOf(
+      `ports: ${server.port}/${protocol}\n${SERVICE}\nhealthCheck: { http: / }`,
+    );
+    const { outcome } = await networkProbe(".")(target!, { signal: timeout.signal, reset: false });
+    assertEquals([outcome, hasWaited], ["passed", true], protocol);
+  }
+});
+
+Deno.test("probe: a refused handshake names old ciphers as a cause", async () => {
+  await using server = await Server.start();
+  server.respond = (socket) => socket.end("\x15\x03\x03\x00\x02\x02\x28", "latin1");
+  assertMatch(await check(server.port, "http: /, tls: true"), /handshake; it may offer only CBC/);
 });

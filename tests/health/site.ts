@@ -8,11 +8,12 @@ import { CANNOT_CONNECT, failed, PASSED } from "../../lib/health/probe/result.ts
 import { parseRecord } from "../../lib/health/withdraw.ts";
 import { Log } from "../../lib/log/log.ts";
 import type { HealthCheck } from "../../lib/model/health_check.ts";
+import type { Resource } from "../../lib/model/resource.ts";
 import type { Endpoint, Service } from "../../lib/model/service.ts";
 import type { Settings } from "../../lib/model/settings.ts";
 import type { Member } from "../../lib/rollout/member.ts";
 import { NewestInstances } from "../../lib/rollout/newest_instances.ts";
-import { entriesOf, Overlay } from "../../lib/rollout/overlay.ts";
+import { entriesOf, Overlay, workloadsOf } from "../../lib/rollout/overlay.ts";
 import type { Rollout } from "../../lib/rollout/rollout.ts";
 import { RolloutStore } from "../../lib/rollout/rollout_store.ts";
 import { SnapshotCache } from "../../lib/snapshot/cache.ts";
@@ -78,6 +79,9 @@ export class HealthSite implements AsyncDisposable {
   readonly dead = new Set<number>();
   readonly logged: string[] = [];
   members: readonly Member[] = [];
+  /** The WorkloadEntries of the next snapshot, and the names of those that a source supplies. */
+  workloads: readonly Resource[] = [];
+  remoteWorkloads: readonly string[] = [];
   disk = new SimulatedDisk();
   /** The number of times that the overlay has notified its subscribers. */
   pushes = 0;
@@ -120,9 +124,12 @@ export class HealthSite implements AsyncDisposable {
       collections: new Map(empty.collections).set(
         "ServiceEntry",
         entriesOf(empty).patch(entries, []),
-      ),
+      ).set("WorkloadEntry", workloadsOf(empty).patch(this.workloads, [])),
       services: empty.services.patch(local.map(recordOf), []),
-      origins: new Map([["ServiceEntry", NO_ORIGINS.patch(origins, [])]]),
+      origins: new Map([["ServiceEntry", NO_ORIGINS.patch(origins, [])], [
+        "WorkloadEntry",
+        NO_ORIGINS.patch(this.remoteWorkloads.map((one) => resource(one, "")), []),
+      ]]),
     });
     await this.history.save(this.newest, { signal: new AbortController().signal });
     this.#cache.publish({ snapshot: this.newest, changedAt: this.clock.now() });

@@ -5,6 +5,7 @@ import { shorten } from "../../model/describe.ts";
 import { duration, mapping, portNumber, text } from "../settings/fields.ts";
 import { clientTls } from "../settings/tls.ts";
 import { advised } from "../settings/traits.ts";
+import { requestKeys } from "./health_request.ts";
 
 /** An absolute path and optional query, in the characters that a request line allows. */
 const PATH = /^\/[!"$-~]*$/;
@@ -96,12 +97,14 @@ const FOREIGN_KEYS: Readonly<Record<string, string>> = {
   ...hints("initial_jitter interval_jitter jitter", "remove it; checks always have jitter"),
   ...hints("exec command args script test ttl", "only `tcp`, `http` and `grpc` checks exist"),
   ...hints(
-    "host header headers httpHeaders method",
-    "remove it; an HTTP check is a GET with the service's first host as its Host header",
+    "header httpHeaders request_headers_to_add",
+    "write `headers: { NAME: VALUE }`",
   ),
+  ...hints("authority hostname", "rename it to `host`"),
+  ...hints("method", "remove it; an HTTP check is a GET"),
   ...hints(
-    "expected_statuses expectedStatuses status",
-    "remove it; an HTTP check passes with a status from 200 to 299",
+    "expected_statuses expectedStatuses expect matcher",
+    "write `status`, as in `status: [200-399]`",
   ),
   ...hints("enabled disable disabled", "remove it; `healthCheck: false` turns checks off"),
   ...hints("minHealthy", "`minHealthy` belongs to the service"),
@@ -117,7 +120,7 @@ const checkMapping = mapping({
   http: advised(z.string(), httpAdvice)
     .regex(PATH, "must be a path that starts with /, in ASCII without spaces or #")
     .max(2000, "must be at most 2000 characters long")
-    .meta({ description: "Path to GET. A status from 200 to 299 passes.", examples: ["/healthz"] })
+    .meta({ description: "Path to GET. The response must match `status`.", examples: ["/healthz"] })
     .optional(),
   grpc: z.union([
     advised(z.literal(true), grpcAdvice),
@@ -125,6 +128,7 @@ const checkMapping = mapping({
       .refine((name) => !HOST_PORT.test(name), "must be a service name, not an address"),
   ]).describe("Service name for grpc.health.v1, or true for the whole server. SERVING passes.")
     .optional(),
+  ...requestKeys,
   port: z.union([portNumber("Port number."), text("Name of a port of the service.")])
     .describe(
       "A port of the service by name or number, or another port number on the endpoints. " +

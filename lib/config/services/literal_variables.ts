@@ -46,7 +46,7 @@ export function withServiceVariables(
 ): readonly (Problem | Finding)[] {
   return withLiteralVariables(service, problems, (path) => {
     const [first, ...rest] = path.filter((part) => typeof part === "string");
-    if (first === "healthCheck") return rest[0] === "tls";
+    if (first === "healthCheck") return rest[0] === "tls" || rest[0] === "headers";
     return first === "endpoints" && (rest.length === 0 || rest.join() === "address");
   });
 }

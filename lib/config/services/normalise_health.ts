@@ -9,6 +9,9 @@ import { type Path, type Problem, problem, warning } from "../problem.ts";
 import type { Environment } from "../settings/expand.ts";
 import { toModel } from "../settings/fields.ts";
 import { checkClientTls } from "../settings/tls.ts";
+import { checkRequestHeaders, toStatusRange } from "./health_request.ts";
+import { checkGrpcName, checkUnusedKeys } from "./health_mistakes.ts";
+import { sorted } from "./normalise_traffic.ts";
 import { type HealthCheckInput, healthCheckSchema, healthTls } from "./health_schema.ts";
 
 const KINDS = ["tcp", "http", "grpc"] as const;
@@ -16,6 +19,8 @@ type Kind = (typeof KINDS)[number];
 
 /** Milliseconds. */
 const [DEFAULT_INTERVAL, DEFAULT_TIMEOUT] = [10_000, 2000];
+
+const TIMING_KEYS: readonly string[] = ["interval", "timeout", "unhealthyAfter", "healthyAfter"];
 
 const RULE = "pinnace/health-check";
 const AT: Path = ["healthCheck"];
@@ -33,7 +38,12 @@ const OTHER_PROTOCOLS: readonly string[] = ["MONGO", "MYSQL", "REDIS"];
 /** Converts a valid `healthCheck` mapping. */
 export function toHealthSettings({ tls, ...input }: HealthCheckInput): HealthCheckSettings {
   const converted = tls === undefined || tls === false ? tls : healthTls.parse(tls);
-  return toModel<HealthCheckSettings>()({ ...input, tls: converted });
+  return toModel<HealthCheckSettings>()({
+    ...input,
+    tls: converted,
+    status: input.status?.map(toStatusRange),
+    headers: input.headers && sorted(input.headers),
+  });
 }
 
 /** Validates `defaults.healthCheck` as written. It must match the schema. */
@@ -50,6 +60,11 @@ function checkHealthKeys(
   inherited: HealthCheckSettings = {},
 ): Problem[] {
   const problems = checkClientTls(input.tls || undefined, [...path, "tls"], environment);
+  problems.push(
+    ...checkRequestHeaders(input.headers ?? {}, [...path, "headers"], environment),
+    ...checkGrpcName(input, path),
+    ...checkUnusedKeys(input, combine(toHealthSettings(input), inherited), path),
+  );
   const [first, second] = KINDS.filter((kind) => input[kind] !== undefined);
   if (second !== undefined) {
     const message = `\`${second}\` cannot be combined with \`${first}\``;
@@ -82,8 +97,8 @@ export function normaliseHealth(
   environment: Environment,
 ): NormalisedHealth {
   if (input === false || (input ?? defaults) === undefined) return UNCHECKED;
-  const invalid = checkHealthKeys(input ?? {}, AT, environment, defaults);
-  if (invalid.length > 0) return { problems: invalid };
+  const problems = input === undefined ? [] : checkHealthKeys(input, AT, environment, defaults);
+  if (problems.some(({ severity }) => severity === "error")) return { problems };
   const settings = combine(toHealthSettings(input ?? {}), defaults ?? {});
   const kind = kindOf(settings);
   if (kind === undefined) {
@@ -93,9 +108,8 @@ export function normaliseHealth(
   }
   const obstacle = obstacleOf(service);
   if (obstacle !== undefined) {
-    // A default is not meant for every service, but selected workloads look as if they were checked.
-    const isExpected = input === undefined && service.workloadSelector === undefined;
-    return isExpected
+    // A default is not meant for every service.
+    return input === undefined
       ? UNCHECKED
       : { problems: [notChecked(input, obstacle, "list `endpoints` to check")] };
   }
@@ -109,7 +123,7 @@ export function normaliseHealth(
   }
   return {
     healthCheck: toCheck(settings, port),
-    problems: [...checkPort(input, kind, port), ...checkSkipped(input, service)],
+    problems: [...problems, ...checkPort(input, kind, port), ...checkSkipped(input, service)],
   };
 }
 
@@ -117,21 +131,19 @@ function kindOf(settings: HealthCheckSettings): Kind | undefined {
   return KINDS.find((kind) => settings[kind] !== undefined);
 }
 
-/** A check of another kind inherits only the timing: the default's port and TLS may not suit it. */
+/** A check of another kind inherits only the timing: the default's other keys may not suit it. */
 function combine(own: HealthCheckSettings, defaults: HealthCheckSettings): HealthCheckSettings {
   const [kind, defaultKind] = [kindOf(own), kindOf(defaults)];
   if ((kind ?? defaultKind) === (defaultKind ?? kind)) return { ...defaults, ...own };
-  const { tcp: _tcp, http: _http, grpc: _grpc, port: _port, tls: _tls, ...timing } = defaults;
-  return { ...timing, ...own };
+  const timing = Object.entries(defaults).filter(([key]) => TIMING_KEYS.includes(key));
+  return { ...Object.fromEntries(timing), ...own };
 }
 
 /** Returns why a service has nothing to check. */
 function obstacleOf(service: Service): string | undefined {
   const { endpoints, resolution, hosts, ports } = service;
-  if (service.workloadSelector !== undefined) {
-    return "the workloads that `workloadSelector` selects cannot be checked";
-  }
   if (!ports.some(isTcp)) return "the service has only UDP ports";
+  if (service.workloadSelector !== undefined) return undefined;
   if (endpoints.length > 0) {
     return endpoints.some(isCheckable)
       ? undefined
@@ -167,12 +179,13 @@ function selectPort(
     return ports.find(({ protocol }) => SUITABLE[kind].includes(protocol)) ?? ports[0]!;
   }
   const wanted = Number(written);
+  const isNumber = /^[1-9]\d*$/.test(String(written)) && wanted <= 65535;
   return ports.find(({ name }) => name === written) ??
     ports.find(({ number }) => number === wanted) ??
     ports.find(({ targetPort }) => targetPort === wanted) ??
-    (typeof written === "number"
-      ? written
-      : `the service has no TCP port named ${JSON.stringify(shorten(written))}`);
+    (isNumber
+      ? wanted
+      : `the service has no TCP port named ${JSON.stringify(shorten(String(written)))}`);
 }
 
 function toCheck(settings: HealthCheckSettings, port: ServicePort | number): HealthCheck {
@@ -185,8 +198,13 @@ function toCheck(settings: HealthCheckSettings, port: ServicePort | number): Hea
     : { kind: "tcp" };
   const needsTls = probe.kind !== "tcp" && (protocol === "HTTPS" || protocol === "TLS");
   const tls = settings.tls ?? (needsTls && healthTls.parse(true));
+  const { host, status, headers = {} } = settings;
+  const isRequest = probe.kind !== "tcp";
   return {
     ...probe,
+    ...(host !== undefined && (isRequest || tls !== false) && { host }),
+    ...(status !== undefined && probe.kind === "http" && { status }),
+    ...(isRequest && Object.keys(headers).length > 0 && { headers }),
     port: typeof port === "number" ? port : port.name,
     ...(tls === false ? {} : { tls }),
     interval,
@@ -207,6 +225,12 @@ function checkPort(
       `the service has no TCP port ${port}, so the check uses that port of each endpoint`;
     const hint = "correct the number, unless the endpoints have a separate port for health checks";
     return [{ ...warning(RULE, [...AT, "port"], message, hint), severity: "note" }];
+  }
+  if (kind === "http" && port.protocol === "GRPC") {
+    const message = `the \`http\` check uses HTTP/1.1, but port ${port.number} is GRPC`;
+    const hint =
+      `write \`healthCheck: { grpc: true }\`, or \`port: ${port.number}\` in the check if the server speaks both`;
+    return input?.port === undefined ? [warning(RULE, input ? AT : ["name"], message, hint)] : [];
   }
   if (kind === "tcp" || !OTHER_PROTOCOLS.includes(port.protocol)) return [];
   return [warning(

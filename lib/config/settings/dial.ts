@@ -94,15 +94,25 @@ function checkHeaders(
     if (name.startsWith("x-pinnace-")) {
       return [problem("config/value", at, message, RESERVED_PREFIX_HINT)];
     }
-    const expansion = expand(value, environment);
-    if (!expansion.ok) {
-      const redacted = withoutSecret(expansion, `header ${name}`);
-      return [problem("config/environment", at, redacted.message, redacted.hint)];
-    }
-    if (/^[\x20-\x7e]*$/.test(expansion.text)) return checkLiteralHeader(name, value, at);
-    // The message omits the value, which may be a secret.
-    return [problem("config/value", at, `header ${name} must be printable ASCII`)];
+    return checkHeaderValue(name, value, at, environment);
   });
+}
+
+/** Validates a header's value after expanding its variables, and rejects a literal secret. */
+export function checkHeaderValue(
+  name: string,
+  value: string,
+  at: Path,
+  environment: Environment,
+): Problem[] {
+  const expansion = expand(value, environment);
+  if (!expansion.ok) {
+    const redacted = withoutSecret(expansion, `header ${name}`);
+    return [problem("config/environment", at, redacted.message, redacted.hint)];
+  }
+  if (/^[\x20-\x7e]*$/.test(expansion.text)) return checkLiteralHeader(name, value, at);
+  // The message omits the value, which may be a secret.
+  return [problem("config/value", at, `header ${name} must be printable ASCII`)];
 }
 
 /** Rejects a token that is configured twice, and warns if it is sent in plaintext. */

@@ -31,7 +31,8 @@ export function checkLiteralPassword(proxy: string, path: Path): Problem[] {
 /** Rejects a literal secret in a header, or warns if it may not be one. Messages omit the value. */
 export function checkLiteralHeader(name: string, value: string, path: Path): Problem[] {
   if (!looksSecret(name) || !(isLiteral(value) || hasDefault(value))) return [];
-  const file = name.toLowerCase() === "authorization" ? ", or `tokenFile` for a bearer token" : "";
+  const hasTokenFile = name.toLowerCase() === "authorization" && !path.includes("healthCheck");
+  const file = hasTokenFile ? ", or `tokenFile` for a bearer token" : "";
   const hint = `put the secret in an environment variable and use \${NAME}${
     noDefault(value)
   }${file}`;

@@ -7,8 +7,7 @@ import { monotonicNow } from "../../base/monotonic_time.ts";
 import { drainReason, violationError } from "../../net/dial/dial_failure.ts";
 import { Http2Filter } from "../../net/http2/filter.ts";
 import { healthCheckRequestCodec, healthCheckResponseCodec } from "../../wire/grpc_messages.ts";
-import type { CheckTarget } from "../target.ts";
-import { authorityOf, closedEarly, resultOfStatus, USER_AGENT } from "./http1.ts";
+import { authorityOf, closedEarly, type Exchange, MAX_BODY, resultOfStatus } from "./request.ts";
 import { failed, PASSED, type ProbeResult } from "./result.ts";
 
 /** Bytes before a gRPC message: a compression flag and a length. */
@@ -20,8 +19,11 @@ const MAX_RESPONSE = 1024;
 type Finish = (result: ProbeResult) => void;
 
 /** Makes the request. The session ends when the caller destroys the socket. */
-export function http2Request(socket: Socket, target: CheckTarget): Promise<ProbeResult> {
+export function http2Request(socket: Socket, exchange: Exchange): Promise<ProbeResult> {
+  const { target, headers } = exchange;
   const { check } = target;
+  // A server's own words may repeat a secret header.
+  const mayQuote = check.headers === undefined;
   return new Promise((resolve, reject) => {
     let cause: string | undefined;
     const filter = new Http2Filter(socket, {
@@ -29,7 +31,7 @@ export function http2Request(socket: Socket, target: CheckTarget): Promise<Probe
       now: monotonicNow,
       singleStream: true,
       hooks: {
-        drain: (notice) => cause = drainReason(notice),
+        drain: (notice) => cause = mayQuote ? drainReason(notice) : "the server is going away",
         violation: (violation) => cause = violationError(violation).message,
       },
     });
@@ -43,7 +45,7 @@ export function http2Request(socket: Socket, target: CheckTarget): Promise<Probe
     filter.on("close", () => session.destroy());
     const stream = session.request({
       ":authority": authorityOf(target),
-      "user-agent": USER_AGENT,
+      ...headers,
       ...(check.kind === "http" ? { ":path": check.path } : GRPC_HEADERS),
     });
     stream.on("error", () => {}); // "close" follows
@@ -54,9 +56,32 @@ export function http2Request(socket: Socket, target: CheckTarget): Promise<Probe
         : "the server ended the stream without a status";
       resolve(failed(cause ?? (filter.greeting === "" ? closedEarly(target) : reset)));
     });
-    if (check.kind === "grpc") return call(stream, check.service, resolve);
-    stream.on("response", (headers) => resolve(resultOfStatus(Number(headers[":status"]))));
+    if (check.kind === "grpc") call(stream, { service: check.service, mayQuote }, resolve);
+    else readResponse(stream, exchange, resolve);
   });
+}
+
+function readResponse(
+  stream: ClientHttp2Stream,
+  { target, decide }: Exchange,
+  finish: Finish,
+): void {
+  stream.on("response", (headers) => {
+    const result = resultOfStatus(Number(headers[":status"]), target.check);
+    decide(result);
+    let length = 0;
+    stream.on("data", (chunk: Buffer) => {
+      length += chunk.length;
+      if (length > MAX_BODY) finish(result);
+    });
+    stream.on("end", () => finish(result));
+  });
+}
+
+interface Query {
+  readonly service: string;
+  /** Whether an error may contain the server's message. */
+  readonly mayQuote: boolean;
 }
 
 const GRPC_HEADERS = {
@@ -66,16 +91,16 @@ const GRPC_HEADERS = {
   te: "trailers",
 } as const;
 
-function call(stream: ClientHttp2Stream, service: string, finish: Finish): void {
+function call(stream: ClientHttp2Stream, query: Query, finish: Finish): void {
   let body = Buffer.alloc(0);
   let trailers: IncomingHttpHeaders | undefined;
   let hasEnded = false;
   // The runtime emits the body, its end and the trailers in any order.
   const conclude = () => {
-    if (trailers !== undefined && hasEnded) finish(resultOfCall(trailers, body, service));
+    if (trailers !== undefined && hasEnded) finish(resultOfCall(trailers, body, query));
   };
   stream.on("response", (headers) => {
-    if (headers["grpc-status"] !== undefined) return finish(resultOfCall(headers, body, service));
+    if (headers["grpc-status"] !== undefined) return finish(resultOfCall(headers, body, query));
     if (headers[":status"] === 200 && headers["content-type"]?.startsWith("application/grpc")) {
       return;
     }
@@ -93,20 +118,24 @@ function call(stream: ClientHttp2Stream, service: string, finish: Finish): void 
     hasEnded = true;
     conclude();
   });
-  const message = healthCheckRequestCodec.encode({ service });
+  const message = healthCheckRequestCodec.encode({ service: query.service });
   const frame = Buffer.concat([Buffer.alloc(PREFIX), message]);
   frame.writeUInt32BE(message.length, 1);
   stream.end(frame);
 }
 
-function resultOfCall(trailers: IncomingHttpHeaders, body: Buffer, service: string): ProbeResult {
+function resultOfCall(
+  trailers: IncomingHttpHeaders,
+  body: Buffer,
+  { service, mayQuote }: Query,
+): ProbeResult {
   const code = Number(trailers["grpc-status"] ?? GrpcStatus.UNKNOWN);
   if (code === GrpcStatus.UNIMPLEMENTED) return failed("the server does not serve grpc.health.v1");
   if (code === GrpcStatus.NOT_FOUND) {
     return failed(`the server has no health status for the service "${service}"`);
   }
   if (code !== GrpcStatus.OK) {
-    const message = String(trailers["grpc-message"] ?? "").replaceAll("%20", " ");
+    const message = mayQuote ? String(trailers["grpc-message"] ?? "").replaceAll("%20", " ") : "";
     return failed(`gRPC status ${GrpcStatus[code] ?? code}${message && `: ${message}`}`);
   }
   const status = servingStatus(body);

@@ -5,7 +5,8 @@ import { errorMessage } from "../../base/error_message.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
 import { systemLookups } from "../../net/dns/shared_lookups.ts";
 import type { CheckTarget } from "../target.ts";
-import { closedEarly, httpRequest } from "./http1.ts";
+import { httpRequest } from "./http1.ts";
+import { closedEarly, type Exchange, headersOf, type Request } from "./request.ts";
 import {
   type Attempt,
   blocked,
@@ -19,13 +20,11 @@ import {
 } from "./result.ts";
 import { type Secure, TlsCache } from "./tls.ts";
 
-/** Makes the request of a check on an open connection. Rejects if the connection fails. */
-type Request = (socket: Socket, target: CheckTarget) => Promise<ProbeResult>;
-
 /** The parts of a check that this process must supply before it connects. */
 interface Prepared {
   readonly secure?: Secure | undefined;
   readonly request?: Request | undefined;
+  readonly headers?: Exchange["headers"];
 }
 
 /** The lowest port that systems give to outbound connections. */
@@ -46,8 +45,9 @@ export function networkProbe(
     const { check } = target;
     const isHttp2 = check.kind === "grpc" || (check.kind === "http" && check.http2 === true);
     const secure = check.tls && await tlsCache.clientFor(target, isHttp2 ? "h2" : "http/1.1");
-    if (isHttp2) return { secure, request: (await (http2 ??= import("./http2.ts"))).http2Request };
-    return { secure, request: check.kind === "http" ? httpRequest : undefined };
+    if (check.kind === "tcp") return { secure };
+    const request = isHttp2 ? (await (http2 ??= import("./http2.ts"))).http2Request : httpRequest;
+    return { secure, request, headers: headersOf(check) };
   }
 
   /** Returns no addresses if the name does not exist. Rejects if the resolver does not work. */
@@ -112,7 +112,7 @@ function informs(result: ProbeResult): number {
 function checkAddress(
   address: string,
   target: CheckTarget,
-  { secure, request }: Prepared,
+  { secure, request, headers = {} }: Prepared,
   { signal, reset }: Attempt,
 ): Promise<ProbeResult> {
   const { port, check } = target;
@@ -120,6 +120,10 @@ function checkAddress(
     let stage: "connect" | "tls" | "request" = "connect";
     let secured: Socket | undefined;
     let isDone = false;
+    let decided: ProbeResult | undefined;
+    const decide = (result: ProbeResult): void => {
+      decided = result;
+    };
     const socket = new net.Socket();
     const finish = (result: ProbeResult) => {
       if (isDone) return;
@@ -128,7 +132,7 @@ function checkAddress(
       if (reset && stage !== "connect" && !socket.destroyed) socket.resetAndDestroy();
       secured?.destroy();
       socket.destroy();
-      resolve(result);
+      resolve(decided ?? result);
     };
     const timedOut = () => {
       const prefix = {
@@ -143,7 +147,7 @@ function checkAddress(
       secured = await secure?.start(socket, signal);
       stage = "request";
       if (isDone) return void secured?.destroy();
-      finish(await request?.(secured ?? socket, target) ?? PASSED);
+      finish(await request?.(secured ?? socket, { target, headers, decide }) ?? PASSED);
     };
     if (signal.aborted) return finish(blocked("the check started too late"));
     signal.addEventListener("abort", timedOut);

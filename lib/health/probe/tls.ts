@@ -33,10 +33,13 @@ export class TlsCache {
   async clientFor(target: CheckTarget, protocol: "h2" | "http/1.1"): Promise<Secure> {
     const { check, host, address, subjectAltNames = [] } = target;
     const { files, serverName } = check.tls!;
+    const ownHost = check.host?.replace(/:\d+$/, "").replace(/^\[|\]$/g, "");
+    const otherNames = [address, ...subjectAltNames];
+    if (ownHost !== undefined && host !== undefined) otherNames.push(host);
     const material: ClientTlsMaterial = {
       ...await this.#read({ files }),
-      serverName: serverName ?? host ?? address,
-      otherNames: serverName === undefined ? [address, ...subjectAltNames] : [],
+      serverName: serverName ?? ownHost ?? host ?? address,
+      otherNames: serverName === undefined ? otherNames : [],
       protocol: check.kind === "tcp" ? "none" : protocol,
     };
     return {

@@ -12,6 +12,8 @@ export const ADD_CLIENT =
 const TRY_CLIENT =
   "set a client certificate in `tls`; if the server needs none, check its log, or the backend " +
   "of its load balancer";
+const OLD_CIPHERS = "it may offer only CBC or other ciphers without ECDHE and AES-GCM or ChaCha20";
+const NEW_CIPHERS = "enable TLS 1.3 or an ECDHE cipher with AES-GCM on the server";
 
 /** The parts of a client's settings that explain a failure. */
 interface Client {
@@ -82,13 +84,15 @@ function alertError(alert: string, { cert, serverName, protocol }: Client): Conn
         )
         : handshakeError(`the server rejected the client certificate (${alert})`, REISSUE_CLIENT);
     case "HandshakeFailure": {
-      const causes = `${
-        cert === undefined ? "it may require a client certificate, or " : ""
-      }its key type may be unsupported`;
-      return handshakeError(
-        `the server refused the TLS handshake; ${causes}`,
-        cert === undefined ? TRY_CLIENT : undefined,
-      );
+      // TLS 1.2 has this one alert for all of these causes.
+      const detail =
+        `the server refused the TLS handshake; ${OLD_CIPHERS}, or its key type may be unsupported`;
+      return cert === undefined
+        ? handshakeError(
+          `${detail}, or it may require a client certificate`,
+          `${NEW_CIPHERS}, or ${TRY_CLIENT}`,
+        )
+        : handshakeError(detail, NEW_CIPHERS);
     }
     case "NoApplicationProtocol":
       return new ConnectError(

@@ -74,7 +74,6 @@ Deno.test("healthCheck: a default skips some services, and warns where that may 
       ["{ tcp: true }", "ports: 80, endpoints: []", ""],
       ["{ tcp: true }", "ports: 80, endpoints: 'unix:///s'", ""],
       ["{ tcp: true }", "ports: 80/HTTP, hosts: '*.a.test'", ""],
-      ["{ tcp: true }", "ports: 80, workloadSelector: { labels: { a: b } }", "`workloadSelector`"],
       ["{ tcp: true, port: admin }", "ports: 80, endpoints: 127.0.0.1", 'port named "admin"'],
     ] as const
   ) {
@@ -118,6 +117,17 @@ Deno.test("healthCheck: likely mistakes are refused with a remedy", () => {
       ["{ tcp: true, interval: 5 }", "5s"],
       ["{ tcp: true, timeout: 11s }", "longer than `interval` (10s)"],
       ["{ tcp: true, port: admin }", "use one of: http-80"],
+      ["{ http: /, host: 'https://a.test' }", "without a scheme"],
+      ["{ http: /, status: 399-200 }", "lower code first"],
+      ["{ http: /, status: '200,302' }", "[200-299, 401]"],
+      ["{ http: /, status: [] }", "must not be empty"],
+      ["{ http: /, status: 600 }", "200 to 599"],
+      ["{ http: /, headers: { Host: a } }", "write `host`"],
+      ["{ http: /, headers: { Connection: a } }", "cannot be set"],
+      ["{ http: /, headers: { A: a, a: a } }", "set twice"],
+      ['{ http: /, headers: { A: "a\\r\\nB: b" } }', "printable ASCII"],
+      ["{ http: /, headers: { Authorization: Bearer abc } }", "literal secret"],
+      ["{ http: /, headers: [{ name: A, value: a }] }", "write a mapping"],
       ["{ tcp: true, tls: { cert: a } }", "requires `key`"],
       ["{ tcp: true, tls: '${UNSET}' }", "UNSET is not set"],
     ] as const
@@ -135,7 +145,7 @@ Deno.test("healthCheck: a check that covers less than it seems to gets a finding
     const [keys, severity] of [
       [`endpoints: []${http}`, "warning"],
       [`endpoints: [127.0.0.1, 'unix:///s']${http}`, "warning"],
-      [`workloadSelector: { labels: { a: b } }${http}`, "warning"],
+      [`${IP}ports: 90/GRPC${http}`, "warning"],
       [`${IP}ports: 6379/REDIS${http}`, "warning"],
       [`${IP}healthCheck: { tcp: true, port: 9 }`, "note"],
     ] as const
@@ -143,4 +153,35 @@ Deno.test("healthCheck: a check that covers less than it seems to gets a finding
     const found = loadKeys(keys).problems.filter(({ rule }) => rule === "pinnace/health-check");
     assertEquals(found.map((one) => one.severity), [severity], keys);
   }
+});
+
+Deno.test("healthCheck: a selector without local WorkloadEntries gets a warning", () => {
+  const { text } = withDefault(
+    "{ tcp: true }",
+    "ports: 80, workloadSelector: { labels: { a: b } }",
+  );
+  assertStringIncludes(text, "warning: the health check has no effect");
+});
+
+Deno.test("healthCheck: a value that cannot do what it says still loads, with its spelling", () => {
+  for (
+    const [check, says] of [
+      ["grpc: yes", "`grpc: true`"],
+      ["grpc: off", "`healthCheck: false`"],
+      ["grpc: '9090'", "port: 9090"],
+      ["grpc: /grpc.health.v1.Health/Check", "`grpc: true`"],
+      ["grpc: true, status: 200", "`status` has no effect"],
+      ["tcp: true, host: a.test", "`host` has no effect"],
+      ["tcp: true, port: '8080'", "uses that port of each endpoint"],
+    ] as const
+  ) {
+    const { loaded, text } = loadKeys(`${IP}healthCheck: { ${check} }`);
+    assertEquals(loaded?.service.healthCheck?.interval, TIMING.interval, check);
+    assertStringIncludes(text, says, check);
+  }
+});
+
+Deno.test("healthCheck: the stored record has a header's variable, not its value", () => {
+  const { loaded, text } = loadKeys(IP + "healthCheck: { http: /, headers: { Cookie: '${URL}' } }");
+  assertEquals([loaded!.service.healthCheck!.headers, text], [{ Cookie: "${URL}" }, ""]);
 });

@@ -1,0 +1,67 @@
+/**
+ * Withdraws unhealthy WorkloadEntries. They are edited instead of deleted, so no mass-deletion guard
+ * on their way has anything to hold.
+ */
+import { cachedByIdentity } from "../config/by_identity.ts";
+import { namespaceOf, type Resource, REVISION_LABEL } from "../model/resource.ts";
+import { withWithdrawal } from "../model/workload_health.ts";
+import { encodeResource } from "../wire/encode_resource.ts";
+import { mcpResourceCodec, workloadEntryCodec } from "../wire/messages.ts";
+import type { Decision } from "./fail_open.ts";
+
+/** What a service would withdraw if no other selected its WorkloadEntries. */
+export interface Proposal {
+  readonly decision: Decision;
+  /** The names of the entries, by the indexes that `decision` uses. */
+  readonly workloads: readonly string[];
+}
+
+/**
+ * Returns the final decision of each service. An entry can only leave all services that select it,
+ * so it stays unless each of them withdraws it. That keeps every service's fail-open guarantee.
+ */
+export function agreeOnWithdrawals(
+  proposals: ReadonlyMap<string, Proposal>,
+  selecting: (workload: string) => readonly string[],
+): Map<string, Decision> {
+  const proposed = new Set<string>();
+  for (const [service, { decision, workloads }] of proposals) {
+    for (const index of decision.withdrawn) proposed.add(`${service} ${workloads[index]}`);
+  }
+  const decisions = new Map<string, Decision>();
+  for (const [service, { decision, workloads }] of proposals) {
+    const withdrawn = new Set(decision.withdrawn);
+    let { failOpen } = decision;
+    for (const index of decision.withdrawn) {
+      const workload = workloads[index]!;
+      const user = selecting(workload).find((other) => !proposed.has(`${other} ${workload}`));
+      if (user === undefined) continue;
+      withdrawn.delete(index);
+      failOpen ??= `WorkloadEntry ${workload} stays in service, because ${user} still uses it ` +
+        "(give both services the same check, or WorkloadEntries of their own)";
+    }
+    decisions.set(service, { ...decision, withdrawn, failOpen });
+  }
+  return decisions;
+}
+
+/**
+ * Returns a WorkloadEntry in a form that gets no traffic. Ambient mode ignores the health of an
+ * entry, so it also loses the labels by which services select it.
+ */
+export const asWithdrawn: (workload: Resource) => Resource = cachedByIdentity(withdrawnForm);
+
+function withdrawnForm({ name, bytes }: Resource): Resource {
+  const { metadata, body } = mcpResourceCodec.decode(bytes);
+  const { labels, annotations, createTime } = metadata!;
+  const namespace = namespaceOf(name);
+  const revision = labels[REVISION_LABEL];
+  const edited = {
+    namespace,
+    name: name.slice(namespace.length + 1),
+    labels: revision === undefined ? {} : { [REVISION_LABEL]: revision },
+    annotations: withWithdrawal(annotations, labels),
+  };
+  const spec = workloadEntryCodec.pack({ ...workloadEntryCodec.decode(body!.value), labels: {} });
+  return encodeResource(edited, spec, createTime);
+}
