@@ -316,7 +316,7 @@ export class Daemon implements AsyncDisposable {
     this.#sources.configure(settings); // starts the warm-up, so it must precede the sinks
     this.#inbound.require(this.#sources.isReplica);
     if (this.#configState.mayDial) this.#sinks.configure(settings);
-    if (this.#merge.configure(settings.receive)) this.#publisher.mergeSettingsChanged();
+    if (this.#merge.configure(settings)) this.#publisher.mergeSettingsChanged();
   }
 
   #makeAdminService(): AdminService {

@@ -111,7 +111,11 @@ export const DEFAULT_WARMUP = 60_000;
 
 export type MergeMode = "endpoints" | "refuse";
 
-/** The `receive` section. */
+export function mergeModeOf({ receive, merge }: Pick<Settings, "receive" | "merge">): MergeMode {
+  return receive?.merge ?? merge ?? "refuse";
+}
+
+/** The `receive` section, if it has an address. */
 export interface ReceiveSettings {
   readonly address: string;
   readonly tls?: TlsFiles;
@@ -259,6 +263,8 @@ export interface Settings {
   /** The entries of `include` that name servers. */
   readonly pull: readonly SourceSettings[];
   readonly receive?: ReceiveSettings;
+  /** `receive.merge` if that section has no address; `receive` is then absent. Use `mergeModeOf`. */
+  readonly merge?: MergeMode;
   readonly push: PushSettings;
   readonly verify?: readonly VerifySettings[];
   /** The `alerts` section. */

@@ -116,8 +116,8 @@ async function checkFiles(
     const path = ["sinks", sinks.indexOf(sink), "kubernetes", "kubeconfig"];
     problems.push(...await checkClusterFiles(sink.kubernetes, path, folder));
   }
-  if (receive === undefined) return problems;
-  return [...problems, ...await checkReceiveFiles(receive, folder)];
+  if (receive?.receive === undefined) return problems;
+  return [...problems, ...await checkReceiveFiles(receive.receive, folder)];
 }
 
 /** Returns the TLS problems that would keep a port closed or make it log a warning. */

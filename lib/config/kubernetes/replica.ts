@@ -154,7 +154,7 @@ function unusedKeys(sink: KubernetesSinkSettings, { sinks, receive }: Settings):
     ...(replicated === true ? ["replicated"] : []),
     ...(leaseNamespace === undefined ? [] : ["leaseNamespace"]),
   ];
-  const why = receive === undefined ? "without `receive`" : "with `replicated: false`";
+  const why = receive === undefined ? "without `receive.address`" : "with `replicated: false`";
   return keys.map((key) => {
     const path = ["sinks", sinks.indexOf(sink), "kubernetes", key];
     const message = `\`${key}\` has no effect ${why}: only receiver replicas use it`;

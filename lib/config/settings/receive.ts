@@ -2,10 +2,15 @@
 import * as z from "zod";
 import { matchesPattern } from "../../base/pattern.ts";
 import { matchesIdentityPattern } from "../../model/identity_pattern.ts";
-import { DEFAULT_WARMUP, type ReceiveSettings, type SourceRule } from "../../model/settings.ts";
+import {
+  DEFAULT_WARMUP,
+  type ReceiveSettings,
+  type Settings,
+  type SourceRule,
+} from "../../model/settings.ts";
 import { type Path, type Problem, problem, warning } from "../problem.ts";
 import { bearerKeys, checkAccess } from "./access.ts";
-import { addressPath, checkAddress, checkPlaintext, longForm, shadowed } from "./checks.ts";
+import { checkAddress, checkPlaintext, shadowed } from "./checks.ts";
 import type { Environment } from "./expand.ts";
 import {
   address,
@@ -55,7 +60,8 @@ const from = rules(sourceRule).min(1, EMPTY_FROM).describe(
 );
 
 const longReceive = mapping({
-  address: address("Address that sources connect to."),
+  address: address("Address that sources connect to. Required unless `merge` is the only key.")
+    .optional(),
   tls: serverTls.optional(),
   insecure: z.boolean().describe(
     "Allows unauthenticated sources, and plaintext on an address other than loopback.",
@@ -80,7 +86,11 @@ const longReceive = mapping({
     .optional(),
   collections: collections("MCP collections to request. Empty means all."),
 }, { elsewhere: { allow: "use `from` to select the sources that are accepted" } })
-  .transform(toModel<ReceiveSettings>());
+  .transform(({ address, ...rest }): Pick<Settings, "receive" | "merge"> =>
+    address === undefined
+      ? { merge: rest.merge }
+      : { receive: toModel<ReceiveSettings>()({ address, ...rest }) }
+  );
 
 /** The `receive` section. */
 export const receiveSchema = shorthand(
@@ -97,9 +107,14 @@ export function checkReceive(
 ): Problem[] {
   if (input === undefined) return [];
   const path = ["receive"];
-  const long = longForm(input);
-  const receive = receiveSchema.parse(input);
-  const at = addressPath(input, path);
+  const { receive } = receiveSchema.parse(input);
+  if (receive === undefined) {
+    if (Object.keys(input).join() === "merge") return [];
+    const hint = "add the address that sources connect to; only `merge` works without one";
+    return [problem("config/missing", path, "`address` is required", hint)];
+  }
+  const long = { ...(typeof input === "object" && input), address: receive.address };
+  const at = typeof input === "string" ? path : [...path, "address"];
   return [
     ...checkAddress(long.address, at, environment, { anyPort: true }),
     ...(long.tls === undefined

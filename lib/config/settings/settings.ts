@@ -34,6 +34,7 @@ const KEY_OF_FIELD: Readonly<Record<keyof Settings, keyof SettingsInput>> = {
   sinks: "sinks",
   pull: "include",
   receive: "receive",
+  merge: "receive",
   push: "push",
   verify: "verify",
   webhook: "alerts",
@@ -54,11 +55,14 @@ export function normaliseSettings(
   { hostName, fallback }: SettingsContext,
 ): Settings {
   const { include = [], ...written } = input;
-  const { instance = hostName, alerts, admin, mcp, ...sections } = settingsSchema.parse(written);
+  const { instance = hostName, alerts, admin, mcp, receive, ...sections } = settingsSchema.parse(
+    written,
+  );
   const settings = toModel<Settings>(...FIELDS)({
     ...sections,
     ...admin,
     ...mcp,
+    ...receive,
     instance,
     include: includedFiles(include).map(({ pattern }) => pattern),
     pull: includedServers(include),

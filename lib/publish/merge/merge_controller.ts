@@ -1,7 +1,7 @@
 /** Connects the union of local and remote resources to the publisher, the settings and the log. */
 import type { Log } from "../../log/log.ts";
 import type { Finding } from "../../model/finding.ts";
-import type { MergeMode, ReceiveSettings } from "../../model/settings.ts";
+import { mergeModeOf, type Settings } from "../../model/settings.ts";
 import { Origins } from "./origins.ts";
 import { type Hidden, type Overlap, Union } from "./union.ts";
 import { LOCAL_PART, type Merger } from "../source_states.ts";
@@ -24,7 +24,7 @@ export class MergeController implements Disposable {
   /** Creates the merger. The publisher calls this once. Stored resources keep their owners. */
   readonly createMerger = (stored: Snapshot | undefined): Merger => {
     const served = stored === undefined ? {} : { served: stored.collections };
-    const union = new Union({ merge: mergeModeOf(stored?.settings.receive), ...served });
+    const union = new Union({ merge: mergeModeOf(stored?.settings ?? {}), ...served });
     for (const [source, namespaces] of this.#allowed) union.allow(source, namespaces);
     this.#allowed.clear();
     this.#union = union;
@@ -59,9 +59,9 @@ export class MergeController implements Disposable {
   }
 
   /** Applies the `receive.merge` setting. Returns true if the served resources changed. */
-  configure(receive: ReceiveSettings | undefined): boolean {
+  configure(settings: Settings): boolean {
     const before = this.#union?.collections;
-    this.#union?.setMerge(mergeModeOf(receive));
+    this.#union?.setMerge(mergeModeOf(settings));
     return this.#union?.collections !== before;
   }
 
@@ -93,10 +93,6 @@ export class MergeController implements Disposable {
   [Symbol.dispose](): void {
     this.#findingLog[Symbol.dispose]();
   }
-}
-
-function mergeModeOf(receive: ReceiveSettings | undefined): MergeMode {
-  return receive?.merge ?? "refuse";
 }
 
 /** Describes a lost conflict for its source, which must not learn the names of other sources. */

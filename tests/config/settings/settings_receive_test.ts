@@ -161,3 +161,12 @@ Deno.test("receive: reports an unadmitted expected source and inconsistent site 
     ["use the same `namespaces` and `kinds` for every member of a site"],
   );
 });
+
+Deno.test("receive: `merge` alone makes no receiver, and other keys need an address", () => {
+  const text = "receive: { merge: endpoints }";
+  assertEquals(wrong(text), []);
+  assertEquals(normalise(text), { ...normalise("{}"), merge: "endpoints" });
+  for (const keys of ["", "keep: 1h", "merge: endpoints, insecure: false"]) {
+    assertEquals(wrong(`receive: { ${keys} }`), ["error receive: `address` is required"]);
+  }
+});
