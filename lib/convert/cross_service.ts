@@ -3,11 +3,11 @@
  * that shadow other services, wildcard hosts that cover other services, and shared hosts.
  */
 import type { EntryOutline, ServiceFinding } from "../model/conversion.ts";
-import type { ServiceOutline, ServicePort } from "../model/service.ts";
+import type { ServiceOutline } from "../model/service.ts";
 import { checkAliases } from "./aliases.ts";
 import { audienceOf } from "../model/audience.ts";
 import { type AddressRange, toRange } from "./rules/syntax/addresses.ts";
-import { isTcp, isTls, parseProtocol } from "./rules/protocols.ts";
+import { isPlainTcp } from "../model/auto_address.ts";
 import { type RuleInfo, toFinding } from "./rules/rule.ts";
 import { checkSharedHosts } from "./shared_hosts.ts";
 import { checkWildcards } from "./wildcards.ts";
@@ -83,7 +83,8 @@ function describe({ claim, earlier, address }: PortConflict): ServiceFinding {
     message: address === ""
       ? `TCP port ${port} without an address is already used by ${other}`
       : `TCP port ${port} on ${address} is already used by ${other}`,
-    hint: "sidecars send all traffic to one of the two; give each its own addresses or port",
+    hint: "sidecars send all traffic to one of the two; give each its own addresses or port" +
+      (address === "" ? ", as `defaults.addresses: auto` does for `services`" : ""),
   });
   return { service: index, finding };
 }
@@ -168,12 +169,6 @@ class VisibleClaims {
     }
     return earlier;
   }
-}
-
-/** Whether the protocol lacks a host header or SNI that would identify the service. */
-function isPlainTcp({ protocol }: ServicePort): boolean {
-  if (protocol === "TCP" || protocol === "") return true;
-  return parseProtocol(protocol) !== undefined && isTcp(protocol) && !isTls(protocol);
 }
 
 function compare(a: string, b: string): number {

@@ -1,6 +1,8 @@
 /** Virtual IPs for TCP services that have none, as `defaults.addresses` allocates them. */
 import { createHash } from "node:crypto";
 import ipaddr from "ipaddr.js";
+import type { EntryOutline } from "./conversion.ts";
+import type { ServicePort } from "./service.ts";
 
 /** What `auto` stands for. It is part of the reserved 240.0.0.0/4, which the internet never routes. */
 export const AUTO_RANGE = "248.0.0.0/6";
@@ -22,4 +24,27 @@ export function allocateAddress(range: string, namespace: string, host: string):
   const digest = createHash("sha256").update(`${namespace}/${host.toLowerCase()}`).digest();
   const address = network + 1 + digest.readUIntBE(0, 6) % usable;
   return [24, 16, 8, 0].map((shift) => (address >>> shift) & 255).join(".");
+}
+
+const OPAQUE_PROTOCOLS: ReadonlySet<string> = new Set(["", "TCP", "MONGO", "MYSQL", "REDIS"]);
+
+/** Whether the protocol lacks a host header or SNI that would identify the service. */
+export function isPlainTcp({ protocol }: Pick<ServicePort, "protocol">): boolean {
+  return OPAQUE_PROTOCOLS.has(protocol.toUpperCase());
+}
+
+/** With resolution NONE, a proxy forwards to the address that was dialled, so it must be real. */
+export function canHaveVirtualIp(
+  { hosts, resolution }: Pick<EntryOutline, "hosts" | "resolution">,
+): boolean {
+  return resolution !== "NONE" && hosts.length > 0 && !hosts.some((host) => host.startsWith("*"));
+}
+
+/** Whether a service's address was allocated from `range`, or by any instance with `auto`. */
+export function hasAllocatedAddress(
+  { namespace, hosts, addresses }: Pick<EntryOutline, "namespace" | "hosts" | "addresses">,
+  range: string = AUTO_RANGE,
+): boolean {
+  return addresses.length === 1 && hosts.length > 0 &&
+    [range, AUTO_RANGE].some((one) => allocateAddress(one, namespace, hosts[0]!) === addresses[0]);
 }

@@ -337,6 +337,7 @@ function contextOf(
     namespace: defaults.namespace,
     ...(clientNamespace === undefined ? {} : { clientNamespace }),
     domain: shortHostDomain(defaults),
+    ...(defaults.addresses !== undefined && { addressRange: defaults.addresses }),
     envoy,
   };
   return canonicalJson(context) === canonicalJson(before) ? before! : context;

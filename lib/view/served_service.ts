@@ -138,5 +138,7 @@ export interface ViewContext {
   readonly clientNamespace?: string;
   /** The suffix that completes short hosts in traffic rules. */
   readonly domain: string;
+  /** `defaults.addresses`. */
+  readonly addressRange?: string;
   readonly envoy: EnvoySettings;
 }

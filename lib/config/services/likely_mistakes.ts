@@ -23,9 +23,9 @@ function checkJoinedNames({ subjectAltNames = [] }: ServiceInput): Problem[] {
 }
 
 function checkNoEndpoints(input: ServiceInput, service: Service): Problem[] {
-  const { hosts, endpoints, workloadSelector } = input;
+  const { hosts, endpoints, workloadSelector, addresses = [] } = input;
   if (hosts !== undefined || endpoints !== undefined || workloadSelector !== undefined) return [];
-  const { name, addresses, resolution } = service;
+  const { name, resolution } = service;
   if (resolution === "NONE" || resolution === "DYNAMIC_DNS") return [];
   const host = service.hosts[0]!;
   const message = resolution === "STATIC"

@@ -4,6 +4,7 @@
  */
 import ipaddr from "ipaddr.js";
 import { isIpv4 } from "../../model/address_syntax.ts";
+import { allocateAddress, canHaveVirtualIp, isPlainTcp } from "../../model/auto_address.ts";
 import type { Endpoint, Resolution, Service, ServicePort } from "../../model/service.ts";
 import type { DefaultSettings } from "../../model/settings.ts";
 import { type Environment, processEnvironment } from "../settings/expand.ts";
@@ -47,14 +48,16 @@ export function normaliseService(
   });
   const endpoints = all === undefined ? undefined : keepWeighted(all, problems);
   const traffic = normaliseTraffic(input, endpoints);
+  const resolution = resolutionOf(input, hosts, endpoints, problems);
   const service: Service = {
     name,
     namespace,
     hosts,
-    addresses: input.addresses ?? [],
+    addresses: input.addresses ??
+      defaultAddresses({ namespace, hosts, ports, resolution }, defaults),
     ports,
     location: input.location ?? "MESH_EXTERNAL",
-    resolution: resolutionOf(input, hosts, endpoints, problems),
+    resolution,
     endpoints: endpoints ?? [],
     ...(input.workloadSelector === undefined
       ? {}
@@ -74,6 +77,16 @@ export function normaliseService(
     service: healthCheck === undefined ? service : { ...service, healthCheck },
     problems: [...problems, ...traffic.problems, ...unchecked],
   };
+}
+
+function defaultAddresses(
+  service: Pick<Service, "namespace" | "hosts" | "ports" | "resolution">,
+  { addresses: range }: DefaultSettings,
+): readonly string[] {
+  if (range === undefined || !service.ports.some(isPlainTcp) || !canHaveVirtualIp(service)) {
+    return [];
+  }
+  return [allocateAddress(range, service.namespace, service.hosts[0]!)];
 }
 
 /** Normalises a port written as `443`, `443:8443/GRPC` or a mapping. */

@@ -22,7 +22,7 @@ export const addressRange = advised(
   z.string().superRefine((written, context) => {
     const message = rangeProblem(toRange(written));
     if (message === undefined) return;
-    context.addIssue({ code: "custom", message, params: { rule: "config/value", hint: HINT } });
+    context.addIssue({ code: "custom", message });
   }),
   (value) => value === false ? "to allocate no addresses, remove the key" : HINT,
 ).meta({

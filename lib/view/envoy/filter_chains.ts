@@ -124,11 +124,11 @@ function grantAddresses(port: number, parts: readonly Owned<TcpPart>[]): Address
         "a different port or its own addresses",
     });
   };
-  const [catchAll, ...others] = parts.filter(({ data }) => data.prefixes.length === 0);
+  const [catchAll, ...others] = parts.filter(({ data }) => data.anyAddress);
   for (const part of others) {
     reportConflict(part, `port ${port} without an address`, catchAll!.key);
   }
-  const byAddress = parts.map((part) => {
+  const byAddress = parts.filter((part) => part !== catchAll).map((part) => {
     const prefixes = part.data.prefixes.filter(({ text }) => {
       const owner = owners.get(text);
       if (owner === undefined) owners.set(text, part.key);

@@ -1,4 +1,5 @@
 /** Builds a service's part of the listener for a port. */
+import { hasAllocatedAddress } from "../../model/auto_address.ts";
 import type { ServicePort } from "../../model/service.ts";
 import type { ViewContext, WeightedTarget } from "../served_service.ts";
 import { detectsProtocol, protocolClass } from "../shared/names.ts";
@@ -63,6 +64,11 @@ export interface TlsPart extends AnyPart {
 /** Any other protocol, matched by address or by port alone. */
 export interface TcpPart extends AnyPart {
   readonly kind: "tcp";
+  /**
+   * Whether it asks for the connections that match no address. A service with an allocated address
+   * does, because applications dial Envoy's own address.
+   */
+  readonly anyAddress: boolean;
   /** The name of the service's default cluster. */
   readonly name: string;
   /** If empty, connections are closed. */
@@ -102,6 +108,7 @@ export function listenerParts(
   routed: RoutedService,
   port: ServicePort,
   primary: boolean,
+  { addressRange }: ViewContext,
 ): ListenerParts {
   const { service, traffic } = routed;
   const common = {
@@ -122,7 +129,12 @@ export function listenerParts(
   if (!isServed || service.resolution === "DYNAMIC_DNS") return { parts: http, missing };
   const fields = streams ?? { name: defaultCluster(service, port), shares: [], proxy: {} };
   const routes = detected ? { httpRoutes: virtualHostName(service, port) } : {};
-  return { parts: [...http, { kind: "tcp", ...common, ...fields, ...routes }], missing };
+  const anyAddress = common.prefixes.length === 0 ||
+    (streams !== undefined && hasAllocatedAddress(service, addressRange));
+  return {
+    parts: [...http, { kind: "tcp", anyAddress, ...common, ...fields, ...routes }],
+    missing,
+  };
 }
 
 function httpPart(

@@ -133,13 +133,13 @@ class EnvoyService {
   #addPort(routed: RoutedService, port: ServicePort, primary: boolean): void {
     if (routed.routesOnly === undefined) this.#addClusters(routed, port);
     if (this.#endpointsOnly) return;
-    const { parts, missing, unrouted = [] } = listenerParts(routed, port, primary);
+    const { parts, missing, unrouted = [] } = listenerParts(routed, port, primary, this.#context);
     this.#missing.push(...missing);
     for (const host of unrouted) this.#reportUnrouted(host, port);
     for (const part of parts) this.#add("Listener", listenerName(port.number), part);
     if (!primary && protocolClass(port) === "tcp") this.#reportSecondary(routed, port);
     const tcp = parts.find((part) => part.kind === "tcp");
-    const catchAll = tcp?.prefixes.length === 0;
+    const catchAll = tcp?.anyAddress === true;
     const routes = routesName(port.number);
     if (!mayCarryHttp(port)) {
       if (catchAll) this.#add("RouteConfiguration", routes, TCP_CATCH_ALL);
