@@ -23,6 +23,9 @@ export function configJsonSchema(): Json {
     override: ({ zodSchema, jsonSchema }) => {
       const { def } = zodSchema._zod;
       if (def.type === "object") completeMapping(zodSchema, def.shape, jsonSchema);
+      if (traitsOf(zodSchema).takesZero) {
+        Object.assign(jsonSchema, { type: ["string", "integer"], minimum: 0, maximum: 0 });
+      }
       if (def.type !== "default" && def.type !== "prefault") return;
       // The `{}` default of a section only applies the defaults of its keys.
       if (jsonSchema.properties !== undefined) delete jsonSchema.default;

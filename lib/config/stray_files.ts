@@ -8,15 +8,19 @@ import { type Document, STRAY_FILE_HINT } from "./yaml/parse.ts";
 
 const TOP_LEVEL_KEYS = [...SETTING_KEYS, "services"];
 
+/** The keys of a Kustomize transformer configuration, such as params.yaml, which has no `kind`. */
+const KUSTOMIZE_KEY =
+  /^(?:(?:var|name)Reference|name(?:Prefix|Suffix)|common(?:Labels|Annotations)|images)$/;
+
 /** Comparing a key with the valid ones is slow, and a JSON report may have thousands. */
 const MAX_COMPARED = 100;
 
 /** Returns the error for a document whose keys do not even resemble the valid ones. */
 export function strayFileProblem(document: Document, isMain: boolean): Problem | undefined {
   const keys = Object.keys(document).filter((key) => !EXTENSION_KEY.test(key));
-  if (
-    keys.length < (isMain ? 2 : 1) || TOP_LEVEL_KEYS.some((key) => Object.hasOwn(document, key))
-  ) {
+  // One unknown key in a main file is more likely a misplaced setting.
+  const fewest = isMain && !KUSTOMIZE_KEY.test(keys[0] ?? "") ? 2 : 1;
+  if (keys.length < fewest || TOP_LEVEL_KEYS.some((key) => Object.hasOwn(document, key))) {
     return undefined;
   }
   if (keys.includes("name") && keys.includes("ports")) {

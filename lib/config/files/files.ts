@@ -3,6 +3,7 @@ import { basename, dirname, join, matchesGlob, resolve, sep } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { shorten } from "../../model/describe.ts";
 import { type Path, type Problem, problem } from "../problem.ts";
+import { checkExclusion, exclusionsOf } from "./exclusions.ts";
 import { type Checksums, isFolder, readEntries } from "./folder_entries.ts";
 import { isWithin, nameIn, splitPattern } from "./paths.ts";
 
@@ -120,9 +121,14 @@ export function findIncluded(include: readonly string[], root: Omit<Root, "subfo
   const unreachable: ((name: string) => boolean)[] = [];
   const empty: EmptyEntry[] = [];
   const checksums: Checksums = new Map();
-  const scopes = include.map((entry) => coverage(entry, root.folder));
+  const exclusions = exclusionsOf(include, root.folder);
+  const excluding = new Set(exclusions.map(({ index }) => index));
+  const scopes = include.map((entry, index) =>
+    excluding.has(index) ? () => false : coverage(entry, root.folder)
+  );
   if (root.watch.includes(root.folder)) scopes.push((name) => !name.includes("/"));
   include.forEach((entry, index) => {
+    if (excluding.has(index)) return;
     const path = ["include", index];
     try {
       const expansion = expandEntry(root.folder, entry, path, checksums);
@@ -142,6 +148,11 @@ export function findIncluded(include: readonly string[], root: Omit<Root, "subfo
       );
     }
   });
+  for (const exclusion of exclusions) {
+    problems.push(...checkExclusion(exclusion, [...found.keys(), ...subfolders], [...mainPaths]));
+  }
+  const isExcluded = (path: string): boolean => exclusions.some(({ matches }) => matches(path));
+  for (const path of found.keys()) if (isExcluded(path)) found.delete(path);
   if (found.size > MAX_FILES) {
     const message = `\`include\` matches ${found.size} files; the limit is ${MAX_FILES}`;
     problems.push(problem("config/include", ["include"], message));
@@ -151,7 +162,7 @@ export function findIncluded(include: readonly string[], root: Omit<Root, "subfo
   return {
     files: files.slice(0, MAX_FILES),
     watch,
-    subfolders,
+    subfolders: subfolders.filter((path) => !isExcluded(path)),
     problems,
     mayBeUnreachable: (name) => unreachable.some((covers) => covers(name)),
     covers: (name) => scopes.some((covers) => covers(name)),

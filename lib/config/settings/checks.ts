@@ -4,6 +4,7 @@ import { type Path, type Problem, problem, warning } from "../problem.ts";
 import { portAdvice } from "./address.ts";
 import { type Environment, expand } from "./expand.ts";
 import { expandAddress } from "./expand_address.ts";
+import { checkMeantAsPath } from "./path_mistakes.ts";
 
 /** Validates an address after expanding its variables. `anyPort` allows port 0 and `:port`, for listeners. */
 export function checkAddress(
@@ -37,7 +38,7 @@ export function checkPath(
   if (!expansion.ok) {
     return [problem("config/environment", path, expansion.message, expansion.hint)];
   }
-  if (expansion.text !== "") return [];
+  if (expansion.text !== "") return checkMeantAsPath(expansion.text, path);
   const message = `${text} expands to an empty path`;
   return [problem("config/value", path, message, "set its variables, or use a literal path")];
 }

@@ -6,7 +6,7 @@ import { KINDS } from "../../model/kind.ts";
 import type { WarmupLimit } from "../../model/settings.ts";
 import { ADDRESS_HINT, portAdvice } from "./address.ts";
 import { anyCasePattern } from "./spellings.ts";
-import { advised, withVariables } from "./traits.ts";
+import { advised, withBareZero, withVariables } from "./traits.ts";
 import {
   DURATION_PATTERN,
   durationAdvice,
@@ -162,7 +162,7 @@ function quantity({ pattern, parse, advise, invalid }: Unit) {
         `must be from ${min} to ${max}`,
       )
       .describe(`${description} Range: ${min} to ${max}.`);
-    return advised(schema, (value) => {
+    return advised(parse("0") === parse(min) ? withBareZero(schema) : schema, (value) => {
       if (/^(?:forever|default)$/i.test(String(value))) return "to use the default, remove the key";
       const hint = advise(String(value), fits);
       return typeof value === "number" ? hint ?? `write a value from ${min} to ${max}` : hint;
@@ -215,7 +215,7 @@ export const wave = z.int().min(1, WAVE_RANGE).max(1000, WAVE_RANGE)
 
 /** The `warmup` key of `receive` and of an `xds` include. */
 export const warmup = advised(
-  z.string().regex(
+  withBareZero(z.string()).regex(
     new RegExp(`${DURATION_PATTERN.source}|${anyCasePattern(["unlimited"])}`),
     'must be a duration such as 90s or 5m, 0s for no warm-up, or "unlimited"',
   ),

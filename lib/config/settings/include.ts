@@ -96,7 +96,7 @@ export const includeSchema = z.array(
     withVariables(
       text(
         "A file, a folder (its *.yaml, *.yml and *.json files), a glob pattern, or a server " +
-          "such as xds://host:port.",
+          'such as xds://host:port. "!PATTERN" excludes files.',
       ),
       (entry) => !isFile(entry),
     ),

@@ -108,7 +108,7 @@ const NO_VERSION = { version: "remove it; the format has no versions" };
 export const configFileSchema = withExtensionKeys(mapping({
   ...settingsSchema.shape,
   services: z.array(z.unknown()).optional(),
-}, { elsewhere: NO_VERSION, otherwise: ANCHORS }));
+}, { elsewhere: { ...NO_VERSION, exclude: 'write "!PATTERN" in `include`' }, otherwise: ANCHORS }));
 
 const ONLY_SERVICES =
   "an included file may contain only `services`; move settings to the --config file";

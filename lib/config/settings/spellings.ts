@@ -49,7 +49,9 @@ function compile(forms: readonly Schema[]): Rewriter {
   const isOnlyList = item !== undefined && forms.length === 1;
   const mappings = forms.filter(isMappingSchema).map(compileMapping);
   const choices = new Map(forms.flatMap(choicesOf).map((name) => [name.toLowerCase(), name]));
+  const takesZero = forms.some((form) => traitsOf(form).takesZero);
   return (value) => {
+    if (value === 0 && takesZero) return "0";
     if (Array.isArray(value)) return item === undefined ? value : rewriteItems(value, item);
     if (isOnlyList) return isSingleItem(value) ? [item(value)] : value;
     if (typeof value === "string") {

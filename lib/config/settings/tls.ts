@@ -1,7 +1,7 @@
 /** The `tls` key of servers and clients. */
 import * as z from "zod";
 import type { ClientTlsSettings, TlsFiles } from "../../model/settings.ts";
-import { type Path, type Problem, problem } from "../problem.ts";
+import { type Path, type Problem, problem, warning } from "../problem.ts";
 import { checkPath } from "./checks.ts";
 import type { Environment } from "./expand.ts";
 import { mapping, path } from "./fields.ts";
@@ -81,6 +81,11 @@ export function checkClientTls(
   if (typeof tls !== "object") return checkTlsFiles(tls, path, environment);
   const { folder, ...files } = tls;
   const problems = checkTlsFiles(files, path, environment);
+  const host = /^([^:]+):\d+$/.exec(tls.serverName ?? "")?.[1];
+  if (host !== undefined) {
+    const message = "`serverName` has a port, so it matches no certificate";
+    problems.push(warning("config/value", [...path, "serverName"], message, `write ${host}`));
+  }
   const written = (["ca", "cert", "key"] as const).filter((key) => files[key] !== undefined);
   if (folder !== undefined) {
     problems.push(...checkPath(folder, [...path, "folder"], environment));

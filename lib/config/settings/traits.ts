@@ -10,6 +10,7 @@ export type Advice = (value: unknown) => string | undefined;
 interface Traits {
   readonly neverBlank?: true;
   readonly hasExtensionKeys?: true;
+  readonly takesZero?: true;
   readonly advice?: Advice;
   readonly takesVariables?: (text: string) => boolean;
 }
@@ -30,6 +31,11 @@ function withTraits<T extends z.ZodType>(schema: T, traits: Traits): T {
 /** Rejects a blank value for a mapping whose entries restrict access. `{}` stays valid. */
 export function neverBlank<T extends z.ZodType>(schema: T): T {
   return withTraits(schema, { neverBlank: true });
+}
+
+/** Lets a duration be the number 0, which needs no unit. */
+export function withBareZero<T extends z.ZodType>(schema: T): T {
+  return withTraits(schema, { takesZero: true });
 }
 
 /** The keys that hold YAML anchors, and the one that points editors to the schema in JSON. */

@@ -159,7 +159,7 @@ function checkDocuments(all: readonly unknown[], text: string): Parsed {
 
 /** The hint for a file that belongs to another tool. */
 export const STRAY_FILE_HINT =
-  "move it out of the folder, or name only the wanted files in `include`";
+  'move it out of the folder, or name only the wanted files in `include`, where "!NAME" excludes one';
 
 function listHint(items: readonly unknown[]): string {
   const mappings = items.filter(isMapping);
