@@ -12,6 +12,7 @@ import type { Path } from "./problem.ts";
 import type { LoadedService } from "./services/services.ts";
 import { checkListenerPorts } from "./settings/envoy.ts";
 import type { Content, SourceFile } from "./source_file.ts";
+import { checkSplitHosts } from "./split_hosts.ts";
 import { suppliedHosts } from "./supplied_hosts.ts";
 import { checkSelectedWorkloads } from "./unchecked_selectors.ts";
 
@@ -33,6 +34,7 @@ function checkServices({ choices, settings }: Decision, converter: Converter): F
   const ports = settings === undefined ? [] : checkListenerPorts(settings.envoy, services);
   const all = [
     ...found,
+    ...settings?.sinks.length ? checkSplitHosts(entries, found) : [],
     ...checkSelectedWorkloads(services, choices),
     ...ports.map(({ service, problem }) => ({ service, finding: problem })),
   ];

@@ -3,7 +3,7 @@ import type { Resource } from "../../lib/model/resource.ts";
 import { workloadsOf } from "../../lib/rollout/overlay.ts";
 import { listLosses } from "../../lib/snapshot/loss.ts";
 import { labelsOfWorkload } from "../../lib/snapshot/selection_indexes.ts";
-import { Views } from "../../lib/view/select.ts";
+import { SnapshotViews } from "../../lib/view/select.ts";
 import { encodeResource } from "../../lib/wire/encode_resource.ts";
 import { workloadEntryCodec } from "../../lib/wire/messages.ts";
 import { checked, HealthSite, plain } from "./site.ts";
@@ -47,7 +47,7 @@ Deno.test("workloads: a withdrawal is no loss for a guard, even behind a label f
   await site.fail(1, 2);
   const { snapshot } = site.overlay.of(1)!;
   assertEquals(listLosses(site.newest.collections, snapshot.collections).size, 0);
-  assertEquals(workloadsOf(new Views().of(snapshot, { namespaces: [], labels })).size, 3);
+  assertEquals(workloadsOf(new SnapshotViews().of({ namespaces: [], labels }, snapshot)).size, 3);
 });
 
 Deno.test("workloads: the last to fail stay in service", async () => {

@@ -5,6 +5,9 @@ import { NO_REVISION } from "../../view/revisions.ts";
 import type { Select } from "../../view/select.ts";
 import type { WrittenSettings } from "../../config/load.ts";
 
+/** A value of `--as`. */
+export type CheckedKind = ClientKind | "sidecar" | "ambient";
+
 export const VIEW_KINDS: readonly ViewKind[] = ["envoy", "grpc", "dubbo"];
 
 /** Clients of one kind with the same filter. */
@@ -24,7 +27,7 @@ const EVERYTHING: Select = { namespaces: [], labels: {}, revision: NO_REVISION }
 export function audiencesOf(
   { listen, peers }: Settings,
   written: readonly WrittenSettings[],
-  chosen: readonly ClientKind[] | undefined,
+  chosen: readonly CheckedKind[] | undefined,
 ): Audience[] {
   const kinds = VIEW_KINDS.filter((kind) => chosen?.includes(kind) ?? listen.length > 0);
   return kinds.flatMap((kind): Audience[] => {

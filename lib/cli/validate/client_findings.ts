@@ -3,14 +3,13 @@
  * such clients exist. Otherwise it is a note, and only the notes that most likely matter are listed.
  */
 import { listAll, plural } from "../../base/text.ts";
-import type { ClientKind } from "../../model/settings.ts";
 import type { ViewKind } from "../../view/client_views.ts";
 import type { ClientWorkload } from "../../view/client_workload.ts";
 import { detectsProtocol, protocolClass } from "../../view/shared/names.ts";
 import { CLIENT_NAMES } from "../../view/view_builders.ts";
 import { snapshotOf } from "../config_snapshot.ts";
 import type { ReadConfig } from "../read_config.ts";
-import { audiencesOf, VIEW_KINDS } from "./audiences.ts";
+import { audiencesOf, type CheckedKind, VIEW_KINDS } from "./audiences.ts";
 import type { ReportedFinding } from "./findings_report.ts";
 import { LossOrigins } from "./loss_origins.ts";
 import { LOSS_RULES } from "./loss_rules.ts";
@@ -31,7 +30,7 @@ export interface ClientFindings {
 export function clientFindings(
   read: ReadConfig,
   folder: string,
-  chosen?: readonly ClientKind[],
+  chosen?: readonly CheckedKind[],
 ): ClientFindings {
   const { settings } = read.result;
   const audiences = settings === undefined ? [] : audiencesOf(settings, read.written, chosen);

@@ -1,14 +1,14 @@
 /** Flags of `pinnace validate`. */
 import type { Command } from "commander";
-import type { ClientKind } from "../../model/settings.ts";
 import { withExamples } from "../examples.ts";
 import type { Exit } from "../exit.ts";
 import { choiceOption, formatOption } from "../flags.ts";
 import { requiredFiles, withFiles } from "../input/flags.ts";
+import type { CheckedKind } from "./audiences.ts";
 
 interface ValidateFlags {
   readonly format?: "text" | "json" | "sarif";
-  readonly as?: readonly ClientKind[];
+  readonly as?: readonly CheckedKind[];
 }
 
 export function addValidateCommand(program: Command, exit: Exit): void {
@@ -21,6 +21,8 @@ export function addValidateCommand(program: Command, exit: Exit): void {
         "grpc",
         "dubbo",
         "istio",
+        "sidecar",
+        "ambient",
       ], { repeatable: true }),
     )
     .description("Check a configuration for errors and warnings");

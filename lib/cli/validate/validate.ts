@@ -3,8 +3,9 @@
  * by file and line.
  */
 import { resolve } from "node:path";
-import type { ClientKind } from "../../model/settings.ts";
 import { EXIT } from "../exit.ts";
+import type { CheckedKind } from "./audiences.ts";
+import { meshFindings } from "./mesh/findings.ts";
 import { clientFindings } from "./client_findings.ts";
 import { fileFindings, healthCheckFindings } from "./file_findings.ts";
 import { type FindingsReport, findingsReport, type ReportedFinding } from "./findings_report.ts";
@@ -25,7 +26,7 @@ export interface ValidateOptions {
   readonly configs: readonly string[];
   readonly format: "text" | "json" | "sarif";
   /** The kinds of client to check. By default, all that the configuration can serve. */
-  readonly as?: readonly ClientKind[];
+  readonly as?: readonly CheckedKind[];
 }
 
 /** The result for one configuration. */
@@ -65,6 +66,7 @@ async function check(config: string, as: ValidateOptions["as"]): Promise<Checked
     ...await fileFindings(written, folder),
     ...await healthCheckFindings(read),
     ...clients.findings,
+    ...meshFindings(read, as),
   ]).map(withShortPath);
   return {
     name: inputName(config),

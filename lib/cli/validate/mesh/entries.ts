@@ -1,0 +1,59 @@
+/** Lists services and ServiceEntry manifests alike, and places findings about them. */
+import { resolve } from "node:path";
+import { type Problem, toFinding } from "../../../config/problem.ts";
+import type { LoadedManifest } from "../../../config/services/manifests.ts";
+import type { LoadedService } from "../../../config/services/services.ts";
+import { includedServers, sourceKinds } from "../../../config/settings/include.ts";
+import type { EntryOutline } from "../../../model/conversion.ts";
+import type { Finding } from "../../../model/finding.ts";
+import type { Endpoint } from "../../../model/service.ts";
+import type { SourceSettings } from "../../../model/settings.ts";
+import { decodeEntry } from "../../../wire/decode_entry.ts";
+import type { ReadConfig } from "../../read_config.ts";
+
+export interface Entry extends EntryOutline {
+  readonly owner: LoadedService | LoadedManifest;
+  readonly endpoints: readonly Pick<Endpoint, "address" | "network">[];
+}
+
+export function entriesOf({ services, manifests }: ReadConfig): Entry[] {
+  const entries: Entry[] = services.map((owner) => ({ ...owner.service, owner }));
+  for (const owner of manifests) {
+    if (owner.outline === undefined) continue;
+    const { endpoints } = decodeEntry(owner.resource)!.entry;
+    entries.push({ ...owner.outline, endpoints, owner });
+  }
+  return entries;
+}
+
+export function isManifest(owner: Entry["owner"]): owner is LoadedManifest {
+  return "kind" in owner;
+}
+
+/** The path of `problem` starts at a service, or at the spec of a manifest. */
+export function place(
+  read: ReadConfig,
+  owner: Entry["owner"],
+  problem: Problem | Finding,
+): Finding {
+  const prefix = [...read.pathOf(owner) ?? [], ...isManifest(owner) ? ["spec"] : []];
+  return toFinding(problem, resolve(read.folder, owner.file), prefix, owner.name);
+}
+
+/** Calls `check` for each registry with its host patterns, and places the problems at its entry. */
+export function checkRegistries(
+  { written }: ReadConfig,
+  check: (source: SourceSettings, patterns: readonly string[]) => Iterable<Problem>,
+): Finding[] {
+  return written.flatMap(({ file, settings }) =>
+    (settings.include ?? []).flatMap((item, index) => {
+      const [source] = includedServers([item]);
+      const patterns = source === undefined ? [] : sourceKinds.hostsOf(source);
+      if (source === undefined || patterns.length === 0) return [];
+      return Array.from(
+        check(source, patterns),
+        (one) => toFinding(one, file, ["include", index]),
+      );
+    })
+  );
+}
