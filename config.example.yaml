@@ -42,6 +42,9 @@ services:
     # minHealthy: 0                # share that drain and health checks leave in service, e.g. 50%
     # healthCheck:                 # withdraws failing endpoints; default: defaults.healthCheck; false: none
     #   http: /healthz             # or tcp: true, or grpc: true for the whole server, or grpc: SERVICE
+    #   # host: orders.example.com # the Host header; default: the first host
+    #   # status: [200-299, 302]   # the codes that pass; default: 200-299
+    #   # headers: { X-Forwarded-Proto: https }
     #   port: http                 # name or number; default: the first port with a suitable protocol
     #   tls: false                 # as for sinks; default: on for HTTPS and TLS ports, except with tcp
     #   interval: 10s
@@ -161,6 +164,7 @@ services:
 #   clusterDomain: cluster.local   # completes short hosts in manifests, and sets the default `domain`
 #   exportTo: ["*"]
 #   healthCheck: false             # or the keys of a service's healthCheck, for all local services
+#   # addresses: auto              # or a CIDR: virtual IPs for TCP services; default: none
 
 # The name that peers see. Default: the host name.
 # instance: edge-${NUMBER:-1}      # an environment variable with a default

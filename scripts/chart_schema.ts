@@ -26,7 +26,7 @@ export function chartConfigSchema(): Json {
   for (const key of CONTROLLED) properties[key] = {};
   // The chart merges its own keys into these mappings, the required address among them.
   for (const key of ["receive", "admin"]) {
-    const { required: _, ...mapping } = (properties[key]!.anyOf as Json[])
+    const { required: _, anyOf: _either, ...mapping } = (properties[key]!.anyOf as Json[])
       .find((form) => form.properties !== undefined)!;
     properties[key] = mapping;
   }

@@ -32,3 +32,9 @@ export function sameStrings(a?: readonly string[], b?: readonly string[]): boole
 export function withoutPrefix(text: string, prefix: string): string {
   return text.startsWith(prefix) ? text.slice(prefix.length) : text;
 }
+
+/** Returns the boolean that a string spells, as `yes` and `off` do in YAML 1.1. */
+export function booleanOf(text: string): boolean | undefined {
+  if (/^(?:true|yes|on|enabled?)$/i.test(text)) return true;
+  return /^(?:false|no|off|disabled?)$/i.test(text) ? false : undefined;
+}

@@ -1,8 +1,9 @@
 /** Finds what to write instead of a rejected value. A suggested value must pass the key's schema. */
 import * as z from "zod";
 import { isMapping } from "../base/is_mapping.ts";
+import { booleanOf } from "../base/text.ts";
 import type { Path } from "./problem.ts";
-import { booleanOf, COMMA_SEPARATED, respell } from "./settings/spellings.ts";
+import { COMMA_SEPARATED, respell } from "./settings/spellings.ts";
 import { formsOf, type Schema, schemasAt, traitsOf } from "./settings/traits.ts";
 import { isUnexpanded, UNEXPANDED_HINT } from "./settings/variables.ts";
 

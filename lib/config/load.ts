@@ -56,6 +56,8 @@ export interface ReaderOptions {
 export interface WrittenSettings {
   /** The path of the file. */
   readonly file: string;
+  /** The path of the settings' document in the file. */
+  readonly path: NonNullable<Finding["path"]>;
   readonly settings: SettingsInput;
 }
 
@@ -221,8 +223,8 @@ export class ConfigReader {
 
   /** The settings in effect as written, per file. */
   get written(): readonly WrittenSettings[] {
-    return this.#choices.flatMap(({ file, content: { settings } }) =>
-      settings === undefined ? [] : [{ file: file.path, settings }]
+    return this.#choices.flatMap(({ file, content: { settings, servicesPath } }) =>
+      settings === undefined ? [] : [{ file: file.path, path: servicesPath.slice(0, -1), settings }]
     );
   }
 

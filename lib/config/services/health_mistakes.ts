@@ -1,7 +1,7 @@
 /** Warns about values of `healthCheck` that are valid, but cannot do what they say. */
+import { booleanOf } from "../../base/text.ts";
 import type { HealthCheckSettings } from "../../model/settings.ts";
 import { type Path, type Problem, warning } from "../problem.ts";
-import { booleanOf } from "../settings/spellings.ts";
 import type { HealthCheckInput } from "./health_schema.ts";
 
 const RULE = "pinnace/health-check";

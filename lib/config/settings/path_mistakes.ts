@@ -1,7 +1,7 @@
 /** Warns about values that are read as a path, but were meant as something else. */
+import { booleanOf } from "../../base/text.ts";
 import { nameOf } from "../../model/describe.ts";
 import { type Path, type Problem, warning } from "../problem.ts";
-import { booleanOf } from "./spellings.ts";
 
 /** PEM, PEM in Base64, a bearer token or a JWT. */
 const CONTENT = /-----BEGIN |^LS0tLS1|^Bearer |^eyJ[\w-]+\.[\w-]+\./;

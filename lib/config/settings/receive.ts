@@ -86,6 +86,8 @@ const longReceive = mapping({
     .optional(),
   collections: collections("MCP collections to request. Empty means all."),
 }, { elsewhere: { allow: "use `from` to select the sources that are accepted" } })
+  // For editors. The loader enforces it in `checkReceive`, which sees the keys as written.
+  .meta({ anyOf: [{ required: ["address"] }, { required: ["merge"], maxProperties: 1 }] })
   .transform(({ address, ...rest }): Pick<Settings, "receive" | "merge"> =>
     address === undefined
       ? { merge: rest.merge }

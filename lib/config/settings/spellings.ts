@@ -19,12 +19,6 @@ function isMappingSchema(schema: Schema): schema is z.ZodObject | z.ZodRecord {
   return schema instanceof z.ZodObject || schema instanceof z.ZodRecord;
 }
 
-/** Returns the boolean that a string spells, as `yes` and `off` do in YAML 1.1. */
-export function booleanOf(text: string): boolean | undefined {
-  if (/^(?:true|y|yes|on|enabled?)$/i.test(text)) return true;
-  return /^(?:false|n|no|off|disabled?)$/i.test(text) ? false : undefined;
-}
-
 /** Several items that lack their brackets. */
 export const COMMA_SEPARATED = /,\s/;
 

@@ -21,7 +21,14 @@ import {
 } from "./tls_files.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
 import { type ConnectCode, ConnectError, type ConnectErrorOptions } from "../connect_error.ts";
-import { CLOSED, isReset, REISSUE_SERVER, tlsError, wrongNameRemedy } from "./tls_errors.ts";
+import {
+  CLOSED,
+  isReset,
+  OLD_CIPHERS,
+  REISSUE_SERVER,
+  tlsError,
+  wrongNameRemedy,
+} from "./tls_errors.ts";
 
 /** CAs that are trusted in addition to `ca`. */
 export interface DefaultCas {
@@ -154,7 +161,8 @@ export async function secureClient(
     socket.destroy();
     if (signal.aborted || error instanceof ConnectError) throw error;
     if (!isReset(error) || socket.bytesRead > before) throw tlsError(error, material);
-    const reason = `${CLOSED}; the port may be plaintext, or at its connection limit`;
+    const reason =
+      `${CLOSED}; the port may be plaintext, or at its connection limit, or ${OLD_CIPHERS}`;
     throw new ConnectError("closed", reason, { cause: error });
   }
 }

@@ -12,7 +12,8 @@ export const ADD_CLIENT =
 const TRY_CLIENT =
   "set a client certificate in `tls`; if the server needs none, check its log, or the backend " +
   "of its load balancer";
-const OLD_CIPHERS = "it may offer only CBC or other ciphers without ECDHE and AES-GCM or ChaCha20";
+export const OLD_CIPHERS =
+  "it may offer only CBC or other ciphers without ECDHE and AES-GCM or ChaCha20";
 const NEW_CIPHERS = "enable TLS 1.3 or an ECDHE cipher with AES-GCM on the server";
 
 /** The parts of a client's settings that explain a failure. */

@@ -91,3 +91,9 @@ Deno.test("validate: a shared host is reported once, for a mesh or with a sink",
   assertEquals(await warnings(withSink, "istio"), ["3 pinnace/shared-host"]);
   assertEquals(await warnings(withSink, "ambient"), ["3 pinnace/shared-host"]);
 });
+
+Deno.test("validate --as sidecar: finds a registry's entry in a later document", async () => {
+  const rule = manifest("DestinationRule", "  host: a.service.consul");
+  const text = `${rule}---\ninclude: consul://127.0.0.1:8500\n`;
+  assertEquals(await warnings(text, "sidecar"), ["8 sidecar/dns-capture"]);
+});

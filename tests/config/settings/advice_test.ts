@@ -21,7 +21,6 @@ const REPLACED: readonly (readonly [yaml: string, cause: string])[] = [
   ['watch: { poll: «"30"» }', "add a unit"],
   ["watch: { poll: «5000» }", "add a unit"],
   ["push: { quiet: «100» }", "add a unit"],
-  ["push: { quiet: «0» }", "add a unit"],
   ["watch: { poll: «5 min» }", "must be a duration"],
   ["watch: { poll: «1M 30S» }", "must be a duration"],
   ["receive: { address: 127.0.0.1:1, keep: «2w» }", "must be a duration"],

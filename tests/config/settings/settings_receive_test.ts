@@ -136,7 +136,7 @@ Deno.test("receive: explains malformed values", () => {
     "receive.allow: `allow` is not allowed here; use `from` to select the sources that are " +
     "accepted",
   ]);
-  assertEquals(malformed("receive: {}"), ["receive: `address` is required"]);
+  assertEquals(wrong("receive: {}"), ["error receive: `address` is required"]);
   assertEquals(malformed("receive: 9901"), [
     "receive: `receive` must be a string or a mapping, not the number 9901; add the host: " +
     "write 127.0.0.1:9901",

@@ -45,14 +45,14 @@ export function checkRegistries(
   { written }: ReadConfig,
   check: (source: SourceSettings, patterns: readonly string[]) => Iterable<Problem>,
 ): Finding[] {
-  return written.flatMap(({ file, settings }) =>
+  return written.flatMap(({ file, path, settings }) =>
     (settings.include ?? []).flatMap((item, index) => {
       const [source] = includedServers([item]);
       const patterns = source === undefined ? [] : sourceKinds.hostsOf(source);
       if (source === undefined || patterns.length === 0) return [];
       return Array.from(
         check(source, patterns),
-        (one) => toFinding(one, file, ["include", index]),
+        (one) => toFinding(one, file, [...path, "include", index]),
       );
     })
   );
