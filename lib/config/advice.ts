@@ -1,6 +1,7 @@
 /** Finds what to write instead of a rejected value. A suggested value must pass the key's schema. */
 import * as z from "zod";
 import { isMapping } from "../base/is_mapping.ts";
+import { booleanOf } from "../base/text.ts";
 import type { Path } from "./problem.ts";
 import { COMMA_SEPARATED, respell } from "./settings/spellings.ts";
 import { formsOf, type Schema, schemasAt, traitsOf } from "./settings/traits.ts";
@@ -50,9 +51,7 @@ export function adviceFor(
 function otherType(value: unknown): number | boolean | string | undefined {
   if (value === false) return "off";
   if (typeof value !== "string") return undefined;
-  if (/^(?:true|yes|on)$/i.test(value)) return true;
-  if (/^(?:false|no|off)$/i.test(value)) return false;
-  return /^\d+(?:\.\d+)?$/.test(value) ? Number(value) : undefined;
+  return /^\d+(?:\.\d+)?$/.test(value) ? Number(value) : booleanOf(value);
 }
 
 /** Returns whether the key at `path` must be present. */

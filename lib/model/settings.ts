@@ -111,7 +111,11 @@ export const DEFAULT_WARMUP = 60_000;
 
 export type MergeMode = "endpoints" | "refuse";
 
-/** The `receive` section. */
+export function mergeModeOf({ receive, merge }: Pick<Settings, "receive" | "merge">): MergeMode {
+  return receive?.merge ?? merge ?? "refuse";
+}
+
+/** The `receive` section, if it has an address. */
 export interface ReceiveSettings {
   readonly address: string;
   readonly tls?: TlsFiles;
@@ -205,8 +209,21 @@ export interface LogSettings {
   readonly format: "text" | "json";
 }
 
+/** The lowest and highest of some HTTP status codes. */
+export type StatusRange = readonly [first: number, last: number];
+
+/** Options of a health check. Unwritten ones are absent, which keeps saved health applicable. */
+export interface CheckRequest {
+  /** The Host header, which may have a port. */
+  readonly host?: string;
+  /** The codes that pass. Default: 200 to 299. */
+  readonly status?: readonly StatusRange[];
+  /** Variables are not expanded, because services are stored. */
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
 /** A `healthCheck` mapping as written, with durations in milliseconds. */
-export interface HealthCheckSettings {
+export interface HealthCheckSettings extends CheckRequest {
   readonly tcp?: true;
   readonly http?: string;
   readonly grpc?: string | true;
@@ -246,6 +263,8 @@ export interface Settings {
   /** The entries of `include` that name servers. */
   readonly pull: readonly SourceSettings[];
   readonly receive?: ReceiveSettings;
+  /** `receive.merge` if that section has no address; `receive` is then absent. Use `mergeModeOf`. */
+  readonly merge?: MergeMode;
   readonly push: PushSettings;
   readonly verify?: readonly VerifySettings[];
   /** The `alerts` section. */

@@ -136,7 +136,7 @@ Deno.test("receive: explains malformed values", () => {
     "receive.allow: `allow` is not allowed here; use `from` to select the sources that are " +
     "accepted",
   ]);
-  assertEquals(malformed("receive: {}"), ["receive: `address` is required"]);
+  assertEquals(wrong("receive: {}"), ["error receive: `address` is required"]);
   assertEquals(malformed("receive: 9901"), [
     "receive: `receive` must be a string or a mapping, not the number 9901; add the host: " +
     "write 127.0.0.1:9901",
@@ -160,4 +160,13 @@ Deno.test("receive: reports an unadmitted expected source and inconsistent site 
     hints(local("from: [{ source: a, site: fra }, { source: b, site: fra, namespaces: [x] }]")),
     ["use the same `namespaces` and `kinds` for every member of a site"],
   );
+});
+
+Deno.test("receive: `merge` alone makes no receiver, and other keys need an address", () => {
+  const text = "receive: { merge: endpoints }";
+  assertEquals(wrong(text), []);
+  assertEquals(normalise(text), { ...normalise("{}"), merge: "endpoints" });
+  for (const keys of ["", "keep: 1h", "merge: endpoints, insecure: false"]) {
+    assertEquals(wrong(`receive: { ${keys} }`), ["error receive: `address` is required"]);
+  }
 });
