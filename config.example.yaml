@@ -135,7 +135,7 @@ services:
 #   - xds: tier-b.example:15012    # tls, tokenFile, proxy and headers as for a sink
 #     tls: true
 #     namespaces: [shop]           # namespaces that the server may write to; default: all
-#   - nacos: nacos.example:8848    # or a list; see docs/nacos.md and docs/registries.md
+#   - nacos: nacos.example:8848    # or a list; see docs/registries.md
 #     tls: true
 #     nacosNamespaces: [public]    # namespace IDs
 #     groups: [DEFAULT_GROUP]
@@ -144,7 +144,7 @@ services:
 #     grpcPort: 9848               # default: the HTTP port + 1000
 #     contextPath: /nacos
 #     listInterval: 5s             # how often to look for new and removed services
-#   - consul: https://consul.example:8501  # or a list; see docs/consul.md and docs/registries.md
+#   - consul: https://consul.example:8501  # or a list; see docs/registries.md
 #     tokenFile: consul.token      # an ACL token that may read services and nodes
 #     datacenter: dc1              # default: that of the agent
 #     tags: [mesh]                 # take only instances with all of these; default: all instances
@@ -153,9 +153,11 @@ services:
 #     namespace: shop              # of the ServiceEntries; default: defaults.namespace
 #     host: "{service}.service.consul"
 #     port: 80                     # default: the most common port of the first instances
-#     protocol: HTTP               # default: as the instances declare, or else HTTP
+#     protocol: HTTP               # default: as the registrations show, or else HTTP
+#     portHosts: false             # serve further ports only as port-NUMBER.HOST
+#     overrides: { pay-db: { protocol: TCP, port: 5432 } }  # these three keys, by service
 #     location: MESH_EXTERNAL
-#     grace: 5m                    # how long a service that is missing after a reconnect stays
+#     grace: 5m                    # how long a missing service stays
 
 # Defaults for services.
 # defaults:

@@ -4,7 +4,7 @@ import ipaddr from "ipaddr.js";
 import type { EntryOutline } from "./conversion.ts";
 import type { ServicePort } from "./service.ts";
 
-/** What `auto` stands for. It is part of the reserved 240.0.0.0/4, which the internet never routes. */
+/** The range of `auto`. It is part of the reserved 240.0.0.0/4, which the internet never routes. */
 export const AUTO_RANGE = "248.0.0.0/6";
 
 /** The range from which Istio allocates virtual IPs. */

@@ -97,7 +97,7 @@ interopTest("Consul: health, maintenance, nodes and odd names carry over", [CONS
   await consul.call("PUT", "agent/check/warn/service:web");
   await edge.serves(WEB, ["127.0.0.1:80"]);
   await consul.call("PUT", "agent/service/deregister/web");
-  await edge.serves(WEB, undefined);
+  await edge.serves(WEB, []);
 });
 
 interopTest("Consul: ACLs that hide services or nodes remove nothing", [CONSUL], async () => {

@@ -27,6 +27,7 @@ import { ClusterError, MAX_NAMES, type Target, targetOf, warn, withCluster } fro
 import type { ClusterFlags } from "./flags.ts";
 import { describeGaps, missingNamespaces, requireListed, type Search, search } from "./search.ts";
 import { readSinkState, type SinkState } from "./sink_state.ts";
+import { mergeModeOf } from "../../model/settings.ts";
 
 export interface ClusterDiffOptions extends ClusterFlags {
   readonly config: string;
@@ -95,7 +96,7 @@ function describeDoubts(
         "deletion is shown; pass --store to tell them from removed services",
     );
   }
-  if (settings.receive?.merge === "endpoints" && !equal) {
+  if (mergeModeOf(settings) === "endpoints" && !equal) {
     doubts.push("endpoints that `merge: endpoints` added show as removed, but the sink keeps them");
   }
   return doubts;

@@ -2,7 +2,7 @@
 import * as z from "zod";
 import { nearest } from "../../base/nearest.ts";
 import type { SourceSettings, XdsSourceSettings } from "../../model/settings.ts";
-import { type Path, type Problem, problem } from "../problem.ts";
+import { type Path, type Problem, problem, warning } from "../problem.ts";
 import { parseHostPort } from "./address.ts";
 import { checkAddress } from "./checks.ts";
 import { checkDial, dialKeys } from "./dial.ts";
@@ -21,6 +21,7 @@ import {
 } from "./fields.ts";
 import { Kinds } from "./kinds.ts";
 import { withVariables } from "./traits.ts";
+import { matchesAny } from "../../base/pattern.ts";
 
 const SCHEME = "xds://";
 
@@ -127,7 +128,11 @@ export function includedServers(items: readonly IncludeInput[]): readonly Source
 }
 
 /** Validates each entry and rejects duplicate servers. Does not access the file system. */
-export function checkInclude(items: readonly IncludeInput[], environment: Environment): Problem[] {
+export function checkInclude(
+  items: readonly IncludeInput[],
+  environment: Environment,
+  defaultNamespace = "default",
+): Problem[] {
   const firsts = new Map<string, number>();
   /** Returns the start of an error message if an earlier item has the same key. */
   const findDuplicate = (key: string, index: number) => {
@@ -144,6 +149,9 @@ export function checkInclude(items: readonly IncludeInput[], environment: Enviro
     const entry = sourceKinds.parse(long ?? item);
     if (entry !== undefined) {
       const problems = checkPluginEntry(entry, path, environment);
+      if (!problems.some((one) => one.path?.at(-1) === "namespaces")) {
+        problems.push(...checkTarget(entry, defaultNamespace, path));
+      }
       const both = findDuplicate(entry.url, index);
       const hint = "give each its own `name`, or remove one of them";
       return [
@@ -167,6 +175,19 @@ export function checkInclude(items: readonly IncludeInput[], environment: Enviro
     );
     return [...problems, duplicate];
   });
+}
+
+function checkTarget(
+  entry: SourceSettings & { readonly namespace?: string },
+  defaultNamespace: string,
+  path: Path,
+): Problem[] {
+  const { kind, namespaces, namespace = defaultNamespace } = entry;
+  if (namespaces.length === 0 || matchesAny(namespaces, namespace)) return [];
+  if (!sourceKinds.keysOf(kind!).includes("namespace")) return [];
+  const message = `\`namespaces\` forbids the target namespace ${namespace}, so nothing is served`;
+  const hint = `to choose the target, write namespace: ${namespaces[0]}`;
+  return [warning("config/value", [...path, "namespaces"], message, hint)];
 }
 
 /** Rejects credentials first, because the kind's own messages may quote the address. */

@@ -81,7 +81,7 @@ export function checkSettings(input: SettingsInput, environment: Environment): r
   return [
     ...checkInstance(input.instance, environment),
     ...checkDefaultHealth(input.defaults?.healthCheck, environment),
-    ...checkInclude(input.include ?? [], environment),
+    ...checkInclude(input.include ?? [], environment, input.defaults?.namespace),
     ...checkListen(input.listen ?? [], environment),
     ...checkAdmin(input.admin, environment),
     ...checkPush(input.push),

@@ -84,7 +84,7 @@ function reached(config, address, { host, port, protocol }) {
     .flatMap((name) => config.get(`RouteConfiguration ${name}`).virtualHosts)
     .filter(({ domains }) => domains.includes(host));
   const chains = (listener?.filterChains ?? []).filter(({ filterChainMatch }) =>
-    protocol === "HTTPS" ? filterChainMatch?.serverNames?.includes(host) : !filterChainMatch
+    !filterChainMatch || (protocol === "HTTPS" && filterChainMatch.serverNames?.includes(host))
   );
   const [cluster] = valuesOf(["HTTP", "GRPC"].includes(protocol) ? routes : chains, "cluster");
   return valuesOf(config.get(`ClusterLoadAssignment ${cluster}`), "socketAddress")
