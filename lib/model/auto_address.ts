@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import ipaddr from "ipaddr.js";
 import type { EntryOutline } from "./conversion.ts";
 import type { ServicePort } from "./service.ts";
+import { isOpaque } from "./opaque_protocol.ts";
 
 /** The range of `auto`. It is part of the reserved 240.0.0.0/4, which the internet never routes. */
 export const AUTO_RANGE = "248.0.0.0/6";
@@ -26,11 +27,9 @@ export function allocateAddress(range: string, namespace: string, host: string):
   return [24, 16, 8, 0].map((shift) => (address >>> shift) & 255).join(".");
 }
 
-const OPAQUE_PROTOCOLS: ReadonlySet<string> = new Set(["", "TCP", "MONGO", "MYSQL", "REDIS"]);
-
 /** Whether the protocol lacks a host header or SNI that would identify the service. */
 export function isPlainTcp({ protocol }: Pick<ServicePort, "protocol">): boolean {
-  return OPAQUE_PROTOCOLS.has(protocol.toUpperCase());
+  return isOpaque(protocol);
 }
 
 /** With resolution NONE, a proxy forwards to the address that was dialled, so it must be real. */

@@ -24,7 +24,7 @@ export const DURING_HOLD_KEY = "pinnace/created-during-hold";
 export const MANAGED_BY = { "app.kubernetes.io/managed-by": "pinnace" } as const;
 
 /** The annotation of a generated WorkloadEntry, with the `namespace/name` of its ServiceEntry. */
-export const ENTRY_KEY = "pinnace/entry";
+export const ENTRY_KEY = "pinnace-generated-for";
 
 /** The label by which an entry selects its generated WorkloadEntries. Registrants cannot set it. */
 export const SELECTOR_KEY = "pinnace-entry";

@@ -1,5 +1,5 @@
 /** Generates services, with the backends that each of their ports is meant to reach. */
-import fc from "fast-check";
+import fc from "../../fast_check.ts";
 
 /** Ports as frameworks register them. Without a declaration, the number must not vary. */
 const PORTS = [
