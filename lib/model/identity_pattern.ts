@@ -1,8 +1,9 @@
 /** Matches certificate identities and source names against patterns. */
 import { matchesPattern } from "../base/pattern.ts";
+import type { Grants } from "./grants.ts";
 
 /** An entry of `receive.from`. */
-export interface SourceRule {
+export interface SourceRule extends Grants {
   readonly source: string;
   readonly site?: string;
   /** If absent, every kind is allowed. */

@@ -27,6 +27,7 @@ import {
   warmup,
 } from "./fields.ts";
 import { checkTlsFiles, serverTls } from "./tls.ts";
+import { grantKeys } from "./grants.ts";
 
 const sourcePattern = z.string().regex(
   /^\S{1,512}$/,
@@ -42,6 +43,7 @@ const longSourceRule = mapping({
     namespacePatterns("Namespaces that matching sources may write to. Default: all."),
   ),
   kinds: kindNames("Kinds that matching sources may push. Default: all.").optional(),
+  ...grantKeys,
   site: z.string().regex(/^[\w.-]{1,63}$/, "must be 1 to 63 letters, digits, '-', '_' or '.'")
     .describe("Groups the sources into a site (an HA pair). A connected member is served.")
     .optional(),
