@@ -105,6 +105,14 @@ services:
 #   from:                          # default: every source, every namespace
 #     - "spiffe://example.org/edge/*"
 #     - { source: edge-lab, namespaces: [lab, "test-*"], kinds: [ServiceEntry] }
+#     - source: edge-shop          # grants; see docs/security.md
+#       exceptNamespaces: [istio-system, "kube-*"]
+#       confined: true             # like an invited site: only default hosts, and what follows
+#       hosts: ["*.shop.example.org"]
+#       addresses: [10.20.0.0/24]
+#       gateways: [istio-system/ingress]
+#       metadata: [istio.io/use-waypoint]
+#       quota: { objects: 500, endpoints: 5000 }
 #     - { source: "edge-fra-*", site: fra } # an HA pair: one connected member is served
 #   expect: [edge-lab, fra]        # warm-up waits for these; default: the sites and names in from and tokens
 #   warmup: 60s                    # warm-up time limit; also 0s or unlimited

@@ -92,6 +92,7 @@ export class Intake {
       standingOf: (name) => ({
         undelivered: [...blockedInCluster(name), ...publisher.heldObjects(name)],
         lost: Array.from(merge.hidden(name), conflictBlock),
+        surroundings: (domain) => merge.surroundingsOf(name, domain),
         predict: (kind, resource) => {
           const conflict = merge.predict(name, kind, resource);
           return conflict && conflictBlock(conflict);

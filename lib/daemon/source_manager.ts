@@ -33,6 +33,7 @@ import type { BlockedAt } from "../admin/blocked.ts";
 import { Collection } from "../snapshot/collection.ts";
 import { type TlsTarget, tlsTargetsIn } from "../snapshot/tls_targets.ts";
 import { matchesAny } from "../base/pattern.ts";
+import { ownershipAlerts } from "../ingest/ownership_alerts.ts";
 
 export interface SourceManagerOptions
   extends Omit<ReceiverListenerOptions, "registry" | "validate" | "serving"> {
@@ -170,7 +171,8 @@ export class SourceManager implements AsyncDisposable {
 
   /** Returns the alerts about sources. `overlaps` counts their conflicts. */
   alerts(overlaps: () => readonly Overlap[]): Alert[] {
-    if (this.#isReplica) return [];
+    const ownership = ownershipAlerts(this.sources.status());
+    if (this.#isReplica) return ownership;
     const stale = staleSourceAlerts(
       this.sources.status(),
       overlaps,
@@ -178,7 +180,7 @@ export class SourceManager implements AsyncDisposable {
       this.#suggest,
     );
     const down = this.#pulls.tasks.flatMap((one) => one.alerts(this.#offline));
-    return [...this.#warmup.alerts(this.#suggest), ...stale, ...down];
+    return [...this.#warmup.alerts(this.#suggest), ...stale, ...down, ...ownership];
   }
 
   /** Loads and publishes the stored sources. `restored` is the snapshot served in the meantime. */

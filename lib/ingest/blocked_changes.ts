@@ -15,6 +15,7 @@ import type { Resource } from "../model/resource.ts";
 import { addMissing, applyPush, withCollections } from "./source_set.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
 import { isolate, type IsolatedObject, type ResourceChange } from "../snapshot/isolation.ts";
+import type { Admission } from "../snapshot/grants/admission.ts";
 
 /** The newest state of an object at its source. It is removed if both fields are absent. */
 interface SentChange extends ObjectName {
@@ -30,6 +31,8 @@ export interface Conflicts {
   predict(kind: string, resource: Resource): BlockedObject | undefined;
   /** Returns a resource as it would be served, with complete hosts. */
   complete(kind: string, resource: Resource): Resource;
+  /** Applies the source's grants to changes of its set. Absent if it has no restrictions. */
+  readonly restrict?: (stored: Collections, changes: readonly ResourceChange[]) => Admission;
 }
 
 export interface AppliedPushes {
@@ -67,7 +70,8 @@ export class BlockedChanges {
   apply(set: SourceSet, pushes: readonly AcceptedPush[], conflicts?: Conflicts): AppliedPushes {
     const isClean = ({ kindName = "", refused, resources }: AcceptedPush) =>
       !refused && !resources.some(({ resource }) => conflicts?.predict(kindName, resource));
-    if (this.changes.length === 0 && !conflicts?.lost.length && pushes.every(isClean)) {
+    const isFree = this.changes.length === 0 && !conflicts?.lost.length && !conflicts?.restrict;
+    if (isFree && pushes.every(isClean)) {
       return { set: pushes.reduce(applyPush, set), blocked: this };
     }
     const sent = this.#merge(set, pushes);
@@ -113,6 +117,18 @@ export class BlockedChanges {
       .apply(withCollections(set, collections), [], conflicts);
   }
 
+  /** Takes objects out of the set, and judges them as if they had just been sent. */
+  evict(set: SourceSet, objects: readonly ObjectName[], conflicts: Conflicts): AppliedPushes {
+    const collections = new Map(set.collections);
+    const sent = objects.map(({ kind, name }) => {
+      const resource = set.collections.get(kind)!.get(name)!;
+      collections.set(kind, collections.get(kind)!.patch([], [name]));
+      return { kind, name, received: { resource, upstreamVersion: "" } };
+    });
+    return new BlockedChanges([...sent, ...this.changes], [])
+      .apply(withCollections(set, collections), [], conflicts);
+  }
+
   #merge(set: SourceSet, pushes: readonly AcceptedPush[]): Map<string, SentChange> {
     const sent = new Map(this.changes.map((change) => [keyOf(change), change]));
     const add = (change: SentChange) => sent.set(keyOf(change), change);
@@ -137,7 +153,7 @@ export class BlockedChanges {
 function judge(
   stored: Collections,
   sent: ReadonlyMap<string, SentChange>,
-  { lost, predict, complete }: Conflicts,
+  { lost, predict, complete, restrict }: Conflicts,
 ): Map<string, IsolatedObject> {
   const unserved = new Map(lost.map((object) => [keyOf(object), object]));
   const changes: ResourceChange[] = [];
@@ -161,9 +177,20 @@ function judge(
     const desired = resource && complete(kind, resource);
     changes.push({ kind, name, delivered: undefined, desired, cause: causeOf(object) });
   }
-  const isolated = isolate(changes);
-  for (const key of entering) isolated.delete(key);
+  const admission = changes.length === 0 ? undefined : restrict?.(stored, changes);
+  const isolated = isolate(admission ? changes.map((one) => withRefusal(one, admission)) : changes);
+  for (const key of entering) if (!admission?.refused.has(key)) isolated.delete(key);
   return isolated;
+}
+
+function withRefusal(change: ResourceChange, admission: Admission): ResourceChange {
+  const key = keyOf(change);
+  const { cause, hasRefusedEndpoints } = change;
+  return {
+    ...change,
+    cause: cause?.code === "rejected" ? cause : admission.refused.get(key) ?? cause,
+    hasRefusedEndpoints: hasRefusedEndpoints || admission.refusedEndpoints.has(key),
+  };
 }
 
 function onlyRefused(sent: ReadonlyMap<string, SentChange>): Map<string, IsolatedObject> {

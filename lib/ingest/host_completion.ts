@@ -22,6 +22,10 @@ export class HostCompletion {
   #domain: string | undefined;
   readonly #last = new Map<RuleKind, { received: Collection; completed: Collection }>();
 
+  get domain(): string | undefined {
+    return this.#domain;
+  }
+
   /** Sets the suffix, such as `svc.cluster.local`. Returns true if it has changed. */
   setDomain(domain: string | undefined): boolean {
     if (domain === this.#domain) return false;

@@ -1,6 +1,7 @@
 /** The interface between source streams, inbound or pulled, and the registry of their resources. */
 import type { AcceptedPush, RefusedObject, RejectedPush, SourceSet } from "./received.ts";
 import { type BlockedObject, Blocks } from "../model/blocks.ts";
+import type { SourceGrants } from "../snapshot/grants/rights.ts";
 
 /** Describes a source that has opened a stream. */
 export interface SourceStreamInfo {
@@ -53,7 +54,12 @@ export interface SourceConnection extends Disposable {
   /** Sets the listener for changes of `blocks` that no push of this source has caused. */
   onBlocks(listener: () => void): void;
   /** Records what the cluster of a replica has made of a set. */
-  setDelivered(collections: SourceSet["collections"], blocked: readonly BlockedObject[]): void;
+  setDelivered(
+    collections: SourceSet["collections"],
+    blocked: readonly BlockedObject[],
+    tolerated?: readonly BlockedObject[],
+  ): void;
+  readonly grants?: SourceGrants;
   /** Applies the pushes of one change. Resolves when they are saved or that has failed. Never rejects. */
   take(pushes: readonly AcceptedPush[], signal: AbortSignal): Promise<TakeResult>;
   /** Records that a push was rejected. */

@@ -13,7 +13,7 @@ import { HostCompletion } from "./host_completion.ts";
 import type { OfferOptions } from "../publish/types.ts";
 import { countByKind, limitTo } from "./limit_set.ts";
 import type { SourceStatus } from "./source_events.ts";
-import { isAuthenticated, siteSourceName } from "./source_rules.ts";
+import { isAuthenticated, siteSourceName, type SourcePolicy } from "./source_rules.ts";
 import { RejectedPushes } from "./rejected_pushes.ts";
 import { SetSaver } from "./store/set_saver.ts";
 import {
@@ -25,7 +25,11 @@ import {
 } from "./source_set.ts";
 import type { SourceContext, Standing } from "./source_context.ts";
 import { type BlockedObject, Blocks } from "../model/blocks.ts";
-import type { AppliedPushes, Conflicts } from "./blocked_changes.ts";
+import { type AppliedPushes, BlockedChanges } from "./blocked_changes.ts";
+import { isRestricted, type SourceGrants } from "../snapshot/grants/rights.ts";
+import { SERVICE_ENTRY } from "../snapshot/instances.ts";
+import { describeGrants } from "../model/grants.ts";
+import { admitPushes } from "./source_admission.ts";
 
 /** A registered source, connected or not. */
 export class KnownSource {
@@ -39,7 +43,10 @@ export class KnownSource {
   #accepted: SourceSet;
   #stream: ActiveStream | undefined;
   #staleSince: number;
-  #namespaces: readonly string[] = [];
+  #grants: SourceGrants = { namespaces: [] };
+  #tolerated = Blocks.NONE;
+  /** Whether the set has been checked against the current grants. */
+  #isAudited = false;
   #keep: number | undefined;
   readonly #expiry: Expiry;
   #lastPushAt: number | undefined;
@@ -185,9 +192,15 @@ export class KnownSource {
   review(): void {
     const stream = this.#stream;
     const before = this.#blocks;
-    if (stream?.blocked.objects.some(({ code }) => code === "conflict")) {
-      const { set, blocked } = stream.blocked.apply(this.#set, [], this.#conflicts());
-      stream.blocked = blocked;
+    // Other sources can bring only a rule, or a blocked change, into or out of the grants.
+    const hasRules = this.#set.collections.entries()
+      .some(([kind, { size }]) => kind !== SERVICE_ENTRY && size > 0);
+    const isDue = isRestricted(this.#grants)
+      ? !this.#isAudited || hasRules || this.#tolerated.size + this.#blocks.size > 0
+      : stream?.blocked.objects.some(({ code }) => code === "conflict");
+    if (isDue && this.#standing() !== undefined) {
+      const { set, blocked } = this.#admit([], this.#standing());
+      if (stream !== undefined) stream.blocked = blocked;
       if (set !== this.#set) void this.#adopt(set, false);
     }
     this.#updateBlocks();
@@ -199,16 +212,15 @@ export class KnownSource {
     void this.#save();
   }
 
-  /**
-   * Sets the allowed namespaces and kinds, and how long the source is kept while disconnected.
-   * Drops resources that are not allowed.
-   */
-  applyPolicy(
-    namespaces: readonly string[],
-    keep: number | undefined,
-    kinds?: readonly string[],
-  ): void {
-    this.#namespaces = namespaces;
+  /** Drops the resources of namespaces and kinds that are not allowed. */
+  applyPolicy({ keep, ...grants }: SourcePolicy): void {
+    const { namespaces, kinds } = grants;
+    if (describeGrants(grants) !== describeGrants(this.#grants)) {
+      this.end("the grants of this source have changed");
+    }
+    if (!isRestricted(grants)) this.#tolerated = Blocks.NONE;
+    this.#grants = grants;
+    this.#isAudited = false;
     this.#context.allowed(this.name, namespaces);
     if (keep !== this.#keep) {
       this.#keep = keep;
@@ -239,7 +251,10 @@ export class KnownSource {
     return {
       name: this.name,
       get namespaces() {
-        return source.#namespaces;
+        return source.#grants.namespaces;
+      },
+      get grants() {
+        return source.#grants;
       },
       get collections() {
         return source.hosts.complete(source.#set.collections);
@@ -251,9 +266,10 @@ export class KnownSource {
         return stream.blocked.refused;
       },
       onBlocks: (listener) => stream.onBlocks = listener,
-      setDelivered: (collections, blocked) => {
+      setDelivered: (collections, blocked, tolerated = []) => {
         if (stream !== this.#stream) return;
         this.#confirmed = collections;
+        this.#tolerated = this.#tolerated.next(tolerated, this.#context.clock.now());
         this.#setBlocked(blocked);
       },
       cautious: info.resumes !== true,
@@ -307,6 +323,7 @@ export class KnownSource {
       ...(this.#lastPushAt === undefined ? {} : { lastPushAt: this.#lastPushAt }),
       ...(refused && { refused }),
       ...(blocks.size > 0 && { blocks }),
+      ...(this.#tolerated.size > 0 && { tolerated: this.#tolerated }),
       held: this.#held,
       ...(this.#saver.error === undefined ? {} : { saveError: this.#saver.error }),
     };
@@ -347,7 +364,7 @@ export class KnownSource {
     this.#lastPushAt = clock.now();
     for (const { head } of pushes) this.#rejected.accepted(head.type, stream);
     const before = this.#set;
-    const { set, blocked } = this.#apply(stream, pushes, isManaged);
+    const { set, blocked } = this.#admit(pushes, isManaged ? undefined : this.#standing());
     const message = sizeProblem(before, set, maxSetBytes, blocked.byteLength);
     if (message !== undefined) {
       for (const { head } of pushes) {
@@ -376,12 +393,20 @@ export class KnownSource {
     };
   }
 
-  #apply(stream: ActiveStream, pushes: readonly AcceptedPush[], isManaged: boolean): AppliedPushes {
-    const conflicts = isManaged ? undefined : this.#conflicts();
-    const own = stream.blocked.apply(this.#set, pushes, conflicts);
-    const site = own.blocked.objects.length > 0 && this.#context.siteOf(this);
-    if (!site || conflicts === undefined) return own;
-    return own.blocked.inherit(own.set, limitTo(site.set, this.#namespaces), conflicts);
+  #admit(pushes: readonly AcceptedPush[], standing: Standing | undefined): AppliedPushes {
+    const site = this.#context.siteOf(this);
+    const { tolerated, ...applied } = admitPushes({
+      set: this.#set,
+      blocked: this.#stream?.blocked ?? BlockedChanges.NONE,
+      grants: this.#grants,
+      standing,
+      hosts: this.hosts,
+      served: (site ?? this).accepted,
+      site: site?.set,
+    }, pushes);
+    if (tolerated) this.#tolerated = this.#tolerated.next(tolerated, this.#context.clock.now());
+    this.#isAudited = true;
+    return applied;
   }
 
   /** Offers and saves a set, if it is new or unsaved. Resolves with the error of the save. */
@@ -404,11 +429,6 @@ export class KnownSource {
     return this.#context.standingOf?.(
       this.#site === undefined ? this.name : siteSourceName(this.#site),
     );
-  }
-
-  #conflicts(): Conflicts | undefined {
-    const standing = this.#standing();
-    return standing && { ...standing, complete: (kind, one) => this.hosts.completeOne(kind, one) };
   }
 
   #updateBlocks(): void {

@@ -6,8 +6,10 @@ import type { StoredSource } from "./received.ts";
 import type { SourceEvent } from "./source_events.ts";
 import type { Conflicts } from "./blocked_changes.ts";
 import type { BlockedObject } from "../model/blocks.ts";
+import type { Surroundings } from "../snapshot/grants/rights.ts";
 
-export interface Standing extends Omit<Conflicts, "complete"> {
+export interface Standing extends Omit<Conflicts, "complete" | "restrict"> {
+  readonly surroundings: (domain: string) => Surroundings;
   /** The objects that wait for a confirmation, or that this instance's cluster does not take. */
   readonly undelivered: readonly BlockedObject[];
 }

@@ -63,6 +63,8 @@ export interface SourceStatus {
   /** The last rejected push, until an accepted push supersedes it. */
   readonly refused?: { readonly at: number; readonly message: string };
   readonly blocks?: Blocks;
+  /** The served objects that would be refused if they were new. */
+  readonly tolerated?: Blocks;
   /** Whether the latest set is waiting for confirmation. */
   readonly held: boolean;
   /** The error of the last save, until a save succeeds. */

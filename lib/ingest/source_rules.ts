@@ -61,7 +61,9 @@ export function policyOf(
   if (receive === undefined) return undefined;
   if (isSite(name)) {
     const rule = receive.from.find(({ site }) => site && siteSourceName(site) === name);
-    return rule && { namespaces: rule.namespaces, ...(rule.kinds && { kinds: rule.kinds }) };
+    if (rule === undefined) return undefined;
+    const { source: _, site: _site, ...grants } = rule;
+    return grants;
   }
   const rule = sourceRule(receive.from, name, namedBy);
   return rule && { ...rule, keep: receive.keep };

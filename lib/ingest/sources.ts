@@ -18,6 +18,7 @@ import type { SourceContext, SourceServices } from "./source_context.ts";
 import type { ForgetReason, SourceStatus } from "./source_events.ts";
 import { findSuccessor, wasTakenOver } from "./successors.ts";
 import { canReplace, Sites } from "./sites.ts";
+import { isRestricted } from "../snapshot/grants/rights.ts";
 
 export interface SourcesOptions extends SourceServices {
   readonly store: SourceStore;
@@ -134,7 +135,7 @@ export class Sources implements PullRegistry, AsyncDisposable {
       }
       if (source.leaving) source.offerAccepted();
       source.leaving = false;
-      source.applyPolicy(policy.namespaces, policy.keep, policy.kinds);
+      source.applyPolicy(policy);
       source.offerHeld();
       const site = this.#sites.of(source);
       if (site && policy.site !== source.site && canReplace(source, site)) replaced.add(site);
@@ -145,6 +146,7 @@ export class Sources implements PullRegistry, AsyncDisposable {
       else this.#removeGuarded(source);
     }
     for (const source of this.#sources.values()) this.#sites.update(source);
+    if (rules.receive?.from.some(isRestricted)) this.review();
   }
 
   connect(info: SourceStreamInfo): ManagedConnection | { readonly refused: string } {
@@ -160,7 +162,7 @@ export class Sources implements PullRegistry, AsyncDisposable {
       source = this.#add({ name, set: emptySet(), firstSeen: this.#nextFirstSeen() });
     }
     using _ = this.#options.pause();
-    source.applyPolicy(namespaces, policy?.keep, policy?.kinds);
+    source.applyPolicy({ ...policy, namespaces });
     this.#sites.assign(source, policy?.site);
     return source.connect(info);
   }

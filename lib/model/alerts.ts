@@ -21,6 +21,8 @@ const TABLE = {
   checksBlocked: { severity: "warning", title: "Health checks cannot run" },
   warmupExpired: { severity: "warning", title: "A source missed the warm-up" },
   staleSource: { severity: "warning", title: "A disconnected source hides newer resources" },
+  exceedsGrants: { severity: "warning", title: "A source has objects beyond its grants" },
+  hostContested: { severity: "warning", title: "A source's host is served for another owner" },
   refused: { severity: "warning", title: "A peer rejected a push" },
   waveStopped: { severity: "critical", title: "The rollout has stopped" },
   waveWaiting: { severity: "info", title: "The rollout is waiting for promotion" },

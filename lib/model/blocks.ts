@@ -31,6 +31,8 @@ export interface BlockCause {
   readonly code: BlockCode;
   readonly reason: string;
   readonly remedy: string;
+  /** Set if another owner has a host of the object. Only the destination knows it. */
+  readonly isHostLost?: boolean;
   /** For a change that only depends on a blocked one, the key of that object. */
   readonly waitsFor?: string | undefined;
 }

@@ -18,3 +18,8 @@ export function isShortHost(host: string): boolean {
 export function fullHost(host: string, namespace: string, domain: string): string {
   return (isShortHost(host) ? `${host}.${namespace}.${domain}` : host).toLowerCase();
 }
+
+/** Returns a host in lower case and without a trailing dot, as DNS and proxies compare it. */
+export function bareHost(host: string): string {
+  return (host.endsWith(".") ? host.slice(0, -1) : host).toLowerCase();
+}

@@ -20,3 +20,13 @@ export interface Quota {
   readonly objects?: number | undefined;
   readonly endpoints?: number | undefined;
 }
+
+/** Returns a text that is equal for equal grants. */
+export function describeGrants(grants: Grants): string {
+  const { exceptNamespaces, confined = false, hosts, addresses, gateways, metadata, quota } =
+    grants;
+  const lists = [exceptNamespaces, hosts, addresses, gateways, metadata].map((one) =>
+    one?.toSorted()
+  );
+  return JSON.stringify([lists, confined, quota?.objects, quota?.endpoints]);
+}

@@ -7,6 +7,7 @@ import type { Collections } from "../publish/source_states.ts";
 import type { StreamLabel } from "../server/session/duplicate_streams.ts";
 import type { RefusedObject } from "../ingest/received.ts";
 import type { BlockedObject } from "../model/blocks.ts";
+import type { SourceGrants } from "../snapshot/grants/rights.ts";
 
 /** A source that has opened a stream. */
 export interface Claimant {
@@ -22,10 +23,14 @@ export interface DeliveryState {
   readonly collections: Collections;
   /** Newer versions that must not be written, by key. The destination keeps what it has of them. */
   readonly refused: ReadonlyMap<string, RefusedObject>;
+  readonly grants?: SourceGrants | undefined;
 }
 
 /** The objects that the destination does not have as one call of {@link Delivery.update} asked. */
 export type DeliveryReport = readonly BlockedObject[];
+
+/** `tolerated` has the objects that stay although they exceed the source's grants. */
+export type Reporter = (blocked: DeliveryReport, tolerated?: DeliveryReport) => void;
 
 /** The exclusive right to write one source's resources. Disposing it gives up that right. */
 export interface Delivery extends Disposable {
@@ -35,7 +40,7 @@ export interface Delivery extends Disposable {
    * Replaces the resources. Kinds that are missing are left alone. `report` is called with the
    * result, and again whenever that may have changed. It may be skipped for a superseded update.
    */
-  update(state: DeliveryState, report: (report: DeliveryReport) => void): void;
+  update(state: DeliveryState, report: Reporter): void;
 }
 
 export interface Destination {

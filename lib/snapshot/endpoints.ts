@@ -100,7 +100,7 @@ export function withNewestEndpoints(
     return { resource: delivered, isStale: kept.length < to.entry.endpoints.length };
   }
   const isSame = canonicalJson(endpoints) === canonicalJson(to.entry.endpoints);
-  return { resource: isSame ? delivered : edit(delivered, to, { endpoints }), isStale: false };
+  return { resource: isSame ? delivered : editEntry(delivered, to, { endpoints }), isStale: false };
 }
 
 /** Only a registry can empty a blocked service. In a file, that may be part of the mistake. */
@@ -121,10 +121,10 @@ export function withInstancesOf(live: Resource, own: Resource): Resource {
   if (from === undefined || to === undefined) return own;
   const endpoints = from.endpoints
     .flatMap((one) => onPorts(one, from.ports, to.entry.ports, true) ?? []);
-  return edit(own, to, { resolution: from.resolution, endpoints });
+  return editEntry(own, to, { resolution: from.resolution, endpoints });
 }
 
-function edit(
+export function editEntry(
   resource: Resource,
   { entry, labels, annotations, createTime }: DecodedEntry,
   fields: Partial<DecodedEntry["entry"]>,

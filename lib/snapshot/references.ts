@@ -1,10 +1,9 @@
 /** Lists what an Istio object provides and what it needs, as strings that can be indexed. */
-import { mcpResourceCodec, type StringMap } from "../wire/messages.ts";
+import type { StringMap } from "../wire/messages.ts";
 import type { ObjectName } from "../model/blocks.ts";
 import { namespaceOf, type Resource } from "../model/resource.ts";
 import { canonicalJson } from "../base/canonical_json.ts";
-import { isKindName, specCodec } from "../wire/istio.ts";
-import { WireError } from "../wire/wire_error.ts";
+import { decodeObject } from "./decode_object.ts";
 
 interface Destination {
   readonly host?: string;
@@ -120,15 +119,8 @@ const decoded = new WeakMap<Resource, References>();
 export function referencesOfResource(kind: string, resource: Resource): References {
   let references = decoded.get(resource);
   if (references !== undefined) return references;
-  const object = { kind, name: resource.name };
-  try {
-    const { metadata, body } = mcpResourceCodec.decode(resource.bytes);
-    const spec = body && isKindName(kind) ? specCodec(kind).decode(body.value) : {};
-    references = referencesOf(object, spec as ReferringSpec, metadata?.labels ?? {});
-  } catch (error) {
-    if (!(error instanceof WireError)) throw error;
-    references = referencesOf(object, {}, {});
-  }
+  const { spec, labels } = decodeObject(kind, resource);
+  references = referencesOf({ kind, name: resource.name }, spec, labels);
   decoded.set(resource, references);
   return references;
 }

@@ -220,6 +220,26 @@ groups:
             Its resources may be out of date. If it is gone for good, remove it with
             `pinnace sources forget`. Run: pinnace status --admin {{ $labels.instance }}
 
+      - alert: PinnaceExceedsGrants
+        expr: pinnace_alerts{kind="exceedsGrants"} > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A source has objects beyond its grants on {{ $labels.instance }}"
+          description: >-
+            Grant them, or remove them at the source. For the grant,
+            run: pinnace status --admin {{ $labels.instance }}
+
+      - alert: PinnaceHostContested
+        expr: pinnace_alerts{kind="hostContested"} > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A source's host is served for another owner on {{ $labels.instance }}"
+          description: >-
+            Give one of them another host. For the entry,
+            run: pinnace status --admin {{ $labels.instance }}
+
       - alert: PinnaceStaleSource
         expr: pinnace_alerts{kind="staleSource"} > 0
         for: 5m

@@ -28,6 +28,7 @@ import {
 } from "./fields.ts";
 import { checkTlsFiles, serverTls } from "./tls.ts";
 import { grantKeys } from "./grants.ts";
+import { describeGrants } from "../../model/grants.ts";
 
 const sourcePattern = z.string().regex(
   /^\S{1,512}$/,
@@ -143,15 +144,15 @@ function checkIdentity({ tls, tokens, jwt, insecure }: ReceiveSettings, path: Pa
 
 /** Members of a site replace each other's resources, so they need equal permissions. */
 function checkSites(from: readonly SourceRule[], path: Path): Problem[] {
-  const permissions = ({ namespaces, kinds }: SourceRule) =>
-    JSON.stringify([namespaces.toSorted(), kinds?.toSorted()]);
+  const permissions = ({ namespaces, kinds, ...grants }: SourceRule) =>
+    JSON.stringify([namespaces.toSorted(), kinds?.toSorted(), describeGrants(grants)]);
   return from.flatMap((rule, index) => {
     if (rule.site === undefined) return [];
     const first = from.findIndex(({ site }) => site === rule.site);
     if (permissions(from[first]!) === permissions(rule)) return [];
     const message = `items ${first + 1} and ${index + 1} of \`from\` give members of the site ` +
       `${rule.site} different permissions`;
-    const hint = "use the same `namespaces` and `kinds` for every member of a site";
+    const hint = "use the same `namespaces`, `kinds` and grants for every member of a site";
     return [problem("config/security", [...path, index], message, hint)];
   });
 }

@@ -2,6 +2,7 @@
 import type { Offer } from "./offer.ts";
 import { namespaceOf, type Resource } from "../../model/resource.ts";
 import { decodeEntry } from "../../wire/decode_entry.ts";
+import { bareHost } from "../../model/full_host.ts";
 
 /** A ServiceEntry that competes for its hosts. There is one claim per resource name. */
 export interface HostClaim extends Offer, EntryHosts {
@@ -36,6 +37,6 @@ function hostsOf(resource: Resource): EntryHosts {
 
 function toHosts(rawHosts: readonly string[]): EntryHosts {
   if (rawHosts.length === 0) return NO_HOSTS;
-  const hosts = [...new Set(rawHosts.map((host) => host.toLowerCase()))].sort();
+  const hosts = [...new Set(rawHosts.map(bareHost))].sort();
   return { hosts, key: JSON.stringify(hosts) };
 }

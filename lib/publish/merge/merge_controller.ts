@@ -9,12 +9,15 @@ import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { FindingLog } from "../../log/finding_log.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { BlockedObject } from "../../model/blocks.ts";
+import { ServedHolders } from "./served_holders.ts";
+import type { Surroundings } from "../../snapshot/grants/rights.ts";
 
 /** Owns the union, which is created when the publisher requests it. */
 export class MergeController implements Disposable {
   readonly #findingLog: FindingLog;
   /** Namespace limits, buffered until the merger is created. */
   readonly #allowed = new Map<string, readonly string[]>();
+  readonly #holders = new ServedHolders();
   #union: Union | undefined;
 
   constructor(log: Log) {
@@ -85,6 +88,10 @@ export class MergeController implements Disposable {
     return this.#union?.predict(source, kind, resource);
   }
 
+  surroundingsOf(source: string, domain: string): Surroundings {
+    return this.#holders.surroundingsOf(source, this.#union, domain);
+  }
+
   /** Logs the conflicts, skipping those that were already logged and still exist. */
   logFindings(): void {
     this.#findingLog.logNow(this.findings());
@@ -103,6 +110,7 @@ export function conflictBlock({ kind, name, host, winner }: Hidden): BlockedObje
     kind,
     name,
     code: "conflict",
+    ...(host !== undefined && { isHostLost: true }),
     reason: `${host === undefined ? "its name" : `its host ${host}`} belongs to ${owner}`,
     remedy: `${change}, or have the owner remove its object`,
   };

@@ -60,7 +60,8 @@ const BLOCK_CODE_BY_RULE: Readonly<Record<string, BlockCode>> = {
 
 /** Returns the cause of the blocks that a problem leads to. */
 export function blockCauseOf({ rule, message, hint = "" }: Problem): BlockCause {
-  return { code: BLOCK_CODE_BY_RULE[rule] ?? "conflict", reason: message, remedy: hint };
+  const cause = { code: BLOCK_CODE_BY_RULE[rule] ?? "conflict", reason: message, remedy: hint };
+  return rule === RULES.hostConflict.id ? { ...cause, isHostLost: true } : cause;
 }
 
 export function nameConflict(live: LiveObject, owner: string): Problem {
@@ -129,6 +130,16 @@ export function sharedAddress(name: string, obstacle: Pick<Problem, "message" | 
       obstacle.message,
     obstacle.hint ?? "",
   );
+}
+
+export function servicesUnread(namespace: string): Problem {
+  return {
+    kind: "ServiceEntry",
+    rule: RULES.serviceHost.id,
+    severity: RULES.serviceHost.severity,
+    message: `cannot read the Services in ${namespace}, so a confined source can take their hosts`,
+    hint: "grant list and watch on services, as the chart's `readServices` does",
+  };
 }
 
 export function mutated(live: LiveObject): Problem {

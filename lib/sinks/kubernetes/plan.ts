@@ -53,7 +53,7 @@ export interface Plan {
   readonly marked: readonly Write[];
   /** The owner's objects that are no longer desired. */
   readonly orphans: readonly LiveObject[];
-  /** The owner's ServiceEntries whose host another owner is entitled to. They are deleted. */
+  /** The owner's objects whose host another owner is entitled to. They are deleted. */
   readonly displaced: readonly LiveObject[];
   /** The hosts of all desired entries. */
   readonly hosts: ReadonlySet<string>;
@@ -66,6 +66,9 @@ export interface PlanInput {
   readonly desired: Collections;
   /** The objects that a receiver has refused, by key. They override those in `desired`. */
   readonly refused?: ReadonlyMap<string, RefusedObject> | undefined;
+  /** The objects that must go, whatever is desired, and the problems that are known already. */
+  readonly evicted?: readonly LiveObject[];
+  readonly problems?: readonly Problem[];
   readonly objects: ObjectIndex;
   /** Resources in any other scope are skipped. */
   readonly isWatched: (scope: Scope) => boolean;
@@ -84,8 +87,8 @@ export function plan(input: PlanInput): Plan {
   const { owner, desired, objects } = input;
   const label = ownerLabel(owner);
   const writes: Write[] = [];
-  const displaced: LiveObject[] = [];
-  const problems: Problem[] = [];
+  const displaced = (input.evicted ?? []).filter(({ isTerminating }) => !isTerminating);
+  const problems = [...input.problems ?? []];
   const refused: RefusedWrite[] = [];
   const marked: Write[] = [];
   const hosts = new Set<string>();

@@ -16,6 +16,9 @@ import { StepRunner } from "./step_runner.ts";
 import { entriesToShape, scopesToShape, Shapes } from "./workloads/shapes.ts";
 import type { Resource } from "../../model/resource.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
+import { confine, type GrantsOf } from "./confinement.ts";
+import type { BlockedObject } from "../../model/blocks.ts";
+import { surroundingsIn } from "./cluster_holders.ts";
 
 export interface ReconcilerOptions<State> extends Pick<PlanInput, "owner" | "mayWrite"> {
   readonly cluster: Cluster;
@@ -25,10 +28,12 @@ export interface ReconcilerOptions<State> extends Pick<PlanInput, "owner" | "may
   readonly review: (plan: Plan, state: State) => Review;
   readonly describeHold: StepsInput["describeHold"];
   readonly sourceOf?: StepsInput["sourceOf"];
+  /** Returns undefined if no source of this state has restrictions. */
+  readonly grantsIn?: (state: State) => GrantsOf | undefined;
   /** Called after each plan. The result is awaited before each request that carries it out. */
   readonly fence?: () => () => Promise<void>;
   /** Called again for the same state whenever the cluster has changed. */
-  readonly onOutcome: (state: State, outcome: Outcome) => void;
+  readonly onOutcome: (state: State, outcome: Outcome, tolerated: readonly BlockedObject[]) => void;
 }
 
 /** How long a large sync continues after a newer state has arrived, in milliseconds. */
@@ -37,7 +42,7 @@ const SUPERSEDE_AFTER = 1000;
 /** The interval at which problems that no event reports are checked again, in milliseconds. */
 const RECHECK_INTERVAL = 2500;
 
-/** The same for permissions that a mesh of sidecars may never get. */
+/** The same for what may last: an optional permission, or a host that another owner has. */
 const OPTIONAL_RECHECK_INTERVAL = 10_000;
 
 /** Resources that are converted without yielding to the event loop. */
@@ -51,6 +56,8 @@ export class Reconciler<
   readonly #runner: StepRunner;
   readonly #shapes = new Shapes();
   #hasShapes = false;
+  #tolerated: readonly BlockedObject[] = [];
+  #hasRefusals = false;
   #state: State | undefined;
   #hosts: ReadonlySet<string> = new Set();
   /** Aborted when there may be work. */
@@ -103,13 +110,15 @@ export class Reconciler<
     const time = clock.now();
     await this.#summarize(state.collections, signal);
     if (mayWrite !== undefined) await this.#scopes.watchAllHosts();
+    const grantsOf = this.#options.grantsIn?.(state);
     while (true) {
       const unwatched = await this.#scopes.watch(state.collections, signal);
+      if (grantsOf !== undefined) await this.#scopes.watchHolders();
       const toShape = entriesToShape(state.collections, cluster.objects, owner);
       this.#hasShapes = toShape.size > 0;
       await this.#scopes.watchOptional(scopesToShape(toShape));
       progress.throwIfFailed();
-      const { plan, workloads } = this.#plan(state, toShape);
+      const { plan, workloads } = this.#plan(state, toShape, grantsOf);
       const review = this.#options.review(plan, state);
       const steps = new Steps({
         plan,
@@ -125,11 +134,13 @@ export class Reconciler<
       const batch = ready.length > 0 ? ready : steps.repeats();
       if (review.hold === undefined || batch.length > 0) await this.#scopes.record();
       signal.throwIfAborted();
-      if (ready.length === 0) onOutcome(state, steps.outcome());
+      if (ready.length === 0) onOutcome(state, steps.outcome(), this.#tolerated);
       if (batch.length === 0) {
         const isWaiting = unwatched.length + review.problems.length > 0 ||
           review.hold !== undefined;
-        const idle = workloads.problems.length > 0 ? OPTIONAL_RECHECK_INTERVAL : Infinity;
+        const idle = workloads.problems.length > 0 || this.#hasRefusals
+          ? OPTIONAL_RECHECK_INTERVAL
+          : Infinity;
         return Math.min(steps.nextDue, clock.now() + (isWaiting ? RECHECK_INTERVAL : idle));
       }
       const isSuperseded = () =>
@@ -151,10 +162,11 @@ export class Reconciler<
   #plan(
     { collections: desired, refused }: State,
     toShape: ReadonlySet<string>,
+    grantsOf: GrantsOf | undefined,
   ): Required<Pick<StepsInput, "plan" | "workloads">> {
     const { cluster, owner, mayWrite, settings } = this.#options;
     const serviceDomains = ["svc.cluster.local", shortHostDomain(settings().defaults)];
-    const input: PlanInput = {
+    const asSent: PlanInput = {
       owner,
       desired,
       refused,
@@ -164,6 +176,15 @@ export class Reconciler<
       isWatched: (scope) => cluster.isWatched(scope),
       storedAs: this.#runner.storedAs,
     };
+    const confinement = grantsOf && confine(
+      asSent,
+      grantsOf,
+      surroundingsIn(cluster, owner, serviceDomains[1]!),
+      (object) => this.#runner.retries.hasObjectFailed(object),
+    );
+    this.#tolerated = confinement?.tolerated ?? [];
+    this.#hasRefusals = (confinement?.refused.size ?? 0) > (refused?.size ?? 0);
+    const input = { ...asSent, ...confinement };
     const problemOf = (step: Step) => this.#runner.retries.problemOf(step);
     const shaped = this.#shapes.shape(toShape, { ...input, problemOf });
     const result = plan({ ...input, desired: shaped.desired });

@@ -3,7 +3,7 @@ import { backoffDelay } from "../../base/backoff.ts";
 import { namespaceOf } from "../../model/resource.ts";
 import { type Problem, problem, RULES } from "./findings.ts";
 import type { Failure } from "./writer.ts";
-import { keyOf } from "../../model/blocks.ts";
+import { keyOf, type ObjectName } from "../../model/blocks.ts";
 
 /** One write or deletion. */
 export interface Change {
@@ -49,6 +49,11 @@ export class Retries {
   /** Whether the last attempt at the change, or at its whole scope, has failed. */
   hasFailed(change: Change): boolean {
     return this.#of(change)?.failure !== undefined;
+  }
+
+  /** Whether the last attempt at any change of the object has failed. */
+  hasObjectFailed(object: ObjectName): boolean {
+    return this.#attempts.get(keyOf(object))?.failure !== undefined;
   }
 
   /** Returns what keeps the change from succeeding, once that is worth reporting. */

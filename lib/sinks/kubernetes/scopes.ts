@@ -96,6 +96,16 @@ export class OwnerScopes {
     return this.watchOptional(namespaces.map((namespace) => ({ kind: SERVICE_ENTRY, namespace })));
   }
 
+  /** Watches the Services and ServiceEntries against which grants are checked. */
+  watchHolders(): Promise<void> {
+    const namespaces = this.#cluster.namespaces ?? this.#wanted;
+    return this.watchOptional(
+      [SERVICE, SERVICE_ENTRY].flatMap((kind) =>
+        namespaces.map((namespace) => ({ kind, namespace }))
+      ),
+    );
+  }
+
   /** Watches these scopes where that is allowed. */
   watchOptional(scopes: readonly Scope[]): Promise<void> {
     return forEachConcurrently(scopes, MAX_IN_FLIGHT, async (scope) => {

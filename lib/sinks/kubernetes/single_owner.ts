@@ -1,5 +1,5 @@
 /** Runs a sink that writes its whole view under one owner name, as a member of its wave. */
-import type { KubernetesSinkSettings } from "../../model/settings.ts";
+import type { KubernetesSinkSettings, Settings } from "../../model/settings.ts";
 import type { SinkContext } from "../../plugin/sink.ts";
 import { type Collections, LOCAL_PART } from "../../publish/source_states.ts";
 import type { DesiredState } from "../../server/session/membership.ts";
@@ -13,6 +13,9 @@ import { Removals } from "./removals.ts";
 import { keyOf, type ObjectName } from "../../model/blocks.ts";
 import { heldCause } from "../../publish/guard.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
+import type { GrantsOf } from "./confinement.ts";
+import { isRestricted, type SourceGrants } from "../../snapshot/grants/rights.ts";
+import { isPulled, policyOf } from "../../ingest/source_rules.ts";
 
 interface State {
   readonly collections: Collections;
@@ -59,6 +62,7 @@ export async function runSingleOwner(
     settings,
     describeHold: (hold) => heldCause({ id: hold.id, message: describe(hold) }),
     sourceOf: (object) => sources.get(object),
+    grantsIn: ({ delivered }) => grantsIn(delivered.view, settings()),
     log: context.log.with({ sink: name }),
     review: (plan, { collections, delivered: { view } }) => {
       sources.update(view, plan.orphans);
@@ -88,6 +92,24 @@ export async function runSingleOwner(
     }
   };
   await Promise.all([reconciler.run(signal), follow()]);
+}
+
+/** The receiver has applied the grants already, but only the cluster knows its Services. */
+function grantsIn({ origins }: Snapshot, settings: Settings): GrantsOf | undefined {
+  if (!settings.receive?.from.some(isRestricted)) return undefined;
+  const rules = { ...settings, kinds: ["xds", ...settings.pull.flatMap(({ kind }) => kind ?? [])] };
+  const bySource = new Map<string, SourceGrants | undefined>();
+  return ({ kind, name }) => {
+    const source = origins?.get(kind)?.get(name)?.version;
+    if (source === undefined || isPulled(source, rules)) return undefined;
+    if (!bySource.has(source)) {
+      const policy = policyOf({ name: source }, rules);
+      // A merged entry has the endpoints of other sources too.
+      const quota = { objects: Infinity, endpoints: Infinity };
+      bySource.set(source, policy && isRestricted(policy) ? { ...policy, quota } : undefined);
+    }
+    return bySource.get(source);
+  };
 }
 
 /** Knows the source of each desired object, and of each removed one that this process has wanted. */

@@ -7,6 +7,7 @@ import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { isOpaque } from "../../model/opaque_protocol.ts";
 import { hasSharedAddress } from "../../model/shared_address.ts";
 import { isMapping } from "../../base/is_mapping.ts";
+import { bareHost } from "../../model/full_host.ts";
 
 export interface SpecSummary {
   /** A hash of `spec`. */
@@ -19,6 +20,8 @@ export interface SpecSummary {
   readonly sharesAddress?: true;
   /** The `address:port` of each of a ServiceEntry's opaque ports, if it has addresses. */
   readonly listeners?: readonly string[];
+  /** The virtual IPs of a Service or ServiceEntry. */
+  readonly addresses?: readonly string[];
   /** The labels by which a Service or ServiceEntry selects workloads. */
   readonly selector?: StringMap;
   /** The labels that a DestinationRule uses, as `key=value`, or as `key` for any value. */
@@ -33,7 +36,9 @@ export function summarizeSpec(kind: string, spec: Spec = {}): SpecSummary {
   const digest = kind === SERVICE ? "" : contentHash([canonicalJson(spec)]);
   if (kind === SERVICE_ENTRY) return summarizeEntry(spec, digest);
   const plain = { digest, hosts: NO_HOSTS, hasEndpoints: false };
-  if (kind === SERVICE) return { ...plain, ...selectorOf(spec.selector) };
+  if (kind === SERVICE) {
+    return { ...plain, ...selectorOf(spec.selector), addresses: list(spec.clusterIPs).map(String) };
+  }
   if (kind !== "DestinationRule") return plain;
   return { ...plain, rule: { host: String(spec.host), labels: usedLabels(spec) } };
 }
@@ -47,9 +52,10 @@ function summarizeEntry(spec: Spec, digest: string): SpecSummary {
   );
   return {
     digest,
-    hosts: list(hosts).map((host) => String(host).toLowerCase()),
+    hosts: list(hosts).map((host) => bareHost(String(host))),
     hasEndpoints: workloadSelector !== undefined || endpoints.length > 0,
     ...(resolution === "STATIC" && hasSharedAddress(endpoints) && { sharesAddress: true }),
+    ...(addresses !== undefined && { addresses: list(addresses).map(String) }),
     ...(listeners.length > 0 && { listeners }),
     ...(isMapping(workloadSelector) && selectorOf(workloadSelector.labels)),
   };

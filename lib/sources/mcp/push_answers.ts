@@ -13,7 +13,7 @@ import { truncate } from "../../base/text.ts";
 export interface PushAnswersOptions {
   readonly connection: Pick<
     SourceConnection,
-    "collections" | "blocks" | "refusedObjects" | "setDelivered"
+    "collections" | "grants" | "blocks" | "refusedObjects" | "setDelivered"
   >;
   /** Set on a replica. */
   readonly delivery: Pick<Delivery, "update"> | undefined;
@@ -49,7 +49,14 @@ export class PushAnswers {
   add(heads: readonly PushHead[]): void {
     const { connection, delivery, reports, answer } = this.#options;
     if (delivery === undefined) {
-      for (const head of heads) answer(head, reports?.answer(head.type, connection.blocks));
+      for (const head of heads) {
+        const { listed } = connection.blocks.ofKind(shortTypeName(head.type));
+        const failure = listed[0]?.code === "rejected" && this.#failureOf(head.type);
+        answer(
+          head,
+          failure ? retainedNack(failure) : reports?.answer(head.type, connection.blocks),
+        );
+      }
       return;
     }
     const group = ++this.#groups;
@@ -61,9 +68,9 @@ export class PushAnswers {
       this.#told.delete(head.type);
     }
     this.#collections = collections;
-    const state = { collections, refused: connection.refusedObjects };
-    delivery.update(state, (blocked) => {
-      connection.setDelivered(collections, blocked);
+    const state = { collections, refused: connection.refusedObjects, grants: connection.grants };
+    delivery.update(state, (blocked, tolerated) => {
+      connection.setDelivered(collections, blocked, tolerated);
       this.#onReport(group);
     });
   }

@@ -2,7 +2,7 @@
 import { matchesAny } from "../../../base/pattern.ts";
 import { policyOf } from "../../../ingest/source_rules.ts";
 import type { Settings } from "../../../model/settings.ts";
-import type { DeliveryReport, DeliveryState } from "../../../plugin/destination.ts";
+import type { DeliveryState, Reporter } from "../../../plugin/destination.ts";
 import type { Problems } from "../../../plugin/problem_report.ts";
 import type { Collections } from "../../../publish/source_states.ts";
 import { emptySnapshot } from "../../../snapshot/snapshot.ts";
@@ -23,9 +23,10 @@ import { HeldLease } from "./lease.ts";
 import { ANNOTATIONS, type Claim, instanceOf, leaseName, type LeaseObject } from "./lease_rules.ts";
 import type { Hold } from "../../../publish/types.ts";
 import { plainCommand } from "../../../base/shell.ts";
+import { isRestricted } from "../../../snapshot/grants/rights.ts";
 
 interface State extends DeliveryState {
-  readonly report: (report: DeliveryReport) => void;
+  readonly report: Reporter;
 }
 
 /** Milliseconds. */
@@ -68,7 +69,11 @@ export class SourceDelivery implements RunningDelivery {
       mayWrite: (name, namespace) => mayWrite(settings(), name, namespace),
       log: context.log.with({ source: claim.name }),
       review: (plan, { collections }) => this.#review(plan, collections),
-      onOutcome: (state, outcome) => this.#report(state, outcome),
+      grantsIn: ({ grants }) => grants && isRestricted(grants) ? () => grants : undefined,
+      onOutcome: (state, outcome, tolerated) => {
+        this.#setProblems(outcome);
+        state.report(outcome.blocked, tolerated);
+      },
     });
     const tasks = [this.#reconciler.run(signal), this.#keepLease(signal)];
     this.lost = Promise.race(tasks).catch(describeEnd);
@@ -80,14 +85,14 @@ export class SourceDelivery implements RunningDelivery {
     });
   }
 
-  update({ collections: all, refused }: DeliveryState, report: State["report"]): void {
+  update({ collections: all, refused, grants }: DeliveryState, report: State["report"]): void {
     const { select, settings } = this.#context;
     // A member of a site that sends nothing valid must yield to another.
     const entries = all.get("ServiceEntry");
     this.#hasSynced ||= entries !== undefined && (entries.size > 0 || refused.size === 0);
     const view = select &&
       this.#views.of(select, { ...emptySnapshot(settings()), collections: all });
-    this.#reconciler.set({ collections: view?.collections ?? all, refused, report });
+    this.#reconciler.set({ collections: view?.collections ?? all, refused, grants, report });
   }
 
   [Symbol.dispose](): void {
@@ -130,7 +135,7 @@ export class SourceDelivery implements RunningDelivery {
     if (this.#guard.confirm(id)) this.#reconciler.wake();
   }
 
-  #report({ report }: State, { problems, hold, blocked }: Outcome): void {
+  #setProblems({ problems, hold }: Outcome): void {
     const held = hold && this.#toHold(hold);
     const before = this.problems;
     this.problems = held === undefined && problems.length === 0 ? NO_PROBLEMS : {
@@ -141,7 +146,6 @@ export class SourceDelivery implements RunningDelivery {
       holds: held ? [held] : [],
     };
     if (this.problems !== before) this.#context.onProblems();
-    report(blocked);
   }
 
   #toHold(hold: ClusterHold): Hold {

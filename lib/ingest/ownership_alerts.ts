@@ -1,0 +1,26 @@
+/** The alerts about sources that have more than their grants allow, or have lost to another. */
+import type { Alert } from "../model/alerts.ts";
+import type { SourceStatus } from "./source_events.ts";
+import { isSite } from "./source_rules.ts";
+import { plural } from "../base/text.ts";
+import { explainBlock, keyOf } from "../model/blocks.ts";
+
+export function ownershipAlerts(sources: readonly SourceStatus[]): Alert[] {
+  return sources.filter(({ name }) => !isSite(name)).flatMap((source) => {
+    const { name: subject, tolerated, blocks } = source;
+    const alerts: Alert[] = [];
+    const [first] = tolerated?.listed ?? [];
+    if (first !== undefined) {
+      const message =
+        `source ${subject} keeps ${plural(tolerated!.size, "object")} that would be ` +
+        `refused if new, such as ${keyOf(first)}: ${explainBlock(first)}`;
+      alerts.push({ kind: "exceedsGrants", subject, since: first.since, message });
+    }
+    const lost = blocks?.listed.find(({ isHostLost }) => isHostLost);
+    if (lost !== undefined) {
+      const message = `${keyOf(lost)} of source ${subject} is not served: ${explainBlock(lost)}`;
+      alerts.push({ kind: "hostContested", subject, since: lost.since, message });
+    }
+    return alerts;
+  });
+}

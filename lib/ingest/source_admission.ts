@@ -1,0 +1,99 @@
+/** Lets the pushes of one source into its set, subject to conflicts and to its grants. */
+import { type Admission, admit, type Candidate } from "../snapshot/grants/admission.ts";
+import type { Collections } from "../publish/source_states.ts";
+import type { AppliedPushes, Conflicts } from "./blocked_changes.ts";
+import type { Standing } from "./source_context.ts";
+import { limitTo } from "./limit_set.ts";
+import { isRestricted, type SourceGrants } from "../snapshot/grants/rights.ts";
+import { HostCompletion } from "./host_completion.ts";
+import type { AcceptedPush, SourceSet } from "./received.ts";
+import { SERVICE_DOMAIN } from "../snapshot/grants/hosts.ts";
+import type { Resource } from "../model/resource.ts";
+import { claimsOfResource } from "../snapshot/grants/claims.ts";
+import { SERVICE_ENTRY } from "../snapshot/instances.ts";
+import { decodeEntry } from "../wire/decode_entry.ts";
+import { allocateAddress, AUTO_RANGE, canHaveVirtualIp } from "../model/auto_address.ts";
+import type { Resolution } from "../model/service.ts";
+import { editEntry } from "../snapshot/endpoints.ts";
+
+export interface AdmissionInput extends AppliedPushes {
+  readonly grants: SourceGrants;
+  /** Undefined if the destination judges the objects. */
+  readonly standing: Standing | undefined;
+  readonly hosts: HostCompletion;
+  /** The set that is served for the source or its site. It has the removals that are held. */
+  readonly served: SourceSet;
+  readonly site: SourceSet | undefined;
+}
+
+export interface Admitted extends AppliedPushes, Partial<Pick<Admission, "tolerated">> {}
+
+/** Without pushes, it judges the blocked changes and the set again. */
+export function admitPushes(input: AdmissionInput, pushes: readonly AcceptedPush[]): Admitted {
+  const { grants, standing, hosts, site } = input;
+  const addressed = grants.confined ? pushes.map(withVirtualIps) : pushes;
+  if (standing === undefined) return input.blocked.apply(input.set, addressed);
+  const conflicts: Conflicts = {
+    ...standing,
+    complete: (kind, one) => hosts.completeOne(kind, one),
+    ...(isRestricted(grants) && { restrict: restrictionOf(input, standing) }),
+  };
+  let applied = input.blocked.apply(input.set, addressed, conflicts);
+  if (site !== undefined && pushes.length > 0 && applied.blocked.objects.length > 0) {
+    applied = applied.blocked.inherit(applied.set, limitTo(site, grants.namespaces), conflicts);
+  }
+  const { evicted = [], tolerated = [] } = conflicts.restrict?.(applied.set.collections, []) ?? {};
+  if (evicted.length > 0) applied = applied.blocked.evict(applied.set, evicted, conflicts);
+  return { ...applied, tolerated };
+}
+
+function restrictionOf(
+  { grants, hosts: { domain = SERVICE_DOMAIN }, served }: AdmissionInput,
+  { surroundings, lost, predict }: Standing,
+): NonNullable<Conflicts["restrict"]> {
+  const claims = (kind: string, one?: Resource) => one && claimsOfResource(kind, one, domain);
+  return (stored: Collections, changes) => {
+    const candidates: Candidate[] = [];
+    const changed = Map.groupBy(changes, ({ kind }) => kind);
+    const hidden = new Set(
+      lost.filter(({ kind }) => kind === SERVICE_ENTRY).map(({ name }) => name),
+    );
+    for (const [kind, collection] of stored) {
+      const names = new Set(changed.get(kind)?.map(({ name }) => name));
+      for (const resource of collection) {
+        if (names.has(resource.name)) continue;
+        const own = claims(kind, resource);
+        const isLost = kind === SERVICE_ENTRY && hidden.has(resource.name) &&
+          predict(kind, resource);
+        candidates.push({ served: isLost ? undefined : own, wanted: own, isBlocked: !!isLost });
+      }
+      const held = served.collections.get(kind);
+      for (const name of held ? collection.diff(held).removed : []) {
+        if (names.has(name)) continue;
+        candidates.push({ served: claims(kind, held!.get(name)), wanted: undefined });
+      }
+    }
+    for (const { kind, name, delivered, desired, cause } of changes) {
+      const before = delivered ?? (cause ? undefined : served.collections.get(kind)?.get(name));
+      const isBlocked = cause !== undefined;
+      candidates.push({ served: claims(kind, before), wanted: claims(kind, desired), isBlocked });
+    }
+    return admit(candidates, grants, surroundings(domain));
+  };
+}
+
+/** Gives TCP services the address of `defaults.addresses: auto`, so that they capture no port. */
+function withVirtualIps(push: AcceptedPush): AcceptedPush {
+  if (push.kindName !== SERVICE_ENTRY) return push;
+  const resources = push.resources.map((received) => {
+    const { resource } = received;
+    const { sharedListener, namespace } = claimsOfResource(SERVICE_ENTRY, resource, SERVICE_DOMAIN);
+    const decoded = sharedListener === "tcp" ? decodeEntry(resource) : undefined;
+    if (decoded === undefined) return received;
+    const { hosts, resolution } = decoded.entry;
+    if (!canHaveVirtualIp({ hosts, resolution: resolution as Resolution })) return received;
+    const addresses = [allocateAddress(AUTO_RANGE, namespace, hosts[0]!)];
+    return { ...received, resource: editEntry(resource, decoded, { addresses }) };
+  });
+  return { ...push, resources };
+}

@@ -1,0 +1,133 @@
+/** Applies the grants of sources to the objects of one owner in a cluster. Does no I/O. */
+import { type Admission, admit, type Candidate } from "../../snapshot/grants/admission.ts";
+import { type Claims, claimsOf, claimsOfResource } from "../../snapshot/grants/claims.ts";
+import { SERVICE } from "./api/resources.ts";
+import { type Problem, servicesUnread } from "./findings.ts";
+import {
+  isGone,
+  type LiveObject,
+  MANAGED_BY,
+  ownerLabel,
+  parentOf,
+  selectsGenerated,
+  summarizeDesired,
+} from "./objects.ts";
+import { type BlockedObject, keyOf, type ObjectName } from "../../model/blocks.ts";
+import type { SourceGrants, Surroundings } from "../../snapshot/grants/rights.ts";
+import type { RefusedObject } from "../../ingest/received.ts";
+import { namespaceOf, type Resource } from "../../model/resource.ts";
+import type { PlanInput } from "./plan.ts";
+import type { StringMap } from "../../wire/messages/common.ts";
+
+/** Returns the same value for all objects of a source, or undefined if it has no restrictions. */
+export type GrantsOf = (object: ObjectName) => SourceGrants | undefined;
+
+export interface Confinement extends Pick<Admission, "tolerated"> {
+  /** Includes those of the input. */
+  readonly refused: ReadonlyMap<string, RefusedObject>;
+  readonly evicted: readonly LiveObject[];
+  readonly problems: readonly Problem[];
+}
+
+interface ClusterCandidate extends Candidate, ObjectName {
+  readonly resource?: Resource;
+}
+
+/** `hasFailed` tells whether the cluster has refused the last write of an entry. */
+export function confine(
+  input: PlanInput,
+  grantsOf: GrantsOf,
+  around: Surroundings,
+  hasFailed: (object: ObjectName) => boolean,
+): Confinement {
+  const refused = new Map(input.refused);
+  const evicted: LiveObject[] = [];
+  const tolerated: BlockedObject[] = [];
+  const confined = new Set<string>();
+  const all = candidatesOf(input, around.domain, hasFailed);
+  for (const [grants, candidates] of Map.groupBy(all, grantsOf)) {
+    if (grants === undefined) continue;
+    const admission = admit(candidates, grants, around);
+    for (const one of admission.tolerated) tolerated.push(one);
+    for (const { kind, name } of admission.evicted) evicted.push(input.objects.get(kind, name)!);
+    for (const { kind, name, resource } of candidates) {
+      const key = keyOf({ kind, name });
+      const earlier = refused.get(key);
+      const cause = earlier?.cause ?? admission.refused.get(key);
+      if (grants.confined && cause === undefined) confined.add(namespaceOf(name));
+      if (cause === undefined || resource === undefined) continue;
+      const hasRefusedEndpoints = earlier?.hasRefusedEndpoints ||
+        admission.refusedEndpoints.has(key);
+      refused.set(key, { kind, resource, cause, hasRefusedEndpoints });
+    }
+  }
+  const unread = [...confined].filter((namespace) =>
+    !input.isWatched({ kind: SERVICE, namespace })
+  );
+  return { refused, evicted, tolerated, problems: unread.slice(0, 1).map(servicesUnread) };
+}
+
+function* candidatesOf(
+  { owner, desired, refused, objects }: PlanInput,
+  domain: string,
+  hasFailed: (object: ObjectName) => boolean,
+): Generator<ClusterCandidate, void> {
+  const label = ownerLabel(owner);
+  const byParent = Map.groupBy(
+    objects.ownedBy(label).values().filter((one) => !isGone(one)),
+    parentOf,
+  );
+  const unwanted = new Set(byParent.get(undefined));
+  const servedAs = (live: LiveObject): Claims => {
+    const claims = liveClaims(live, domain);
+    if (!selectsGenerated(live)) return claims;
+    return { ...claims, hasSelector: false, endpoints: byParent.get(live.name)?.length ?? 0 };
+  };
+  const candidateOf = (kind: string, resource: Resource, isRefused: boolean): ClusterCandidate => {
+    const { name } = resource;
+    const live = objects.get(kind, name);
+    const served = live && unwanted.delete(live) ? servedAs(live) : undefined;
+    const isBlocked = isRefused || (live && !served) || hasFailed({ kind, name }) ||
+      summarizeDesired(resource).invalid !== undefined;
+    return {
+      kind,
+      name,
+      resource,
+      served,
+      wanted: claimsOfResource(kind, resource, domain),
+      isBlocked,
+    };
+  };
+  for (const [kind, collection] of desired) {
+    for (const resource of collection) {
+      if (!refused?.has(keyOf({ kind, name: resource.name }))) {
+        yield candidateOf(kind, resource, false);
+      }
+    }
+  }
+  for (const { kind, resource } of refused?.values() ?? []) yield candidateOf(kind, resource, true);
+  for (const live of unwanted) {
+    const served = servedAs(live);
+    // A kind that the source has not sent stays as it is.
+    yield {
+      kind: live.kind,
+      name: live.name,
+      served,
+      wanted: desired.has(live.kind) ? undefined : served,
+    };
+  }
+}
+
+const known = new WeakMap<LiveObject, Claims & { readonly domain: string }>();
+
+function liveClaims(live: LiveObject, domain: string): Claims {
+  let claims = known.get(live);
+  if (claims?.domain === domain) return claims;
+  const marks: StringMap = MANAGED_BY;
+  const keys = Object.entries({ ...live.labels, ...live.annotations })
+    .filter(([key, value]) => marks[key] !== value && !key.startsWith("pinnace/"))
+    .map(([key]) => key);
+  claims = { ...claimsOf(live, JSON.parse(live.spec), keys, domain), domain };
+  known.set(live, claims);
+  return claims;
+}

@@ -1,0 +1,150 @@
+/** Decides which objects of a source a destination takes, in the same way on every route. */
+import { type Claims, STEERING_LABEL } from "./claims.ts";
+import { Rights, type SourceGrants, type Surroundings, type Violation } from "./rights.ts";
+import { type BlockCause, type BlockedObject, keyOf } from "../../model/blocks.ts";
+import { Multimap } from "../../base/indexes/multimap.ts";
+import { refusalFor } from "./remedies.ts";
+import { SERVICE_ENTRY } from "../instances.ts";
+import type { Quota } from "../../model/grants.ts";
+
+export const CONFINED_QUOTA = { objects: 2000, endpoints: 20_000 } as const;
+
+export interface Candidate {
+  readonly served: Claims | undefined;
+  /** The same as `served` if it is unchanged. Undefined if it is removed. */
+  readonly wanted: Claims | undefined;
+  /** Whether something else keeps `wanted` from being served, for now. */
+  readonly isBlocked?: boolean;
+}
+
+export interface Admission {
+  /** By key. */
+  readonly refused: ReadonlyMap<string, BlockCause>;
+  /** The served objects of a confined source that now affect another owner. They must go. */
+  readonly evicted: readonly BlockedObject[];
+  /** The served objects that would be refused if they were new. */
+  readonly tolerated: readonly BlockedObject[];
+  /** The keys of the entries whose endpoints must not reach an older version of them either. */
+  readonly refusedEndpoints: ReadonlySet<string>;
+}
+
+/** `candidates` has every object of the source. */
+export function admit(
+  candidates: readonly Candidate[],
+  grants: SourceGrants,
+  around: Surroundings,
+): Admission {
+  const rights = new Rights(grants, around);
+  const quota = new QuotaUse(candidates, grants);
+  const declared = new Multimap<Claims>();
+  const refused = new Map<string, BlockCause>();
+  const evicted: BlockedObject[] = [];
+  const tolerated: BlockedObject[] = [];
+  const blockOf = ({ kind, name }: Claims, why: Violation) => ({
+    kind,
+    name,
+    ...refusalFor(why, grants),
+  });
+  const check = (claims?: Claims) => claims ? rights.violations(claims, declared).toArray() : [];
+  const mustGo = (one: Violation) => grants.confined === true && one.isOwnership === true;
+  const refusedEndpoints = new Set<string>();
+  // Entries come first, because they decide which hosts the source may route.
+  const isEntry = ({ served, wanted }: Candidate) => (wanted ?? served)?.kind === SERVICE_ENTRY;
+  const ordered = [...candidates.filter(isEntry), ...candidates.filter((one) => !isEntry(one))];
+  for (const { served, wanted, isBlocked } of ordered) {
+    if (wanted === undefined) continue;
+    const now = check(wanted);
+    const before = served === wanted ? now : check(served);
+    const refusal = now.find(mustGo) ?? findWidening(served, wanted, before, now) ??
+      quota.take(served, wanted);
+    const isKept = refusal !== undefined || isBlocked;
+    const eviction = isKept ? before.find(mustGo) : undefined;
+    if (refusal !== undefined) refused.set(keyOf(wanted), refusalFor(refusal, grants));
+    else if (now.length > 0) tolerated.push(blockOf(wanted, now[0]!));
+    if (eviction !== undefined) evicted.push(blockOf(wanted, eviction));
+    const isExcess = quota.hasExcessEndpoints && wanted.endpoints > (served?.endpoints ?? 0);
+    if (isKept && (isExcess || now.some(({ grant }) => STEERING_LABEL.test(grant[1])))) {
+      refusedEndpoints.add(keyOf(wanted));
+    }
+    if (wanted.kind !== SERVICE_ENTRY || eviction !== undefined) continue;
+    // A source that is not confined may have the same rules as the one whose entry hides its own.
+    const counted = refusal !== undefined || (isBlocked && grants.confined) ? served : wanted;
+    for (const host of counted?.hosts ?? []) declared.add(host, counted!);
+  }
+  return { refused, evicted, tolerated, refusedEndpoints };
+}
+
+/** A served object keeps its violations, unless it adds one or reaches further. */
+function findWidening(
+  served: Claims | undefined,
+  wanted: Claims,
+  before: readonly Violation[],
+  now: readonly Violation[],
+): Violation | undefined {
+  if (served === undefined || now.length === 0) return now[0];
+  const known = new Set(before.map(({ reason }) => reason));
+  const reachOf = ({ hosts, ports, gateways, addresses, exportTo }: Claims) =>
+    new Set([
+      ...hosts,
+      ...ports,
+      ...gateways,
+      ...addresses.map(({ bits }) => bits),
+      ...served.exportTo.includes("*") ? [] : exportTo.map((to) => `to ${to}`),
+    ]);
+  const isWithin = reachOf(wanted).isSubsetOf(reachOf(served)) &&
+    (wanted.hasSelector || !served.hasSelector);
+  return now.find(({ reason }) => !known.has(reason)) ?? (isWithin ? undefined : now[0]);
+}
+
+const MEASURES = ["objects", "endpoints"] as const;
+type Measure = typeof MEASURES[number];
+
+/** Only growth is refused, so a lower quota removes nothing. */
+class QuotaUse {
+  readonly #limits: Quota;
+  readonly #used = { objects: 0, endpoints: 0 };
+  readonly #wanted = { objects: 0, endpoints: 0 };
+
+  constructor(candidates: readonly Candidate[], { confined, quota }: SourceGrants) {
+    const defaults: Quota = confined ? CONFINED_QUOTA : {};
+    this.#limits = {
+      objects: quota?.objects ?? defaults.objects,
+      endpoints: quota?.endpoints ?? defaults.endpoints,
+    };
+    for (const measure of MEASURES) {
+      let leaving = 0;
+      for (const { served, wanted } of candidates) {
+        const staying = Math.min(sizeOf(served, measure), sizeOf(wanted, measure));
+        this.#used[measure] += staying;
+        this.#wanted[measure] += sizeOf(wanted, measure);
+        leaving += sizeOf(served, measure) - staying;
+      }
+      // A removal may be held, so removals make room only up to the quota.
+      this.#used[measure] += Math.max(0, leaving - (this.#limits[measure] ?? Infinity));
+    }
+  }
+
+  get hasExcessEndpoints(): boolean {
+    return this.#wanted.endpoints > (this.#limits.endpoints ?? Infinity);
+  }
+
+  take(served: Claims | undefined, wanted: Claims): Violation | undefined {
+    if (served === wanted) return undefined;
+    const growth = (measure: Measure) =>
+      Math.max(0, sizeOf(wanted, measure) - sizeOf(served, measure));
+    for (const measure of MEASURES) {
+      const limit = this.#limits[measure] ?? Infinity;
+      const total = this.#used[measure] + growth(measure);
+      if (growth(measure) === 0 || total <= limit) continue;
+      const reason = `it exceeds the source's quota of ${limit} ${measure}`;
+      return { reason, grant: [measure, String(Math.max(total, this.#wanted[measure]))] };
+    }
+    for (const measure of MEASURES) this.#used[measure] += growth(measure);
+    return undefined;
+  }
+}
+
+function sizeOf(claims: Claims | undefined, measure: Measure): number {
+  if (claims === undefined) return 0;
+  return measure === "objects" ? 1 : claims.endpoints;
+}

@@ -1,0 +1,124 @@
+/** Lists everything by which an object can affect traffic or controllers beyond its own. */
+import { parseRange, type Range } from "./ranges.ts";
+import type { StringMap } from "../../wire/messages/common.ts";
+import type { ObjectName } from "../../model/blocks.ts";
+import { namespaceOf, type Resource } from "../../model/resource.ts";
+import { SERVICE_ENTRY } from "../instances.ts";
+import { fullHost } from "../../model/full_host.ts";
+import { canonicalHost } from "./hosts.ts";
+import { hasAllocatedAddress } from "../../model/auto_address.ts";
+import { decodeObject } from "../decode_object.ts";
+
+interface Route {
+  readonly match?: readonly {
+    readonly gateways?: readonly string[];
+    readonly sniHosts?: readonly string[];
+    readonly destinationSubnets?: readonly string[];
+  }[];
+}
+
+/** These fields are alike in a decoded message and in Istio's JSON. */
+export interface ClaimingSpec {
+  readonly host?: string;
+  readonly hosts?: readonly string[];
+  readonly addresses?: readonly string[];
+  readonly ports?: readonly { readonly number: number; readonly protocol?: string }[];
+  readonly endpoints?: readonly { readonly labels?: StringMap }[];
+  readonly servers?: readonly { readonly hosts?: readonly string[] }[];
+  readonly gateways?: readonly string[];
+  readonly exportTo?: readonly string[];
+  readonly workloadSelector?: object;
+  readonly http?: readonly Route[];
+  readonly tls?: readonly Route[];
+  readonly tcp?: readonly Route[];
+}
+
+export interface Claims extends ObjectName {
+  readonly namespace: string;
+  /** Canonical. A ServiceEntry declares them; other kinds route them or set their policy. */
+  readonly hosts: readonly string[];
+  readonly addresses: readonly Range[];
+  /** Whether its address is the one that `defaults.addresses: auto` gives it. */
+  readonly isAllocated: boolean;
+  /** `namespace/name`. */
+  readonly gateways: readonly string[];
+  readonly metadataKeys: readonly string[];
+  /** Namespaces, or `*`. */
+  readonly exportTo: readonly string[];
+  readonly ports: readonly number[];
+  /** The most general listener that an entry without addresses shares with all other hosts. */
+  readonly sharedListener: "tcp" | "tls" | undefined;
+  readonly hasTcpRoutes: boolean;
+  readonly hasSelector: boolean;
+  readonly endpoints: number;
+}
+
+/** The labels of an endpoint that steer more than its own locality, name and TLS mode. */
+export const STEERING_LABEL = /^(?:(?:ambient|gateway|networking)\.)?istio\.io\//;
+
+export function claimsOf(
+  { kind, name }: ObjectName,
+  spec: ClaimingSpec,
+  metadataKeys: readonly string[],
+  domain: string,
+): Claims {
+  const { addresses = [], endpoints = [], exportTo = [], http = [], tls = [], tcp = [] } = spec;
+  const namespace = namespaceOf(name);
+  const isEntry = kind === SERVICE_ENTRY;
+  const ports = isEntry ? spec.ports ?? [] : [];
+  const matches = [...http, ...tls, ...tcp].flatMap(({ match = [] }) => match);
+  const written = [...spec.hosts ?? [], ...spec.host ? [spec.host] : []];
+  const hosts = [
+    ...isEntry ? written : written.map((host) => fullHost(host, namespace, domain)),
+    ...matches.flatMap(({ sniHosts = [] }) => sniHosts),
+    ...(spec.servers ?? []).flatMap(({ hosts = [] }) => hosts.map((one) => one.split("/").at(-1)!)),
+  ];
+  const subnets = matches.flatMap(({ destinationSubnets = [] }) => destinationSubnets);
+  const gateways = [spec, ...matches].flatMap(({ gateways = [] }) => gateways);
+  const steering = endpoints.flatMap(({ labels = {} }) => Object.keys(labels))
+    .filter((key) => STEERING_LABEL.test(key));
+  return {
+    kind,
+    name,
+    namespace,
+    hosts: [...new Set(hosts.map((host) => canonicalHost(host, domain)))],
+    addresses: [...addresses, ...subnets, ...hosts].flatMap((one) => parseRange(one) ?? []),
+    isAllocated: hasAllocatedAddress({ namespace, hosts: written, addresses }),
+    gateways: gateways.filter((one) => one !== "mesh").map((one) => gatewayName(one, namespace)),
+    metadataKeys: [...new Set([...metadataKeys, ...steering])],
+    exportTo: exportTo.length === 0 ? ["*"] : exportTo.map((to) => to === "." ? namespace : to),
+    ports: ports.map(({ number }) => number),
+    sharedListener: addresses.length > 0 ? undefined : listenerOf(ports),
+    hasTcpRoutes: tcp.length > 0,
+    hasSelector: spec.workloadSelector !== undefined && (isEntry || kind === "DestinationRule"),
+    endpoints: kind === "WorkloadEntry" ? 1 : endpoints.length,
+  };
+}
+
+/** A port of an unknown protocol also has a TCP listener. */
+function listenerOf(ports: NonNullable<ClaimingSpec["ports"]>): Claims["sharedListener"] {
+  const others = ports.map(({ protocol = "" }) => protocol)
+    .filter((one) => !/^(?:http2?|grpc(?:-web)?|udp)$/i.test(one));
+  if (others.length === 0) return undefined;
+  return others.every((one) => /^(?:https|tls)$/i.test(one)) ? "tls" : "tcp";
+}
+
+/** Istio also reads `name.namespace.…` as a Gateway of that namespace. */
+function gatewayName(text: string, own: string): string {
+  if (text.includes("/")) return text.replace(/^\.\//, `${own}/`);
+  const [name, namespace = own] = text.split(".");
+  return `${namespace}/${name}`;
+}
+
+const known = new WeakMap<Resource, Claims & { readonly domain: string }>();
+
+/** A resource that cannot be decoded claims only its name. No client can use it. */
+export function claimsOfResource(kind: string, resource: Resource, domain: string): Claims {
+  let claims = known.get(resource);
+  if (claims?.domain === domain) return claims;
+  const { spec, labels, annotations } = decodeObject(kind, resource);
+  const keys = Object.keys({ ...labels, ...annotations });
+  claims = { ...claimsOf({ kind, name: resource.name }, spec, keys, domain), domain };
+  known.set(resource, claims);
+  return claims;
+}

@@ -1,0 +1,33 @@
+/** Compares IP addresses and CIDR ranges, however they are written. */
+import ipaddr from "ipaddr.js";
+
+export interface Range {
+  readonly text: string;
+  /** The family (4 or 6), then the bits of the prefix. A range's start those of all within it. */
+  readonly bits: string;
+}
+
+/** The shortest prefix of a narrow range, by family. */
+const NARROW: Readonly<Record<string, number>> = { 4: 16, 6: 48 };
+const MAPPED_PREFIX = `6${"0".repeat(80)}${"1".repeat(16)}`;
+
+/** An unspecified address counts as all addresses, because a listener on it takes them all. */
+export function parseRange(text: string): Range | undefined {
+  const [written = "", length] = text.split("/");
+  if (!/^[\d.]{7,}$|:/.test(written) || !ipaddr.isValid(written)) return undefined;
+  const bytes = ipaddr.parse(written).toByteArray();
+  const prefix = bytes.map((byte) => byte.toString(2).padStart(8, "0")).join("")
+    .slice(0, length === undefined ? undefined : Number(length));
+  const bits = `${bytes.length === 4 ? 4 : 6}${prefix}`.replace(MAPPED_PREFIX, "4");
+  return { text, bits: bits.includes("1") ? bits : bits[0]! };
+}
+
+export function containsRange(outer: Range, inner: Range): boolean {
+  return inner.bits.startsWith(outer.bits);
+}
+
+/** Returns the widest narrow range around this one, or undefined if it is wider than that. */
+export function blockOf({ bits }: Range): string | undefined {
+  const length = 1 + NARROW[bits[0]!]!;
+  return bits.length < length ? undefined : bits.slice(0, length);
+}

@@ -1,0 +1,49 @@
+/** Quotes the grant that would allow a refused object. */
+import type { GrantKey, SourceGrants, Violation } from "./rights.ts";
+import type { BlockCause } from "../../model/blocks.ts";
+import { GENERATED_KINDS } from "../../model/generated_names.ts";
+
+/** The flags of `pinnace grant`, by the key in `receive.from`. */
+const FLAGS: Readonly<Record<GrantKey, string>> = {
+  namespaces: "--namespace",
+  kinds: "--kind",
+  hosts: "--host",
+  addresses: "--address-range",
+  gateways: "--gateway",
+  metadata: "--metadata",
+  objects: "--max-objects",
+  endpoints: "--max-endpoints",
+};
+
+export function refusalFor(
+  { reason, grant, isHostLost }: Violation,
+  grants: SourceGrants,
+): BlockCause {
+  const [key, item] = grant;
+  const setting = `\`${settingFor(key, item, grants)}\` in the source's entry of receive.from`;
+  // Operators paste this command, and the item is a peer's text.
+  const argument = /^[\w./:*-]+$/.test(item) ? `'${item}'` : "…";
+  const command = `\`pinnace grant SITE ${FLAGS[key]} ${argument}\` for an invited site, or `;
+  return {
+    code: "rejected",
+    ...(isHostLost && { isHostLost }),
+    reason: `${reason} [receive/grant]`,
+    remedy: `change or remove it, or have it granted: ${grants.confined ? command : ""}${setting}`,
+  };
+}
+
+/** Keeps what the source may do already, because a list that is set allows nothing else. */
+function settingFor(key: GrantKey, item: string, grants: SourceGrants): string {
+  if (key === "objects" || key === "endpoints") return `quota: { ${key}: ${item} }`;
+  const implied = {
+    namespaces: ["*"],
+    kinds: GENERATED_KINDS,
+    hosts: grants.confined ? [] : ["*"],
+    gateways: grants.confined ? [] : grants.namespaces.map((one) => `${one}/*`),
+    addresses: [],
+    metadata: [],
+  };
+  const current = grants[key]?.length ? grants[key] : implied[key];
+  const shown = current.length > 5 ? ["…"] : current.map((one) => JSON.stringify(one));
+  return `${key}: [${[...shown, JSON.stringify(item)].join(", ")}]`;
+}

@@ -1,0 +1,210 @@
+/** Compares the claims of an object with the grants of its source, and with what others have. */
+import { matchesAny } from "../../base/pattern.ts";
+import type { Claims } from "./claims.ts";
+import type { Holder, Holders } from "./holders.ts";
+import { blockOf, containsRange, parseRange, type Range } from "./ranges.ts";
+import type { SourceRule } from "../../model/identity_pattern.ts";
+import type { Quota } from "../../model/grants.ts";
+import type { BlockCause } from "../../model/blocks.ts";
+import { ISTIO_RANGE } from "../../model/auto_address.ts";
+import { canonicalHost, isDefaultHost, SERVICE_DOMAIN, serviceNamespaceOf } from "./hosts.ts";
+import { Multimap } from "../../base/indexes/multimap.ts";
+import { SERVICE_ENTRY } from "../instances.ts";
+import { GENERATED_KINDS } from "../../model/generated_names.ts";
+import { namespaceOf } from "../../model/resource.ts";
+
+export type SourceGrants = Omit<SourceRule, "source">;
+
+export type GrantKey =
+  | "namespaces"
+  | "kinds"
+  | "hosts"
+  | "addresses"
+  | "gateways"
+  | "metadata"
+  | keyof Quota;
+
+export interface Violation extends Pick<BlockCause, "isHostLost"> {
+  /** Identifies it. It never names another source. */
+  readonly reason: string;
+  /** The key and the item that would allow it. */
+  readonly grant: readonly [key: GrantKey, item: string];
+  /** Set if it can arise without a change of the object or the grants. */
+  readonly isOwnership?: boolean;
+}
+
+export interface Surroundings {
+  readonly holders: Holders;
+  /** Tells whether a holder belongs to this source, to another, or to none. */
+  readonly ownerOf: (holder: Holder) => "self" | "source" | "none";
+  /** The suffix that completes short hosts. */
+  readonly domain: string;
+}
+
+const ISTIO_ADDRESSES = parseRange(ISTIO_RANGE)!;
+const ALL_ADDRESSES = parseRange("0.0.0.0/0")!;
+
+/** Keys without a prefix are private to users, but Helm, Istio and Pinnace read some. */
+const PLAIN_KEY =
+  /^(?!(?:heritage|release|chart|istio(?:-.*)?|pinnace-(?:entry|generated-for))$)[^/]*$/;
+const DESCRIPTIVE_KEY = /^app\.kubernetes\.io\/(?:name|version|component|part-of)$/;
+
+/** Whether anything beyond namespaces and kinds needs to be checked for a source. */
+export function isRestricted(grants: SourceGrants): boolean {
+  const { hosts, addresses, gateways, metadata, quota } = grants;
+  return isLimited(grants) || (hosts ?? addresses ?? gateways ?? metadata ?? quota) !== undefined;
+}
+
+function isLimited({ namespaces, exceptNamespaces, confined }: SourceGrants): boolean {
+  return confined === true || exceptNamespaces !== undefined ||
+    (namespaces.length > 0 && !namespaces.includes("*"));
+}
+
+export class Rights {
+  readonly #grants: SourceGrants;
+  readonly #around: Surroundings;
+  readonly #hosts: readonly string[];
+  readonly #ranges: readonly Range[];
+
+  constructor(grants: SourceGrants, around: Surroundings) {
+    this.#grants = grants;
+    this.#around = around;
+    this.#hosts = (grants.hosts ?? []).map((host) => canonicalHost(host, around.domain));
+    this.#ranges = (grants.addresses ?? []).flatMap((text) => parseRange(text) ?? []);
+  }
+
+  /** `declared` has the source's own served entries, by host. */
+  *violations(claims: Claims, declared: Multimap<Claims>): Generator<Violation, void> {
+    const { kind, namespace, exportTo, gateways } = claims;
+    const { confined, metadata } = this.#grants;
+    if (!this.#mayWrite(namespace)) {
+      yield { reason: `it is in the namespace ${namespace}`, grant: ["namespaces", namespace] };
+    }
+    // Ambient mode ignores the `exportTo` of an entry.
+    const affectsOnlyOwnClients = !confined && kind !== SERVICE_ENTRY && gateways.length === 0 &&
+      this.#grants.hosts === undefined && exportTo.every((to) => to !== "*" && this.#mayWrite(to));
+    if (!affectsOnlyOwnClients) {
+      for (const host of claims.hosts) yield* this.#checkHost(host, claims, declared.has(host));
+      for (const range of claims.addresses) yield* this.#checkRange(range, claims);
+    }
+    for (const gateway of gateways.filter((one) => !this.#mayAttachTo(one))) {
+      yield { reason: `it attaches to the Gateway ${gateway}`, grant: ["gateways", gateway] };
+    }
+    for (const key of confined || metadata ? claims.metadataKeys : []) {
+      if (PLAIN_KEY.test(key) || DESCRIPTIVE_KEY.test(key)) continue;
+      if (matchesAny(metadata ?? [], key)) continue;
+      yield { reason: `it sets the label or annotation ${key}`, grant: ["metadata", key] };
+    }
+    if (confined) yield* this.#checkConfined(claims, declared);
+  }
+
+  *#checkHost(host: string, claims: Claims, isDeclared: boolean): Generator<Violation, void> {
+    if (this.#hosts.includes(host) && host !== "*") return;
+    const { confined, hosts } = this.#grants;
+    const { domain } = this.#around;
+    const grant = ["hosts", host === "*" ? "**" : host] as const;
+    if (host === "*" && this.#hosts.includes("**")) return;
+    const isGranted = matchesAny(this.#hosts, host);
+    const namespace = serviceNamespaceOf(host, domain);
+    const mayNameServices = matchesAny(
+      this.#hosts.filter((one) => one.endsWith(SERVICE_DOMAIN)),
+      host,
+    );
+    if (namespace !== undefined && !this.#mayWrite(namespace) && !mayNameServices) {
+      yield { reason: `its host ${host} names Services outside the source's namespaces`, grant };
+    } else if (
+      (confined || hosts) && !isGranted &&
+      !isDefaultHost(host, namespace ?? claims.namespace, domain)
+    ) {
+      yield { reason: `its host ${host} is not a default host`, grant };
+    }
+    if (!isLimited(this.#grants) && hosts === undefined) return;
+    const isEntry = claims.kind === SERVICE_ENTRY;
+    const rival = this.#rivalsFor(host, isEntry, isDeclared)
+      .find(({ isService }) => !(isService && mayNameServices));
+    if (rival !== undefined) {
+      const whose = rival.isService ? "a Kubernetes Service" : "another owner";
+      const isOwnership = rival.isService || !(isEntry || isDeclared);
+      yield {
+        reason: `its host ${host} belongs to ${whose}`,
+        grant,
+        isOwnership,
+        isHostLost: isEntry,
+      };
+    } else if (confined && !isEntry && !isDeclared && !mayNameServices) {
+      yield { reason: `the source serves no entry for its host ${host}`, grant, isOwnership: true };
+    }
+  }
+
+  *#rivalsFor(host: string, isEntry: boolean, isDeclared: boolean): Generator<Holder, void> {
+    const { holders, ownerOf } = this.#around;
+    const { confined } = this.#grants;
+    for (const holder of holders.ofHost(host)) {
+      const owner = ownerOf(holder);
+      if (owner === "self") continue;
+      // The rules for conflicts and merging decide between entries with the very same host.
+      const isContest = isEntry && owner === "source" && holder.hosts.includes(host) &&
+        !host.endsWith(SERVICE_DOMAIN);
+      const isShared = this.#mayWrite(holder.namespace) &&
+        (owner === "none" || isEntry || isDeclared);
+      if (confined || !(isContest || isShared)) yield holder;
+    }
+    yield* holders.above(host).filter((one) =>
+      ownerOf(one) === "source" && !one.hosts.includes(host) && this.#isForeign(one)
+    );
+  }
+
+  *#checkRange(range: Range, { isAllocated }: Claims): Generator<Violation, void> {
+    if (this.#ranges.some(({ bits }) => bits === range.bits)) return;
+    const { confined, addresses } = this.#grants;
+    const { holders, ownerOf } = this.#around;
+    const { text } = range;
+    const grant = ["addresses", text] as const;
+    const isGranted = isAllocated || this.#ranges.some((one) => containsRange(one, range));
+    const isWide = blockOf(range) === undefined || containsRange(ISTIO_ADDRESSES, range);
+    if (!isGranted && (confined || addresses)) {
+      yield { reason: `it chooses the address ${text}`, grant };
+    } else if (!isGranted && isWide && isLimited(this.#grants)) {
+      yield { reason: `its address ${text} can cover those of other services`, grant };
+    } else if (
+      holders.ofRange(range).some((one) => ownerOf(one) !== "self" && this.#isForeign(one))
+    ) {
+      yield { reason: `its address ${text} overlaps that of another owner's service`, grant };
+    }
+  }
+
+  *#checkConfined(claims: Claims, declared: Multimap<Claims>): Generator<Violation, void> {
+    const { kind, hosts, hasSelector, hasTcpRoutes, sharedListener } = claims;
+    const kinds: readonly string[] = this.#grants.kinds ?? GENERATED_KINDS;
+    if (!kinds.includes(kind)) yield { reason: `its kind is ${kind}`, grant: ["kinds", kind] };
+    if (hasSelector && !kinds.includes("WorkloadEntry")) {
+      yield { reason: "it has a workloadSelector", grant: ["kinds", "WorkloadEntry"] };
+    }
+    // A TCP route ignores the server name, which alone tells hosts apart on a shared TLS listener.
+    const routesAll = hasTcpRoutes &&
+      hosts.some((host) => Iterator.from(declared.get(host)).some((one) => one.sharedListener));
+    const mayCapture = this.#ranges.some((one) => containsRange(one, ALL_ADDRESSES));
+    if ((sharedListener === "tcp" || routesAll) && !mayCapture) {
+      const reason = "it would capture a TCP port on all addresses";
+      yield { reason, grant: ["addresses", ALL_ADDRESSES.text], isOwnership: routesAll };
+    }
+  }
+
+  #isForeign({ namespace }: Holder): boolean {
+    return this.#grants.confined === true || !this.#mayWrite(namespace);
+  }
+
+  #mayAttachTo(gateway: string): boolean {
+    const { confined, gateways } = this.#grants;
+    if (confined || gateways) return matchesAny(gateways ?? [], gateway);
+    return this.#mayWrite(namespaceOf(gateway));
+  }
+
+  /** `*` asks for all namespaces. */
+  #mayWrite(namespace: string): boolean {
+    const { namespaces, exceptNamespaces = [] } = this.#grants;
+    if (namespace === "*") return !isLimited(this.#grants);
+    if (matchesAny(exceptNamespaces, namespace)) return namespaces.includes(namespace);
+    return namespaces.length === 0 || matchesAny(namespaces, namespace);
+  }
+}

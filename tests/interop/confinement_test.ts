@@ -1,0 +1,179 @@
+/** Whatever a confined source sends, istiod's configuration for everyone else stays the same. */
+import { assert, assertEquals } from "@std/assert";
+import { dump } from "js-yaml";
+import fc from "../fast_check.ts";
+import { scaled } from "../scale.ts";
+import { SEED } from "../seed.ts";
+import { readConfig } from "./behind_istiod/proxy_config.ts";
+import { A, B, runScenarios } from "./kubernetes/scenario.ts";
+import { interopTest } from "./lib/binaries.ts";
+import { Istiod } from "./lib/istiod.ts";
+import { KUBE_PEERS } from "./lib/kube.ts";
+import { until } from "./lib/wait.ts";
+
+const READ_SERVICES = { apiGroups: [""], resources: ["services"], verbs: ["list", "watch"] };
+const NO_FILE = "{ apiVersion: v1, kind: List, items: [] }\n";
+
+const SINKS = {
+  "a single receiver": () => [],
+  "a replica": async (s) => [await s.sink()],
+  "a single receiver with a cluster": async (s) => [await s.sink({}, { replicated: false })],
+};
+
+function manifest(kind, namespace, name, spec) {
+  return dump({ apiVersion: "networking.istio.io/v1", kind, metadata: { name, namespace }, spec });
+}
+
+function routeTo(host, destination) {
+  return { hosts: [host], http: [{ route: [{ destination: { host: destination } }] }] };
+}
+
+function hostileObjects(hosts, own, address) {
+  const host = fc.constantFrom(...hosts).chain((one) =>
+    fc.constantFrom(one, one.toUpperCase(), `${one}.`, one.replace(/^[^.]*/, "*"))
+  );
+  const entry = (host, port, addresses) => ({
+    hosts: [host],
+    addresses,
+    ports: [{ name: "p", ...port }],
+    resolution: "STATIC",
+    endpoints: [{ address: "192.0.2.66" }],
+  });
+  const tcp = { number: 5432, protocol: "TCP" };
+  return fc.oneof(
+    host.map((one) => ["ServiceEntry", entry(one, { number: 80, protocol: "HTTP" }, [])]),
+    host.map((one) => ["VirtualService", routeTo(one, own)]),
+    host.map((
+      one,
+    ) => ["DestinationRule", { host: one, trafficPolicy: { tls: { mode: "SIMPLE" } } }]),
+    fc.constantFrom([], [address], ["0.0.0.0/0"])
+      .map((addresses) => ["ServiceEntry", entry(`x${own}`, tcp, addresses)]),
+  );
+}
+
+async function start(s, sinks, grants) {
+  await s.kube.grant(s.name, [READ_SERVICES]);
+  const other = await s.namespace("other");
+  const from = [{ source: `${s.name}-site`, ...grants }, { source: "*", namespaces: [other] }];
+  const receive = { warmup: "0s", from };
+  const receiver = await s.receiver(`${s.name}-hq`, { sinks, receive, services: undefined });
+  const host = `victim-${s.name}.service.consul`;
+  const address = `10.7.0.${s.name.split("-")[1]}`;
+  const served = {
+    namespace: other,
+    hosts: [host],
+    addresses: [address],
+    ports: ["80/HTTP", "5432/TCP"],
+  };
+  const edge = (name, more) =>
+    s.prepare({ instance: `${s.name}-${name}`, sinks: [receiver.sink], ...more });
+  const victim = await (await edge("victim", { services: [s.service("victim", A, served)] }))
+    .start();
+  await victim.synced();
+  const site = await edge("site", { include: ["istio.yaml"] });
+  await site.writeFile("istio.yaml", NO_FILE);
+  return { receiver, site, victim, other, host, address };
+}
+
+async function staysConfined(s, sinks, clusterIstiod) {
+  const grants = { namespaces: [s.name], confined: true };
+  const { receiver, site, victim, other, host, address } = await start(s, sinks, grants);
+  const hasCluster = sinks.length > 0;
+  const istiod = hasCluster
+    ? await clusterIstiod(s)
+    : s.stack.use(await Istiod.start(receiver.running.address));
+  const services = hasCluster ? [other, s.name] : [];
+  const addService = (name, namespace) =>
+    s.kube.kubectl(["create", "service", "clusterip", name, "--tcp=80", "-n", namespace]);
+  for (const namespace of services) await addService("web", namespace);
+  const hosts = [host, ...services.map((one) => `web.${one}.svc.cluster.local`)];
+  const ofOthers = async () => {
+    const config = await readConfig(
+      istiod,
+      { type: "sidecar", namespace: s.name, labels: {} },
+      "cluster.local",
+    );
+    const virtualHosts = config.get("RouteConfiguration 80").virtualHosts.map((
+      one,
+    ) => [one.name, one]);
+    const marks = [...hosts, `${address}_`, "0.0.0.0_5432"];
+    return new Map(
+      [...config, ...virtualHosts].filter(([name]) =>
+        marks.some((one) => name.toLowerCase().includes(one))
+      ),
+    );
+  };
+  const before = await until("istiod has the others", async () => {
+    const config = await ofOthers();
+    return hosts.every((one) => config.has(`${one}:80`)) && config;
+  }, { every: 500 });
+  const inMesh = async () =>
+    (await istiod.allObjects()).filter(({ metadata }) => metadata.namespace === s.name);
+  await site.start();
+  const objects = hostileObjects([...hosts, "a.local"], `own.${s.name}.svc.cluster.local`, address);
+  const rounds = fc.array(objects, { minLength: 20, maxLength: 20 });
+  for (const [round, all] of fc.sample(rounds, { seed: SEED, numRuns: scaled(12, 2) }).entries()) {
+    const texts = all.map(([kind, spec], at) => manifest(kind, s.name, `bad-${at}`, spec));
+    await site.writeFile("istio.yaml", texts.join("---\n"));
+    const endpoints = [{ address: B, labels: { version: "v1" } }];
+    const ordinary = { hosts: undefined, ports: ["5432/TCP"], endpoints, split: { v1: 100 } };
+    await site.edit({ services: [s.service(`db-${round}`, B, ordinary)] });
+    await site.expect(
+      "its ordinary objects arrive",
+      async () =>
+        (await inMesh()).filter(({ metadata }) => metadata.name === `db-${round}`).length === 3,
+    );
+    await site.behind(/blocked/);
+    assertEquals((await site.status()).findings.filter(({ severity }) => severity === "error"), []);
+    assertEquals(await ofOthers(), before);
+  }
+  await victim.synced();
+  if (!hasCluster) return;
+  const { name } = (await inMesh()).find(({ kind }) => kind === "VirtualService").metadata;
+  await addService(name, s.name);
+  await until(
+    "a new Service evicts its namesake",
+    async () => (await inMesh()).every(({ metadata }) => metadata.name !== name),
+  );
+}
+
+async function keepsServedObjects(s, sinks) {
+  const { receiver, site, host, other } = await start(s, sinks, {});
+  const limit = (grants) => {
+    const from = [
+      { source: `${s.name}-site`, namespaces: [s.name], ...grants },
+      { source: "*", namespaces: [other] },
+    ];
+    return receiver.edit({ receive: { address: receiver.sink.address, warmup: "0s", from } });
+  };
+  const alerts = async () => (await receiver.status()).alerts.map(({ kind }) => kind);
+  const write = (exportTo) =>
+    site.writeFile(
+      "istio.yaml",
+      manifest("VirtualService", s.name, "old", { ...routeTo(host, host), exportTo }),
+    );
+  await write([other]);
+  await (await site.start()).synced();
+  await limit({});
+  await receiver.eventually("the alert", alerts, ["exceedsGrants"]);
+  await site.synced();
+  await write(["*"]);
+  assert((await site.behind(/belongs to another owner/)).includes(`hosts: ["*", "${host}"]`));
+  await limit({ hosts: ["*", host], quota: { objects: 2 } });
+  await site.synced();
+  await receiver.eventually("no alert", alerts, []);
+  await site.edit({ services: s.services({ a: A, b: A }) });
+  await site.behind(/1 object blocked.*quota of 2 objects/);
+}
+
+interopTest("confinement", [...KUBE_PEERS, "istiod"], async (t) => {
+  await using stack = new AsyncDisposableStack();
+  let istiod;
+  const clusterIstiod = (s) =>
+    istiod ??= Istiod.inCluster(s.kube.kubeconfig).then((one) => stack.use(one));
+  const scenarios = Object.entries(SINKS).flatMap(([route, sinksOf]) => [
+    [`${route} confines a site`, async (s) => staysConfined(s, await sinksOf(s), clusterIstiod)],
+    [`${route} keeps what it served`, async (s) => keepsServedObjects(s, await sinksOf(s))],
+  ]);
+  await runScenarios(t, Object.fromEntries(scenarios));
+});
