@@ -24,12 +24,12 @@ import {
   withCollections,
 } from "./source_set.ts";
 import type { SourceContext, Standing } from "./source_context.ts";
-import { type BlockedObject, Blocks } from "../model/blocks.ts";
 import { type AppliedPushes, BlockedChanges } from "./blocked_changes.ts";
 import { isRestricted, type SourceGrants } from "../snapshot/grants/rights.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
 import { describeGrants } from "../model/grants.ts";
 import { admitPushes } from "./source_admission.ts";
+import { DeliveryRecord } from "./delivery_record.ts";
 
 /** A registered source, connected or not. */
 export class KnownSource {
@@ -44,16 +44,13 @@ export class KnownSource {
   #stream: ActiveStream | undefined;
   #staleSince: number;
   #grants: SourceGrants = { namespaces: [] };
-  #tolerated = Blocks.NONE;
   /** Whether the set has been checked against the current grants. */
   #isAudited = false;
   #keep: number | undefined;
   readonly #expiry: Expiry;
   #lastPushAt: number | undefined;
   readonly #rejected = new RejectedPushes<ActiveStream | undefined>();
-  #blocks = Blocks.NONE;
-  /** On a replica, the set on which the cluster has last reported. */
-  #confirmed: SourceSet["collections"] = new Map();
+  readonly #record: DeliveryRecord;
   #held: boolean;
   #leaving: boolean;
   #retired = false;
@@ -74,6 +71,10 @@ export class KnownSource {
     this.#staleSince = context.clock.now();
     this.#expiry = new Expiry(context.clock, context.signal, () => context.expired(this));
     const { name } = this;
+    this.#record = new DeliveryRecord(
+      context.clock,
+      (message) => context.onEvent({ kind: "blocked", name, message }),
+    );
     this.#saver = new SetSaver({
       saved: stored,
       clock: context.clock,
@@ -107,11 +108,7 @@ export class KnownSource {
 
   /** On a replica, the objects that the cluster has as this source sent them. */
   get delivered(): SourceSet["collections"] {
-    if (this.#blocks.size === 0) return this.#confirmed;
-    return new Map(Array.from(this.#confirmed, ([kind, all]) => {
-      const blocked = this.#blocks.ofKind(kind).listed.map(({ name }) => name);
-      return [kind, all.patch([], blocked)];
-    }));
+    return this.#record.delivered;
   }
 
   /** The name of the site that the source is a member of. */
@@ -191,12 +188,12 @@ export class KnownSource {
   /** Judges the blocked changes again, after a hold or another source has changed. */
   review(): void {
     const stream = this.#stream;
-    const before = this.#blocks;
+    const before = this.#record.blocks;
     // Other sources can bring only a rule, or a blocked change, into or out of the grants.
     const hasRules = this.#set.collections.entries()
       .some(([kind, { size }]) => kind !== SERVICE_ENTRY && size > 0);
     const isDue = isRestricted(this.#grants)
-      ? !this.#isAudited || hasRules || this.#tolerated.size + this.#blocks.size > 0
+      ? !this.#isAudited || hasRules || !this.#record.isEmpty
       : stream?.blocked.objects.some(({ code }) => code === "conflict");
     if (isDue && this.#standing() !== undefined) {
       const { set, blocked } = this.#admit([], this.#standing());
@@ -204,7 +201,7 @@ export class KnownSource {
       if (set !== this.#set) void this.#adopt(set, false);
     }
     this.#updateBlocks();
-    if (this.#blocks !== before) stream?.onBlocks?.();
+    if (this.#record.blocks !== before) stream?.onBlocks?.();
   }
 
   /** Saves a set that has no file: one rebuilt from the snapshot, or taken over. */
@@ -218,7 +215,7 @@ export class KnownSource {
     if (describeGrants(grants) !== describeGrants(this.#grants)) {
       this.end("the grants of this source have changed");
     }
-    if (!isRestricted(grants)) this.#tolerated = Blocks.NONE;
+    if (!isRestricted(grants)) this.#record.setTolerated([]);
     this.#grants = grants;
     this.#isAudited = false;
     this.#context.allowed(this.name, namespaces);
@@ -260,7 +257,7 @@ export class KnownSource {
         return source.hosts.complete(source.#set.collections);
       },
       get blocks() {
-        return source.#blocks;
+        return source.#record.blocks;
       },
       get refusedObjects() {
         return stream.blocked.refused;
@@ -268,9 +265,9 @@ export class KnownSource {
       onBlocks: (listener) => stream.onBlocks = listener,
       setDelivered: (collections, blocked, tolerated = []) => {
         if (stream !== this.#stream) return;
-        this.#confirmed = collections;
-        this.#tolerated = this.#tolerated.next(tolerated, this.#context.clock.now());
-        this.#setBlocked(blocked);
+        this.#record.confirmed = collections;
+        this.#record.setTolerated(tolerated);
+        this.#record.setBlocked(blocked);
       },
       cautious: info.resumes !== true,
       requested: (types, isReceiving) => stream.trackSync(types, isReceiving, () => this.#synced()),
@@ -306,11 +303,7 @@ export class KnownSource {
   status(): SourceStatus {
     const { name } = this;
     const { address, instance } = this.#stream?.info ?? {};
-    const blocks = this.#blocks;
-    const [first] = blocks.listed;
-    const isRejected = first?.code === "rejected" || first?.code === "unwritable";
-    const refused = this.#rejected.latest ??
-      (isRejected ? { at: first.since, message: blocks.describe() } : undefined);
+    const refused = this.#rejected.latest;
     return {
       name,
       state: this.isConnected ? "connected" : "stale",
@@ -321,9 +314,8 @@ export class KnownSource {
       resources: countByKind(this.#accepted.collections),
       streams: this.#stream === undefined ? 0 : 1,
       ...(this.#lastPushAt === undefined ? {} : { lastPushAt: this.#lastPushAt }),
+      ...this.#record.status(),
       ...(refused && { refused }),
-      ...(blocks.size > 0 && { blocks }),
-      ...(this.#tolerated.size > 0 && { tolerated: this.#tolerated }),
       held: this.#held,
       ...(this.#saver.error === undefined ? {} : { saveError: this.#saver.error }),
     };
@@ -404,7 +396,7 @@ export class KnownSource {
       served: (site ?? this).accepted,
       site: site?.set,
     }, pushes);
-    if (tolerated) this.#tolerated = this.#tolerated.next(tolerated, this.#context.clock.now());
+    if (tolerated) this.#record.setTolerated(tolerated);
     this.#isAudited = true;
     return applied;
   }
@@ -434,18 +426,11 @@ export class KnownSource {
   #updateBlocks(): void {
     const standing = this.#standing();
     if (standing === undefined) return;
-    this.#setBlocked([
+    this.#record.setBlocked([
       ...standing.undelivered,
       ...standing.lost,
       ...this.#stream?.blocked.objects ?? [],
     ]);
-  }
-
-  #setBlocked(objects: readonly BlockedObject[]): void {
-    const before = this.#blocks;
-    this.#blocks = before.next(objects, this.#context.clock.now());
-    if (!this.#blocks.refusesMoreThan(before)) return;
-    this.#context.onEvent({ kind: "blocked", name: this.name, message: this.#blocks.describe() });
   }
 
   #offer(options: OfferOptions): void {

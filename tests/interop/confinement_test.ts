@@ -47,7 +47,9 @@ function hostileObjects(hosts, own, address) {
       one,
     ) => ["DestinationRule", { host: one, trafficPolicy: { tls: { mode: "SIMPLE" } } }]),
     fc.constantFrom([], [address], ["0.0.0.0/0"])
-      .map((addresses) => ["ServiceEntry", entry(`x${own}`, tcp, addresses)]),
+      .map((
+        addresses,
+      ) => ["ServiceEntry", entry(`x${addresses.join().length}${own}`, tcp, addresses)]),
   );
 }
 
@@ -111,7 +113,8 @@ async function staysConfined(s, sinks, clusterIstiod) {
     (await istiod.allObjects()).filter(({ metadata }) => metadata.namespace === s.name);
   await site.start();
   const objects = hostileObjects([...hosts, "a.local"], `own.${s.name}.svc.cluster.local`, address);
-  const rounds = fc.array(objects, { minLength: 20, maxLength: 20 });
+  const selector = ([kind, spec]) => `${kind} ${spec.host ?? spec.hosts}`.toLowerCase();
+  const rounds = fc.uniqueArray(objects, { minLength: 12, maxLength: 20, selector });
   for (const [round, all] of fc.sample(rounds, { seed: SEED, numRuns: scaled(12, 2) }).entries()) {
     const texts = all.map(([kind, spec], at) => manifest(kind, s.name, `bad-${at}`, spec));
     await site.writeFile("istio.yaml", texts.join("---\n"));

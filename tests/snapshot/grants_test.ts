@@ -44,7 +44,15 @@ const FOREIGN = [
     "pay.bank",
   ]
     .flatMap((host) => [entry(host), route(host), object("DestinationRule", { host })]),
-  ...["*", "*.local", "*al", `*.${DOMAIN}`, `*.bank.${DOMAIN}`, "*.corp.example", "*r.corp.example"]
+  ...[
+    "*",
+    "*.local",
+    "*r.local",
+    `*.${DOMAIN}`,
+    `*.bank.${DOMAIN}`,
+    "*.corp.example",
+    "*r.corp.example",
+  ]
     .flatMap((host) => [entry(host), route(host)]),
   ...[
     "0.0.0.0/0",

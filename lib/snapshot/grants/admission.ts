@@ -51,8 +51,17 @@ export function admit(
   // Entries come first, because they decide which hosts the source may route.
   const isEntry = ({ served, wanted }: Candidate) => (wanted ?? served)?.kind === SERVICE_ENTRY;
   const ordered = [...candidates.filter(isEntry), ...candidates.filter((one) => !isEntry(one))];
+  // The old half of a blocked rename stays, and so may its rules.
+  const renames = new Set(
+    candidates.filter(({ served, isBlocked }) => isBlocked && served === undefined)
+      .flatMap(({ wanted }) => wanted ? identitiesOf(wanted) : []),
+  );
   for (const { served, wanted, isBlocked } of ordered) {
-    if (wanted === undefined) continue;
+    if (wanted === undefined) {
+      const isKept = served !== undefined && identitiesOf(served).some((one) => renames.has(one));
+      for (const host of isKept ? served.hosts : []) declared.add(host, served!);
+      continue;
+    }
     const now = check(wanted);
     const before = served === wanted ? now : check(served);
     const refusal = now.find(mustGo) ?? findWidening(served, wanted, before, now) ??
@@ -72,6 +81,10 @@ export function admit(
     for (const host of counted?.hosts ?? []) declared.add(host, counted!);
   }
   return { refused, evicted, tolerated, refusedEndpoints };
+}
+
+function identitiesOf({ kind, name, namespace }: Claims): string[] {
+  return kind === SERVICE_ENTRY ? [name.slice(namespace.length)] : [];
 }
 
 /** A served object keeps its violations, unless it adds one or reaches further. */

@@ -23,7 +23,7 @@ export function serviceNamespaceOf(host: string, domain: string): string | undef
 
 /** Whether a canonical host is one that files or registries give a service by default. */
 export function isDefaultHost(host: string, namespace: string, domain: string): boolean {
-  if (host.startsWith("*")) return false;
+  if (host.startsWith("*") || /\.svc\.(?!cluster\.local$)/.test(host)) return false;
   return [SERVICE_DOMAIN, domain].some((one) => host.endsWith(`.${namespace}.${one}`)) ||
     /\.service\.consul$|\.[^.]+\.[^.]+\.nacos$/.test(host);
 }
