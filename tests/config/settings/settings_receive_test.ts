@@ -158,7 +158,7 @@ Deno.test("receive: reports an unadmitted expected source and inconsistent site 
   assertEquals(hints(local(`${from}, expect: [typo]`)), ["correct the name, or add it to `from`"]);
   assertEquals(
     hints(local("from: [{ source: a, site: fra }, { source: b, site: fra, namespaces: [x] }]")),
-    ["use the same `namespaces` and `kinds` for every member of a site"],
+    ["use the same `namespaces`, `kinds` and grants for every member of a site"],
   );
 });
 
