@@ -155,7 +155,8 @@ services:
 #     port: 80                     # default: the most common port of the first instances
 #     protocol: HTTP               # default: as the registrations show, or else HTTP
 #     portHosts: false             # serve further ports only as port-NUMBER.HOST
-#     overrides: { pay-db: { protocol: TCP, port: 5432 } }  # these three keys, by service
+#     pool: true                   # tags never tell ports apart; default: they can
+#     overrides: { pay-db: { protocol: TCP, port: 5432 } }  # these four keys, by service
 #     location: MESH_EXTERNAL
 #     grace: 5m                    # how long a missing service stays
 

@@ -153,7 +153,7 @@ export class Catalogue {
     const { endpoints, endpointsPerService } = this.#limits;
     const free = Math.max(0, endpoints - this.#endpoints);
     const room = Math.min(endpointsPerService, slot.endpoints + free);
-    const { entries, problems, excess, withheld, separate } = toEntries(
+    const { entries, problems, excess, withheld, separate, doubt } = toEntries(
       service,
       hostIn(key),
       ports,
@@ -162,6 +162,7 @@ export class Catalogue {
       (host) => !this.#slots.has(`${this.#options.namespace}/${host}`),
     );
     this.findings.protocols.set(id, describeWithheld(withheld));
+    this.findings.doubts.set(id, doubt);
     this.findings.ports.set(id, describeSeparate(hostIn(key), separate));
     this.findings.instances.set(id, describeInstances(problems));
     this.findings.limits.set(id, excess === 0 ? undefined : this.#describeExcess(room));

@@ -19,6 +19,7 @@ const NO_STORE: EntryStore = { names: () => [], get: () => undefined, set() {}, 
 export function unmatchedSteps(
   { services }: Pick<RegistryKeys, "services">,
   listed: readonly string[],
+  key = "services",
 ): Step[] {
   if (listed.length === 0) return []; // the cause is elsewhere, and `serviceSteps` names it
   return services.filter((one) => !listed.some((name) => matchesPattern(one, name))).map((one) => {
@@ -26,7 +27,7 @@ export function unmatchedSteps(
     const remedy = closest === undefined
       ? `write names as the registry does, such as ${quote(listed[0]!)}`
       : `did you mean ${quote(closest)}?`;
-    return warning("services", `${quote(one)} in \`services\` matches no service`, remedy);
+    return warning("services", `${quote(one)} in \`${key}\` matches no service`, remedy);
   });
 }
 
@@ -58,5 +59,11 @@ export function serviceSteps(
       `${found} (${catalogue.endpoints} in service): ${listFirst(hosts, MAX_SHOWN)}`,
     );
   const findings = catalogue.findings.list(MAX_SHOWN);
-  return [summary, ...findings.map(({ message, hint }) => warning("services", message, hint!))];
+  const names = selected.map(({ names }) => names.service?.toLowerCase() ?? "");
+  const patterns = Object.keys(config.overrides ?? {}).map((one) => one.toLowerCase());
+  return [
+    summary,
+    ...unmatchedSteps({ services: patterns }, names, "overrides"),
+    ...findings.map(({ message, hint }) => warning("services", message, hint!)),
+  ];
 }

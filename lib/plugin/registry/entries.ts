@@ -43,7 +43,7 @@ export function toEntries(
 ): Conversion {
   const { namespace, location, exportTo, filter, addresses: range } = options;
   const keys = keysFor(options, service.names);
-  const { ports, problems, withheld } = portsOfService(service, host, previous, keys, options);
+  const { ports, ...remarks } = portsOfService(service, host, previous, keys, options);
   let room = maxEndpoints;
   let excess = 0;
   const parts = partsOf(host, ports, keys.portHosts === true, isFree).map((part) => {
@@ -93,7 +93,7 @@ export function toEntries(
     });
   const separate = parts.filter((part) => part.name !== part.host)
     .map((part) => part.ports[0]!.number);
-  return { entries, problems, withheld, excess, separate };
+  return { ...remarks, entries, excess, separate };
 }
 
 /**

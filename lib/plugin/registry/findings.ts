@@ -83,10 +83,14 @@ export class RegistryFindings {
     "let clients call that host, and keep it with `overrides: { NAME: { portHosts: true } }` in " +
       "the registry's entry; or register every port on every machine",
   );
+  readonly doubts = new FindingList(
+    "pinnace/registry-ambiguous",
+    "write such keys in the registry's entry, as `overrides: { NAME: { … } }`",
+  );
 
   /** The lists whose findings go with the instances of their service. */
   get ofInstances(): FindingList[] {
-    return [this.collisions, this.instances, this.limits, this.protocols, this.ports];
+    return [this.collisions, this.instances, this.limits, this.protocols, this.ports, this.doubts];
   }
 
   get #lists(): FindingList[] {

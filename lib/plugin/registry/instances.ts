@@ -4,7 +4,7 @@ import { isDomain, quote } from "../../convert/rules/names.ts";
 import { endsInNumber, isIpv4 } from "../../model/address_syntax.ts";
 import type { SourceService } from "../source_service.ts";
 import type { RegistryInstance } from "./feed.ts";
-import type { RegistryKeys } from "./keys.ts";
+import { PROTOCOLS, type RegistryKeys } from "./keys.ts";
 import { labelsOf, localityOf } from "./labels.ts";
 
 export type SourceEndpoint = NonNullable<SourceService["endpoints"]>[number];
@@ -15,7 +15,7 @@ export interface Instance extends RegistryInstance {
   readonly portName?: string;
 }
 
-export type PortKeys = Pick<RegistryKeys, "port" | "protocol">;
+export type PortKeys = Pick<RegistryKeys, "port" | "protocol" | "pool">;
 
 /**
  * Nacos's smallest weight is 0.01. A constant factor keeps the weight of an endpoint independent of
@@ -33,6 +33,7 @@ export function checkInstances(
 ): { readonly valid: Instance[]; readonly invalid: string[] } {
   const valid: Instance[] = [];
   const invalid: string[] = [];
+  const lacking = keys.protocol === "GRPC" ? withoutGrpcPort(instances) : undefined;
   for (const instance of instances.flatMap((one) => eachPort(one, keys))) {
     const address = canonicalAddress(instance.address);
     const port = instance.port || (keys.port ?? 0);
@@ -42,11 +43,30 @@ export function checkInstances(
       invalid.push(`${address} has port ${port}`);
     } else if (!(instance.weight >= 0)) {
       invalid.push(`${formatHostPort(address, port)} has weight ${instance.weight}`);
+    } else if (lacking?.has(instance)) {
+      invalid.push(`${formatHostPort(address, port)} lacks the gRPC port that the others name`);
     } else {
       valid.push({ ...instance, address, port });
     }
   }
   return { valid, invalid };
+}
+
+/** If some instances name a gRPC port, the registered port of the others is probably not one. */
+function withoutGrpcPort(instances: readonly RegistryInstance[]): Set<RegistryInstance> {
+  const grpcOf = (one: RegistryInstance) =>
+    one.morePorts?.find(({ name }) => name === "grpc")?.port;
+  const named = new Set(
+    instances.filter((one) => grpcOf(one) !== one.port).flatMap((one) => grpcOf(one) ?? []),
+  );
+  if (named.size === 0) return new Set();
+  const speaksGrpc = ({ protocol, checkedWith, tags = [] }: RegistryInstance) =>
+    [protocol, checkedWith, ...tags].some((one) =>
+      PROTOCOLS.get(one?.toLowerCase() ?? "") === "GRPC"
+    );
+  return new Set(
+    instances.filter((one) => !grpcOf(one) && !named.has(one.port) && !speaksGrpc(one)),
+  );
 }
 
 /** With the `protocol` key, an instance has one port: for gRPC its gRPC port, if it names one. */

@@ -16,6 +16,8 @@ export interface ServiceKeys {
   readonly protocol?: string | undefined;
   /** Whether each further port is always, and only, served under a host of its own. */
   readonly portHosts?: boolean | undefined;
+  /** True pools instances whatever their tags. False confirms that tags tell ports apart. */
+  readonly pool?: boolean | undefined;
 }
 
 export interface RegistryKeys extends ServiceKeys {
@@ -67,6 +69,10 @@ export function registryKeys(
       description: "Protocol of the services. Default: as their registrations show, or HTTP.",
       examples: ["HTTP", "GRPC", "TCP"],
     }).transform((name) => PROTOCOLS.get(name.toLowerCase())!).optional(),
+    pool: z.boolean()
+      .describe(
+        "Whether instances with different tags and ports are replicas. Default: by their tags.",
+      ).optional(),
     portHosts: z.boolean()
       .describe("Serves each port but the first only under a host of its own, port-NUMBER.HOST.")
       .optional(),

@@ -16,9 +16,20 @@ export function entryOptions(
   defaults: SourceDefaults,
   filter?: string,
 ): EntryOptions {
-  const { host, location, port, protocol, portHosts, overrides } = keys;
+  const { host, location, port, protocol, portHosts, pool, overrides } = keys;
   const namespace = keys.namespace ?? defaults.namespace;
-  return { ...defaults, host, location, port, protocol, portHosts, overrides, namespace, filter };
+  return {
+    ...defaults,
+    host,
+    location,
+    port,
+    protocol,
+    portHosts,
+    pool,
+    overrides,
+    namespace,
+    filter,
+  };
 }
 
 /** Applies the overrides that match a service, in any case. The most specific pattern wins. */

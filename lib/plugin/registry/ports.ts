@@ -36,7 +36,7 @@ export function assignPorts(
 ): FilledPort[] {
   const unplaced = new Set(groups.toSorted(byClaimToMain));
   const kept = withKeys(previous.filter(({ isUnset }) => !isUnset), keys);
-  const ports = withoutStaleRoles(kept, groups, keys).map((port): Draft => {
+  const ports = withoutStaleRoles(kept, [...unplaced], keys).map((port): Draft => {
     const own = [...unplaced].filter((group) => belongsTo(port, group));
     const group = own.find((one) => mostCommonPort(one) === port.number) ?? own[0];
     if (group === undefined) return { ...port, groups: [] };
@@ -92,7 +92,7 @@ function freeNumber(ports: readonly Port[], from: number): number {
 }
 
 /**
- * Gives the main port to the only group that may be the service itself, if a side port took `port`
+ * Gives the main port to a group that may be the service itself, if a side port took `port`
  * by registering first, or if the tags that had the main port were those of a release that is gone.
  */
 function withoutStaleRoles(
@@ -102,9 +102,15 @@ function withoutStaleRoles(
 ): readonly Port[] {
   const main = ports.find(({ isMain }) => isMain);
   if (main?.role === undefined) return ports;
+  if (keys.pool) {
+    const others = ports.filter(({ protocol, role = "" }) =>
+      protocol !== main.protocol || isNamedPort(role)
+    );
+    return [{ ...main, role: undefined }, ...others.filter((one) => one !== main)];
+  }
   const heirs = groups.filter((one) => one.protocol === main.protocol && !isSide(one));
   const heir = heirs[0];
-  if (heir === undefined || heirs.length > 1 || belongsTo(main, heir)) return ports;
+  if (heir === undefined || heirs.some((one) => belongsTo(main, one))) return ports;
   if (isSidePort(main.role) && keys.port === undefined) return ports;
   const others = ports.filter((one) => one !== main && !belongsTo(one, heir));
   return [{ ...main, role: heir.names[0] }, ...others];

@@ -17,7 +17,7 @@ export interface ProtocolContext {
   readonly hasAddress: boolean;
   /** Whether a local DestinationRule originates TLS to an instance on this port. */
   readonly originatesTls: (port: number) => boolean;
-  /** An earlier reading of a check, which stands while no check has a result. */
+  /** An earlier guess, which stands while nothing contradicts it. */
   readonly remembered: Reading | undefined;
   /** Called with a port that seems to be opaque TCP, but stays HTTP for lack of an address. */
   readonly onWithheld: (port: number) => void;
@@ -62,7 +62,7 @@ const WELL_KNOWN: ReadonlyMap<number, string> = new Map([
 export function readProtocols(instances: readonly Instance[], context: ProtocolContext): Reading[] {
   const declared = instances.map((one) => declaredBy(one, context));
   const silent = instances.filter((_, at) => declared[at] === undefined);
-  const guess = byChecks(silent, context) ?? byPorts(silent);
+  const guess = byChecks(silent, context) ?? byPorts(silent, context);
   return instances.map((one, at) => {
     const reading = declared[at] ?? ifHarmless(guess(one), one, context);
     const isDefault = reading.protocol === "HTTP" &&
@@ -93,7 +93,7 @@ type Guess = (instance: Instance) => Reading;
 
 function byChecks(silent: readonly Instance[], { remembered }: ProtocolContext): Guess | undefined {
   const protocols = new Set(silent.flatMap(({ checkedWith }) => checkedWith ?? []));
-  if (protocols.size === 0) return remembered && (() => remembered);
+  if (protocols.size === 0) return remembered?.by === "check" ? () => remembered : undefined;
   const checked = Map.groupBy(silent.filter((one) => one.checkedWith), ({ port }) => port);
   const common = protocols.size === 1 ? [...protocols][0]! : "HTTP";
   return ({ checkedWith, port }) => {
@@ -105,14 +105,17 @@ function byChecks(silent: readonly Instance[], { remembered }: ProtocolContext):
 }
 
 /**
- * An instance may be on a well-known port by chance, so all must be. TCP passes any bytes, so for
- * it one instance is enough.
+ * An instance may be on a well-known port by chance, so all must be. One is enough on 443, and for
+ * TCP, which passes any bytes.
  */
-function byPorts(silent: readonly Instance[]): Guess {
+function byPorts(silent: readonly Instance[], { remembered }: ProtocolContext): Guess {
   const known = silent.map(({ port }) => WELL_KNOWN.get(port));
   if (known.includes("TCP") || !known.includes(undefined)) {
     return ({ port }) => ({ protocol: WELL_KNOWN.get(port) ?? "TCP", by: "port" });
   }
+  const isSecure = silent.some(({ port }) => port === 443) && !known.includes("HTTP");
+  if (isSecure) return () => ({ protocol: "HTTPS", by: "port" });
+  if (remembered && known.includes(remembered.protocol)) return () => remembered;
   const isProduct = silent.some(({ tags }) => tags?.some((tag) => PRODUCT_TAG.test(tag)));
   return () => isProduct ? { protocol: "TCP", by: "tag" } : DEFAULT;
 }

@@ -12,9 +12,9 @@ export interface Role {
 const SIDE_PORT =
   /(?:^|[-_ ])(?:admin|debug|exporter|gossip|jmx|management|metrics|peer|raft|rpc|serf|stats)(?:$|[-_ ])/;
 
-/** Tags that tell releases apart, whose instances are interchangeable. So do tags with digits. */
+/** Tags of releases or replicas, such as `worker-a`, which are interchangeable. So are those with digits. */
 const RELEASE =
-  /^(?:alpha|beta|blue|canary|dev|green|latest|live|new|old|prod|production|stable|staging|test)$/;
+  /^(?:alpha|beta|blue|canary|dev|green|latest|live|new|old|prod|production|stable|staging|test)$|[-_].$/;
 
 /** More sorts than this have tags that identify instances. It also bounds the comparisons. */
 const MAX_SORTS = 16;
@@ -33,7 +33,7 @@ export function isNamedPort(roleName: string): boolean {
   return roleName.startsWith(":");
 }
 
-export function rolesOf(instances: readonly Instance[]): Role[] {
+export function rolesOf(instances: readonly Instance[], isPooled = false): Role[] {
   const sorts = Array.from(Map.groupBy(instances, nameOf), ([name, instances]) => ({
     name,
     instances,
@@ -41,7 +41,7 @@ export function rolesOf(instances: readonly Instance[]): Role[] {
   sorts.sort((a, b) => compare(a.name, b.name));
   const named = sorts.filter(({ name }) => isNamedPort(name)).slice(0, MAX_SORTS);
   const tagged = sorts.filter(({ name }) => !isNamedPort(name));
-  const pools = tagged.length > MAX_SORTS ? [tagged] : pool(tagged);
+  const pools = tagged.length > (isPooled ? 0 : MAX_SORTS) ? [tagged] : pool(tagged);
   return [...pools, ...named.map((one) => [one])].map((members) => ({
     names: members.map(({ name }) => name),
     instances: members.flatMap((one) => one.instances),

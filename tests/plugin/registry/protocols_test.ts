@@ -1,5 +1,5 @@
 /** The protocols, ports and shapes that registrations lead to. */
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertMatch } from "@std/assert";
 import { AUTO_RANGE } from "../../../lib/model/auto_address.ts";
 import { portsOf, toEntries } from "../../../lib/plugin/registry/entries.ts";
 import { entryOptions } from "../../../lib/plugin/registry/options.ts";
@@ -144,4 +144,22 @@ Deno.test("consul checks: the target is read from the definition or the start of
     assertEquals(`${protocol} ${port}`, expected);
   }
   assert(!checkTarget({}, "TCP connect h:80: Success"));
+});
+
+Deno.test("registry ports: a doubtful result is reported, and the keys that it names decide", () => {
+  const trees = [on(1, 1, "oak"), on(1, 2, "elm"), on(1, 3, "ash")];
+  assertMatch(convert([trees]).doubt, /pool: true/);
+  assertEquals(routes([trees], { pool: true }), ["a.test 1/HTTP 1:1,1:2,1:3"]);
+  assertEquals(routes([trees, trees.slice(1)])[0], "a.test 1/HTTP 1:2");
+  assertEquals(routes([[on(1, 1, "worker-a"), on(1, 2, "worker-b")]]), ["a.test 1/HTTP 1:1,1:2"]);
+  const retagged = [[on(1, 1)], [on(1, 1), on(1, 2, "grpc")], [on(1, 2, "grpc")]];
+  assertMatch(convert(retagged).doubt, /no instance for its first port 1.*protocol: GRPC/);
+  assertMatch(convert([[on(1, 1, "web"), on(1, 2, "metrics")]], { port: 2 }).doubt, /as port 3/);
+  const tlsTargets = [{ host: "a.test" }];
+  assertMatch(convert([[{ protocol: "https" }]], { tlsTargets }).doubt, /protocol: http/);
+});
+
+Deno.test("registry protocols: a new instance does not undo a guess, or get gRPC that it lacks", () => {
+  assertEquals(routes([[on(1, 8443)], [on(1, 8443), on(2, 9)]]), ["a.test 8443/HTTPS 1:8443,2:9"]);
+  assertEquals(routes([[GRPC_PORT, 2]], { protocol: "GRPC" }), ["a.test 9090/GRPC 1:9090"]);
 });
