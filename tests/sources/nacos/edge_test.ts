@@ -24,7 +24,7 @@ async function isUp(edge: Edge): Promise<boolean> {
 fullTest("nacos: a daemon follows instance changes", async (t) => {
   await using nacos = await FakeNacos.start();
   nacos.set("orders", ["127.0.0.2"]);
-  await using edge = await startEdge({ ...nacos.entry, listInterval: "100ms" });
+  await using edge = await startEdge({ ...nacos.entry, listInterval: "100ms", grace: "1s" });
   await edge.serves(ORDERS, ["127.0.0.2:8080"]);
 
   await t.step("case 9: a service that registers after the start is served", async () => {
