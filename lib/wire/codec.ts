@@ -19,6 +19,7 @@ import { Shape } from "./shape.ts";
 import { WireError } from "./wire_error.ts";
 
 export { WireError } from "./wire_error.ts";
+import { describeExcess, measure, type SizeLimits } from "./decoded_size.ts";
 
 /**
  * Encodes a message. Throws {@link WireError} for an unknown type, an unknown field or an invalid
@@ -52,6 +53,8 @@ let idleWriter: protobuf.Writer | undefined;
 export interface DecodeOptions {
   /** Maximum total strings, bytes fields, messages and map entries. Default: {@link MAX_FIELDS}. */
   readonly fields?: number;
+  /** Checked before anything is decoded. For messages from peers. */
+  readonly limits?: SizeLimits;
 }
 
 /**
@@ -68,6 +71,9 @@ export const MAX_FIELDS = 1_000_000;
 export function decode<T>(typeName: string, bytes: Uint8Array, options: DecodeOptions = {}): T {
   const type = lookup(typeName);
   try {
+    const { limits } = options;
+    const excess = limits && describeExcess(measure([typeName], bytes, limits), limits);
+    if (excess !== undefined) throw new RangeError(`message has ${excess}`);
     const reader = new BoundedReader(bytes, options.fields ?? MAX_FIELDS);
     return shapeOf(type).fromWire(type.decode(reader)) as T;
   } catch (cause) {

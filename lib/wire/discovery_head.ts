@@ -1,6 +1,6 @@
 /** Reads the envelope fields of an xDS response without decoding its resources. */
 import { errorMessage } from "../base/error_message.ts";
-import { forEachDelimited } from "./field_reader.ts";
+import { DELIMITED, EnvelopeReader, fieldAt } from "./field_reader.ts";
 import { WireError } from "./wire_error.ts";
 
 /** The envelope fields of a `DiscoveryResponse` or `DeltaDiscoveryResponse`. */
@@ -28,26 +28,21 @@ export function readDiscoveryHead(bytes: Uint8Array, variant: "sotw" | "delta"):
   const fields = FIELDS[variant];
   const head = { type: "", nonce: "", version: "", controlPlane: "" };
   try {
-    forEachDelimited(bytes, (field, reader) => {
-      if (field === fields.version) head.version = reader.string();
+    const reader = new EnvelopeReader(bytes);
+    let controlPlane: Uint8Array = new Uint8Array();
+    while (reader.pos < reader.len) {
+      const tag = reader.tag();
+      const field = tag >>> 3;
+      if ((tag & 7) !== DELIMITED) reader.skipType(tag & 7);
+      else if (field === fields.version) head.version = reader.string();
       else if (field === fields.type) head.type = reader.string();
       else if (field === fields.nonce) head.nonce = reader.string();
-      else if (field === fields.controlPlane) head.controlPlane = identifier(reader.bytes());
-      else return false;
-      return true;
-    });
+      else if (field === fields.controlPlane) controlPlane = reader.bytes();
+      else reader.skipType(DELIMITED);
+    }
+    head.controlPlane = new TextDecoder().decode(fieldAt(controlPlane, [IDENTIFIER]));
   } catch (cause) {
     throw new WireError(`invalid discovery response: ${errorMessage(cause)}`, { cause });
   }
   return head;
-}
-
-function identifier(bytes: Uint8Array): string {
-  let text = "";
-  forEachDelimited(bytes, (field, reader) => {
-    if (field !== IDENTIFIER) return false;
-    text = reader.string();
-    return true;
-  });
-  return text;
 }

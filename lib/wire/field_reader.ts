@@ -9,6 +9,30 @@ export function readerOf(bytes: Uint8Array): protobuf.Reader {
   return new protobuf.Reader(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength));
 }
 
+/**
+ * An envelope may have one field per this many bytes, so that megabytes of empty two-byte resources
+ * are rejected cheaply. The smallest named resource is larger than this.
+ */
+const MIN_BYTES_PER_FIELD = 8;
+
+/** Fields allowed regardless of the size of the envelope. */
+const MIN_FIELD_LIMIT = 10_000;
+
+/** Reads the top level of a push. `tag` throws if there are too many fields for its size. */
+export class EnvelopeReader extends protobuf.Reader {
+  #remaining: number;
+
+  constructor(bytes: Uint8Array) {
+    super(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength));
+    this.#remaining = Math.max(MIN_FIELD_LIMIT, Math.ceil(bytes.length / MIN_BYTES_PER_FIELD));
+  }
+
+  override tag(): number {
+    if (this.#remaining-- === 0) throw new RangeError("message has too many fields for its size");
+    return super.tag();
+  }
+}
+
 /** Calls `visit` for each length-delimited field, and skips the field if it returns false. */
 export function forEachDelimited(
   bytes: Uint8Array,
@@ -42,4 +66,20 @@ export function forEachUpTo(reader: protobuf.Reader, end: number, visit: FieldVi
 /** Returns the text from the reader's position to `end`. */
 export function textUpTo({ buf, pos }: protobuf.Reader, end: number): string {
   return protobuf.util.utf8.read(buf, pos, end);
+}
+
+/** Follows a path of field numbers, by the last occurrence of each. A missing field is empty. */
+export function fieldAt(message: Uint8Array, path: readonly number[]): Uint8Array {
+  return path.reduce(lastField, message);
+}
+
+function lastField(message: Uint8Array, number: number): Uint8Array {
+  let from = 0;
+  let to = 0;
+  forEachUpTo(readerOf(message), message.length, (field, { pos }, end) => {
+    if (field !== number) return;
+    from = pos;
+    to = end;
+  });
+  return message.subarray(from, to);
 }

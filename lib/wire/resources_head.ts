@@ -1,6 +1,6 @@
 /** Reads the envelope fields of an MCP push without decoding its resources. */
 import { errorMessage } from "../base/error_message.ts";
-import { DELIMITED, readerOf } from "./field_reader.ts";
+import { DELIMITED, EnvelopeReader } from "./field_reader.ts";
 import { WireError } from "./wire_error.ts";
 
 /** The envelope fields of an `istio.mcp.v1alpha1.Resources`. */
@@ -23,26 +23,15 @@ const INCREMENTAL = 6;
 const VARINT = 0;
 
 /**
- * A push may have one top-level field per this many bytes, so that megabytes of empty two-byte
- * resources are rejected cheaply. The smallest named resource is larger than this.
- */
-const MIN_BYTES_PER_FIELD = 8;
-
-/** Fields allowed regardless of the size of the push. */
-const MIN_FIELD_LIMIT = 10_000;
-
-/**
  * Reads the envelope fields. Throws {@link WireError} if the bytes are not valid protobuf or have
  * too many fields for their size.
  */
 export function readResourcesHead(bytes: Uint8Array): ResourcesHead {
   const head = { type: "", nonce: "", version: "", incremental: false };
   try {
-    const reader = readerOf(bytes);
-    let left = Math.max(MIN_FIELD_LIMIT, Math.ceil(bytes.length / MIN_BYTES_PER_FIELD));
+    const reader = new EnvelopeReader(bytes);
     while (reader.pos < reader.len) {
-      if (left-- === 0) throw new RangeError("message has too many fields for its size");
-      const tag = reader.uint32();
+      const tag = reader.tag();
       const field = tag >>> 3;
       const type = tag & 7;
       if (field === INCREMENTAL && type === VARINT) head.incremental = reader.bool();

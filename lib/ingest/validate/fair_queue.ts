@@ -34,10 +34,12 @@ export class FairQueue<T> {
     this.#waiting.push({ item, queue, due: from + size });
   }
 
-  /** Removes and returns the item that is due first. Ties go to the oldest. */
-  take(): T | undefined {
+  /** Removes and returns the eligible item that is due first. Ties go to the oldest. */
+  take(isEligible: (item: T) => boolean = () => true): T | undefined {
     let first: QueueEntry<T> | undefined;
-    for (const one of this.#waiting) if (first === undefined || one.due < first.due) first = one;
+    for (const one of this.#waiting) {
+      if ((first === undefined || one.due < first.due) && isEligible(one.item)) first = one;
+    }
     if (first === undefined) return undefined;
     this.#now = Math.max(this.#now, first.due);
     this.#waiting.splice(this.#waiting.indexOf(first), 1);

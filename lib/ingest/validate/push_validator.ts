@@ -1,7 +1,7 @@
 /** Sends pushes from the main thread to a validation worker, replacing it if it fails or hangs. */
 import { errorMessage } from "../../base/error_message.ts";
 import { WorkerClient, WorkerError } from "../../base/worker_client.ts";
-import type { validatePush } from "./validate_push.ts";
+import type * as validation from "./validate_push.ts";
 import { unpackResult, type ValidationRequest, type ValidationResponse } from "./messages.ts";
 import type { PushValidator, ValidationOptions, ValidationResult } from "../received.ts";
 import { FairQueue } from "./fair_queue.ts";
@@ -21,6 +21,11 @@ export interface ValidationWorkerOptions {
  * take 8 ms either way). A larger push would noticeably block the event loop.
  */
 const SMALL_PUSH = 4 * 1024;
+
+/** Larger pushes take turns, which bounds the memory and keeps a worker for ordinary changes. */
+const LARGE_PUSH = 1024 * 1024;
+
+const WORKERS = 2;
 
 const DEADLINE = 60_000;
 
@@ -43,26 +48,30 @@ interface PendingPush {
 }
 
 /**
- * Validates pushes in a worker, one at a time. Small pushes bypass the worker, and the rest are
- * scheduled fairly by size and source, so a busy source does not delay others. The queue is
- * unbounded and retains each push, so callers must limit their pending calls.
+ * Validates pushes in two workers, which start on demand. No count predicts the time that the rules
+ * take, so a source may occupy only one. Small pushes bypass the workers, and the rest are scheduled
+ * fairly by size and source. The queue is unbounded and retains each push, so callers must limit
+ * their pending calls.
  */
 export class ValidationWorker implements AsyncDisposable {
-  readonly #client: WorkerClient;
+  readonly #clients: readonly WorkerClient[];
   readonly #small: number;
   readonly #queue = new FairQueue<PendingPush>();
-  #busy = false;
+  readonly #running = new Map<WorkerClient, PendingPush>();
   /** Imported on first use, because an edge without sources needs no rules in this thread. */
-  #validatePush: typeof validatePush | undefined;
+  #validation: typeof validation | undefined;
 
   constructor({ createWorker, deadline = DEADLINE, small = SMALL_PUSH }: ValidationWorkerOptions) {
-    this.#client = new WorkerClient({ createWorker, deadline });
+    this.#clients = Array.from(
+      { length: WORKERS },
+      () => new WorkerClient({ createWorker, deadline }),
+    );
     this.#small = small;
   }
 
   /** The number of pushes that are queued or in progress. */
   get waiting(): number {
-    return this.#queue.size + (this.#busy ? 1 : 0);
+    return this.#queue.size + this.#running.size;
   }
 
   /**
@@ -71,9 +80,13 @@ export class ValidationWorker implements AsyncDisposable {
    * reason if it is aborted, and with an AbortError after disposal.
    */
   readonly validate: PushValidator = async (bytes, options, signal) => {
-    const cancelled = AbortSignal.any([this.#client.closed, signal]);
+    const cancelled = AbortSignal.any([this.#clients[0]!.closed, signal]);
     cancelled.throwIfAborted();
-    if (bytes.length <= this.#small) return await this.#validateInline(bytes, options, cancelled);
+    if (bytes.length <= this.#small) {
+      const result = await this.#validateInline(bytes, options, cancelled);
+      if (result !== undefined) return result;
+      cancelled.throwIfAborted();
+    }
     const { promise, resolve, reject } = Promise.withResolvers<ValidationResult>();
     const pending: PendingPush = { bytes, options, cancelled, resolve, reject };
     const cancel = () => {
@@ -86,20 +99,24 @@ export class ValidationWorker implements AsyncDisposable {
     return await promise.finally(() => cancelled.removeEventListener("abort", cancel));
   };
 
-  /** Terminates the worker. Pending calls reject with an AbortError. */
+  /** Terminates the workers. Pending calls reject with an AbortError. */
   [Symbol.asyncDispose](): Promise<void> {
-    this.#client.close("the validator is closed");
+    for (const client of this.#clients) client.close("the validator is closed");
     return Promise.resolve();
   }
 
+  /** Resolves with undefined if the push needs a worker. */
   async #validateInline(
     bytes: Uint8Array,
     options: ValidationOptions,
     cancelled: AbortSignal,
-  ): Promise<ValidationResult> {
+  ): Promise<ValidationResult | undefined> {
     try {
-      this.#validatePush ??= (await import("./validate_push.ts")).validatePush;
-      if (!cancelled.aborted) return this.#validatePush(bytes, options);
+      this.#validation ??= await import("./validate_push.ts");
+      const { isQuick, validatePush } = this.#validation;
+      if (!cancelled.aborted) {
+        return isQuick(bytes, options) ? validatePush(bytes, options) : undefined;
+      }
     } catch (cause) {
       throw validationFailed(cause);
     }
@@ -107,23 +124,32 @@ export class ValidationWorker implements AsyncDisposable {
   }
 
   #next(): void {
-    if (this.#busy) return;
-    const pending = this.#queue.take();
-    if (pending === undefined) return;
-    this.#busy = true;
-    // The worker cannot be interrupted, so a cancelled push occupies it until it finishes.
-    this.#send(pending).then(pending.resolve, pending.reject).finally(() => {
-      this.#busy = false;
-      this.#next();
-    });
+    for (const client of this.#clients) {
+      if (this.#running.has(client)) continue;
+      const pending = this.#queue.take((one) => this.#mayStart(one));
+      if (pending === undefined) return;
+      this.#running.set(client, pending);
+      // A worker cannot be interrupted, so a cancelled push occupies it until it finishes.
+      this.#send(client, pending).then(pending.resolve, pending.reject).finally(() => {
+        this.#running.delete(client);
+        this.#next();
+      });
+    }
   }
 
-  async #send({ bytes, options }: PendingPush): Promise<ValidationResult> {
+  #mayStart({ bytes, options }: PendingPush): boolean {
+    return this.#running.values().every((other) =>
+      other.options.queue !== options.queue &&
+      Math.min(other.bytes.length, bytes.length) <= LARGE_PUSH
+    );
+  }
+
+  async #send(client: WorkerClient, { bytes, options }: PendingPush): Promise<ValidationResult> {
     // Transferring detaches the buffer, which the caller owns and may use for other data.
     const copy = bytes.slice();
     const request: Omit<ValidationRequest, "id"> = { kind: "validate", bytes: copy, options };
     try {
-      const { result } = await this.#client.request<ValidationResponse>(request, [copy.buffer]);
+      const { result } = await client.request<ValidationResponse>(request, [copy.buffer]);
       return unpackResult(result);
     } catch (error) {
       throw error instanceof WorkerError ? validationFailed(error) : error;

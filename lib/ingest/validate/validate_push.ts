@@ -4,8 +4,9 @@ import type { Finding } from "../../model/finding.ts";
 import { isTrigger } from "../../model/kind.ts";
 import { WireError } from "../../wire/wire_error.ts";
 import { subjectOf, validateResource } from "./validate_resource.ts";
-import { type Push, type PushItem, readPush } from "./read_push.ts";
+import { type Push, type PushItem, readHead, readPush } from "./read_push.ts";
 import type {
+  PushHead,
   ReceivedResource,
   RefusedResource,
   ValidationOptions,
@@ -14,6 +15,8 @@ import type {
 import { describeFinding, FindingCollector, formatPath, MAX_PART } from "./finding_collector.ts";
 import { mcpResourceCodec } from "../../wire/messages.ts";
 import { truncate } from "../../base/text.ts";
+import { PushSizeError } from "./push_size.ts";
+import { describeExcess, type SizeLimits } from "../../wire/decoded_size.ts";
 
 /** Rules for received resources. `istio/*` errors also reject a push; `pinnace/*` rules warn. */
 export const RECEIVE_RULES: readonly RuleInfo[] = [
@@ -24,6 +27,7 @@ export const RECEIVE_RULES: readonly RuleInfo[] = [
   { id: "receive/name", severity: "error" },
   { id: "receive/namespace", severity: "error" },
   { id: "receive/resource", severity: "error" },
+  { id: "receive/size", severity: "error" },
   { id: "receive/unknown-health", severity: "warning" },
 ];
 
@@ -36,13 +40,44 @@ export const RECEIVE_RULES: readonly RuleInfo[] = [
  * push of an unknown type is accepted in the same way if it is empty, and rejected otherwise.
  */
 export function validatePush(bytes: Uint8Array, options: ValidationOptions): ValidationResult {
-  let push: Push;
   try {
-    push = readPush(bytes, options.protocol);
+    return validateItems(readPush(bytes, options.protocol), options);
   } catch (error) {
-    if (!(error instanceof WireError)) throw error;
-    return { kind: "unreadable", message: error.message };
+    if (error instanceof WireError) return { kind: "unreadable", message: error.message };
+    if (!(error instanceof PushSizeError)) throw error;
+    return rejectOversized(readHead(bytes, options.protocol), error);
   }
+}
+
+/** About 5 ms of work. One regular expression of 1 KB can take a second to compile. */
+const QUICK_PUSH: SizeLimits = { items: 500, messages: 500, embedded: 0 };
+const QUICK_RESOURCES = 100;
+
+/** Whether a push of a few kilobytes is also quick to validate. */
+export function isQuick(bytes: Uint8Array, { protocol }: ValidationOptions): boolean {
+  try {
+    const { count, size } = readPush(bytes, protocol);
+    return count <= QUICK_RESOURCES && describeExcess(size, QUICK_PUSH) === undefined;
+  } catch (error) {
+    // Validation stops at the same point.
+    if (error instanceof WireError || error instanceof PushSizeError) return true;
+    throw error;
+  }
+}
+
+function rejectOversized(head: PushHead, error: PushSizeError): ValidationResult {
+  const finding: Finding = {
+    severity: "error",
+    rule: "receive/size",
+    message: error.message,
+    hint: "divide the resources among several sources",
+    subject: subjectOf(head.type),
+  };
+  const message = `all resources rejected: ${describeFinding(finding)}`;
+  return { kind: "refused", head, findings: [finding], message: message.toWellFormed() };
+}
+
+function validateItems(push: Push, options: ValidationOptions): ValidationResult {
   const { head, kind } = push;
   if (kind === undefined) return validateUnknownType(push, options);
   const collector = new FindingCollector();

@@ -68,6 +68,10 @@ export function validateResource(item: PushItem, context: ResourceContext): Reso
   }
   const parts = splitName(metadata.name);
   if ("problem" in parts) return rejected(subject, "receive/name", parts.problem, parts.hint);
+  if (item.excess !== undefined) {
+    const hint = "split it into smaller objects";
+    return rejected(subject, "receive/size", `the object has ${item.excess}`, hint);
+  }
   const problems = [
     ...checkNameAndNamespace(item, metadata.name, parts.namespace, context.namespaces)
       .map((problem) => findingOf(subject, problem)),

@@ -13,7 +13,7 @@ export type ReadRequest<T> = { readonly read: T } | { readonly refused: EndStatu
 /** Decodes a request. Malformed input yields an INVALID_ARGUMENT status. */
 export function readRequest<T>(bytes: Uint8Array, codec: MessageCodec<T>): ReadRequest<T> {
   try {
-    return { read: codec.decode(bytes, { fields: MAX_FIELDS }) };
+    return { read: codec.decode(bytes, { limits: { fields: MAX_FIELDS } }) };
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     const message = `invalid request: ${error.message}`;

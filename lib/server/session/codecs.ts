@@ -26,12 +26,24 @@ import {
   type SinkNode,
   type Struct,
 } from "../../wire/messages.ts";
+import type { SizeLimits } from "../../wire/decoded_size.ts";
+import type { MessageCodec } from "../../wire/message_codec.ts";
 import { withNameCache } from "../../wire/name_lists.ts";
 import { briefNode } from "./brief_node.ts";
 import type { PeerIntroduction, SessionCodec } from "./session.ts";
+import { MAX_FIELDS } from "../../wire/codec.ts";
 
-const decodeSotw = withNameCache(discoveryRequestCodec.decode, "resourceNames");
-const decodeDelta = withNameCache(deltaDiscoveryRequestCodec.decode, "resourceNamesSubscribe");
+/** Nearly all nested messages of a request are in its node, where Envoy lists its extensions. */
+const REQUEST_LIMITS: SizeLimits = { fields: MAX_FIELDS, items: MAX_FIELDS, messages: 20_000 };
+
+/** A request of this length, such as an ACK, cannot reach those limits. */
+const SHORT_REQUEST = 20_000;
+
+const decodeSotw = withNameCache(requestDecoder(discoveryRequestCodec), "resourceNames");
+const decodeDelta = withNameCache(
+  requestDecoder(deltaDiscoveryRequestCodec),
+  "resourceNamesSubscribe",
+);
 
 /** Returns the codec for state-of-the-world xDS v3. `controlPlane` is sent in each response. */
 export function sotwCodec(controlPlane: string): SessionCodec<DiscoveryRequest> {
@@ -72,7 +84,7 @@ export function deltaCodec(controlPlane: string): SessionCodec<DeltaDiscoveryReq
 export function mcpCodec(protocol: "mcp-source" | "mcp-sink"): SessionCodec<RequestResources> {
   return {
     protocol,
-    decode: requestResourcesCodec.decode,
+    decode: requestDecoder(requestResourcesCodec),
     identify: (request) => identifySink(request.sinkNode),
     compose: (push) => {
       const { content } = push;
@@ -91,7 +103,7 @@ export function mcpCodec(protocol: "mcp-source" | "mcp-sink"): SessionCodec<Requ
 export function meshConfigCodec(): SessionCodec<MeshConfigRequest> {
   return {
     protocol: "mesh-config",
-    decode: meshConfigRequestCodec.decode,
+    decode: requestDecoder(meshConfigRequestCodec),
     identify: (request) => identifySink(request.sinkNode),
     compose: (push) => composeMeshConfig(envelope(push), fullStatePieces(push, "mesh-config")),
   };
@@ -101,7 +113,7 @@ export function meshConfigCodec(): SessionCodec<MeshConfigRequest> {
 export function incrementalMeshConfigCodec(): SessionCodec<IncrementalMeshConfigRequest> {
   return {
     protocol: "mesh-config-incremental",
-    decode: incrementalMeshConfigRequestCodec.decode,
+    decode: requestDecoder(incrementalMeshConfigRequestCodec),
     identify: (request) => identifySink(request.sinkNode),
     compose: (push) => {
       const { content } = push;
@@ -122,6 +134,11 @@ export function incrementalMeshConfigCodec(): SessionCodec<IncrementalMeshConfig
 /** Returns the message that a source sends first on a dial-out to prompt the sink's requests. */
 export function triggerMessage(): Message {
   return composeMcp({ type: TRIGGER_COLLECTION, version: "", nonce: "" }, []);
+}
+
+function requestDecoder<T>(codec: MessageCodec<T>): (bytes: Uint8Array) => T {
+  return (bytes) =>
+    codec.decode(bytes, bytes.length > SHORT_REQUEST ? { limits: REQUEST_LIMITS } : {});
 }
 
 function envelope(push: Push): Envelope {

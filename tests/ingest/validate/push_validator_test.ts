@@ -10,6 +10,7 @@ import { mcpPush, mcpResource } from "../pushes.ts";
 import { HANG } from "../../hang.ts";
 import { HeldTimers } from "../../held_timers.ts";
 import { fullTest } from "../../scale.ts";
+import { specCodec } from "../../../lib/wire/istio.ts";
 
 const REAL = new URL("./validation_worker.ts", import.meta.url);
 const script = (text: string) => new URL(`data:text/javascript,${encodeURIComponent(text)}`);
@@ -75,15 +76,33 @@ fullTest("validation worker: small pushes do not wait behind large ones", async 
   assertEquals([worker.waiting, workers], [0, 1]);
 });
 
-Deno.test("validation worker: one source's backlog does not block another source", async () => {
-  await using worker = new ValidationWorker({ createWorker: start(REAL), small: 0 });
-  const order: (string | undefined)[] = [];
-  const submit = (name: string, queue: string) =>
-    worker.validate(push(50, name), { ...OPTIONS, queue }, signal)
-      .then((result) => order.push(firstName(result)));
-  const names = ["a0", "a1", "a2", "b0"];
-  await Promise.all(names.map((name) => submit(name, name.slice(0, 1))));
-  assertEquals(order, ["a0", "a1", "b0", "a2"].map((name) => `shop/${name}-0`));
+Deno.test("validation worker: slow, queued and large pushes leave a worker for others", async () => {
+  const urls = [HANGING, REAL];
+  await using worker = new ValidationWorker({
+    createWorker: () => start(urls.shift()!)(),
+    small: 0,
+  });
+  const controller = new AbortController();
+  const submit = (bytes: Uint8Array, queue: string) =>
+    worker.validate(bytes, { ...OPTIONS, queue }, controller.signal);
+  const large = new Uint8Array(2 << 20);
+  const stuck = Promise.allSettled([submit(large, "a"), submit(push(1), "a"), submit(large, "b")]);
+  assertEquals(firstName(await submit(push(50), "c")), "shop/svc-0");
+  controller.abort();
+  assertEquals((await stuck).map(({ status }) => status), ["rejected", "rejected", "rejected"]);
+});
+
+Deno.test("validation worker: a small push that may be slow leaves the main thread", async () => {
+  await using worker = new ValidationWorker({ createWorker: start(FAILING) });
+  const body = specCodec("VirtualService").pack({ http: [{ match: [{ uri: { regex: "a" } }] }] });
+  const collection = "istio/networking/v1alpha3/virtualservices";
+  const pushes = [
+    mcpPush([{ metadata: { name: "shop/a" }, body }], { collection }),
+    mcpPush([mcpResource("shop/a", { endpoints: Array(1000).fill({}) })]),
+  ];
+  for (const bytes of pushes) {
+    await assertRejects(() => worker.validate(bytes, OPTIONS, signal), Error, "made to fail");
+  }
 });
 
 Deno.test("validation worker: the deadline excludes time spent in the queue", async () => {
