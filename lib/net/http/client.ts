@@ -12,6 +12,7 @@ import { type HttpConnection, type HttpRoute, openRoute } from "./route.ts";
 import { TlsFilesError } from "../tls/tls_files.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
 import { tlsError } from "../tls/tls_errors.ts";
+import { limitJson, parseJson } from "../../base/bounded_json.ts";
 
 export interface HttpRequest {
   readonly method: string;
@@ -44,6 +45,9 @@ export interface HttpResponse extends Disposable {
 
 /** Maximum size of a JSON response, in UTF-16 code units. */
 const MAX_JSON = 256 * 1024 * 1024;
+
+/** The default limit on its values, for commands. They read the status of up to 20,000 peers. */
+const MAX_VALUES = 20_000_000;
 
 /** The server closed the connection before the first byte of a response. */
 export class NoResponseError extends Error {}
@@ -113,17 +117,9 @@ export async function readText(
 }
 
 /** Reads and parses a JSON body of bounded size. */
-export async function readJson(response: HttpResponse, limit = MAX_JSON): Promise<unknown> {
-  return parseJson(await readText(response, limit));
-}
-
-/** Parses a response body. Unlike the parser's own error, this one does not quote the body. */
-export function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    throw new SyntaxError("the response is not JSON");
-  }
+export async function readJson(response: HttpResponse, maxValues = MAX_VALUES): Promise<unknown> {
+  const body = limitJson(response.body, maxValues);
+  return parseJson(await readText({ body }, MAX_JSON), maxValues);
 }
 
 function exchange(

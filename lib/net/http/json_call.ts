@@ -28,6 +28,9 @@ export class HttpCallError extends Error {
   }
 }
 
+/** The JSON values of a response. istiod lists 100,000 services in about 4 million. */
+const MAX_VALUES = 5_000_000;
+
 /** Call timeout in milliseconds. */
 const TIMEOUT = 10_000;
 
@@ -45,7 +48,7 @@ export function postJson(
 
 /** Fetches and parses JSON. Rejects with an {@link HttpCallError}. */
 export function getJson(target: HttpTarget, signal: AbortSignal): Promise<unknown> {
-  return call(target, { method: "GET", signal }, readJson);
+  return call(target, { method: "GET", signal }, (response) => readJson(response, MAX_VALUES));
 }
 
 async function call<T>(

@@ -3,11 +3,12 @@ import {
   type HttpRequest,
   type HttpResponse,
   NoResponseError,
-  readText,
   sendOn,
   withHint,
 } from "./client.ts";
 import { type HttpConnection, type HttpRoute, openRoute } from "./route.ts";
+import { BodyBudget } from "./body_budget.ts";
+import { limitJson } from "../../base/bounded_json.ts";
 
 export interface PooledRequest extends HttpRequest {
   /** The path and query, already escaped. */
@@ -18,6 +19,8 @@ export interface PooledRequest extends HttpRequest {
 export interface Query extends Omit<PooledRequest, "method"> {
   /** The maximum size of the body, in UTF-16 code units. */
   readonly limit: number;
+  /** The body will be parsed as JSON, so reading stops at the limits of that. */
+  readonly isParsed?: boolean;
 }
 
 /** A response whose body has been read. */
@@ -39,6 +42,7 @@ const MAX_IDLE = 90_000;
 /** Has as many connections as the caller has had requests in flight. Disposing it closes them. */
 export class HttpPool implements Disposable {
   readonly #route: HttpRoute;
+  readonly #bodies = new BodyBudget();
   readonly #open = new Set<AbortController>();
   /** The most recently used is last. */
   readonly #idle: Idle[] = [];
@@ -58,7 +62,8 @@ export class HttpPool implements Disposable {
       throw error;
     });
     const { status, ok, header } = response;
-    return { status, ok, header, text: await readText(response, query.limit) };
+    const body = query.isParsed ? limitJson(response.body) : response.body;
+    return { status, ok, header, text: await this.#bodies.read(body, query.limit) };
   }
 
   /**

@@ -87,7 +87,7 @@ export class ConsulApi implements Disposable {
 
   async read<T>(query: Query<T>): Promise<Answer<T>> {
     using _slot = await this.#slots.acquire(this.#closed.signal);
-    return toAnswer(query, await this.#send(query.path, query.params));
+    return toAnswer(query, await this.#send(query));
   }
 
   /** Answers when the query's index exceeds `index`, or after {@link WAIT}. 0 answers at once. */
@@ -95,7 +95,7 @@ export class ConsulApi implements Disposable {
     const params = { ...query.params, index: String(index), wait: `${WAIT / 1000}s` };
     // Consul adds up to a sixteenth to the wait.
     const wait = index === 0 ? 0 : WAIT + WAIT / 16;
-    return toAnswer(query, await this.#send(query.path, params, { wait }));
+    return toAnswer(query, await this.#send({ ...query, params }, { wait }));
   }
 
   /** Asks which of the resources the token may not read, on a route that Consul's UI uses. */
@@ -106,7 +106,7 @@ export class ConsulApi implements Disposable {
       const json = JSON.stringify(part.map((resource) => ({ ...resource, Access: "read" })));
       using _slot = await this.#slots.acquire(this.#closed.signal);
       try {
-        const { text } = await this.#send("internal/acl/authorize", {}, { json });
+        const { text } = await this.#send({ path: "internal/acl/authorize" }, { json });
         denied.push(...parseDenials(text));
       } catch (error) {
         if (!(error instanceof ResponseError) || isTransient(error.status)) throw error;
@@ -122,8 +122,7 @@ export class ConsulApi implements Disposable {
   }
 
   async #send(
-    route: string,
-    params: Readonly<Record<string, string>> = {},
+    { path: route, params, isScanned }: Omit<Query<unknown>, "parse">,
     { wait = 0, ...body }: { readonly wait?: number; readonly json?: string } = {},
   ): Promise<WholeResponse> {
     const { datacenter, clock, timeout = TIMEOUT } = this.#options;
@@ -134,10 +133,11 @@ export class ConsulApi implements Disposable {
     for (let attempt = 1;; attempt++) {
       const token = this.#token;
       const headers = token === undefined ? {} : { "x-consul-token": token };
+      const request = { path, headers, ...body, limit: MAX_RESPONSE, isParsed: !isScanned };
       const response = await within(
         Math.ceil(wait / 1000) * 1000 + timeout,
         clock,
-        (signal) => this.#pool.send({ path, headers, ...body, limit: MAX_RESPONSE, signal }),
+        (signal) => this.#pool.send({ ...request, signal }),
       );
       if (response.ok) return response;
       // The token may have been replaced and revoked since the request began.

@@ -1,6 +1,6 @@
 /** The routes of Consul's HTTP API that the source reads, and the parts of them that it uses. */
 import { isMapping } from "../../base/is_mapping.ts";
-import { parseJson } from "../../net/http/client.ts";
+import { parseJson } from "../../base/bounded_json.ts";
 import { type CheckTarget, checkTarget } from "./check_target.ts";
 import type { FurtherPort } from "../../plugin/registry/feed.ts";
 
@@ -9,6 +9,8 @@ export interface Query<T> {
   /** Relative to `/v1/`. */
   readonly path: string;
   readonly params?: Readonly<Record<string, string>>;
+  /** `parse` only searches the text, so it may have any number of JSON values. */
+  readonly isScanned?: boolean;
   parse(body: string): T;
 }
 
@@ -65,8 +67,7 @@ export function fold(name: string): string {
 /** The tags of all instances by service name. Its index changes with any instance. */
 export const SERVICES: Query<ReadonlyMap<string, readonly string[]>> = {
   path: "catalog/services",
-  parse: (body) =>
-    new Map(Object.entries(mapping(parseJson(body))).map(([name, tags]) => [name, texts(tags)])),
+  parse: (body) => new Map(entries(parseJson(body)).map(([name, tags]) => [name, texts(tags)])),
 };
 
 /** The index of {@link SERVICES} or a higher one. It selects no node, so it costs almost nothing. */
@@ -100,12 +101,14 @@ const INSTANCE = /"Service":\s*("(?:[^"\\]|\\.)*")[^]*?(?:"ModifyIndex":\s*(\d+)
  */
 export const STAMPS: Query<ReadonlyMap<string, number>> = {
   path: "internal/ui/nodes",
+  isScanned: true,
   parse(body) {
     if (!body.startsWith("[")) fail();
     const stamps = new Map<string, number>();
     for (const [, quoted, index] of body.matchAll(INSTANCE)) {
       const id = fold(quoted!.includes("\\") ? name(parseJson(quoted!)) : quoted!.slice(1, -1));
       stamps.set(id, (stamps.get(id) ?? 0) + stampOf(Number(index ?? fail())));
+      checkCount(stamps.size);
     }
     return stamps;
   },
@@ -196,7 +199,25 @@ function mapping(value: unknown): Mapping {
 
 /** Go writes an empty list as null. */
 function list(value: unknown): readonly unknown[] {
-  return Array.isArray(value ?? []) ? (value ?? []) as unknown[] : fail();
+  const items = value ?? [];
+  if (!Array.isArray(items)) fail();
+  checkCount(items.length);
+  return items;
+}
+
+function entries(value: unknown): [string, unknown][] {
+  const all = mapping(value);
+  const keys = Object.keys(all);
+  checkCount(keys.length);
+  return keys.map((key) => [key, all[key]]);
+}
+
+/** Each entry becomes a record that is kept, even if it is empty. */
+const MAX_ENTRIES = 250_000;
+
+function checkCount(count: number): void {
+  if (count <= MAX_ENTRIES) return;
+  throw new RangeError(`the response has a list or map of more than ${MAX_ENTRIES} entries`);
 }
 
 function mappings(value: unknown): Mapping[] {
@@ -216,8 +237,7 @@ function texts(value: unknown): string[] {
 }
 
 function textsByKey(value: unknown): Record<string, string> {
-  const entries = Object.entries(mapping(value ?? {}));
-  return Object.fromEntries(entries.map(([key, one]) => [key, text(one)]));
+  return Object.fromEntries(entries(value ?? {}).map(([key, one]) => [key, text(one)]));
 }
 
 function num(value: unknown): number {

@@ -2,6 +2,7 @@
 import { isMapping } from "../../base/is_mapping.ts";
 import { grpcPortOf, type RegistryInstance } from "../../plugin/registry/feed.ts";
 import type { Body } from "./payload.ts";
+import { parseJson } from "../../base/bounded_json.ts";
 
 type Metadata = RegistryInstance["metadata"];
 type Port = Pick<RegistryInstance, "port" | "protocol">;
@@ -61,11 +62,14 @@ function portsOf(port: number, metadata: Metadata): Port[] {
   return Array.from(protocols, ([port, protocol]) => ({ port, protocol }));
 }
 
+/** This JSON is inside a string, where the limit of the message does not count its values. */
+const MAX_DUBBO_VALUES = 10_000;
+
 /** Reads `[{"port":20880,"protocol":"dubbo"}]`. Anything else counts as no further ports. */
 function dubboPorts(json: string | undefined): [port: number, protocol: string][] {
   if (json === undefined) return [];
   try {
-    const endpoints: unknown[] = JSON.parse(json);
+    const endpoints = parseJson(json, MAX_DUBBO_VALUES) as unknown[];
     return endpoints.filter(isMapping).slice(0, MAX_DUBBO_PORTS).flatMap(({ port, protocol }) =>
       typeof port === "number" && port > 0 && typeof protocol === "string" ? [[port, protocol]] : []
     );

@@ -4,11 +4,12 @@ import { errorMessage } from "../../base/error_message.ts";
 import { isMapping } from "../../base/is_mapping.ts";
 import { readSmallFile } from "../../base/small_file.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
-import { type HttpRequest, parseJson, readText, sendRequest } from "../../net/http/client.ts";
+import { type HttpRequest, readText, sendRequest } from "../../net/http/client.ts";
 import { within } from "../../plugin/diagnosis/network.ts";
 import { type ConnectionOptions, TIMEOUT } from "./connection.ts";
 import type { Body } from "./payload.ts";
 import type { Credentials, Target } from "./targets.ts";
+import { parseJson } from "../../base/bounded_json.ts";
 
 /** Nacos 2.x has only the second path, and 3.2 only the first. */
 const LOGIN_PATHS = ["v3/auth/user/login", "v1/auth/login"];

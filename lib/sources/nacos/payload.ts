@@ -1,7 +1,8 @@
 /** The one message of Nacos's gRPC API: a type name, headers and a JSON body. */
 import protobuf from "protobufjs/light.js";
 import { isMapping } from "../../base/is_mapping.ts";
-import { DELIMITED, forEachDelimited } from "../../wire/field_reader.ts";
+import { DELIMITED, fieldAt } from "../../wire/field_reader.ts";
+import { parseJson } from "../../base/bounded_json.ts";
 
 export type Body = Readonly<Record<string, unknown>>;
 
@@ -34,20 +35,25 @@ export function encodePayload(
 
 /** Throws if the bytes are not a payload with a JSON object as its body. */
 export function decodePayload(bytes: Uint8Array): Payload {
-  const text = (outer: number, inner: number) =>
-    new TextDecoder().decode(fieldOf(fieldOf(bytes, outer), inner));
-  try {
-    const body: unknown = JSON.parse(text(FIELD.body, FIELD.value));
-    if (isMapping(body)) return { type: text(FIELD.metadata, FIELD.type), body };
-  } catch { /* the parser's error would quote the body */ }
-  throw new Error("the server sent a message that is not in Nacos's format");
+  const body = parseBody(textAt(bytes, FIELD.body, FIELD.value));
+  if (!isMapping(body)) throw new Error(WRONG_FORMAT);
+  return { type: textAt(bytes, FIELD.metadata, FIELD.type), body };
 }
 
-function fieldOf(message: Uint8Array, number: number): Uint8Array {
-  let found: Uint8Array = new Uint8Array();
-  forEachDelimited(message, (field, reader) => {
-    if (field === number) found = reader.bytes();
-    return field === number;
-  });
-  return found;
+const WRONG_FORMAT = "the server sent a message that is not in Nacos's format";
+
+function parseBody(text: string): unknown {
+  try {
+    return parseJson(text);
+  } catch (error) {
+    throw error instanceof SyntaxError ? new Error(WRONG_FORMAT) : error;
+  }
+}
+
+function textAt(bytes: Uint8Array, ...path: readonly number[]): string {
+  try {
+    return new TextDecoder().decode(fieldAt(bytes, path));
+  } catch {
+    throw new Error(WRONG_FORMAT);
+  }
 }

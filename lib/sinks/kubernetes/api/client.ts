@@ -1,17 +1,21 @@
 /** Calls a Kubernetes API server, with authentication, deadlines and retries. */
 import { type Clock, monotonicClock } from "../../../base/clock.ts";
+import { parseJson } from "../../../base/bounded_json.ts";
+import { isMapping } from "../../../base/is_mapping.ts";
 import { errorMessage } from "../../../base/error_message.ts";
 import { Semaphore } from "../../../base/semaphore.ts";
 import { truncate } from "../../../base/text.ts";
 import { readToken } from "../../../base/token_file.ts";
 import { VERSION } from "../../../base/version.ts";
-import { type HttpResponse, readText } from "../../../net/http/client.ts";
+import type { HttpResponse } from "../../../net/http/client.ts";
 import { HttpPool } from "../../../net/http/pool.ts";
 import type { HttpRoute } from "../../../net/http/route.ts";
 import { requireUsablePair } from "./certificates.ts";
 import { ApiError, type Outage, OutageError } from "./errors.ts";
 import type { ClusterAccess } from "./kubeconfig.ts";
-import { CHECK_SERVER, outageOf, routeOf } from "./route.ts";
+import { outageOf, routeOf } from "./route.ts";
+import { Replies } from "./replies.ts";
+import { MAPPING, type Shape } from "./reply_shapes.ts";
 
 export interface ApiRequest {
   /** Default: GET. */
@@ -21,6 +25,8 @@ export interface ApiRequest {
   readonly body?: unknown;
   /** Default for both: JSON. */
   readonly contentType?: string;
+  /** The fields that the response must have. Default: any JSON object. */
+  readonly shape?: Shape;
   /** Skips the queue, so that a backlog of writes cannot delay it. */
   readonly urgent?: boolean;
   /** Reports a failed connection or a 401 at once, instead of trying again. */
@@ -70,13 +76,13 @@ const MAX_THROTTLED = 60_000;
 /** How long a token from a file is reused, in milliseconds. */
 const TOKEN_LIFETIME = 10_000;
 
-/** Maximum length of a response and of a quoted error, in UTF-16 code units. */
-const MAX_RESPONSE = 256 * 1024 * 1024;
+/** Maximum length of a quoted error, in UTF-16 code units. */
 const MAX_MESSAGE = 1000;
 
 /** A client for one server. Every request must be safe to send twice. */
 export class ApiClient implements Disposable {
   readonly access: ClusterAccess;
+  readonly replies: Replies;
   readonly #clock: Clock;
   readonly #route: HttpRoute;
   readonly #pool: HttpPool;
@@ -93,6 +99,7 @@ export class ApiClient implements Disposable {
     onWarning: (header: string) => void = () => {},
   ) {
     this.access = access;
+    this.replies = new Replies(access.server);
     this.#clock = clock;
     this.#onWarning = onWarning;
     this.#route = routeOf(access);
@@ -107,12 +114,8 @@ export class ApiClient implements Disposable {
   /** Returns the JSON response. Rejects with an ApiError, an OutageError or the signal's reason. */
   async call<T>(request: ApiRequest, signal: AbortSignal): Promise<T> {
     using response = await this.open(request, signal);
-    const text = await this.#readAll(response.text);
-    try {
-      return JSON.parse(text);
-    } catch {
-      throw this.badResponse("the response is not JSON", CHECK_SERVER);
-    }
+    const text = await this.replies.read(response.text);
+    return this.replies.parse(text, request.shape ?? MAPPING);
   }
 
   /** Like {@link call}, but resolves once the headers of a successful response have arrived. */
@@ -187,7 +190,7 @@ export class ApiClient implements Disposable {
     const warning = response.header("warning");
     if (warning !== undefined) this.#onWarning(warning);
     const text = this.#read(response, deadline, idleTimeout, endsAt);
-    if (!response.ok) return this.#classify(response, await this.#readAll(text), isWrite);
+    if (!response.ok) return this.#classify(response, await this.replies.read(text), isWrite);
     const open = stack.move();
     return { text, [Symbol.dispose]: () => open.dispose() };
   }
@@ -239,14 +242,6 @@ export class ApiClient implements Disposable {
     } catch (error) {
       deadline.signal.throwIfAborted();
       throw this.badResponse(errorMessage(error));
-    }
-  }
-
-  async #readAll(body: ApiResponse["text"]): Promise<string> {
-    try {
-      return await readText({ body }, MAX_RESPONSE);
-    } catch (error) {
-      throw error instanceof RangeError ? this.badResponse(error.message) : error;
     }
   }
 
@@ -304,7 +299,9 @@ class Deadline implements Disposable {
 function messageOf(body: string): string {
   let message = body;
   try {
-    message = String(JSON.parse(body).message ?? body);
+    const status = parseJson(body);
+    if (isMapping(status) && typeof status.message === "string") message = status.message;
   } catch { /* plain text */ }
-  return truncate(message.trim().replace(/\s+/g, " "), MAX_MESSAGE);
+  const start = message.trim().slice(0, 10 * MAX_MESSAGE);
+  return truncate(start.replace(/\s+/g, " "), MAX_MESSAGE);
 }

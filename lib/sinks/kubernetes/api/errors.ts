@@ -28,6 +28,13 @@ export class OutageError extends Error {
   }
 }
 
+/** A reply is over a size limit, or is not what an API server sends. */
+export class ReplyError extends OutageError {
+  constructor(server: string, readonly code: "tooLarge" | "malformed", outage: Outage) {
+    super(server, { step: "protocol", ...outage });
+  }
+}
+
 /** Whether `error` is a response with one of these HTTP statuses. */
 export function hasStatus(error: unknown, ...statuses: readonly number[]): error is ApiError {
   return error instanceof ApiError && statuses.includes(error.status);

@@ -1,8 +1,10 @@
 /** Lists and watches the objects of one kind, in a version that the cluster serves. */
 import type { Clock } from "../../../base/clock.ts";
+import { truncate } from "../../../base/text.ts";
 import { kindByName } from "../../../model/kind.ts";
 import type { ApiClient, ApiResponse } from "./client.ts";
-import { ApiError, hasStatus, OutageError } from "./errors.ts";
+import { ApiError, hasStatus, OutageError, ReplyError } from "./errors.ts";
+import { EVENT, OBJECT, pageOf } from "./reply_shapes.ts";
 
 /** An entry of `metadata.managedFields`. */
 export interface ManagedFields {
@@ -45,8 +47,13 @@ export const SERVICE = "Service";
 
 const PAGE_SIZE = 250;
 
-/** Ends the list of a server that never stops paging. It allows 250,000 objects of a kind. */
-const MAX_PAGES = 1000;
+/** A page that is too large is requested again with this many times fewer objects. */
+const PAGE_DIVISOR = 5;
+
+/** Ends the list of a server that never stops paging. A short page counts as a full one. */
+const MAX_OBJECTS = 250_000;
+
+const PAGE = pageOf(OBJECT);
 
 /** A list restarts this often if its continue token expires. */
 const MAX_LIST_RESTARTS = 3;
@@ -58,12 +65,19 @@ const WATCH_GRACE = 5000;
 /** The shortest time between two watches of a scope, in milliseconds. */
 const MIN_WATCH_INTERVAL = 1000;
 
-/** Maximum length of a watch event, in UTF-16 code units. The server stores at most 3 MiB. */
-const MAX_EVENT = 16 * 1024 * 1024;
-
 interface Page {
   readonly metadata?: { readonly resourceVersion: string; readonly continue?: string };
   readonly items?: readonly ApiObject[] | null;
+}
+
+interface ObjectEvent {
+  readonly type: "ADDED" | "MODIFIED" | "DELETED" | "BOOKMARK";
+  readonly object: ApiObject;
+}
+
+interface FailureEvent {
+  readonly type: "ERROR";
+  readonly object: { readonly code?: number; readonly message?: string };
 }
 
 export class Resources {
@@ -139,9 +153,13 @@ export class Resources {
         for await (const { type, object } of eventsOf(watch, this.client)) {
           version = object.metadata.resourceVersion;
           if (type === "BOOKMARK") continue;
-          yield { type: type === "DELETED" ? "deleted" : "changed", object: read(object) };
+          yield {
+            type: type === "DELETED" ? "deleted" : "changed",
+            object: this.#read(object, read),
+          };
         }
       } catch (error) {
+        if (error instanceof ReplyError) throw error;
         if (!(error instanceof ApiError || error instanceof OutageError)) throw error;
         version = undefined;
       }
@@ -157,21 +175,48 @@ export class Resources {
     signal: AbortSignal,
   ) {
     const objects: T[] = [];
-    const search = new URLSearchParams({ ...query, limit: `${PAGE_SIZE}` });
-    for (let page = 0; page < MAX_PAGES; page++) {
+    const search = new URLSearchParams(query);
+    let limit = PAGE_SIZE;
+    let count = 0;
+    while (count < MAX_OBJECTS) {
+      search.set("limit", `${limit}`);
       const path = `${this.path(scope, apiVersion)}?${search}`;
-      const { metadata, items } = await this.client.call<Page>({ path }, signal);
+      let page: Page;
+      try {
+        page = await this.client.call<Page>({ path, shape: PAGE }, signal);
+      } catch (error) {
+        const isTooLarge = error instanceof ReplyError && error.code === "tooLarge";
+        if (!isTooLarge || limit === 1) throw error;
+        limit = Math.ceil(limit / PAGE_DIVISOR);
+        continue;
+      }
+      const { metadata, items } = page;
       if (metadata?.resourceVersion === undefined) {
         throw this.client.badResponse("it is not a Kubernetes API server");
       }
-      objects.push(...(items ?? []).map(read));
+      count += Math.max(limit, items?.length ?? 0);
+      if (count > MAX_OBJECTS) break;
+      for (const item of items ?? []) objects.push(this.#read(item, read));
       if (!metadata.continue) return { objects, resourceVersion: metadata.resourceVersion };
       search.set("continue", metadata.continue);
     }
     throw this.client.badResponse(
-      `the list of ${pluralOf(scope.kind)} has over ${MAX_PAGES} pages`,
+      `the list of ${pluralOf(scope.kind)} does not end within ${MAX_OBJECTS} objects`,
       "limit it with kubernetes.namespaces",
     );
+  }
+
+  /** The shape of a spec depends on its kind, so only `read` finds a field of the wrong type. */
+  #read<T>(object: ApiObject, read: (object: ApiObject) => T): T {
+    try {
+      return read(object);
+    } catch (cause) {
+      if (!(cause instanceof TypeError)) throw cause;
+      const { namespace, name } = object.metadata;
+      const label = JSON.stringify(truncate(`${namespace}/${name}`, 320));
+      const error = this.client.replies.malformed(`the object ${label} has an invalid spec`);
+      throw Object.assign(error, { cause });
+    }
   }
 
   #watch(scope: Scope, version: string, signal: AbortSignal): Promise<ApiResponse> {
@@ -207,18 +252,14 @@ function apiVersions(kind: string): readonly string[] {
 /** Yields the events of a watch, one per line. Throws for an `ERROR` event, such as a 410. */
 async function* eventsOf(
   { text }: ApiResponse,
-  client: ApiClient,
-): AsyncGenerator<{ readonly type: string; readonly object: ApiObject }, void, void> {
-  let rest = "";
-  for await (const piece of text) {
-    const lines = piece.split("\n");
-    lines[0] = rest + lines[0];
-    rest = lines.pop()!;
-    if (rest.length > MAX_EVENT) throw client.badResponse("a watch event is too large");
-    for (const line of lines.filter(Boolean)) {
-      const event = JSON.parse(line);
-      if (event.type === "ERROR") throw new ApiError(event.object.code, event.object.message);
-      yield event;
+  { replies }: ApiClient,
+): AsyncGenerator<ObjectEvent, void, void> {
+  for await (const line of replies.lines(text)) {
+    const event = replies.parse<ObjectEvent | FailureEvent>(line, EVENT);
+    if (event.type === "ERROR") {
+      const { code = 500, message = "the watch failed" } = event.object;
+      throw new ApiError(code, message);
     }
+    yield event;
   }
 }

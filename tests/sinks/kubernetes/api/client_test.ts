@@ -87,10 +87,13 @@ const silent = () =>
   new Response(new ReadableStream({ start: (body) => body.enqueue(new Uint8Array([10])) }));
 
 Deno.test("api client: waits as long as a 429 asks, and checks the precondition again", async () => {
-  await using api = scripted([status(429, "", { "retry-after": "3" }), Response.json(7)]);
+  await using api = scripted([
+    status(429, "", { "retry-after": "3" }),
+    Response.json({ value: 7 }),
+  ]);
   let checks = 0;
   const precondition = () => Promise.resolve(void checks++);
-  assertEquals(await api.client.call({ path: "/", precondition }, api.signal), 7);
+  assertEquals(await api.client.call({ path: "/", precondition }, api.signal), { value: 7 });
   assertEquals([api.waits, checks], [[3000], 2]);
 });
 
@@ -112,7 +115,7 @@ Deno.test("api client: reads a rotated token after a 401", async () => {
   const file = await Deno.makeTempFile();
   await Deno.writeTextFile(file, "old\n");
   const rotate = () => Deno.writeTextFile(file, "new\n").then(() => status(401));
-  await using api = scripted([rotate, Response.json(1)], file);
+  await using api = scripted([rotate, Response.json({ value: 1 })], file);
   await api.get();
   await Deno.remove(file);
   assertEquals(api.tokens, ["Bearer old", "Bearer new"]);
@@ -174,14 +177,14 @@ Deno.test("api client: a write may take a minute, and its timeout is no outage",
   const slow = write();
   await until(() => api.requests.length === 1, "the first write arrives");
   await api.fake.advance(40_000);
-  answers[0].resolve(Response.json(1));
-  assertEquals(await slow, 1);
+  answers[0].resolve(Response.json({ value: 1 }));
+  assertEquals(await slow, { value: 1 });
 
   const lost = assertRejects(write, ApiError, "no response within 65 s");
   await until(() => api.requests.length === 2, "the second write arrives");
   await api.fake.advance(65_000);
   await lost;
-  answers[1].resolve(Response.json(2));
+  answers[1].resolve(Response.json({ value: 2 }));
   await assertRejects(write, ApiError, "Timeout");
 });
 
@@ -208,16 +211,16 @@ Deno.test("api client: ends a response that keeps sending", async () => {
 
 fullTest("api list: ends if the server never stops paging", async () => {
   await using api = scripted(Array(1000).fill(() => page("1", [], "more")));
-  await assertRejects(() => api.follow().next(), OutageError, "has over 1000 pages");
+  await assertRejects(() => api.follow().next(), OutageError, "does not end within 250000 objects");
 });
 
 Deno.test("api client: reads a compressed response, unless it is cut short", async () => {
-  const zipped = gzipSync('"é"');
+  const zipped = gzipSync('{"value":"é"}');
   const headers = { "content-encoding": "gzip" };
   await using api = scripted(
     [zipped, zipped.subarray(0, -9)].map((body) => new Response(body, { headers })),
   );
-  assertEquals(await api.get(), "é");
+  assertEquals(await api.get(), { value: "é" });
   await assertRejects(api.get, OutageError, "before the response was complete");
 });
 
@@ -233,4 +236,40 @@ Deno.test("api client: logs each warning once, up to a limit", async () => {
   assertEquals(api.warnings, ['a, "b"', "c"]);
   await api.get();
   assertEquals(api.warnings.slice(100), ["further warnings of the API server are not logged"]);
+});
+
+Deno.test("api list: asks for fewer objects after a page that is too large", async () => {
+  const dense = () => new Response(`{"items":[${"0,".repeat(2_000_000)}0]}`);
+  await using api = scripted([dense, page("1", ["a"]), events(), ...Array(5).fill(dense)]);
+  assertEquals((await api.follow().next()).value, { type: "listed", objects: ["a"] });
+  await assertRejects(() => api.follow().next(), OutageError, "more than 2000000 JSON values");
+});
+
+Deno.test("api list: names the malformed part of a reply", async () => {
+  const cases = {
+    "null": "not a JSON object",
+    '{"items":7}': "no valid items",
+    '{"items":[{}]}': "no valid items.metadata",
+    '{"items":[{"metadata":{"name":"a","labels":{"a":1}}}]}': "no valid items.metadata.labels",
+  };
+  await using api = scripted(Object.keys(cases).map((body) => new Response(body)));
+  for (const message of Object.values(cases)) {
+    await assertRejects(() => api.follow().next(), OutageError, message);
+  }
+});
+
+Deno.test("api watch: reports a malformed or deeply nested event", async () => {
+  const cases = {
+    "<html>": "not JSON",
+    "{}": "no valid type",
+    '{"type":"ERROR"}': "no valid object",
+    '{"type":"ADDED","object":{}}': "no valid object.metadata",
+    ["[".repeat(501)]: "more than 500 levels",
+  };
+  for (const [line, message] of Object.entries(cases)) {
+    await using api = scripted([page("1", []), new Response(`${line}\n`)]);
+    const watch = api.follow();
+    await watch.next();
+    await assertRejects(() => watch.next(), OutageError, message);
+  }
 });
