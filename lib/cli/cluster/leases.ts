@@ -9,6 +9,7 @@ import {
   leasesPath,
 } from "../../sinks/kubernetes/replica/lease_rules.ts";
 import type { Connection } from "./connection.ts";
+import { LEASE, pageOf } from "../../sinks/kubernetes/api/reply_shapes.ts";
 
 export interface OwnerLease {
   readonly owner: string;
@@ -64,7 +65,8 @@ async function readLease(
   const { resources: { client }, signal } = connection;
   try {
     const path = `${leasesPath(namespace)}/${leaseName(owner)}`;
-    return summarize(await client.call<StoredLease>({ path }, signal), client.serverTime);
+    const lease = await client.call<StoredLease>({ path, shape: LEASE }, signal);
+    return summarize(lease, client.serverTime);
   } catch (error) {
     if (hasStatus(error, 404)) return undefined;
     throw error;
@@ -82,7 +84,8 @@ export function describeLeaseGap({ searched }: LeaseSearch): string[] {
 async function listLeases({ resources: { client }, signal }: Connection, collection: string) {
   const path = `${collection}?${new URLSearchParams({ labelSelector: OWNER_KEY })}`;
   try {
-    const { items } = await client.call<{ items?: StoredLease[] | null }>({ path }, signal);
+    const request = { path, shape: pageOf(LEASE) };
+    const { items } = await client.call<{ items?: StoredLease[] | null }>(request, signal);
     return (items ?? []).flatMap((lease) => summarize(lease, client.serverTime) ?? []);
   } catch (error) {
     if (hasStatus(error, 403, 404)) return undefined;

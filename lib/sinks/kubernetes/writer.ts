@@ -20,6 +20,7 @@ import {
 import type { Write } from "./plan.ts";
 import { TIMED_OUT } from "./api/client.ts";
 import type { ObjectName } from "../../model/blocks.ts";
+import { OBJECT } from "./api/reply_shapes.ts";
 
 /** A failed request. */
 export interface Failure {
@@ -178,6 +179,7 @@ export class Writer {
       path: `${this.#pathOf(object)}?fieldManager=${FIELD_MANAGER}${query}${dryRun}`,
       contentType,
       body,
+      shape: OBJECT,
       precondition: this.#precondition,
     }, this.#signal);
     if (object.isDryRun) return response;

@@ -20,6 +20,7 @@ import { hasStatus } from "../api/errors.ts";
 import { pluralOf, resourceNameOf, type Scope } from "../api/resources.ts";
 import { scopesOf } from "../scopes.ts";
 import type { Call } from "./connection.ts";
+import { DISCOVERY } from "../api/reply_shapes.ts";
 
 const OBJECT_VERBS = ["list", "watch", "create", "patch", "delete"];
 const LEASE_VERBS = ["get", "create", "update"];
@@ -74,6 +75,7 @@ async function crdStep(scopes: readonly Scope[], call: Call): Promise<Step[]> {
     const { group, versions } = kindByName(kind)!;
     for (const version of versions) {
       const found = await call<{ resources?: { name: string }[] }>({
+        shape: DISCOVERY,
         path: `/apis/${group}/${version}`,
       }).catch((error) => hasStatus(error, 404) ? undefined : Promise.reject(error));
       if (found?.resources?.some(({ name }) => name === pluralOf(kind))) return true;

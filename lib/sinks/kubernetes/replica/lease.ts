@@ -16,6 +16,7 @@ import {
   microTime,
   taken,
 } from "./lease_rules.ts";
+import { LEASE } from "../api/reply_shapes.ts";
 
 /** Another stream has taken the Lease, or someone has deleted it. */
 export class LeaseLostError extends Error {
@@ -41,7 +42,8 @@ export class Leases {
   /** Reads the latest state of an owner's Lease. */
   async read(owner: string, signal: AbortSignal): Promise<LeaseObject | undefined> {
     const path = `${leasesPath(this.namespace)}/${leaseName(owner)}`;
-    return await this.client.call<LeaseObject>({ path, urgent: true }, signal).catch((error) =>
+    const request = { path, shape: LEASE, urgent: true };
+    return await this.client.call<LeaseObject>(request, signal).catch((error) =>
       hasStatus(error, 404) ? undefined : this.#explain(error)
     );
   }
@@ -54,6 +56,7 @@ export class Leases {
       method,
       path: leasesPath(this.namespace) + suffix,
       body: lease,
+      shape: LEASE,
       urgent: true,
     };
     return await this.client.call<LeaseObject>(request, signal).catch((error) =>
