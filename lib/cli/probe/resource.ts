@@ -31,15 +31,7 @@ export function resourceLabel(type: string, name: string): string {
 
 /** Returns a YAML document that starts with `---`. */
 export function resourceYaml(resource: ProbedResource): string {
-  return `---\n${escapedYaml(dumpYaml(resourceObject(resource)))}`;
-}
-
-/** Replaces the control and format characters that the YAML serializer leaves with YAML escapes. */
-function escapedYaml(text: string): string {
-  return text.replace(/[^\P{Cc}\n]|[\p{Cf}\p{Zl}\p{Zp}]/gu, (c) => {
-    const code = c.codePointAt(0)!.toString(16);
-    return code.length > 4 ? `\\U${code.padStart(8, "0")}` : `\\u${code.padStart(4, "0")}`;
-  });
+  return `---\n${dumpYaml(resourceObject(resource))}`;
 }
 
 /** Returns the resource as a JSON value. An unknown type is reduced to its type URL and size. */

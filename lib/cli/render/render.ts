@@ -97,7 +97,7 @@ export function formatObject(
   { kind, resource, file }: Pick<ConfigObject, "kind" | "resource" | "file">,
   format: ProbeFormat,
 ): string {
-  const label = `${kind}/${resource.name}`;
+  const label = escapeControls(`${kind}/${resource.name}`);
   switch (format) {
     case "text":
       return `${label}  ${resource.version}  ${resource.bytes.length} bytes  ${

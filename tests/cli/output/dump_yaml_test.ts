@@ -19,3 +19,12 @@ Deno.test("YAML output: leaves other values unquoted and round-trips them", () =
   assertEquals(text.includes("'"), false);
   assertEquals(load(text), value);
 });
+
+Deno.test("YAML output: escapes invisible characters without changing the value", () => {
+  for (const character of ["\u202e", "\u200b", "\u{e0041}", "\x1b", "\x85", "\u2028"]) {
+    const text = `a${character}b`;
+    const value = { [text]: [text, `'${text}\\`, `${text}\nc\n`, `${text} `.repeat(60)] };
+    assertEquals(dumpYaml(value).includes(character), false);
+    assertEquals(load(dumpYaml(value)), value);
+  }
+});
