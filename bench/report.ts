@@ -17,6 +17,7 @@ const HEADLINES: Readonly<Record<string, readonly Figure[]>> = {
   selectors: ["servingGrowth"],
   noisy: ["sustained"],
   blocked: ["blockedSlowdown"],
+  greedy: ["besideDense", "besideFull", "peak"],
   wan: ["syncShare", "resumeTenfold"],
   sotw: ["publish", "peak"],
   delta: ["publish"],

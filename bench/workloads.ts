@@ -198,6 +198,14 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
     measureBlocked,
     { blockedSlowdown: 1.2 },
   ),
+  "greedy": {
+    ...standalone(
+      "an edge of 300 services, beside a source of 16 MiB pushes",
+      async (context) => await (await import("./greedy.ts")).measureGreedy(context),
+      { besideDense: 1.5, besideFull: 1.5, peak: 1070 },
+    ),
+    runs: { [PINNACE]: 3 },
+  },
   "wan": standalone("bytes between an edge and a receiver, or a pull", measureWan, {
     syncShare: 1 / 4,
     smallShare: 1 / 4,
