@@ -30,6 +30,7 @@ import { SERVICE_ENTRY } from "../snapshot/instances.ts";
 import { describeGrants } from "../model/grants.ts";
 import { admitPushes } from "./source_admission.ts";
 import { DeliveryRecord } from "./delivery_record.ts";
+import { maxBytesOf } from "../snapshot/grants/admission.ts";
 
 /** A registered source, connected or not. */
 export class KnownSource {
@@ -357,7 +358,8 @@ export class KnownSource {
     for (const { head } of pushes) this.#rejected.accepted(head.type, stream);
     const before = this.#set;
     const { set, blocked } = this.#admit(pushes, isManaged ? undefined : this.#standing());
-    const message = sizeProblem(before, set, maxSetBytes, blocked.byteLength);
+    const maxBytes = Math.min(maxSetBytes, maxBytesOf(this.#grants));
+    const message = sizeProblem(before, set, maxBytes, blocked.byteLength);
     if (message !== undefined) {
       for (const { head } of pushes) {
         this.#recordRejection({ kind: "refused", head, findings: [], message });

@@ -9,6 +9,14 @@ import type { Quota } from "../../model/grants.ts";
 
 export const CONFINED_QUOTA = { objects: 2000, endpoints: 20_000 } as const;
 
+/** Bounds what the quota does not count, such as hosts and refused objects. */
+export function maxBytesOf({ confined, quota }: SourceGrants): number {
+  if (!confined) return Infinity;
+  const objects = Math.max(quota?.objects ?? 0, CONFINED_QUOTA.objects);
+  const endpoints = Math.max(quota?.endpoints ?? 0, CONFINED_QUOTA.endpoints);
+  return 5000 * objects + 300 * endpoints;
+}
+
 export interface Candidate {
   readonly served: Claims | undefined;
   /** The same as `served` if it is unchanged. Undefined if it is removed. */

@@ -34,9 +34,13 @@ import { MAX_NACK_LENGTH, VerdictReports } from "../../ingest/verdict_reports.ts
 import { PushGroups } from "../../ingest/push_groups.ts";
 import { PushAnswers } from "./push_answers.ts";
 import { VERDICTS_TYPE } from "../../protocol/verdicts.ts";
+import { TokenBucket } from "../../base/token_bucket.ts";
 
 /** Backoff for unsolicited messages: a heartbeat is answered at once, but a flood is slowed. */
 const UNSOLICITED_BACKOFF = { initial: 50, max: 2000 };
+
+/** Accepted objects are merged on the serving thread, which other sources need too. */
+const OBJECT_RATE = { burst: 100_000, perSecond: 2500 };
 
 /** The maximum number of unanswered triggers. */
 const MAX_PENDING_TRIGGERS = 16;
@@ -58,6 +62,7 @@ export class ReceiverStream implements ReceivedStreamInfo {
   readonly #inbox: Inbox;
   readonly #responder: PushResponder;
   readonly #unsolicitedBackoff = new Pacer(UNSOLICITED_BACKOFF);
+  readonly #objectBudget = new TokenBucket(OBJECT_RATE);
   readonly #unsaved: UnsavedPushes;
   readonly #verdicts: VerdictReports | undefined;
   readonly #groups: PushGroups | undefined;
@@ -333,12 +338,13 @@ export class ReceiverStream implements ReceivedStreamInfo {
   }
 
   async #accept(pushes: readonly AcceptedPush[]): Promise<void> {
+    const { clock } = this.#context;
+    const count = pushes.reduce((sum, one) => sum + one.resources.length + one.removed.length, 0);
+    const wait = this.#objectBudget.borrow(count, clock.now());
+    if (wait > 0) await clock.sleep(wait, this.#signal);
     const take = () => this.#context.connection.take(pushes, this.#signal);
     // Most pushes after a reconnect are empty.
-    const isEmpty = pushes.every(({ resources, removed }) =>
-      resources.length + removed.length === 0
-    );
-    const result = await (isEmpty ? take() : this.#context.batches.run(take));
+    const result = await (count === 0 ? take() : this.#context.batches.run(take));
     if (this.#signal.aborted) return;
     for (const { head } of pushes) {
       if (result.ok) this.#unsaved.delete(head.type);
