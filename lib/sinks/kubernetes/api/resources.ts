@@ -31,9 +31,10 @@ export interface ApiObject {
 
 /** The objects of one kind in one namespace, or in all if `namespace` is empty. */
 export interface Scope {
-  /** An Istio kind, or {@link SERVICE}. */
+  /** An Istio kind, {@link SERVICE} or {@link LEASE}. */
   readonly kind: string;
   readonly namespace: string;
+  readonly labelSelector?: string;
 }
 
 export type WatchEvent<T> =
@@ -42,6 +43,7 @@ export type WatchEvent<T> =
 
 /** The core kind, of which only the names and selectors are read. */
 export const SERVICE = "Service";
+export const LEASE = "Lease";
 
 const PAGE_SIZE = 250;
 
@@ -158,6 +160,7 @@ export class Resources {
   ) {
     const objects: T[] = [];
     const search = new URLSearchParams({ ...query, limit: `${PAGE_SIZE}` });
+    if (scope.labelSelector) search.set("labelSelector", scope.labelSelector);
     for (let page = 0; page < MAX_PAGES; page++) {
       const path = `${this.path(scope, apiVersion)}?${search}`;
       const { metadata, items } = await this.client.call<Page>({ path }, signal);
@@ -181,6 +184,7 @@ export class Resources {
       resourceVersion: version,
       timeoutSeconds: `${WATCH_SECONDS}`,
     });
+    if (scope.labelSelector) search.set("labelSelector", scope.labelSelector);
     return this.client.open({
       path: `${this.path(scope)}?${search}`,
       idleTimeout: 1000 * WATCH_SECONDS + WATCH_GRACE,
@@ -190,6 +194,7 @@ export class Resources {
 
 /** Returns the name of a kind in URLs and RBAC rules. */
 export function pluralOf(kind: string): string {
+  if (kind === LEASE) return "leases";
   return kind === SERVICE ? "services" : kindByName(kind)!.collection.split("/").at(-1)!;
 }
 
@@ -200,6 +205,7 @@ export function resourceNameOf(kind: string): string {
 
 function apiVersions(kind: string): readonly string[] {
   if (kind === SERVICE) return ["v1"];
+  if (kind === LEASE) return ["coordination.k8s.io/v1"];
   const { group, versions } = kindByName(kind)!;
   return versions.map((version) => `${group}/${version}`);
 }
