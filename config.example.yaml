@@ -110,6 +110,11 @@ services:
 #   warmup: 60s                    # warm-up time limit; also 0s or unlimited
 #   jwt: { jwks: jwks.json, issuer: "https://issuer.example", audience: pinnace } # names a source jwt:SUBJECT; default: none
 #   tokens: { edge-lab: tokens/edge-lab } # bearer token files by source name; default: {}
+#   enrol: # lets sites join with a token, renew and be revoked; default: disabled
+#     trustDomain: pinnace.local # sites are named spiffe://DOMAIN/edge/NAME
+#     lifetime: 90d # of a site's certificate
+#     renewAfterExpiry: 365d # how long an expired certificate can still be renewed
+#     serverCa: tls/receiver/ca.crt # CAs that sites trust for the receiver; default: those of tls
 #   merge: refuse                  # on a host conflict the first source wins; endpoints merges them
 #   keep: 30d                      # how long a disconnected source is served; default: forever
 #   collections: []                # MCP collections to request; [] means all

@@ -50,5 +50,8 @@ function simplify(schema: unknown): unknown {
 if (import.meta.main) {
   const values = JSON.parse(Deno.readTextFileSync(VALUES_SCHEMA));
   values.definitions.config = chartConfigSchema();
+  const { enrol } = values.definitions.config.properties.receive.properties;
+  const properties = { enabled: { type: "boolean" }, ...enrol.properties };
+  values.properties.enrol = { ...enrol, properties };
   Deno.writeTextFileSync(VALUES_SCHEMA, `${JSON.stringify(values)}\n`);
 }

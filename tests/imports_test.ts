@@ -11,7 +11,7 @@ const LAYERS = [
   ["publish"],
   ["rollout", "ingest"],
   ["server", "admin"],
-  ["plugin"],
+  ["plugin", "enrol"],
   ["sources", "sinks", "health"],
   ["daemon"],
   ["cli"],

@@ -19,6 +19,7 @@ import { addSourceCommands } from "./sources/flags.ts";
 import { addStatusCommand } from "./status/flags.ts";
 import { addValidateCommand } from "./validate/flags.ts";
 import { addVersionCommand } from "./version/flags.ts";
+import { addSiteCommands } from "./sites/flags.ts";
 
 /** Adds one command, with its subcommands, to the program. */
 type AddCommand = (program: Command, exit: Exit, context: CommandContext) => void;
@@ -30,6 +31,9 @@ export const COMMANDS: Readonly<Record<string, readonly AddCommand[]>> = {
     addInitCommands,
     addCertsCommands,
     addRunCommand,
+  ],
+  "Add and remove sites:": [
+    addSiteCommands,
   ],
   "Work with configuration files:": [
     addValidateCommand,

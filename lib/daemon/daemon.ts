@@ -78,6 +78,7 @@ export class Daemon implements AsyncDisposable {
     ...this.#rollouts.alerts(),
     ...this.#live.alerts(),
     ...this.#configState.alerts(),
+    ...this.#sources.enrolmentAlerts(),
     ...sinkAlerts(this.sinks, monotonicClock.now(), this.#adminService.commands.offline),
     ...this.#sources.alerts(() => this.#merge.overlaps()),
   ];
@@ -132,7 +133,7 @@ export class Daemon implements AsyncDisposable {
       serving: new ServingState(),
       inbound: this.#inbound,
       dial: dialWith(() => this.#settings!.limits),
-      settings: () => this.#settings!,
+      settings: () => this.#settings! && this.#sources.withSites(this.#settings!),
     };
     this.#cache.subscribe(() => shared.serving.set(true));
     const delivery = new Delivery(shared, options, {
@@ -289,6 +290,7 @@ export class Daemon implements AsyncDisposable {
 
   /** Applies the settings at startup, including those that later need a restart to change. */
   async #apply(settings: Settings): Promise<void> {
+    await this.#sources.loadSites(settings);
     this.#applyLive(settings);
     const { connections, clientTime, stalled } = this.#bounds = boundsOf(settings.limits);
     this.#shared.limiter.resize(connections);

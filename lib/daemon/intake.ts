@@ -16,6 +16,8 @@ import type { Block } from "../model/blocks.ts";
 
 export interface IntakeOptions {
   readonly store: SnapshotStore;
+  /** The store's folder, also while snapshots are kept in memory only. */
+  readonly storeFolder: string;
   /** Stores the resources received from other sources. */
   readonly sources: SourceStore;
   readonly warmup: WarmupMarker;
@@ -101,6 +103,7 @@ export class Intake {
       observer: telemetry.receiver,
       tokenProblem: logTokenProblems(log),
       state: shared.serving,
+      sites: { folder: shared.folder, storeFolder: options.storeFolder, log: log.logger("enrol") },
       pullLog: log.logger("pull"),
       streams: {
         dial: shared.dial,

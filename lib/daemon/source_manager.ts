@@ -33,6 +33,8 @@ import type { BlockedAt } from "../admin/blocked.ts";
 import { Collection } from "../snapshot/collection.ts";
 import { type TlsTarget, tlsTargetsIn } from "../snapshot/tls_targets.ts";
 import { matchesAny } from "../base/pattern.ts";
+import type { Enrolment, EnrolmentOptions } from "./enrolment.ts";
+import { canonicalJson } from "../base/canonical_json.ts";
 
 export interface SourceManagerOptions
   extends Omit<ReceiverListenerOptions, "registry" | "validate" | "serving"> {
@@ -51,6 +53,7 @@ export interface SourceManagerOptions
   readonly offline: Suggest;
   readonly workerUrl: string;
   readonly pullLog: Logger;
+  readonly sites: Pick<EnrolmentOptions, "folder" | "storeFolder" | "log">;
   readonly streams: Omit<SourceStreams, "registry" | "validate" | "sender">;
 }
 
@@ -76,6 +79,10 @@ export class SourceManager implements AsyncDisposable {
   readonly #validator: ValidationWorker;
   readonly #listener: ReceiverListener;
   readonly #pulls: Supervisor<PullKey, RunningSource>;
+  readonly #sites: SourceManagerOptions["sites"];
+  readonly #closing = new AbortController();
+  #enrolment: Enrolment | undefined;
+  #enrolmentKey: string | undefined;
   #settings: Settings | undefined;
   #rules: Collection | undefined;
   #tlsTargets: readonly TlsTarget[] = [];
@@ -86,6 +93,7 @@ export class SourceManager implements AsyncDisposable {
   constructor(options: SourceManagerOptions) {
     this.#suggest = options.suggest;
     this.#offline = options.offline;
+    this.#sites = options.sites;
     this.sources = new Sources({
       suggest: options.suggest,
       store: options.store,
@@ -184,13 +192,48 @@ export class SourceManager implements AsyncDisposable {
   /** Loads and publishes the stored sources. `restored` is the snapshot served in the meantime. */
   async load(restored: Snapshot | undefined): Promise<void> {
     if (restored !== undefined) {
+      await this.loadSites(restored.settings);
       this.published(restored);
       this.#isReplica = replicaSink(restored.settings) !== undefined;
-      this.sources.configure(rulesOf(restored.settings));
+      this.sources.configure(rulesOf(this.withSites(restored.settings)));
     }
     const { collections = NO_COLLECTIONS, origins = NO_COLLECTIONS } = restored ?? {};
     await this.sources.load({ served: collections, origins });
     await this.#warmup.load(restored === undefined ? 0 : resourceCount(restored));
+  }
+
+  /** Reads the records of enrolled sites. At startup, call it before {@link configure}. */
+  async loadSites(settings: Settings): Promise<void> {
+    const enrol = settings.receive?.enrol;
+    const key = enrol && canonicalJson([enrol, replicaSink(settings)?.kubernetes ?? {}]);
+    if (key === this.#enrolmentKey) return;
+    this.#enrolmentKey = key;
+    await this.#listener[Symbol.asyncDispose]();
+    await this.#enrolment?.[Symbol.asyncDispose]();
+    this.#enrolment = undefined;
+    if (enrol === undefined) return;
+    const { Enrolment } = await import("./enrolment.ts");
+    this.#closing.signal.throwIfAborted();
+    this.#enrolment = new Enrolment(settings, {
+      ...this.#sites,
+      sources: this.sources,
+      onRulesChanged: () => {
+        if (this.#settings === undefined) return;
+        this.configureAccess(this.#settings);
+        this.sources.configure(rulesOf(this.withSites(this.#settings)));
+      },
+    });
+    await this.#enrolment.start();
+    this.#closing.signal.throwIfAborted();
+  }
+
+  /** Returns the settings with a rule for each enrolled site at the start of `receive.from`. */
+  withSites(settings: Settings): Settings {
+    return this.#enrolment?.withSites(settings) ?? settings;
+  }
+
+  enrolmentAlerts(): Alert[] {
+    return this.#enrolment?.alerts() ?? [];
   }
 
   /** Applies the settings that can change at run time: the pulls and the write permissions. */
@@ -201,7 +244,8 @@ export class SourceManager implements AsyncDisposable {
     const wasReplica = this.#isReplica;
     this.#isReplica = replicaSink(settings) !== undefined;
     if (this.#isReplica !== wasReplica) this.sources.offerAll();
-    this.sources.configure(rulesOf(settings));
+    this.#enrolment?.configure(settings);
+    this.sources.configure(rulesOf(this.withSites(settings)));
     this.#warmup.configure(rulesOf(settings));
     this.#settings = settings;
     this.#configurePulls(settings);
@@ -233,8 +277,8 @@ export class SourceManager implements AsyncDisposable {
   }
 
   /** Sets the receiver's access rules. They also apply to open streams. */
-  configureAccess({ receive }: Settings): void {
-    this.#listener.allow(receive);
+  configureAccess(settings: Settings): void {
+    this.#listener.allow(this.withSites(settings).receive);
   }
 
   /**
@@ -242,14 +286,17 @@ export class SourceManager implements AsyncDisposable {
    * ListenError that names the setting to change.
    */
   async open(settings: Settings): Promise<void> {
-    await this.#listener.open(settings);
+    await this.#listener.open(this.withSites(settings), this.#enrolment);
+    this.configureAccess(settings); // The records may have changed meanwhile.
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#settings = undefined;
+    this.#closing.abort();
     this.sources.stop();
     this.#warmup[Symbol.dispose]();
     await Promise.all([
+      this.#enrolment?.[Symbol.asyncDispose](),
       this.#pulls[Symbol.asyncDispose](),
       this.#listener[Symbol.asyncDispose](),
     ]);

@@ -26,6 +26,7 @@ const TABLE = {
   waveWaiting: { severity: "info", title: "The rollout is waiting for promotion" },
   waveStalled: { severity: "warning", title: "The rollout is waiting for responses" },
   verifyFailed: { severity: "warning", title: "An istiod cannot be verified" },
+  enrolmentFailed: { severity: "warning", title: "The site records cannot be used" },
   pinned: { severity: "info", title: "A snapshot is pinned" },
   rolloutUnsaved: { severity: "warning", title: "The rollout state cannot be saved" },
   rolloutLost: { severity: "warning", title: "The rollout state was lost" },

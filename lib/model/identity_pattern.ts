@@ -35,6 +35,8 @@ export function matchesSourcePattern(
   namedBy: string | undefined,
 ): boolean {
   if (namedBy === "jwt" && !/^(?:jwt:|\*+$)/.test(pattern)) return false;
+  // Each enrolled site adds such a rule, so this case must be cheap.
+  if (pattern.startsWith("spiffe://") && !pattern.includes("*")) return pattern === name;
   const certified = namedBy === "uri" || namedBy === "dns";
   return certified ? matchesIdentityPattern(pattern, name) : matchesPattern(pattern, name);
 }

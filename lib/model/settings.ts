@@ -121,6 +121,7 @@ export interface ReceiveSettings {
   readonly tls?: TlsFiles;
   readonly insecure: boolean;
   readonly from: readonly SourceRule[];
+  readonly enrol?: EnrolSettings;
   readonly tokens: Readonly<Record<string, string>>;
   readonly jwt?: JwtSettings;
   readonly merge: MergeMode;
@@ -128,6 +129,14 @@ export interface ReceiveSettings {
   readonly expect?: readonly string[];
   readonly warmup?: WarmupLimit;
   readonly collections: readonly string[];
+}
+
+/** The `receive.enrol` section. Times are in milliseconds. */
+export interface EnrolSettings {
+  readonly trustDomain: string;
+  readonly lifetime: number;
+  readonly renewAfterExpiry: number;
+  readonly serverCa?: string;
 }
 
 export type ClientKind = "istio" | "envoy" | "grpc" | "dubbo";

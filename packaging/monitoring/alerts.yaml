@@ -239,6 +239,15 @@ groups:
             Peers may lack that source's services. For its name,
             run: pinnace status --admin {{ $labels.instance }}
 
+      - alert: PinnaceEnrolmentFailed
+        expr: pinnace_alerts{kind="enrolmentFailed"} > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot use its site records"
+          description: >-
+            Sites may be refused, and revocations may not apply. For the cause,
+            run: pinnace status --admin {{ $labels.instance }}
+
       # The counter of a new source can start above 0, which increase() misses. It is known to be
       # new if the process was scraped 15 minutes ago, or had not started.
       - alert: PinnaceSourceRejected

@@ -8,6 +8,7 @@ import type { Status } from "../../lib/admin/status_schema.ts";
 import { pause, until } from "../interop/lib/wait.ts";
 import { type CheckResult, honestPeers, type PartOptions, portOf } from "./bench.ts";
 import { type ProxiedBench, startProxiedBench } from "./proxied_bench.ts";
+import { libfaketime } from "../interop/lib/faketime.ts";
 
 const HOUR = 3600;
 const YEAR = 365 * 24 * HOUR;
@@ -140,15 +141,4 @@ async function settableClock(): Promise<SettableClock> {
     NO_FAKE_STAT: "1",
   };
   return { env, set, [Symbol.dispose]: () => Deno.removeSync(file) };
-}
-
-/** Asks the faketime command for the path of its thread-safe library. */
-async function libfaketime(): Promise<string> {
-  try {
-    const args = ["-m", "-f", "+0", "printenv", "LD_PRELOAD"];
-    const { stdout } = await new Deno.Command("faketime", { args }).output();
-    return new TextDecoder().decode(stdout).trim();
-  } catch (cause) {
-    throw new Error("cannot run faketime; install it (apt-get install faketime)", { cause });
-  }
 }

@@ -71,6 +71,7 @@ const KINDS: Readonly<
   staleSource: ["StaleSource", 5],
   storeUnwritable: ["StoreFailing", 5],
   verifyFailed: ["VerifyFailed", 5],
+  enrolmentFailed: ["EnrolmentFailed", 0],
   warmupExpired: ["WarmupExpired", 0],
   waveStalled: ["WaveStalled", 5],
   waveStopped: ["WaveStopped", 0],

@@ -7,9 +7,16 @@ import { formatCertDate } from "../../net/tls/format_date.ts";
 import { isSelfIssued } from "../../net/tls/x509/certificate.ts";
 import { CONFIG_FILE, TLS_FOLDER } from "../init/defaults.ts";
 import { CA_FOLDER, DAY } from "./defaults.ts";
-import { certificatesToPem, fieldsOf, keyToPem, readCertificates, readKey } from "./pem_files.ts";
+import { certificatesToPem, keyToPem } from "../../net/tls/pem.ts";
+import { fieldsOf, readCertificates, readKey } from "./pem_files.ts";
 import { SetupError } from "./setup_error.ts";
-import { createRoot, type KeyPair, signingAlgorithm, type Validity } from "./sign.ts";
+import {
+  BACKDATE,
+  createRoot,
+  type KeyPair,
+  signingAlgorithm,
+  type Validity,
+} from "../../net/tls/sign.ts";
 import { exists, type NewFile, realPath } from "./write_files.ts";
 
 /** The flags that select a CA. */
@@ -56,9 +63,6 @@ export function caArguments({ ca, caKey }: CaFlags): string[] {
     ...caKey === undefined ? [] : ["--ca-key", caKey],
   ];
 }
-
-/** A new certificate is valid from this long ago, in milliseconds, for peers with slow clocks. */
-const BACKDATE = 3_600_000;
 
 /** Returns the dates of a certificate that is issued at `now`. */
 export function validityFor(days: number, now: number): Validity {

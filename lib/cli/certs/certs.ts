@@ -110,6 +110,7 @@ export function issue(
     const isBesideConfig = exists(join(parent, CONFIG_FILE)) && isInside(ca.paths.key, parent);
     await out.write(linesToText([
       `Wrote ${folder}: ${prepared.description}.`,
+      ...prepared.notes ?? [],
       ...isBesideConfig
         ? [`If you copy the configuration's folder, leave out ${ca.paths.key}.`]
         : [],

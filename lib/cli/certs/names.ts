@@ -5,12 +5,7 @@ import ipaddr from "ipaddr.js";
 import { parseHostPort } from "../../config/settings/address.ts";
 import { endsInNumber } from "../../model/address_syntax.ts";
 import { ArgumentError } from "./setup_error.ts";
-
-/** A subject alternative name. */
-export interface AltName {
-  readonly type: "dns" | "ip" | "url";
-  readonly value: string;
-}
+import type { AltName } from "../../net/tls/sign.ts";
 
 /** Keeps the certificate well below the handshake size that peers accept. */
 const MAX_NAMES = 100;

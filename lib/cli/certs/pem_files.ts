@@ -1,5 +1,4 @@
-/** Reads and formats the PEM files of certificates and keys. */
-import { Buffer } from "node:buffer";
+/** Reads the PEM files of certificates and keys. */
 import type { KeyObject, X509Certificate } from "node:crypto";
 import { readSmallFile } from "../../base/small_file.ts";
 import { certificatesOf, MAX_FILE_SIZE, privateKeyOf } from "../../net/tls/tls_files.ts";
@@ -30,17 +29,6 @@ export function fieldsOf({ raw }: X509Certificate): Certificate {
   const parsed = parseCertificate(raw);
   if (typeof parsed === "string") throw new Error(`malformed certificate: ${parsed}`);
   return parsed;
-}
-
-export function certificatesToPem(certificates: readonly X509Certificate[]): string {
-  return certificates.map(({ raw }) => {
-    const body = Buffer.from(raw).toString("base64").replace(/.{1,64}/g, "$&\n");
-    return `-----BEGIN CERTIFICATE-----\n${body}-----END CERTIFICATE-----\n`;
-  }).join("");
-}
-
-export function keyToPem(key: KeyObject): string {
-  return key.export({ type: "pkcs8", format: "pem" }).toString();
 }
 
 async function readText(path: string, hint: string): Promise<string> {

@@ -3,6 +3,7 @@ import { TlsFilesError } from "../../net/tls/tls_files.ts";
 import { EXIT } from "../exit.ts";
 import { escapeControls } from "../../base/display.ts";
 import { type Screens, standardScreens } from "../output/terminal.ts";
+import { EnrolError } from "../../enrol/error.ts";
 
 /** The message gives the cause, and `hint` the remedy, or one line for each of several. */
 export class SetupError extends Error {
@@ -28,7 +29,9 @@ export async function reportErrors(
   try {
     return await command(screens) ?? EXIT.ok;
   } catch (error) {
-    if (!(error instanceof SetupError || error instanceof TlsFilesError)) throw error;
+    const hasHint = error instanceof SetupError || error instanceof TlsFilesError ||
+      error instanceof EnrolError;
+    if (!hasHint) throw error;
     const hints = [error.hint].flat().map((hint) => `  hint: ${hint}`);
     await screens.err.write(linesToText([`error: ${error.message}`, ...hints]));
     return error instanceof ArgumentError ? EXIT.usage : EXIT.failure;

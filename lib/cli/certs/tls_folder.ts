@@ -7,10 +7,10 @@ import { allowsRole, type Role } from "../../net/tls/x509/certificate.ts";
 import { signatureFault } from "../../net/tls/x509/signature.ts";
 import { verifyChain } from "../../net/tls/x509/verify_chain.ts";
 import { type Authority, expiryOf, intermediatesOf, validityFor } from "./authority.ts";
-import type { AltName } from "./names.ts";
-import { certificatesToPem, fieldsOf, keyToPem, readCertificates, readKey } from "./pem_files.ts";
+import { certificatesToPem, keyToPem } from "../../net/tls/pem.ts";
+import { fieldsOf, readCertificates, readKey } from "./pem_files.ts";
 import { SetupError } from "./setup_error.ts";
-import { createLeaf, signAgain, type Validity } from "./sign.ts";
+import { type AltName, createLeaf, signAgain, type Validity } from "../../net/tls/sign.ts";
 import { summarize } from "./summary.ts";
 import { exists, isInside, type NewFile } from "./write_files.ts";
 
@@ -27,6 +27,8 @@ export interface PreparedFolder {
   readonly files: readonly NewFile[];
   /** Describes the certificate in one line. */
   readonly description: string;
+  /** Lines that follow the description. */
+  readonly notes?: readonly string[];
   /** The ways in which peers of a replaced certificate will fail. */
   readonly warnings: readonly string[];
 }
@@ -77,8 +79,28 @@ export async function prepareIssue(
       { path: caPath, text: certificatesToPem(ca.trusted), replace },
     ],
     description: describe(ca, certificate, days, now),
-    warnings: old === undefined ? [] : lossesOf(old, certificate, ca),
+    warnings: old === undefined
+      ? []
+      : [...lossesOf(old, certificate, ca), ...await droppedCas(caPath, ca)],
+    notes: old !== undefined && allowsRole(fieldsOf(old), "client") && Date.parse(old.validTo) > now
+      ? [
+        `The old certificate stays valid until ${formatCertDate(Date.parse(old.validTo))}. ` +
+        "If its key was stolen, use `pinnace revoke` and `pinnace invite`.",
+      ]
+      : [],
   };
+}
+
+async function droppedCas(path: string, ca: Authority): Promise<string[]> {
+  const before = await readCertificates(path, "").catch(() => []);
+  const dropped = before.filter(({ raw }) => !ca.trusted.some((one) => one.raw.equals(raw)));
+  if (dropped.length === 0) return [];
+  return [
+    `${path} no longer has ${
+      dropped.map((one) => summarize(one).subject).join(", ")
+    }; peers with ` +
+    "a certificate from a dropped CA fail at their next connection, so append it while it is in use",
+  ];
 }
 
 function lossesOf(old: X509Certificate, replacement: X509Certificate, ca: Authority): string[] {

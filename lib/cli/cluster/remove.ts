@@ -32,37 +32,48 @@ const BATCH_SIZE = 100;
 
 /** Deletes with `--yes`, and otherwise prints what it would delete. Returns the exit code. */
 export function remove(flags: ClusterCommandFlags, name: string): Promise<number> {
-  return runClusterCommand(flags, async (connection, screens) => {
-    const inventory = await takeInventory(connection, name);
-    await warn(screens, [...inventory.warnings, ...describeCopies(inventory, name)]);
-    const owner = findOwner(inventory, name);
-    refuseIfConnected(name, owner.leases);
-    const unsearched = unsearchedNamespaces(owner, inventory);
-    if (unsearched.length > 0) {
-      const names = listFirst(unsearched, MAX_NAMES);
-      await warn(screens, [
-        `the Lease is kept, because ${name} may still have objects in ${names}`,
-      ]);
-    }
-    const batches = batchesOf(owner.objects, connection);
-    const leases = unsearched.length > 0 ? [] : owner.leases.map(leaseDeletion);
-    const all = [...batches.flat(), ...leases];
-    const what = `${plural(all.length, "object")} of ${name} from ` +
-      connection.resources.client.access.server;
-    if (!flags.yes) {
-      for (const { key } of all) await say(screens, `would delete ${key}`);
-      return await say(screens, `nothing was deleted; add --yes to delete ${what}`);
-    }
-    let deleted = 0;
-    for (const batch of batches) {
-      refuseIfConnected(name, (await findLeases(connection, [name])).leases);
-      deleted += await deleteAll(batch, connection, screens);
-    }
-    // The Lease records where the objects are, so it is needed until they are gone.
-    if (deleted === owner.objects.length) deleted += await deleteAll(leases, connection, screens);
-    if (deleted < all.length) throw new ClusterError(`deleted only ${deleted} of ${what}`);
-    await say(screens, `deleted ${what}`);
-  });
+  return runClusterCommand(
+    flags,
+    (connection, screens) => removeOwner(name, flags, connection, screens),
+  );
+}
+
+/** Like {@link remove}, on an open connection. Rejects with a ClusterError. */
+export async function removeOwner(
+  name: string,
+  flags: Pick<ClusterCommandFlags, "yes">,
+  connection: Connection,
+  screens: Screens,
+): Promise<void> {
+  const inventory = await takeInventory(connection, name);
+  await warn(screens, [...inventory.warnings, ...describeCopies(inventory, name)]);
+  const owner = findOwner(inventory, name);
+  refuseIfConnected(name, owner.leases);
+  const unsearched = unsearchedNamespaces(owner, inventory);
+  if (unsearched.length > 0) {
+    const names = listFirst(unsearched, MAX_NAMES);
+    await warn(screens, [
+      `the Lease is kept, because ${name} may still have objects in ${names}`,
+    ]);
+  }
+  const batches = batchesOf(owner.objects, connection);
+  const leases = unsearched.length > 0 ? [] : owner.leases.map(leaseDeletion);
+  const all = [...batches.flat(), ...leases];
+  const what = `${plural(all.length, "object")} of ${name} from ` +
+    connection.resources.client.access.server;
+  if (!flags.yes) {
+    for (const { key } of all) await say(screens, `would delete ${key}`);
+    return await say(screens, `nothing was deleted; add --yes to delete ${what}`);
+  }
+  let deleted = 0;
+  for (const batch of batches) {
+    refuseIfConnected(name, (await findLeases(connection, [name])).leases);
+    deleted += await deleteAll(batch, connection, screens);
+  }
+  // The Lease records where the objects are, so it is needed until they are gone.
+  if (deleted === owner.objects.length) deleted += await deleteAll(leases, connection, screens);
+  if (deleted < all.length) throw new ClusterError(`deleted only ${deleted} of ${what}`);
+  await say(screens, `deleted ${what}`);
 }
 
 function findOwner({ owners }: Inventory, name: string): Owner {

@@ -12,3 +12,9 @@ export const XDS_PORT = 15012;
 
 /** Differs from the default admin port, which an edge on the same machine uses. */
 export const RECEIVER_ADMIN_PORT = 15114;
+
+/** The kinds that `services` generates. */
+export const EDGE_KINDS: readonly string[] = ["ServiceEntry", "VirtualService", "DestinationRule"];
+
+/** Patterns of the namespaces whose objects affect the whole mesh or cluster. */
+export const SYSTEM_NAMESPACES: readonly string[] = ["istio-system", "kube-*"];

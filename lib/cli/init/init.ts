@@ -14,7 +14,7 @@ import {
 } from "../certs/authority.ts";
 import { CA_DAYS, CA_FOLDER, CERTIFICATE_DAYS } from "../certs/defaults.ts";
 import { casNear } from "../certs/locate.ts";
-import { certificatesToPem } from "../certs/pem_files.ts";
+import { certificatesToPem } from "../../net/tls/pem.ts";
 import { ArgumentError, linesToText, reportErrors, SetupError } from "../certs/setup_error.ts";
 import { prepareIssue, refuseCaKeyIn } from "../certs/tls_folder.ts";
 import { exists, type NewFile, writeFiles } from "../certs/write_files.ts";
@@ -39,7 +39,7 @@ export function init(
 ): Promise<number> {
   return reportErrors(async ({ out, err }) => {
     const plan = await makePlan();
-    const warnings = [...plan.warning === undefined ? [] : [plan.warning], ...load(plan)];
+    const warnings = [...plan.warning === undefined ? [] : [plan.warning], ...checkConfig(plan)];
     const warn = () => err.write(linesToText(warnings.map((text) => `warning: ${text}`)));
     if (flags.stdout) {
       await out.write(plan.config);
@@ -69,7 +69,7 @@ export function init(
 }
 
 /** Loads the configuration as `pinnace run` would. Returns its warnings, and throws its error. */
-function load({ config }: Plan): string[] {
+export function checkConfig({ config }: Pick<Plan, "config">): string[] {
   registerKinds();
   const path = resolve("<init>");
   const piped = new Map([[path, { bytes: new TextEncoder().encode(config) }]]);
@@ -96,7 +96,9 @@ async function prepareTls(
   refuseSecondCa(tls, addReceiver !== undefined, flags);
   for (const copied of [folder, tls]) refuseCaKeyIn(copied, caPaths(flags).key);
   const { ca, files, report } = await prepareCa(flags, now);
-  const request = { folder: tls, names, roles: [role], days: CERTIFICATE_DAYS, replace };
+  // Sites cannot renew at a receiver whose own certificate has expired.
+  const days = role === "server" ? CA_DAYS : CERTIFICATE_DAYS;
+  const request = { folder: tls, names, roles: [role], days, replace };
   const issued = await prepareIssue(ca, request, now);
   const isOrphan = files.length > 0 && addReceiver !== undefined;
   return {
@@ -113,6 +115,7 @@ async function prepareTls(
         ]
         : [],
       `Wrote ${tls}: ${issued.description}.`,
+      ...issued.notes ?? [],
     ],
   };
 }

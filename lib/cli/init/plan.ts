@@ -9,12 +9,13 @@ import { parseHostPort } from "../../config/settings/address.ts";
 import { PLAIN_NAME } from "../../config/settings/fields.ts";
 import type { Role } from "../../net/tls/x509/certificate.ts";
 import { caArguments, type CaFlags } from "../certs/authority.ts";
-import { type AltName, parseName, parseNames } from "../certs/names.ts";
+import { parseName, parseNames } from "../certs/names.ts";
 import { ArgumentError } from "../certs/setup_error.ts";
 import { exists, realPath } from "../certs/write_files.ts";
 import * as defaults from "./defaults.ts";
-import { neighboursOf, receiverMismatch, unusedAdminPort } from "./neighbours.ts";
+import { type Neighbour, neighboursOf, receiverMismatch, unusedAdminPort } from "./neighbours.ts";
 import { edgeConfig, receiverConfig, type Site, STANDALONE } from "./templates.ts";
+import type { AltName } from "../../net/tls/sign.ts";
 
 /** The flags of every form of `init`. */
 export interface OutputFlags {
@@ -79,10 +80,12 @@ export async function planEdge(name: string, flags: EdgeFlags): Promise<Plan> {
   const address = formatHostPort(host, port);
   const id = parseName(`${edgePrefix(flags)}${name}`);
   const neighbours = neighboursOf(folder);
-  const adminPort = unusedAdminPort(parseHostPort(DEFAULT_ADMIN)!.port, neighbours);
+  // An edge with a remote receiver is meant for another machine, where the default port is free.
+  const site = edgeSiteOf(name, folder, isLoopback(host) ? neighbours : [], flags);
   const plan = {
     folder,
-    config: edgeConfig(siteOf(name, folder, adminPort, flags), address),
+    config: edgeConfig(site, address),
+    notes: adminNotes(site, flags),
     description: `an edge that pushes to ${address}`,
     editHint: "to only change the receiver, edit `address` under `sinks` in that file",
     next: [
@@ -122,7 +125,12 @@ export function planReceiver(name: string, flags: ReceiverFlags): Plan {
   const isIssuing = flags.tls === undefined;
   return {
     folder,
-    config: receiverConfig(site, addresses, `${edgePrefix(flags)}*`),
+    config: receiverConfig(
+      site,
+      addresses,
+      `${edgePrefix(flags)}*`,
+      flags.trustDomain ?? defaults.TRUST_DOMAIN,
+    ),
     description: `a receiver, for edges on ${addresses.receive} and istiod on ${addresses.listen}`,
     editHint: "to only change its ports, edit `address` under `receive` or `listen` in that file",
     notes: xdsHost === undefined && !hosts.every(isLoopback)
@@ -132,14 +140,35 @@ export function planReceiver(name: string, flags: ReceiverFlags): Plan {
     ...isIssuing && { certificate: { names, role: "server" } },
     ...xdsHost !== undefined && { xds: formatHostPort(xdsHost, defaults.XDS_PORT) },
     next: [
-      ...isIssuing ? [["Create each edge here, with a name of its own", addEdge] as const] : [],
+      [
+        "Invite each site, with a name of its own",
+        withConfig(folder, "invite", "fra", "--namespace", "shop"),
+      ],
+      ...isIssuing ? [["Or create an edge's files here, to copy them", addEdge] as const] : [],
       ["Start the receiver", withConfig(folder)],
       ["In another terminal, see its edges", withConfig(folder, "status")],
     ],
   };
 }
 
-function folderOf(name: string, { dir }: OutputFlags): string {
+/** Gives the edge the default admin port, unless one of `neighbours` has it. */
+export function edgeSiteOf(
+  name: string,
+  folder: string,
+  neighbours: readonly Neighbour[],
+  flags: SiteFlags,
+): Site {
+  const adminPort = unusedAdminPort(parseHostPort(DEFAULT_ADMIN)!.port, neighbours);
+  return siteOf(name, folder, adminPort, flags);
+}
+
+export function adminNotes({ admin }: Site, flags: SiteFlags): string[] {
+  if (admin === DEFAULT_ADMIN || flags.admin !== undefined) return [];
+  return [`Its admin address is ${admin}, because a configuration beside it has the default one.`];
+}
+
+/** Returns `--dir`, or else the name. Throws if the name is invalid. */
+export function folderOf(name: string, { dir }: OutputFlags): string {
   if (PLAIN_NAME.test(name) && name.length <= MAX_NAME && !/^[\d.]+\.\d+$/.test(name)) {
     return dir ?? name;
   }
@@ -172,9 +201,12 @@ function edgePrefix({ trustDomain = defaults.TRUST_DOMAIN }: SiteFlags): string 
   );
 }
 
-function parseReceiver(text: string): { readonly host: string; readonly port: number } {
+export function parseReceiver(
+  text: string,
+  flag = "--receiver",
+): { readonly host: string; readonly port: number } {
   const { host, port } = parseHostPort(text) ?? { host: text, port: defaults.RECEIVE_PORT };
-  return { host: dialled(host, "--receiver"), port };
+  return { host: dialled(host, flag), port };
 }
 
 /** Returns a normalized DNS name or IP address. */

@@ -16,10 +16,10 @@ export interface ReceiverAddresses {
   readonly listen: string;
 }
 
-function exampleServices(name: string): string {
+function exampleServices(name: string, namespace = "default"): string {
   return `# Replace the example. Pinnace reloads this file when you save it.
 services:
-  - name: ${name} # the host is ${name}.default.svc.cluster.local
+  - name: ${name} # the host is ${name}.${namespace}.svc.cluster.local
     ports: ["80:8080/HTTP"] # port:targetPort/PROTOCOL
     endpoints: [192.0.2.10]
 `;
@@ -38,7 +38,18 @@ listen: [127.0.0.1:15010]
 
 ${exampleServices("example")}`;
 
-export function edgeConfig({ name, admin, tls }: Site, receiver: string): string {
+/** The further settings of an edge that has joined with a token. */
+export interface Joined {
+  readonly namespace: string;
+  /** May contain variables. */
+  readonly proxy: string | undefined;
+}
+
+export function edgeConfig({ name, admin, tls }: Site, receiver: string, joined?: Joined): string {
+  const proxy = joined?.proxy ? `    proxy: ${safeJson(joined.proxy)}\n` : "";
+  const defaults = joined
+    ? `defaults: { namespace: ${scalar(joined.namespace)}, addresses: auto }\n\n`
+    : "";
   return `instance: ${scalar(name)}
 admin: ${scalar(admin)}
 listen: [] # the edge only dials out
@@ -47,8 +58,8 @@ sinks:
   - name: receiver
     address: ${scalar(receiver)}
     tls: ${scalar(tls)} # tls.crt, tls.key, and ca.crt for the receiver's certificate
-
-${exampleServices(exampleName(name))}`;
+${proxy}
+${defaults}${exampleServices(exampleName(name), joined?.namespace)}`;
 }
 
 /** `edges` is the pattern for the names of the edges. */
@@ -56,6 +67,7 @@ export function receiverConfig(
   { name, admin, tls }: Site,
   { receive, listen }: ReceiverAddresses,
   edges: string,
+  trustDomain: string,
 ): string {
   return `instance: ${scalar(name)}
 admin: ${scalar(admin)}
@@ -64,9 +76,11 @@ admin: ${scalar(admin)}
 receive:
   address: ${scalar(receive)}
   tls: ${scalar(tls)} # tls.crt, tls.key, and ca.crt for the edges' certificates
+  enrol: { trustDomain: ${scalar(trustDomain)} } # for \`pinnace invite\` and \`revoke\`
   from:
     - source: ${JSON.stringify(edges)} # add \`namespaces\` to limit where an edge may write
       kinds: [ServiceEntry, VirtualService, DestinationRule]
+      exceptNamespaces: [istio-system, "kube-*"]
 
 # istiod connects here. It has no client certificate, so let only istiod reach this port.
 listen:

@@ -70,6 +70,7 @@ async function runUntilStopped(options: RunOptions, log: Log): Promise<void> {
 
 /** The daemon's persistent stores, and the configuration record from the previous run. */
 interface Stores extends AsyncDisposable {
+  readonly storeFolder: string;
   readonly snapshots: SnapshotStore;
   readonly sources: SourceStore;
   readonly rollouts: RolloutStore;
@@ -113,6 +114,7 @@ async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
   opening.use(watchStore(place, { snapshots, others, log }));
   const opened = opening.move();
   return {
+    storeFolder: place,
     snapshots: snapshots.store,
     sources,
     rollouts,

@@ -4,13 +4,14 @@ import { matchesPattern } from "../../base/pattern.ts";
 import { matchesIdentityPattern } from "../../model/identity_pattern.ts";
 import {
   DEFAULT_WARMUP,
+  type EnrolSettings,
   type ReceiveSettings,
   type Settings,
   type SourceRule,
 } from "../../model/settings.ts";
 import { type Path, type Problem, problem, warning } from "../problem.ts";
 import { bearerKeys, checkAccess } from "./access.ts";
-import { checkAddress, checkPlaintext, shadowed } from "./checks.ts";
+import { checkAddress, checkPath, checkPlaintext, shadowed } from "./checks.ts";
 import type { Environment } from "./expand.ts";
 import {
   address,
@@ -20,6 +21,7 @@ import {
   mapping,
   namespacePatterns,
   orEmpty,
+  path as filePath,
   rules,
   shorthand,
   toModel,
@@ -61,6 +63,19 @@ const from = rules(sourceRule).min(1, EMPTY_FROM).describe(
     "jwt:SUBJECT, its instance or its address. Default: all sources.",
 );
 
+const enrol = mapping({
+  trustDomain: z.string().max(253, "must be at most 253 characters long")
+    .regex(/^[a-z\d_-]+(?:\.[a-z\d_-]+)*$/, "must be a lower-case name such as example.org")
+    .describe("Sites are named spiffe://DOMAIN/edge/NAME.").default("pinnace.local"),
+  lifetime: duration("How long a site's certificate is valid.", "10s", "3650d").prefault("90d"),
+  renewAfterExpiry: duration("How long an expired certificate can still be renewed.", "0s", "3650d")
+    .prefault("365d"),
+  serverCa: filePath(
+    "PEM file with the CAs that sites trust for the receiver. Default: the CA file of `tls`.",
+  ).optional(),
+}).describe("Lets sites join with a token, renew and be revoked. Default: disabled.")
+  .transform(toModel<EnrolSettings>());
+
 const longReceive = mapping({
   address: address("Address that sources connect to. Required unless `merge` is the only key.")
     .optional(),
@@ -69,6 +84,7 @@ const longReceive = mapping({
     "Allows unauthenticated sources, and plaintext on an address other than loopback.",
   ).default(false),
   from: orEmpty(from),
+  enrol: enrol.optional(),
   ...bearerKeys,
   tokens: bearerKeys.tokens.default({}),
   merge: z.enum(["endpoints", "refuse"]).describe(
@@ -125,11 +141,25 @@ export function checkReceive(
       ? checkPlaintext(long, at, environment)
       : checkTlsFiles(long.tls, [...path, "tls"], environment)),
     ...checkIdentity(receive, path),
+    ...checkEnrol(receive, [...path, "enrol"], environment),
     ...checkFrom(receive.from, [...path, "from"]),
     ...checkSites(receive.from, [...path, "from"]),
     ...checkExpect(receive, [...path, "expect"]),
     ...checkAccess(long, path, environment),
   ];
+}
+
+function checkEnrol(
+  { enrol, tls }: ReceiveSettings,
+  path: Path,
+  environment: Environment,
+): Problem[] {
+  if (enrol === undefined) return [];
+  if (tls?.kind === "folder" || tls?.ca !== undefined) {
+    return checkPath(enrol.serverCa, [...path, "serverCa"], environment);
+  }
+  const hint = "set `tls` to a folder with tls.crt, tls.key and ca.crt";
+  return [problem("config/security", path, "`enrol` requires `tls` with a `ca`", hint)];
 }
 
 /** TLS without a CA or tokens encrypts the connection but admits any source. */

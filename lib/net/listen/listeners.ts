@@ -22,6 +22,7 @@ import type { PushServer } from "../grpc/server.ts";
 import { type LocalCertificate, TlsFilesError } from "../tls/tls_files.ts";
 import { type TlsProblem, TlsServer, type TlsServerStatus } from "../tls/tls_server.ts";
 import { PortNotReadyError, WaitingPort } from "./waiting_port.ts";
+import type { PortEnrolment } from "../tls/enrolled.ts";
 
 /** A port to listen on, as configured. */
 export interface Port {
@@ -48,6 +49,7 @@ export interface ListenersOptions {
   /** Absolute base directory for relative paths. */
   readonly folder: string;
   readonly ports: PortObserver;
+  readonly enrolment?: PortEnrolment | undefined;
   /** The connection limit shared with other ports. Default: a separate limit for these ports. */
   readonly limiter?: ConnectionLimiter;
   /** Shares the thread among the clients of all ports. Default: input is processed on arrival. */
@@ -231,6 +233,7 @@ export class Listeners implements AsyncDisposable {
         files: expanded.files,
         certificate,
         allow,
+        enrolment: this.#options.enrolment,
         onProblem: (problem) => this.#reportTlsProblem(address, problem),
         onEvicted: (peer, why) => hooks.refused?.("allow", peer, `recheck failed: ${why}`),
         onRotated: (certificate) => ports.rotated(address, certificate),

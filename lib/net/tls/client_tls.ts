@@ -29,6 +29,7 @@ import {
   tlsError,
   wrongNameRemedy,
 } from "./tls_errors.ts";
+import { hasEnrolledCertificate } from "./enrolled.ts";
 
 /** CAs that are trusted in addition to `ca`. */
 export interface DefaultCas {
@@ -49,7 +50,7 @@ export interface ClientTlsMaterial extends TlsMaterial, DefaultCas {
   /** The path of `ca`, for errors. */
   readonly caFile?: string | undefined;
   /** The ALPN protocol. Default: h2. */
-  readonly protocol?: "h2" | "http/1.1" | "none";
+  readonly protocol?: "h2" | "http/1.1" | "pinnace-enrol/1" | "none";
 }
 
 /** Attempts to read a consistent set of files, which may be in the middle of a rotation. */
@@ -77,7 +78,10 @@ export async function readClientTls(
     const message = `the client certificate ${own.subject} expired on ${
       formatCertDate(own.notAfter)
     }`;
-    throw new TlsFilesError(message, renewHint(files));
+    const hint = await hasEnrolledCertificate(files)
+      ? "a running edge renews it as soon as it reaches its receiver; its log shows any failure"
+      : renewHint(files);
+    throw new TlsFilesError(message, hint);
   }
   const completed = await completeClientTls(material, serverName ?? host, defaultCas);
   return { ...completed, caFile: tlsPaths(files).ca };
@@ -132,6 +136,7 @@ export async function secureClient(
   socket: Socket,
   material: ClientTlsMaterial,
   signal: AbortSignal,
+  verify: typeof verifyServer = verifyServer,
 ): Promise<Socket> {
   const { serverName, protocol = "h2" } = material;
   const before = socket.bytesRead; // a proxy's response may have been read
@@ -151,7 +156,7 @@ export async function secureClient(
   secured.on("error", (error) => firstError ??= error); // stays, or a later error would be uncaught
   try {
     await untilAborted(handshake(secured), signal);
-    await verifyServer(secured, material);
+    await verify(secured, material);
     propagateBackpressure(secured, socket);
     // The runtime emits an alert without destroying the socket, possibly right after the handshake.
     if (firstError !== undefined) secured.destroy(firstError);

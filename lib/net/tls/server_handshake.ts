@@ -8,6 +8,8 @@ import type { PeerIdentity } from "../http2/filter.ts";
 import { loadX509 } from "./load_x509.ts";
 import { peerChain, propagateBackpressure, rawSocketOf } from "./runtime_handle.ts";
 import type { TlsMaterial } from "./tls_files.ts";
+import type { PortEnrolment } from "./enrolled.ts";
+import { unmapAddress } from "../../base/host_port.ts";
 
 /** The rules for accepting clients. */
 export interface ClientPolicy {
@@ -17,6 +19,7 @@ export interface ClientPolicy {
   readonly allow: readonly string[];
   /** The ALPN protocol. Default: h2. */
   readonly protocol?: "h2" | "http/1.1";
+  readonly enrolment?: PortEnrolment | undefined;
   /** Returns milliseconds since the epoch. */
   readonly now: () => number;
 }
@@ -32,7 +35,7 @@ export class HandshakeError extends Error {
   }
 }
 
-/** A client disconnected without sending anything, which usually means a TCP health probe. */
+/** A client disconnected without starting a session: a TCP health probe, or an enrolment. */
 export class ClientLeftError extends Error {
   override readonly name = "ClientLeftError";
 }
@@ -57,14 +60,36 @@ export async function secureServer(
   material: TlsMaterial,
   policy: ClientPolicy,
 ): Promise<SecuredSocket & { readonly socket: tls.TLSSocket }> {
-  const { protocol = "h2" } = policy;
-  const secured = await handshake(socket, material, protocol);
+  const { protocol = "h2", enrolment } = policy;
+  const protocols = enrolment === undefined ? [protocol] : [protocol, enrolment.protocol];
+  const secured = await handshake(socket, material, protocols);
+  if (enrolment !== undefined && secured.alpnProtocol === enrolment.protocol) {
+    await serveEnrolment(enrolment, secured, socket);
+    throw new ClientLeftError("the client only enrolled");
+  }
   const result = material.ca === undefined ? {} : await verifyClient(secured, material.ca, policy);
   if (!("reason" in result)) return { socket: secured, ...result };
   await (protocol === "h2" ? sendGoAway : sendHttp1Rejection)(secured, result.clientMessage);
   secured.destroy();
   socket.destroy();
   throw new HandshakeError(result.reason, result.message);
+}
+
+/** The connection keeps its handshake slot and deadline until it closes. */
+async function serveEnrolment(
+  enrolment: PortEnrolment,
+  secured: tls.TLSSocket,
+  raw: Socket,
+): Promise<void> {
+  if (!raw.destroyed) {
+    enrolment.serve(secured, unmapAddress(raw.remoteAddress ?? ""));
+    await new Promise((resolve) => {
+      raw.once("close", resolve);
+      secured.once("close", resolve);
+    });
+  }
+  secured.destroy();
+  raw.destroy();
 }
 
 /** Returns why an open connection no longer passes verification, if it does not. */
@@ -89,11 +114,11 @@ const servers = new WeakMap<TlsMaterial, Map<string, tls.Server>>();
 function handshake(
   socket: Socket,
   material: TlsMaterial,
-  protocol: string,
+  protocols: string[],
 ): Promise<tls.TLSSocket> {
   const byProtocol = servers.get(material) ?? new Map<string, tls.Server>();
-  const server = byProtocol.get(protocol) ?? createServer(material, protocol);
-  servers.set(material, byProtocol.set(protocol, server));
+  const server = byProtocol.get(protocols.join()) ?? createServer(material, protocols);
+  servers.set(material, byProtocol.set(protocols.join(), server));
   return new Promise((resolve, reject) => {
     const fail = (why: string) => {
       socket.destroy();
@@ -106,14 +131,14 @@ function handshake(
   });
 }
 
-function createServer({ cert, key, ca }: TlsMaterial, protocol: string): tls.Server {
+function createServer({ cert, key, ca }: TlsMaterial, protocols: string[]): tls.Server {
   const server = tls.createServer({
     ...(cert === undefined ? {} : { cert }),
     ...(key === undefined ? {} : { key }),
     ...(ca === undefined ? {} : { ca }),
     requestCert: ca !== undefined,
     rejectUnauthorized: false, // the chain is verified after the handshake
-    ALPNProtocols: [protocol],
+    ALPNProtocols: protocols,
     minVersion: "TLSv1.2",
   });
   server.on("secureConnection", (secured) => {
@@ -141,7 +166,10 @@ async function verifyClient(
   const { certificateNames, certificateSubject, verifyChain } = await loadX509();
   const { uris, dnsNames } = certificateNames(leaf);
   const clientName = [...uris, ...dnsNames].join(", ") || certificateSubject(leaf);
-  const refusal = verifyChain(chain, { ca, role: "client", now: policy.now() });
+  const verdict = policy.enrolment?.judge(leaf) ?? {};
+  const refusal = verdict.refusal === undefined
+    ? verifyChain(chain, { ca: verdict.ca ?? ca, role: "client", now: policy.now() })
+    : { kind: "invalid", detail: verdict.refusal };
   if (refusal !== undefined) {
     const fault = refusal.kind === "untrusted"
       ? `is not signed by a trusted CA ${refusal.detail}`

@@ -26,6 +26,7 @@ import {
   type TlsMaterial,
   tlsPaths,
 } from "./tls_files.ts";
+import type { PortEnrolment } from "./enrolled.ts";
 
 /**
  * A problem with the TLS files. `error` means they are unusable; `warning` means clients may soon
@@ -52,6 +53,7 @@ export interface TlsServerOptions {
   readonly allow?: readonly string[];
   /** The ALPN protocol. Default: h2. */
   readonly protocol?: "h2" | "http/1.1";
+  readonly enrolment?: PortEnrolment | undefined;
   /** Called when failed reverification of a client closes its connection. Must not throw. */
   readonly onEvicted?: (address: string, why: string) => void;
   /** Poll interval in milliseconds. Default: 2 s. */
@@ -129,6 +131,7 @@ export class TlsServer implements AsyncDisposable {
     const criteria = this.#criteria;
     const secured = await secureServer(socket, this.#inUse.material, criteria.policy);
     this.#clients.add(socket, secured.socket, criteria);
+    this.#options.enrolment?.track(secured.socket, socket);
     return secured;
   };
 
@@ -167,8 +170,8 @@ export class TlsServer implements AsyncDisposable {
   }
 
   #makePolicy(): ClientPolicy {
-    const { certificate = "require", allow = [], protocol = "h2" } = this.#options;
-    return { certificate, allow, protocol, now: this.#now };
+    const { certificate = "require", allow = [], protocol = "h2", enrolment } = this.#options;
+    return { certificate, allow, protocol, enrolment, now: this.#now };
   }
 
   get #criteria(): ClientCriteria {
@@ -276,7 +279,7 @@ const KEPT_HINT = "the last good files stay in use; provide files that are curre
 
 async function validateFiles(
   material: TlsMaterial,
-  { files, allow = [] }: TlsServerOptions,
+  { files, allow = [], enrolment }: TlsServerOptions,
 ): Promise<LoadedFiles> {
   const local = await checkPair(material, files);
   await checkServerUse(material, files);
@@ -289,9 +292,10 @@ async function validateFiles(
       `a listener needs a certificate and its key; ${ISSUE_HINT}`,
     );
   }
-  if (ca === undefined && allow.length > 0) {
+  if (ca === undefined && (allow.length > 0 || enrolment !== undefined)) {
     throw new TlsFilesError(
-      "`allow` requires a ca, because clients are otherwise not asked for certificates",
+      (enrolment ? "`enrol`" : "`allow`") +
+        " requires a ca, because clients are otherwise not asked for certificates",
       "add ca.crt with the CAs that sign the client certificates",
     );
   }

@@ -13,10 +13,15 @@ import type { SinkContext, SinkStatus } from "../../plugin/sink.ts";
 import type { Lag } from "../../plugin/sink_member.ts";
 import { isUnroutedFamily } from "./lag.ts";
 import { type LinkContext, SinkLink, type SinkTarget } from "./link.ts";
+import { systemClock } from "../../base/clock.ts";
+import { hasEnrolledCertificate } from "../../net/tls/enrolled.ts";
 
 /** Delay before the next lookup after a success and after a failure, in milliseconds. */
 const LOOKUP_INTERVAL = 30_000;
 const LOOKUP_RETRY = 2000;
+
+/** How often to look for a certificate from `pinnace join`, in milliseconds. */
+const ENROLLED_INTERVAL = 60_000;
 
 /** Implements `Sink.run`. */
 export async function run(
@@ -29,7 +34,24 @@ export async function run(
   const target = { ...targetOf(config, context.folder), name, heartbeat, collections, wave };
   await using dialer = new SinkDialer(target, { ...context, ...context.streams });
   context.report(() => dialer.status());
+  renewIfEnrolled(target, context, signal).catch((error) =>
+    context.log.error("cannot renew certificates; restart Pinnace", { reason: errorMessage(error) })
+  );
   await whenAborted(signal);
+}
+
+async function renewIfEnrolled(
+  target: SinkTarget,
+  { log }: SinkContext,
+  signal: AbortSignal,
+): Promise<void> {
+  while (target.tls !== undefined && !signal.aborted) {
+    if (await hasEnrolledCertificate(target.tls.files)) {
+      const { keepRenewed } = await import("../../enrol/renewal.ts");
+      await keepRenewed(target, log.with({ sink: target.name }), signal);
+    }
+    await systemClock.sleep(ENROLLED_INTERVAL, signal);
+  }
 }
 
 /** Dials one sink until disposed. */

@@ -25,6 +25,7 @@ import {
 } from "../../net/listen/listeners.ts";
 import { fixedPart } from "../../net/listen/live_access.ts";
 import { SourceAccess, type SourceAccessOptions } from "./source_access.ts";
+import type { PortEnrolment } from "../../net/tls/enrolled.ts";
 
 export interface ReceiverListenerOptions
   extends Omit<ListenersOptions, "server">, SourceAccessOptions, Pick<ReceiverOptions, "serving"> {
@@ -72,7 +73,7 @@ export class ReceiverListener implements AsyncDisposable {
    * Opens, reopens or closes the port to match the settings. Rejects with a ListenError that names
    * the setting to change.
    */
-  async open({ instance, limits, receive }: Settings): Promise<void> {
+  async open({ instance, limits, receive }: Settings, enrolment?: PortEnrolment): Promise<void> {
     const configured = JSON.stringify([
       instance,
       limits.message,
@@ -83,7 +84,7 @@ export class ReceiverListener implements AsyncDisposable {
     await this[Symbol.asyncDispose]();
     if (receive === undefined) return;
     try {
-      this.#open = await this.#listen(receive, instance, limits);
+      this.#open = await this.#listen(receive, instance, limits, enrolment);
       this.#configured = configured;
     } catch (error) {
       if (!(error instanceof ListenError)) throw error;
@@ -110,6 +111,7 @@ export class ReceiverListener implements AsyncDisposable {
     receive: ReceiveSettings,
     instance: string,
     bounds: LimitSettings,
+    enrolment: PortEnrolment | undefined,
   ): Promise<OpenListener> {
     const { message: maxReceive } = bounds;
     const { limited } = this.#options.hooks;
@@ -145,7 +147,7 @@ export class ReceiverListener implements AsyncDisposable {
     access.onChange(() => receiver.recheck());
     receiver.serveOn(server);
     addAuxiliaryServices(server, { state, sender });
-    const listeners = opened.use(new Listeners({ ...this.#options, server, bounds }));
+    const listeners = opened.use(new Listeners({ ...this.#options, server, bounds, enrolment }));
     await listeners.configure([portOf(receive)]);
     const resources = opened.move();
     return { receiver, access, listeners, [Symbol.asyncDispose]: () => resources.disposeAsync() };

@@ -10,8 +10,14 @@ image:
 
 replicas: 2
 
+# Lets sites join with `pinnace invite` and `pinnace join`. It also takes the keys of Pinnace's
+# `receive.enrol`, such as trustDomain.
+enrol:
+  enabled: false
+
 receive:
-  # Required. The edges that may connect, as in Pinnace's `receive.from`:
+  # Required without enrol. The edges with a certificate from tls.ca that may connect, with any
+  # grants, as in Pinnace's `receive.from`:
   #   - { source: "spiffe://example.org/edge/fra", namespaces: [fra] }
   from: []
 

@@ -85,6 +85,21 @@ TrafficExtension: istio/extensions/v1alpha1/trafficextensions
 {{- end }}
 {{- end }}
 
+{{/* The RBAC rules for the release namespace. `pinnace invite` creates the Secret. */}}
+{{- define "receiver.stateRules" -}}
+- apiGroups: [coordination.k8s.io]
+  resources: [leases]
+{{- if (.Values.enrol).enabled }}
+  verbs: [get, list, watch, create, update]
+- apiGroups: [""]
+  resources: [secrets]
+  resourceNames: [pinnace-enrolment]
+  verbs: [get]
+{{- else }}
+  verbs: [get, create, update]
+{{- end }}
+{{- end }}
+
 {{/* A role and its binding. Takes root, name, rules and, for a Role, namespace. */}}
 {{- define "receiver.role" -}}
 {{- $kind := ternary "ClusterRole" "Role" (empty .namespace) -}}
@@ -115,10 +130,14 @@ subjects:
 {{/* Pinnace's configuration. `instance` defaults to the host name, which is the pod's name. */}}
 {{- define "receiver.config" -}}
 {{- $config := deepCopy .Values.config -}}
-{{- if not .Values.receive.from -}}
-{{- fail "receive.from is required: list the edges that may connect, such as spiffe://example.org/edge/*" -}}
+{{- $from := .Values.receive.from -}}
+{{- if and (not $from) (.Values.enrol).enabled -}}
+{{- /* An empty list would admit every certificate from tls.ca. No certificate has this name. */ -}}
+{{- $from = list "invited-sites-only!" -}}
+{{- else if not $from -}}
+{{- fail "receive.from is required: list the edges that may connect, such as spiffe://example.org/edge/*, or set enrol.enabled" -}}
 {{- end -}}
-{{- range list "instance" "listen" "sinks" "receive.address" "receive.tls" "receive.from" "receive.collections" "admin.address" -}}
+{{- range list "instance" "listen" "sinks" "receive.address" "receive.tls" "receive.from" "receive.enrol" "receive.collections" "admin.address" -}}
 {{- $path := splitList "." . -}}
 {{- $parent := ternary $config (get $config (first $path) | default dict) (eq (len $path) 1) -}}
 {{- if hasKey $parent (last $path) -}}
@@ -129,7 +148,8 @@ subjects:
 {{- $known := include "receiver.collections" . | fromYaml -}}
 {{- $collections := list -}}
 {{- range .Values.kinds }}{{ $collections = append $collections (get $known .) }}{{ end -}}
-{{- $receive := dict "from" .Values.receive.from "collections" $collections -}}
+{{- $receive := dict "from" $from "collections" $collections -}}
+{{- if (.Values.enrol).enabled }}{{ $_ := set $receive "enrol" (omit .Values.enrol "enabled") }}{{ end -}}
 {{- /* An address without a host listens on IPv4 and IPv6. A pod may have either. */ -}}
 {{- $_ := set $receive "address" (printf ":%d" (int .Values.ports.receive)) -}}
 {{- $_ = set $receive "tls" "/var/run/secrets/pinnace/tls" -}}

@@ -4,7 +4,7 @@ metadata:
   {{- include "receiver.metadata" . | nindent 2 }}
 
 {{- $name := include "receiver.name" . }}
-{{- $leases := "- apiGroups: [coordination.k8s.io]\n  resources: [leases]\n  verbs: [get, create, update]" }}
+{{- $leases := include "receiver.stateRules" . }}
 {{- include "receiver.role" (dict "root" . "name" (printf "%s-leases" $name) "namespace" .Release.Namespace "rules" $leases) }}
 
 {{- /* These roles live outside the release namespace, so their name includes it. */}}

@@ -1,10 +1,18 @@
 /** Creates keys and signs certificates. This is the only module that loads `@peculiar/x509`. */
 import "reflect-metadata"; // The library needs this polyfill to be loaded first.
 import { Buffer } from "node:buffer";
-import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
+import { createPrivateKey, createPublicKey, type KeyObject, X509Certificate } from "node:crypto";
 import * as x509 from "@peculiar/x509";
-import type { Role } from "../../net/tls/x509/certificate.ts";
-import type { AltName } from "./names.ts";
+import type { Role } from "./x509/certificate.ts";
+
+/** A subject alternative name. */
+export interface AltName {
+  readonly type: "dns" | "ip" | "url";
+  readonly value: string;
+}
+
+/** A new certificate is valid from this long ago, in milliseconds, for peers with slow clocks. */
+export const BACKDATE = 3_600_000;
 
 /** A certificate and its private key. */
 export interface KeyPair {
@@ -69,18 +77,60 @@ export async function createLeaf(
   validity: Validity,
 ): Promise<KeyPair> {
   const { keys, key } = await generateKey();
-  const certificate = await signWith(ca, validity, {
+  return { certificate: await signLeaf(ca, keys.publicKey, names, roles, validity), key };
+}
+
+/** Signs a certificate for a public key, which may be SPKI in DER. */
+export async function signLeaf(
+  ca: KeyPair,
+  publicKey: CryptoKey | Uint8Array<ArrayBuffer>,
+  names: readonly AltName[],
+  roles: readonly Role[],
+  validity: Validity,
+): Promise<X509Certificate> {
+  return await signWith(ca, validity, {
     subject: subjectOf(commonNameOf(names[0]!)),
-    publicKey: keys.publicKey,
+    publicKey,
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
       new x509.ExtendedKeyUsageExtension(roles.map((role) => PURPOSES[role])),
       new x509.SubjectAlternativeNameExtension([...names]),
-      await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
+      await x509.SubjectKeyIdentifierExtension.create(publicKey),
     ],
   });
-  return { certificate, key };
+}
+
+/** Returns a PKCS #10 request for a P-256 key, in base64. */
+export async function createRequest(key: KeyObject): Promise<string> {
+  const pkcs8 = new Uint8Array(key.export({ type: "pkcs8", format: "der" }));
+  const spki = new Uint8Array(createPublicKey(key).export({ type: "spki", format: "der" }));
+  const request = await x509.Pkcs10CertificateRequestGenerator.create({
+    name: subjectOf("edge"),
+    signingAlgorithm: signingAlgorithm(key)!,
+    keys: {
+      privateKey: await crypto.subtle.importKey("pkcs8", pkcs8, NEW_KEY, false, ["sign"]),
+      publicKey: await crypto.subtle.importKey("spki", spki, NEW_KEY, true, ["verify"]),
+    },
+  });
+  return request.toString("base64");
+}
+
+/** Returns the SPKI of the P-256 key that signed a PKCS #10 request, or undefined if none did. */
+export async function requestedKey(der: Uint8Array): Promise<Uint8Array<ArrayBuffer> | undefined> {
+  try {
+    const request = new x509.Pkcs10CertificateRequest(new Uint8Array(der));
+    // This rejects a point that is not on the curve, and gives each key one encoding and hash.
+    const spki = Buffer.from(request.publicKey.rawData);
+    const jwk = createPublicKey({ key: spki, format: "der", type: "spki" }).export({
+      format: "jwk",
+    });
+    const key = await crypto.subtle.importKey("jwk", jwk, NEW_KEY, true, ["verify"]);
+    if (!await request.verify()) return undefined;
+    return new Uint8Array(await crypto.subtle.exportKey("spki", key));
+  } catch {
+    return undefined;
+  }
 }
 
 /** Signs a copy of `old` with new dates and a new serial number. */
@@ -123,7 +173,9 @@ async function signWith(
   return new X509Certificate(Buffer.from(rawData));
 }
 
-async function generateKey(): Promise<{ readonly keys: CryptoKeyPair; readonly key: KeyObject }> {
+export async function generateKey(): Promise<
+  { readonly keys: CryptoKeyPair; readonly key: KeyObject }
+> {
   const keys = await crypto.subtle.generateKey(NEW_KEY, true, ["sign", "verify"]);
   const pkcs8 = Buffer.from(await crypto.subtle.exportKey("pkcs8", keys.privateKey));
   return { keys, key: createPrivateKey({ key: pkcs8, format: "der", type: "pkcs8" }) };

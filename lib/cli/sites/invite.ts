@@ -1,0 +1,115 @@
+/** Implements `pinnace invite`. */
+import { randomBytes } from "node:crypto";
+import { formatHostPort } from "../../base/host_port.ts";
+import { isLoopback } from "../../base/loopback.ts";
+import { plainCommand } from "../../base/shell.ts";
+import { expandAddress } from "../../config/settings/expand_address.ts";
+import { parseDuration } from "../../config/settings/units.ts";
+import { createEnrolmentCa } from "../../enrol/issuer.ts";
+import type { Profile } from "../../enrol/profile.ts";
+import { editRecord, sha256, sourceOf } from "../../enrol/record.ts";
+import { formatToken } from "../../enrol/token.ts";
+import { formatCertDate } from "../../net/tls/format_date.ts";
+import { certificateNames, matchesHostname } from "../../net/tls/identity.ts";
+import { certificatesToPem } from "../../net/tls/pem.ts";
+import { certificatesOf } from "../../net/tls/tls_files.ts";
+import { trustStore, verifyChain } from "../../net/tls/x509/verify_chain.ts";
+import { DAY } from "../certs/defaults.ts";
+import { ArgumentError, linesToText, SetupError } from "../certs/setup_error.ts";
+import { folderOf, parseReceiver } from "../init/plan.ts";
+import { safeJson } from "../output/terminal.ts";
+import { checkGrantable, describeGrants, type GrantFlags, grantsOf } from "./grants.ts";
+import { type Receiver, type ReceiverFlags, withReceiver } from "./receiver.ts";
+import { parseCertificate } from "../../net/tls/x509/certificate.ts";
+
+export interface InviteFlags extends ReceiverFlags, GrantFlags {
+  readonly address?: string;
+  readonly expires?: string;
+  readonly format?: string;
+}
+
+const MAX_DAYS = 90;
+
+/** Stores an invitation, which replaces any unused one of the site, and prints its token. */
+export function invite(name: string, flags: InviteFlags): Promise<number> {
+  return withReceiver(flags, async (receiver, { out, err }) => {
+    const { store, trustDomain } = receiver;
+    const source = sourceOf(folderOf(name, {}), trustDomain);
+    const grants = grantsOf(flags);
+    const now = Date.now();
+    const expires = now + lifetimeOf(flags);
+    await checkGrantable(flags, receiver);
+    const profile = await receiver.profile();
+    const address = addressOf(flags, profile, receiver);
+    const secret = randomBytes(32).toString("base64url");
+    const token = formatToken({ address, source, ca: pinOf(profile, now), secret });
+    if (await store.readAuthority() === undefined) {
+      await store.writeAuthority(await createEnrolmentCa(now), { replace: false });
+    }
+    const invitation = { secretHash: sha256(secret), expires, grants };
+    const record = await editRecord(store, source, (before) => ({ ...before, invitation }));
+    if (record.credential !== undefined) {
+      await err.write(
+        `warning: ${name} has already joined; its key and grants stay until this token is used\n`,
+      );
+    }
+    const command = plainCommand("join", token, "--dir", name);
+    const json = { source, address, expires: new Date(expires), grants, token, command };
+    await out.write(
+      flags.format === "json" ? `${safeJson(json, 2)}\n` : linesToText([
+        `Invited ${source} to ${address}, with ${describeGrants(grants)}.`,
+        `The token works once, until ${formatCertDate(expires)}. Keep it secret.`,
+        "",
+        "On the edge, run:",
+        `  ${command}`,
+      ]),
+    );
+  });
+}
+
+function lifetimeOf({ expires = "24h" }: InviteFlags): number {
+  const lifetime = parseDuration(expires) ?? 0;
+  if (lifetime >= 1000 && lifetime <= MAX_DAYS * DAY) return Math.round(lifetime);
+  throw new ArgumentError("--expires is not valid", `use a duration from 1s to ${MAX_DAYS}d`);
+}
+
+function addressOf({ address }: InviteFlags, { chain }: Profile, { listensOn }: Receiver): string {
+  const names = certificateNames(trustStore(chain)[0]!);
+  const hosts = hostsInOrder(trustStore(chain)[0]!);
+  if (address !== undefined) {
+    const { host, port } = parseReceiver(address, "--address");
+    if (matchesHostname(names, host)) return formatHostPort(host, port);
+    throw new SetupError(
+      `the receiver's certificate is for ${hosts.join(", ")}, not for ${host}`,
+      "use one of these with --address, or reissue the certificate",
+    );
+  }
+  const bound = listensOn === undefined ? undefined : expandAddress(listensOn);
+  if (bound?.ok && bound.port !== 0) {
+    const host = hosts.find((one) => isLoopback(one) === isLoopback(bound.host)) ?? hosts[0];
+    if (host !== undefined && !host.includes("*")) return formatHostPort(host, bound.port);
+  }
+  throw new ArgumentError(
+    "--address is required",
+    `give the HOST:PORT that the site dials; the certificate is for ${hosts.join(", ")}`,
+  );
+}
+
+/** `init receiver` puts the hosts that edges dial before the one that istiod dials. */
+function hostsInOrder(leaf: Uint8Array): string[] {
+  const parsed = parseCertificate(leaf);
+  const names = typeof parsed === "string" ? [] : parsed.altNames ?? [];
+  return names.flatMap(({ dNSName, iPAddress }) => dNSName ?? iPAddress ?? []);
+}
+
+/** Returns the hash of the CA that verifies the receiver. */
+function pinOf({ chain, cas }: Profile, now: number): string {
+  for (const one of certificatesOf(cas, "the receiver's CA file")) {
+    const policy = { ca: certificatesToPem([one]), role: "server", now } as const;
+    if (verifyChain(trustStore(chain), policy) === undefined) return sha256(one.raw);
+  }
+  throw new SetupError("no CA in the receiver's CA file verifies its own certificate", [
+    "if the certificate has expired, renew it",
+    "if another CA issued it, name that CA's file in `receive.enrol.serverCa`",
+  ]);
+}

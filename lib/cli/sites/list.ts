@@ -1,0 +1,58 @@
+/** Implements `pinnace sites list`. */
+import {
+  DAMAGED_HINT,
+  parseRecord,
+  sha256,
+  type SiteGrants,
+  type SiteRecord,
+} from "../../enrol/record.ts";
+import { linesToText } from "../certs/setup_error.ts";
+import { safeJson } from "../output/terminal.ts";
+import { describeGrants } from "./grants.ts";
+import { type ReceiverFlags, withReceiver } from "./receiver.ts";
+
+interface Site {
+  readonly source: string;
+  readonly state: "invited" | "joined" | "revoked";
+  /** Of the certificate, or else of the invitation. */
+  readonly expires: string | undefined;
+  /** Whether a joined site has confirmed that it trusts the receiver's present CAs. */
+  readonly hasCurrentCas: boolean | undefined;
+  readonly grants: SiteGrants | undefined;
+}
+
+export function list(flags: ReceiverFlags & { readonly format?: string }): Promise<number> {
+  return withReceiver(flags, async ({ store, profile }, { out, err }) => {
+    const cas = sha256((await profile()).cas);
+    const sites: Site[] = [];
+    for (const [id, text] of await store.list()) {
+      const record = parseRecord(id, text);
+      if (record !== undefined) sites.push(summarize(record, cas));
+      else await err.write(`warning: the record ${id} is unreadable; ${DAMAGED_HINT}\n`);
+    }
+    sites.sort((a, b) => a.source < b.source ? -1 : 1);
+    const lines = sites.length > 0 ? sites.flatMap(describe) : [`No sites in ${store.place}.`];
+    await out.write(flags.format === "json" ? `${safeJson({ sites }, 2)}\n` : linesToText(lines));
+  });
+}
+
+function summarize({ source, credential, invitation, grants }: SiteRecord, cas: string): Site {
+  const dated = credential ?? invitation;
+  return {
+    source,
+    state: credential ? "joined" : invitation ? "invited" : "revoked",
+    expires: dated && new Date(dated.expires).toISOString(),
+    hasCurrentCas: credential && credential.trusts === cas,
+    grants: credential ? grants : invitation?.grants,
+  };
+}
+
+function describe({ source, state, expires, hasCurrentCas, grants }: Site): string[] {
+  const facts = [
+    state,
+    expires && `valid until ${expires}`,
+    hasCurrentCas === false && "has not confirmed the current CAs",
+  ];
+  const heading = `${source}: ${facts.filter(Boolean).join(", ")}`;
+  return grants ? [heading, `  ${describeGrants(grants)}`] : [heading];
+}

@@ -1,0 +1,246 @@
+/** Runs enrolment on a receiver: follows the site records, and applies them to its port. */
+import type { Socket } from "node:net";
+import type { TLSSocket } from "node:tls";
+import { monotonicClock } from "../base/clock.ts";
+import { listFirst } from "../base/text.ts";
+import { untilAborted } from "../base/until_aborted.ts";
+import { withRemedy } from "../enrol/error.ts";
+import { FileSiteStore } from "../enrol/file_store.ts";
+import type { Outcome } from "../enrol/issuer.ts";
+import { type CertificateRequest, ENROL_PROTOCOL } from "../enrol/messages.ts";
+import { readProfile } from "../enrol/profile.ts";
+import { DAMAGED_HINT, type RecordTexts, type SiteStore } from "../enrol/record.ts";
+import { type Presented, presentedBy, Roster } from "../enrol/roster.ts";
+import { EnrolService } from "../enrol/service.ts";
+import type { Sources } from "../ingest/sources.ts";
+import type { Logger } from "../log/log.ts";
+import type { Alert } from "../model/alerts.ts";
+import { replicaSink } from "../model/kubernetes_sinks.ts";
+import type { EnrolSettings, Settings, SourceRule } from "../model/settings.ts";
+import type { ClientVerdict, PortEnrolment } from "../net/tls/enrolled.ts";
+import { peerChain } from "../net/tls/runtime_handle.ts";
+import type { ClusterSiteStore } from "../sinks/kubernetes/replica/site_store.ts";
+import { StoreError } from "../store/store.ts";
+
+export interface EnrolmentOptions {
+  /** The base of relative paths. */
+  readonly folder: string;
+  readonly storeFolder: string;
+  readonly log: Logger;
+  readonly sources: Pick<Sources, "has" | "forget">;
+  readonly onRulesChanged: () => void;
+}
+
+/** In milliseconds. */
+const RETRY_INTERVAL = 1000;
+const PROFILE_INTERVAL = 5000;
+const FIRST_READ_TIMEOUT = 5000;
+const CATCH_UP_TIMEOUT = 1000;
+const CATCH_UP_INTERVAL = 25;
+
+export class Enrolment implements PortEnrolment, AsyncDisposable {
+  readonly protocol = ENROL_PROTOCOL;
+  readonly #options: EnrolmentOptions;
+  readonly #enrol: EnrolSettings;
+  readonly #roster: Roster;
+  readonly #service: EnrolService;
+  readonly #abort = new AbortController();
+  readonly #firstRead = new AbortController();
+  readonly #connections = new Map<Socket, { secured: TLSSocket; presented: Presented }>();
+  readonly #alerts = new Map<string, Alert>();
+  readonly #tasks: Promise<void>[] = [];
+  #settings: Settings;
+  #rules: readonly SourceRule[] = [];
+  #merged = new WeakMap<Settings, Settings>();
+  #store: SiteStore | undefined;
+  #cluster: ClusterSiteStore | undefined;
+  #publishedProfile: string | undefined;
+
+  /** `settings` must have `receive.enrol`. */
+  constructor(settings: Settings, options: EnrolmentOptions) {
+    this.#settings = settings;
+    this.#enrol = settings.receive!.enrol!;
+    this.#options = options;
+    this.#roster = new Roster(options.log);
+    this.#service = new EnrolService({
+      log: options.log,
+      now: monotonicClock.now,
+      cas: async () => (await readProfile(this.#settings, options.folder)).cas,
+      issue: (request) => this.#issue(request),
+    });
+  }
+
+  /**
+   * Reads the records and follows them. Without its records, a single receiver would drop its
+   * sites' objects, so it rejects with a StoreError. A replica refuses clients until it has them.
+   */
+  async start(): Promise<void> {
+    const { signal } = this.#abort;
+    if (replicaSink(this.#settings) !== undefined) {
+      this.#repeat("read the site records", RETRY_INTERVAL, (ok) => this.#followCluster(ok));
+      const waiting = AbortSignal.any([signal, this.#firstRead.signal]);
+      await monotonicClock.sleep(FIRST_READ_TIMEOUT, waiting);
+      this.#repeat("publish the receiver's profile", PROFILE_INTERVAL, () => this.#publish());
+      return;
+    }
+    const store = new FileSiteStore(this.#options.storeFolder, signal);
+    try {
+      this.#apply(await store.list());
+    } catch (error) {
+      const remedy = "let Pinnace read that folder, or restore it from a backup";
+      throw new StoreError(`cannot read ${store.place}: ${withRemedy(error)}; ${remedy}`);
+    }
+    this.#repeat("read the site records", RETRY_INTERVAL, (ok) => this.#follow(store, ok));
+    this.#repeat("remove a revoked site", RETRY_INTERVAL, () => this.#removeRevoked());
+  }
+
+  /** Takes the settings that can change at run time, such as the namespaces of a sink. */
+  configure(settings: Settings): void {
+    this.#settings = settings;
+    for (const raw of this.#connections.keys()) this.#closeIfRefused(raw);
+  }
+
+  /** Returns the settings with the rules of the sites before those of `receive.from`. */
+  withSites(settings: Settings): Settings {
+    const { receive } = settings;
+    if (receive === undefined || this.#rules.length === 0) return settings;
+    let merged = this.#merged.get(settings);
+    if (merged === undefined) {
+      const configured = receive.from.length > 0 ? receive.from : [{ source: "*", namespaces: [] }];
+      merged = { ...settings, receive: { ...receive, from: [...this.#rules, ...configured] } };
+      this.#merged.set(settings, merged);
+    }
+    return merged;
+  }
+
+  alerts(): Alert[] {
+    return [...this.#alerts.values()];
+  }
+
+  serve(secured: TLSSocket, address: string): void {
+    void this.#service.serve(secured, address);
+  }
+
+  judge(leaf: Uint8Array): ClientVerdict {
+    return this.#judge(presentedBy(leaf, this.#enrol.trustDomain));
+  }
+
+  track(secured: TLSSocket, raw: Socket): void {
+    const [leaf] = peerChain(secured);
+    if (leaf === undefined || raw.destroyed) return;
+    this.#connections.set(raw, { secured, presented: presentedBy(leaf, this.#enrol.trustDomain) });
+    raw.once("close", () => this.#connections.delete(raw));
+    this.#closeIfRefused(raw);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#abort.abort();
+    await Promise.all(this.#tasks);
+  }
+
+  /** Runs a step until disposal, with an alert from a failure until it ends or calls `ok`. */
+  #repeat(action: string, interval: number, step: (ok: () => void) => Promise<void>): void {
+    const { signal } = this.#abort;
+    const ok = (): void => this.#report(action, undefined);
+    const loop = async (): Promise<void> => {
+      while (!signal.aborted) {
+        await untilAborted(step(ok), signal)
+          .then(ok, (error) => this.#report(action, `cannot ${action}: ${withRemedy(error)}`));
+        await monotonicClock.sleep(interval, signal);
+      }
+    };
+    this.#tasks.push(loop());
+  }
+
+  #report(subject: string, message: string | undefined): void {
+    const since = this.#alerts.get(subject)?.since ?? monotonicClock.now();
+    if (message === undefined || this.#abort.signal.aborted) this.#alerts.delete(subject);
+    else this.#alerts.set(subject, { kind: "enrolmentFailed", subject, since, message });
+  }
+
+  async #followCluster(ok: () => void): Promise<void> {
+    const { ApiClient } = await import("../sinks/kubernetes/api/client.ts");
+    const { readAccess } = await import("../sinks/kubernetes/api/kubeconfig.ts");
+    const { ClusterSiteStore } = await import("../sinks/kubernetes/replica/site_store.ts");
+    const kubernetes = replicaSink(this.#settings)?.kubernetes;
+    if (kubernetes === undefined) {
+      throw new Error("the receiver is no longer a replica; restart it");
+    }
+    using client = new ApiClient(await readAccess(kubernetes, this.#options.folder));
+    const namespace = kubernetes.leaseNamespace ?? client.access.namespace;
+    this.#cluster = new ClusterSiteStore(client, namespace, this.#abort.signal);
+    try {
+      await this.#follow(this.#cluster, ok);
+    } finally {
+      this.#cluster = undefined;
+      this.#store = undefined;
+    }
+  }
+
+  async #follow(store: SiteStore, ok: () => void): Promise<void> {
+    this.#store = store;
+    for await (const texts of store.follow()) {
+      this.#abort.signal.throwIfAborted();
+      this.#apply(texts);
+      ok();
+    }
+  }
+
+  #apply(texts: RecordTexts): void {
+    this.#roster.update(texts);
+    this.#firstRead.abort();
+    for (const raw of this.#connections.keys()) this.#closeIfRefused(raw);
+    const { damaged, rules } = this.#roster;
+    const message = `a site is refused, because its record is missing or unreadable ` +
+      `(${listFirst(damaged, 5)}); ${DAMAGED_HINT}`;
+    this.#report("damaged records", damaged.length > 0 ? message : undefined);
+    if (JSON.stringify(rules) === JSON.stringify(this.#rules)) return;
+    this.#rules = rules;
+    this.#merged = new WeakMap();
+    this.#options.onRulesChanged();
+  }
+
+  #judge(presented: Presented): ClientVerdict {
+    return this.#roster.judge(presented, this.#settings.receive?.from ?? []);
+  }
+
+  #closeIfRefused(raw: Socket): void {
+    const { secured, presented } = this.#connections.get(raw)!;
+    if (this.#judge(presented).refusal === undefined) return;
+    secured.destroy();
+    raw.destroy();
+  }
+
+  async #issue(request: CertificateRequest): Promise<Outcome> {
+    const { issue } = await import("../enrol/issuer.ts");
+    if (this.#store === undefined) throw new Error("the cluster is unreachable");
+    const outcome = await issue(this.#store, request, this.#enrol, Date.now());
+    // The edge connects right after the answer, and the port must know its key by then.
+    const { certificate } = outcome.record.credential!;
+    for (let waited = 0; waited < CATCH_UP_TIMEOUT; waited += CATCH_UP_INTERVAL) {
+      if (this.#roster.find(request.source)?.credential?.certificate === certificate) break;
+      await monotonicClock.sleep(CATCH_UP_INTERVAL, this.#abort.signal);
+    }
+    return outcome;
+  }
+
+  /** Writes only its own changes, so that old and new pods do not overwrite each other in turn. */
+  async #publish(): Promise<void> {
+    const cluster = this.#cluster;
+    if (cluster === undefined) return;
+    const profile = await readProfile(this.#settings, this.#options.folder);
+    const text = JSON.stringify(profile);
+    if (text === this.#publishedProfile && await cluster.readProfile() !== undefined) return;
+    await cluster.writeProfile(profile);
+    this.#publishedProfile = text;
+  }
+
+  async #removeRevoked(): Promise<void> {
+    const { sources } = this.#options;
+    for (const { source, revoked, credential } of this.#roster.records) {
+      if (!revoked?.remove || credential !== undefined || !sources.has(source)) continue;
+      const { ok, message } = await sources.forget(source);
+      if (!ok) throw new Error(message);
+    }
+  }
+}

@@ -1,0 +1,125 @@
+/** The edge's side of the enrolment protocol. */
+import type { Buffer } from "node:buffer";
+import type { KeyObject } from "node:crypto";
+import type { TLSSocket } from "node:tls";
+import { errorMessage } from "../base/error_message.ts";
+import { formatHostPort } from "../base/host_port.ts";
+import { untilAborted } from "../base/until_aborted.ts";
+import { connectThrough, type Proxy } from "../net/dial/connect_proxy.ts";
+import { connectTcp } from "../net/dial/tcp.ts";
+import { completeClientTls, secureClient } from "../net/tls/client_tls.ts";
+import { certificatesToPem } from "../net/tls/pem.ts";
+import { peerChain } from "../net/tls/runtime_handle.ts";
+import { certificatesOf } from "../net/tls/tls_files.ts";
+import { verifyChain } from "../net/tls/x509/verify_chain.ts";
+import { EnrolError, RefusalError } from "./error.ts";
+import {
+  type Answer,
+  answerSchema,
+  type CertificateRequest,
+  ENROL_PROTOCOL,
+  type Issued,
+  MAX_ANSWER,
+  readLine,
+  type Request,
+} from "./messages.ts";
+import { parseJson, sha256 } from "./record.ts";
+
+export interface Route {
+  readonly host: string;
+  readonly port: number;
+  readonly serverName?: string | undefined;
+  readonly proxy?: Proxy | undefined;
+}
+
+interface Exchange {
+  readonly answer: Answer;
+  /** The receiver's certificates. */
+  readonly chain: readonly Buffer[];
+}
+
+/** For a whole exchange, in milliseconds. */
+const TIMEOUT = 20_000;
+
+const ANSWER = "the receiver's answer";
+const CHECK_RECEIVER = "check that the receiver runs at that address with `receive.enrol`, and " +
+  "that no load balancer terminates TLS; it is safe to try again";
+
+/** Returns the CA with this hash, as PEM. Nothing else in the unverified answer is used. */
+export async function fetchCa(route: Route, hash: string, signal: AbortSignal): Promise<string> {
+  const { answer } = await exchange(route, undefined, { type: "cas" }, signal);
+  const offered = answer.type === "cas" ? certificatesOf(answer.cas, ANSWER) : [];
+  const pinned = offered.find(({ raw }) => sha256(raw) === hash);
+  if (pinned !== undefined) return certificatesToPem([pinned]);
+  throw new RefusalError(
+    "the server does not have the CA that the token names, so the token was not sent",
+    "check that the address leads to the receiver; if its CA has changed, get a new token",
+  );
+}
+
+/** Sends the request to a receiver that `ca` verifies, and returns a certificate for `key`. */
+export async function requestCertificate(
+  route: Route,
+  { ca, key }: { readonly ca: string; readonly key: KeyObject },
+  request: CertificateRequest,
+  signal: AbortSignal,
+): Promise<Issued> {
+  const { answer, chain } = await exchange(route, ca, request, signal);
+  if (
+    answer.type !== "issued" || !certificatesOf(answer.certificate, ANSWER)[0]!.checkPrivateKey(key)
+  ) {
+    throw new EnrolError(`${ANSWER} has no certificate for this key`, CHECK_RECEIVER);
+  }
+  const cas = certificatesToPem(certificatesOf(answer.cas, ANSWER));
+  // CAs that do not verify the receiver itself would cut the edge off for good.
+  if (verifyChain(chain, { ca: cas, role: "server", now: Date.now() }) !== undefined) {
+    throw new EnrolError(
+      "the CAs that the receiver gives to its sites do not verify its own certificate",
+      "on the receiver, add its issuer to ca.crt or to `receive.enrol.serverCa`",
+    );
+  }
+  return { ...answer, cas };
+}
+
+/** Without `ca` the server is not verified, so the request must hold no secret. */
+async function exchange(
+  route: Route,
+  ca: string | undefined,
+  request: Request,
+  parent: AbortSignal,
+): Promise<Exchange> {
+  const { host, port, proxy, serverName = host } = route;
+  using stack = new DisposableStack();
+  const deadline = new AbortController();
+  const expire = (): void => deadline.abort(new Error(`no answer within ${TIMEOUT / 1000} s`));
+  stack.adopt(setTimeout(expire, TIMEOUT), clearTimeout);
+  const signal = AbortSignal.any([parent, deadline.signal]);
+  try {
+    const material = await completeClientTls({ ca: ca ?? "" }, serverName);
+    const first = proxy ?? route;
+    const socket = await connectTcp({ host: first.host, port: first.port }, signal);
+    stack.defer(() => socket.destroy());
+    if (proxy !== undefined) await connectThrough(socket, route, proxy, signal);
+    const verify = ca === undefined ? () => Promise.resolve() : undefined;
+    const secured = await secureClient(
+      socket,
+      { ...material, protocol: ENROL_PROTOCOL },
+      signal,
+      verify,
+    ) as TLSSocket;
+    stack.defer(() => secured.destroy());
+    if (secured.alpnProtocol !== ENROL_PROTOCOL) throw new Error("it does not offer enrolment");
+    const chain = peerChain(secured);
+    secured.write(`${JSON.stringify(request)}\n`);
+    const line = await untilAborted(readLine(secured, MAX_ANSWER), signal);
+    const answer = parseJson(answerSchema, line);
+    if (answer === undefined) throw new Error("its answer is malformed");
+    if (!("hint" in answer)) return { answer, chain };
+    if (ca === undefined) throw new Error("it is busy, or cannot read its certificates");
+    throw new (answer.type === "refused" ? RefusalError : EnrolError)(answer.message, answer.hint);
+  } catch (error) {
+    if (error instanceof EnrolError) throw error;
+    const at = formatHostPort(host, port);
+    throw new EnrolError(`cannot enrol at ${at}: ${errorMessage(error)}`, CHECK_RECEIVER);
+  }
+}

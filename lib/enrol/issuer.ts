@@ -1,0 +1,148 @@
+/** Decides on requests to join and to renew, and signs certificates with the enrolment CA. */
+import { Buffer } from "node:buffer";
+import { randomBytes } from "node:crypto";
+import type { EnrolSettings } from "../model/settings.ts";
+import { ENROLMENT_CA_NAME } from "../net/tls/enrolled.ts";
+import { formatCertDate } from "../net/tls/format_date.ts";
+import { certificatesToPem, keyToPem } from "../net/tls/pem.ts";
+import { BACKDATE, createRoot, type KeyPair, requestedKey, signLeaf } from "../net/tls/sign.ts";
+import { certificatesOf, privateKeyOf } from "../net/tls/tls_files.ts";
+import { EnrolError, RefusalError } from "./error.ts";
+import type { CertificateRequest } from "./messages.ts";
+import { editRecord, sha256, type SiteRecord, type SiteStore } from "./record.ts";
+
+/** In milliseconds. The CA alone admits nobody, so an early expiry would protect nothing. */
+const CA_LIFETIME = 30 * 365 * 86_400_000;
+
+const INVITE_AGAIN = "get a new token with `pinnace invite`, and run `pinnace join` with --force";
+
+type Credential = NonNullable<SiteRecord["credential"]>;
+
+export interface Outcome {
+  readonly record: SiteRecord;
+  /** Undefined if the site got the certificate that was already issued to it. */
+  readonly event: "joined" | "renewed" | undefined;
+}
+
+/** Returns a new enrolment CA's certificate and key as PEM. */
+export async function createEnrolmentCa(now: number): Promise<string> {
+  const name = `${ENROLMENT_CA_NAME} ${randomBytes(4).toString("hex")}`;
+  const validity = { notBefore: now - BACKDATE, notAfter: now + CA_LIFETIME };
+  const { certificate, key } = await createRoot(name, validity);
+  return certificatesToPem([certificate]) + keyToPem(key);
+}
+
+/**
+ * Ensures that the site's record has a current certificate, or rejects with a {@link RefusalError}.
+ * One write both spends the invitation and names the key, so a request is safe to repeat.
+ */
+export async function issue(
+  store: SiteStore,
+  request: CertificateRequest,
+  settings: EnrolSettings,
+  now: number,
+): Promise<Outcome> {
+  const { source } = request;
+  const publicKey = await requestedKey(Buffer.from(request.csr, "base64"));
+  if (publicKey === undefined) {
+    throw new RefusalError("the request is not signed by a P-256 key", INVITE_AGAIN);
+  }
+  const key = sha256(publicKey);
+  const sign = async (ca: KeyPair): Promise<Omit<Credential, "secretHash">> => {
+    const validity = { notBefore: now - BACKDATE, notAfter: now + Math.round(settings.lifetime) };
+    const names = [{ type: "url", value: source }] as const;
+    const leaf = await signLeaf(ca, publicKey, names, ["client"], validity);
+    return {
+      key,
+      certificate: certificatesToPem([leaf]),
+      issuer: certificatesToPem([ca.certificate]),
+      issued: now,
+      expires: validity.notAfter,
+    };
+  };
+  let event: Outcome["event"];
+  const record = await editRecord(store, source, async (before) => {
+    if (before.revoked?.keys.includes(key)) {
+      throw new RefusalError(`this key of ${source} is revoked`, INVITE_AGAIN);
+    }
+    const invitation = invitationFor(request, before, now);
+    if (invitation !== undefined) {
+      const { secretHash, grants } = invitation;
+      const credential = { ...await sign(await authorityOf(store)), secretHash };
+      event = "joined";
+      return { ...before, invitation: undefined, grants, credential };
+    }
+    const held = credentialFor(request, before, key);
+    if (now > held.expires + settings.renewAfterExpiry) {
+      throw new RefusalError(
+        `the certificate expired on ${formatCertDate(held.expires)}, too long ago to renew`,
+        `raise receive.enrol.renewAfterExpiry on the receiver, or ${INVITE_AGAIN}`,
+      );
+    }
+    const ca = await authorityOf(store);
+    const isCurrent = !isDue(held, now) && held.issuer === certificatesToPem([ca.certificate]);
+    const renewed = isCurrent ? {} : await sign(ca);
+    const trusts = request.type === "renew" ? request.trusts : held.trusts;
+    event = isCurrent ? undefined : "renewed";
+    return { ...before, credential: { ...held, ...renewed, trusts } };
+  });
+  return { record, event };
+}
+
+/** Only hashes are compared, so the time taken reveals nothing about the secret. */
+function invitationFor(
+  request: CertificateRequest,
+  { invitation }: SiteRecord,
+  now: number,
+): SiteRecord["invitation"] {
+  if (request.type !== "join" || invitation?.secretHash !== sha256(request.secret)) {
+    return undefined;
+  }
+  if (now > invitation.expires) {
+    const message = `the token expired on ${formatCertDate(invitation.expires)}`;
+    throw new RefusalError(message, "get a new one with `pinnace invite`");
+  }
+  if (!request.isRepeat) return invitation;
+  throw new RefusalError(
+    "the folder already has a key and a certificate",
+    "add --force to replace them, or choose another --dir",
+  );
+}
+
+function credentialFor(
+  request: CertificateRequest,
+  { credential, source }: SiteRecord,
+  key: string,
+): Credential {
+  if (request.type === "renew") {
+    if (credential?.key === key) return credential;
+    throw new RefusalError(`no record of ${source} names this key`, INVITE_AGAIN);
+  }
+  if (credential?.secretHash !== sha256(request.secret)) {
+    throw new RefusalError(
+      "the token is unknown, revoked or replaced by a newer one",
+      "get a new one with `pinnace invite`, using the same --store as the receiver",
+    );
+  }
+  if (credential.key === key) return credential;
+  throw new RefusalError(
+    "the token was already used with another key",
+    "repeat the join with the same flags as before; if someone else used it, run `pinnace revoke`",
+  );
+}
+
+/** Renewal is due after 40 to 60% of the lifetime, so that sites that joined together drift apart. */
+function isDue({ key, issued, expires }: Credential, now: number): boolean {
+  const jitter = parseInt(key.slice(0, 4), 16) / 0xffff;
+  const wasClockSetBack = now < issued - BACKDATE;
+  return wasClockSetBack || now >= issued + (expires - issued) * (0.4 + 0.2 * jitter);
+}
+
+async function authorityOf(store: SiteStore): Promise<KeyPair> {
+  const pem = await store.readAuthority();
+  const name = `the enrolment CA in ${store.place}`;
+  if (pem === undefined) {
+    throw new EnrolError(`${name} is missing`, "create one with `pinnace sites rotate-ca`");
+  }
+  return { certificate: certificatesOf(pem, name)[0]!, key: privateKeyOf(pem, name) };
+}
