@@ -31,7 +31,11 @@ export interface EnrolmentOptions {
   readonly onRulesChanged: () => void;
 }
 
+const READING = "read the site records";
+
 /** In milliseconds. */
+const MAX_UNREAD = 3000;
+const REPUBLISH_INTERVAL = 60_000;
 const RETRY_INTERVAL = 1000;
 const PROFILE_INTERVAL = 5000;
 const FIRST_READ_TIMEOUT = 5000;
@@ -54,7 +58,7 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
   #merged = new WeakMap<Settings, Settings>();
   #store: SiteStore | undefined;
   #cluster: ClusterSiteStore | undefined;
-  #publishedProfile: string | undefined;
+  #published: { readonly text: string; readonly at: number } | undefined;
 
   /** `settings` must have `receive.enrol`. */
   constructor(settings: Settings, options: EnrolmentOptions) {
@@ -77,7 +81,7 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
   async start(): Promise<void> {
     const { signal } = this.#abort;
     if (replicaSink(this.#settings) !== undefined) {
-      this.#repeat("read the site records", RETRY_INTERVAL, (ok) => this.#followCluster(ok));
+      this.#repeat(READING, RETRY_INTERVAL, (ok) => this.#followCluster(ok));
       const waiting = AbortSignal.any([signal, this.#firstRead.signal]);
       await monotonicClock.sleep(FIRST_READ_TIMEOUT, waiting);
       this.#repeat("publish the receiver's profile", PROFILE_INTERVAL, () => this.#publish());
@@ -90,7 +94,7 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
       const remedy = "let Pinnace read that folder, or restore it from a backup";
       throw new StoreError(`cannot read ${store.place}: ${withRemedy(error)}; ${remedy}`);
     }
-    this.#repeat("read the site records", RETRY_INTERVAL, (ok) => this.#follow(store, ok));
+    this.#repeat(READING, RETRY_INTERVAL, (ok) => this.#follow(store, ok));
     this.#repeat("remove a revoked site", RETRY_INTERVAL, () => this.#removeRevoked());
   }
 
@@ -156,6 +160,11 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
     const since = this.#alerts.get(subject)?.since ?? monotonicClock.now();
     if (message === undefined || this.#abort.signal.aborted) this.#alerts.delete(subject);
     else this.#alerts.set(subject, { kind: "enrolmentFailed", subject, since, message });
+    if (subject !== READING || message === undefined || monotonicClock.now() - since < MAX_UNREAD) {
+      return;
+    }
+    this.#roster.suspend();
+    for (const raw of this.#connections.keys()) this.#closeIfRefused(raw);
   }
 
   async #followCluster(ok: () => void): Promise<void> {
@@ -224,15 +233,16 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
     return outcome;
   }
 
-  /** Writes only its own changes, so that old and new pods do not overwrite each other in turn. */
+  /** Writes a change at once, and later repairs a profile that an old pod has overwritten. */
   async #publish(): Promise<void> {
     const cluster = this.#cluster;
     if (cluster === undefined) return;
     const profile = await readProfile(this.#settings, this.#options.folder);
     const text = JSON.stringify(profile);
-    if (text === this.#publishedProfile && await cluster.readProfile() !== undefined) return;
+    const at = monotonicClock.now();
+    if (text === this.#published?.text && at - this.#published.at < REPUBLISH_INTERVAL) return;
     await cluster.writeProfile(profile);
-    this.#publishedProfile = text;
+    this.#published = { text, at };
   }
 
   async #removeRevoked(): Promise<void> {

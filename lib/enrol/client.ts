@@ -5,7 +5,7 @@ import type { TLSSocket } from "node:tls";
 import { errorMessage } from "../base/error_message.ts";
 import { formatHostPort } from "../base/host_port.ts";
 import { untilAborted } from "../base/until_aborted.ts";
-import { connectThrough, type Proxy } from "../net/dial/connect_proxy.ts";
+import { connectThrough, type Proxy, ProxyError } from "../net/dial/connect_proxy.ts";
 import { connectTcp } from "../net/dial/tcp.ts";
 import { completeClientTls, secureClient } from "../net/tls/client_tls.ts";
 import { certificatesToPem } from "../net/tls/pem.ts";
@@ -120,6 +120,7 @@ async function exchange(
   } catch (error) {
     if (error instanceof EnrolError) throw error;
     const at = formatHostPort(host, port);
-    throw new EnrolError(`cannot enrol at ${at}: ${errorMessage(error)}`, CHECK_RECEIVER);
+    const hint = error instanceof ProxyError ? "check the proxy, then try again" : CHECK_RECEIVER;
+    throw new EnrolError(`cannot enrol at ${at}: ${errorMessage(error)}`, hint);
   }
 }

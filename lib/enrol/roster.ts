@@ -50,6 +50,7 @@ export class Roster {
   readonly #log: Pick<Logger, "info">;
   readonly #entries = new Map<string, Entry>();
   #isLoaded = false;
+  #isCurrent = false;
 
   constructor(log: Pick<Logger, "info">) {
     this.#log = log;
@@ -83,12 +84,18 @@ export class Roster {
       if (this.#isLoaded && record !== undefined) this.#logChange(before?.record, record);
     }
     this.#isLoaded = true;
+    this.#isCurrent = true;
+  }
+
+  /** Refuses every certificate until the next update, because a revocation could go unseen. */
+  suspend(): void {
+    this.#isCurrent = false;
   }
 
   /** `from` has the configured rules, without those of the sites. */
   judge({ ids, uris, key, isEnrolled }: Presented, from: readonly SourceRule[]): ClientVerdict {
     const entries = ids.flatMap((id) => this.#entries.get(id) ?? []);
-    if (!this.#isLoaded || entries.some(({ isDamaged }) => isDamaged)) {
+    if (!this.#isCurrent || entries.some(({ isDamaged }) => isDamaged)) {
       return { refusal: "cannot be checked against the site records; see the receiver's log" };
     }
     const credential = entries[0]?.record?.credential;

@@ -179,6 +179,17 @@ interopTest("enrolment: a single receiver", [releasePeer("0.2.0")], async (t) =>
     assertEquals(await bench.check("fra"), "accepted");
   });
 
+  await t.step("no certificate is accepted while the records cannot be read", async () => {
+    const sites = root.at("receiver/data/sites");
+    await Deno.rename(sites, `${sites}.away`);
+    await Deno.writeTextFile(sites, "");
+    await until("it is refused", async () => /cannot be checked/.test(await bench.check("fra")));
+    assertMatch(await succeeds("status", ...config), /cannot read the site records/);
+    await Deno.remove(sites);
+    await Deno.rename(`${sites}.away`, sites);
+    await until("it is accepted", async () => await bench.check("fra") === "accepted");
+  });
+
   await t.step("both CAs rotate without a visit to the site", async () => {
     const before = await bench.read("fra/tls/tls.crt");
     await succeeds("sites", "rotate-ca", ...config);
@@ -247,7 +258,7 @@ interopTest("enrolment: the chart's replicas", [...KUBE_PEERS, "helm"], async (t
     await helm(["upgrade", "--install", "pinnace", "--namespace", "pinnace", ...cluster], {
       image: { repository: "pinnace" },
       tls,
-      enrol: { enabled: true, lifetime: "40s" },
+      enrol: { enabled: true, lifetime: "30s" },
       namespaces: ["shop", "lab"],
       ports: { receive: freePort(), admin: freePort() },
     });

@@ -24,6 +24,7 @@ import { neighboursOf } from "../init/neighbours.ts";
 import { adminNotes, edgeSiteOf, folderOf } from "../init/plan.ts";
 import { edgeConfig } from "../init/templates.ts";
 import { readPipe } from "../input/read_pipe.ts";
+import { proxyOf } from "../../net/dial/targets.ts";
 
 export interface JoinFlags {
   readonly tokenFile?: string;
@@ -54,12 +55,16 @@ export function joinReceiver(argument: string | undefined, flags: JoinFlags): Pr
     const isRepeat = exists(certPath) && !flags.force;
     // A working key stays in place until its successor has a certificate.
     const pendingPath = flags.force ? join(tls, `.${sha256(secret).slice(0, 16)}.key`) : keyPath;
+    const isNewKey = !exists(pendingPath);
     const key = await savedKey(pendingPath);
     const csr = await createRequest(key);
     const request = { type: "join", source, secret, csr, isRepeat } as const;
     const { certificate, cas, namespace } = await withRetries((signal) =>
       requestCertificate(route, { ca, key }, request, signal)
-    );
+    ).catch(async (error) => {
+      if (error instanceof RefusalError && isNewKey) await Deno.remove(pendingPath);
+      throw error;
+    });
 
     const path = join(folder, CONFIG_FILE);
     const hasConfig = exists(path);
@@ -114,8 +119,8 @@ function routeOf({ address }: Token, { proxy }: JoinFlags): Route {
   const target = parseHostPort(address)!;
   if (proxy === undefined) return target;
   const selected = expandProxy(proxy, target, processEnvironment);
-  if (selected.ok) return { ...target, proxy: selected.proxy };
-  throw new ArgumentError(selected.message, selected.hint);
+  if (!selected.ok) throw new ArgumentError(selected.message, selected.hint);
+  return { ...target, proxy: selected.proxy && proxyOf(selected.proxy) };
 }
 
 /** A configuration may not hold a literal password. */

@@ -53,8 +53,9 @@ Deno.test("init: edges and a receiver in one folder have their own files and por
   assertEquals(names.map((name) => settingsOf(root.at(name)).admin), [
     "127.0.0.1:15114",
     "127.0.0.1:15014",
-    "127.0.0.1:15115",
+    "127.0.0.1:15014",
   ]);
+  assertMatch(await succeeds(...initArgs(root, "edge", "local")), /address is 127.0.0.1:15115/);
   for (const name of names) {
     const files = Object.keys(contentOf(root.at(name)));
     const backups = name === "fra" ? ["pinnace.yaml.bak"] : [];

@@ -9,11 +9,13 @@ import { pinnace } from "../command.ts";
 const NOT_RULES = [
   "authenticated",
   "confirm",
+  "enrolment",
   "healthy",
   "instance",
   "namespaces",
   "none",
   "owner",
+  "record",
   "source",
   "stream",
   "synced",
