@@ -107,7 +107,7 @@ export function realPath(path: string): string {
 async function makeFolder(path: string, newFolders: string[]): Promise<void> {
   if (exists(path) || dirname(path) === path) return;
   await makeFolder(dirname(path), newFolders);
-  await Deno.mkdir(path);
+  await Deno.mkdir(path, { recursive: true }); // Another command may create it at the same time.
   newFolders.push(path);
 }
 

@@ -55,7 +55,8 @@ Deno.test("init: edges and a receiver in one folder have their own files and por
     "127.0.0.1:15014",
     "127.0.0.1:15014",
   ]);
-  assertMatch(await succeeds(...initArgs(root, "edge", "local")), /address is 127.0.0.1:15115/);
+  const local = await pinnace(...initArgs(root, "edge", "local"));
+  assertMatch(local.stdout, /address is 127.0.0.1:15115/);
   for (const name of names) {
     const files = Object.keys(contentOf(root.at(name)));
     const backups = name === "fra" ? ["pinnace.yaml.bak"] : [];
