@@ -9,7 +9,7 @@ import { encodeResource } from "../wire/encode_resource.ts";
 import { mcpResourceCodec, workloadEntryCodec } from "../wire/messages.ts";
 import type { Decision } from "./fail_open.ts";
 
-/** What a service would withdraw if no other selected its WorkloadEntries. */
+/** The withdrawals of a service, as if no other selected its WorkloadEntries. */
 export interface Proposal {
   readonly decision: Decision;
   /** The names of the entries, by the indexes that `decision` uses. */

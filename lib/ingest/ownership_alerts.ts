@@ -5,6 +5,9 @@ import { isSite } from "./source_rules.ts";
 import { plural } from "../base/text.ts";
 import { explainBlock, keyOf } from "../model/blocks.ts";
 
+/** The newest losses of each source that get an alert. */
+const MAX_LOSSES = 3;
+
 export function ownershipAlerts(sources: readonly SourceStatus[]): Alert[] {
   return sources.filter(({ name }) => !isSite(name)).flatMap((source) => {
     const { name: subject, tolerated, blocks } = source;
@@ -16,10 +19,16 @@ export function ownershipAlerts(sources: readonly SourceStatus[]): Alert[] {
         `refused if new, such as ${keyOf(first)}: ${explainBlock(first)}`;
       alerts.push({ kind: "exceedsGrants", subject, since: first.since, message });
     }
-    const lost = blocks?.listed.find(({ isHostLost }) => isHostLost);
-    if (lost !== undefined) {
+    const losses = blocks?.listed.filter(({ isHostLost, waitsFor }) => isHostLost && !waitsFor) ??
+      [];
+    for (const lost of losses.sort((a, b) => b.since - a.since).slice(0, MAX_LOSSES)) {
       const message = `${keyOf(lost)} of source ${subject} is not served: ${explainBlock(lost)}`;
-      alerts.push({ kind: "hostContested", subject, since: lost.since, message });
+      alerts.push({
+        kind: "hostContested",
+        subject: `${subject} ${lost.name}`,
+        since: lost.since,
+        message,
+      });
     }
     return alerts;
   });

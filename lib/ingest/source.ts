@@ -25,7 +25,7 @@ import {
 } from "./source_set.ts";
 import type { SourceContext, Standing } from "./source_context.ts";
 import { type AppliedPushes, BlockedChanges } from "./blocked_changes.ts";
-import { isRestricted, type SourceGrants } from "../snapshot/grants/rights.ts";
+import { isRestricted, rankingNamespaces, type SourceGrants } from "../snapshot/grants/rights.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
 import { describeGrants } from "../model/grants.ts";
 import { admitPushes } from "./source_admission.ts";
@@ -219,7 +219,7 @@ export class KnownSource {
     if (!isRestricted(grants)) this.#record.setTolerated([]);
     this.#grants = grants;
     this.#isAudited = false;
-    this.#context.allowed(this.name, namespaces);
+    this.#context.allowed(this.name, rankingNamespaces(grants));
     if (keep !== this.#keep) {
       this.#keep = keep;
       this.#updateExpiry();

@@ -15,6 +15,7 @@ import { decodeEntry } from "../wire/decode_entry.ts";
 import { allocateAddress, AUTO_RANGE, canHaveVirtualIp } from "../model/auto_address.ts";
 import type { Resolution } from "../model/service.ts";
 import { editEntry } from "../snapshot/endpoints.ts";
+import { keyOf } from "../model/blocks.ts";
 
 export interface AdmissionInput extends AppliedPushes {
   readonly grants: SourceGrants;
@@ -42,8 +43,11 @@ export function admitPushes(input: AdmissionInput, pushes: readonly AcceptedPush
   if (site !== undefined && pushes.length > 0 && applied.blocked.objects.length > 0) {
     applied = applied.blocked.inherit(applied.set, limitTo(site, grants.namespaces), conflicts);
   }
-  const { evicted = [], tolerated = [] } = conflicts.restrict?.(applied.set.collections, []) ?? {};
-  if (evicted.length > 0) applied = applied.blocked.evict(applied.set, evicted, conflicts);
+  const { collections } = applied.set;
+  const { evicted = [], tolerated = [], refused } = conflicts.restrict?.(collections, []) ?? {};
+  // The loser of a conflict would be served, unchecked, as soon as its rival goes.
+  const leaving = [...evicted, ...standing.lost.filter((one) => refused?.has(keyOf(one)))];
+  if (leaving.length > 0) applied = applied.blocked.evict(applied.set, leaving, conflicts);
   return { ...applied, tolerated };
 }
 
@@ -55,15 +59,13 @@ function restrictionOf(
   return (stored: Collections, changes) => {
     const candidates: Candidate[] = [];
     const changed = Map.groupBy(changes, ({ kind }) => kind);
-    const hidden = new Set(
-      lost.filter(({ kind }) => kind === SERVICE_ENTRY).map(({ name }) => name),
-    );
+    const hidden = new Set(lost.map(({ name }) => name));
     for (const [kind, collection] of stored) {
       const names = new Set(changed.get(kind)?.map(({ name }) => name));
       for (const resource of collection) {
         if (names.has(resource.name)) continue;
         const own = claims(kind, resource);
-        const isLost = kind === SERVICE_ENTRY && hidden.has(resource.name) &&
+        const isLost = hidden.has(resource.name) &&
           predict(kind, resource);
         candidates.push({ served: isLost ? undefined : own, wanted: own, isBlocked: !!isLost });
       }

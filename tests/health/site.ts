@@ -190,7 +190,11 @@ export class HealthSite implements AsyncDisposable {
       colours: false,
     });
     const { editor } = this.checks = new HealthChecks({
-      ...{ folder: "/", clock, file, saved: await file.load() ?? [], log: log.logger("health") },
+      folder: "/",
+      clock,
+      file,
+      saved: await file.load() ?? [],
+      log: log.logger("health"),
       refresh: (names, at) => this.overlay.refresh(names, at),
       createMonitor: (options) =>
         new HealthMonitor(options, {

@@ -169,6 +169,32 @@ async function keepsServedObjects(s, sinks) {
   await site.behind(/1 object blocked.*quota of 2 objects/);
 }
 
+async function keepsItsHost(s, sinks) {
+  const other = await s.namespace("other");
+  const host = `own.${s.name}.svc.cluster.local`;
+  const from = [
+    { source: `${s.name}-site`, namespaces: [s.name], confined: true },
+    { source: "*", exceptNamespaces: ["istio-system"] },
+  ];
+  const receiver = await s.receiver(`${s.name}-hq`, { sinks, receive: { warmup: "0s", from } });
+  const endpoints = [{ address: A, labels: { version: "v1" } }];
+  const edge = (name, namespace) => {
+    const service = s.service("own", A, { namespace, hosts: [host], endpoints, split: { v1: 1 } });
+    return s.start({ instance: `${s.name}-${name}`, sinks: [receiver.sink], services: [service] });
+  };
+  const site = await edge("site", s.name);
+  await site.synced();
+  const rival = await edge("rival", other);
+  await rival.behind(/3 objects blocked/);
+  await site.synced();
+  from[1] = { source: "*", namespaces: [other] };
+  await receiver.edit({ receive: { address: receiver.sink.address, warmup: "0s", from } });
+  await rival.expect(
+    "its entry is refused",
+    async () => (await rival.status()).blocked?.objects.every(({ code }) => code === "rejected"),
+  );
+}
+
 interopTest("confinement", [...KUBE_PEERS, "istiod"], async (t) => {
   await using stack = new AsyncDisposableStack();
   let istiod;
@@ -176,6 +202,7 @@ interopTest("confinement", [...KUBE_PEERS, "istiod"], async (t) => {
     istiod ??= Istiod.inCluster(s.kube.kubeconfig).then((one) => stack.use(one));
   const scenarios = Object.entries(SINKS).flatMap(([route, sinksOf]) => [
     [`${route} confines a site`, async (s) => staysConfined(s, await sinksOf(s), clusterIstiod)],
+    [`${route} leaves a site its host`, async (s) => keepsItsHost(s, await sinksOf(s))],
     [`${route} keeps what it served`, async (s) => keepsServedObjects(s, await sinksOf(s))],
   ]);
   await runScenarios(t, Object.fromEntries(scenarios));

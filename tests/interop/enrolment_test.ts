@@ -174,6 +174,8 @@ interopTest("enrolment: a single receiver", [releasePeer("0.2.0")], async (t) =>
     const before = await bench.read("fra/pinnace.yaml");
     const args = bench.joinArguments(await bench.invite("fra"), "fra");
     await fails(/add --force/, ...args);
+    const misplaced = bench.joinArguments(await bench.invite("other"), "receiver");
+    await fails(/belongs to/, ...misplaced, "--force");
     await succeeds(...args, "--force");
     assertEquals(await bench.read("fra/pinnace.yaml"), before);
     assertEquals(await bench.check("fra"), "accepted");

@@ -50,7 +50,8 @@ export function invite(name: string, flags: InviteFlags): Promise<number> {
     const record = await editRecord(store, source, (before) => ({ ...before, invitation }));
     if (record.credential !== undefined) {
       await err.write(
-        `warning: ${name} has already joined; its key and grants stay until this token is used\n`,
+        `warning: ${name} has already joined; this token will replace its key, and its grants ` +
+          `(${describeGrants(record.grants!)})\n`,
       );
     }
     const command = plainCommand("join", token, "--dir", name);

@@ -25,6 +25,8 @@ import { adminNotes, edgeSiteOf, folderOf } from "../init/plan.ts";
 import { edgeConfig } from "../init/templates.ts";
 import { readPipe } from "../input/read_pipe.ts";
 import { proxyOf } from "../../net/dial/targets.ts";
+import { trustStore } from "../../net/tls/x509/verify_chain.ts";
+import { certificateNames } from "../../net/tls/identity.ts";
 
 export interface JoinFlags {
   readonly tokenFile?: string;
@@ -52,6 +54,7 @@ export function joinReceiver(argument: string | undefined, flags: JoinFlags): Pr
 
     const tls = join(folder, TLS_FOLDER);
     const [keyPath, certPath, caPath] = tlsFilesIn(tls);
+    await refuseOtherIdentity(certPath, source);
     const isRepeat = exists(certPath) && !flags.force;
     // A working key stays in place until its successor has a certificate.
     const pendingPath = flags.force ? join(tls, `.${sha256(secret).slice(0, 16)}.key`) : keyPath;
@@ -92,6 +95,18 @@ export function joinReceiver(argument: string | undefined, flags: JoinFlags): Pr
       `  ${plainCommand("--config", path)}`,
     ]));
   });
+}
+
+/** `--force` in the wrong folder must not destroy the key of a receiver or of another site. */
+async function refuseOtherIdentity(certPath: string, source: string): Promise<void> {
+  const [leaf] = exists(certPath) ? trustStore(await Deno.readTextFile(certPath)) : [];
+  if (leaf === undefined) return;
+  const { uris, dnsNames } = certificateNames(leaf);
+  if (uris.includes(source)) return;
+  throw new SetupError(
+    `${certPath} belongs to ${uris[0] ?? dnsNames[0] ?? "another name"}, not to ${source}`,
+    `choose another --dir, or move ${dirname(certPath)} away if its key is no longer needed`,
+  );
 }
 
 async function tokenText(argument: string | undefined, { tokenFile }: JoinFlags): Promise<string> {

@@ -50,7 +50,7 @@ function summarize({ source, credential, invitation, grants }: SiteRecord, cas: 
 function describe({ source, state, expires, hasCurrentCas, grants }: Site): string[] {
   const facts = [
     state,
-    expires && `valid until ${expires}`,
+    expires && `${Date.parse(expires) < Date.now() ? "expired on" : "valid until"} ${expires}`,
     hasCurrentCas === false && "has not confirmed the current CAs",
   ];
   const heading = `${source}: ${facts.filter(Boolean).join(", ")}`;

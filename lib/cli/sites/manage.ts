@@ -2,7 +2,7 @@
 import { dirname, join } from "node:path";
 import { systemClock } from "../../base/clock.ts";
 import { createEnrolmentCa } from "../../enrol/issuer.ts";
-import { editRecord, type SiteGrants } from "../../enrol/record.ts";
+import { editRecord, parseRecord, type SiteGrants } from "../../enrol/record.ts";
 import { LEASE_SECONDS } from "../../sinks/kubernetes/replica/lease_rules.ts";
 import { linesToText, SetupError } from "../certs/setup_error.ts";
 import type { Connection } from "../cluster/connection.ts";
@@ -13,6 +13,7 @@ import type { Screens } from "../output/terminal.ts";
 import { checkGrantable, describeGrants, type GrantFlags, grantsOf } from "./grants.ts";
 import { type ReceiverFlags, requireStore, sourceNamed, withReceiver } from "./receiver.ts";
 import { exists } from "../certs/write_files.ts";
+import { nearest } from "../../base/nearest.ts";
 
 /** An older key is still refused, but could join again with a new token. */
 const MAX_REVOKED_KEYS = 100;
@@ -66,8 +67,14 @@ export function revoke(
       remove ? "Its objects are being deleted." : "Its objects stay. To delete them, add --remove.",
     ]));
     if (!wasKnown) {
+      const invited = Array.from(await store.list(), ([id, text]) => parseRecord(id, text))
+        .flatMap((record) => record?.credential ? record.source.split("/").at(-1)! : []);
+      const near = nearest(name, invited);
+      const advice = near === undefined
+        ? "check that its certificate has this name"
+        : `did you mean ${near}, which is NOT revoked?`;
       await screens.err.write(
-        `warning: ${source} was never invited here; check that its certificate has this name\n`,
+        `warning: ${source} was never invited here; ${advice}\n`,
       );
     }
     if (cluster === undefined && !exists(join(dirname(store.place), "snapshots"))) {

@@ -1,4 +1,4 @@
-/** What the requests of HTTP/1.1, HTTP/2 and gRPC checks have in common. */
+/** The common parts of the requests of HTTP/1.1, HTTP/2 and gRPC checks. */
 import type { Socket } from "node:net";
 import { VERSION } from "../../base/version.ts";
 import { expand, withoutSecret } from "../../config/settings/expand.ts";

@@ -87,7 +87,11 @@ function* candidatesOf(
     const { name } = resource;
     const live = objects.get(kind, name);
     const served = live && unwanted.delete(live) ? servedAs(live) : undefined;
-    const isBlocked = isRefused || (live && !served) || hasFailed({ kind, name }) ||
+    const isContested = summarizeDesired(resource).hosts.some((host) =>
+      !live?.hosts.includes(host) &&
+      objects.withHost(host).values().some((one) => (one.owner ?? label) !== label)
+    );
+    const isBlocked = isRefused || isContested || (live && !served) || hasFailed({ kind, name }) ||
       summarizeDesired(resource).invalid !== undefined;
     return {
       kind,

@@ -84,8 +84,7 @@ export function admit(
       refusedEndpoints.add(keyOf(wanted));
     }
     if (wanted.kind !== SERVICE_ENTRY || eviction !== undefined) continue;
-    // A source that is not confined may have the same rules as the one whose entry hides its own.
-    const counted = refusal !== undefined || (isBlocked && grants.confined) ? served : wanted;
+    const counted = isKept ? served : wanted;
     for (const host of counted?.hosts ?? []) declared.add(host, counted!);
   }
   return { refused, evicted, tolerated, refusedEndpoints };
@@ -102,7 +101,8 @@ function findWidening(
   before: readonly Violation[],
   now: readonly Violation[],
 ): Violation | undefined {
-  if (served === undefined || now.length === 0) return now[0];
+  if (served === undefined) return now.find(({ isHostLost }) => isHostLost) ?? now[0];
+  if (now.length === 0) return undefined;
   const known = new Set(before.map(({ reason }) => reason));
   const reachOf = ({ hosts, ports, gateways, addresses, exportTo }: Claims) =>
     new Set([

@@ -23,12 +23,17 @@ export function refusalFor(
   const setting = `\`${settingFor(key, item, grants)}\` in the source's entry of receive.from`;
   // Operators paste this command, and the item is a peer's text.
   const argument = /^[\w./:*-]+$/.test(item) ? `'${item}'` : "…";
-  const command = `\`pinnace grant SITE ${FLAGS[key]} ${argument}\` for an invited site, or `;
+  const command = `\`pinnace grant SITE ${
+    FLAGS[key]
+  } ${argument}\`, with the --config or --kubeconfig of its invitation, or else `;
+  const release = isHostLost ? "have that owner give up the host; to share it, " : "";
   return {
     code: "rejected",
     ...(isHostLost && { isHostLost }),
     reason: `${reason} [receive/grant]`,
-    remedy: `change or remove it, or have it granted: ${grants.confined ? command : ""}${setting}`,
+    remedy: `change or remove it, or ${release}have it granted at the receiver: ${
+      grants.confined ? command : ""
+    }${setting}`,
   };
 }
 

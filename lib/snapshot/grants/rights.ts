@@ -55,6 +55,14 @@ export function isRestricted(grants: SourceGrants): boolean {
   return isLimited(grants) || (hosts ?? addresses ?? gateways ?? metadata ?? quota) !== undefined;
 }
 
+/**
+ * Returns the namespaces by which a source ranks in a conflict; empty ranks highest. A confined
+ * source cannot take another's host, so it need not yield its own.
+ */
+export function rankingNamespaces({ confined, namespaces }: SourceGrants): readonly string[] {
+  return confined ? [] : namespaces;
+}
+
 function isLimited({ namespaces, exceptNamespaces, confined }: SourceGrants): boolean {
   return confined === true || exceptNamespaces !== undefined ||
     (namespaces.length > 0 && !namespaces.includes("*"));

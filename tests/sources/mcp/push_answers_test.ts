@@ -8,7 +8,8 @@ import { PushGroups } from "../../../lib/ingest/push_groups.ts";
 import { VerdictReports } from "../../../lib/ingest/verdict_reports.ts";
 import { decodeVerdicts, encodeVerdicts } from "../../../lib/protocol/verdicts.ts";
 
-const [ENTRY, ROUTE] = ["ServiceEntry", "VirtualService"];
+const ENTRY = "ServiceEntry";
+const ROUTE = "VirtualService";
 const STORED = new Map([[ENTRY, collectionOf({ a: "1" })], [ROUTE, collectionOf({ r: "1" })]]);
 
 const headOf = (kind, nonce) => ({ type: kindByName(kind).collection, nonce });

@@ -23,7 +23,7 @@ import { HeldLease } from "./lease.ts";
 import { ANNOTATIONS, type Claim, instanceOf, leaseName, type LeaseObject } from "./lease_rules.ts";
 import type { Hold } from "../../../publish/types.ts";
 import { plainCommand } from "../../../base/shell.ts";
-import { isRestricted } from "../../../snapshot/grants/rights.ts";
+import { isRestricted, rankingNamespaces } from "../../../snapshot/grants/rights.ts";
 
 interface State extends DeliveryState {
   readonly report: Reporter;
@@ -163,6 +163,6 @@ export class SourceDelivery implements RunningDelivery {
 
 /** An owner that `receive.from` does not know, such as an edge with its own sink, has no limits. */
 function mayWrite(settings: Settings, name: string, namespace: string): boolean {
-  const { namespaces = [] } = policyOf({ name }, settings) ?? {};
+  const namespaces = rankingNamespaces(policyOf({ name }, settings) ?? { namespaces: [] });
   return namespaces.length === 0 || matchesAny(namespaces, namespace);
 }

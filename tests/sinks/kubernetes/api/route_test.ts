@@ -14,7 +14,8 @@ import { stub } from "../../../stub.ts";
 async function call({ port }, access) {
   const base = { server: `https://127.0.0.1:${port}/prefix`, serverName: "localhost" };
   using api = new ApiClient({ ...base, namespace: "", token: "SECRET", ...access });
-  return await api.call({ path: "/version", failFast: true }, new AbortController().signal);
+  using reply = await api.open({ path: "/version", failFast: true }, new AbortController().signal);
+  return JSON.parse((await Array.fromAsync(reply.text)).join(""));
 }
 
 /** Makes this isolate see `ca` as the system's only CA. */
