@@ -57,7 +57,11 @@ export function policyOf(
   rules: SourceRules,
 ): SourcePolicy | undefined {
   const { receive, pull } = rules;
-  if (isPulled(name, rules)) return pull.find(({ url }) => url === name);
+  if (isPulled(name, rules)) {
+    // The other keys of an entry belong to its kind, even if they are named like grants.
+    const entry = pull.find(({ url }) => url === name);
+    return entry && { namespaces: entry.namespaces };
+  }
   if (receive === undefined) return undefined;
   if (isSite(name)) {
     const rule = receive.from.find(({ site }) => site && siteSourceName(site) === name);

@@ -217,6 +217,7 @@ export class Sources implements PullRegistry, AsyncDisposable {
   /** Returns the status of a known source. `differing` is set for a standby member of a site. */
   standing(name: string): (SourceStatus & { readonly differing: number | undefined }) | undefined {
     const source = this.#sources.get(name);
+    source?.review(); // the periodic review may not have seen the end of a hold yet
     return source && { ...source.status(), differing: this.#sites.standbyDifference(source) };
   }
 
