@@ -69,6 +69,8 @@ const KINDS: Readonly<
   saveFailed: ["StoreFailing", 5],
   saveSlow: ["StoreFailing", 5],
   staleSource: ["StaleSource", 5],
+  exceedsGrants: ["ExceedsGrants", 5],
+  hostContested: ["HostContested", 5],
   storeUnwritable: ["StoreFailing", 5],
   verifyFailed: ["VerifyFailed", 5],
   enrolmentFailed: ["EnrolmentFailed", 0],

@@ -203,10 +203,10 @@ export class Union {
     return (this.#hidden ??= this.#findHidden()).get(source);
   }
 
-  /** Returns the conflict that a known source would lose with this resource. Changes nothing. */
+  /** Returns the conflict that a source would lose with this resource. Changes nothing. */
   predict(name: string, kind: string, resource: Resource): Hidden | undefined {
-    const source = this.#sources.get(name);
-    const conflict = source && this.#kinds.get(kind)?.predict({ source, resource });
+    const source = this.#sources.get(name) ?? { name, order: this.#lastOrder + 1 };
+    const conflict = this.#kinds.get(kind)?.predict({ source, resource });
     return conflict && { kind, name: resource.name, ...conflict };
   }
 

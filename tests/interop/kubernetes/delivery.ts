@@ -25,8 +25,8 @@ export const DELIVERY: Scenarios = {
       const named = Object.entries(entries).map(([name, at]) => [`${s.name}/${name}`, at]);
       await source.publish(Object.fromEntries(named));
       await s.holds(entries);
+      await source.process.expect("its ACK", () => source.answers().acks > steps.indexOf(entries));
     }
-    await source.process.expect("two ACKs", () => source.answers().acks >= 2);
     assertEquals(source.answers().nacks, 0);
   },
 
