@@ -80,6 +80,7 @@ export class KindUnion {
   /** Returns the source to which an offer would lose its name, or else a host. Changes nothing. */
   predict(offer: Offer): { readonly winner: string; readonly host?: string } | undefined {
     if (this.#sources.size === (this.#sources.has(offer.source) ? 1 : 0)) return undefined;
+    if (this.#offerers === undefined) this.#indexSingleSource();
     const { name, version } = offer.resource;
     const owner = this.#owners.get(name) ?? this.#offers(name)[0]?.source ?? offer.source;
     if (owner !== offer.source) {

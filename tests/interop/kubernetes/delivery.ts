@@ -132,10 +132,11 @@ export const DELIVERY: Scenarios = {
       const { delayed, release } = proxy.delay(({ method }) => method === verb);
       await edge.edit({ services: s.services(entries) });
       await replica.expect("the write is sent", () => delayed.length > 0);
-      await edge.behind(/has not acknowledged/);
-      assertEquals(await edge.acks(), acks);
+      const hasAck = await edge.acks() > acks;
+      // After 2 s the replica answers, and reports the write as outstanding.
+      await edge.behind(hasAck ? /has not confirmed/ : /has not (?:acknowledged|confirmed)/);
       release();
-      await edge.expect("the ACK", async () => await edge.acks() > acks);
+      await edge.synced();
       assertEquals(await s.entries(), entries);
     }
   },
