@@ -44,7 +44,7 @@ class JsonSize {
   #values = 0;
   #depth = 0;
   #isInString = false;
-  /** Where to resume in the next piece: 1 if the last ended within an escape. */
+  /** The offset at which the next piece resumes: 1 if the last ended within an escape. */
   #resumeAt = 0;
 
   constructor(private readonly maxValues: number) {}

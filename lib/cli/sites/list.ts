@@ -14,7 +14,7 @@ import { type ReceiverFlags, withReceiver } from "./receiver.ts";
 interface Site {
   readonly source: string;
   readonly state: "invited" | "joined" | "revoked";
-  /** Of the certificate, or else of the invitation. */
+  /** The expiry of the certificate, or else of the invitation. */
   readonly expires: string | undefined;
   /** Whether a joined site has confirmed that it trusts the receiver's present CAs. */
   readonly hasCurrentCas: boolean | undefined;
