@@ -46,7 +46,13 @@ const recordSchema = z.object({
     trusts: digestSchema.optional(),
   }).optional(),
   /** Never cleared: from then on, no key but that of `credential` is accepted for the name. */
-  revoked: z.object({ at: z.int(), keys: z.array(digestSchema), remove: z.boolean() }).optional(),
+  revoked: z.object({
+    at: z.int(),
+    keys: z.array(digestSchema),
+    remove: z.boolean(),
+    /** Set if no site was known by the name, which may be mistyped. It is refused all the same. */
+    isUnknown: z.boolean().optional(),
+  }).optional(),
 });
 
 export type SiteGrants = z.output<typeof grantsSchema>;
@@ -132,4 +138,9 @@ export const DAMAGED_HINT = "restore it from a backup, or revoke the site and in
 /** Returns the entry of `receive.from` that a record stands for, once its site has joined. */
 export function ruleOf({ source, grants }: SiteRecord): SourceRule | undefined {
   return grants && { source, ...grants, confined: true } as SourceRule;
+}
+
+/** Whether the record shows that a site has, or had, its name. */
+export function isKnownSite({ grants, invitation, revoked }: SiteRecord): boolean {
+  return Boolean(grants ?? invitation ?? (revoked && !revoked.isUnknown));
 }

@@ -31,7 +31,7 @@ interface Entry {
   readonly isDamaged: boolean;
 }
 
-const REJOIN = "get a new token with `pinnace invite`";
+const REJOIN = "get a new token with `pinnace invite`, and use it with `pinnace join --force`";
 
 /** A DNS name counts as the short name of a site, so that it can be revoked too. */
 export function presentedBy(leaf: Uint8Array, trustDomain: string): Presented {

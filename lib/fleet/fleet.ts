@@ -16,7 +16,7 @@ export interface EnrolledSite {
   readonly source: string;
   readonly invitation?: { readonly expires: number } | undefined;
   readonly credential?: { readonly issued: number; readonly expires: number } | undefined;
-  readonly revoked?: { readonly at: number } | undefined;
+  readonly revoked?: { readonly at: number; readonly isUnknown?: boolean | undefined } | undefined;
 }
 
 /** `now` is the wall clock, in milliseconds since the epoch. */
@@ -28,7 +28,11 @@ export function buildFleet(
 ): Fleet {
   const contactOf = new Map(contacts.map((contact) => [contact.source, contact]));
   const recordOf = new Map(records.map((record) => [record.source, record]));
-  const sources = [...new Set([...contactOf.keys(), ...recordOf.keys()])];
+  // A row for a mistyped `revoke` would suggest that a site has been cut off.
+  const enrolled = records.filter((one) =>
+    one.credential ?? one.invitation ?? !one.revoked?.isUnknown
+  );
+  const sources = [...new Set([...contacts, ...enrolled].map(({ source }) => source))];
   const byShortName = Map.groupBy(sources, shortName);
   const sites = sources.map((source): FleetSite => {
     const short = shortName(source);

@@ -20,6 +20,8 @@ export interface NamedSource {
 
 /** The settings that apply to one source. */
 export interface SourcePolicy extends Omit<SourceRule, "source"> {
+  /** The pattern of the rule that matched an inbound source. */
+  readonly source?: string;
   /** How long the source is kept while disconnected, in milliseconds. Undefined means forever. */
   readonly keep?: number | undefined;
 }

@@ -30,6 +30,13 @@ export interface Disconnect {
   readonly retry?: number;
 }
 
+/** Whether a Pinnace ended the stream only to apply new settings. Released ones use this wording. */
+export function isReconnectRequest(reason: string): boolean {
+  return /^(?:UNAVAILABLE: .* changed; reconnect|ABORTED: .* source ha(?:s|ve) changed)$/.test(
+    reason,
+  );
+}
+
 export interface Timing {
   readonly clock: Clock;
   /** Jitter, from 0 to 1. */

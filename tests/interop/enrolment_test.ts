@@ -77,6 +77,7 @@ interopTest("enrolment: a single receiver", [releasePeer("0.2.0")], async (t) =>
     assertEquals(await piped.exited, 0, piped.stderr);
     await succeeds(...bench.joinArguments(token, "fra"));
     await fails(/already used/, ...bench.joinArguments(token, "second"));
+    await bench.addService("fra", { name: "a" });
     assertEquals(await bench.check("fra"), "accepted");
     await bench.edit("hand-made/pinnace.yaml", /^/, "defaults: { namespace: shop }\n");
     assertEquals(await bench.check("hand-made"), "accepted");
@@ -314,13 +315,13 @@ interopTest("enrolment: the chart's replicas", [...KUBE_PEERS, "helm"], async (t
   });
 
   await succeeds(...bench.joinArguments(token, "fra"));
+  await bench.addService("fra", { name: "a" });
   await bench.edit("fra/pinnace.yaml", addressOf(first), addressOf(second));
   const edge = stack.use(start(bench.config("fra")));
 
   await t.step("a site joins on one replica, and writes and renews on the other", async () => {
     await edge.expect("its service is in the cluster", () => isServed("shop"));
-    const service = '  - { name: b, namespace: lab, ports: ["80/HTTP"], endpoints: [192.0.2.1] }\n';
-    await bench.edit("fra/pinnace.yaml", /$/, service);
+    await bench.addService("fra", { name: "b", namespace: "lab" });
     assertMatch(await bench.check("fra"), /lab/);
     assert(!await isServed("lab"));
     await succeeds("grant", "fra", "--namespace", "lab", ...cluster);
@@ -331,6 +332,7 @@ interopTest("enrolment: the chart's replicas", [...KUBE_PEERS, "helm"], async (t
   await t.step("a revocation reaches both replicas, and --remove deletes the objects", async () => {
     const ended = () => second.process.text.filter((line) => DISCONNECTED.test(line)).length;
     const before = ended();
+    assertMatch((await pinnace("revoke", "far", ...cluster)).stderr, /did you mean fra,/);
     await succeeds("revoke", "fra", ...cluster);
     await second.process.expect("the stream ends", () => ended() > before, {
       deadline: REVOCATION,

@@ -16,9 +16,20 @@ export interface ReceiverAddresses {
   readonly listen: string;
 }
 
-function exampleServices(name: string, namespace = "default"): string {
-  return `# Replace the example. Pinnace reloads this file when you save it.
-services:
+const RELOADS = "Pinnace reloads this file when you save it.";
+
+function exampleServices(name: string): string {
+  return `# Replace the example. ${RELOADS}\n${servicesKey(name, "default")}`;
+}
+
+/** The example is a comment, because a site that has joined publishes to a real mesh. */
+function noServices(name: string, namespace: string): string {
+  const example = servicesKey(name, namespace).replace(/^(?=.)/gm, "# ");
+  return `# Replace the last line with your services. ${RELOADS}\n${example}services: []\n`;
+}
+
+function servicesKey(name: string, namespace: string): string {
+  return `services:
   - name: ${name} # the host is ${name}.${namespace}.svc.cluster.local
     ports: ["80:8080/HTTP"] # port:targetPort/PROTOCOL
     endpoints: [192.0.2.10]
@@ -54,6 +65,8 @@ export function edgeConfig({ name, admin, tls }: Site, receiver: string, joined?
   const defaults = joined
     ? `defaults: { namespace: ${scalar(joined.namespace)}, addresses: auto }\n\n`
     : "";
+  const example = exampleName(name);
+  const services = joined ? noServices(example, joined.namespace) : exampleServices(example);
   return `instance: ${scalar(name)}
 admin: ${scalar(admin)}
 listen: [] # the edge only dials out
@@ -63,7 +76,7 @@ sinks:
     address: ${scalar(receiver)}
     tls: ${scalar(tls)} # tls.crt, tls.key, and ca.crt for the receiver's certificate
 ${proxy}${tunnel}
-${defaults}${exampleServices(exampleName(name), joined?.namespace)}`;
+${defaults}${services}`;
 }
 
 /** `edges` is the pattern for the names of the edges. */

@@ -99,7 +99,7 @@ export function joinReceiver(argument: string | undefined, flags: JoinFlags): Pr
           ...proxy === flags.proxy ? [] : [`Set ${PASSWORD_VARIABLE} to the proxy's password.`],
         ],
       "",
-      "Start it:",
+      hasConfig ? "Start it:" : "Add your services to that file, under `services`, and start it:",
       `  ${plainCommand("--config", path)}`,
     ]));
   });

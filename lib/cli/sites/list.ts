@@ -1,6 +1,7 @@
 /** Implements `pinnace sites list`. */
 import {
   DAMAGED_HINT,
+  isKnownSite,
   parseRecord,
   sha256,
   type SiteGrants,
@@ -14,6 +15,8 @@ import { type ReceiverFlags, withReceiver } from "./receiver.ts";
 interface Site {
   readonly source: string;
   readonly state: "invited" | "joined" | "revoked";
+  /** Set for a name that was revoked although no site was known by it. */
+  readonly isUnknown?: true;
   /** The expiry of the certificate, or else of the invitation. */
   readonly expires: string | undefined;
   /** Whether a joined site has confirmed that it trusts the receiver's present CAs. */
@@ -36,20 +39,23 @@ export function list(flags: ReceiverFlags & { readonly format?: string }): Promi
   });
 }
 
-function summarize({ source, credential, invitation, grants }: SiteRecord, cas: string): Site {
+function summarize(record: SiteRecord, cas: string): Site {
+  const { source, credential, invitation, grants } = record;
   const dated = credential ?? invitation;
   return {
     source,
     state: credential ? "joined" : invitation ? "invited" : "revoked",
+    ...(!isKnownSite(record) && { isUnknown: true }),
     expires: dated && new Date(dated.expires).toISOString(),
     hasCurrentCas: credential && credential.trusts === cas,
     grants: credential ? grants : invitation?.grants,
   };
 }
 
-function describe({ source, state, expires, hasCurrentCas, grants }: Site): string[] {
+function describe({ source, state, isUnknown, expires, hasCurrentCas, grants }: Site): string[] {
   const facts = [
     state,
+    isUnknown && "but no known site had this name",
     expires && `${Date.parse(expires) < Date.now() ? "expired on" : "valid until"} ${expires}`,
     hasCurrentCas === false && "has not confirmed the current CAs",
   ];

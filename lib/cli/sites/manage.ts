@@ -2,7 +2,7 @@
 import { dirname, join } from "node:path";
 import { systemClock } from "../../base/clock.ts";
 import { createEnrolmentCa } from "../../enrol/issuer.ts";
-import { editRecord, parseRecord, type SiteGrants } from "../../enrol/record.ts";
+import { editRecord, isKnownSite, type SiteGrants } from "../../enrol/record.ts";
 import { LEASE_SECONDS } from "../../sinks/kubernetes/replica/lease_rules.ts";
 import { linesToText, SetupError } from "../certs/setup_error.ts";
 import type { Connection } from "../cluster/connection.ts";
@@ -13,7 +13,7 @@ import type { Screens } from "../output/terminal.ts";
 import { checkGrantable, describeGrants, type GrantFlags, grantsOf } from "./grants.ts";
 import { type ReceiverFlags, requireStore, sourceNamed, withReceiver } from "./receiver.ts";
 import { exists } from "../certs/write_files.ts";
-import { nearest } from "../../base/nearest.ts";
+import { adviceIfUnknown } from "./unknown_site.ts";
 
 /** An older key is still refused, but could join again with a new token. */
 const MAX_REVOKED_KEYS = 100;
@@ -53,29 +53,34 @@ export function revoke(
     if (cluster === undefined) requireStore(flags);
     const source = sourceNamed(name, receiver);
     const { remove = false } = flags;
-    let wasKnown = false;
-    await editRecord(store, source, ({ credential, invitation, ...record }) => {
-      wasKnown = Boolean(credential ?? invitation ?? record.revoked);
+    let advice: string | undefined;
+    await editRecord(store, source, async (before) => {
+      advice = isKnownSite(before) ? undefined : await adviceIfUnknown(source, receiver);
+      const { credential, invitation: _, ...record } = before;
       const keys = [...record.revoked?.keys ?? [], ...credential ? [credential.key] : []];
       return {
         ...record,
-        revoked: { at: Date.now(), keys: keys.slice(-MAX_REVOKED_KEYS), remove },
+        revoked: {
+          at: Date.now(),
+          keys: keys.slice(-MAX_REVOKED_KEYS),
+          remove,
+          ...(advice && { isUnknown: true }),
+        },
       };
     }, { replacesDamaged: true });
-    await screens.out.write(linesToText([
-      `Revoked all keys and invitations of ${source}, in ${store.place}.`,
-      remove ? "Its objects are being deleted." : "Its objects stay. To delete them, add --remove.",
-    ]));
-    if (!wasKnown) {
-      const invited = Array.from(await store.list(), ([id, text]) => parseRecord(id, text))
-        .flatMap((record) => record?.credential ? record.source.split("/").at(-1)! : []);
-      const near = nearest(name, invited);
-      const advice = near === undefined
-        ? "check that its certificate has this name"
-        : `did you mean ${near}, which is NOT revoked?`;
-      await screens.err.write(
-        `warning: ${source} was never invited here; ${advice}\n`,
-      );
+    if (advice === undefined) {
+      await screens.out.write(linesToText([
+        `Revoked all keys and invitations of ${source}, in ${store.place}.`,
+        remove
+          ? "Its objects are being deleted."
+          : "Its objects stay. To delete them, add --remove.",
+      ]));
+    } else {
+      await screens.err.write(linesToText([
+        `warning: NO KNOWN SITE WAS CUT OFF: ${source} was never invited here, nor seen with a certificate`,
+        `  hint: ${advice}`,
+        `  note: if a certificate does have that name, it is now refused (recorded in ${store.place})`,
+      ]));
     }
     if (cluster === undefined && !exists(join(dirname(store.place), "snapshots"))) {
       await screens.err.write("warning: no receiver has run with this store; check --store\n");

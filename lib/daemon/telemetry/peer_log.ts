@@ -9,6 +9,7 @@ import { LineBudget } from "./listener_log.ts";
 import { logRouteLimits } from "./route_log.ts";
 import { keptStream } from "../../server/session/duplicate_streams.ts";
 import type { SessionInfo, SessionObserver } from "../../server/session/session.ts";
+import { isReconnectRequest } from "../../plugin/reconnect_loop.ts";
 
 /** Minimum milliseconds between repeats of a warning that a peer can trigger at will. */
 const THROTTLE_PERIOD = 10_000;
@@ -174,7 +175,10 @@ export function logLinks(
     },
     down: (sink, address, reason, retryInMs) => {
       const fields = { sink, address, reason, retryInMs: Math.round(retryInMs) };
-      const known = down.failed(`${sink} ${address}`, retryInMs);
+      if (isReconnectRequest(reason)) {
+        return logger.info("reconnecting at the sink's request", fields);
+      }
+      const known = down.failed(`${sink} ${address}`, reason, retryInMs);
       if (known) logger.debug("still cannot connect to sink", fields);
       else {logger.warn("cannot connect to sink; retrying", {
           ...fields,

@@ -6,6 +6,7 @@ import type { SourceEvent } from "../../ingest/source_events.ts";
 import type { ReceivedStreamInfo, ReceiverObserver } from "../../sources/mcp/receiver_observer.ts";
 import type { Withholding } from "../../server/session/withholding.ts";
 import { DownTargets } from "../../log/down_targets.ts";
+import { isReconnectRequest } from "../../plugin/reconnect_loop.ts";
 
 /** Minimum milliseconds between repeats of a warning that a source can trigger at will. */
 const THROTTLE_PERIOD = 10_000;
@@ -156,7 +157,10 @@ export function logPulls(
     },
     down: (url, address, reason, retryInMs) => {
       const fields = { url, address, reason, retryInMs: Math.round(retryInMs) };
-      const known = down.failed(url, retryInMs);
+      if (isReconnectRequest(reason)) {
+        return logger.info("reconnecting at the source's request", fields);
+      }
+      const known = down.failed(url, reason, retryInMs);
       if (known) logger.debug("still cannot connect to source", fields);
       else {logger.warn("cannot connect to source; keeping its resources and retrying", {
           ...fields,

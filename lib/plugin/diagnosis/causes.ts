@@ -22,6 +22,11 @@ const GOAWAY_CAUSES: readonly Cause[] = [
     "authorization",
     "add a name of the client certificate to `allow` of the server's listener",
   ],
+  [
+    /GOAWAY, code 12: (your certificate .*); get a new token/s,
+    "tls",
+    "run `pinnace invite` at the receiver, then `pinnace join --force` with its token here",
+  ],
   [/GOAWAY, code 12: (your certificate .*)\)$/s, "tls", REISSUE_CLIENT],
 ];
 

@@ -31,3 +31,9 @@ export function explainSinkEnd(end: SinkEnd): string {
   }
   return failure;
 }
+
+/** Rewords the GOAWAY with which a receiver refuses a certificate, which reads like a shutdown. */
+export function explainRefusal(failure: string): string {
+  const refusal = /GOAWAY, code 12: (your certificate .*)\)$/s.exec(failure)?.[1];
+  return refusal === undefined ? failure : `the receiver refused this edge: ${refusal}`;
+}

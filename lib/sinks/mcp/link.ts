@@ -31,7 +31,7 @@ import type { SinkStreams } from "../../plugin/sink.ts";
 import type { Lag } from "../../plugin/sink_member.ts";
 import { limitedResolver } from "../../protocol/limited_resolver.ts";
 import { LagTracker } from "./lag.ts";
-import { explainSinkEnd } from "./failure.ts";
+import { explainRefusal, explainSinkEnd } from "./failure.ts";
 import { ANSWER_DEADLINE, watchHeartbeat } from "./heartbeat.ts";
 import { PulledObjectFilter } from "./pulled_objects.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
@@ -41,6 +41,7 @@ import { Blocks } from "../../model/blocks.ts";
 import { NOT_OFFERED, type SinkTunnelSettings } from "../../model/tunnel.ts";
 import type { MarkedView, ViewMarker } from "../../tunnel/edge/view_marker.ts";
 import type { TunnelLink } from "../../tunnel/edge/sink_tunnels.ts";
+import { errorMessage } from "../../base/error_message.ts";
 
 /** Milliseconds between redials of a standby address, which may by then lead to another replica. */
 const STANDBY_CHECK_INTERVAL = 30_000;
@@ -193,7 +194,7 @@ export class SinkLink implements AsyncDisposable {
   async #connect(signal: AbortSignal): Promise<Disconnect> {
     let replaces: string | undefined;
     while (true) {
-      const reason = await this.#attempt(replaces, signal);
+      const reason = explainRefusal(await this.#attempt(replaces, signal).catch(errorMessage));
       const id = keptStream(reason);
       if (id === undefined) return { reason };
       const kept = this.#group.streams.get(id);

@@ -15,6 +15,9 @@ const FLAGS: Readonly<Record<GrantKey, string>> = {
   endpoints: "--max-endpoints",
 };
 
+/** The rule of an invited site has its exact name. `pinnace grant` cannot change any other rule. */
+const INVITED_SITE = /^spiffe:\/\/[\w.-]+\/edge\/(\w[\w.-]*)$/;
+
 export function refusalFor(
   { reason, grant, isHostLost }: Violation,
   grants: SourceGrants,
@@ -23,7 +26,8 @@ export function refusalFor(
   const setting = `\`${settingFor(key, item, grants)}\` in the source's entry of receive.from`;
   // Operators paste this command, and the item is a peer's text.
   const argument = /^[\w./:*-]+$/.test(item) ? `'${item}'` : "…";
-  const command = `\`pinnace grant SITE ${
+  const site = INVITED_SITE.exec(grants.source ?? "")?.[1];
+  const command = `\`pinnace grant ${site} ${
     FLAGS[key]
   } ${argument}\`, with the --config or --kubeconfig of its invitation, or else `;
   const release = isHostLost ? "have that owner give up the host; to share it, " : "";
@@ -32,7 +36,7 @@ export function refusalFor(
     ...(isHostLost && { isHostLost }),
     reason: `${reason} [receive/grant]`,
     remedy: `change or remove it, or ${release}have it granted at the receiver: ${
-      grants.confined ? command : ""
+      grants.confined && site ? command : ""
     }${setting}`,
   };
 }

@@ -13,7 +13,7 @@ import { SERVICE_ENTRY } from "../instances.ts";
 import { GENERATED_KINDS } from "../../model/generated_names.ts";
 import { namespaceOf } from "../../model/resource.ts";
 
-export type SourceGrants = Omit<SourceRule, "source">;
+export type SourceGrants = Omit<SourceRule, "source"> & Partial<Pick<SourceRule, "source">>;
 
 export type GrantKey =
   | "namespaces"

@@ -82,6 +82,16 @@ Deno.test("peer log: logs a sink outage once, and its recovery", () => {
   ]);
 });
 
+Deno.test("peer log: logs each cause of an outage once, up to a limit", () => {
+  const { log, lines } = bench();
+  const observer = logLinks(log);
+  const fail = (reason: string) => observer.down("mesh-a", "192.0.2.1:1", reason, 1000);
+  ["dropped after 1s", "revoked", "dropped after 25s", "revoked"].forEach(fail);
+  assertEquals(lines.map((line) => /reason="?(\w+)/.exec(line)![1]), ["dropped", "revoked"]);
+  for (let length = 1; length < 100; length++) fail("x".repeat(length));
+  assertEquals(lines.length, 10);
+});
+
 Deno.test("peer log: forgets sink replicas that disappear while they are down", () => {
   const { log } = bench();
   let now = 0;
@@ -94,7 +104,7 @@ Deno.test("peer log: forgets sink replicas that disappear while they are down", 
     now += 10_000;
   }
   assertEquals(down.size < 100, true, `${down.size} targets are tracked`);
-  assertEquals(down.failed("mesh-a 192.0.2.1:1", 30_000), true); // still being retried
+  assertEquals(down.failed("mesh-a 192.0.2.1:1", "refused", 30_000), true); // still being retried
 });
 
 Deno.test("peer log: a peer that invents types cannot flood the log or hide others", () => {

@@ -78,6 +78,13 @@ export class Bench {
     await Deno.writeTextFile(this.root.at(file), (await this.read(file)).replace(from, to));
   }
 
+  /** Appends a service to the file that `join` wrote. */
+  async addService(folder: string, fields: object): Promise<void> {
+    const file = `${folder}/pinnace.yaml`;
+    const service = JSON.stringify({ ports: ["80/HTTP"], endpoints: ["127.0.0.1"], ...fields });
+    await this.edit(file, /(?: \[\])?\n$/, `\n  - ${service}\n`);
+  }
+
   /** Connects with the files of an edge, and returns the report. */
   async check(folder: string): Promise<string> {
     const { code, stdout } = await pinnace("check", ...this.config(folder));
