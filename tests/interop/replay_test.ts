@@ -51,7 +51,7 @@ interopTest(
 );
 
 interopTest("replay: every known difference is documented", [], async () => {
-  const text = await section("protocols.md", "Differences from go-control-plane");
+  const text = await section("contributing/internals.md", "Differences from go-control-plane");
   const headings = [...text.matchAll(/^### (.+)$/gm)].map(([, heading]) => heading!);
   for (const { name } of KNOWN) assert(headings.includes(name), `no heading: ${name}`);
   assertEquals(headings.filter((h) => !KNOWN.some(({ name }) => name === h)), []);

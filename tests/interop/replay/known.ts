@@ -1,6 +1,6 @@
 /**
- * The intended differences between go-control-plane's responses and Pinnace's. docs/protocols.md
- * explains each under its name.
+ * The intended differences between go-control-plane's responses and Pinnace's.
+ * docs/contributing/internals.md explains each under its name.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import type { Difference } from "./differences.ts";
 
 /** An intended difference. */
 export interface Known {
-  /** The heading in docs/protocols.md. */
+  /** The heading in docs/contributing/internals.md. */
   readonly name: string;
   /** Whether a difference is of this kind. */
   readonly fits: (difference: Difference) => boolean;
