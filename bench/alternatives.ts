@@ -24,7 +24,10 @@ export const ALTERNATIVES = {
   "istiod": istiod,
   "floor": program("floor", "tcp"),
   "floor with grpc-go": program("floor", "grpc"),
-  "floor with grpc-js": replayServer((args, { floor }) => denoRun([...floor, ...args])),
+  "floor with grpc-js": replayServer(
+    (args, { floor }, { tls }) => denoRun([...floor, ...args, `--tls=${tls?.server ?? ""}`]),
+    recordResponse,
+  ),
 } as const satisfies Record<string, Starter>;
 
 export type Alternative = keyof typeof ALTERNATIVES;
@@ -45,9 +48,10 @@ function goControlPlane(cache: "snapshot" | "linear"): Starter {
 
 function replayServer(
   launch: (args: readonly string[], context: BenchContext, load: Load) => Process,
+  record = recordAllResources,
 ): Starter {
   return async (context, load) => {
-    const response = await recordResponse(context, load);
+    const response = await record(context, load);
     const address = `127.0.0.1:${freePort()}`;
     const process = launch([address, response], context, load);
     await waitForEvent(process, "ready");
@@ -65,14 +69,18 @@ function replayServer(
   };
 }
 
-/** Records Pinnace's full response for `load`, unless it is cached, and returns the file's path. */
-export async function recordResponse(context: BenchContext, load: Load): Promise<string> {
+function recordAllResources(context: BenchContext, load: Load): Promise<string> {
   const mode = load.mode.startsWith("mcp") ? "mcp" : "sotw";
-  const path = `${context.folder}/${mode}-${load.services}-${load.agent ?? "istio"}.response`;
+  return recordResponse(context, { ...load, mode, pick: undefined });
+}
+
+/** Records Pinnace's first response to one client, unless it is cached, and returns the file's path. */
+export async function recordResponse(context: BenchContext, load: Load): Promise<string> {
+  const { mode, services, agent = "istio", pick = "all" } = load;
+  const path = `${context.folder}/${mode}-${services}-${agent}-${pick}.response`;
   if (existsSync(path)) return path;
   await using pinnace = await PinnaceServer.start(context, load);
-  const everything = { ...load, mode, streams: 1, pick: undefined } as const;
-  await using client = startLoad(pinnace.address, everything, `-dump=${path}`);
+  await using client = startLoad(pinnace.address, { ...load, streams: 1 }, `-dump=${path}`);
   if (!(await client.end(LONG_WAIT.deadline)).success) throw new Error(client.describe());
   return path;
 }

@@ -149,9 +149,9 @@ async function main(chosen: readonly string[], flags: Flags): Promise<void> {
   }
   const kube = names.some((name) => WORKLOADS[name]!.needsKube);
   const registries = new Set(names.flatMap((name) => WORKLOADS[name]!.needsRegistry ?? []));
-  const tunnel = names.includes("tunnel");
+  const envoy = names.some((name) => WORKLOADS[name]!.needsEnvoy);
   const all = !flags.quick && !flags.alone && names.some((name) => name !== "tunnel");
-  await buildPrograms({ all, kube, tunnel, registries }, print);
+  await buildPrograms({ all, kube, envoy, registries }, print);
   await using cleanUp = new AsyncDisposableStack();
   const folder = await Deno.makeTempDir({ prefix: "pinnace-bench-" });
   cleanUp.defer(() => Deno.remove(folder, { recursive: true }));

@@ -96,6 +96,19 @@ export class PinnaceServer implements Server {
     await process.expect("Pinnace is serving", isUp, LONG_WAIT);
   }
 
+  /** Replaces the process with a new one, which finds the store of the old. */
+  async restart(): Promise<void> {
+    await this.process[Symbol.asyncDispose]();
+    await this.serve();
+  }
+
+  /** Rejects while the admin port is closed. */
+  async isReady(): Promise<boolean> {
+    const response = await fetch(`${this.admin}/readyz`);
+    await response.body?.cancel();
+    return response.ok;
+  }
+
   async status(): Promise<Status> {
     return await (await fetch(`${this.admin}/api/v1/status`)).json();
   }

@@ -19,18 +19,18 @@ export const LONG_WAIT = { deadline: 300_000, every: 20 } as const;
  * Kubernetes API if `kube` is, and the `registries`. Throws if a build fails.
  */
 export async function buildPrograms(
-  { all, kube, tunnel, registries }: {
+  { all, kube, envoy, registries }: {
     readonly all: boolean;
     readonly kube: boolean;
     /** Adds Envoy and the TCP load generator. */
-    readonly tunnel: boolean;
+    readonly envoy: boolean;
     readonly registries: ReadonlySet<string>;
   },
   print: (line: string) => void,
 ): Promise<void> {
   const what = "a benchmark program";
   const built = [
-    ...["xdsload", "floor", "go-control-plane", ...(tunnel ? ["tcpload"] : [])].map((name) => (
+    ...["xdsload", "floor", "go-control-plane", ...(envoy ? ["tcpload"] : [])].map((name) => (
       { binary: `bench-${name}`, module: "../../bench/go", package: `./cmd/${name}`, what }
     )),
     { binary: "bench-source", module: "peers/istio15", package: "./cmd/bench-source", what },
@@ -42,7 +42,7 @@ export async function buildPrograms(
   const isWanted = ({ binary }: Peer) => registries.has(binary);
   const conda = [...cluster.conda ?? [], ...[CONSUL_PEER].filter(isWanted)];
   const installs = [...(all ? [java] : []), ...INSTALLS.filter(isWanted)];
-  const wanted = { ...cluster, conda, installs, built, wheels: tunnel ? WHEELS : [] };
+  const wanted = { ...cluster, conda, installs, built, wheels: envoy ? WHEELS : [] };
   const [failure] = await buildPeers(print, wanted);
   if (failure !== undefined) throw new Error(`${failure.peer.binary}: ${failure.reason}`);
 }

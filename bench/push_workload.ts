@@ -25,6 +25,8 @@ export interface Server extends AsyncDisposable {
   readonly process: Process;
   /** Changes one resource. */
   change(): Change | Promise<Change>;
+  /** Absent if the server stores nothing, so that a restart is the same as its first start. */
+  restart?(): Promise<void>;
 }
 
 export interface PushWorkload extends Load {
@@ -32,6 +34,8 @@ export interface PushWorkload extends Load {
   readonly changes: number;
   /** Whether to connect new clients at the end, to measure a warm server. */
   readonly again?: boolean;
+  /** Whether to restart the server at the end, and connect new clients. */
+  readonly restart?: boolean;
 }
 
 /** Measures a newly started server. Throws if clients do not receive the expected resources. */
@@ -45,6 +49,11 @@ export async function measurePushes(server: Server, workload: PushWorkload): Pro
     const handshakes = workload.tls && { connect: asked!.at - ready!.at };
     return { ...await measureChanges(server, clients, workload), unasked, cold, ...handshakes };
   });
+  if (workload.restart === true) {
+    if (server.restart === undefined) return { ...figures, restarted: figures.cold! };
+    await server.restart();
+    return await withClients(server, workload, (_, restarted) => ({ ...figures, restarted }));
+  }
   if (workload.again !== true) return figures;
   return await withClients(server, workload, (_, warm) => ({ ...figures, warm }));
 }
@@ -72,6 +81,7 @@ async function measureChanges(
   clients: Process,
   workload: PushWorkload,
 ): Promise<Figures> {
+  if (workload.changes === 0) return {};
   const [publish, file, sent]: [number[], number[], number[]] = [[], [], []];
   const isFullState = workload.agent === undefined &&
     (workload.mode === "sotw" || workload.mode === "mcp");

@@ -114,10 +114,10 @@ export async function measureIdle(context: BenchContext): Promise<Figures> {
   return { memory: usageOf(pinnace.process).memory, empty };
 }
 
-/** Measures the idle memory of the baseline server, with two empty workers. */
+/** Measures the idle memory of the baseline server, with one worker as Pinnace has. */
 export async function measureBaselineIdle(context: BenchContext): Promise<Figures> {
   const response = await recordResponse(context, { ...SINGLE_CLIENT, services: 1000 });
-  await using floor = denoRun([...context.floor, `127.0.0.1:${freePort()}`, response, "2"]);
+  await using floor = denoRun([...context.floor, `127.0.0.1:${freePort()}`, response, "--worker"]);
   await waitForEvent(floor, "ready");
   await pause(3000);
   return { memory: usageOf(floor).memory };

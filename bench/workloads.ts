@@ -60,6 +60,7 @@ export interface Workload {
   readonly targets: readonly Target[];
   /** Whether all its runs share a Kubernetes API. */
   readonly needsKube?: boolean;
+  readonly needsEnvoy?: boolean;
   /** The registry to install. */
   readonly needsRegistry?: "nacos" | "consul";
   /** The runs of each contender, if fewer than usual because they are slow. */
@@ -98,7 +99,7 @@ export const TENFOLD: Readonly<Record<string, readonly Figure[]>> = {
 export const WORKLOADS: Readonly<Record<string, Workload>> = {
   "sotw": pushWorkload("10,000 entries, 100 SotW streams", { ...SOTW, again: true }, [
     ...atMost(
-      { publish: 1 / 5, cpu: 1 / 4, peak: 0.6, file: 1 / 2, warm: 1 / 3, cold: 2 / 3 },
+      { publish: 1 / 5, cpu: 1 / 4, peak: 1 / 2, file: 1 / 2, warm: 1 / 3, cold: 2 / 3 },
       SNAPSHOT,
     ),
     ...atMost({ publish: 2 }, ["floor"]),
@@ -127,7 +128,8 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   "mtls": pushWorkload(
     "1,000 entries, 1,000 delta connections with mutual TLS",
     { ...DELTA, services: 1000, streams: 1000, mutualTls: true },
-    atMost({ publish: 1, cpu: 1, cold: 1, connect: 2 }, LINEAR),
+    atMost({ publish: 1, cpu: 1, cold: 1, connect: 1.5 }, LINEAR),
+    [DENO],
   ),
   "envoy": pushWorkload(
     "endpoints of 10,000 services, 100 Envoys, delta",
@@ -136,14 +138,17 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   ),
   "grpc": pushWorkload(
     "endpoints of 10,000 services, 100 gRPC clients, SotW",
-    { ...SOTW, agent: "gRPC Go" },
-    atMost({ publish: 1 / 10, cold: 1, peak: 0.75 }, LINEAR),
+    { ...SOTW, agent: "gRPC Go", restart: true },
+    atMost({ publish: 1 / 10, cold: 0.9, restarted: 0.9, peak: 0.75 }, LINEAR),
   ),
   "named": pushWorkload(
     "10,000 services, 500 gRPC clients that each request a different 500",
-    { ...SOTW, streams: 500, agent: "gRPC Go", pick: 500 },
-    atMost({ publish: 1, cpu: 1, cold: 1 }, LINEAR),
+    { ...SOTW, streams: 500, agent: "gRPC Go", pick: 500, restart: true },
+    atMost({ publish: 1, cpu: 1, cold: 1, restarted: 1 }, LINEAR),
+    [DENO],
   ),
+  "ready-1000": envoyStart(1000),
+  "ready-10000": envoyStart(10_000),
   "edit": {
     title: "one endpoint edited among 1,000 services",
     contenders: {
@@ -232,6 +237,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   },
   "tunnel": {
     title: "TCP through a tunnel",
+    needsEnvoy: true,
     contenders: {
       [PINNACE]: measurePinnaceTunnel,
       [ENVOY]: measureEnvoyTunnel,
@@ -302,24 +308,42 @@ function atMost(bounds: Figures, of?: Target["of"]): Target[] {
   ));
 }
 
+/** `baselines` show the runtime's share of the first snapshot, and get no changes. */
 function pushWorkload(
   title: string,
   workload: PushWorkload & GeneratedConfig & { readonly mutualTls?: true },
   targets: readonly Target[],
+  baselines: readonly Alternative[] = [],
 ): Workload {
-  const run = (start: Starter, mode = workload.mode) => async (context: BenchContext) => {
-    const tls = workload.mutualTls && await issueCertificates(context);
-    await using server = await start(context, { ...workload, tls });
-    return await measurePushes(server, { ...workload, mode, tls });
-  };
-  const alternatives = targets.flatMap(({ of = [] }) => of).filter((name) =>
-    name !== KUBECTL && name !== DEBOUNCED && name !== ENVOY
-  )
-    .map((name) => [name, run(ALTERNATIVES[name], name === "floor" ? "tcp" : workload.mode)]);
+  const run =
+    (start: Starter, own: Partial<PushWorkload> = {}) => async (context: BenchContext) => {
+      const tls = workload.mutualTls && await issueCertificates(context);
+      await using server = await start(context, { ...workload, tls });
+      return await measurePushes(server, { ...workload, ...own, tls });
+    };
+  const alternatives = targets.flatMap(({ of = [] }) => of)
+    .filter((name): name is Alternative => name in ALTERNATIVES)
+    .map((name) => [name, run(ALTERNATIVES[name], name === "floor" ? { mode: "tcp" } : {})]);
+  const bare = baselines.map((name) => [name, run(ALTERNATIVES[name], { changes: 0 })]);
   return {
     title,
     targets,
-    contenders: { [PINNACE]: run(PinnaceServer.start), ...Object.fromEntries(alternatives) },
+    contenders: {
+      [PINNACE]: run(PinnaceServer.start),
+      ...Object.fromEntries([...alternatives, ...bare]),
+    },
+  };
+}
+
+function envoyStart(services: number): Workload {
+  return {
+    title: `${services.toLocaleString("en")} ServiceEntries in files, one real Envoy`,
+    needsEnvoy: true,
+    contenders: {
+      [PINNACE]: isolated("pinnaceStart", services),
+      istiod: isolated("istiodStart", services),
+    },
+    targets: atMost({ envoyReady: 1 / 2, envoyRestarted: 1 / 2, peak: 1 / 2 }, ["istiod"]),
   };
 }
 

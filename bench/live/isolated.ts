@@ -1,6 +1,6 @@
 /**
- * Runs a measurement in a network namespace with only `lo`, because Nacos and the checked endpoints
- * listen on every interface. This file is also the program that runs there.
+ * Runs a measurement in a network namespace with only `lo`, because Nacos, a sidecar and the checked
+ * endpoints listen on every interface. This file is also the program that runs there.
  *
  * @module
  */
@@ -11,12 +11,15 @@ import type { BenchContext } from "../pinnace_server.ts";
 import { measureChecks } from "./checks_workload.ts";
 import { startConsul, startNacos } from "./registries.ts";
 import { measureBridge, measureIstioModule } from "./registry_workload.ts";
+import { measureIstiodStart, measurePinnaceStart } from "../envoy_start.ts";
 
 const MEASUREMENTS = {
   nacos: (context, services) => measureBridge(context, startNacos, services),
   istioModule: (_, services) => measureIstioModule(services),
   consul: (context, services) => measureBridge(context, startConsul, services),
   checks: measureChecks,
+  pinnaceStart: measurePinnaceStart,
+  istiodStart: measureIstiodStart,
 } satisfies Record<string, (context: BenchContext, services: number) => Promise<Figures>>;
 
 export type Measurement = keyof typeof MEASUREMENTS;

@@ -7,21 +7,13 @@ import { dump } from "js-yaml";
 import type { Status } from "../../../lib/admin/status_schema.ts";
 import { Envoy } from "../lib/envoy.ts";
 import { bootstrapFor } from "../lib/envoy_bootstrap.ts";
-import { Istiod } from "../lib/istiod.ts";
+import { Istiod, PLAIN_ENVOY } from "../lib/istiod.ts";
 import { Pinnace } from "../lib/pinnace.ts";
 import { sidecarBootstrap } from "./agent.ts";
 import { type Case, CLIENT_LABELS, isIstio } from "./manifest.ts";
 import { LISTENERS, type Side } from "./network.ts";
 
-/** Turns off the filters that only Istio's build of Envoy has. None of them routes. */
-const ISTIOD_ENV = {
-  PILOT_ENABLE_METADATA_EXCHANGE: "false",
-  PILOT_ENABLE_ALPN_FILTER: "false",
-  PILOT_DEBOUNCE_AFTER: "10ms",
-};
-
-/** Pinnace has neither passthrough nor mesh certificates. */
-const MESH = { outboundTrafficPolicy: { mode: "REGISTRY_ONLY" }, enableAutoMtls: false };
+const ISTIOD_ENV = { ...PLAIN_ENVOY.env, PILOT_DEBOUNCE_AFTER: "10ms" };
 
 /** The annotation that shows which load an object belongs to. */
 const LOAD = "test/load";
@@ -41,7 +33,7 @@ export class Planes implements AsyncDisposable {
   static async start(folder: string): Promise<Planes> {
     await Deno.mkdir(`${folder}/manifests`);
     const [istiod, pinnace] = await Promise.all([
-      Istiod.fromFiles(`${folder}/manifests`, MESH, ISTIOD_ENV),
+      Istiod.fromFiles(`${folder}/manifests`, PLAIN_ENVOY.mesh, ISTIOD_ENV),
       Pinnace.start({
         services: [{ name: "idle", ports: ["9/UDP"], endpoints: ["192.0.2.9"], exportTo: ["~"] }],
         include: [`${folder}/manifests/*.yaml`],

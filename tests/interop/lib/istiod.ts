@@ -8,6 +8,7 @@ import { EmptyKube } from "./empty_kube.ts";
 import { Metrics } from "./metrics.ts";
 import { freePorts } from "./ports.ts";
 import { Process } from "./process.ts";
+import type { WaitOptions } from "./wait.ts";
 
 /** An object as returned by istiod's debug endpoint. */
 export interface IstioObject {
@@ -31,6 +32,14 @@ export interface ActivityCounts {
   /** The number of pushes, which are counted even if no proxy is connected. */
   readonly pushes: number;
 }
+
+/** Settings with which istiod configures an official Envoy as Pinnace does. */
+export const PLAIN_ENVOY = {
+  /** Turns off the filters that only Istio's build of Envoy has. None of them routes. */
+  env: { PILOT_ENABLE_METADATA_EXCHANGE: "false", PILOT_ENABLE_ALPN_FILTER: "false" },
+  /** Pinnace has neither passthrough nor mesh certificates. */
+  mesh: { outboundTrafficPolicy: { mode: "REGISTRY_ONLY" }, enableAutoMtls: false },
+} as const;
 
 export class Istiod implements AsyncDisposable {
   readonly process: Process;
@@ -76,9 +85,10 @@ export class Istiod implements AsyncDisposable {
     folder: string,
     mesh: object = {},
     env: Readonly<Record<string, string>> = {},
+    wait: WaitOptions = {},
   ): Promise<Istiod> {
     const configSources = [{ address: `fs://${folder}` }];
-    return Istiod.#start(new EmptyKube(), { configSources, ...mesh }, env);
+    return Istiod.#start(new EmptyKube(), { configSources, ...mesh }, env, {}, wait);
   }
 
   /** Starts istiod with one `fs://` or `xds://` source, in a cluster with this DNS domain. */
@@ -101,6 +111,7 @@ export class Istiod implements AsyncDisposable {
     mesh: object,
     env: Readonly<Record<string, string>>,
     moreFlags: Readonly<Record<string, string>> = {},
+    wait: WaitOptions = {},
   ): Promise<Istiod> {
     const folder = await Deno.makeTempDir({ prefix: "pinnace-istiod-" });
     await Deno.writeTextFile(`${folder}/mesh.yaml`, JSON.stringify(mesh));
@@ -146,7 +157,7 @@ export class Istiod implements AsyncDisposable {
         const response = await fetch(`http://127.0.0.1:${http}/ready`);
         await response.body?.cancel();
         return response.ok;
-      });
+      }, wait);
       return istiod;
     } catch (error) {
       await istiod[Symbol.asyncDispose]();
