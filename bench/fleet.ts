@@ -2,16 +2,13 @@
  * Measures replicas that write to Kubernetes, with a tenth of the fleet and with all of it.
  * `FLEET_EDGES` sets another size, for a trial with `--runs 1`.
  */
-import { dirname, join } from "node:path";
-import { V8_FLAGS } from "../scripts/compile.ts";
-import { binary } from "../tests/interop/lib/binaries.ts";
-import { buildPeers, KUBERNETES } from "../tests/interop/lib/build.ts";
-import { RELEASE_PEERS, releasePeer } from "../tests/interop/lib/releases.ts";
+import { KUBERNETES } from "../tests/interop/lib/build.ts";
 import { type Figures, median } from "./figures.ts";
 import type { BenchContext } from "./pinnace_server.ts";
 import { pause, usageOf } from "./programs.ts";
 import { SERVICES_PER_EDGE } from "./simulated_edge.ts";
 import { SimulatedFleet, USER } from "./simulated_fleet.ts";
+import { releasedProgram } from "./released.ts";
 
 const EDGES = Number(Deno.env.get("FLEET_EDGES") ?? 1000);
 const FEW_EDGES = 10;
@@ -23,7 +20,7 @@ const EDITS = 60;
 const IDLE = 30_000;
 
 export async function measureFleet(context: BenchContext): Promise<Figures> {
-  const released = await preparePeers();
+  const released = await releasedProgram(KUBERNETES);
   await using fleet = await SimulatedFleet.start(context);
   await using few = await SimulatedFleet.start(context);
   await few.growTo(FEW_EDGES);
@@ -53,15 +50,6 @@ export async function measureFleet(context: BenchContext): Promise<Figures> {
     editGrowth: edits.growth,
     ...failover,
   };
-}
-
-/** Installs Kubernetes and release 0.2.0, and returns the release's arguments for `deno run`. */
-async function preparePeers(): Promise<string[]> {
-  const name = releasePeer("0.2.0");
-  const releases = RELEASE_PEERS.filter((peer) => peer.binary === name);
-  const [failure] = await buildPeers(() => {}, { ...KUBERNETES, releases });
-  if (failure !== undefined) throw new Error(`${failure.peer.binary}: ${failure.reason}`);
-  return [V8_FLAGS, join(dirname(await Deno.realPath(binary(name))), "bundle/main.js")];
 }
 
 /** Edits both fleets in turn, so that other load affects them equally. */

@@ -9,6 +9,10 @@ import { pathOf, SERVICE_ENTRIES } from "../tests/interop/lib/kube_resources.ts"
 import { type Figures, median } from "./figures.ts";
 import { type BenchContext, NAMESPACE, PinnaceServer } from "./pinnace_server.ts";
 import { LONG_WAIT, pause, usageOf, waitUntilIdle } from "./programs.ts";
+import { loadAll } from "js-yaml";
+import { MAX_IN_FLIGHT } from "../lib/sinks/kubernetes/api/client.ts";
+import type { RenderedObject } from "../lib/convert/render.ts";
+import { forEachConcurrently } from "../lib/base/semaphore.ts";
 
 const OBJECTS = 1000;
 const EDITS = 5;
@@ -44,6 +48,30 @@ export async function measureKubectl(context: BenchContext): Promise<Figures> {
   const edit = await timeApply(kube, await files.render());
   await assertStored(kube, 1);
   return { first, edit, writes: await countWrites(kube) - before };
+}
+
+/** Measures the API server's share: ready objects, applied as many at a time as the sink does. */
+export async function measureBareApply(context: BenchContext): Promise<Figures> {
+  const kube = await emptyCluster(context);
+  await using files = new PinnaceServer(context, { services: OBJECTS });
+  const objects = loadAll(await Deno.readTextFile(await files.render())) as RenderedObject[];
+  const headers = {
+    "authorization": `Bearer ${kube.credentials.token(USER)}`,
+    "content-type": "application/apply-patch+yaml",
+  };
+  const from = performance.now();
+  await forEachConcurrently(objects, MAX_IN_FLIGHT, async (object) => {
+    const path = `${pathOf(SERVICE_ENTRIES, NAMESPACE)}/${object.metadata.name}`;
+    await kube.request(
+      "PATCH",
+      `${path}?fieldManager=bench&fieldValidation=Ignore`,
+      object,
+      headers,
+    );
+  });
+  const first = performance.now() - from;
+  await assertStored(kube, 0);
+  return { first };
 }
 
 /** Measures the sink's first sync, single edits, its memory and a restart. */
@@ -101,8 +129,11 @@ async function timeApply(kube: Kube, file: string): Promise<number> {
 /** Starts the process, and measures the time until the cluster has its objects. */
 async function timeSync(pinnace: PinnaceServer): Promise<Figures> {
   const from = Date.now();
-  pinnace.launch();
-  const to = await currentAt(pinnace, from, 50);
+  const process = pinnace.launch();
+  // Polling the status all along would take CPU time from the sync.
+  const hasWritten = () => process.text.some((line) => line.includes("created in the cluster"));
+  await process.expect("the sink has written", hasWritten, LONG_WAIT);
+  const to = await currentAt(pinnace, from, 10);
   return { first: to - from, sync: to - Date.parse((await pinnace.published(from)).at) };
 }
 
@@ -125,7 +156,9 @@ function currentAt(pinnace: PinnaceServer, from: number, every: number): Promise
 async function countRestartWrites(kube: Kube, pinnace: PinnaceServer): Promise<number> {
   const before = await countWrites(kube);
   await pinnace.process[Symbol.asyncDispose]();
-  await timeSync(pinnace);
+  const from = Date.now();
+  pinnace.launch();
+  await currentAt(pinnace, from, 50);
   await waitUntilIdle(pinnace.process);
   return await countWrites(kube) - before;
 }

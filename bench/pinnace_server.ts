@@ -11,7 +11,7 @@ import type { Kube } from "../tests/interop/lib/kube.ts";
 import { freePorts } from "../tests/interop/lib/ports.ts";
 import { Process } from "../tests/interop/lib/process.ts";
 import type { TlsFolders } from "./load.ts";
-import { LONG_WAIT } from "./programs.ts";
+import { LONG_WAIT, pause } from "./programs.ts";
 import type { Change, Server } from "./push_workload.ts";
 
 /** State shared by all runs of a benchmark. */
@@ -98,6 +98,7 @@ export class PinnaceServer implements Server {
 
   /** Replaces the process with a new one, which finds the store of the old. */
   async restart(): Promise<void> {
+    await pause(1000); // the store records the files' hashes this long after an edit
     await this.process[Symbol.asyncDispose]();
     await this.serve();
   }

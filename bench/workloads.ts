@@ -16,7 +16,7 @@ import {
 } from "./standalone.ts";
 import type { Figure, Figures } from "./figures.ts";
 import { measureEdit, measureIdleFiles } from "./files_workloads.ts";
-import { measureKubectl, measureSink } from "./kubernetes.ts";
+import { measureBareApply, measureKubectl, measureSink } from "./kubernetes.ts";
 import { isolated, type Measurement } from "./live/isolated.ts";
 import { measureNoisy } from "./noisy.ts";
 import {
@@ -31,12 +31,15 @@ import { measureWan } from "./wan.ts";
 import { type Alternative, ALTERNATIVES, type Starter } from "./alternatives.ts";
 import { measureBlocked } from "./blocked.ts";
 import { measureBareRelay, measureEnvoyTunnel, measurePinnaceTunnel } from "./tunnel/measure.ts";
+import { measurePlainEdge, releasedProgram } from "./released.ts";
 
 /** Pinnace's name among the contenders. */
 export const PINNACE = "Pinnace";
 
 const ENVOY = "Envoy";
 const BARE_RELAY = "bare relay in Deno";
+const RELEASED = "Pinnace 0.2.0";
+const BARE_CLIENT = "bare client in Deno";
 const KUBECTL = "kubectl";
 const DEBOUNCED = "Pinnace with push.quiet: 100ms";
 const ISTIO_MODULE = "Nacos's Istio module";
@@ -48,8 +51,10 @@ const ISTIO_MODULE = "Nacos's Istio module";
 export interface Target {
   readonly figure: Figure;
   readonly most: number;
-  readonly of?: readonly (Alternative | typeof KUBECTL | typeof DEBOUNCED | typeof ENVOY)[];
+  readonly of?: readonly Rival[];
 }
+
+type Rival = Alternative | typeof KUBECTL | typeof DEBOUNCED | typeof ENVOY | typeof RELEASED;
 
 type Run = (context: BenchContext) => Promise<Figures>;
 
@@ -194,6 +199,15 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
     contenders: { [PINNACE]: measureIdle, [DENO]: measureBaselineIdle },
     targets: atMost({ memory: 1.6 }, [DENO]),
   },
+  "plain": {
+    title: "an edge of 1,000 services without optional features",
+    contenders: {
+      [PINNACE]: measurePlainEdge,
+      [RELEASED]: async (context) =>
+        await measurePlainEdge({ ...context, program: await releasedProgram() }),
+    },
+    targets: atMost({ ready: 1.05, memory: 1.05, acked: 1.1 }, [RELEASED]),
+  },
   "stalled": standalone("10,000 services, 100 clients that never read", measureStalledClients, {
     peak: 350,
   }),
@@ -252,7 +266,11 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   "kubernetes": {
     title: "1,000 entries written to a Kubernetes API",
     needsKube: true,
-    contenders: { [PINNACE]: measureSink, [KUBECTL]: measureKubectl },
+    contenders: {
+      [PINNACE]: measureSink,
+      [KUBECTL]: measureKubectl,
+      [BARE_CLIENT]: measureBareApply,
+    },
     targets: [
       ...atMost({ first: 0.6, edit: 0.1 }, [KUBECTL]),
       ...atMost({ writes: 1, rewrites: 0, added: 25 }),

@@ -1,7 +1,7 @@
 /** Lists the Istio objects of a configuration, generated from services or read from manifests. */
 import type { LoadedManifest } from "../config/services/manifests.ts";
-import type { LoadedService } from "../config/services/services.ts";
 import type { Resource } from "../model/resource.ts";
+import type { LoadedService } from "../config/services/loaded_service.ts";
 
 /** An Istio object and its origin. */
 export interface ConfigObject {

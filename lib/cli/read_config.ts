@@ -4,13 +4,13 @@ import { registerKinds } from "../daemon/config/kinds.ts";
 import { ConfigReader, type WrittenSettings } from "../config/load.ts";
 import type { LoadedManifest } from "../config/services/manifests.ts";
 import type { LoadResult } from "../config/worker/messages.ts";
-import type { LoadedService } from "../config/services/services.ts";
 import { type Finding, formatFinding, type Position } from "../model/finding.ts";
 import { istioConverter } from "../daemon/config/converter.ts";
 import { inputName, isPipe } from "./input/paths.ts";
 import { readPipe } from "./input/read_pipe.ts";
 import { escapeControls } from "../base/display.ts";
 import { withoutPrefix } from "../base/text.ts";
+import type { LoadedService } from "../config/services/loaded_service.ts";
 
 export interface ReadConfig {
   readonly result: LoadResult;
@@ -96,7 +96,7 @@ export function describeOffline(read: ReadConfig): string {
 }
 
 export function hasHealthChecks({ services }: ReadConfig): boolean {
-  return services.some(({ service }) => service.healthCheck !== undefined);
+  return services.some(({ summary }) => summary.healthCheck !== undefined);
 }
 
 /** Returns the finding with its file path shortened by {@link shortPath}. */

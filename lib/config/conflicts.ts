@@ -40,7 +40,7 @@ interface ClaimLocation {
 export const claimantsOf: (files: readonly FileChoice[]) => Claimant[] = cachedConcat<Claimant>((
   { services, manifests },
 ) => [
-  ...services.map(({ service }) => service),
+  ...services.map(({ summary }) => summary),
   ...manifests.map(({ value }) => value),
 ]);
 
@@ -73,10 +73,10 @@ export function findFileConflicts(
 function locationsOf(choice: FileChoice): ClaimLocation[] {
   const { services, servicesPath, manifests } = choice.content;
   return [
-    ...services.map(({ service }, index): ClaimLocation => ({
+    ...services.map(({ summary }, index): ClaimLocation => ({
       choice,
       path: [...servicesPath, index],
-      claimant: service,
+      claimant: summary,
     })),
     ...manifests.map(({ path, value }): ClaimLocation => ({ choice, path, claimant: value })),
   ];

@@ -14,6 +14,7 @@ import type { Resource } from "../model/resource.ts";
 import type { Service } from "../model/service.ts";
 import type { SuppliedHosts } from "../model/supplied_hosts.ts";
 import type { KindName } from "../wire/istio.ts";
+import type { ServiceSummary } from "./services/loaded_service.ts";
 
 /** Converts services and manifests to resources. All functions must be pure. */
 export interface Converter {
@@ -49,4 +50,4 @@ export interface AnyObject {
 }
 
 /** A service or manifest object that claims a name and hosts. */
-export type Claimant = Service | ObjectClaims;
+export type Claimant = ServiceSummary | ObjectClaims;

@@ -2,26 +2,27 @@
 import { shortHostDomain } from "../model/full_host.ts";
 import type { Finding } from "../model/finding.ts";
 import type { EntryOutline } from "../model/conversion.ts";
-import type { Service } from "../model/service.ts";
 import type { FileChoice } from "./conflicts.ts";
 import type { AnyObject, Converter } from "./converter.ts";
 import type { Decision } from "./decide.ts";
 import { cachedConcat } from "./cached_concat.ts";
 import type { LoadedManifest } from "./services/manifests.ts";
 import type { Path } from "./problem.ts";
-import type { LoadedService } from "./services/services.ts";
 import { checkListenerPorts } from "./settings/envoy.ts";
 import type { Content, SourceFile } from "./source_file.ts";
 import { checkSplitHosts } from "./split_hosts.ts";
 import { suppliedHosts } from "./supplied_hosts.ts";
 import { checkSelectedWorkloads } from "./unchecked_selectors.ts";
+import type { LoadedService, ServiceSummary } from "./services/loaded_service.ts";
 
 /** Returns warnings about the effective content. They have paths only in files that are current. */
 export function checkAcrossFiles(decision: Decision, converter: Converter): Finding[] {
   return [...checkServices(decision, converter), ...analyseObjects(decision, converter)];
 }
 
-const servicesOf = cachedConcat<Service>(({ services }) => services.map(({ service }) => service));
+const servicesOf = cachedConcat<ServiceSummary>(({ services }) =>
+  services.map(({ summary }) => summary)
+);
 
 const entriesOf = cachedConcat<EntryOutline>(({ manifests }) =>
   manifests.flatMap(({ value }) => value.outline ?? [])

@@ -1,8 +1,8 @@
 /** Helpers that treat services and manifest objects alike. */
 import { differing } from "./by_identity.ts";
 import type { LoadedManifest } from "./services/manifests.ts";
-import type { LoadedService } from "./services/services.ts";
 import type { Content } from "./source_file.ts";
+import type { LoadedService } from "./services/loaded_service.ts";
 
 /** A service or an Istio object in a file. */
 export type Item = LoadedService | LoadedManifest;

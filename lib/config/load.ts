@@ -34,11 +34,11 @@ import { tryShortcut } from "./shortcut.ts";
 import type { Path } from "./problem.ts";
 import { recordsOf } from "./worker/seed.ts";
 import type { SettingsInput } from "./settings/schema.ts";
-import type { LoadedService } from "./services/services.ts";
 import { isError, type ReadContext } from "./source_file.ts";
 import { parseSize } from "./settings/units.ts";
 import type { Events, Writes } from "./watch/watch_messages.ts";
 import type { WriteTracker } from "./watch/write_tracker.ts";
+import type { LoadedService } from "./services/loaded_service.ts";
 
 export interface ReaderOptions {
   readonly converter: Converter;

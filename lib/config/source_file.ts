@@ -43,11 +43,12 @@ import {
 } from "./files/read_file.ts";
 import { configFileSchema, includedFileSchema, type SettingsInput } from "./settings/schema.ts";
 import { parseByItems } from "./yaml/service_list.ts";
-import { type LoadedService, loadService, readServices } from "./services/services.ts";
+import { loadService, readServices } from "./services/services.ts";
 import { checkSettings } from "./settings/settings.ts";
 import { expandInstance } from "./settings/variables.ts";
 import { strayFileProblem } from "./stray_files.ts";
 import { expandNames, SETTING_FIELDS } from "./settings/expand_names.ts";
+import type { LoadedService } from "./services/loaded_service.ts";
 
 /** The content of a valid file. */
 export interface Content {

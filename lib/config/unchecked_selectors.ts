@@ -2,11 +2,11 @@
 import { LabelledItems } from "../base/indexes/label_indexes.ts";
 import type { ServiceFinding } from "../model/conversion.ts";
 import { namespaceOf } from "../model/resource.ts";
-import type { Service } from "../model/service.ts";
 import { readWorkloadLabels } from "../wire/entry_head.ts";
 import { cachedByIdentity } from "./by_identity.ts";
 import type { FileChoice } from "./conflicts.ts";
 import { warning } from "./problem.ts";
+import type { ServiceSummary } from "./services/loaded_service.ts";
 
 const NO_WORKLOADS = warning(
   "pinnace/health-check",
@@ -20,7 +20,7 @@ const labelsOf = cachedByIdentity((bytes: Uint8Array) =>
 );
 
 export function checkSelectedWorkloads(
-  services: readonly Service[],
+  services: readonly ServiceSummary[],
   choices: readonly FileChoice[],
 ): ServiceFinding[] {
   const findings: ServiceFinding[] = [];

@@ -27,6 +27,7 @@ import { toServiceEntry } from "./service_entry.ts";
 import { toDestinationRules, toVirtualService } from "./traffic.ts";
 import { encodeResource } from "../wire/encode_resource.ts";
 import { localNetworkFirst, withSharedAddressMark } from "./ambient_endpoints.ts";
+import { temporary } from "../wire/slabs.ts";
 
 export interface Conversion {
   /** The ServiceEntry. Absent if any finding is an error. */
@@ -55,7 +56,10 @@ export function convertService(service: Service): Conversion {
     const entry = served === clean.endpoints
       ? message
       : toServiceEntry({ ...clean, endpoints: served });
-    const resource = encodeResource(withSharedAddressMark(clean), serviceEntryCodec.pack(entry));
+    const resource = encodeResource(
+      withSharedAddressMark(clean),
+      serviceEntryCodec.pack(entry, temporary),
+    );
     const rules = encodeTrafficRules(clean, endpoints);
     const resources = [{ kind: "ServiceEntry", resource } as const, ...rules];
     const exceeded = checkServiceLimits(clean, { entry, endpoints, resources });

@@ -50,7 +50,7 @@ import type { StateFile } from "../store/state_file.ts";
 export interface DaemonOptions
   extends
     Pick<ConfigStateOptions, "config" | "record" | "records">,
-    Pick<ConfigFollowerOptions, "ownsProcess">,
+    Pick<ConfigFollowerOptions, "ownsProcess" | "earlyWorker">,
     IntakeOptions,
     DeliveryOptions {
   readonly log: Log;
@@ -416,6 +416,7 @@ export class Daemon implements AsyncDisposable {
         ...this.#options.rollouts.findings(),
         ...this.#options.health.findings(),
         ...this.#options.fleet.findings(),
+        ...this.#options.views.findings(),
         ...this.#options.tunnelPorts.findings(),
         ...this.#sources.tunnelling?.findings() ?? [],
         ...this.#discovery.findings(),

@@ -12,16 +12,18 @@ import { RolloutController } from "./rollout_controller.ts";
 import { portOptions, type SharedParts } from "./shared_parts.ts";
 import { SinkManager } from "./sink_manager.ts";
 import { logUnresolved } from "./telemetry/peer_log.ts";
-import type { HealthFile } from "../store/state_file.ts";
+import { type HealthFile, StateFile } from "../store/state_file.ts";
 import type { Consumer } from "../admin/consumer.ts";
 import { lackingWithdrawals } from "../admin/blocked.ts";
 import type { ReportAudience, SiteReport } from "../model/fleet.ts";
+import type { UsedView } from "../server/session/wave_assignments.ts";
 
 export interface DeliveryOptions {
   readonly store: SnapshotStore;
   /** Stores the snapshot that each wave is served. */
   readonly rollouts: RolloutStore;
   readonly health: HealthFile;
+  readonly views: StateFile<UsedView>;
 }
 
 interface DeliveryHooks extends Pick<StatefulSinkServices, "incomplete"> {
@@ -66,6 +68,7 @@ export class Delivery {
       suggest: commands.offline,
       targets: this.live.overlay,
       sender: shared.sender,
+      usedViews: options.views,
       observer: combineObservers(telemetry.sessions, observer),
       collections,
       state: shared.serving,

@@ -13,6 +13,7 @@ import type { Targets } from "./session/wave_assignments.ts";
 import { DiscoveryListeners, type DiscoveryListenersOptions } from "./discovery_listeners.ts";
 import type { ListenerStatus } from "../net/listen/listeners.ts";
 import { ViewManager } from "./view_manager.ts";
+import { PreparedViews, type PreparedViewsOptions } from "./prepared_views.ts";
 
 export interface DiscoveryServerOptions
   extends Omit<DiscoveryListenersOptions, "sessions" | "watch"> {
@@ -22,12 +23,14 @@ export interface DiscoveryServerOptions
   readonly targets: Targets;
   readonly sender: Sender;
   readonly observer: SessionObserver;
+  readonly usedViews: PreparedViewsOptions["file"];
 }
 
 /** Serves published snapshots. Created once, and opened when there is something to serve. */
 export class DiscoveryServer implements AsyncDisposable {
   readonly sessions: Sessions;
   readonly #viewManager: ViewManager;
+  readonly #prepared: PreparedViews;
   readonly #listeners: DiscoveryListeners;
 
   constructor(options: DiscoveryServerOptions) {
@@ -40,6 +43,12 @@ export class DiscoveryServer implements AsyncDisposable {
       observer: combineObservers(watch, observer),
       clock: monotonicClock,
       views: this.#viewManager.views,
+      onViewUsed: (view) => this.#prepared.record(view),
+    });
+    this.#prepared = new PreparedViews({
+      file: options.usedViews,
+      sessions: this.sessions,
+      clock: monotonicClock,
     });
     this.#listeners = new DiscoveryListeners({ ...options, sessions: this.sessions, watch });
   }
@@ -63,8 +72,8 @@ export class DiscoveryServer implements AsyncDisposable {
    * Listens on exactly the configured ports. Rejects with a ListenError that names the setting to
    * change.
    */
-  open(settings: Settings): Promise<void> {
-    return this.#listeners.open(settings);
+  async open(settings: Settings): Promise<void> {
+    await Promise.all([this.#listeners.open(settings), this.#prepared.start()]);
   }
 
   /** Updates the access rules of the open ports. They also apply to open streams. */
@@ -74,7 +83,11 @@ export class DiscoveryServer implements AsyncDisposable {
 
   /** Stops accepting connections and ends all streams within `ms` milliseconds. */
   async drain(ms: number): Promise<void> {
-    await Promise.all([this.#listeners.drain(ms), this.#viewManager[Symbol.asyncDispose]()]);
+    await Promise.all([
+      this.#listeners.drain(ms),
+      this.#prepared[Symbol.asyncDispose](),
+      this.#viewManager[Symbol.asyncDispose](),
+    ]);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

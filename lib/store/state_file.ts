@@ -63,6 +63,16 @@ export const TUNNEL_STATE: StateFormat = {
   damagedHint: "tunnelled endpoints are withdrawn for two minutes, and then get ports again",
 };
 
+/** The views that Envoy, gRPC and Dubbo clients have used. */
+export const VIEWS_STATE: StateFormat = {
+  file: "views.state",
+  name: "pinnace-views",
+  format: 1,
+  key: "views",
+  description: "the list of client views",
+  damagedHint: "services are translated when the first client connects",
+};
+
 export type HealthFile = StateFile<unknown>;
 export type WarmupMarker = StateFile<string>;
 

@@ -4,6 +4,7 @@ import { XDS_TYPES } from "../model/xds_type.ts";
 import { contentHash } from "../wire/hash.ts";
 import type { HostGroup } from "./served_service.ts";
 import type { Contribution } from "./translator.ts";
+import { compact } from "../base/compact.ts";
 
 /** Returns what a group adds to the view, given the result of translating it. */
 export function ofGroup<Data>(
@@ -66,11 +67,4 @@ export function compacted<Data>(contribution: Contribution<Data>): Contribution<
     lookUps: compact(lookUps),
     findings: compact(findings),
   };
-}
-
-const NO_ITEMS: readonly never[] = [];
-
-/** Copies a list without the spare capacity that `push` reserves. */
-export function compact<Item>(items: readonly Item[] = NO_ITEMS): readonly Item[] {
-  return items.length === 0 ? NO_ITEMS : items.slice();
 }

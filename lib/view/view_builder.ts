@@ -12,11 +12,12 @@ import { XDS_TYPES, xdsType, type XdsTypeName } from "../model/xds_type.ts";
 import { Collection } from "../snapshot/collection.ts";
 import { attempt, failureFinding } from "./attempt.ts";
 import { ResourceClaims } from "./claims.ts";
-import { combined, compact, compacted, ofGroup } from "./contributions.ts";
+import { combined, compacted, ofGroup } from "./contributions.ts";
 import type { Contribution, Translator, ViewFinding } from "./translator.ts";
 import { areSameFindings } from "./finding_summary.ts";
 import { ResourceGroups } from "./groups.ts";
 import type { Catalogue, ServedService, ViewContext } from "./served_service.ts";
+import { compact } from "../base/compact.ts";
 
 /** The immutable xDS resources for one client kind. Shares unchanged data with earlier views. */
 export interface XdsView {

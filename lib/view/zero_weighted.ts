@@ -2,7 +2,6 @@
  * Excludes endpoints that a local manifest gives weight 0. As with services in Pinnace's own
  * format, xDS clients send them no traffic.
  */
-import { Buffer } from "node:buffer";
 import type { ManifestRecord } from "../model/manifest.ts";
 import { isMapping } from "../base/is_mapping.ts";
 import type { Resource } from "../model/resource.ts";
@@ -43,15 +42,14 @@ function keyOf({ address = "", ports = {} }: Partial<Endpoint>): string {
   return JSON.stringify([address, numbers.sort()]);
 }
 
+const decoder = new TextDecoder();
+
 function specOf(manifest: Resource | undefined): Readonly<Record<string, unknown>> | undefined {
   if (manifest === undefined) return undefined;
-  const { bytes } = manifest;
+  const text = decoder.decode(manifest.bytes);
   // Few manifests have a zero weight, so avoid parsing the rest.
-  const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  if (!["0", '"0', '"-', '"+'].some((weight) => text.includes(`"weight":${weight}`))) {
-    return undefined;
-  }
+  if (!/"weight":(?:0|"[-+0])/.test(text)) return undefined;
   // Manifests come from the store or the loader, which have already validated them.
-  const { spec } = (JSON.parse(text.toString()) as ManifestRecord).object;
+  const { spec } = (JSON.parse(text) as ManifestRecord).object;
   return isMapping(spec) ? spec : undefined;
 }

@@ -5,6 +5,7 @@
 import type { Resource } from "../model/resource.ts";
 import { contentHash } from "./hash.ts";
 import { type Any, mcpResourceCodec, type StringMap, type Timestamp } from "./messages.ts";
+import { fromSlab } from "./slabs.ts";
 
 /** The object metadata that is sent to sinks. */
 export interface Metadata {
@@ -46,7 +47,7 @@ export function encodeResource(
   const bytes = mcpResourceCodec.encode({
     metadata: { name, createTime, version, labels, annotations },
     body,
-  });
+  }, fromSlab);
   return { name, version, bytes };
 }
 

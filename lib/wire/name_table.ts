@@ -9,31 +9,63 @@ const SLOT_BITS = 17;
 /** Longer names are not remembered. Up to this length, the length prefix is one byte. */
 const MAX_LENGTH = 127;
 
+/** The space for the encoded names, in bytes. The table starts over when it is full. */
+const CAPACITY = 4 * 1024 * 1024;
+
 /** Each name has two possible slots and displaces another, so collisions cannot slow a lookup. */
 export class NameTable {
-  readonly #slots = new Array<string>(2 ** SLOT_BITS).fill("");
+  readonly #names = new Array<string>(2 ** SLOT_BITS).fill("");
+  /** The offset in `#encoded` of each slot's name. An unused slot has 0, where the name "" is. */
+  readonly #offsets = new Uint32Array(2 ** SLOT_BITS);
+  /** Names with their length prefix. Comparing these is several times faster than strings. */
+  readonly #encoded = new Uint8Array(CAPACITY);
+  readonly #words = new DataView(this.#encoded.buffer);
+  #used = 1;
 
   /** Returns a function that reads a string field's length and value at the reader's position. */
   readerOf(reader: protobuf.Reader): () => string {
     const bytes = reader.buf;
     const words = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-    const slots = this.#slots;
     return () => {
-      const from = reader.pos + 1;
-      const length = bytes[reader.pos] ?? Infinity;
-      if (length > MAX_LENGTH || from + length > bytes.length) return reader.stringVerify();
-      const slot = hashOf(words, from, from + length) >>> (32 - SLOT_BITS);
-      const known = spelledAt(slots[slot]!, bytes, from, length) ??
-        spelledAt(slots[slot ^ 1]!, bytes, from, length);
+      const from = reader.pos;
+      const length = bytes[from] ?? MAX_LENGTH + 1;
+      const to = from + 1 + length;
+      if (length > MAX_LENGTH || to > bytes.length) return reader.stringVerify();
+      const slot = hashOf(words, from, to) >>> (32 - SLOT_BITS);
+      const known = this.#find(slot, words, from, to) ?? this.#find(slot ^ 1, words, from, to);
       if (known !== undefined) {
-        reader.pos = from + length;
+        reader.pos = to;
         return known;
       }
       const name = reader.stringVerify();
-      // Only in ASCII do the characters equal the bytes.
-      if (name.length === length) slots[slots[slot] === "" ? slot : slot ^ 1] = name;
+      this.#add(this.#offsets[slot] === 0 ? slot : slot ^ 1, name, bytes.subarray(from, to));
       return name;
     };
+  }
+
+  /** Returns the slot's name if these bytes encode it. */
+  #find(slot: number, words: DataView, from: number, to: number): string | undefined {
+    const shift = this.#offsets[slot]! - from;
+    let at = from;
+    for (; at + 4 <= to; at += 4) {
+      if (words.getInt32(at, true) !== this.#words.getInt32(at + shift, true)) return undefined;
+    }
+    for (; at < to; at++) {
+      if (words.getUint8(at) !== this.#encoded[at + shift]) return undefined;
+    }
+    return this.#names[slot];
+  }
+
+  #add(slot: number, name: string, encoded: Uint8Array): void {
+    if (this.#used + 1 + MAX_LENGTH > CAPACITY) {
+      this.#names.fill("");
+      this.#offsets.fill(0);
+      this.#used = 1;
+    }
+    this.#names[slot] = name;
+    this.#offsets[slot] = this.#used;
+    this.#encoded.set(encoded, this.#used);
+    this.#used += encoded.length;
   }
 }
 
@@ -47,13 +79,4 @@ function hashOf(words: DataView, from: number, to: number): number {
 
 function mix(hash: number, word: number): number {
   return Math.imul(hash ^ (hash >>> 15) ^ word, 0x9e3779b1);
-}
-
-/** Returns the name if these bytes spell it. */
-function spelledAt(name: string, bytes: Uint8Array, from: number, length: number) {
-  if (name.length !== length) return undefined;
-  for (let at = 0; at < length; at++) {
-    if (name.charCodeAt(at) !== bytes[from + at]) return undefined;
-  }
-  return name;
 }

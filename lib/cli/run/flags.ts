@@ -7,6 +7,7 @@ import type { Exit } from "../exit.ts";
 import { fileAdvice } from "../help/unknown_command.ts";
 import { exists, looksLikePath } from "../input/paths.ts";
 import { onReload } from "../interrupt.ts";
+import { EarlyWorker } from "./early_worker.ts";
 
 /** Values that the entry point passes to commands. */
 export interface CommandContext {
@@ -52,6 +53,7 @@ export async function serve(command: Command, context: CommandContext): Promise<
   const config = requiredConfig(command);
   // A SIGHUP would end the process while the modules load. The files are read afterwards anyway.
   using _earlyReload = onReload(() => {});
+  using earlyWorker = new EarlyWorker(context.workerUrl);
   const { run } = await import("./run.ts");
-  return await run({ ...command.opts<RunFlags>(), config, ...context });
+  return await run({ ...command.opts<RunFlags>(), config, ...context, earlyWorker });
 }

@@ -28,12 +28,16 @@ import {
   type HealthFile,
   StateFile,
   TUNNEL_STATE,
+  VIEWS_STATE,
   WARMUP_STATE,
   type WarmupMarker,
 } from "../../store/state_file.ts";
 import type { PortLease } from "../../tunnel/port_table.ts";
+import type { UsedView } from "../../server/session/wave_assignments.ts";
 
-export type RunOptions = StoreFlags & Pick<DaemonOptions, "workerUrl" | "ownsProcess">;
+export type RunOptions =
+  & StoreFlags
+  & Pick<DaemonOptions, "workerUrl" | "ownsProcess" | "earlyWorker">;
 
 /** Log settings that apply until the configuration is loaded. */
 const INITIAL_LOG = { level: "info", format: "text" } as const;
@@ -79,6 +83,7 @@ interface Stores extends AsyncDisposable {
   readonly rollouts: RolloutStore;
   readonly health: HealthFile;
   readonly fleet: StateFile<unknown>;
+  readonly views: StateFile<UsedView>;
   readonly tunnelPorts: StateFile<PortLease>;
   readonly record: StoredConfigRecord | undefined;
   readonly records: ConfigRecordStore;
@@ -114,10 +119,11 @@ async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
   const health = new StateFile(HEALTH_STATE, place, { files, onFinding, mayWrite });
   const fleet = new StateFile(FLEET_STATE, place, { files, onFinding, mayWrite });
   const tunnelPorts = new StateFile<PortLease>(TUNNEL_STATE, place, { files, onFinding, mayWrite });
+  const views = new StateFile<UsedView>(VIEWS_STATE, place, { files, onFinding, mayWrite });
   const records = new ConfigRecordStore(place, files, mayWrite);
   const warmup = new StateFile<string>(WARMUP_STATE, place, { files, onFinding, mayWrite });
   if (record?.copied) await warmup.save([]); // peers may have newer data than a backup
-  const others = [sources, records, rollouts, health, fleet, tunnelPorts, warmup];
+  const others = [sources, records, rollouts, health, fleet, views, tunnelPorts, warmup];
   opening.use(watchStore(place, { snapshots, others, log }));
   const opened = opening.move();
   return {
@@ -127,6 +133,7 @@ async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
     rollouts,
     health,
     fleet,
+    views,
     tunnelPorts,
     record,
     records,

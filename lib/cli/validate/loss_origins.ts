@@ -5,12 +5,12 @@
 import { resolve } from "node:path";
 import { isMapping } from "../../base/is_mapping.ts";
 import type { LoadedManifest } from "../../config/services/manifests.ts";
-import type { LoadedService } from "../../config/services/services.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { ManifestRecord } from "../../model/manifest.ts";
 import type { ReadConfig } from "../read_config.ts";
 import { LOSS_RULES } from "./loss_rules.ts";
 import type { Loss } from "./losses.ts";
+import type { LoadedService } from "../../config/services/loaded_service.ts";
 
 type Path = NonNullable<Finding["path"]>;
 

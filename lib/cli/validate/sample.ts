@@ -21,7 +21,7 @@ export function sampleOf(snapshot: Snapshot, { services, manifests }: ObjectSour
     (host.startsWith("*") || [...coveringHosts(host.toLowerCase())].some((one) => named.has(one)));
   const removed = [
     ...manifests.filter(({ kind }) => kind === "ServiceEntry"),
-    ...services.map(({ name, service: { hosts } }) => ({ name, hosts })),
+    ...services.map(({ name, summary: { hosts } }) => ({ name, hosts })),
   ].filter(({ hosts }) => !hosts.some(isRuled)).slice(PLAIN_SAMPLE_SIZE).map(({ name }) => name);
   const removal = { names: [], versions: [], lengths: [], bytes: new Uint8Array(), removed };
   const changes = ["ServiceEntry", "Service"].map((kind) => ({ kind, ...removal }));

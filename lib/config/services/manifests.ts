@@ -7,7 +7,6 @@ import type { Resource } from "../../model/resource.ts";
 import { isHealthyStatus } from "../../model/workload_health.ts";
 import { isMapping } from "../../base/is_mapping.ts";
 import { describe, didYouMean } from "../../model/describe.ts";
-import { contentHash } from "../../wire/hash.ts";
 import type { KindName } from "../../wire/istio.ts";
 import type { Converter } from "../converter.ts";
 import type { Document } from "../yaml/parse.ts";
@@ -25,6 +24,7 @@ import { withManifestVariables } from "./literal_variables.ts";
 import { expandNames, MANIFEST_FIELDS } from "../settings/expand_names.ts";
 import type { Environment } from "../settings/expand.ts";
 import { checkTunnelAnnotation } from "./tunnel_annotation.ts";
+import { recordResource } from "./records.ts";
 
 /** A valid object, ready to publish. */
 export interface LoadedManifest {
@@ -207,17 +207,12 @@ export function loadManifest(
   ]);
   if (problems.length > 0) return { problems, subject: name };
   const record: ManifestRecord = { file, object: withoutClusterFields(object, name) };
-  const json = JSON.stringify(record);
   return {
     kind,
     name,
     file,
     resource,
-    record: {
-      name: `${kind} ${name}`,
-      version: contentHash([json]),
-      bytes: encoder.encode(json),
-    },
+    record: recordResource(`${kind} ${name}`, record),
     hosts,
     ...(outline === undefined ? {} : { outline }),
     warnings: findings,
@@ -241,5 +236,3 @@ function withoutClusterFields(object: Document, fullName: string): Document {
       { status: { conditions: [{ type: "Healthy", status: "True" }] } }),
   };
 }
-
-const encoder = new TextEncoder();

@@ -1,11 +1,8 @@
 /** Validates, normalises, converts and encodes one file's services, reusing unchanged ones. */
-import { Buffer } from "node:buffer";
 import type { GeneratedResource } from "../../model/conversion.ts";
 import type { Finding } from "../../model/finding.ts";
-import type { Resource } from "../../model/resource.ts";
-import type { Service, ServiceRecord } from "../../model/service.ts";
+import type { Service } from "../../model/service.ts";
 import type { DefaultSettings } from "../../model/settings.ts";
-import { contentHash } from "../../wire/hash.ts";
 import { check } from "../check.ts";
 import type { Converter } from "../converter.ts";
 import type { Environment } from "../settings/expand.ts";
@@ -18,21 +15,7 @@ import { type ServiceInput, serviceSchema } from "./schema.ts";
 import { ListItem } from "../yaml/service_list.ts";
 import { sourceKey } from "../yaml/source_key.ts";
 import { expandNames, SERVICE_FIELDS } from "../settings/expand_names.ts";
-
-/** A valid service, ready to publish. */
-export interface LoadedService {
-  /** `namespace/name`. */
-  readonly name: string;
-  /** The name of its file. */
-  readonly file: string;
-  readonly service: Service;
-  /** The {@link ServiceRecord} as a JSON resource. */
-  readonly record: Resource;
-  /** The generated ServiceEntry and traffic rules. */
-  readonly resources: readonly GeneratedResource[];
-  /** Their paths are relative to the service. */
-  readonly warnings: readonly (Problem | Finding)[];
-}
+import { LoadedService } from "./loaded_service.ts";
 
 export interface ServicesContext {
   /** The file name, as in {@link ServiceRecord}. */
@@ -102,7 +85,7 @@ function readService(
   const read = readWithAdvice(value, context);
   return "problems" in read
     ? { ...read, problems: withServiceVariables(value, read.problems).map(explain) }
-    : { ...read, warnings: withServiceVariables(value, read.warnings).map(explain) };
+    : read.withWarnings(withServiceVariables(value, read.warnings).map(explain));
 }
 
 function readWithAdvice(written: unknown, context: ServicesContext): LoadedService | Rejected {
@@ -168,28 +151,5 @@ function toLoaded(
   if (resources.length === 0 || problems.some(({ severity }) => severity === "error")) {
     return { problems, about: { subject: name } };
   }
-  const record = new RecordResource(name, { file, service });
-  return { name, file, service: record.service, record, resources, warnings: problems };
-}
-
-/** Encodes its bytes on demand. They are sent only once, so caching them would waste memory. */
-class RecordResource implements Resource {
-  readonly version: string;
-  readonly #record: ServiceRecord;
-
-  constructor(readonly name: string, record: ServiceRecord) {
-    const json = JSON.stringify(record);
-    this.version = contentHash([json]);
-    // The copy uses less memory: parsed strings retain the source text, and arrays have spare
-    // capacity.
-    this.#record = JSON.parse(json);
-  }
-
-  get service(): Service {
-    return this.#record.service;
-  }
-
-  get bytes(): Uint8Array {
-    return Buffer.from(JSON.stringify(this.#record));
-  }
+  return new LoadedService({ file, service }, resources, problems);
 }

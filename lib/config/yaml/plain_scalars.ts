@@ -29,6 +29,7 @@ const NUMERIC =
 /** Describes a plain scalar's YAML 1.1 value for messages, or returns undefined if 1.2 agrees. */
 export function meaningInYaml11(text: string): string | undefined {
   if (BOOLEAN.test(text)) return /^(?:y|yes|on)$/i.test(text) ? "true" : "false";
+  if (!/^[-+.\d]/.test(text)) return undefined;
   if (!OCTAL.test(text) && (!isNumberInYaml11(text) || NUMERIC.test(text))) return undefined;
   return /^[-+]?0[0-7_]+$/.test(text) ? "an octal number" : "a YAML 1.1 number";
 }

@@ -8,11 +8,20 @@ const MARK = "\0";
  * 0, so an edited object could be mistaken for its previous version.
  */
 export function sourceKey(source: unknown): string {
-  return JSON.stringify(source, (_, value: unknown) => {
+  return exactJson(source) ?? JSON.stringify(source, (_, value: unknown) => {
     if (typeof value === "number") return isPlain(value) ? value : `${MARK}${textOf(value)}`;
     if (typeof value === "string") return value.startsWith(MARK) ? MARK + value : value;
     return value;
   });
+}
+
+/** JSON that may stand for NaN, an infinity or -0, or that contains the mark. */
+const DOUBTFUL = /null|(?:^|[:,[])0(?:$|[,\]}])|\\u0000/;
+
+/** Returns a parsed value as JSON, unless that may not restore it exactly. */
+export function exactJson(source: unknown): string | undefined {
+  const json = JSON.stringify(source);
+  return DOUBTFUL.test(json) ? undefined : json;
 }
 
 function isPlain(value: number): boolean {

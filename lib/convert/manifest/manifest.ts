@@ -43,6 +43,7 @@ import { checkKeptHosts, completeShortHosts, SHORT_SNI_RULE } from "../short_hos
 import { identifyKind } from "./identify.ts";
 import { type ParsedMetadata, readMetadata } from "./object_metadata.ts";
 import { encodeResource, type Metadata } from "../../wire/encode_resource.ts";
+import { temporary } from "../../wire/slabs.ts";
 
 /** The kind is missing or unsupported. */
 const KIND_RULE: RuleInfo = { id: "pinnace/manifest-kind", severity: "error" };
@@ -203,7 +204,7 @@ function roundTrip(
   message: object,
 ): { readonly bytes: Uint8Array; readonly spec: object } | WireError {
   try {
-    const bytes = encode(typeName, message);
+    const bytes = encode(typeName, message, temporary);
     return { bytes, spec: decode<object>(typeName, bytes) };
   } catch (error) {
     if (!(error instanceof WireError)) throw error;

@@ -18,6 +18,8 @@ export interface ConfigFollowerOptions {
   /** Absolute path of the config file or folder. */
   readonly config: string;
   readonly workerUrl: string;
+  /** Supplies a `load` worker that is already starting. */
+  readonly earlyWorker?: { take(): Worker | undefined };
   /** Set if this is the process's only follower, and the process ends with `Deno.exit`. */
   readonly ownsProcess?: boolean;
   readonly log: Log;
@@ -74,7 +76,7 @@ export class ConfigFollower implements AsyncDisposable {
     this.#findings = new FindingLog(log);
     this.#loader = new ConfigLoader({
       config,
-      createWorker: () => this.#worker("load"),
+      createWorker: () => options.earlyWorker?.take() ?? this.#worker("load"),
       seed,
       hostName,
       events: () => this.#watcher.takeEvents(),

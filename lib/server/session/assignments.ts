@@ -67,16 +67,30 @@ export class Assignments {
   update(publication: Publication): void {
     this.#publication = publication;
     // Every peer requests its view at each publication, so views unused since the last one can go.
-    this.#views.retain(this.#current.keys(), this);
-    this.#clientViews?.retain(this.#used());
-    this.#requested.clear();
-    this.#current.clear();
+    this.dropUnrequested();
+    this.forgetRequests();
     this.#scopes.update(publication.snapshot);
     const { peers } = publication.snapshot.settings;
     const revisionsChanged = this.#revisions.update(publication.snapshot);
     if (sameRules(peers, this.#rules) && !revisionsChanged) return;
     this.#rules = [...peers];
     this.#selects.clear();
+  }
+
+  /** Drops the views that nobody has requested since {@link forgetRequests}. */
+  dropUnrequested(): void {
+    this.#views.retain(this.#current.keys(), this);
+    this.#clientViews?.retain(this.#used());
+  }
+
+  forgetRequests(): void {
+    this.#requested.clear();
+    this.#current.clear();
+  }
+
+  /** Returns undefined if the client's namespace and labels do not affect its view. */
+  scopeOf({ place }: Assignment): SidecarScope | undefined {
+    return place && this.#scopes.scopeOf(place);
   }
 
   /** Applies the current rules to a peer. */
@@ -109,11 +123,12 @@ export class Assignments {
    * first publication, and while the view is being built for the first time. With
    * `endpointsOnly`, the view may lack the other xDS types.
    */
-  snapshotOf({ select, kind, place }: Assignment, endpointsOnly = false): Snapshot | undefined {
+  snapshotOf(assignment: Assignment, endpointsOnly = false): Snapshot | undefined {
+    const { select, kind } = assignment;
     if (this.#publication === undefined) return undefined;
     let views = this.#current.get(select);
     if (views === undefined) this.#current.set(select, views = new Map());
-    const scope = place && this.#scopes.scopeOf(place);
+    const scope = this.scopeOf(assignment);
     const key = scope === undefined ? kind : `${kind} ${scope.key}`;
     const known = views.get(key);
     const isEnough = endpointsOnly || kind === "istio" || known?.collections.has("Cluster");

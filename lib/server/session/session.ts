@@ -330,7 +330,9 @@ export class Session<Request> implements SessionInfo {
     if (widens) this.#endpointsOnly = false;
     const isNew = this.#rulesVersion === undefined || this.#peer !== known;
     if (isNew) this.#assign();
-    if (isNew || widens) this.retarget();
+    if (!isNew && !widens) return;
+    this.#options.assignments.reportUse(this.wave, this.#assignment, this.#endpointsOnly);
+    this.retarget();
   }
 
   #assign(): void {

@@ -21,7 +21,7 @@ import {
 } from "./session.ts";
 import type { Traffic } from "../../net/http2/traffic.ts";
 import { UnackedWatch } from "./unacked_watch.ts";
-import { type Targets, WaveAssignments } from "./wave_assignments.ts";
+import { type Targets, type UsedView, WaveAssignments } from "./wave_assignments.ts";
 import { Withholding } from "./withholding.ts";
 import { combineObservers } from "./session_info.ts";
 
@@ -33,6 +33,8 @@ export interface SessionsOptions {
   readonly clock: Clock;
   /** Views for clients other than istiod. If absent, only Istio resources are served. */
   readonly views?: ClientViews;
+  /** Called when a stream first needs a view. */
+  readonly onViewUsed?: (view: UsedView) => void;
 }
 
 /** The client kind of one peer and the snapshot to serve to it. */
@@ -67,7 +69,7 @@ export class Sessions implements Disposable {
     this.#options = options;
     this.#runId = options.clock.now().toString(36);
     this.#observer = combineObservers(options.observer, new Siblings(() => this.#live.values()));
-    this.#assignments = new WaveAssignments(options.targets, options.views);
+    this.#assignments = new WaveAssignments(options.targets, options.views, options.onViewUsed);
     this.#subscription = options.targets.subscribe(() => {
       this.#assignments.update();
       this.#retarget();
@@ -123,6 +125,19 @@ export class Sessions implements Disposable {
     });
     stream.signal.addEventListener("abort", () => this.#live.delete(key), { once: true });
     return session;
+  }
+
+  /** Builds a view ahead of its clients. Returns false until it is done. Repeat it after each change. */
+  prepare({ wave, assignment, endpointsOnly }: UsedView): boolean {
+    if (this.withholding.active) return false;
+    const assignments = this.#assignments.of(wave);
+    if (assignments.publication === undefined) return true; // the wave was removed
+    return assignments.snapshotOf(assignment, endpointsOnly) !== undefined;
+  }
+
+  /** Frees the views that no stream uses, without waiting for a publication. */
+  dropUnusedViews(): void {
+    this.#assignments.keepOnly(() => this.#retarget());
   }
 
   /** Returns the current view for a peer that has no stream, such as a Fetch caller. */

@@ -5,8 +5,9 @@
 import type { Publication } from "../../snapshot/cache.ts";
 import type { ClientViews } from "../../view/client_views.ts";
 import type { PeerFacts } from "../../model/peer_rules.ts";
-import { SnapshotViews } from "../../view/select.ts";
+import { keyOf, type Select, SnapshotViews } from "../../view/select.ts";
 import { type Assignment, Assignments } from "./assignments.ts";
+import { contentHash } from "../../wire/hash.ts";
 
 /**
  * Provides each wave's publication. A rollout can give each wave a different one, while a snapshot
@@ -19,16 +20,27 @@ export interface Targets {
   subscribe(changed: () => void): Disposable;
 }
 
+/** The inputs of a client view, as plain data. It is stored in `views.state`. */
+export interface UsedView {
+  /** Equal for clients that share the view. */
+  readonly key: string;
+  readonly wave: number;
+  readonly assignment: Assignment;
+  readonly endpointsOnly: boolean;
+}
+
 /** The assignments of every wave that has had a peer. The configuration bounds their number. */
 export class WaveAssignments {
   readonly #targets: Targets;
   readonly #views: ClientViews | undefined;
+  readonly #onUsed: ((view: UsedView) => void) | undefined;
   readonly #selected = new SnapshotViews();
   /** Keyed by wave. The key `-wave` holds its publication's variant. */
   readonly #byWave = new Map<number, Assignments>();
   #rulesVersion = 0;
 
-  constructor(targets: Targets, views: ClientViews | undefined) {
+  constructor(targets: Targets, views: ClientViews | undefined, onUsed?: (view: UsedView) => void) {
+    this.#onUsed = onUsed;
     this.#targets = targets;
     this.#views = views;
   }
@@ -60,6 +72,25 @@ export class WaveAssignments {
     return (assignment.wave ?? wave) === wave ? assignment : this.of(assignment.wave!).assign(peer);
   }
 
+  /** Reports that a stream needs the view of an assignment. */
+  reportUse(wave: number, { kind, select, place }: Assignment, endpointsOnly: boolean): void {
+    if (kind === "istio" || this.#onUsed === undefined) return;
+    const assignment = { kind, select: selectionOnly(select), ...(place && { place }) };
+    const key = contentHash([
+      `${wave} ${kind}`,
+      keyOf(select),
+      this.of(wave).scopeOf(assignment)?.key ?? "",
+    ]);
+    this.#onUsed({ key, wave, assignment, endpointsOnly });
+  }
+
+  /** Drops all views but those that `request` asks for. */
+  keepOnly(request: () => void): void {
+    for (const assignments of this.#byWave.values()) assignments.forgetRequests();
+    request();
+    for (const assignments of this.#byWave.values()) assignments.dropUnrequested();
+  }
+
   /** Updates every wave to its current publication. */
   update(): void {
     for (const [key, assignments] of this.#byWave) {
@@ -76,4 +107,18 @@ export class WaveAssignments {
   refresh(): void {
     for (const assignments of this.#byWave.values()) assignments.refresh();
   }
+}
+
+/** A selection may be a whole rule of `peers`, and its rights a whole rule of `allow`. */
+function selectionOnly({ namespaces, labels, revision, rights }: Select): Select {
+  const scope = rights && {
+    ...(rights.namespaces && { namespaces: rights.namespaces }),
+    ...(rights.kinds && { kinds: rights.kinds }),
+  };
+  return {
+    namespaces,
+    labels,
+    ...(revision !== undefined && { revision }),
+    ...(scope && { rights: scope }),
+  };
 }

@@ -14,9 +14,9 @@ import {
   upstreamTlsContextCodec,
 } from "../../wire/messages.ts";
 import { detectsProtocol, mayCarryHttp, protocolClass, speaksHttp2 } from "../shared/names.ts";
-import { temporary } from "../shared/view_resource.ts";
 import type { ClusterPolicy } from "../rules/traffic_policies.ts";
 import { http2OptionsOf, httpConnectionsOf } from "./connection_pool.ts";
+import { temporary } from "../../wire/slabs.ts";
 
 const HTTP_OPTIONS = "envoy.extensions.upstreams.http.v3.HttpProtocolOptions";
 

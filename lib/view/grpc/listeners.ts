@@ -14,8 +14,9 @@ import {
 } from "../../wire/messages.ts";
 import type { Part } from "../translator.ts";
 import { FAULT_FILTER } from "../shared/faults.ts";
-import { temporary, viewResource } from "../shared/view_resource.ts";
+import { viewResource } from "../shared/view_resource.ts";
 import { routesName } from "./routes.ts";
+import { temporary } from "../../wire/slabs.ts";
 
 /** A service's claim to a Listener name. */
 export interface GrpcListener {

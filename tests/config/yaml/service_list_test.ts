@@ -10,8 +10,15 @@ const itemsOf = (text: string, known: readonly string[] = []) =>
 Deno.test("service list: parses only new items", () => {
   const text = (b: number) => `# ours\nservices:\n  # all\n  - a: 1\n  - b: ${b}\n\nlog: {}\n`;
   const items = itemsOf(text(3), itemsOf(text(2))!.map((item) => item.text))!;
-  assertEquals(items.map(({ parsed }) => parsed), [undefined, [{ b: 3 }]]);
+  assertEquals(items.map(({ parsed }) => parsed), [undefined, '{"b":3}']);
   assertEquals(items[0]!.take(), { a: 1 });
+});
+
+Deno.test("service list: keeps the values that JSON would change", () => {
+  const items = itemsOf("services:\n  - a: .nan\n  - [-0.0, 1]\n  - -0.0\n  - b: -.inf\n  - x\n")!;
+  const [nan, list, zero, ...rest] = items.map((item) => item.take());
+  assert(Object.is(list[0], -0) && Object.is(zero, -0));
+  assertEquals([nan, ...rest], [{ a: NaN }, { b: -Infinity }, "x"]);
 });
 
 const ORDINARY_LINES = [

@@ -156,13 +156,19 @@ export class Kube implements AsyncDisposable {
    * Sends a JSON request as `admin`. A PATCH is a merge patch.
    * @throws {KubeError} unless the status is 2xx
    */
-  async request<T = KubeObject>(method: string, path: string, body?: unknown): Promise<T> {
+  async request<T = KubeObject>(
+    method: string,
+    path: string,
+    body?: unknown,
+    headers: Readonly<Record<string, string>> = {},
+  ): Promise<T> {
     const response = await fetch(this.url + path, {
       method,
       client: this.#client,
       headers: {
         authorization: `Bearer ${this.credentials.token(ADMIN)}`,
         "content-type": method === "PATCH" ? "application/merge-patch+json" : "application/json",
+        ...headers,
       },
       body: body === undefined ? null : JSON.stringify(body),
     });

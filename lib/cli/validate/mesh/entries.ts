@@ -2,7 +2,6 @@
 import { resolve } from "node:path";
 import { type Problem, toFinding } from "../../../config/problem.ts";
 import type { LoadedManifest } from "../../../config/services/manifests.ts";
-import type { LoadedService } from "../../../config/services/services.ts";
 import { includedServers, sourceKinds } from "../../../config/settings/include.ts";
 import type { EntryOutline } from "../../../model/conversion.ts";
 import type { Finding } from "../../../model/finding.ts";
@@ -10,6 +9,7 @@ import type { Endpoint } from "../../../model/service.ts";
 import type { SourceSettings } from "../../../model/settings.ts";
 import { decodeEntry } from "../../../wire/decode_entry.ts";
 import type { ReadConfig } from "../../read_config.ts";
+import type { LoadedService } from "../../../config/services/loaded_service.ts";
 
 export interface Entry extends EntryOutline {
   readonly owner: LoadedService | LoadedManifest;

@@ -1,0 +1,36 @@
+/**
+ * Compares Pinnace with release 0.2.0 in one run.
+ *
+ * @module
+ */
+import { dirname, join } from "node:path";
+import { V8_FLAGS } from "../scripts/compile.ts";
+import { binary } from "../tests/interop/lib/binaries.ts";
+import { buildPeers } from "../tests/interop/lib/build.ts";
+import { RELEASE_PEERS, releasePeer } from "../tests/interop/lib/releases.ts";
+import type { Figures } from "./figures.ts";
+import { measureEdit } from "./files_workloads.ts";
+import { type BenchContext, PinnaceServer } from "./pinnace_server.ts";
+import { pause, usageOf } from "./programs.ts";
+
+/** Installs the release and `peers`, and returns the release's arguments for `deno run`. */
+export async function releasedProgram(
+  peers: Parameters<typeof buildPeers>[1] = {},
+): Promise<string[]> {
+  const name = releasePeer("0.2.0");
+  const releases = RELEASE_PEERS.filter((peer) => peer.binary === name);
+  const [failure] = await buildPeers(() => {}, { ...peers, releases });
+  if (failure !== undefined) throw new Error(`${failure.peer.binary}: ${failure.reason}`);
+  return [V8_FLAGS, join(dirname(await Deno.realPath(binary(name))), "bundle/main.js")];
+}
+
+/** Measures an edge without optional features: an edit, its first start and its idle memory. */
+export async function measurePlainEdge(context: BenchContext): Promise<Figures> {
+  const edit = await measureEdit(context); // also warms Deno's cache for this program
+  await using pinnace = new PinnaceServer(context, { services: 1000 });
+  const from = performance.now();
+  await pinnace.serve();
+  const ready = performance.now() - from;
+  await pause(3000);
+  return { ready, memory: usageOf(pinnace.process).memory, ...edit };
+}

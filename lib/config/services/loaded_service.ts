@@ -1,0 +1,87 @@
+/** The form in which the loader keeps a service between loads. */
+import { compact } from "../../base/compact.ts";
+import type { Problem } from "../problem.ts";
+import type { Service, ServiceOutline, ServiceRecord } from "../../model/service.ts";
+import type { Resource } from "../../model/resource.ts";
+import type { GeneratedResource } from "../../model/conversion.ts";
+import type { Finding } from "../../model/finding.ts";
+import { recordResource } from "./records.ts";
+
+/** The fields that checks across services read. */
+export type ServiceSummary =
+  & ServiceOutline
+  & Pick<Service, "labels" | "resolution" | "subsets" | "workloadSelector" | "healthCheck">;
+
+const decoder = new TextDecoder();
+
+/** A valid service, ready to publish. Only its summary stays decoded, which saves memory. */
+export class LoadedService {
+  /** `namespace/name`. */
+  readonly name: string;
+  /** The name of its file. */
+  readonly file: string;
+  readonly summary: ServiceSummary;
+  /** The {@link ServiceRecord} as a JSON resource. */
+  readonly record: Resource;
+  /** The generated ServiceEntry and traffic rules. */
+  readonly resources: readonly GeneratedResource[];
+  /** Their paths are relative to the service. */
+  readonly warnings: readonly (Problem | Finding)[];
+
+  /** The first of `resources` is the ServiceEntry. */
+  constructor(
+    record: ServiceRecord,
+    resources: readonly GeneratedResource[],
+    warnings: readonly (Problem | Finding)[],
+  ) {
+    this.name = resources[0]!.resource.name;
+    this.file = record.file;
+    this.summary = summaryOf(record.service);
+    this.record = recordResource(this.name, record);
+    this.resources = compact(resources);
+    this.warnings = compact(warnings);
+  }
+
+  /** Decodes the whole service, as a new object each time. */
+  get service(): Service {
+    return (JSON.parse(decoder.decode(this.record.bytes)) as ServiceRecord).service;
+  }
+
+  withWarnings(warnings: readonly (Problem | Finding)[]): LoadedService {
+    return new LoadedService({ file: this.file, service: this.service }, this.resources, warnings);
+  }
+}
+
+function summaryOf(service: Service): ServiceSummary {
+  const { subsets, split, failover, workloadSelector, healthCheck } = service;
+  return {
+    name: service.name,
+    namespace: service.namespace,
+    hosts: compact(service.hosts),
+    addresses: compact(service.addresses),
+    aliases: compact(service.aliases),
+    exportTo: compact(service.exportTo),
+    ports: shared(service.ports),
+    labels: shared(service.labels),
+    resolution: service.resolution,
+    ...(subsets && { subsets }),
+    ...(split && { split }),
+    ...(failover && { failover }),
+    ...(workloadSelector && { workloadSelector }),
+    ...(healthCheck && { healthCheck: shared(healthCheck) }),
+  };
+}
+
+const MAX_SHARED = 256;
+
+const recentValues = new Map<string, unknown>();
+
+/** Returns one object for equal values. Most services of a site have the same ports and labels. */
+function shared<Value>(value: Value): Value {
+  const json = JSON.stringify(value);
+  if (!recentValues.has(json)) {
+    if (recentValues.size >= MAX_SHARED) recentValues.clear();
+    recentValues.set(json, JSON.parse(json));
+  }
+  return recentValues.get(json) as Value;
+}
