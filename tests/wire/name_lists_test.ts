@@ -54,3 +54,11 @@ Deno.test("name lists: any sequence of intact or damaged requests decodes as usu
     runs(2000),
   );
 });
+
+Deno.test("name lists: names stay correct when the table of known names fills up", () => {
+  const sharing = withNameCache(decode, "resourceNames");
+  const many = Array.from({ length: 40_000 }, (_, i) => `${i}`.padEnd(120 + i % 8, "x"));
+  for (const names of [many, ["", ...many.toReversed()]]) {
+    assertEquals(sharing(encode({ resourceNames: names })).resourceNames.join(), names.join());
+  }
+});
