@@ -148,6 +148,19 @@ const SUPPORTED: readonly string[] = [
 /** Binding even if not marked critical: IP and AS delegation (RFC 3779), proxy certificates. */
 const ALWAYS_CRITICAL = ["1.3.6.1.5.5.7.1.7", "1.3.6.1.5.5.7.1.8", "1.3.6.1.5.5.7.1.14"];
 
+/** The last value of each known extension. The certificates of one CA repeat all but their names. */
+const lastExtensions = new Map<string, { readonly der: Buffer; readonly value: unknown }>();
+
+/** Certificates may share the result, so it must not be modified. */
+function decodeExtension<T>(oid: string, bytes: ArrayBuffer, type: new () => T): T {
+  const der = Buffer.from(bytes);
+  const last = lastExtensions.get(oid);
+  if (last?.der.equals(der)) return last.value as T;
+  const value: T = AsnParser.fromASN(decodeDer(bytes), type);
+  lastExtensions.set(oid, { der, value });
+  return value;
+}
+
 function decodeExtensions(list: readonly pkix.Extension[]): Extensions {
   const values = new Map(list.map(({ extnID, extnValue }) => [extnID, extnValue.buffer]));
   if (values.size !== list.length) throw new Error("an extension is repeated");
@@ -159,7 +172,7 @@ function decodeExtensions(list: readonly pkix.Extension[]): Extensions {
     const bytes = values.get(oid);
     if (bytes === undefined) return undefined;
     try {
-      const value: T = AsnParser.fromASN(decodeDer(bytes), type);
+      const value = decodeExtension(oid, bytes, type);
       if (isValid?.(value) === false) throw new Error("invalid value");
       return value;
     } catch (cause) {

@@ -8,7 +8,8 @@ import * as asn1 from "asn1js";
 
 /** Decodes exactly one DER value. Throws on any other input. */
 export function decodeDer(bytes: Uint8Array | ArrayBuffer): asn1.BaseBlock {
-  const { offset, result } = asn1.fromBER(bytes);
+  // By default the library also tries to decode every key and signature, and discards the failures.
+  const { offset, result } = asn1.fromBER(bytes, { parseEmbedded: false });
   if (offset < 0) throw new Error(result.error);
   if (offset !== bytes.byteLength) throw new Error("trailing data");
   // The schema library would take any other class for an implicitly tagged value.

@@ -47,7 +47,7 @@ export function signatureFault(certificate: Certificate, issuer: Certificate): s
     const isPkcs1 = scheme.keyType === "rsa" && scheme.pss === undefined;
     let isValid = isPkcs1 ? verifyLargeRsa(certificate, issuer, scheme.hash!) : undefined;
     if (isValid === undefined) {
-      const key = createPublicKey({ key: issuer.publicKeyDer, format: "der", type: "spki" });
+      const key = publicKeyOf(issuer);
       if (!isSupported(key)) {
         return `is signed by ${name} with a weak or unsupported key (${describeKey(key)})`;
       }
@@ -60,6 +60,15 @@ export function signatureFault(certificate: Certificate, issuer: Certificate): s
   } catch (error) {
     return `has a signature by ${name} that cannot be verified: ${(error as Error).message}`;
   }
+}
+
+const publicKeys = new WeakMap<Certificate, KeyObject>();
+
+function publicKeyOf(issuer: Certificate): KeyObject {
+  const key = publicKeys.get(issuer) ??
+    createPublicKey({ key: issuer.publicKeyDer, format: "der", type: "spki" });
+  publicKeys.set(issuer, key);
+  return key;
 }
 
 function matches(
