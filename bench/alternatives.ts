@@ -24,16 +24,17 @@ export const ALTERNATIVES = {
   "istiod": istiod,
   "floor": program("floor", "tcp"),
   "floor with grpc-go": program("floor", "grpc"),
-  "floor with grpc-js": replayServer(
-    (args, { floor }, { tls }) => denoRun([...floor, ...args, `--tls=${tls?.server ?? ""}`]),
-    recordResponse,
-  ),
+  "floor with grpc-js": replayServer(denoFloor, recordResponse),
 } as const satisfies Record<string, Starter>;
 
 export type Alternative = keyof typeof ALTERNATIVES;
 
 function program(name: string, ...more: string[]): Starter {
   return replayServer((args) => start(name, [...args, ...more]));
+}
+
+function denoFloor(args: readonly string[], { floor }: BenchContext, { tls, pick }: Load): Process {
+  return denoRun([...floor, ...args, `--tls=${tls?.server ?? ""}`, ...pick ? ["--named"] : []]);
 }
 
 function goControlPlane(cache: "snapshot" | "linear"): Starter {
@@ -48,7 +49,7 @@ function goControlPlane(cache: "snapshot" | "linear"): Starter {
 
 function replayServer(
   launch: (args: readonly string[], context: BenchContext, load: Load) => Process,
-  record = recordAllResources,
+  record = recordFullState,
 ): Starter {
   return async (context, load) => {
     const response = await record(context, load);
@@ -69,18 +70,22 @@ function replayServer(
   };
 }
 
-function recordAllResources(context: BenchContext, load: Load): Promise<string> {
+function recordFullState(context: BenchContext, load: Load): Promise<string> {
   const mode = load.mode.startsWith("mcp") ? "mcp" : "sotw";
-  return recordResponse(context, { ...load, mode, pick: undefined });
+  return recordResponse(context, { ...load, mode });
 }
 
-/** Records Pinnace's first response to one client, unless it is cached, and returns the file's path. */
+/** Records Pinnace's response with all resources, unless it is cached, and returns the file's path. */
 export async function recordResponse(context: BenchContext, load: Load): Promise<string> {
-  const { mode, services, agent = "istio", pick = "all" } = load;
-  const path = `${context.folder}/${mode}-${services}-${agent}-${pick}.response`;
+  const { mode, services, agent = "istio" } = load;
+  const path = `${context.folder}/${mode}-${services}-${agent}.response`;
   if (existsSync(path)) return path;
   await using pinnace = await PinnaceServer.start(context, load);
-  await using client = startLoad(pinnace.address, { ...load, streams: 1 }, `-dump=${path}`);
+  await using client = startLoad(
+    pinnace.address,
+    { ...load, streams: 1, pick: undefined },
+    `-dump=${path}`,
+  );
   if (!(await client.end(LONG_WAIT.deadline)).success) throw new Error(client.describe());
   return path;
 }
