@@ -29,6 +29,8 @@ const ALONE: Selection = {
 
 /** Omits the first snapshots of `envoy` and `named`, because real clients need more than endpoints. */
 const COMPARED: Selection = {
+  "ready-1000": ["envoyReady", "envoyRestarted", "peak"],
+  "ready-10000": ["envoyReady", "envoyRestarted", "peak"],
   sotw: ["publish", "cold", "peak", "unasked"],
   delta: ["publish"],
   connections: ["publish", "cold"],
