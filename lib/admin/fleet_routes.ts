@@ -11,7 +11,8 @@ export const FLEET_PATHS: readonly string[] = [
 
 const NOT_A_RECEIVER = {
   error:
-    "this instance is not a receiver, so it has no sites; ask the receiver that the edges dial",
+    "this instance is not a receiver, so it has no sites; ask the receiver that the edges dial, " +
+    "with its --config or --kubeconfig",
 };
 
 export function addFleetRoutes(app: Hono, sources: Pick<AdminSources, "fleet">): void {

@@ -87,7 +87,7 @@ export function joinReceiver(argument: string | undefined, flags: JoinFlags): Pr
         ? [
           `Kept ${path}. Its sink must dial ${address}, with \`tls: ${TLS_FOLDER}\`.`,
           ...tunnel
-            ? ["The invitation is for a tunnel, so that sink also needs `tunnel: true`."]
+            ? ["The invitation is for a tunnel, so check that this sink has `tunnel: true`."]
             : [],
         ]
         : [

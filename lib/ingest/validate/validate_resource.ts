@@ -180,7 +180,7 @@ function checkNameAndNamespace(
       message: `this source may not write to namespace ${subjectOf(namespace)}`,
       hint: `correct the namespace, or have it granted: the receiver's settings allow ${
         allowed.slice(0, 10).join(", ")
-      }`,
+      }; for an invited site, use \`pinnace grant\` with --namespace`,
     });
   }
   return problems;
