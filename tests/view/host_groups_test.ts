@@ -171,6 +171,26 @@ Deno.test("host groups: a destination with ports in two entries has no default p
   assertEquals(view.findings.map(({ rule }) => rule), ["view/missing-target"]);
 });
 
+Deno.test("host groups: each host follows the TLS route for its own SNI name", () => {
+  const route = (name: string, host: string) => ({
+    match: [{ sniHosts: [name] }],
+    route: to(host),
+  });
+  const view = grpcViewOf({
+    ServiceEntry: {
+      "s/tls": anEntry(["c.y", "d.y", "e.y"], { 443: "TLS" }),
+      "s/a": anEntry(["a.x"], { 443: "TLS" }, "10.0.8"),
+      "s/b": anEntry(["b.x"], { 443: "TLS" }, "10.0.9"),
+    },
+    VirtualService: { "s/v": { hosts: ["*.y"], tls: [route("c.y", "a.x"), route("d.y", "b.x")] } },
+  });
+  assertEquals(["c.y", "d.y", "e.y"].map((host) => reached(view, host)), [
+    "10.0.8.1:443 10.0.8.2:443",
+    "10.0.9.1:443 10.0.9.2:443",
+    "",
+  ]);
+});
+
 const HOSTS = ["a.x", "b.x", "c.y", "d.y"];
 const PORTS = [80, 81, 443, 5432];
 const PROTOCOLS: Readonly<Record<number, string>> = { 80: "HTTP", 81: "", 443: "TLS", 5432: "TCP" };

@@ -35,6 +35,7 @@ import { ROOT_NAMESPACE, type SidecarScope } from "./sidecars.ts";
 import type { Traffic, ViewContext } from "../served_service.ts";
 import type { HostPolicies } from "./traffic_policies.ts";
 import { covers, type VirtualRoutes } from "./virtual_routes.ts";
+import { streamTargets } from "../shared/streams.ts";
 
 /** The traffic of a service that has no rules. */
 export const PLAIN_TRAFFIC: Traffic = { subsets: new Map(), http: [], streams: [], unserved: [] };
@@ -158,7 +159,9 @@ export class TrafficRules {
     const { virtualService, http, streams, subsets, policies } = traffic;
     const policy = policies?.get(host);
     const destinations = [[...subsets], policy?.whole ?? null, [...policy?.subsets ?? []]];
-    return canonicalJson([virtualService ?? null, http, streams, destinations]);
+    // Hosts with the same TLS routes can still match different ones by their SNI names.
+    const matched = ports.map((port) => streamTargets({ hosts: [host] }, traffic, port) ?? null);
+    return canonicalJson([virtualService ?? null, http, streams, matched, destinations]);
   }
 
   /** Returns the traffic rules for hosts that have the same {@link effectOn}. */

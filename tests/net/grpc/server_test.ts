@@ -18,7 +18,7 @@ import {
 } from "../http2/frames.ts";
 import { Caller, messageOf, PATH, Serving } from "../../server/serving.ts";
 import { RawPeer, until } from "../sockets.ts";
-import { FULL, fullTest } from "../../scale.ts";
+import { fullTest } from "../../scale.ts";
 
 function echo(stream: PushStream): void {
   stream.onRequest((request) => void stream.write(messageOf(request)));
@@ -138,10 +138,10 @@ fullTest("server: rejects a 100 MB request with RESOURCE_EXHAUSTED and keeps ser
   let requests = 0;
   await using serving = await Serving.start((stream) => stream.onRequest(() => void requests++));
   await using caller = new Caller(serving.port);
-  // In a quick run, several other shards allocate in this process at the same time.
+  // Other test files allocate in this process at the same time, so its resident size says nothing.
   const used = () => {
-    const { rss, heapUsed, external } = Deno.memoryUsage();
-    return FULL ? rss : heapUsed + external;
+    const { heapUsed, external } = Deno.memoryUsage();
+    return heapUsed + external;
   };
   const before = used();
   const call = caller.call().send(new Uint8Array(100_000_000));
