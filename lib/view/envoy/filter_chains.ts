@@ -57,6 +57,12 @@ export function filterChains(
   const names = grantNames(port, tls, namespace);
   const ranges = tcp.byAddress.flatMap(({ prefixes }) => prefixes);
   const anyName = exclusiveTlsAddresses(parts);
+  const notTls = new Set(
+    parts.flatMap(({ data }) => data.kind === "tls" ? [] : data.prefixes.map(({ text }) => text)),
+  );
+  // A chain at the address makes Envoy close other SNI names, which the catch-all would get.
+  const needsOwnChain = (prefix: Prefix) =>
+    tcp.catchAll !== undefined && isSingleAddress(prefix) && !notTls.has(prefix.text);
   const plain = httpChains(port, http.map(({ data }) => data), tcp);
   // The ALPN of a TLS client looks like detected HTTP, unless its transport has its own chain.
   const mayMistakeTls = tls.length > 0 &&
@@ -74,6 +80,7 @@ export function filterChains(
         ...part.data.prefixes.filter((own) => ranges.some((r) => contains(r, own))),
         // The service's other hosts keep their destinations at its addresses.
         ...(owner === part ? [] : prefixes),
+        ...(owner === undefined ? part.data.prefixes.filter(needsOwnChain) : []),
       ]);
       return inside.length === 0 ? undefined : tlsChain(part, names.granted[i]!, inside);
     }),

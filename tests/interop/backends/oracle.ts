@@ -27,7 +27,10 @@ export async function compareWithIstiod(s, { istiod, consul }) {
   await until("every difference has a finding", async () => {
     const reported = (await findings()).map(({ message }) => message).join();
     const all = await differences(s, clients, intended);
-    assertEquals(all.filter(({ name }) => !reported.includes(name)), []);
+    const unnamed = all.filter(({ name }) => !reported.includes(name));
+    // A long list of findings ends with a count of the rest.
+    const counted = Number(/the same applies to (\d+) more/.exec(reported)?.[1] ?? 0);
+    assert(new Set(unnamed.map(({ name }) => name)).size <= counted, JSON.stringify(unnamed));
     assertEquals(all.filter(({ port }) => port === 8080), [], "a main HTTP port always works");
     return all.length > 0;
   }, { every: 1000 });

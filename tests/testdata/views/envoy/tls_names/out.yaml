@@ -10,6 +10,28 @@ CDS:
     commonLbConfig:
       healthyPanicThreshold: {}
       updateMergeWindow: 0s
+  outbound|443|v1|b.far.example.com:
+    name: outbound|443|v1|b.far.example.com
+    type: EDS
+    edsClusterConfig:
+      edsConfig:
+        ads: {}
+        initialFetchTimeout: 0s
+        resourceApiVersion: V3
+    commonLbConfig:
+      healthyPanicThreshold: {}
+      updateMergeWindow: 0s
+  outbound|443|v1|c.far.example.com:
+    name: outbound|443|v1|c.far.example.com
+    type: EDS
+    edsClusterConfig:
+      edsConfig:
+        ads: {}
+        initialFetchTimeout: 0s
+        resourceApiVersion: V3
+    commonLbConfig:
+      healthyPanicThreshold: {}
+      updateMergeWindow: 0s
   outbound|443|v1|other.example.com:
     name: outbound|443|v1|other.example.com
     type: EDS
@@ -23,6 +45,28 @@ CDS:
       updateMergeWindow: 0s
   outbound|443|v2|a.far.example.com:
     name: outbound|443|v2|a.far.example.com
+    type: EDS
+    edsClusterConfig:
+      edsConfig:
+        ads: {}
+        initialFetchTimeout: 0s
+        resourceApiVersion: V3
+    commonLbConfig:
+      healthyPanicThreshold: {}
+      updateMergeWindow: 0s
+  outbound|443|v2|b.far.example.com:
+    name: outbound|443|v2|b.far.example.com
+    type: EDS
+    edsClusterConfig:
+      edsConfig:
+        ads: {}
+        initialFetchTimeout: 0s
+        resourceApiVersion: V3
+    commonLbConfig:
+      healthyPanicThreshold: {}
+      updateMergeWindow: 0s
+  outbound|443|v2|c.far.example.com:
+    name: outbound|443|v2|c.far.example.com
     type: EDS
     edsClusterConfig:
       edsConfig:
@@ -65,6 +109,28 @@ CDS:
     commonLbConfig:
       healthyPanicThreshold: {}
       updateMergeWindow: 0s
+  outbound|443||b.far.example.com:
+    name: outbound|443||b.far.example.com
+    type: EDS
+    edsClusterConfig:
+      edsConfig:
+        ads: {}
+        initialFetchTimeout: 0s
+        resourceApiVersion: V3
+    commonLbConfig:
+      healthyPanicThreshold: {}
+      updateMergeWindow: 0s
+  outbound|443||c.far.example.com:
+    name: outbound|443||c.far.example.com
+    type: EDS
+    edsClusterConfig:
+      edsConfig:
+        ads: {}
+        initialFetchTimeout: 0s
+        resourceApiVersion: V3
+    commonLbConfig:
+      healthyPanicThreshold: {}
+      updateMergeWindow: 0s
   outbound|443||other.example.com:
     name: outbound|443||other.example.com
     type: EDS
@@ -89,6 +155,30 @@ EDS:
                   portValue: 443
             loadBalancingWeight: 1
         loadBalancingWeight: 1
+  outbound|443|v1|b.far.example.com:
+    clusterName: outbound|443|v1|b.far.example.com
+    endpoints:
+      - locality: {}
+        lbEndpoints:
+          - endpoint:
+              address:
+                socketAddress:
+                  address: 192.0.2.1
+                  portValue: 443
+            loadBalancingWeight: 1
+        loadBalancingWeight: 1
+  outbound|443|v1|c.far.example.com:
+    clusterName: outbound|443|v1|c.far.example.com
+    endpoints:
+      - locality: {}
+        lbEndpoints:
+          - endpoint:
+              address:
+                socketAddress:
+                  address: 192.0.2.1
+                  portValue: 443
+            loadBalancingWeight: 1
+        loadBalancingWeight: 1
   outbound|443|v1|other.example.com:
     clusterName: outbound|443|v1|other.example.com
     endpoints:
@@ -103,6 +193,30 @@ EDS:
         loadBalancingWeight: 1
   outbound|443|v2|a.far.example.com:
     clusterName: outbound|443|v2|a.far.example.com
+    endpoints:
+      - locality: {}
+        lbEndpoints:
+          - endpoint:
+              address:
+                socketAddress:
+                  address: 192.0.2.2
+                  portValue: 443
+            loadBalancingWeight: 1
+        loadBalancingWeight: 1
+  outbound|443|v2|b.far.example.com:
+    clusterName: outbound|443|v2|b.far.example.com
+    endpoints:
+      - locality: {}
+        lbEndpoints:
+          - endpoint:
+              address:
+                socketAddress:
+                  address: 192.0.2.2
+                  portValue: 443
+            loadBalancingWeight: 1
+        loadBalancingWeight: 1
+  outbound|443|v2|c.far.example.com:
+    clusterName: outbound|443|v2|c.far.example.com
     endpoints:
       - locality: {}
         lbEndpoints:
@@ -139,6 +253,42 @@ EDS:
         loadBalancingWeight: 1
   outbound|443||a.far.example.com:
     clusterName: outbound|443||a.far.example.com
+    endpoints:
+      - locality: {}
+        lbEndpoints:
+          - endpoint:
+              address:
+                socketAddress:
+                  address: 192.0.2.1
+                  portValue: 443
+            loadBalancingWeight: 1
+          - endpoint:
+              address:
+                socketAddress:
+                  address: 192.0.2.2
+                  portValue: 443
+            loadBalancingWeight: 1
+        loadBalancingWeight: 2
+  outbound|443||b.far.example.com:
+    clusterName: outbound|443||b.far.example.com
+    endpoints:
+      - locality: {}
+        lbEndpoints:
+          - endpoint:
+              address:
+                socketAddress:
+                  address: 192.0.2.1
+                  portValue: 443
+            loadBalancingWeight: 1
+          - endpoint:
+              address:
+                socketAddress:
+                  address: 192.0.2.2
+                  portValue: 443
+            loadBalancingWeight: 1
+        loadBalancingWeight: 2
+  outbound|443||c.far.example.com:
+    clusterName: outbound|443||c.far.example.com
     endpoints:
       - locality: {}
         lbEndpoints:
@@ -200,14 +350,14 @@ LDS:
           - name: envoy.filters.network.tcp_proxy
             typedConfig:
               '@type': TcpProxy
-              statPrefix: outbound|443||a.far.example.com
+              statPrefix: outbound|443||b.far.example.com
               weightedClusters:
                 clusters:
                   - name: outbound|443|v1|a.far.example.com
                     weight: 25
                   - name: outbound|443|v2|a.far.example.com
                     weight: 75
-        name: tls outbound|443||a.far.example.com for b.far.example.com
+        name: tls outbound|443||b.far.example.com
       - filterChainMatch:
           transportProtocol: tls
           serverNames:
