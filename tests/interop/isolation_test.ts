@@ -61,6 +61,7 @@ async function editWithoutCanary(s) {
   const push = { rollback: "auto", waves: { hold: "0s" } };
   const edge = await s.start({ sinks, push, services: s.services({ a: A, b: A }) });
   await s.holds({ a: A, b: A });
+  await edge.synced(); // the canary too, or it has no removals to block
   const namespace = await s.namespace("other");
   await edge.edit({ services: s.services({ a: A, b: A }, { namespace }) });
   await edge.behind(/4 objects blocked/);
