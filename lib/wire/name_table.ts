@@ -17,7 +17,7 @@ export class NameTable {
   readonly #names = new Array<string>(2 ** SLOT_BITS).fill("");
   /** The offset in `#encoded` of each slot's name. An unused slot has 0, where the name "" is. */
   readonly #offsets = new Uint32Array(2 ** SLOT_BITS);
-  /** Names with their length prefix. Comparing these is several times faster than strings. */
+  /** Names with their length prefix. Comparing these is faster than comparing strings. */
   readonly #encoded = new Uint8Array(CAPACITY);
   readonly #words = new DataView(this.#encoded.buffer);
   #used = 1;

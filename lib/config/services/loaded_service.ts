@@ -36,8 +36,9 @@ export class LoadedService {
   ) {
     this.name = resources[0]!.resource.name;
     this.file = record.file;
-    this.summary = summaryOf(record.service);
     this.record = recordResource(this.name, record);
+    // From the decoded copy, because parsed strings retain the text of their whole file.
+    this.summary = summaryOf(this.service);
     this.resources = compact(resources);
     this.warnings = compact(warnings);
   }
@@ -81,7 +82,7 @@ function shared<Value>(value: Value): Value {
   const json = JSON.stringify(value);
   if (!recentValues.has(json)) {
     if (recentValues.size >= MAX_SHARED) recentValues.clear();
-    recentValues.set(json, JSON.parse(json));
+    recentValues.set(json, value);
   }
   return recentValues.get(json) as Value;
 }

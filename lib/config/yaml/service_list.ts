@@ -18,7 +18,7 @@ const SENTINEL = `m${crypto.randomUUID().slice(-12)}`;
 
 /** A list item, identified by its source text. */
 export class ListItem {
-  /** The value, if it was parsed together with the file. As JSON it takes a fifth of the memory. */
+  /** The value, if it was parsed together with the file. As JSON it takes less memory. */
   parsed: string | readonly [unknown] | undefined;
 
   constructor(readonly text: string) {}
