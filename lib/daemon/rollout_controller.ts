@@ -24,13 +24,17 @@ export interface RolloutControllerOptions
 /** Runs the rollout and its istiod readers. */
 export class RolloutController implements AsyncDisposable {
   readonly rollout: Rollout;
-  /** Forwards each NACK to the rollout. */
-  readonly observer: Pick<SessionObserver, "event"> = {
+  /** Forwards each NACK to the rollout, and the blocks of a peer that leaves between two polls. */
+  readonly observer: Pick<SessionObserver, "event" | "closed"> = {
     event: (session, { kind }) => {
       const member = kind === "nack" ? session.member?.() : undefined;
       if (member === undefined) return;
       this.#nacked.add(session);
       this.rollout.refused(member);
+    },
+    closed: (session) => {
+      const member = session.blocks?.size ? session.member?.() : undefined;
+      if (member !== undefined) this.rollout.refused(member);
     },
   };
   readonly #options: RolloutControllerOptions;

@@ -3,6 +3,7 @@ import type { ReplySummary } from "../../protocol/stream.ts";
 import type { Member } from "../../rollout/member.ts";
 import type { Publication } from "../../snapshot/cache.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
+import type { Blocks } from "../../model/blocks.ts";
 
 /** The state that a stream is to deliver to its peer. */
 export interface DesiredState {
@@ -44,6 +45,8 @@ export class Membership {
   #desired: DesiredState | undefined;
   #acknowledged: DesiredState | undefined;
   #ackState = NO_ACKS;
+  /** The latest report, with the step that the peer was being sent when it came. */
+  #report: AckState | undefined;
   #hasVariant = false;
   #withoutParked = false;
 
@@ -82,7 +85,10 @@ export class Membership {
 
   /** Records the state that was passed to the stream's state machine. */
   setDesired(desired: DesiredState): void {
-    if (desired.wave !== this.#desired?.wave) this.#ackState = NO_ACKS;
+    if (desired.wave !== this.#desired?.wave) {
+      this.#ackState = NO_ACKS;
+      this.#report = undefined;
+    }
     this.#desired = desired;
   }
 
@@ -94,6 +100,17 @@ export class Membership {
       ...this.#ackState,
       refusal: { ...refusal, step, withoutParked: this.#withoutParked },
     };
+  }
+
+  recordReport(blocks: Blocks): void {
+    this.#report = { answered: this.#desired?.step ?? 0, blocks };
+  }
+
+  /** Returns the state of a stream that has ended. Its last report counts without the ACKs. */
+  finalStateFor(wave: number): AckState {
+    const state = this.ackStateFor(wave);
+    if (this.#desired?.wave !== wave || this.#report?.blocks === state.blocks) return state;
+    return { ...state, ...this.#report };
   }
 
   /** Returns the stream's ACK state for the steps of `wave`. */

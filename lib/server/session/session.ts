@@ -196,7 +196,10 @@ export class Session<Request> implements SessionInfo {
   member(): Member | undefined {
     if (this.#rulesVersion === undefined) return undefined;
     const { key, wave } = this;
-    return { key, name: this.#name(), wave, ...this.#membership.ackStateFor(wave) };
+    const state = this.#options.stream.signal.aborted
+      ? this.#membership.finalStateFor(wave)
+      : this.#membership.ackStateFor(wave);
+    return { key, name: this.#name(), wave, ...state };
   }
 
   subscriptions(): readonly DatedSubscription[] {
@@ -286,7 +289,9 @@ export class Session<Request> implements SessionInfo {
       return stream.end({ code: "INVALID_ARGUMENT", message: this.#reason });
     }
     this.#identify(request);
+    const { blocks } = this;
     const received = this.#machine.receive(request);
+    if (this.blocks && this.blocks !== blocks) this.#membership.recordReport(this.blocks);
     this.#transitions.update(this.#machine.transition);
     if (!received.ok) {
       this.#reason = received.message;
