@@ -29,3 +29,17 @@ export const systemClock: Clock = {
  * with `wallTimeOf` for display.
  */
 export const monotonicClock: Clock = { ...systemClock, now: monotonicNow };
+
+/** Waits for `work`, but at most `ms` milliseconds. The work is not cancelled. */
+export async function waitAtMost(
+  clock: Pick<Clock, "sleep">,
+  ms: number,
+  work: Promise<unknown>,
+): Promise<void> {
+  const done = new AbortController();
+  try {
+    await Promise.race([work, clock.sleep(ms, done.signal)]);
+  } finally {
+    done.abort();
+  }
+}

@@ -2,7 +2,7 @@
  * Withdraws unhealthy endpoints from the served snapshots. The monitor's results are collected
  * briefly, saved, and only then served, so that a restart resumes with the state that peers have.
  */
-import type { Clock } from "../base/clock.ts";
+import { type Clock, waitAtMost } from "../base/clock.ts";
 import { SAVE_TIMEOUT } from "../publish/publisher_status.ts";
 import {
   type EndpointEditor,
@@ -169,9 +169,7 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
     ).then(() => {
       if (this.#saving === saving) this.#saving = undefined;
     });
-    const done = new AbortController();
-    await Promise.race([saving, clock.sleep(budget, done.signal)]);
-    done.abort();
+    await waitAtMost(clock, budget, saving);
   }
 
   /** Returns the `goodUntil` of each unhealthy endpoint, by index. */

@@ -21,6 +21,7 @@ import { canReplace, Sites } from "./sites.ts";
 import { isRestricted, rankingNamespaces } from "../snapshot/grants/rights.ts";
 import type { SitePresence } from "../model/shared_hosts.ts";
 import type { Resource } from "../model/resource.ts";
+import { waitAtMost } from "../base/clock.ts";
 
 export interface SourcesOptions extends SourceServices {
   readonly store: SourceStore;
@@ -316,10 +317,8 @@ export class Sources implements PullRegistry, AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.stop();
-    const done = new AbortController();
     const saved = Promise.all([...this.#sources.values()].map((source) => source.flush()));
-    await Promise.race([saved, this.#options.clock.sleep(CLOSE_TIMEOUT, done.signal)]);
-    done.abort();
+    await waitAtMost(this.#options.clock, CLOSE_TIMEOUT, saved);
   }
 
   /**

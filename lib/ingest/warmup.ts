@@ -4,7 +4,7 @@
  */
 import { plainCommand, type Suggest } from "../base/shell.ts";
 import { formatNames } from "../convert/rules/names.ts";
-import type { Clock } from "../base/clock.ts";
+import { type Clock, waitAtMost } from "../base/clock.ts";
 import { SAVE_TIMEOUT } from "../publish/publisher_status.ts";
 import { type Expectation, expectedSources } from "./expected_sources.ts";
 import { Expiry } from "./expiry.ts";
@@ -149,9 +149,7 @@ export class Warmup implements Disposable {
     if (sources.isSaved) await marker.save(this.#warming ? [...this.#synced] : undefined);
   }
 
-  async #withinBudget(saving: Promise<void>): Promise<void> {
-    const done = new AbortController();
-    await Promise.race([saving, this.#options.clock.sleep(SAVE_TIMEOUT, done.signal)]);
-    done.abort();
+  #withinBudget(saving: Promise<void>): Promise<void> {
+    return waitAtMost(this.#options.clock, SAVE_TIMEOUT, saving);
   }
 }

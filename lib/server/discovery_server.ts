@@ -83,9 +83,9 @@ export class DiscoveryServer implements AsyncDisposable {
 
   /** Stops accepting connections and ends all streams within `ms` milliseconds. */
   async drain(ms: number): Promise<void> {
+    this.#prepared[Symbol.dispose]();
     await Promise.all([
       this.#listeners.drain(ms),
-      this.#prepared[Symbol.asyncDispose](),
       this.#viewManager[Symbol.asyncDispose](),
     ]);
   }

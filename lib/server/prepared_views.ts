@@ -22,14 +22,13 @@ export interface PreparedViewsOptions {
   readonly clock: Clock;
 }
 
-export class PreparedViews implements AsyncDisposable {
+export class PreparedViews implements Disposable {
   readonly #options: PreparedViewsOptions;
   readonly #stop = new AbortController();
   readonly #used = new Map<string, UsedView>();
   /** The views of the previous run, until they expire. */
   #earlier: readonly UsedView[] = [];
   #loading: Promise<void> | undefined;
-  #saving: Promise<void> | undefined;
 
   constructor(options: PreparedViewsOptions) {
     this.#options = options;
@@ -48,9 +47,8 @@ export class PreparedViews implements AsyncDisposable {
     this.#save();
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
+  [Symbol.dispose](): void {
     this.#stop.abort();
-    await this.#saving;
   }
 
   async #load(): Promise<void> {
@@ -87,6 +85,6 @@ export class PreparedViews implements AsyncDisposable {
   #save(): void {
     if (this.#stop.signal.aborted) return;
     const views = [...this.#used.values(), ...this.#unused()].slice(0, MAX_VIEWS);
-    this.#saving = this.#options.file.save(views.length === 0 ? undefined : views);
+    void this.#options.file.save(views.length === 0 ? undefined : views);
   }
 }

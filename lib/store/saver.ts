@@ -3,7 +3,7 @@ import { type Backoff, backoffDelay } from "../base/backoff.ts";
 import { errorMessage } from "../base/error_message.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { SaveOptions, SaveReport } from "./store.ts";
-import type { Clock } from "../base/clock.ts";
+import { type Clock, waitAtMost } from "../base/clock.ts";
 
 const RETRY: Backoff = { initial: 1_000, max: 60_000 };
 
@@ -184,9 +184,7 @@ export class Saver<T extends { readonly id: string } = Snapshot, Report = SaveRe
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closing = true;
     this.#wake.abort();
-    const done = new AbortController();
-    await Promise.race([this.#loop, this.#clock.sleep(CLOSE_TIMEOUT, done.signal)]);
-    done.abort();
+    await waitAtMost(this.#clock, CLOSE_TIMEOUT, this.#loop);
     this.#shutdown.abort(new DOMException("shutting down", "AbortError"));
   }
 }

@@ -5,8 +5,9 @@
  */
 import { type Backoff, backoffDelay } from "../base/backoff.ts";
 import { errorMessage } from "../base/error_message.ts";
-import { type StoreTrouble } from "./store.ts";
+import type { StoreTrouble } from "./store.ts";
 import type { StoreOwnership } from "./store_ownership.ts";
+import { waitAtMost } from "../base/clock.ts";
 
 /** Interval between checks, in milliseconds. */
 export const CHECK_INTERVAL = 5_000;
@@ -58,9 +59,7 @@ export class StoreWatch implements AsyncDisposable {
   /** Stops checking. Waits at most 1 s for a check that is blocked on the disk. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#shutdown.abort(new DOMException("shutting down", "AbortError"));
-    const timer = new AbortController();
-    await Promise.race([this.#loop, this.#options.sleep(1_000, timer.signal)]);
-    timer.abort();
+    await waitAtMost(this.#options, 1_000, this.#loop);
   }
 
   async #run(): Promise<void> {

@@ -6,6 +6,9 @@ import type { FileSystem, WritableFile } from "./file_system.ts";
 
 /** Default timeout per call, in milliseconds. Enough to read the largest file from a slow disk. */
 const DEFAULT_TIMEOUT = 30_000;
+/** Time for unfinished writes at disposal, and how often they are polled. In milliseconds. */
+const CLOSE_TIMEOUT = 800;
+const CLOSE_POLL = 20;
 
 export interface TimeoutFileSystemOptions {
   /** Resolves after `ms` milliseconds, or as soon as the signal is aborted. */
@@ -15,11 +18,13 @@ export interface TimeoutFileSystemOptions {
 }
 
 /** Rejects a slow file system call with `Deno.errors.TimedOut`. It may still take effect. */
-export class TimeoutFileSystem implements FileSystem {
+export class TimeoutFileSystem implements FileSystem, AsyncDisposable {
   readonly #files: FileSystem;
   readonly #options: Required<TimeoutFileSystemOptions>;
   /** Number of timed-out calls that are still pending. */
   #hanging = 0;
+  #running = 0;
+  #isClosed = false;
 
   constructor(files: FileSystem, { sleep, within = DEFAULT_TIMEOUT }: TimeoutFileSystemOptions) {
     this.#files = files;
@@ -72,21 +77,38 @@ export class TimeoutFileSystem implements FileSystem {
     late: (value: T) => unknown = () => {},
   ): Promise<T> {
     const { sleep, within } = this.#options;
+    if (this.#isClosed) throw new Deno.errors.Interrupted(`${path}: the store is closed`);
     if (this.#hanging > 0) throw new Deno.errors.TimedOut(`${path}: the disk is not responding`);
     const running = call();
     const done = new AbortController();
     const result = running.then((value) => ({ value }));
     const timedOut = sleep(within, done.signal).then(() => undefined);
+    this.#running++;
     try {
       const first = await Promise.race([result, timedOut]);
       if (first !== undefined) return first.value;
     } finally {
+      this.#running--;
       done.abort("done"); // without a reason, each call would capture a stack trace
     }
     result.catch(() => {});
     this.#hanging++;
     running.then(late).catch(() => {}).finally(() => this.#hanging--);
     throw new Deno.errors.TimedOut(`${path}: the disk did not respond within ${within / 1000} s`);
+  }
+
+  /**
+   * Lets unfinished writes complete, and then refuses all calls: the store's lock is about to be
+   * released. A write is a series of calls, so only a timer can see that none follows.
+   */
+  async [Symbol.asyncDispose](): Promise<void> {
+    const { sleep } = this.#options;
+    const { signal } = new AbortController();
+    await sleep(0, signal);
+    for (let waited = 0; this.#running > 0 && waited < CLOSE_TIMEOUT; waited += CLOSE_POLL) {
+      await sleep(CLOSE_POLL, signal);
+    }
+    this.#isClosed = true;
   }
 
   async #open(path: string, open: () => Promise<WritableFile>): Promise<WritableFile> {

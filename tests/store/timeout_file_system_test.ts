@@ -2,6 +2,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { TimeoutFileSystem } from "../../lib/store/timeout_file_system.ts";
 import { FakeClock, settle } from "../base/fake_clock.ts";
 import { SimulatedDisk } from "./simulated_disk.ts";
+import { FLEET_STATE, StateFile } from "../../lib/store/state_file.ts";
 
 /** Creates a disk on which `operation` blocks until the test releases it. */
 function slow(operation: string) {
@@ -58,3 +59,23 @@ Deno.test("timeout file system: closes a file that opens after the timeout", asy
   await settle();
   assertEquals(closed, 1);
 });
+
+for (const isInTime of [true, false]) {
+  const outcome = isInTime ? "waits for an unfinished write" : "stops a write that takes too long";
+  Deno.test(`timeout file system: closing ${outcome}`, async () => {
+    const { files, timed, clock, letGo } = slow("list");
+    await timed.makeFolder("/store");
+    const saving = new StateFile(FLEET_STATE, "/store", { files: timed }).save(["site"]);
+    const atClose = timed[Symbol.asyncDispose]().then(() => {
+      files.fault = () => undefined;
+      return files.list("/store");
+    });
+    await clock.advance(isInTime ? 500 : 1000);
+    letGo();
+    await saving;
+    await clock.advance(100);
+    const expected = isInTime ? ["fleet.state"] : [];
+    assertEquals(await atClose, expected);
+    assertEquals(await files.list("/store"), expected);
+  });
+}

@@ -106,6 +106,7 @@ async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
       onFinding,
     }),
   );
+  opening.use(files); // closes before the lock is released
   if (snapshots.abandonedBy !== undefined) {
     const { pid, started } = snapshots.abandonedBy;
     logger.warn("the previous run did not shut down cleanly (killed or crashed)", { pid, started });

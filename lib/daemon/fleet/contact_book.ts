@@ -1,5 +1,5 @@
 /** Keeps the last contact and report of each source of a single receiver, also across restarts. */
-import type { Clock } from "../../base/clock.ts";
+import { type Clock, waitAtMost } from "../../base/clock.ts";
 import { isMapping } from "../../base/is_mapping.ts";
 import { timestampOf } from "../../base/monotonic_time.ts";
 import { parseReport, readTime } from "../../fleet/report.ts";
@@ -69,9 +69,7 @@ export class ContactBook implements AsyncDisposable {
     const { clock, streams } = this.#options;
     this.read();
     if (!this.#isChanged && streams().length === 0) return;
-    const saved = new AbortController();
-    void this.#save().then(() => saved.abort());
-    await clock.sleep(LAST_SAVE_TIMEOUT, saved.signal);
+    await waitAtMost(clock, LAST_SAVE_TIMEOUT, this.#save());
   }
 
   #record({ source, contact }: ReceivedStreamInfo): void {

@@ -1,5 +1,5 @@
 /** Keeps the ports of a single receiver in step with what its sources send and its waves are served. */
-import type { Clock } from "../../base/clock.ts";
+import { type Clock, waitAtMost } from "../../base/clock.ts";
 import { plural } from "../../base/text.ts";
 import type { BlockedObject } from "../../model/blocks.ts";
 import type { Finding } from "../../model/finding.ts";
@@ -78,9 +78,7 @@ export class LocalRoutes implements AsyncDisposable {
 
   /** Resolves when the ports reflect every change so far, or after {@link MAX_WAIT}. */
   async update(): Promise<void> {
-    const done = new AbortController();
-    await Promise.race([this.#enqueue(), this.#options.clock.sleep(MAX_WAIT, done.signal)]);
-    done.abort();
+    await waitAtMost(this.#options.clock, MAX_WAIT, this.#enqueue());
   }
 
   /** Returns the objects of a source that are served without some of their endpoints. */
