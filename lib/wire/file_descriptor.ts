@@ -2,7 +2,7 @@
  * Encodes the parsed definitions of a .proto file as a `google.protobuf.FileDescriptorProto`. Only
  * proto3 without extensions is supported, which covers every file in `proto/`.
  */
-import descriptor from "protobufjs/ext/descriptor.js";
+import descriptor from "protobufjs/google/protobuf/descriptor.json" with { type: "json" };
 import protobuf from "protobufjs/light.js";
 
 export interface ProtoFile {
@@ -72,8 +72,12 @@ const REPEATED = 3;
 
 type Fields = Record<string, unknown>;
 
+/** Built at the first reflection request, because it would delay every start. */
+let descriptorRoot: protobuf.Root | undefined;
+
 function encodeDescriptor(name: string, fields: Fields): Uint8Array {
-  const type = (descriptor as unknown as protobuf.Namespace).lookupType(name);
+  descriptorRoot ??= protobuf.Root.fromJSON(descriptor as protobuf.INamespace);
+  const type = descriptorRoot.lookupType(`google.protobuf.${name}`);
   return type.encode(type.fromObject(fields), new protobuf.Writer()).finish();
 }
 
