@@ -1,4 +1,4 @@
-/** The `Wire` of an inbound stream whose later requests bypass the runtime and grpc-js (ADR 12). */
+/** The `Wire` of an inbound stream whose requests bypass grpc-js, and soon the runtime too (ADR 12). */
 import type { IncomingHttpHeaders } from "node:http2";
 import type { InboundData } from "../http2/inbound_data.ts";
 import type { CallLimits } from "./call_limits.ts";
@@ -15,10 +15,10 @@ export function canReadDirectly(headers: IncomingHttpHeaders): boolean {
     headers["content-length"] === undefined;
 }
 
-/** Until `receive` is called, grpc-js buffers the requests and applies backpressure. */
+/** Until `receive` is called, the runtime buffers the requests and applies backpressure. */
 export class DirectReadWire extends ServerWire {
   readonly #inbound: InboundData;
-  readonly #id: number;
+  readonly #stream: CallTransport["stream"];
   readonly #maxReceive: number;
 
   constructor(
@@ -29,7 +29,7 @@ export class DirectReadWire extends ServerWire {
   ) {
     super(call, stream, filter, limits);
     this.#inbound = filter.data!.frames.inbound;
-    this.#id = stream.id!;
+    this.#stream = stream;
     this.#maxReceive = maxReceive;
   }
 
@@ -39,7 +39,9 @@ export class DirectReadWire extends ServerWire {
       request,
       (message) => this.end({ code: "RESOURCE_EXHAUSTED", message }),
     );
-    super.receive((bytes) => reader.relay(bytes));
-    this.#inbound.attach(this.#id, reader);
+    this.#stream.removeAllListeners("data");
+    this.#stream.on("data", (bytes: Uint8Array) => reader.relay(bytes));
+    super.receive(request); // makes grpc-js resume the stream, and report its end
+    this.#inbound.attach(this.#stream.id!, reader);
   }
 }

@@ -9,7 +9,7 @@ const GROWTH = 8;
 
 const EMPTY = Buffer.alloc(0);
 
-/** Continues where grpc-js stops when a stream is taken over, and applies the same size limit. */
+/** Reads a stream in place of grpc-js, and applies the same size limit. */
 export class MessageReader implements PayloadReader {
   #relayed = 0;
   readonly #maxLength: number;
@@ -36,10 +36,10 @@ export class MessageReader implements PayloadReader {
     return this.#relayed;
   }
 
-  /** Passes on a message that grpc-js has read. */
-  relay(message: Uint8Array): void {
-    this.#relayed += GRPC_PREFIX_LENGTH + message.length;
-    this.#onMessage(message);
+  /** Reads bytes that came through the runtime. */
+  relay(bytes: Uint8Array): void {
+    this.#relayed += bytes.length;
+    this.read(bytes);
   }
 
   read(bytes: Uint8Array): void {

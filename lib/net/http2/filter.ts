@@ -294,7 +294,15 @@ export class Http2Filter extends Duplex {
     });
   }
 
+  /** Lets the runtime finish its frame first, so that the stream can be taken over at the next. */
   #receive(chunk: Uint8Array): void {
+    const end = this.data === undefined ? 0 : this.#scanner.unfinished;
+    if (end === 0 || end >= chunk.length) return this.#scan(chunk);
+    this.#scan(chunk.subarray(0, end));
+    this.#scan(chunk.subarray(end));
+  }
+
+  #scan(chunk: Uint8Array): void {
     if (this.destroyed) return;
     this.#activeAt = this.#now();
     const missing = GREETING_LENGTH - this.#greeting.length;

@@ -121,6 +121,11 @@ export class FrameScanner {
     return this.#preface > 0;
   }
 
+  /** Bytes still to come of a frame that is being forwarded. */
+  get unfinished(): number {
+    return this.#mode === "pass" ? this.#payload : 0;
+  }
+
   /** Number of frames received. */
   get frames(): number {
     return this.#frames;

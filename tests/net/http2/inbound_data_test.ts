@@ -105,9 +105,9 @@ Deno.test("inbound data: takes over only when the runtime has relayed all that i
   const connection = new Connection({ before: f.data(1, framed(one)) });
   const [head, tail] = [f.data(1, framed(two).subarray(0, 6)), f.data(1, framed(two).subarray(6))];
   assertEquals(connection.receive(head), head);
-  connection.reader.relay(one);
+  connection.reader.relay(framed(one));
   assertEquals(connection.receive(tail), tail);
-  connection.reader.relay(two);
+  connection.reader.relay(framed(two));
   assertEquals(connection.receive(f.data(1, framed(Uint8Array.of(3)))).length, 0);
   assertEquals(connection.messages, ["01", "0202", "03"]);
 });
@@ -167,4 +167,14 @@ Deno.test("inbound data: takes a whole PING from the runtime unless it would ove
     assertEquals(scan(bytes), [undefined, bytes]);
   }
   assertEquals(scan(f.ping(), false), [undefined, f.ping()]);
+});
+
+Deno.test("inbound data: takes over within a message", () => {
+  const message = framed(Uint8Array.of(1, 2, 3));
+  for (let at = 1; at < message.length; at++) {
+    const connection = new Connection({ before: f.data(1, message.subarray(0, at)) });
+    connection.reader.relay(message.subarray(0, at));
+    assertEquals(connection.receive(f.data(1, message.subarray(at))).length, 0);
+    assertEquals(connection.messages, ["010203"]);
+  }
 });
