@@ -11,6 +11,7 @@ import type { IssueDetail } from "./settings/fields.ts";
 import { adviceFor, isRequired } from "./advice.ts";
 import { respell } from "./settings/spellings.ts";
 import { type Schema, schemasAt } from "./settings/traits.ts";
+import { shortenInvalidLists } from "./long_lists.ts";
 
 export type Checked<T> =
   | { readonly ok: true; readonly value: T }
@@ -21,6 +22,11 @@ const RESPELLED = new WeakSet<Schema>();
 
 /** Validates `value` and returns it with the schema's defaults and transforms applied. */
 export function check<T>(schema: z.ZodType<T>, value: unknown): Checked<T> {
+  const shortened = shortenInvalidLists(schema, value);
+  if (shortened.problems.length > 0) {
+    const start = parse(schema, respell(schema, shortened.value));
+    if (!start.ok) return { ok: false, problems: [...start.problems, ...shortened.problems] };
+  }
   if (!RESPELLED.has(schema)) {
     const result = schema.safeParse(value);
     if (result.success) return { ok: true, value: result.data };
@@ -32,7 +38,7 @@ export function check<T>(schema: z.ZodType<T>, value: unknown): Checked<T> {
 /** Validates like {@link check}, but returns the schema's input, without defaults or conversions. */
 export function checkInput<T>(schema: z.ZodType<unknown, T>, value: unknown): Checked<T> {
   const input = respell(schema, value);
-  const checked = parse(schema, input);
+  const checked = check(schema, input);
   return checked.ok ? { ok: true, value: input as T } : checked;
 }
 

@@ -62,7 +62,7 @@ export interface ItemProblem {
 /** Validation stops after this many invalid items, because the file is rejected anyway. */
 export const MAX_INVALID = 1000;
 
-export function tooManyErrors(skipped: number, noun: "service" | "object"): Problem {
+export function tooManyErrors(skipped: number, noun: "service" | "object" | "item"): Problem {
   const rest = plural(skipped, `more ${noun}`);
   const message = `stopped after ${MAX_INVALID} invalid ${noun}s; skipped ${rest}`;
   return problem("config/too-many-errors", [], message);
