@@ -48,9 +48,10 @@ export async function runReplica(
   // The replica's own requests must not wait behind those for its sources.
   const own = new Leases(client, namespace, (lease) => directory.stored(lease));
   await own.checkAccess(cluster.signal).catch((error) => {
-    holder?.closeUnused();
+    void holder?.beginOutage();
     throw error;
   });
+  holder?.endOutage();
   await cluster.monitor(async () =>
     void await own.get(leaseName(context.instance), cluster.signal)
   );

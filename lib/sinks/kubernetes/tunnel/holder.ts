@@ -26,6 +26,9 @@ const WATCH_LAG = 5000;
 /** How long a tunnel may be unused during an outage before it is closed, in milliseconds. */
 const UNUSED_LIMIT = 60_000;
 
+/** The time between two readings of its counters, in milliseconds. */
+const USE_INTERVAL = 2000;
+
 /** Follows the `instance` in the identity of a replica that accepts tunnels. */
 export const HOLDER_MARK = "/tunnel-";
 
@@ -55,6 +58,7 @@ export class TunnelHolder {
   readonly #clock: Clock;
   readonly #held = new Map<string, HeldTunnel>();
   #isLeaving = false;
+  #outage: AbortController | undefined;
 
   constructor(hub: TunnelHub, settings: TunnelSettings, instance: string, clock: Clock) {
     this.identity = instance + HOLDER_MARK + crypto.randomUUID().slice(0, 8);
@@ -99,17 +103,34 @@ export class TunnelHolder {
   }
 
   /**
-   * Call it repeatedly during an outage. If only this replica is cut off, the others remove its
-   * endpoints. Its tunnels then fall silent, and are of use again only at another replica.
+   * Closes unused tunnels until {@link endOutage}. If only this replica is cut off, the others remove
+   * its endpoints. Its tunnels then fall silent, and are of use again only at another replica.
+   * Call it at each failure, because it also ends when no tunnel is up.
    */
-  closeUnused(): void {
-    const now = this.#clock.now();
-    for (const held of this.#held.values()) {
-      const counters = countersOf(this.hub.status(held.source) ?? held.status);
-      if (held.lastUse?.counters !== counters) held.lastUse = { counters, at: now };
-      if (now - held.lastUse.at < UNUSED_LIMIT) continue;
-      this.hub.close(held.source, "the replica cannot reach its API server");
+  async beginOutage(): Promise<void> {
+    this.endOutage();
+    this.#outage = new AbortController();
+    const { signal } = this.#outage;
+    while (!signal.aborted) {
+      const up = [...this.#held.values()]
+        .filter(({ source }) => this.hub.status(source)?.state === "up");
+      if (up.length === 0) return;
+      for (const held of up) this.#closeIfUnused(held);
+      await this.#clock.sleep(USE_INTERVAL, signal);
     }
+  }
+
+  endOutage(): void {
+    this.#outage?.abort();
+  }
+
+  #closeIfUnused(held: HeldTunnel): void {
+    const now = this.#clock.now();
+    const counters = countersOf(this.hub.status(held.source) ?? held.status);
+    if (held.lastUse?.counters !== counters) held.lastUse = { counters, at: now };
+    if (now - held.lastUse.at < UNUSED_LIMIT) return;
+    held.lastUse = undefined;
+    this.hub.close(held.source, "the replica cannot reach its API server");
   }
 
   async #listen(

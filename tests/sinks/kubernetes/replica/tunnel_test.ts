@@ -21,6 +21,8 @@ import { TUNNEL_ANNOTATION } from "../../../../lib/model/tunnel.ts";
 import type { LeaseObject } from "../../../../lib/sinks/kubernetes/replica/lease_rules.ts";
 import type { DeliveryState } from "../../../../lib/plugin/destination.ts";
 import type { Resource } from "../../../../lib/model/resource.ts";
+import { FakeClock } from "../../../base/fake_clock.ts";
+import { TunnelHolder } from "../../../../lib/sinks/kubernetes/tunnel/holder.ts";
 
 const NOW = "2026-01-01T00:00:00.000Z";
 const STAND_IN = standInFor("pinnace", "a/b");
@@ -193,4 +195,46 @@ Deno.test("replica tunnels: the newer tunnel keeps the Lease, and an idle one wr
   assertFalse(writes({ stored: other }));
   assertFalse(writes({ stored: other, own: abandoned(RECORD, NOW) }));
   assert(writes({ stored: abandoned(other, NOW) }));
+});
+
+/** Returns a holder of one tunnel, whose edge reconnects at once when it is closed. */
+async function holderInOutage() {
+  const clock = new FakeClock();
+  const status = { ...RECORD.status };
+  const closed: string[] = [];
+  const hub = {
+    statuses: () => new Map([["a", status]]),
+    status: () => status,
+    setRoutes: () => new Map(),
+    close: (source: string) => closed.push(source),
+  };
+  const holder = new TunnelHolder(hub as never, { address: RECORD.address } as never, "one", clock);
+  const leases = { store: () => undefined, get: () => undefined };
+  const context = { cluster: {}, directory: { records: new Map() }, leases };
+  await holder.sync(context as never, { of: () => [] } as never);
+  return { holder, clock, status, closed, outage: holder.beginOutage() };
+}
+
+Deno.test("holder: an outage closes a tunnel a minute after its last use, without a retry of the sink", async () => {
+  const { clock, status, closed, outage } = await holderInOutage();
+  await clock.advance(30_000);
+  status.bytesFromSite++;
+  await clock.advance(59_000);
+  assertEquals(closed, []);
+  await clock.advance(5000);
+  assertEquals(closed, ["a"]);
+  await clock.advance(50_000);
+  assertEquals(closed, ["a"]);
+  status.state = "down";
+  await clock.advance(5000);
+  await outage;
+});
+
+Deno.test("holder: an unused tunnel stays open once the outage is over", async () => {
+  const { holder, clock, closed } = await holderInOutage();
+  await clock.advance(30_000);
+  void holder.beginOutage();
+  holder.endOutage();
+  await clock.advance(120_000);
+  assertEquals([closed, clock.sleeping], [[], 0]);
 });
