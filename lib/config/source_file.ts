@@ -8,7 +8,6 @@ import { isForeignObject } from "../model/foreign_kinds.ts";
 import { shortHostDomain } from "../model/full_host.ts";
 import type { Service } from "../model/service.ts";
 import type { DefaultSettings } from "../model/settings.ts";
-import { cachedByIdentity } from "./by_identity.ts";
 import { checkInput } from "./check.ts";
 import type { Converter } from "./converter.ts";
 import type { Environment } from "./settings/expand.ts";
@@ -49,6 +48,7 @@ import { expandInstance } from "./settings/variables.ts";
 import { strayFileProblem } from "./stray_files.ts";
 import { expandNames, SETTING_FIELDS } from "./settings/expand_names.ts";
 import type { LoadedService } from "./services/loaded_service.ts";
+import { cachedByIdentity } from "../base/cached_by_identity.ts";
 
 /** The content of a valid file. */
 export interface Content {

@@ -3,10 +3,10 @@ import { LabelledItems } from "../base/indexes/label_indexes.ts";
 import type { ServiceFinding } from "../model/conversion.ts";
 import { namespaceOf } from "../model/resource.ts";
 import { readWorkloadLabels } from "../wire/entry_head.ts";
-import { cachedByIdentity } from "./by_identity.ts";
 import type { FileChoice } from "./conflicts.ts";
 import { warning } from "./problem.ts";
 import type { ServiceSummary } from "./services/loaded_service.ts";
+import { cachedByIdentity } from "../base/cached_by_identity.ts";
 
 const NO_WORKLOADS = warning(
   "pinnace/health-check",

@@ -2,12 +2,12 @@
  * Withdraws unhealthy WorkloadEntries. They are edited instead of deleted, so no mass-deletion guard
  * on their way has anything to hold.
  */
-import { cachedByIdentity } from "../config/by_identity.ts";
 import { namespaceOf, type Resource, REVISION_LABEL } from "../model/resource.ts";
 import { withWithdrawal } from "../model/workload_health.ts";
 import { encodeResource } from "../wire/encode_resource.ts";
 import { mcpResourceCodec, workloadEntryCodec } from "../wire/messages.ts";
 import type { Decision } from "./fail_open.ts";
+import { cachedByIdentity } from "../base/cached_by_identity.ts";
 
 /** The withdrawals of a service, as if no other selected its WorkloadEntries. */
 export interface Proposal {

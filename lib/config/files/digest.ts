@@ -1,8 +1,8 @@
 /** Hashes a configuration's files, so that it can be identified without parsing it. */
 import { createHash } from "node:crypto";
-import { cachedByIdentity } from "../by_identity.ts";
 import { type ConfigFile, findIncluded, findRoot, RootError } from "./files.ts";
 import { readBounded } from "./read_file.ts";
+import { cachedByIdentity } from "../../base/cached_by_identity.ts";
 
 /** SHA-256 hashes in hex. */
 export interface ConfigDigest {

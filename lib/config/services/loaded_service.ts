@@ -49,6 +49,7 @@ export class LoadedService {
   }
 
   withWarnings(warnings: readonly (Problem | Finding)[]): LoadedService {
+    if (warnings.length === 0 && this.warnings.length === 0) return this;
     return new LoadedService({ file: this.file, service: this.service }, this.resources, warnings);
   }
 }

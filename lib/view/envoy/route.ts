@@ -17,8 +17,8 @@ import type { RoutedService } from "../shared/targets.ts";
 import { forwardPort } from "./extensions.ts";
 import { DEFAULT_RETRIES } from "./retries.ts";
 import { largestBodySize, MAX_BODY_BYTES, routeOf } from "./route_actions.ts";
-import { bytesResource } from "../shared/view_resource.ts";
 import { fromSlab } from "../../wire/slabs.ts";
+import { bytesResource } from "../../wire/bytes_resource.ts";
 
 /** A service's part of the route configuration of a port. */
 export interface RoutePart {

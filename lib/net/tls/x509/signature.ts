@@ -6,6 +6,7 @@ import { AsnConvert } from "@peculiar/asn1-schema";
 import { AlgorithmIdentifier } from "@peculiar/asn1-x509";
 import { type Certificate, displayName } from "./certificate.ts";
 import { verifyLargeRsa } from "./large_rsa.ts";
+import { cachedByIdentity } from "../../../base/cached_by_identity.ts";
 
 interface Scheme {
   readonly keyType: "rsa" | "ec" | "ed25519";
@@ -62,14 +63,9 @@ export function signatureFault(certificate: Certificate, issuer: Certificate): s
   }
 }
 
-const publicKeys = new WeakMap<Certificate, KeyObject>();
-
-function publicKeyOf(issuer: Certificate): KeyObject {
-  const key = publicKeys.get(issuer) ??
-    createPublicKey({ key: issuer.publicKeyDer, format: "der", type: "spki" });
-  publicKeys.set(issuer, key);
-  return key;
-}
+const publicKeyOf = cachedByIdentity((issuer: Certificate): KeyObject =>
+  createPublicKey({ key: issuer.publicKeyDer, format: "der", type: "spki" })
+);
 
 function matches(
   { signedBytes, signature }: Certificate,
