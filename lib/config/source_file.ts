@@ -23,11 +23,8 @@ import {
   type Document,
   type Documents,
   EMPTY_SERVICES_HINT,
-  parse,
-  type Parsed,
   type SyntaxProblem,
 } from "./yaml/parse.ts";
-import { decode } from "./yaml/encoding.ts";
 import { type Path, type Problem, problem, toFinding, type WithPath } from "./problem.ts";
 import {
   boundBytes,
@@ -41,7 +38,7 @@ import {
   type ReadLimits,
 } from "./files/read_file.ts";
 import { configFileSchema, includedFileSchema, type SettingsInput } from "./settings/schema.ts";
-import { parseByItems } from "./yaml/service_list.ts";
+import { IncrementalParser } from "./yaml/service_list.ts";
 import { loadService, readServices } from "./services/services.ts";
 import { checkSettings } from "./settings/settings.ts";
 import { expandInstance } from "./settings/variables.ts";
@@ -106,6 +103,7 @@ export class SourceFile implements ConfigFile {
   info: FileInfo | undefined;
 
   readonly #context: ReadContext;
+  readonly #parser = new IncrementalParser();
   #bytes: Uint8Array | undefined;
   #failure: Problem | undefined;
   #documents: Documents | undefined;
@@ -321,12 +319,7 @@ export class SourceFile implements ConfigFile {
     const before = this.#effective?.bytes;
     const prefix = checkPrefix(this.#bytes, before);
     if (prefix !== undefined) return { problem: prefix };
-    const decoded = decode(this.#bytes);
-    if ("problem" in decoded) return decoded;
-    const native = parseByItems(decoded.text, (item) => this.#known.has(item));
-    const parsed: Parsed = native
-      ? { ok: true, documents: new Map([[0, native]]) }
-      : parse(decoded.text);
+    const parsed = this.#parser.parse(this.#bytes, (item) => this.#known.has(item));
     if (!parsed.ok) return parsed;
     const sorted = classifyDocuments(withKustomizationType(this.name, parsed.documents));
     if ("problem" in sorted) return sorted;

@@ -4,14 +4,18 @@
  *
  * The text is split at lines that look like the start of an item, and the parts go to the regular
  * YAML parser. A wrong split, such as one inside quotes, produces a part that the parser rejects.
- * In that case, or for any unusual input, the caller parses the whole file, which also locates any
- * error.
+ * In that case, or for any unusual input, the whole file is parsed, which also locates any error.
  */
-import { type Document, parse } from "./parse.ts";
+import { decode } from "./encoding.ts";
+import { type Document, parse, type Parsed } from "./parse.ts";
 import { exactJson } from "./source_key.ts";
+import { splitEdited, type SplitFile, splitList, type SplitText, withBytes } from "./split_list.ts";
 
 /** Items per parser call. With more, the parser's events outlive the young generation. */
 const BATCH_SIZE = 32;
+
+/** A shorter list is split anew for each edit, which saves memory if there are many files. */
+const MIN_KEPT_ITEMS = 100;
 
 /** A sentinel item that does not occur in any file. */
 const SENTINEL = `m${crypto.randomUUID().slice(-12)}`;
@@ -35,17 +39,29 @@ export class ListItem {
   }
 }
 
-/**
- * Returns the text's only document with a {@link ListItem} for each service, or undefined if the
- * text must be parsed as a whole. `isKnown` reports whether an earlier call returned an item with
- * the same text.
- */
-export function parseByItems(
-  text: string,
-  isKnown: (item: string) => boolean,
-): Document | undefined {
-  const parts = splitList(text);
-  if (parts === undefined) return undefined;
+/** Reports whether an earlier version of the file had a valid item with the same text. */
+type IsKnown = (item: string) => boolean;
+
+/** Parses the successive versions of one file. */
+export class IncrementalParser {
+  #previous: SplitFile | undefined;
+
+  /** `bytes` is UTF-8. If the list could be split, it has a {@link ListItem} for each service. */
+  parse(bytes: Uint8Array, isKnown: IsKnown): Parsed {
+    this.#previous &&= splitEdited(this.#previous, bytes);
+    const edited = this.#previous && parseByItems(this.#previous, isKnown);
+    if (edited !== undefined) return edited;
+    const decoded = decode(bytes);
+    if ("problem" in decoded) return { ok: false, problem: decoded.problem };
+    const split = splitList(decoded.text);
+    if (split === undefined) return parse(decoded.text);
+    if (split.items.length >= MIN_KEPT_ITEMS) this.#previous = withBytes(split, bytes);
+    return parseByItems(split, isKnown) ?? parse(decoded.text);
+  }
+}
+
+/** Returns undefined if the text must be parsed as a whole. */
+function parseByItems(parts: SplitText, isKnown: IsKnown): Parsed | undefined {
   const rest = parsePart(`${parts.before}services:\n${parts.dash}${SENTINEL}\n${parts.after}`);
   const list = rest?.services;
   if (!Array.isArray(list) || list.length !== 1 || list[0] !== SENTINEL) return undefined;
@@ -57,33 +73,7 @@ export function parseByItems(
     if (values === undefined) return undefined;
     batch.forEach((item, index) => item.keep(values[index]));
   }
-  return { ...rest, services: items };
-}
-
-/** A text split around its service list. `dash` is the prefix of each item. */
-interface SplitText {
-  readonly before: string;
-  readonly dash: string;
-  readonly items: readonly string[];
-  readonly after: string;
-}
-
-function splitList(text: string): SplitText | undefined {
-  // Directives change the meaning of tags. YAML and these regexes disagree on the other line
-  // breaks.
-  if (/^%|\r(?!\n)|[\u2028\u2029]/m.test(text)) return undefined;
-  const head = /^services: *(?: #[ -~]*)?\r?\n(?: *(?:#[ -~]*)?\r?\n){0,100}(?=( *- ))/m.exec(text);
-  if (head === null) return undefined;
-  const dash = head[1]!;
-  const next = new RegExp(`\\n(?=(${dash})|[^ \\t\\r\\n#])`, "g");
-  const items: string[] = [];
-  let from = next.lastIndex = head.index + head[0].length;
-  for (let more = true; more;) {
-    const found = next.exec(text);
-    items.push(text.slice(from, from = found === null ? text.length : found.index + 1));
-    more = found?.[1] !== undefined;
-  }
-  return { before: text.slice(0, head.index), dash, items, after: text.slice(from) };
+  return { ok: true, documents: new Map([[0, { ...rest, services: items }]]) };
 }
 
 function valuesOf(items: readonly ListItem[]): readonly unknown[] | undefined {

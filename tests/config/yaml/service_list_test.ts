@@ -1,8 +1,17 @@
 import { assert, assertEquals } from "@std/assert";
 import fc from "../../fast_check.ts";
 import { parse } from "../../../lib/config/yaml/parse.ts";
-import { type ListItem, parseByItems } from "../../../lib/config/yaml/service_list.ts";
+import { IncrementalParser, ListItem } from "../../../lib/config/yaml/service_list.ts";
+import { decode } from "../../../lib/config/yaml/encoding.ts";
+import { splitEdited, splitList, withBytes } from "../../../lib/config/yaml/split_list.ts";
 import { runs, scaled } from "../../scale.ts";
+
+const encode = (text) => new TextEncoder().encode(text);
+
+function parseByItems(text, isKnown) {
+  const document = new IncrementalParser().parse(encode(text), isKnown).documents?.get(0);
+  return document?.services?.[0] instanceof ListItem ? document : undefined;
+}
 
 const itemsOf = (text: string, known: readonly string[] = []) =>
   parseByItems(text, (item) => known.includes(item))?.services as ListItem[] | undefined;
@@ -72,4 +81,53 @@ Deno.test("service list: matches the whole-file parser or declines the input", (
     runs(10_000),
   );
   assert(read > scaled(500), `only ${read} inputs were parsed item by item`);
+});
+
+function splitWhole(bytes) {
+  const { text } = decode(bytes);
+  const split = text && splitList(text);
+  return split && withBytes(split, bytes);
+}
+
+Deno.test("service list: splitting only an edit matches splitting the whole file", () => {
+  const fragments = [
+    ...[...ORDINARY_LINES, ...UNUSUAL_LINES].flatMap((line) => [line, `${line}\n`, `\n${line}`]),
+    ...["\r", "\0", "é", "😀", "\u2028", " ", "#"],
+  ];
+  const item = fc.constantFrom("  - a\n", "  - é: 😀\n    b: 1\n", "  - c\r\n\r\n# d\r\n");
+  const file = fc.tuple(
+    fc.constantFrom("services:\n", "\ufeffü: 1\nservices: # all\n\n"),
+    fc.array(item, { minLength: 10, maxLength: 14 }),
+    fc.constantFrom("", "  - last", "ö: 1\n"),
+  );
+  const edit = fc.tuple(fc.nat(1000), fc.nat(12), fc.constantFrom(...fragments));
+  let reused = 0;
+  fc.assert(
+    fc.property(file, fc.array(edit, { minLength: 1, maxLength: 4 }), (parts, edits) => {
+      let split = splitWhole(encode(parts.flat().join("")));
+      for (const [position, removed, added] of edits) {
+        const at = Math.round(position / 1000 * split.bytes.length);
+        const bytes = Uint8Array.from([...split.bytes].toSpliced(at, removed, ...encode(added)));
+        const next = splitEdited(split, bytes);
+        if (next === undefined) continue;
+        assertEquals(next, splitWhole(bytes));
+        split = next;
+        reused++;
+      }
+    }),
+    runs(10_000),
+  );
+  assert(reused > scaled(3000), `only ${reused} edits were split on their own`);
+});
+
+Deno.test("service list: an error in a long file has its own line, and can be fixed", () => {
+  const lines = Array.from({ length: 200 }, (_, index) => `  - a: ${index}\n`);
+  const parser = new IncrementalParser();
+  const parseWith = (line) =>
+    parser.parse(encode(`services:\n${lines.with(150, line).join("")}`), () => false);
+  assert(parseWith("  - b: 1\n").ok);
+  assertEquals(parseWith("  - b: : 1\n").problem.line, 152);
+  const items = parseWith("  - b: 2\n").documents.get(0).services;
+  assertEquals(items.slice(149, 152).map((one) => one.take()), [{ a: 149 }, { b: 2 }, { a: 151 }]);
+  assertEquals(parseWith("  - b: \0\n").problem.line, 152);
 });
