@@ -32,7 +32,9 @@ export class ServedFindings implements Disposable {
 
   /** Without a remote source or a sink, this starts no timer. */
   published(snapshot: Snapshot): void {
-    const isNeeded = snapshot.origins !== undefined || snapshot.settings.sinks.length > 0;
+    const { origins, settings: { pull, sinks } } = snapshot;
+    const hasRemoteObjects = origins?.values().some(({ size }) => size > 0);
+    const isNeeded = hasRemoteObjects || pull.length > 0 || sinks.length > 0;
     this.#latest = isNeeded ? snapshot : undefined;
     if (isNeeded) this.#timer ??= setTimeout(() => this.#check(), DELAY);
     else this.#report([]);

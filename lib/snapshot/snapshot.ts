@@ -23,8 +23,8 @@ export interface Snapshot {
   readonly settings: Settings;
   /**
    * The source of each non-local resource, by kind. An entry's `version` holds the source name.
-   * Used to restore ownership after a restart. Not sent to peers and not part of the id. Absent if
-   * there are no remote sources.
+   * Used to restore ownership after a restart. Not sent to peers and not part of the id. Absent or
+   * empty if there are no remote sources.
    */
   readonly origins?: ReadonlyMap<string, Collection>;
 }
