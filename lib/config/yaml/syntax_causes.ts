@@ -117,6 +117,21 @@ const MISTAKES: readonly Mistake[] = [
     reason: /^bad indentation|^missed comma/,
     explain: (char) => [`an unquoted value cannot start with ${char}`, "quote the whole value"],
   },
+  {
+    pattern: /(?<=[:-] {1,20}|[[,] {0,20})(["'])(?!.*\1)/s,
+    isNoticedLate: true,
+    reason: /^deficient indentation|^unexpected end/,
+    explain: (quote) => [
+      `the quote ${quote} is not closed`,
+      "close it, or indent the string's other lines further",
+    ],
+  },
+  {
+    pattern: /(?<=^ {0,200})[A-Za-z]\w{0,50}(?=(?: (?!.*:(?: |$)).*)?$)/m,
+    isNoticedLate: true,
+    reason: /multiline key/,
+    explain: () => ["a key must be followed by a colon", "add a colon after the key"],
+  },
 ];
 
 /** The characters before and after an error that are searched for its cause. */
@@ -203,6 +218,8 @@ const HINTS: readonly (readonly [reason: RegExp, hint: string])[] = [
   [/^duplicate key/, "remove one of them, or start each list item with -"],
   [/escape sequence|hexadecimal/, "use single quotes around a value with backslashes"],
   [/^unknown \w+ tag/, "remove the tag, or quote the value if it starts with !"],
+  [/multiline key/, "add the colon that a key above this line lacks"],
+  [/^end of the stream/, "align it with the entries of its level, or add a missing colon above it"],
   [/^missed comma/, "add a comma, or quote a value that contains , [ ] { or }"],
   [
     /^bad indentation/,
