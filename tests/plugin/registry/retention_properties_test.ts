@@ -147,13 +147,17 @@ Deno.test("registry retention: no single step loses half of the services unconfi
   forAllHistories((world, steps) => {
     for (const step of steps) {
       const before = world.served;
+      // The empty entry of an unlisted service does not count towards the guard's minimum.
+      const counted = [...before.values()].filter(({ id, endpoints }) =>
+        endpoints.length > 0 || world.registry.has(id)
+      );
       world.apply(step);
       if (step.tag === "confirm" || (step.tag === "wait" && step.time === GRACE)) continue;
       const after = world.served;
       const lost = [...before].filter(([host, { endpoints }]) =>
         endpoints.length > 0 && !after.get(host)?.endpoints.length
       );
-      assert(before.size < 20 || lost.length < before.size / 2);
+      assert(counted.length < 20 || lost.length < before.size / 2);
     }
   });
 });
