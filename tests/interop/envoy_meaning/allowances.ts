@@ -7,6 +7,7 @@
 import { NO_ANSWER, NO_CLUSTER, type Probe } from "./client.ts";
 import { type Case, ofKind } from "./manifest.ts";
 import { LISTENERS, type Side } from "./network.ts";
+import { ANY_ADDRESS } from "./probes.ts";
 
 /** For each side, the distinct answers and backend arrivals of a probe, sorted. */
 export type Outcomes = Readonly<Record<Side, readonly string[]>>;
@@ -24,8 +25,8 @@ interface Difference extends Outcomes, Setting {
 export const ALLOWANCES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   "Unknown destinations": (difference) => {
     const { istiod, pinnace } = difference;
-    return isRefusal(istiod) &&
-      (isRefusal(pinnace) || isDetected(difference) && isUnknown(difference));
+    const isUndeclared = isUnknown(difference) || isUnknownAddress(difference);
+    return isRefusal(istiod) && (isRefusal(pinnace) || isDetected(difference) && isUndeclared);
   },
   "Short names": ({ istiod, probe, case: one }) =>
     isRefusal(istiod) &&
@@ -96,6 +97,15 @@ function isDetected({ probe, case: one }: Difference): boolean {
 
 function isUnknown({ probe, case: one }: Difference): boolean {
   return "authority" in probe && !declares(one, nameOf(probe), probe.port);
+}
+
+/** Whether an HTTP probe dials no service's address, on a port where every service has one. */
+function isUnknownAddress({ probe, case: one }: Difference): boolean {
+  const onPort = ofKind(one, "ServiceEntry").filter(({ spec }) =>
+    spec.ports?.some(({ number }) => number === probe.port)
+  );
+  return "authority" in probe && probe.address === ANY_ADDRESS &&
+    onPort.every(({ spec }) => spec.addresses !== undefined);
 }
 
 /** Whether an entry has a host that matches `name` on the port. */
