@@ -110,8 +110,9 @@ export class StepRunner implements Progress {
 }
 
 function send(step: Step, writer: Writer): Promise<LiveObject | DeleteResult> {
-  const { resource, live, departure, isDryRun } = step;
+  const { resource, live, departure, evictedBy, isDryRun } = step;
   if (resource !== undefined) return writer.write({ ...step, resource });
+  if (evictedBy !== undefined) return writer.evict(live!, evictedBy, isDryRun);
   return departure ? writer.depart(departure, isDryRun) : writer.delete(live!, isDryRun);
 }
 

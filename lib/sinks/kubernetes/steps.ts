@@ -43,6 +43,8 @@ export interface Step extends Change, ClusterChange {
   readonly parent?: string;
   /** Set on the deletion of an entry that stays for other sites. */
   readonly departure?: Departure | undefined;
+  /** Set on the deletion of a rule because another site owns this entry. */
+  readonly evictedBy?: LiveObject | undefined;
 }
 
 /** The results of earlier requests. */
@@ -64,6 +66,7 @@ export interface StepsInput {
     readonly problems: readonly Problem[];
     readonly blocked?: readonly BlockedObject[];
     readonly departures?: ReadonlyMap<LiveObject, Departure>;
+    readonly evictedBy?: ReadonlyMap<LiveObject, LiveObject>;
     /** Returns a desired entry with its endpoints, also if it is planned with a selector. */
     readonly inlineOf: (planned: Resource) => Resource;
   };
@@ -109,7 +112,7 @@ export class Steps {
       (planned.length < 2 || planned.every(({ kind, live }) => kind === SERVICE_ENTRY && !live));
     if (isSimple) { for (const { step } of planned) this.#ready.push(step!); }
     else this.#isolate(planned);
-    for (const live of input.plan.displaced) this.#schedule(this.#removal(live));
+    this.#scheduleDisplaced();
     this.#scheduleWorkloads();
   }
 
@@ -156,6 +159,16 @@ export class Steps {
     };
   }
 
+  /** During a slow handover, the entry already has its new owner and the rules do not. */
+  #scheduleDisplaced(): void {
+    const { plan, progress: { running } } = this.#input;
+    const handedOver = running.values().flatMap(({ departure }) => departure?.handedOver ?? []);
+    const inHandover = new Set(handedOver.map(keyOf));
+    for (const live of plan.displaced) {
+      if (!inHandover.has(keyOf(live))) this.#schedule(this.#removal(live));
+    }
+  }
+
   #scheduleWorkloads(): void {
     const { plan, workloads, progress: { retries } } = this.#input;
     for (const one of workloads?.problems ?? []) this.#problems.add(one);
@@ -172,7 +185,12 @@ export class Steps {
   }
 
   #removal(live: LiveObject): Step {
-    return { ...deleteStep(live), departure: this.#input.workloads?.departures?.get(live) };
+    const { departures, evictedBy } = this.#input.workloads ?? {};
+    return {
+      ...deleteStep(live),
+      departure: departures?.get(live),
+      evictedBy: evictedBy?.get(live),
+    };
   }
 
   #listChanges(): Planned[] {

@@ -156,6 +156,20 @@ export class Writer {
     }
   }
 
+  /**
+   * Deletes a rule for another site's entry. Watches of different kinds are not ordered, so a site
+   * that inherits both can see the rule first. The entry is therefore read again.
+   */
+  async evict(rule: LiveObject, entry: LiveObject, isDryRun = false): Promise<DeleteResult> {
+    try {
+      await this.#cluster.refresh(entry.kind, entry.name, this.#signal);
+    } catch (error) {
+      return failureOf(error, rule);
+    }
+    if (this.#cluster.objects.get(entry.kind, entry.name)?.owner !== entry.owner) return undefined;
+    return await this.delete(rule, isDryRun);
+  }
+
   async depart(departure: Departure, isDryRun = false): Promise<DeleteResult> {
     if (isDryRun) return "tested";
     for (const live of departure.handedOver) {

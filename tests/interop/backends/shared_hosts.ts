@@ -1,5 +1,6 @@
 /** Hosts that several sites serve through replicas, as sidecars and ztunnel get them from istiod. */
 import { assertEquals, assertMatch } from "@std/assert";
+import { setTimeout as delay } from "node:timers/promises";
 import { pinnace } from "../../cli/command.ts";
 import { readConfig, valuesOf } from "../behind_istiod/proxy_config.ts";
 import { A, B, C, LEASE_RULE, many } from "../kubernetes/scenario.ts";
@@ -99,7 +100,37 @@ async function withdrawFailingSite(s, peers, kubernetes) {
   await sites.serve([both[0]]);
 }
 
+/** The owner leaves an entry with a rule, while `disturb` interferes with the API requests. */
+async function keepRuleInHandover(s, peers, disturb) {
+  const { proxy, sink } = await s.proxiedSink();
+  const sites = await Sites.start(s, peers, {}, 2, sink.kubernetes);
+  const a = await sites.join("a", [sites.pos(A, SUBSETS), s.service("own")]);
+  const b = await sites.join("b", [sites.pos(B, SUBSETS)]);
+  await sites.serve([A, B], { subset: "blue" });
+  const [before] = await s.kube.list(RULES, s.name);
+  disturb(proxy);
+  await a.edit({ services: [s.service("own")] });
+  await sites.serve([B], { subset: "blue" });
+  await b.edit({ services: [sites.pos(C, SUBSETS)] });
+  await sites.serve([C], { subset: "blue" });
+  const rule = await until("the rule's new owner", async () => {
+    const rules = await s.kube.list(RULES, s.name);
+    return rules.find((one) => ownerOf(one) === `${s.name}-b`);
+  });
+  assertEquals(rule.metadata.uid, before.metadata.uid);
+}
+
 export const SHARED_HOSTS = {
+  "shared: a handover keeps the rules if the watch of entries lags": (s, peers) =>
+    keepRuleInHandover(s, peers, (proxy) => proxy.silenceWatches("serviceentries")),
+
+  "shared: a handover keeps the rules if their write is slow": (s, peers) =>
+    keepRuleInHandover(s, peers, (proxy) => {
+      proxy.intercept = async ({ method, url }) => {
+        if (method === "PATCH" && url.pathname.includes(RULES.plural)) await delay(4000);
+      };
+    }),
+
   "shared: replicas withdraw a site without a healthy endpoint, unless most fail":
     withdrawFailingSite,
 

@@ -34,7 +34,7 @@ export class ApiProxy implements AsyncDisposable {
   readonly #server = http.createServer((request, response) => {
     this.#serve(request, response).catch(() => response.destroy());
   });
-  readonly #watches = new Set<http.ServerResponse>();
+  readonly #watches = new Map<http.ServerResponse, URL>();
   readonly #silenced = new WeakSet<http.ServerResponse>();
 
   private constructor(kube: Kube) {
@@ -54,12 +54,14 @@ export class ApiProxy implements AsyncDisposable {
 
   /** Closes the connections of the open watches. */
   cutWatches(): void {
-    for (const response of this.#watches) response.destroy();
+    for (const response of this.#watches.keys()) response.destroy();
   }
 
   /** Stops forwarding the open watches, and leaves their connections open. */
-  silenceWatches(): void {
-    for (const response of this.#watches) this.#silenced.add(response);
+  silenceWatches(plural = ""): void {
+    for (const [response, { pathname }] of this.#watches) {
+      if (pathname.endsWith(plural)) this.#silenced.add(response);
+    }
   }
 
   /** Answers every request with a 503, until the returned function is called. */
@@ -90,7 +92,7 @@ export class ApiProxy implements AsyncDisposable {
     const { method = "", headers: { authorization } } = incoming;
     const request = { method, url, isWatch, authorization, at: performance.now() };
     const abort = new AbortController();
-    if (isWatch) this.#watches.add(response);
+    if (isWatch) this.#watches.set(response, url);
     response.on("close", () => {
       this.#watches.delete(response);
       abort.abort();

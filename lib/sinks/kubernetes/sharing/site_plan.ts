@@ -28,6 +28,7 @@ export interface SitePlan {
     /** The entries that have been accepted without some of their endpoints. */
     readonly blocked: readonly BlockedObject[];
     readonly departures: ReadonlyMap<LiveObject, Departure>;
+    readonly evictedBy: RuleVerdicts["evictedBy"];
   };
   /** Whether a change of another site's rule or endpoint can change the plan. */
   readonly dependsOn: (live: LiveObject) => boolean;
@@ -126,13 +127,13 @@ export function planSite(input: SharingInput, generator: WorkloadGenerator): Sit
     desired,
     refused,
     satisfied,
-    evicted: [...new Set([...input.evicted ?? [], ...rules.evicted])],
+    evicted: [...new Set([...input.evicted ?? [], ...rules.evictedBy.keys()])],
     problems: [...input.problems ?? [], ...refusals],
   });
   const departures = findDepartures(planned, input, reshaped);
   const elsewhere = new Set([
     ...departures.values().flatMap(({ handedOver }) => handedOver.slice(1)),
-    ...rules.evicted,
+    ...rules.evictedBy.keys(),
   ]);
   const blocked = decisions.flatMap(({ kind, name, problem }) =>
     problem?.severity === "error" ? { kind, name, ...blockCauseOf(problem) } : []
@@ -148,7 +149,7 @@ export function planSite(input: SharingInput, generator: WorkloadGenerator): Sit
       ),
       problems: decisions.flatMap(({ problem }) => problem ?? []),
     },
-    results: { blocked, departures },
+    results: { blocked, departures, evictedBy: rules.evictedBy },
     dependsOn: ({ kind, owner, selectedAs }) =>
       kind === WORKLOAD_ENTRY ? isCounting && selectedAs !== undefined : owners.has(owner),
   };
@@ -170,8 +171,8 @@ interface RuleVerdicts {
   /** The keys of the rules that are in force already. */
   readonly satisfied: readonly string[];
   readonly refusals: readonly Problem[];
-  /** The site's rules in the cluster, which it wrote before it joined. */
-  readonly evicted: readonly LiveObject[];
+  /** Maps each rule that the site wrote before it joined to the other owner's entry. */
+  readonly evictedBy: ReadonlyMap<LiveObject, LiveObject>;
 }
 
 /** Compares a site's rules for the hosts of other owners' entries with those of the owners. */
@@ -202,10 +203,13 @@ function compareRules(input: PlanInput, followed: readonly LiveObject[]): RuleVe
       else refusals.push(differentRule(rule, entry));
     }
   }
-  const evicted = [...objects.ownedBy(ownerLabel(owner))].filter((live) =>
-    RULE_KINDS.includes(live.kind) && live.isWritten && entryFor(liveClaims(live, domain))
-  );
-  return { satisfied, refusals, evicted };
+  const evictedBy = new Map<LiveObject, LiveObject>();
+  for (const live of objects.ownedBy(ownerLabel(owner))) {
+    if (!RULE_KINDS.includes(live.kind) || !live.isWritten) continue;
+    const entry = entryFor(liveClaims(live, domain));
+    if (entry !== undefined) evictedBy.set(live, entry);
+  }
+  return { satisfied, refusals, evictedBy };
 }
 
 function findDepartures(
