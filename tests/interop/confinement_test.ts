@@ -105,10 +105,12 @@ async function staysConfined(s, sinks, clusterIstiod) {
       ),
     );
   };
-  const before = await until("istiod has the others", async () => {
+  await until("istiod has the others", async () => {
     const config = await ofOthers();
-    return hosts.every((one) => config.has(`${one}:80`)) && config;
+    return hosts.every((one) => config.has(`${one}:80`));
   }, { every: 500 });
+  // Types are read in turn, so the clusters of that attempt may be older than its routes.
+  const before = await ofOthers();
   const inMesh = async () =>
     (await istiod.allObjects()).filter(({ metadata }) => metadata.namespace === s.name);
   await site.start();
