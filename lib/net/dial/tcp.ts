@@ -2,6 +2,8 @@
 import net from "node:net";
 import { systemLookups } from "../dns/shared_lookups.ts";
 import { errorMessage } from "../../base/error_message.ts";
+import { untilAborted } from "../../base/until_aborted.ts";
+import { raceAddresses } from "./address_race.ts";
 
 /** Idle time before the first TCP keepalive probe, in milliseconds. */
 export const KEEPALIVE_DELAY = 30_000;
@@ -13,14 +15,24 @@ type Find = (host: string) => Promise<readonly string[]>;
  * stay open forever. On failure, the socket is destroyed and the promise rejects with the system
  * error or the signal's reason.
  */
-export function connectTcp(
+export async function connectTcp(
   address: net.NetConnectOpts,
   signal: AbortSignal,
   find: Find = (host) => systemLookups.find(host),
 ): Promise<net.Socket> {
-  if (signal.aborted) return Promise.reject(signal.reason);
+  signal.throwIfAborted();
+  const { host } = address as net.TcpNetConnectOpts;
+  if (host === undefined || net.isIP(host) !== 0) return await connectOnce(address, signal);
+  const found = await untilAborted(find(host), signal);
+  if (found.length === 0) throw new Error(`${host} resolves to no address`);
+  const connect = (ip: string, attempt: AbortSignal) =>
+    connectOnce({ ...address, lookup: answerWith(ip) }, attempt);
+  return await raceAddresses(found, connect, signal);
+}
+
+function connectOnce(address: net.NetConnectOpts, signal: AbortSignal): Promise<net.Socket> {
   return new Promise((resolve, reject) => {
-    const socket = net.connect({ ...address, lookup: lookupWith(find) });
+    const socket = net.connect(address);
     const abort = () => {
       socket.destroy();
       reject(signal.reason);
@@ -38,21 +50,16 @@ export function connectTcp(
 }
 
 /** Replaces the runtime's DNS lookup, which has no concurrency limit. */
-const lookupWith = (find: Find): net.LookupFunction => (host, { all, family }, callback) => {
-  const answer = (found: readonly string[]) => {
-    const addresses = found.map((address) => ({ address, family: net.isIP(address) }))
-      .filter((one) => !family || one.family === Number(String(family).replace("IPv", "")));
-    const [first] = addresses;
-    if (first === undefined) callback(new Error(`${host} resolves to no address`), "", 0);
-    else if (all) callback(null, addresses);
-    else callback(null, first.address, first.family);
-  };
-  find(host).then(answer, (error) => callback(error, "", 0));
+const answerWith = (address: string): net.LookupFunction => (_host, { all }, callback) => {
+  const family = net.isIP(address);
+  queueMicrotask(() => {
+    if (all) callback(null, [{ address, family }]);
+    else callback(null, address, family);
+  });
 };
 
 /** Describes a rejection of {@link connectTcp}. */
 export function connectFailure(error: unknown): string {
-  // A name with several addresses fails with an AggregateError that has no message.
-  const cause = error instanceof AggregateError ? error.errors[0] : error;
-  return cause.code === "ECONNREFUSED" ? "connection refused" : errorMessage(cause);
+  const { code } = error as NodeJS.ErrnoException;
+  return code === "ECONNREFUSED" ? "connection refused" : errorMessage(error);
 }

@@ -106,7 +106,7 @@ function domainOf(host: string): string {
 }
 
 /** Stores an entry as the newest, and evicts the oldest if the map is full. */
-function remember<T>(known: Map<string, T>, key: string, value: T): void {
+export function remember<K, T>(known: Map<K, T>, key: K, value: T): void {
   known.delete(key);
   known.set(key, value);
   if (known.size <= MAX_HISTORY) return;

@@ -80,7 +80,7 @@ async function connectionSteps(
   try {
     await within(timeout, clock, async (end) => (await connectTcp({ host, port }, end)).destroy());
   } catch (error) {
-    const reason = errorMessage(error instanceof AggregateError ? error.errors[0] : error);
+    const reason = errorMessage(error);
     return [dns.step, connectFailure(hop, address, reason)];
   }
   const path = [dns.step, ok(hop, `connected to ${address}`)];

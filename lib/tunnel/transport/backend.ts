@@ -2,10 +2,12 @@
 
 import ipaddr from "ipaddr.js";
 import { isIP, type Socket } from "node:net";
+import { monotonicClock } from "../../base/clock.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
 import type { TunnelTarget } from "../../model/tunnel.ts";
-import type { Resolve } from "../../net/dial/dial_target.ts";
 import { connectTcp } from "../../net/dial/tcp.ts";
+import { RotatingResolver } from "../../net/dns/rotating_resolver.ts";
+import { systemLookups } from "../../net/dns/shared_lookups.ts";
 import { splitTarget } from "../targets.ts";
 
 export interface PublishedTarget {
@@ -26,15 +28,22 @@ export function isLocalAddress(address: string): boolean {
   return LOCAL_RANGES.has(effective.range());
 }
 
+const backendNames = new RotatingResolver((host) => systemLookups.find(host), monotonicClock);
+
+/** Returns a backend's addresses in the order to try, from a cache that all tunnels share. */
+export function resolveBackend(host: string, port: number): Promise<readonly string[]> {
+  return backendNames.find(host, port);
+}
+
 /** Resolves the target once, so that the addresses that were checked are those that are dialled. */
 export async function connectBackend(
   target: TunnelTarget,
   { mayBeLocal }: PublishedTarget,
-  resolve: Resolve,
+  resolve: typeof resolveBackend,
   signal: AbortSignal,
 ): Promise<Socket> {
   const { host, port } = splitTarget(target);
-  const found = isIP(host) === 0 ? await untilAborted(resolve(host), signal) : [host];
+  const found = isIP(host) === 0 ? await untilAborted(resolve(host, port), signal) : [host];
   const allowed = mayBeLocal ? found : found.filter((address) => !isLocalAddress(address));
   if (allowed.length === 0) {
     throw new Error(

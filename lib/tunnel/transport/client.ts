@@ -7,9 +7,8 @@ import type { TunnelStatus, TunnelTarget } from "../../model/tunnel.ts";
 import { TimeoutError } from "../../net/connect_error.ts";
 import type { Resolve } from "../../net/dial/dial_target.ts";
 import { connectFailure } from "../../net/dial/tcp.ts";
-import { systemLookups } from "../../net/dns/shared_lookups.ts";
 import { ConnectionLimiter, type PortQuota } from "../../net/listen/connection_limiter.ts";
-import { connectBackend, type PublishedTarget } from "./backend.ts";
+import { connectBackend, type PublishedTarget, resolveBackend } from "./backend.ts";
 import { dialLink, readTunnelTls, type TunnelAddress } from "./dial.ts";
 import { printable } from "./http2/session.ts";
 import type { Stream } from "./http2/stream.ts";
@@ -169,7 +168,7 @@ export class TunnelClient implements AsyncDisposable {
   }
 
   async #connect(link: Link, stream: Stream, target: string): Promise<void> {
-    const { lookup, resolve = (host) => systemLookups.find(host) } = this.#options;
+    const { lookup, resolve = resolveBackend } = this.#options;
     const refuse = (status: number, message: string) => {
       this.#state.refused(message);
       link.session.refuse(stream, status, message);

@@ -112,6 +112,6 @@ async function tryConnect(
     await within(timeout, clock, async (signal) => (await connectTcp(address, signal)).destroy());
     return undefined;
   } catch (error) {
-    return errorMessage(error instanceof AggregateError ? error.errors[0] : error);
+    return errorMessage(error);
   }
 }
