@@ -13,7 +13,7 @@ import { dialLink, readTunnelTls, type TunnelAddress } from "./dial.ts";
 import { printable } from "./http2/session.ts";
 import type { Stream } from "./http2/stream.ts";
 import type { Link } from "./link.ts";
-import { CONNECTION_SHARE, NO_CAPACITY, TunnelState, untilDrained } from "./tunnel_state.ts";
+import { CONNECTION_SHARE, TunnelState, untilDrained } from "./tunnel_state.ts";
 
 /** The callbacks must not throw. */
 export interface TunnelClientOptions extends TunnelAddress {
@@ -177,8 +177,9 @@ export class TunnelClient implements AsyncDisposable {
     if (published === undefined) {
       return refuse(403, `the edge does not publish ${printable(target)} to this receiver`);
     }
-    if (!this.#quota.take()) return refuse(503, `at the edge, ${NO_CAPACITY}`);
-    const relay = this.#state.relay(link, stream);
+    const refusal = this.#state.admit(target);
+    if (refusal !== undefined) return refuse(503, `at the edge, ${refusal}`);
+    const relay = this.#state.relay(link, stream, target);
     const attempt = new AbortController();
     const timer = setTimeout(() => attempt.abort(timedOut(BACKEND_TIMEOUT)), BACKEND_TIMEOUT);
     relay.cancel = () => attempt.abort("the client has left");

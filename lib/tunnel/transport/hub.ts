@@ -9,7 +9,7 @@ import { ConnectionLimiter, type PortQuota } from "../../net/listen/connection_l
 import type { PortTunnels, TunnelPeer } from "../../net/listen/listen_options.ts";
 import { Link } from "./link.ts";
 import { PORT_SHARE, type PortFailure, RoutePorts } from "./route_ports.ts";
-import { CONNECTION_SHARE, NO_CAPACITY, TunnelState, untilDrained } from "./tunnel_state.ts";
+import { CONNECTION_SHARE, TunnelState, untilDrained } from "./tunnel_state.ts";
 
 export type TunnelVerdict = { readonly source: string } | { readonly refused: string };
 
@@ -223,12 +223,8 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
       socket.resetAndDestroy();
     };
     if (current === undefined) return refuse();
-    if (state.connections >= connectionsPerSite) {
-      return refuse(
-        `the site is at its limit of ${connectionsPerSite} connections; raise \`receive.tunnel.connectionsPerSite\``,
-      );
-    }
-    if (!this.#quota.take()) return refuse(NO_CAPACITY);
+    const refusal = state.admit(target, connectionsPerSite);
+    if (refusal !== undefined) return refuse(refusal);
     const { link } = current;
     const stream = link.session.open(target);
     if (stream === undefined) {
@@ -237,7 +233,7 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
       return refuse();
     }
     socket.setKeepAlive(true, KEEPALIVE_DELAY);
-    state.relay(link, stream).attach(socket);
+    state.relay(link, stream, target).attach(socket);
     if (link.session.opened === streamsPerTunnel) {
       link.retire("the tunnel is running out of stream IDs");
     }

@@ -1,6 +1,7 @@
 /** Copies between one TCP connection and its stream, with backpressure in both directions. */
 
 import type { Socket } from "node:net";
+import type { TunnelTarget } from "../../model/tunnel.ts";
 import { isConnected, READ_SIZE, readDirectly, writeDirectly } from "./socket_io.ts";
 import { ReceiveWindow, type WindowBudget } from "./http2/receive_window.ts";
 import type { Stream, StreamHandler } from "./http2/stream.ts";
@@ -9,12 +10,14 @@ import { ByteQueue } from "./http2/byte_queue.ts";
 
 /** Counts the relays of one tunnel. */
 export interface RelayOwner {
+  readonly end: "hub" | "site";
   readonly windows: WindowBudget;
   /** Payload bytes into and out of the tunnel. */
   sent: number;
   received: number;
   failed(message: string): void;
-  /** Called once, when both the socket and the stream have closed. */
+  setUnanswered(relay: Relay, isUnanswered: boolean): void;
+  /** Both the socket and the stream have closed. May be called again. */
   finished(relay: Relay): void;
 }
 
@@ -22,11 +25,14 @@ export interface RelayOwner {
 const MAX_QUEUED = READ_SIZE;
 /** Ticks for the site's answer. It has its own timeout, but the answer may queue behind data. */
 const ANSWER_TICKS = 60;
+/** Quiet ticks after which a connection that waits for its backend counts as unanswered. */
+const UNANSWERED_TICKS = 2;
 
 /** The buffer from which all relays write, until a blocked write takes it. */
 let spare: Uint8Array | undefined;
 
 export class Relay implements StreamHandler {
+  readonly target: TunnelTarget;
   readonly #link: Link;
   readonly #stream: Stream;
   readonly #owner: RelayOwner;
@@ -37,17 +43,24 @@ export class Relay implements StreamHandler {
   #isWriting = false;
   #isPaused = false;
   #ticks = 0;
+  #quietTicks = 0;
+  #awaitsBackend = true;
   /** Cancels the attempt to connect, if the stream closes before it has a socket. */
   cancel: (() => void) | undefined;
 
   /** Data from the stream waits until {@link attach}. */
-  constructor(link: Link, stream: Stream, owner: RelayOwner) {
+  constructor(link: Link, stream: Stream, owner: RelayOwner, target: TunnelTarget) {
+    this.target = target;
     this.#link = link;
     this.#stream = stream;
     this.#owner = owner;
     this.#window = new ReceiveWindow(owner.windows);
     stream.handler = this;
     link.watched.add(this);
+  }
+
+  get quietTicks(): number {
+    return this.#quietTicks;
   }
 
   /** The stream must be open, and the socket must allow half-open connections. */
@@ -58,6 +71,7 @@ export class Relay implements StreamHandler {
     this.cancel = undefined;
     readDirectly(socket, (chunk) => {
       this.#owner.sent += chunk.length;
+      this.#moved(this.#owner.end === "site");
       session.write(stream, chunk);
       this.#link.flush();
       if (stream.queue.length <= MAX_QUEUED) return;
@@ -81,6 +95,7 @@ export class Relay implements StreamHandler {
 
   data(bytes: Uint8Array): void {
     this.#owner.received += bytes.length;
+    this.#moved(this.#owner.end === "hub");
     this.#waiting.push(bytes);
     this.#link.afterInput(this);
   }
@@ -108,7 +123,18 @@ export class Relay implements StreamHandler {
     this.#socket?.resetAndDestroy();
   }
 
+  /** Resets both sides, and frees the slot before the return. */
+  evict(reason: string): void {
+    this.#owner.failed(`a connection to ${this.target} was reset, because ${reason}`);
+    this.reset();
+    this.#link.session.abort(this.#stream);
+    this.#link.flush();
+    this.#finish();
+  }
+
   tick(): void {
+    this.#quietTicks++;
+    this.#owner.setUnanswered(this, this.#isUnanswered());
     if (!this.#stream.isAccepted && ++this.#ticks >= ANSWER_TICKS) {
       const failure = `the site did not answer within ${ANSWER_TICKS * TICK / 1000} s`;
       return this.#link.session.abort(this.#stream, failure);
@@ -128,6 +154,17 @@ export class Relay implements StreamHandler {
       else if (this.#stream.hasPeerEnded) socket.end();
       else break;
     }
+  }
+
+  #moved(isFromBackend: boolean): void {
+    this.#quietTicks = 0;
+    this.#awaitsBackend = !isFromBackend;
+  }
+
+  /** A client that gave up looks like one that half-closed, so neither is ended for this alone. */
+  #isUnanswered(): boolean {
+    const isHalfClosed = this.#stream.hasPeerEnded || this.#stream.state !== "open";
+    return this.#quietTicks >= UNANSWERED_TICKS && (this.#awaitsBackend || isHalfClosed);
   }
 
   #write(socket: Socket): void {

@@ -1,27 +1,34 @@
 /** The connections and counters of one site's tunnel, at either end. They outlast reconnects. */
 
-import type { TunnelStatus } from "../../model/tunnel.ts";
+import type { TunnelStatus, TunnelTarget } from "../../model/tunnel.ts";
 import type { PortQuota } from "../../net/listen/connection_limiter.ts";
 import { WindowBudget } from "./http2/receive_window.ts";
 import type { Stream } from "./http2/stream.ts";
 import type { Link } from "./link.ts";
 import { Relay, type RelayOwner } from "./relay.ts";
+import { SlotShare } from "./slot_shares.ts";
 
 /** The part of `limits.connections` that tunnelled connections may take. */
 export const CONNECTION_SHARE = 1 / 2;
-export const NO_CAPACITY = "tunnelled connections have taken half of `limits.connections`, " +
+const NO_CAPACITY = "tunnelled connections have taken half of `limits.connections`, " +
   "or of the open file limit; raise the lower one";
 
 const MIB = 1024 * 1024;
 const PROCESS_WINDOWS = new WindowBudget(128 * MIB);
 
+/** The sites that draw on one quota share its slots. */
+const slotsByQuota = new WeakMap<PortQuota, SlotShare<Relay>>();
+
 export class TunnelState implements RelayOwner {
   readonly windows = new WindowBudget(48 * MIB, PROCESS_WINDOWS);
   sent = 0;
   received = 0;
-  readonly #end: "hub" | "site";
+  readonly end: "hub" | "site";
   readonly #quota: PortQuota;
-  readonly #relays = new Set<Relay>();
+  readonly #relays = new Map<Relay, SlotShare<Relay>>();
+  readonly #processSlots: SlotShare<Relay>;
+  readonly #siteSlots: SlotShare<Relay>;
+  readonly #backendSlots = new Map<TunnelTarget, SlotShare<Relay>>();
   #isUp = false;
   #since = new Date();
   #total = 0;
@@ -29,8 +36,11 @@ export class TunnelState implements RelayOwner {
   #lastError: TunnelStatus["lastError"];
 
   constructor(end: "hub" | "site", quota: PortQuota) {
-    this.#end = end;
+    this.end = end;
     this.#quota = quota;
+    this.#processSlots = slotsByQuota.get(quota) ?? new SlotShare();
+    slotsByQuota.set(quota, this.#processSlots);
+    this.#siteSlots = new SlotShare(this.#processSlots);
   }
 
   get connections(): number {
@@ -45,10 +55,30 @@ export class TunnelState implements RelayOwner {
     return true;
   }
 
-  /** Starts a connection, and takes over the slot of the quota that the caller took for it. */
-  relay(link: Link, stream: Stream): Relay {
-    const relay = new Relay(link, stream, this);
-    this.#relays.add(relay);
+  /**
+   * Takes a slot of the quota, or returns the reason for a refusal. At a limit, it may reset a
+   * connection of a backend or site that has more than its share.
+   */
+  admit(target: TunnelTarget, connectionsPerSite = Infinity): string | undefined {
+    const isSiteFull = this.connections >= connectionsPerSite;
+    if (!isSiteFull && this.#quota.take()) return undefined;
+    const limit = isSiteFull
+      ? `the site is at its limit of ${connectionsPerSite} connections; raise \`receive.tunnel.connectionsPerSite\``
+      : NO_CAPACITY;
+    const ofOtherSite = isSiteFull ? undefined : this.#processSlots.displacedBy(this.#siteSlots);
+    const displaced = ofOtherSite ?? this.#siteSlots.displacedBy(this.#backendSlots.get(target));
+    if (displaced === undefined) return limit;
+    displaced.evict(`others needed its slot: ${limit}`);
+    return this.#quota.take() ? undefined : NO_CAPACITY;
+  }
+
+  /** Starts a connection in the slot that {@link admit} took for it. */
+  relay(link: Link, stream: Stream, target: TunnelTarget): Relay {
+    const slots = this.#backendSlots.get(target) ?? new SlotShare(this.#siteSlots);
+    const relay = new Relay(link, stream, this, target);
+    this.#backendSlots.set(target, slots);
+    this.#relays.set(relay, slots);
+    slots.add(relay);
     this.#total++;
     return relay;
   }
@@ -69,17 +99,26 @@ export class TunnelState implements RelayOwner {
     this.#lastError = { at: new Date().toISOString(), message };
   }
 
+  setUnanswered(relay: Relay, isUnanswered: boolean): void {
+    this.#relays.get(relay)?.setUnanswered(relay, isUnanswered);
+  }
+
   finished(relay: Relay): void {
-    if (this.#relays.delete(relay)) this.#quota.release();
+    const slots = this.#relays.get(relay);
+    if (slots === undefined) return;
+    this.#relays.delete(relay);
+    slots.delete(relay);
+    if (slots.taken === 0) this.#backendSlots.delete(relay.target);
+    this.#quota.release();
   }
 
   /** Also ends the connections that only wait for their reader, which need no tunnel. */
   resetAll(): void {
-    for (const relay of this.#relays) relay.reset();
+    for (const relay of this.#relays.keys()) relay.reset();
   }
 
   status(): TunnelStatus {
-    const isHub = this.#end === "hub";
+    const isHub = this.end === "hub";
     return {
       state: this.#isUp ? "up" : "down",
       since: this.#since.toISOString(),
