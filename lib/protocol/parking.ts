@@ -13,6 +13,7 @@ import type { Resource } from "../model/resource.ts";
 import type { Collection, Diff } from "../snapshot/collection.ts";
 import { hasPlaceholder, isPlaceholder, placeholderResource } from "./initial_versions.ts";
 import { outlineOf, SERVICE_ENTRY } from "../snapshot/instances.ts";
+import { keyOf } from "../model/blocks.ts";
 import { isolateSet } from "../snapshot/isolation.ts";
 
 /** Maximum number of rejected collection versions remembered. The oldest are evicted first. */
@@ -240,11 +241,12 @@ function newEndpointsOf(accepted: Collection, offered: Collection, target: Colle
   );
   if (parked.length === 0) return [];
   const { removed } = target.diff(accepted);
+  const blocked = [...parked.map(({ name }) => name), ...removed];
   const entries = (collection: Collection) => new Map([[SERVICE_ENTRY, collection]]);
   const { served } = isolateSet(
     entries(accepted),
     entries(accepted.patch(changed, removed)),
-    new Map([[SERVICE_ENTRY, [...parked.map(({ name }) => name), ...removed]]]),
+    new Set(blocked.map((name) => keyOf({ kind: SERVICE_ENTRY, name }))),
     { code: "rejected", reason: "", remedy: "" },
   );
   return [...served.get(SERVICE_ENTRY)!.diff(accepted).changed];

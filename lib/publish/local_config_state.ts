@@ -8,8 +8,7 @@ import { applyChangesInSteps } from "../snapshot/apply.ts";
 import { emptySnapshot, type Snapshot } from "../snapshot/snapshot.ts";
 import { describeHold, Guard, heldCause, type Verdict } from "./guard.ts";
 import type { HeldCandidate, Load, TakeOptions } from "./types.ts";
-import { listLosses } from "../snapshot/loss.ts";
-import { isolateSet } from "../snapshot/isolation.ts";
+import { holdLosses } from "../snapshot/loss.ts";
 import { keyOf } from "../model/blocks.ts";
 import { Difference } from "../snapshot/difference.ts";
 
@@ -174,16 +173,13 @@ export class LocalConfigState {
   }
 }
 
-/** Returns the held snapshot with its losses, and the changes that depend on them, undone. */
+/** Returns the held snapshot with the causes of its losses, and what depends on them, undone. */
 function withoutLosses(inEffect: Snapshot, held: Snapshot): Snapshot {
-  const { collections } = held;
-  const losses = listLosses(inEffect.collections, collections);
-  const { blocks } = isolateSet(
-    inEffect.collections,
-    collections,
-    losses,
-    heldCause({ id: held.id, message: "" }),
-  );
-  const keys = new Set(blocks.map(keyOf));
-  return new Difference(inEffect, held, (key) => keys.has(key)).revertIn(held);
+  const cause = heldCause({ id: held.id, message: "" });
+  const differenceOf = (keys: ReadonlySet<string>) =>
+    new Difference(inEffect, held, (key) => keys.has(key));
+  // A service is reverted together with all the objects that it generates.
+  const withGenerated = (keys: ReadonlySet<string>) => new Set(differenceOf(keys).keys);
+  const { blocks } = holdLosses(inEffect.collections, held.collections, cause, withGenerated);
+  return differenceOf(new Set(blocks.map(keyOf))).revertIn(held);
 }

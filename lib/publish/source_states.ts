@@ -8,8 +8,7 @@ import { collectionsId } from "../snapshot/snapshot.ts";
 import { describeHold, Guard, type GuardOptions, heldCause } from "./guard.ts";
 import type { HeldCandidate } from "./types.ts";
 import type { BlockedObject } from "../model/blocks.ts";
-import { isolateSet } from "../snapshot/isolation.ts";
-import { listLosses } from "../snapshot/loss.ts";
+import { holdLosses, listLosses } from "../snapshot/loss.ts";
 
 /** Collections by Kubernetes kind. */
 export type Collections = ReadonlyMap<string, Collection>;
@@ -71,7 +70,7 @@ export class SourceStates {
   }
 
   /**
-   * Accepts an update from a source unless its guard holds it. Only the losses of a held update
+   * Accepts an update from a source unless its guard holds it. Only the changes that cause a loss
    * wait, with what depends on them, and `onPassed` gets the accepted resources that result.
    */
   offer(
@@ -105,12 +104,7 @@ export class SourceStates {
     const subject = collections ? `source ${name}` : `${name} is no longer configured, which`;
     const message = `${subject} ${describeHold(verdict)}`;
     const cause = heldCause({ id, message });
-    const { served: accepted, blocks } = isolateSet(
-      before,
-      after,
-      listLosses(before, after),
-      cause,
-    );
+    const { served: accepted, blocks } = holdLosses(before, after, cause);
     const held = {
       id,
       part: name,

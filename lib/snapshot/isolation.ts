@@ -66,24 +66,23 @@ export interface Isolation {
   readonly blocks: readonly BlockedObject[];
 }
 
-/** Applies the changes between two sets, except those in `blocked`, which lists names by kind. */
+/** Applies the changes between two sets, except those whose key is in `blocked`. */
 export function isolateSet(
   delivered: Collections,
   desired: Collections,
-  blocked: ReadonlyMap<string, readonly string[]>,
+  blocked: ReadonlySet<string>,
   cause: BlockCause,
 ): Isolation {
   const changes = [...new Set([...delivered.keys(), ...desired.keys()])].flatMap((kind) => {
     const from = delivered.get(kind) ?? EMPTY;
     const to = desired.get(kind) ?? EMPTY;
     const { changed, removed } = to.diff(from);
-    const names = new Set(blocked.get(kind));
     return [...changed.map(({ name }) => name), ...removed].map((name): ResourceChange => ({
       kind,
       name,
       delivered: from.get(name),
       desired: to.get(name),
-      cause: names.has(name) ? cause : undefined,
+      cause: blocked.has(keyOf({ kind, name })) ? cause : undefined,
     }));
   });
   const isolated = isolate(changes);

@@ -1,37 +1,27 @@
-/** Finds the resources that a change removes from a mesh. */
-import { LabelledItems } from "../base/indexes/label_indexes.ts";
-import { namespaceOf, type Resource } from "../model/resource.ts";
-import { type Labels, readEndpointSource, readEntryHead } from "../wire/entry_head.ts";
-import type { Collection } from "./collection.ts";
-import { isOutOfService } from "./instances.ts";
-import { labelsOfWorkload, selectorIndexes, workloadIndexes } from "./selection_indexes.ts";
+/** Applies the rules of loss to collections of resources. */
+import type { Labels } from "../base/indexes/selector_index.ts";
+import { type BlockCause, keyOf } from "../model/blocks.ts";
+import type { Resource } from "../model/resource.ts";
+import { type EndpointSource, readEndpointSource, readEntryHead } from "../wire/entry_head.ts";
 import { WireError } from "../wire/wire_error.ts";
+import type { Collection } from "./collection.ts";
+import { isOutOfService, SERVICE_ENTRY, WORKLOAD_ENTRY } from "./instances.ts";
+import { isolateSet, type Isolation } from "./isolation.ts";
+import { ChangeSet, type Outline, type OutlineChange, type Selections } from "./loss_rules.ts";
+import { labelsOfWorkload, selectorIndexes, workloadIndexes } from "./selection_indexes.ts";
 
 /** Removals within this many milliseconds count as one loss. */
 export const LOSS_WINDOW = 60_000;
 
 type Collections = ReadonlyMap<string, Collection>;
 
-/**
- * Returns the names of lost resources by kind, omitting kinds with no losses. A resource is lost if
- * it is removed. A ServiceEntry is also lost if it loses all its hosts, or all its endpoints,
- * inline or selected, unless its registry reports them out of service.
- */
+/** Returns the names of the {@link ChangeSet.losses} by kind, omitting kinds with no losses. */
 export function listLosses(
   before: Collections,
   after: Collections,
 ): ReadonlyMap<string, readonly string[]> {
-  const losses = new Map<string, readonly string[]>();
-  const workloads = new WorkloadChange(before, after);
-  for (const [kind, old] of before) {
-    if (old.size === 0) continue;
-    const removed = after.get(kind)?.diff(old).removed ?? Array.from(old, ({ name }) => name);
-    const lost = kind === "ServiceEntry"
-      ? removed.concat(listEmptied(old, after.get(kind), workloads))
-      : removed;
-    if (lost.length > 0) losses.set(kind, lost);
-  }
-  return losses;
+  const byKind = Map.groupBy(changesBetween(before, after).losses(), ({ kind }) => kind);
+  return new Map(byKind.entries().map(([kind, lost]) => [kind, lost.map(({ name }) => name)]));
 }
 
 /** Like {@link listLosses}, but returns counts. */
@@ -39,78 +29,104 @@ export function countLosses(before: Collections, after: Collections): ReadonlyMa
   return new Map(listLosses(before, after).entries().map(([kind, { length }]) => [kind, length]));
 }
 
-/** Both lists must be in lower case. */
-export function losesAllHosts(before: readonly string[], after: readonly string[]): boolean {
-  return before.length > 0 && new Set(before).isDisjointFrom(new Set(after));
-}
-
-function hostsOf({ bytes }: Resource): string[] {
-  try {
-    return readEntryHead(bytes).hosts.map((host) => host.toLowerCase());
-  } catch (error) {
-    if (!(error instanceof WireError)) throw error;
-    return [];
-  }
-}
-
-function listEmptied(
-  old: Collection,
-  entries: Collection | undefined,
-  workloads: WorkloadChange,
-): string[] {
-  if (entries === undefined) return [];
-  const changed = entries.diff(old).changed.map(({ name }) => name);
-  return [...new Set([...changed, ...workloads.services])].sort().filter((name) => {
-    const [previous, entry, namespace] = [old.get(name), entries.get(name)!, namespaceOf(name)];
-    if (previous === undefined) return false;
-    if (losesAllHosts(hostsOf(previous), hostsOf(entry))) return true;
-    const { inline, selector } = readEndpointSource(entry.bytes);
-    if (inline || workloads.has(namespace, selector) || isOutOfService(entry)) return false;
-    const was = readEndpointSource(previous.bytes);
-    // A selector without WorkloadEntries may select pods, so removing it is a loss too.
-    return was.inline || (was.selector && (!selector || workloads.had(namespace, was.selector)));
+/**
+ * Applies the changes between two sets, except those that cause a loss and their dependents. A
+ * caller that reverts more than the blocked objects passes `widen`, which adds the others' keys.
+ */
+export function holdLosses(
+  before: Collections,
+  after: Collections,
+  cause: BlockCause,
+  widen: (blocked: ReadonlySet<string>) => ReadonlySet<string> = (blocked) => blocked,
+): Isolation {
+  const held = changesBetween(before, after).changesToHold((keys) => {
+    const { blocks } = isolateSet(before, after, keys, cause);
+    return widen(new Set(blocks.map(keyOf)));
   });
+  return isolateSet(before, after, held, cause);
 }
 
-/** Tells what selectors match before and after a change. Valid until the next one is created. */
-class WorkloadChange {
-  /** The ServiceEntries that select the old state of a changed or removed WorkloadEntry. */
-  readonly services = new Set<string>();
-  readonly #after: LabelledItems | undefined;
-  /** The names of the WorkloadEntries that were added, changed or removed. */
-  readonly #touched: ReadonlySet<string> = new Set();
-  /** The old state of those entries. */
-  readonly #replaced = new LabelledItems();
+/** The result is valid until the next call, which moves the shared indexes. */
+function changesBetween(before: Collections, after: Collections): ChangeSet {
+  const changes: OutlineChange[] = [];
+  const kinds = new Set(before.keys().filter((kind) => before.get(kind)!.size > 0));
+  // A kind that had no resources loses none, but services and workloads are compared together.
+  if (kinds.has(SERVICE_ENTRY) || kinds.has(WORKLOAD_ENTRY)) {
+    kinds.add(SERVICE_ENTRY).add(WORKLOAD_ENTRY);
+  }
+  for (const kind of kinds) {
+    const old = before.get(kind);
+    const now = after.get(kind);
+    for (const name of changedNames(old, now)) {
+      changes.push({ kind, name, before: outlineIn(old, name), after: outlineIn(now, name) });
+    }
+  }
+  return new ChangeSet(changes, selectionsOf(before, after));
+}
 
-  constructor(before: Collections, after: Collections) {
-    const [old, now] = [before.get("WorkloadEntry"), after.get("WorkloadEntry")];
-    const entries = after.get("ServiceEntry");
-    if (entries === undefined || !(old?.size || now?.size)) return;
-    // The indexes follow every change, so that the first loss does not have to build them.
-    this.#after = now && workloadIndexes.of(now, old);
-    const selectors = selectorIndexes.of(entries, before.get("ServiceEntry"));
-    const { changed, removed } = old && now ? now.diff(old) : { changed: old ?? now!, removed: [] };
-    this.#touched = new Set([...removed, ...Array.from(changed, ({ name }) => name)]);
-    for (const name of this.#touched) {
-      const entry = old?.get(name);
-      if (entry === undefined) continue;
-      const [namespace, labels] = [namespaceOf(name), labelsOfWorkload(entry)];
-      this.#replaced.add(name, namespace, labels);
-      for (const service of selectors.selecting(namespace, labels)) this.services.add(service);
+function changedNames(old: Collection | undefined, now: Collection | undefined): string[] {
+  if (!old || !now) return Array.from(old ?? now ?? [], ({ name }) => name);
+  const { changed, removed } = now.diff(old);
+  return [...removed, ...changed.map(({ name }) => name)];
+}
+
+function selectionsOf(before: Collections, after: Collections): Selections {
+  const old = before.get(WORKLOAD_ENTRY);
+  const now = after.get(WORKLOAD_ENTRY);
+  const entries = old?.size || now?.size ? after.get(SERVICE_ENTRY) : undefined;
+  // The indexes follow every change, so that the first loss does not have to build them.
+  const workloads = entries && now && workloadIndexes.of(now, old);
+  const selectors = entries && selectorIndexes.of(entries, before.get(SERVICE_ENTRY));
+  return {
+    workloadsSelectedBy: (namespace, selector) =>
+      workloads?.selectedBy(namespace, selector) ?? [].values(),
+    servicesSelecting: (namespace, labels) => selectors?.selecting(namespace, labels) ?? [],
+    service: (name) => outlineIn(entries, name)!,
+  };
+}
+
+function outlineIn(collection: Collection | undefined, name: string): Outline | undefined {
+  const resource = collection?.get(name);
+  return resource && new ResourceOutline(resource);
+}
+
+/** Decodes only the fields that are read. */
+class ResourceOutline implements Outline {
+  readonly #resource: Resource;
+  #source: EndpointSource | undefined;
+  #labels: Labels | undefined;
+
+  constructor(resource: Resource) {
+    this.#resource = resource;
+  }
+
+  get hosts(): readonly string[] {
+    try {
+      return readEntryHead(this.#resource.bytes).hosts.map((host) => host.toLowerCase());
+    } catch (error) {
+      if (!(error instanceof WireError)) throw error;
+      return [];
     }
   }
 
-  has(namespace: string, selector: Labels | undefined): boolean {
-    return this.#after?.hasAny(namespace, recordOf(selector)) ?? false;
+  get hasOwnEndpoints(): boolean {
+    return this.#endpointSource().inline;
   }
 
-  had(namespace: string, selector: Labels): boolean {
-    const kept = this.#after?.selectedBy(namespace, recordOf(selector));
-    return this.#replaced.hasAny(namespace, recordOf(selector)) ||
-      (kept?.some((name) => !this.#touched.has(name)) ?? false);
+  get selector(): Labels | undefined {
+    const { selector } = this.#endpointSource();
+    return selector && Object.fromEntries(selector);
   }
-}
 
-function recordOf(labels: Labels | undefined): Record<string, string> {
-  return Object.fromEntries(labels ?? []);
+  get isOutOfService(): boolean {
+    return isOutOfService(this.#resource);
+  }
+
+  get labels(): Labels {
+    return this.#labels ??= labelsOfWorkload(this.#resource);
+  }
+
+  #endpointSource(): EndpointSource {
+    return this.#source ??= readEndpointSource(this.#resource.bytes);
+  }
 }

@@ -3,12 +3,15 @@ import { MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";
 import { describeHold, Guard, type Verdict } from "../../publish/guard.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import { Collection } from "../../snapshot/collection.ts";
-import { isOutOfService } from "../../snapshot/instances.ts";
+import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { contentHash } from "../../wire/hash.ts";
-import { isCreatedDuringHold, type LiveObject, parentOf, summarizeDesired } from "./objects.ts";
-import type { Plan, Write } from "./plan.ts";
+import { isCreatedDuringHold, type LiveObject } from "./objects.ts";
 import { keyOf } from "../../model/blocks.ts";
-import { losesAllHosts } from "../../snapshot/loss.ts";
+import { OUT_OF_SERVICE_ANNOTATION } from "../../model/registry_annotation.ts";
+import type { Resource } from "../../model/resource.ts";
+import { encodeResource } from "../../wire/encode_resource.ts";
+import { serviceEntryCodec } from "../../wire/messages.ts";
+import { isGuarded, type LossInput, PlanLosses, type ServiceState } from "./plan_losses.ts";
 
 /** A loss that needs confirmation. */
 export interface ClusterHold {
@@ -16,14 +19,11 @@ export interface ClusterHold {
   readonly id: string;
   readonly verdict: Verdict;
   readonly since: number;
-  /** The keys of the objects whose loss waits. */
-  readonly lost: ReadonlySet<string>;
+  /** The keys of the objects whose change waits, because it causes a loss. */
+  readonly changes: ReadonlySet<string>;
 }
 
-export interface GuardInput {
-  readonly plan: Pick<Plan, "writes" | "orphans">;
-  /** All live objects of the owner. */
-  readonly owned: Iterable<LiveObject>;
+export interface GuardInput extends LossInput {
   /** Whether another guard has already passed the loss of this object. */
   readonly isVetted: (object: LiveObject) => boolean;
   /** The value of `push.guard`. */
@@ -62,50 +62,67 @@ export class DeletionGuard {
 
   /** Returns the hold if the losses of the plan must wait. */
   check(input: GuardInput): ClusterHold | undefined {
-    const { writes, orphans } = input.plan;
-    const losses = [...orphans, ...writes.filter(losesService).map(({ live }) => live!)];
-    const unchecked = losses.filter((one) => !this.#approved.has(one.uid) && !input.isVetted(one));
+    const losses = new PlanLosses(input);
+    const { lost } = losses;
+    const unchecked = lost.filter((one) => !this.#approved.has(one.uid) && !input.isVetted(one));
     if (unchecked.length > 0 || this.#hold !== undefined) {
-      this.#hold = this.#checkLosses(new Set(losses), new Set(unchecked), input);
+      this.#hold = this.#checkLosses(losses, new Set(unchecked), input);
     }
     this.#confirmed = undefined;
-    if (this.#hold === undefined) this.#approved = new Set(losses.map(({ uid }) => uid));
+    if (this.#hold === undefined) this.#approved = new Set(lost.map(({ uid }) => uid));
     return this.#hold;
   }
 
   #checkLosses(
-    losses: ReadonlySet<LiveObject>,
+    losses: PlanLosses,
     unchecked: ReadonlySet<LiveObject>,
     { owned, limit, isUnproven, now }: GuardInput,
   ): ClusterHold | undefined {
-    const lost = new Set(Array.from(unchecked, keyOf));
-    const id = contentHash([this.#scope, ...[...lost].sort()]);
+    const id = contentHash([this.#scope, ...Array.from(unchecked, keyOf).sort()]);
     if (id === this.#confirmed) {
       this.#guard.reset();
       return undefined;
     }
-    const staying = [...owned].filter((one) =>
-      !one.isTerminating && !losses.has(one) && parentOf(one) === undefined
-    );
+    const lost = new Set(losses.lost);
+    const staying = [...owned].filter((one) => isGuarded(one) && !lost.has(one));
     const kept = staying.filter((one) => !isCreatedDuringHold(one));
     const strict = kept.length === 0 && (isUnproven || staying.length > 0);
-    const before = namesOf([...kept, ...unchecked]);
-    const verdict = this.#guard.check(before, namesOf(kept), { limit, strict, now });
-    return verdict.pass ? undefined : { id, verdict, lost, since: this.#hold?.since ?? now };
+    const before = standInsFor([...kept, ...unchecked], (one) => losses.stateOf(one, "before"));
+    const after = standInsFor(kept, (one) => losses.stateOf(one, "after"));
+    const verdict = this.#guard.check(before, after, { limit, strict, now });
+    if (verdict.pass) return undefined;
+    const changes = losses.changesToHold(unchecked);
+    return { id, verdict, changes, since: this.#hold?.since ?? now };
   }
 }
 
-function losesService({ live, resource }: Write): boolean {
-  if (live === undefined) return false;
-  const { hosts, hasEndpoints } = summarizeDesired(resource);
-  const isEmptied = live.hasEndpoints && !hasEndpoints && !isOutOfService(resource);
-  return isEmptied || losesAllHosts(live.hosts, hosts);
+/**
+ * Returns collections with the names of the objects and the state of each service. With these, the
+ * guard sees whether a service that an earlier plan emptied is still lost.
+ */
+function standInsFor(
+  objects: readonly LiveObject[],
+  stateOf: (service: LiveObject) => ServiceState,
+): Collections {
+  return new Map(Array.from(Map.groupBy(objects, ({ kind }) => kind), ([kind, all]) => {
+    const resources = kind === SERVICE_ENTRY
+      ? all.map((live) => serviceStandIn(live, stateOf(live)))
+      : all.map(({ name }) => ({ name, version: "live", bytes: NO_BYTES }));
+    return [kind, Collection.of(MCP_RESOURCE_TYPE_URL, resources)];
+  }));
 }
 
-/** Returns collections that have only the names of the objects. */
-function namesOf(objects: readonly LiveObject[]): Collections {
-  return new Map(Array.from(Map.groupBy(objects, ({ kind }) => kind), ([kind, all]) => {
-    const names = all.map(({ name }) => ({ name, version: "live", bytes: NO_BYTES }));
-    return [kind, Collection.of(MCP_RESOURCE_TYPE_URL, names)];
-  }));
+const standIns = new WeakMap<LiveObject, Resource>();
+
+function serviceStandIn(live: LiveObject, state: ServiceState): Resource {
+  const { hosts, hasEndpoints, isOutOfService } = state;
+  const version = `${hosts} ${hasEndpoints} ${isOutOfService}`;
+  const known = standIns.get(live);
+  if (known?.version === version) return known;
+  const body = serviceEntryCodec.pack({ hosts, endpoints: hasEndpoints ? [{}] : [] });
+  const annotations = isOutOfService ? { [OUT_OF_SERVICE_ANNOTATION]: "true" } : {};
+  const { bytes } = encodeResource({ namespace: "", name: "", labels: {}, annotations }, body);
+  const standIn = { name: live.name, version, bytes };
+  standIns.set(live, standIn);
+  return standIn;
 }

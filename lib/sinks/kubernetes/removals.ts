@@ -30,18 +30,18 @@ export class Removals {
   }
 
   review(input: RemovalInput): Review {
-    const { desired, filter, incomplete, plan: { writes, orphans } } = input;
+    const { desired, filter, incomplete, plan } = input;
     const accepted = this.#accepted;
     const wasWanted = ({ kind, name }: LiveObject) =>
       accepted?.desired.get(kind)?.get(name) !== undefined;
-    const { own = [], older = [], foreign = [] } = Object.groupBy(orphans, (one) => {
+    const { own = [], older = [], foreign = [] } = Object.groupBy(plan.orphans, (one) => {
       if (wasWanted(one) || this.#own.has(one.uid)) return "own";
       return one.hasAppeared ? "foreign" : "older";
     });
     this.#own = new Set(own.map(({ uid }) => uid));
     const hold = this.guard.check({
       ...input,
-      plan: { writes, orphans: [...own, ...older] },
+      plan: { ...plan, orphans: [...own, ...older] },
       isVetted: (one) => accepted?.filter === filter && wasWanted(one),
       isUnproven: input.isUnproven && accepted === undefined,
     });

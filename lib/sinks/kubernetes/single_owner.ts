@@ -72,6 +72,7 @@ export async function runSingleOwner(
         filter: JSON.stringify(ruleFor(view.settings.peers, sinkFacts(name)) ?? null),
         incomplete: context.incomplete(),
         owned: cluster.objects.ownedBy(ownerLabel(owner)),
+        sourceOf: (object) => sources.get(object),
         limit: settings().push.guard,
         isUnproven: isNewStore,
         now: clock.now(),

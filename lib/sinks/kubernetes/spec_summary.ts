@@ -20,6 +20,8 @@ export interface SpecSummary {
   readonly hosts: readonly string[];
   /** Whether a ServiceEntry has endpoints or a selector. */
   readonly hasEndpoints: boolean;
+  /** Set if a ServiceEntry has a `workloadSelector`, even one without labels. */
+  readonly hasSelector?: true;
   /** Set if a ServiceEntry has different endpoints on one IP address. */
   readonly sharesAddress?: true;
   /** The `address:port` of each of a ServiceEntry's opaque ports, if it has addresses. */
@@ -28,6 +30,8 @@ export interface SpecSummary {
   readonly addresses?: readonly string[];
   /** The labels by which a Service or ServiceEntry selects workloads. */
   readonly selector?: StringMap;
+  /** The labels in the `spec` of a WorkloadEntry that is not generated. */
+  readonly workloadLabels?: StringMap;
   /** The value of {@link SELECTOR_KEY} in a WorkloadEntry. */
   readonly selectedAs?: string;
   /** Whether such a WorkloadEntry has {@link UNHEALTHY_LABEL}. */
@@ -50,7 +54,7 @@ export function summarizeSpec(kind: string, spec: Spec = {}): SpecSummary {
   if (kind === WORKLOAD_ENTRY) {
     const labels = isMapping(spec.labels) ? spec.labels : {};
     const selectedAs = labels[SELECTOR_KEY];
-    if (typeof selectedAs !== "string") return plain;
+    if (typeof selectedAs !== "string") return { ...plain, workloadLabels: labels as StringMap };
     return { ...plain, selectedAs, isUnhealthy: UNHEALTHY_LABEL in labels };
   }
   if (kind !== "DestinationRule") return plain;
@@ -71,7 +75,8 @@ function summarizeEntry(spec: Spec, digest: string): SpecSummary {
     ...(resolution === "STATIC" && hasSharedAddress(endpoints) && { sharesAddress: true }),
     ...(addresses !== undefined && { addresses: list(addresses).map(String) }),
     ...(listeners.length > 0 && { listeners }),
-    ...(isMapping(workloadSelector) && selectorOf(workloadSelector.labels)),
+    ...(isMapping(workloadSelector) &&
+      { hasSelector: true, ...selectorOf(workloadSelector.labels) }),
   };
 }
 

@@ -210,7 +210,7 @@ export class Steps {
         cause: write.cause ?? scopes.get(`${write.kind} ${namespaceOf(write.name)}`) ?? UNCONFIRMED,
       })),
       ...steps.map((step) =>
-        hold?.lost.has(keyOf(step))
+        hold?.changes.has(keyOf(step))
           ? { ...step, cause: held }
           : { ...step, step, cause: this.#causeOf(step) }
       ),

@@ -26,9 +26,9 @@ export function definitionOf(resource: Resource): Definition | undefined {
 }
 
 function readDefinition(resource: Resource): Definition | undefined {
-  const { hosts, invalid, problem, selector } = summarizeDesired(resource);
+  const { hosts, invalid, problem, hasSelector } = summarizeDesired(resource);
   const entry = decodeEntry(resource)?.entry;
-  if (entry === undefined || invalid || problem || selector) return undefined;
+  if (entry === undefined || invalid || problem || hasSelector) return undefined;
   const { resolution, location, endpoints } = entry;
   const usesEndpoints = resolution === "STATIC" || (resolution === "DNS" && endpoints.length > 0);
   const hasSocket = endpoints.some(({ address }) => address.startsWith("unix://"));

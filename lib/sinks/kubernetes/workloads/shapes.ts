@@ -160,9 +160,9 @@ export function scopesToShape(
 }
 
 /** A registry's entry keeps its selector, so that instances that come and go do not rewrite it. */
-function wantsWorkloads(resource: Resource, hasSelector: boolean): boolean {
-  const { annotations, sharesAddress, hasEndpoints, selector } = summarizeDesired(resource);
-  if (selector || !(hasEndpoints || OUT_OF_SERVICE_ANNOTATION in annotations)) return false;
+function wantsWorkloads(resource: Resource, isShaped: boolean): boolean {
+  const { annotations, sharesAddress, hasEndpoints, hasSelector } = summarizeDesired(resource);
+  if (hasSelector || !(hasEndpoints || OUT_OF_SERVICE_ANNOTATION in annotations)) return false;
   return SHARED_ADDRESS_ANNOTATION in annotations ||
-    (REGISTRY_ANNOTATION in annotations && (sharesAddress === true || hasSelector));
+    (REGISTRY_ANNOTATION in annotations && (sharesAddress === true || isShaped));
 }
