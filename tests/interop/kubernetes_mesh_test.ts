@@ -17,9 +17,14 @@ import { Authority, TempFolder } from "../net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { helm, type Values } from "./lib/chart.ts";
 import { Istiod } from "./lib/istiod.ts";
-import { Kube, KUBE_PEERS } from "./lib/kube.ts";
+import { Kube, KUBE_PEERS, type PolicyRule } from "./lib/kube.ts";
 import { Pod } from "./lib/kube_pod.ts";
-import { AUTHORIZATION_POLICIES, LEASES, SERVICE_ENTRIES } from "./lib/kube_resources.ts";
+import {
+  AUTHORIZATION_POLICIES,
+  type KubeObject,
+  LEASES,
+  SERVICE_ENTRIES,
+} from "./lib/kube_resources.ts";
 import { MeshProxy } from "./lib/mesh_proxy.ts";
 import { Pinnace, type PinnaceConfig, type ServiceConfig } from "./lib/pinnace.ts";
 import { freePorts } from "./lib/ports.ts";
@@ -262,6 +267,44 @@ interopTest("chart: one value turns tunnels on, and the others adjust them", ["h
     await render({ enabled: true, networkPolicy: { enabled: false } }),
     /NetworkPolicy/,
   );
+});
+
+interopTest("chart: the uninstall hook has the replicas' pod settings", ["helm"], async () => {
+  const scheduling = {
+    nodeSelector: { pool: "mesh" },
+    tolerations: [{ operator: "Exists" }],
+    affinity: { nodeAffinity: {} },
+    priorityClassName: "high",
+  };
+  const extraEnv = [{ name: "OWN", value: "1" }];
+  const render = (tag: string) =>
+    helm(["template", "a".repeat(53)], {
+      ...REQUIRED,
+      ...scheduling,
+      extraEnv,
+      image: { repository: "pinnace", tag, pullSecrets: ["registry"] },
+      tunnel: { enabled: true },
+    });
+  assertNotMatch(await render("0.3.0"), /helm.sh\/hook/);
+  const objects = loadAll(await render("0.30.0")) as (KubeObject & { rules?: PolicyRule[] })[];
+  const hooks = objects.filter(({ metadata }) => metadata.annotations?.["helm.sh/hook"]);
+  const rules = hooks.flatMap(({ rules = [] }) => rules);
+  assertEquals(rules.map(({ resources, verbs }) => `${resources}: ${verbs}`).sort(), [
+    "leases: get,list,watch,update",
+    "serviceentries,workloadentries: list,watch,patch",
+  ]);
+  const job = hooks.find(({ kind }) => kind === "Job")!;
+  assert(job.metadata.name.length <= 63);
+  const labels = {
+    "app.kubernetes.io/name": "pinnace-receiver-uninstall",
+    "sidecar.istio.io/inject": "false",
+  };
+  const spec = {
+    ...scheduling,
+    imagePullSecrets: [{ name: "registry" }],
+    containers: [{ image: "pinnace:0.30.0", env: extraEnv }],
+  };
+  assertObjectMatch(job.spec, { template: { metadata: { labels }, spec } });
 });
 
 /** The API server, and the certificates of the receiver and the edge. */

@@ -8,14 +8,16 @@ import { interopTest } from "./lib/binaries.ts";
 import { KUBE_PEERS } from "./lib/kube.ts";
 import { TUNNELS } from "./kubernetes/tunnels.ts";
 import { SINGLE_TUNNEL } from "./kubernetes/single_tunnel.ts";
+import { UNINSTALL } from "./kubernetes/uninstall.ts";
 
 interopTest(
   "kubernetes receiver",
-  [...KUBE_PEERS, "mcp-source", "istiod"],
+  [...KUBE_PEERS, "mcp-source", "istiod", "helm"],
   (t) =>
     runScenarios(t, {
       ...SINGLE_TUNNEL,
       ...TUNNELS,
+      ...UNINSTALL,
       ...FAILOVER,
       ...DELIVERY,
       ...CONFLICTS,

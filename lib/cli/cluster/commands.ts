@@ -2,7 +2,13 @@
 import type { Command } from "commander";
 import { type Example, withExamples } from "../examples.ts";
 import { formatOption } from "../flags.ts";
-import { addClusterOptions, type ClusterCommandFlags, clusterFlagsError } from "./flags.ts";
+import {
+  addClusterOptions,
+  type ClusterCommandFlags,
+  clusterFlagsError,
+  parseNamespace,
+  type ReleaseTunnelsFlags,
+} from "./flags.ts";
 
 const LIST: Example = ["List the owners in a cluster", "cluster list --kubeconfig prod.yaml"];
 const REMOVE: Example = [
@@ -38,6 +44,14 @@ export function addClusterCommands(program: Command, exit: (code: number) => voi
     .option("--yes", "Delete them (default: only show what would be deleted)")
     .action(async (owner: string | undefined, flags: ClusterCommandFlags) =>
       exit(await (await import("./remove.ts")).remove(flags, owner))
+    );
+  add("release-tunnels", "Remove the tunnel endpoints of stopped replicas", [
+    "Clean up after the last replica has stopped",
+    "cluster release-tunnels --kubeconfig prod.yaml --receiver-namespace hub",
+  ])
+    .requiredOption("--receiver-namespace <name>", "Namespace of the replicas", parseNamespace)
+    .action(async (flags: ReleaseTunnelsFlags) =>
+      exit(await (await import("./release_tunnels.ts")).releaseTunnels(flags))
     );
 }
 

@@ -1,5 +1,5 @@
 /** The flags that select a cluster. */
-import type { Command } from "commander";
+import { type Command, InvalidArgumentError } from "commander";
 import { collect, emptyFlagError } from "../flags.ts";
 
 export interface ClusterFlags {
@@ -17,6 +17,17 @@ export interface ClusterCommandFlags extends ClusterFlags {
   readonly yes?: boolean;
 }
 
+export interface ReleaseTunnelsFlags extends ClusterCommandFlags {
+  readonly receiverNamespace: string;
+}
+
+const NAMESPACE = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
+
+export function parseNamespace(text: string): string {
+  if (NAMESPACE.test(text)) return text;
+  throw new InvalidArgumentError("Expected the name of one namespace.");
+}
+
 /** Adds all of {@link ClusterFlags} except `--sink`, whose meaning depends on the command. */
 export function addClusterOptions(command: Command): Command {
   return command
@@ -29,7 +40,7 @@ export function addClusterOptions(command: Command): Command {
 export function clusterFlagsError(flags: ClusterFlags): string | undefined {
   const { kubeconfig, context, namespace = [] } = flags;
   if (context !== undefined && kubeconfig === undefined) return "--context needs --kubeconfig";
-  const invalid = namespace.find((name) => !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(name));
+  const invalid = namespace.find((name) => !NAMESPACE.test(name));
   if (invalid === undefined) return emptyFlagError(flags);
   return `invalid --namespace ${JSON.stringify(invalid)}: give one namespace name per flag`;
 }

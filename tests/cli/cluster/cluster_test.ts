@@ -19,6 +19,8 @@ Deno.test("cluster: rejects flags that select no cluster", async () => {
     [["remove", "", "--kubeconfig", "a"], "the owner must not be empty"],
     [["remove", "--kubeconfig", "a"], "'owner', or --all"],
     [["remove", "fra", "--all", "--kubeconfig", "a"], "an owner or --all, not both"],
+    [["release-tunnels", "--kubeconfig", "a"], "--receiver-namespace"],
+    [["release-tunnels", "--kubeconfig", "a", "--receiver-namespace", "a/b"], "one namespace"],
   ] as const;
   for (const [args, message] of cases) {
     const { code, stderr } = await pinnace("cluster", ...args);

@@ -15,8 +15,18 @@ export type Values = Readonly<Record<string, unknown>>;
 export async function helm(args: readonly string[], values: Values): Promise<string> {
   await using home = await TempFolder.create();
   const file = await home.write("values.json", JSON.stringify(values));
+  return await run([...args, CHART, "--values", file], home);
+}
+
+/** Runs `helm uninstall ARGS`, which waits for the chart's hook. */
+export async function helmUninstall(args: readonly string[]): Promise<string> {
+  await using home = await TempFolder.create();
+  return await run(["uninstall", ...args], home);
+}
+
+async function run(args: string[], home: TempFolder): Promise<string> {
   const { success, stdout, stderr } = await new Deno.Command(binary("helm"), {
-    args: [...args, CHART, "--values", file],
+    args,
     clearEnv: true,
     env: { HOME: home.path },
   }).output();

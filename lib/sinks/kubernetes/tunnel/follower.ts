@@ -38,6 +38,11 @@ export class Follower {
     return this.#failures.values().take(MAX_FINDINGS).map(({ finding }) => finding).toArray();
   }
 
+  /** Whether the last {@link follow} found nothing to move, and nothing has changed since. */
+  get isCurrent(): boolean {
+    return !this.#isOutdated;
+  }
+
   /** Costs nothing unless a tunnel or a tunnelled object has changed. */
   async follow(): Promise<void> {
     if (!this.#isOutdated) return;

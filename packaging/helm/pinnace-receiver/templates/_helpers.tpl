@@ -36,6 +36,35 @@ labels:
 {{- end -}}
 {{- end }}
 
+{{/* The fields that the pods of the replicas and of the uninstall hook share. */}}
+{{- define "receiver.podSettings" -}}
+enableServiceLinks: false
+securityContext:
+  {{- toYaml .Values.podSecurityContext | nindent 2 }}
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
+{{- end }}
+{{- range $key := list "nodeSelector" "tolerations" "affinity" "priorityClassName" }}
+{{- with get $.Values $key }}
+{{- dict $key . | toYaml | nindent 0 }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "receiver.containerSettings" -}}
+image: {{ include "receiver.image" . | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+resources:
+  {{- toYaml .Values.resources | nindent 2 }}
+securityContext:
+  readOnlyRootFilesystem: true
+  allowPrivilegeEscalation: false
+  capabilities: { drop: [ALL] }
+{{- end }}
+
 {{/* The name of the Secret with the TLS files. */}}
 {{- define "receiver.tlsSecret" -}}
 {{- $tls := .Values.tls -}}
@@ -98,10 +127,38 @@ TrafficExtension: istio/extensions/v1alpha1/trafficextensions
 {{- end }}
 {{- end }}
 
-{{/* A role and its binding. Takes root, name, rules and, for a Role, namespace. */}}
+{{/*
+A ServiceAccount and its roles. Takes root, account, stateRules for the release namespace, rules for
+`namespaces`, and optionally annotations.
+*/}}
+{{- define "receiver.account" -}}
+{{- $namespace := .root.Release.Namespace -}}
+{{- $shared := pick . "root" "account" "annotations" -}}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ .account }}
+  namespace: {{ $namespace | quote }}
+  labels:
+    {{- include "receiver.labels" .root | nindent 4 }}
+  {{- with .annotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+{{- $state := dict "name" (printf "%s-leases" .account) "namespace" $namespace "rules" .stateRules }}
+{{- include "receiver.role" (merge $state $shared) }}
+{{- /* These roles live outside the release namespace, so their name includes it. */}}
+{{- range .root.Values.namespaces | default (list "") }}
+{{- $writer := dict "name" (printf "%s:%s" $namespace $.account) "namespace" . "rules" $.rules }}
+{{- include "receiver.role" (merge $writer $shared) }}
+{{- end }}
+{{- end }}
+
+{{/* A role and its binding. Takes root, account, annotations, name, rules and, for a Role, namespace. */}}
 {{- define "receiver.role" -}}
 {{- $kind := ternary "ClusterRole" "Role" (empty .namespace) -}}
 {{- $metadata := dict "name" .name "labels" (include "receiver.labels" .root | fromYaml) -}}
+{{- with .annotations }}{{ $_ := set $metadata "annotations" . }}{{ end -}}
 {{- with .namespace }}{{ $_ := set $metadata "namespace" . }}{{ end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -121,7 +178,7 @@ roleRef:
   name: {{ .name | quote }}
 subjects:
   - kind: ServiceAccount
-    name: {{ include "receiver.name" .root }}
+    name: {{ .account }}
     namespace: {{ .root.Release.Namespace | quote }}
 {{- end }}
 

@@ -27,21 +27,12 @@ spec:
         {{- end }}
     spec:
       serviceAccountName: {{ include "receiver.name" . }}
-      enableServiceLinks: false
       {{- /* A replica drains its tunnels before it stops. */}}
       terminationGracePeriodSeconds: {{ if (.Values.tunnel).enabled }}30{{ else }}10{{ end }}
-      securityContext:
-        {{- toYaml .Values.podSecurityContext | nindent 8 }}
-      {{- with .Values.image.pullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ quote . }}
-        {{- end }}
-      {{- end }}
+      {{- include "receiver.podSettings" . | nindent 6 }}
       containers:
         - name: pinnace
-          image: {{ include "receiver.image" . | quote }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- include "receiver.containerSettings" . | nindent 10 }}
           args: [--config, /etc/pinnace/pinnace.yaml, --store, /var/lib/pinnace]
           {{- with $env }}
           env:
@@ -64,12 +55,6 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 3
-          resources:
-            {{- toYaml .Values.resources | nindent 12 }}
-          securityContext:
-            readOnlyRootFilesystem: true
-            allowPrivilegeEscalation: false
-            capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: config, mountPath: /etc/pinnace, readOnly: true }
             - { name: tls, mountPath: /var/run/secrets/pinnace/tls, readOnly: true }
@@ -110,9 +95,4 @@ spec:
             matchLabels:
               {{- include "receiver.selector" $ | nindent 14 }}
         {{- end }}
-      {{- end }}
-      {{- range $key := list "nodeSelector" "tolerations" "affinity" "priorityClassName" }}
-      {{- with get $.Values $key }}
-      {{- dict $key . | toYaml | nindent 6 }}
-      {{- end }}
       {{- end }}
