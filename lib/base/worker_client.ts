@@ -1,6 +1,6 @@
 /** Calls a worker that is started on demand and replaced if it fails or hangs. */
 
-/** The worker crashed, reported a failure or missed its deadline. */
+/** The worker could not start, crashed, reported a failure or missed its deadline. */
 export class WorkerError extends Error {
   override readonly name = "WorkerError";
 }

@@ -1,4 +1,6 @@
 /** Frees memory sooner and more thoroughly than V8 and the C allocator do by themselves. */
+import { spawnWorker } from "../base/spawn_worker.ts";
+import { WorkerError } from "../base/worker_client.ts";
 
 /** A collection stops its thread for about 3 ms per megabyte, so larger heaps are left to V8. */
 const MAX_IDLE_HEAP_BYTES = 48_000_000;
@@ -7,6 +9,7 @@ const MAX_IDLE_HEAP_BYTES = 48_000_000;
 const LARGE_GROWTH = { factor: 1.5, bytes: 20_000_000 } as const;
 
 const CHANNEL = "pinnace-collect-garbage";
+const TRIM_CHANNEL = "pinnace-trim";
 
 /** Collects in this thread, and asks the workers that called {@link collectOnRequest} to do so. */
 export async function collectEverywhere(): Promise<void> {
@@ -25,22 +28,34 @@ export function collectOnRequest(): void {
  * Returns a worker's first message listener, which frees memory after each large request. The reply
  * has been sent by then, and the pause is short compared with the request.
  */
-export function collectAfterLargeRequests(workerUrl: string): () => void {
+export function collectAfterLargeRequests(): () => void {
+  const trims = new BroadcastChannel(TRIM_CHANNEL);
   return () => {
     const before = Deno.memoryUsage().heapUsed;
     setTimeout(async () => {
       const large = Math.max(before * LARGE_GROWTH.factor, before + LARGE_GROWTH.bytes);
       if (Deno.memoryUsage().heapUsed < large) return;
       await collect();
-      trim(workerUrl);
+      trims.postMessage(undefined);
     });
   };
 }
 
+/** Trims on behalf of the workers until disposed, because only the main thread may start one. */
+export function trimOnRequest(workerUrl: string): Disposable {
+  const channel = new BroadcastChannel(TRIM_CHANNEL);
+  channel.onmessage = () => trim(workerUrl);
+  return { [Symbol.dispose]: () => channel.close() };
+}
+
 /** Starts returning the allocator's free memory, which Deno does whenever a worker ends. */
 export function trim(workerUrl: string): void {
-  const worker = new Worker(workerUrl, { type: "module", name: "trim" });
-  worker.addEventListener("error", (event) => event.preventDefault()); // it ends either way
+  try {
+    const worker = spawnWorker(workerUrl, "trim");
+    worker.addEventListener("error", (event) => event.preventDefault()); // it ends either way
+  } catch (error) {
+    if (!(error instanceof WorkerError)) throw error; // otherwise the next trim returns the memory
+  }
 }
 
 async function collectIfSmall(): Promise<void> {

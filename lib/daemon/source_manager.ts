@@ -1,4 +1,5 @@
 /** Runs the remote sources: the ResourceSink receiver, the pulls, and their resource registry. */
+import { spawnWorker } from "../base/spawn_worker.ts";
 import type { StatusSource } from "../admin/status.ts";
 import type { Settings, SourceSettings } from "../model/settings.ts";
 import { ValidationWorker } from "../ingest/validate/push_validator.ts";
@@ -134,7 +135,7 @@ export class SourceManager implements AsyncDisposable {
     this.#warmup = new Warmup({ ...options.warmup, clock: monotonicClock, sources: this.sources });
     const { workerUrl } = options;
     this.#validator = new ValidationWorker({
-      createWorker: () => new Worker(workerUrl, { type: "module", name: "validate" }),
+      createWorker: () => spawnWorker(workerUrl, "validate"),
     });
     const { validate } = this.#validator;
     this.#listener = new ReceiverListener({

@@ -37,7 +37,7 @@ async function loadWorkerRole(role: string): Promise<(thread: WorkerThread) => v
       registerKinds();
       collectOnRequest();
       return (thread) => {
-        thread.addEventListener("message", collectAfterLargeRequests(WORKER_URL));
+        thread.addEventListener("message", collectAfterLargeRequests());
         startWorker(thread, { converter: istioConverter() });
       };
     }

@@ -1,5 +1,6 @@
 /** `pinnace run`: serves a configuration until it receives a stop signal. */
 import { resolve } from "node:path";
+import { trimOnRequest } from "../../daemon/garbage.ts";
 import { AdminListenError } from "../../admin/http.ts";
 import { TokenKeeper } from "../../admin/token.ts";
 import { Log, StreamSink } from "../../log/log.ts";
@@ -63,6 +64,7 @@ async function runUntilStopped(options: RunOptions, log: Log): Promise<void> {
   const stop = Promise.withResolvers<string>();
   using _stop = onStop(stop.resolve);
   using _reload = onReload(() => void running.daemon?.reload());
+  using _trims = options.ownsProcess ? trimOnRequest(options.workerUrl) : undefined;
   await using stores = await openStores(options, log);
   const store = stores.snapshots;
   await using daemon = new Daemon({ ...options, ...stores, store, log });

@@ -1,4 +1,5 @@
 /** Watches the config files, reloads them in a worker, updates the publisher and logs findings. */
+import { spawnWorker } from "../../base/spawn_worker.ts";
 import type { ConfigDigest } from "../../config/files/digest.ts";
 import { ConfigLoader } from "../../config/worker/loader.ts";
 import type { DigestResult, LoadResult, Seed } from "../../config/worker/messages.ts";
@@ -211,6 +212,6 @@ export class ConfigFollower implements AsyncDisposable {
   }
 
   #worker(name: WorkerRole): Worker {
-    return new Worker(this.#options.workerUrl, { type: "module", name });
+    return spawnWorker(this.#options.workerUrl, name);
   }
 }

@@ -8,6 +8,13 @@ import { isIP, type Socket } from "node:net";
 const ATTEMPT_DELAY = 250;
 /** Each running attempt holds a file descriptor. */
 const MAX_ATTEMPTS = 4;
+/** Connection limits count one descriptor for each race, so the others have a limit of their own. */
+const MAX_EXTRA_ATTEMPTS = 32;
+/** At that limit, a silent attempt is replaced after this many milliseconds. */
+const REPLACE_AFTER = 1500;
+
+/** The running attempts of each race in the process that has had several at once. */
+const overlapping = new Set<ReadonlySet<AbortController>>();
 
 /**
  * Needs at least one address. `connect` must reject when its signal aborts before it has connected.
@@ -34,11 +41,22 @@ export function raceAddresses(
     clearTimeout(timer);
     signal.removeEventListener("abort", onAbort);
     running.forEach(abandon);
+    overlapping.delete(running);
   }
 
   function onAbort(): void {
     stop();
     reject(signal.reason);
+  }
+
+  function onSilence(waited: number): void {
+    if (extraAttempts() < MAX_EXTRA_ATTEMPTS) overlapping.add(running);
+    else if (waited >= REPLACE_AFTER) abandon([...running].at(-1)!);
+    else {
+      timer = setTimeout(onSilence, ATTEMPT_DELAY, waited + ATTEMPT_DELAY);
+      return;
+    }
+    void tryNext();
   }
 
   async function tryNext(): Promise<void> {
@@ -47,7 +65,7 @@ export function raceAddresses(
     const [, secondOldest] = running;
     if (running.size === MAX_ATTEMPTS) abandon(secondOldest!);
     const address = untried.shift()!;
-    if (untried.length > 0) timer = setTimeout(tryNext, ATTEMPT_DELAY);
+    if (untried.length > 0) timer = setTimeout(onSilence, ATTEMPT_DELAY, ATTEMPT_DELAY);
     const attempt = new AbortController();
     running.add(attempt);
     try {
@@ -67,6 +85,10 @@ export function raceAddresses(
   signal.addEventListener("abort", onAbort);
   void tryNext();
   return promise;
+}
+
+function extraAttempts(): number {
+  return overlapping.values().reduce((sum, running) => sum + running.size - 1, 0);
 }
 
 /** Keeps the order within each IP version, so that a broken version delays only one attempt. */

@@ -3,10 +3,16 @@
  * descriptors, and the store needs some too.
  */
 import { DEFAULT_BOUNDS } from "../../model/bounds.ts";
-import { maxConnectionsForFileLimit } from "./open_files.ts";
+import { type FileBudget, processFiles } from "./file_budget.ts";
 
 /** The fraction of an equal share reserved for each port, so a busy port cannot starve others. */
 const RESERVED_SHARE = 0.25;
+
+/**
+ * A port with a share may take this fraction of the descriptors that the other ports leave. Its
+ * share of a low open file limit would refuse connections while most descriptors are free.
+ */
+const FILE_SHARE = 0.75;
 
 /** One port's handle on the shared limit. */
 export interface PortQuota {
@@ -19,17 +25,23 @@ export interface PortQuota {
 }
 
 interface Port {
+  readonly share: number;
   taken: number;
 }
 
 /** The connection limit shared by all ports. */
 export class ConnectionLimiter {
   #max: number;
+  readonly #files: Pick<FileBudget, "capacity">;
   readonly #open = new Set<Port>();
   #taken = 0;
 
-  /** Takes the maximum total number of connections, or Infinity for no limit. */
-  constructor(max: number = Math.min(DEFAULT_BOUNDS.connections, maxConnectionsForFileLimit())) {
+  /** Takes the maximum total number of connections. The open file limit applies too. */
+  constructor(
+    max: number = DEFAULT_BOUNDS.connections,
+    files: Pick<FileBudget, "capacity"> = processFiles,
+  ) {
+    this.#files = files;
     this.#max = max;
   }
 
@@ -38,14 +50,14 @@ export class ConnectionLimiter {
     return this.#taken;
   }
 
-  /** Sets the limit, capped by the open file limit. Existing connections stay open. */
+  /** Sets the limit. Existing connections stay open. */
   resize(max: number): void {
-    this.#max = Math.min(max, maxConnectionsForFileLimit());
+    this.#max = max;
   }
 
   /** Registers a port, which may take the fraction `share` of the limit. */
   port(share = 1): PortQuota {
-    const port: Port = { taken: 0 };
+    const port: Port = { share, taken: 0 };
     this.#open.add(port);
     return {
       take: () => this.#open.has(port) && port.taken < share * this.#max && this.#take(port),
@@ -58,16 +70,20 @@ export class ConnectionLimiter {
   }
 
   #take(port: Port): boolean {
-    if (this.#taken + this.#reservedForOthers(port) >= this.#max) return false;
+    const capacity = this.#files.capacity(() => this.#taken);
+    const leftByOthers = capacity - (this.#taken - port.taken);
+    if (port.share < 1 && port.taken >= FILE_SHARE * leftByOthers) return false;
+    const max = Math.min(this.#max, capacity);
+    if (this.#taken + this.#reservedForOthers(port, max) >= max) return false;
     port.taken++;
     this.#taken++;
     return true;
   }
 
   /** Returns the number of free slots that are reserved for the other ports. */
-  #reservedForOthers(port: Port): number {
-    if (this.#max === Infinity) return 0;
-    const each = Math.floor(this.#max * RESERVED_SHARE / this.#open.size);
+  #reservedForOthers(port: Port, max: number): number {
+    if (max === Infinity) return 0;
+    const each = Math.floor(max * RESERVED_SHARE / this.#open.size);
     let reserved = 0;
     for (const other of this.#open) {
       if (other !== port) reserved += Math.max(0, each - other.taken);

@@ -3,13 +3,14 @@
  * cannot limit connections, request client certificates or reload certificates.
  */
 import http from "node:http";
-import net from "node:net";
+import type net from "node:net";
 import { getRequestListener } from "@hono/node-server";
-import { bindHost } from "./bind_host.ts";
+import { processFiles } from "./file_budget.ts";
 import type { ListenerHooks, SecuredSocket } from "./listen_options.ts";
 import { formatHostPort, unmapAddress } from "../../base/host_port.ts";
 import { systemClock } from "../../base/clock.ts";
-import { type ListenAddress, listenError } from "./listener.ts";
+import { type ListenAddress, type Listener, listenTcp } from "./listener.ts";
+import { MIN_CONNECTIONS } from "./open_files.ts";
 import type { Peer } from "../grpc/push_stream.ts";
 import { HandshakeError } from "../tls/server_handshake.ts";
 
@@ -27,6 +28,9 @@ export interface HttpPortOptions {
 
 /** The fraction of the connection limit that one address may use. */
 const ADDRESS_SHARE = 0.25;
+
+/** The fraction of the open file limit that the port may use, however busy the other ports are. */
+const FILE_SHARE = 1 / 8;
 
 const REFUSAL_BODY = JSON.stringify({ error: "too many connections (limits.adminConnections)" });
 const REFUSAL = "HTTP/1.1 503 Service Unavailable\r\nconnection: close\r\nretry-after: 1\r\n" +
@@ -48,8 +52,9 @@ interface Connection {
 /** An open port. Each connection carries one request. Disposal takes at most one second. */
 export class HttpPort implements AsyncDisposable {
   readonly #options: HttpPortOptions;
-  readonly #server = net.createServer({ noDelay: true }, (raw) => void this.#accept(raw));
   readonly #open = new Map<net.Socket, Connection>();
+  #listener: Listener | undefined;
+  #onEmpty: (() => void) | undefined;
   #address = "";
 
   private constructor(options: HttpPortOptions) {
@@ -58,14 +63,10 @@ export class HttpPort implements AsyncDisposable {
 
   /** Starts listening. Rejects with a ListenError that explains the failure. */
   static async open(address: ListenAddress, options: HttpPortOptions): Promise<HttpPort> {
-    const [host, port] = [bindHost(address.host), address.port];
     const opened = new HttpPort(options);
-    await new Promise<void>((resolve, reject) => {
-      opened.#server.on("error", (cause) => reject(listenError(host, port, cause)));
-      opened.#server.listen({ host, port }, resolve);
-    });
-    const bound = opened.#server.address() as net.AddressInfo;
-    opened.#address = formatHostPort(bound.address, bound.port);
+    opened.#listener = await listenTcp(address, { admit: (raw) => void opened.#accept(raw) }, {});
+    const { host, port } = opened.#listener.address;
+    opened.#address = formatHostPort(host, port);
     return opened;
   }
 
@@ -75,9 +76,10 @@ export class HttpPort implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    await this.#listener?.[Symbol.asyncDispose]();
     const empty = new AbortController();
-    this.#server.close(() => empty.abort());
-    await systemClock.sleep(DRAIN_TIMEOUT, empty.signal);
+    this.#onEmpty = () => empty.abort();
+    if (this.#open.size > 0) await systemClock.sleep(DRAIN_TIMEOUT, empty.signal);
     for (const raw of this.#open.keys()) this.#close(raw);
   }
 
@@ -101,7 +103,8 @@ export class HttpPort implements AsyncDisposable {
    * that idle connections cannot lock out health probes.
    */
   #ensureSlot(address: string): boolean {
-    const max = this.#options.connections();
+    const files = Math.max(MIN_CONNECTIONS, processFiles.limit(this.#open.size) * FILE_SHARE);
+    const max = Math.min(this.#options.connections(), files);
     const byAddress = Map.groupBy(this.#open, ([, one]) => one.address);
     const fromAddress = byAddress.get(address) ?? [];
     const atShare = fromAddress.length >= max * ADDRESS_SHARE;
@@ -150,5 +153,6 @@ export class HttpPort implements AsyncDisposable {
     clearTimeout(connection?.timer);
     connection?.secured?.destroy();
     raw.destroy();
+    if (this.#open.size === 0) this.#onEmpty?.();
   }
 }

@@ -72,7 +72,7 @@ export interface ListenOptions {
   readonly maxUnfinished?: number;
   /**
    * The connection limit shared with other ports. Default: a separate limit of 20,000, or less if
-   * the process's open file limit is known and lower.
+   * the process's open file limit is lower.
    */
   readonly limiter?: ConnectionLimiter;
   /** Shares the thread among the clients of all ports. Default: input is processed on arrival. */

@@ -151,10 +151,11 @@ class TcpListener implements Listener {
 }
 
 /** Converts a system error from `listen` into a readable `ListenError`. */
-export function listenError(host: string, port: number, cause: NodeJS.ErrnoException): ListenError {
+function listenError(host: string, port: number, cause: NodeJS.ErrnoException): ListenError {
   const at = formatHostPort(host, port);
   const reasons: Record<string, string> = {
     EADDRINUSE: "the port is already in use",
+    EMFILE: "out of file descriptors; raise the open file limit",
     EACCES: "permission denied for this port",
     EADDRNOTAVAIL: "this machine has no such address",
     EINVAL: "this machine has no such address", // Deno's code for EADDRNOTAVAIL

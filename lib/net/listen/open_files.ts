@@ -1,20 +1,16 @@
 /** Derives a connection limit from the process's open file limit. */
 
-/**
- * File descriptors reserved for everything but peer connections: a fraction of the limit, and a
- * minimum. The runtime accepts up to 128 connections before any of them can be refused.
- */
-const [RESERVED_SHARE, MIN_RESERVED] = [0.1, 128 + 64];
+/** The runtime accepts up to this many connections before any of them can be refused. */
+export const ACCEPT_BATCH = 128;
+
+/** File descriptors reserved for everything but connections: a fraction of the limit, and a minimum. */
+const [RESERVED_SHARE, MIN_RESERVED] = [0.1, ACCEPT_BATCH + 64];
 
 /** The lowest connection limit, regardless of the open file limit. */
-const MIN_CONNECTIONS = 16;
+export const MIN_CONNECTIONS = 16;
 
-/**
- * Returns how many connections the process can accept without running out of file descriptors.
- * Returns Infinity if the limit is unknown: reading it requires Linux and all Deno permissions.
- */
-export function maxConnectionsForFileLimit(limits: () => string = readLimits): number {
-  const limit = openFileLimit(limits);
+/** Returns how many connections a process with this open file limit can accept. */
+export function connectionsWithin(limit: number): number {
   if (limit === Infinity) return Infinity;
   return Math.max(
     MIN_CONNECTIONS,
@@ -29,10 +25,11 @@ export function maxConnectionsForFileLimit(limits: () => string = readLimits): n
 export function spareDescriptors(limits: () => string = readLimits): number | undefined {
   const limit = openFileLimit(limits);
   if (limit === Infinity) return undefined;
-  return Math.max(0, limit - maxConnectionsForFileLimit(limits) - MIN_RESERVED);
+  return Math.max(0, limit - connectionsWithin(limit) - MIN_RESERVED);
 }
 
-function openFileLimit(limits: () => string): number {
+/** Returns Infinity if the limit is unknown: reading it requires Linux and all Deno permissions. */
+export function openFileLimit(limits: () => string = readLimits): number {
   let text: string;
   try {
     text = limits();

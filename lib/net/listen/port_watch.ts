@@ -2,9 +2,10 @@
  * Detects a port that has stopped accepting connections. When the process runs out of file
  * descriptors, the runtime stops accepting permanently and reports no error. Connections still
  * appear to succeed, because the kernel queues them. The watch therefore dials the port
- * periodically and checks that the connection is accepted.
+ * periodically and after a shortage, and checks that the connection is accepted.
  */
 import net from "node:net";
+import { shortages } from "./shortage_watch.ts";
 
 /** Times are in milliseconds. */
 export interface PortWatchOptions {
@@ -27,6 +28,15 @@ export interface PortWatchOptions {
 /** Consecutive missed probes after which the port is reopened. */
 const MAX_MISSED = 2;
 
+/** The most time until the next check of a port that missed a probe, in milliseconds. */
+const RETRY_INTERVAL = 1000;
+
+/** Time allowed for a probe after a shortage, when a dead port is likely, in milliseconds. */
+const SHORT_DEADLINE = 100;
+
+/** Held connections are outside every limit, and a probe waits while the kernel's queue is full. */
+const MAX_HELD = 16;
+
 /** A test connection to the watched port. */
 interface Probe {
   readonly socket: net.Socket;
@@ -44,11 +54,13 @@ export class PortWatch implements AsyncDisposable {
   #accepted = 0;
   #isDead = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #checking: Promise<void> | undefined;
+  /** The last of the checks, which run one after another. */
+  #checking: Promise<void> = Promise.resolve();
   #closed = false;
 
   constructor(options: PortWatchOptions) {
     this.#options = options;
+    shortages.add(this);
     this.#schedule();
   }
 
@@ -60,31 +72,51 @@ export class PortWatch implements AsyncDisposable {
   /** Handles an accepted connection, and admits it unless it is the probe. */
   take(socket: net.Socket): void {
     this.#accepted++;
+    shortages.sample(); // this batch of connections may have taken the last descriptor
     const probe = this.#probe;
     if (probe === undefined) return this.#options.admit(socket);
     if (probe.socket.localPort !== undefined && !probe.socket.connecting) {
       this.#dispatch(probe, socket);
     } else probe.held.push(socket.on("error", () => {})); // held briefly: loopback connects fast
+    if (probe.held.length > MAX_HELD) this.#options.admit(probe.held.shift()!);
+  }
+
+  /** Checks the port without the usual delays, and reopens it if it is dead. */
+  async checkNow(): Promise<void> {
+    for (let probes = 0; probes < MAX_MISSED; probes++) {
+      await this.#enqueueCheck(SHORT_DEADLINE);
+      if (this.#missed === 0) return;
+    }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closed = true;
+    shortages.delete(this);
     clearTimeout(this.#timer);
     this.#probe?.socket.destroy();
     await this.#checking;
   }
 
   #schedule(): void {
-    if (this.#closed || this.#options.every === Infinity) return;
-    this.#timer = setTimeout(async () => {
-      await (this.#checking = this.#check());
-      this.#schedule();
-    }, this.#options.every);
+    const { every } = this.#options;
+    const delay = this.#missed > 0 ? Math.min(every, RETRY_INTERVAL) : every;
+    clearTimeout(this.#timer);
+    if (this.#closed || delay === Infinity) return;
+    this.#timer = setTimeout(() => this.#enqueueCheck(), delay);
   }
 
-  async #check(): Promise<void> {
+  #enqueueCheck(deadline?: number): Promise<void> {
+    this.#checking = this.#checking.then(async () => {
+      await this.#check(deadline);
+      this.#schedule();
+    });
+    return this.#checking;
+  }
+
+  async #check(deadline: number | undefined): Promise<void> {
+    if (this.#closed) return;
     const before = this.#accepted;
-    const result = await this.#dial();
+    const result = await this.#dial(deadline);
     if (this.#closed || result === "unknown") return;
     if (result === "seen" || this.#accepted > before) { // others were accepted, so it is only busy
       this.#missed = 0;
@@ -93,7 +125,10 @@ export class PortWatch implements AsyncDisposable {
       return this.#options.revived?.();
     }
     if (++this.#missed < MAX_MISSED) return;
-    if (!this.#isDead) this.#options.dead?.();
+    if (!this.#isDead) {
+      shortages.suspect(); // other ports may have died with this one
+      this.#options.dead?.();
+    }
     this.#isDead = true;
     await this.#reopen();
   }
@@ -112,13 +147,14 @@ export class PortWatch implements AsyncDisposable {
   }
 
   /** Probes the port. Returns `unknown` if dialling itself failed, as when out of descriptors. */
-  async #dial(): Promise<"seen" | "missed" | "unknown"> {
-    const { address: { host, port }, deadline = 2000 } = this.#options;
+  async #dial(deadline = this.#options.deadline ?? 2000): Promise<"seen" | "missed" | "unknown"> {
+    const { host, port } = this.#options.address;
     const result = Promise.withResolvers<"seen" | "missed" | "unknown">();
     const socket = net.connect({ host: dialable(host), port, allowHalfOpen: false });
     const probe: Probe = { socket, held: [], seen: () => result.resolve("seen") };
     this.#probe = probe;
     socket.on("error", ({ code }: NodeJS.ErrnoException) => {
+      shortages.sample();
       result.resolve(code === "ECONNREFUSED" || code === "ECONNRESET" ? "missed" : "unknown");
     });
     socket.on("close", () => result.resolve("missed"));
@@ -137,16 +173,15 @@ export class PortWatch implements AsyncDisposable {
   }
 
   #dispatch(probe: Probe, socket: net.Socket): void {
-    if (socket.remotePort === probe.socket.localPort && isLocal(socket)) {
+    const { localAddress, localPort } = probe.socket;
+    if (
+      localPort !== undefined && socket.remotePort === localPort &&
+      socket.remoteAddress === localAddress
+    ) {
       socket.on("error", () => {}).destroy();
       probe.seen();
     } else this.#options.admit(socket);
   }
-}
-
-/** Whether a connection comes from this machine, in which case both ends have the same address. */
-function isLocal({ remoteAddress, localAddress }: net.Socket): boolean {
-  return remoteAddress === localAddress;
 }
 
 /** Maps a wildcard address to the loopback address, so that it can be dialled. */

@@ -49,3 +49,16 @@ Deno.test("address race: bounds the running attempts, and an abort ends them", a
   await assertRejects(() => result, Error, "enough");
   assertEquals([running(), timers.pending], [[], 0]);
 });
+
+Deno.test("address race: past the process's extra attempts, a silent address is replaced", async () => {
+  using timers = new HeldTimers(250);
+  const races = Array.from({ length: 33 }, () => race(["a", "b"]));
+  await timers.expire();
+  assertEquals(races.slice(-2).map(({ running }) => running()), [["a", "b"], ["a"]]);
+  while (timers.pending > 0) await timers.expire();
+  assertEquals(races.at(-1)!.running(), ["b"]);
+  for (const { stopping, result } of races) {
+    stopping.abort(new Error("enough"));
+    await assertRejects(() => result, Error, "enough");
+  }
+});

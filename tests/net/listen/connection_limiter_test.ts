@@ -36,7 +36,13 @@ Deno.test("connection limiter: a closed port takes no slots and holds its own un
 });
 
 Deno.test("connection limiter: never refuses if the limit is infinite", () => {
-  const limiter = new ConnectionLimiter(Infinity);
+  const limiter = new ConnectionLimiter(Infinity, { capacity: () => Infinity });
   const [one] = [limiter.port(), limiter.port()];
   assertEquals(fill(one), 1000);
+});
+
+Deno.test("connection limiter: under a low file limit, each share leaves room for the others", () => {
+  const limiter = new ConnectionLimiter(20_000, { capacity: () => 832 });
+  const [ports, tunnelled, peers] = [limiter.port(1 / 4), limiter.port(1 / 2), limiter.port()];
+  assertEquals([fill(ports), fill(tunnelled), fill(peers)], [624, 139, 69]);
 });

@@ -18,8 +18,10 @@ const listener = await listen(
   {
     now: () => performance.now(),
     prefaceDeadline: 600_000,
-    ...(Deno.args[0] === "uncapped" ? { limiter: new ConnectionLimiter(Infinity) } : {}),
-    watchEvery: 100,
+    ...(Deno.args[0] === "uncapped"
+      ? { limiter: new ConnectionLimiter(Infinity, { capacity: () => Infinity }) }
+      : {}),
+    watchEvery: 600_000,
     hooks: {
       dead: () => print("dead"),
       revived: () => print("revived"),

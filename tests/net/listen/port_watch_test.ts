@@ -3,8 +3,9 @@ import { once } from "node:events";
 import net from "node:net";
 import { fileURLToPath } from "node:url";
 import { listen } from "../../../lib/net/listen/listener.ts";
-import { maxConnectionsForFileLimit } from "../../../lib/net/listen/open_files.ts";
+import { connectionsWithin, openFileLimit } from "../../../lib/net/listen/open_files.ts";
 import { PortWatch, type PortWatchOptions } from "../../../lib/net/listen/port_watch.ts";
+import { PERMISSIONS } from "../../../scripts/compile.ts";
 import { PREFACE } from "../http2/frames.ts";
 import { now, RawPeer, until } from "../sockets.ts";
 import { HeldTimers } from "../../held_timers.ts";
@@ -171,6 +172,7 @@ Deno.test("listener: the default limit prevents running out of file descriptors"
 });
 
 Deno.test("file limit: reserves descriptors for other uses, and sets no cap if unknown", () => {
+  const maxConnectionsForFileLimit = (read: () => string) => connectionsWithin(openFileLimit(read));
   const limits = (soft: string) => () =>
     `Limit\nMax open files            ${soft}   4096   files\n`;
   assertEquals(maxConnectionsForFileLimit(limits("64")), 16);
@@ -195,7 +197,9 @@ class OutOfFiles implements AsyncDisposable {
 
   private constructor(mode: string, files: number) {
     const script = fileURLToPath(new URL("./out_of_files.ts", import.meta.url));
-    const deno = `"${Deno.execPath()}" run --quiet --no-check --allow-all "${script}" ${mode}`;
+    const deno = `"${Deno.execPath()}" run --quiet --no-check ${
+      PERMISSIONS.join(" ")
+    } "${script}" ${mode}`;
     this.#child = new Deno.Command("sh", {
       args: ["-c", `ulimit -n ${files}; exec ${deno}`],
       stdout: "piped",
