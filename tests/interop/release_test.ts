@@ -1,4 +1,4 @@
-/** Checks the release workflow and its shell script with their linters. */
+/** Checks the release workflow and the shell scripts with their linters. */
 import { assertEquals } from "@std/assert";
 import { ROOT } from "../source_files.ts";
 import { binary, interopTest } from "./lib/binaries.ts";
@@ -11,11 +11,11 @@ async function assertClean(linter: string, ...args: string[]): Promise<void> {
 }
 
 interopTest(
-  "release: the workflow and its script pass actionlint and ShellCheck",
+  "release: the workflow and the scripts pass actionlint and ShellCheck",
   ["actionlint", "shellcheck"],
   async () => {
     const workflow = ".github/workflows/release.yml";
     await assertClean("actionlint", "-shellcheck", binary("shellcheck"), workflow);
-    await assertClean("shellcheck", "scripts/image.sh");
+    await assertClean("shellcheck", "scripts/image.sh", "tests/interop/requests/isolate.sh");
   },
 );

@@ -3,7 +3,8 @@
  * runs the interop tests, in their short form unless `--full` is given. The default is all files.
  *
  * If a peer cannot be built, the task reports it and skips its tests. If `CI` is set, the task
- * fails instead.
+ * fails instead. If the machine cannot run a Kubernetes node, the task says that it left out that
+ * test, or fails if the test was named.
  *
  * @module
  */
@@ -13,6 +14,7 @@ import { print, runScript } from "../../scripts/script.ts";
 import type { Job } from "../runner/jobs.ts";
 import { runSuite } from "../runner/suite.ts";
 import { buildPeers } from "./lib/build.ts";
+import { missingForNode, NODE_PEERS } from "./lib/node_peers.ts";
 
 const FOLDER = fileURLToPath(new URL(".", import.meta.url));
 const SUFFIX = "_test.ts";
@@ -53,6 +55,12 @@ const LONG = [
   "kubernetes_sink",
 ];
 
+/**
+ * This one runs a Kubernetes node, and mostly waits. Its cgroup gives it a CPU share that other files
+ * cannot take, so it runs beside those that do not depend on timing.
+ */
+const ON_NODE = "requests";
+
 /** These download packages. */
 const ONLINE = ["install", "sarif"];
 
@@ -61,12 +69,11 @@ const V8_FLAGS = "--v8-flags=--single-threaded-gc,--min-semi-space-size=16";
 
 const OWN_FLAGS = ["--full", "--build-only"];
 
-/** Returns the names of the files that the arguments select, in the order in which they start. */
-function selectFiles(args: readonly string[]): string[] {
+/** Returns the names of the chosen files, or else of all, in the order in which they start. */
+function selectFiles(chosen: readonly string[]): string[] {
   const all = [...Deno.readDirSync(FOLDER)]
     .filter(({ name }) => name.endsWith(SUFFIX))
     .map(({ name }) => basename(name, SUFFIX));
-  const chosen = args.filter((arg) => !arg.startsWith("-")).map((arg) => basename(arg, SUFFIX));
   const unknown = chosen.find((name) => !all.includes(name));
   if (unknown !== undefined) {
     throw new Error(
@@ -77,8 +84,21 @@ function selectFiles(args: readonly string[]): string[] {
   return [...ordered].filter((name) => chosen.length === 0 || chosen.includes(name));
 }
 
-async function preparePeers(areRequired: boolean): Promise<void> {
-  const failures = await buildPeers(print);
+/** Returns the files that this machine can run. Throws if it cannot run a chosen one. */
+async function leaveOutImpossible(names: string[], chosen: readonly string[]): Promise<string[]> {
+  const missing = names.includes(ON_NODE) ? await missingForNode() : undefined;
+  if (missing === undefined) return names;
+  const reason = `the test \`${ON_NODE}\` needs ${missing}`;
+  if (chosen.includes(ON_NODE)) throw new Error(reason);
+  addEventListener("unload", () => print(`not run: ${reason}`));
+  return names.filter((name) => name !== ON_NODE);
+}
+
+async function preparePeers(areRequired: boolean, hasNode: boolean): Promise<void> {
+  const failures = [
+    ...await buildPeers(print),
+    ...hasNode ? await buildPeers(print, NODE_PEERS) : [],
+  ];
   for (const [reason, group] of Map.groupBy(failures, ({ reason }) => reason)) {
     print(`cannot build ${group.map(({ peer }) => peer.binary).join(", ")}: ${reason}`);
   }
@@ -88,9 +108,10 @@ async function preparePeers(areRequired: boolean): Promise<void> {
 }
 
 async function main(args: readonly string[]): Promise<void> {
-  const names = selectFiles(args);
+  const chosen = args.filter((arg) => !arg.startsWith("-")).map((arg) => basename(arg, SUFFIX));
+  const names = await leaveOutImpossible(selectFiles(chosen), chosen);
   const isBuildOnly = args.includes("--build-only");
-  await preparePeers(isBuildOnly || Boolean(Deno.env.get("CI")));
+  await preparePeers(isBuildOnly || Boolean(Deno.env.get("CI")), names.includes(ON_NODE));
   if (isBuildOnly) return print("the peers are ready in tests/interop/bin");
 
   if (args.includes("--full")) Deno.env.set("TEST_FULL", "1");
@@ -103,10 +124,11 @@ async function main(args: readonly string[]): Promise<void> {
   const cores = Math.min(navigator.hardwareConcurrency, 4);
   const waiting = jobs.filter(({ name }) => WAITING.includes(name));
   const loading = jobs.filter(({ name }) => STEADY_LOAD.includes(name));
-  const others = jobs.filter((job) => !waiting.includes(job) && !loading.includes(job));
+  const onNode = jobs.filter(({ name }) => name === ON_NODE);
+  const others = jobs.filter((job) => ![...waiting, ...loading, ...onNode].includes(job));
   await runSuite(
     [{ jobs: waiting, width: cores + 1 }, { jobs: loading, width: 1 }],
-    [{ jobs: others, width: cores + 1 }],
+    [{ jobs: others, width: cores + 1 }, { jobs: onNode, width: 1 }],
   );
 }
 

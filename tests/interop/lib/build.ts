@@ -8,6 +8,7 @@ import { fileURLToPath } from "node:url";
 import { errorMessage } from "../../../lib/base/error_message.ts";
 import { BIN, binary } from "./binaries.ts";
 import { CONDA_PEERS, type CondaPeer, CONSUL_PEER, fetchConda, RELEASE_TOOLS } from "./conda.ts";
+import { type DebianPeer, fetchDebian } from "./debian.ts";
 import { install, type InstalledPeer, INSTALLS, step, toolVersion } from "./installs.ts";
 import { copyModuleFile, ISTIO_CRDS, type ModuleFile } from "./module_files.ts";
 import { type BuiltPeer, type Peer, PEERS } from "./peers.ts";
@@ -24,6 +25,7 @@ export interface BuildFailure {
 export interface Wanted {
   readonly wheels?: readonly WheelPeer[];
   readonly conda?: readonly CondaPeer[];
+  readonly debian?: readonly DebianPeer[];
   readonly installs?: readonly InstalledPeer[];
   readonly files?: readonly ModuleFile[];
   readonly releases?: readonly ReleasePeer[];
@@ -57,12 +59,13 @@ interface Recipe {
 }
 
 /**
- * Prepares the peers, by default all that the interop tests use. A failure does not stop the
+ * Prepares the peers, by default all but those of a node. A failure does not stop the
  * others.
  */
 export async function buildPeers(
   report: (line: string) => void,
-  { wheels = [], conda = [], installs = [], files = [], releases = [], built = [] }: Wanted = ALL,
+  { wheels = [], conda = [], debian = [], installs = [], files = [], releases = [], built = [] }:
+    Wanted = ALL,
 ): Promise<readonly BuildFailure[]> {
   const cache = cacheFolder();
   await Deno.mkdir(cache, { recursive: true });
@@ -70,6 +73,7 @@ export async function buildPeers(
   const downloads = [
     ...wheels.map(wheelRecipe),
     ...conda.map(condaRecipe),
+    ...debian.map(debianRecipe),
     ...installs.map(installRecipe),
     ...files.map(fileRecipe),
     ...releases.map(releaseRecipe),
@@ -120,6 +124,10 @@ function condaRecipe(peer: CondaPeer): Recipe {
       await fetchConda(peer, path);
     },
   };
+}
+
+function debianRecipe(peer: DebianPeer): Recipe {
+  return { peer, make: (path) => fetchDebian(peer, path) };
 }
 
 function installRecipe(peer: InstalledPeer): Recipe {

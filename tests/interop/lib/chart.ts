@@ -7,7 +7,9 @@ import { fileURLToPath } from "node:url";
 import { TempFolder } from "../../net/tls/certificates.ts";
 import { binary } from "./binaries.ts";
 
-const CHART = fileURLToPath(new URL("../../../packaging/helm/pinnace-receiver", import.meta.url));
+export const CHART = fileURLToPath(
+  new URL("../../../packaging/helm/pinnace-receiver", import.meta.url),
+);
 
 export type Values = Readonly<Record<string, unknown>>;
 

@@ -1,0 +1,38 @@
+/**
+ * The part of `requests_test.ts` that runs inside `isolate.sh`.
+ *
+ * @module
+ */
+import { print, runScript } from "../../../scripts/script.ts";
+import { FULL } from "../../scale.ts";
+import { SEED } from "../../seed.ts";
+import { fullPlan, namedPlan, nameOf, type Scenario, shortPlan } from "./plan.ts";
+import { now } from "./traffic.ts";
+import { Trial } from "./trial.ts";
+import { startWorld } from "./world.ts";
+
+/** The most seconds for which the short form follows the aftermath of its last event. */
+const LAST_AFTERMATH = 10;
+
+function choosePlan(): Scenario[] {
+  const names = Deno.env.get("EVENTS");
+  if (names) return namedPlan(names);
+  return FULL ? fullPlan(SEED) : shortPlan();
+}
+
+async function main(): Promise<void> {
+  const plan = choosePlan();
+  const trial = new Trial(await startWorld());
+  print(`the cluster and the sites started in ${Math.round(now())} s`);
+  const failed: string[] = [];
+  for (const scenario of plan) {
+    const maxAftermath = !FULL && scenario === plan.at(-1) ? LAST_AFTERMATH : Infinity;
+    if (!await trial.run(scenario, maxAftermath)) failed.push(nameOf(scenario));
+  }
+  if (failed.length > 0) {
+    throw new Error(`to repeat what failed, set EVENTS="${failed.join(", ")}"`);
+  }
+}
+
+await runScript(main);
+Deno.exit(0);

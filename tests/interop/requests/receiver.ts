@@ -1,0 +1,116 @@
+/**
+ * The chart's release, with enrolment, merging and the tunnel on, and its default RBAC and limits.
+ *
+ * @module
+ */
+import { existsSync, globSync } from "node:fs";
+import { succeeds } from "../enrolment/bench.ts";
+import { CHART } from "../lib/chart.ts";
+import { until } from "../lib/wait.ts";
+import { REPOSITORY } from "./image.ts";
+import { BALANCERS, kubectl, PATIENTLY, setDnsRecord } from "./node.ts";
+import { execute, HOME, LOGS, write } from "./programs.ts";
+
+export const RECEIVER_HOST = "receiver.example.org";
+
+const RELEASE = "pinnace";
+const NAMESPACE = `--namespace=${RELEASE}`;
+
+/** The chart's default. */
+const REPLICAS = 2;
+
+const VALUES = {
+  image: { repository: REPOSITORY },
+  tls: { existingSecret: "receiver-tls" },
+  service: { type: "LoadBalancer" },
+  namespaces: ["shop"],
+  liveness: "replica",
+  enrol: { enabled: true },
+  receive: { merge: "endpoints" },
+  tunnel: { enabled: true },
+};
+
+export interface Pod {
+  readonly metadata: { readonly name: string; readonly deletionTimestamp?: string };
+  readonly status: {
+    readonly podIP?: string;
+    readonly containerStatuses?: readonly {
+      readonly containerID: string;
+      readonly ready: boolean;
+    }[];
+  };
+}
+
+export async function install(): Promise<void> {
+  setInterval(keepPodLogs, 1000);
+  await setDnsRecord(RECEIVER_HOST, BALANCERS[0]);
+  await kubectl("create", "namespace", RELEASE);
+  await kubectl("label", "namespace", RELEASE, "pod-security.kubernetes.io/enforce=restricted");
+  await succeeds("certs", "ca", `${HOME}/ca`);
+  await succeeds("certs", "issue", `${HOME}/tls`, RECEIVER_HOST, "--server", "--ca", `${HOME}/ca`);
+  await kubectl(NAMESPACE, "create", "secret", "generic", "receiver-tls", "--from-file=tls");
+  await helm("install", CHART, "--values", await write(`${HOME}/values.json`, VALUES));
+  const status = { loadBalancer: { ingress: BALANCERS.map((ip) => ({ ip })) } };
+  await kubectl(
+    NAMESPACE,
+    "patch",
+    "service",
+    RELEASE,
+    "--subresource=status",
+    "-p",
+    JSON.stringify({ status }),
+  );
+  await settle();
+}
+
+/** Replaces every pod, and waits until the old ones are gone. */
+export async function upgrade(): Promise<void> {
+  await helm("upgrade", CHART, "--reuse-values", `--set-string=podAnnotations.run=${Date.now()}`);
+  await kubectl(NAMESPACE, "rollout", "status", `deployment/${RELEASE}`);
+  await settle();
+}
+
+export async function uninstall(): Promise<void> {
+  await helm("uninstall");
+  await until("the pods are gone", async () => (await pods()).length === 0, PATIENTLY);
+}
+
+/** Asks for a pod's deletion, without waiting for it. */
+export async function deletePod({ metadata }: Pod): Promise<void> {
+  await kubectl(NAMESPACE, "delete", "pod", metadata.name, "--wait=false");
+}
+
+export async function pods(): Promise<readonly Pod[]> {
+  return JSON.parse(await kubectl("get", `--raw=/api/v1/namespaces/${RELEASE}/pods`)).items;
+}
+
+/** Waits until all replicas are ready, and no other pod is left. */
+export async function settle(): Promise<void> {
+  await until("the replicas are ready", async () => {
+    const all = await pods();
+    return all.length === REPLICAS && all.every(isServing);
+  }, PATIENTLY);
+}
+
+/** Counts the restarts of all containers so far, including those of pods that are gone. */
+export function restartCount(): number {
+  keepPodLogs();
+  return globSync(`${LOGS}/pod-*.log`).filter((path) => !path.endsWith(".0.log")).length;
+}
+
+function isServing({ metadata, status }: Pod): boolean {
+  return metadata.deletionTimestamp === undefined && status.containerStatuses?.[0]?.ready === true;
+}
+
+function helm(command: string, ...args: readonly string[]): Promise<string> {
+  return execute("helm", command, RELEASE, NAMESPACE, ...args);
+}
+
+/** Links each container's log to `pod-NAME.RESTARTS.log`, because the kubelet deletes it. */
+function keepPodLogs(): void {
+  for (const path of globSync(`${LOGS}/pods/*/*/*.log`)) {
+    const [, pod, restarts] = /_(.+)_.*\/(\d+)\.log$/.exec(path)!;
+    const kept = `${LOGS}/pod-${pod}.${restarts}.log`;
+    if (!existsSync(kept)) Deno.linkSync(path, kept);
+  }
+}
