@@ -6,11 +6,14 @@ import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { dump, load } from "js-yaml";
+import { FileSiteStore } from "../../lib/enrol/file_store.ts";
 import { ConfigRecordStore, readConfigRecord } from "../../lib/store/config_record.ts";
 import { disk } from "../../lib/store/file_system.ts";
 import { readSnapshotFile, storedFiles } from "../../lib/store/stored_file.ts";
 import { folder, pinnace } from "../cli/command.ts";
+import { assertRecordsAreWhole, Sites } from "../interop/fixtures/sites.ts";
 import { freePort } from "../interop/lib/ports.ts";
+import { RELEASES, TUNNEL_RELEASES } from "../interop/lib/releases.ts";
 import { fullTest } from "../scale.ts";
 import { quickLaunch, Running } from "./running.ts";
 import { served } from "./served.ts";
@@ -29,13 +32,17 @@ async function unpack(name, stack) {
   const { path } = stack.use(await folder({}));
   execFileSync("tar", ["xzf", ARCHIVES + name], { cwd: path });
   const read = (file) => Deno.readTextFileSync(`${path}/${file}`);
-  const start = async (role) => {
-    const one = stack.use(await Running.prepare(quickLaunch()));
+  const open = async (role, one) => {
     await Deno.rename(`${path}/${role}.store`, one.store);
     await markAsOriginal(one.store);
     for (const file of storedFiles(one.store)) {
       assertEquals(`${readSnapshotFile(file).snapshot.id}.snapshot`, file.split("-").at(-1));
     }
+    await one.run();
+    assertEquals(one.process.text.filter((line) => /damaged|set is lost|ignoring/.test(line)), []);
+  };
+  const start = async (role) => {
+    const one = stack.use(await Running.prepare(quickLaunch()));
     // The included files are missing and no source connects, so only the store can answer.
     const config = load(read(`${role}/p.yaml`));
     for (const key of ["admin", "listen", "log", "sinks"]) delete config[key];
@@ -44,11 +51,10 @@ async function unpack(name, stack) {
       ? address
       : { ...config.receive, address };
     await one.write(dump(config));
-    await one.run();
-    assertEquals(one.process.text.filter((line) => /damaged|set is lost|ignoring/.test(line)), []);
+    await open(role, one);
     return one;
   };
-  return { read, start };
+  return { read, open, start };
 }
 
 async function snapshots({ admin, store }, ...args) {
@@ -83,5 +89,28 @@ for (const { name } of Deno.readDirSync(ARCHIVES)) {
     const { withheld } = await (await start("warming")).status();
     assertMatch(JSON.stringify(withheld), /absent/);
     assertNotMatch(JSON.stringify(withheld), /fixture-edge/);
+  });
+}
+
+for (const release of TUNNEL_RELEASES) {
+  fullTest(`released stores: ${release} keeps its sites, reports, ports and views`, async () => {
+    await using stack = new AsyncDisposableStack();
+    const { read, open } = await unpack(`${RELEASES[release].slice(0, 8)}.tgz`, stack);
+    const authority = read("hub.store/sites/enrolment-ca.pem");
+    const sites = await Sites.create(stack, "shop");
+    const hub = await sites.prepareReceiver();
+    const { services, receive } = load(read("hub/p.yaml"));
+    await hub.write({ services });
+    await open("hub", hub.running);
+    await hub.running.logged(/for Envoys: UDP port 53/);
+    const records = new FileSiteStore(hub.running.store, new AbortController().signal);
+    assertRecordsAreWhole(await records.list());
+    await sites.assertFleet(release);
+
+    await sites.reconnect();
+    const { address } = receive.tunnel;
+    const expected = read("expected/hub.yaml").replaceAll(address, sites.tunnelAddress);
+    await hub.eventually("the same ports", () => served(hub.running), expected);
+    await sites.assertIssuer(authority);
   });
 }

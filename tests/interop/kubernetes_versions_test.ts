@@ -1,12 +1,27 @@
 /** Runs earlier releases beside this checkout in a cluster, and takes over what they wrote. */
-import { assertEquals, assertNotEquals } from "@std/assert";
-import { clusterFixtureUrl, RECORDED, startSite } from "./kubernetes/released_cluster.ts";
+import { assertEquals, assertNotEquals, assertObjectMatch } from "@std/assert";
+import { profileSchema } from "../../lib/enrol/profile.ts";
+import { readPort, readTunnel } from "../../lib/sinks/kubernetes/tunnel/records.ts";
+import { assertRecordsAreWhole, Sites } from "./fixtures/sites.ts";
+import {
+  clusterFixtureUrl,
+  RECORDED,
+  startEnrollingReplica,
+  startSite,
+} from "./kubernetes/released_cluster.ts";
 import { holderOf, startReplica } from "./kubernetes/replicas.ts";
 import { A, B, C, runScenarios } from "./kubernetes/scenario.ts";
+import { TunnelWorld } from "./kubernetes/tunnel_world.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { KUBE_PEERS } from "./lib/kube.ts";
-import { LEASES, pathOf, SERVICE_ENTRIES } from "./lib/kube_resources.ts";
-import { ALL_RELEASES, CLUSTER_RELEASES, releaseLaunch, releasePeer } from "./lib/releases.ts";
+import { LEASES, pathOf, SERVICE_ENTRIES, WORKLOAD_ENTRIES } from "./lib/kube_resources.ts";
+import {
+  ALL_RELEASES,
+  CLUSTER_RELEASES,
+  releaseLaunch,
+  releasePeer,
+  TUNNEL_RELEASES,
+} from "./lib/releases.ts";
 import { LIVENESS } from "./kubernetes/liveness.ts";
 
 async function oldEdge(s, release) {
@@ -43,7 +58,9 @@ async function refusedByOldReplica(s, release) {
     await edge.edit({
       services: [s.service("cam", address, { namespace: "typo" }), s.service("pos", address)],
     });
-    await edge.behind(/rejected a push: .*typo/);
+    await edge.behind(
+      release === "0.2.0" ? /rejected a push: .*typo/ : /2 objects blocked: .*typo/,
+    );
     await s.holds({ cam: address, pos: address });
   }
   await s.publish(edge, { cam: A, pos: B });
@@ -73,8 +90,9 @@ async function upgradedSink(s, release) {
   assertEquals(writes, ["delete removed"]);
 }
 
-async function recordedObjects(s, release) {
-  const fixture = JSON.parse(await Deno.readTextFile(clusterFixtureUrl(release)));
+/** Creates the objects of a fixture, and returns the fixture. */
+async function restore(s, url) {
+  const fixture = JSON.parse(await Deno.readTextFile(url));
   const { namespace, objects } = fixture;
   await s.kube.createNamespaces([namespace]);
   for (const object of objects) {
@@ -87,7 +105,12 @@ async function recordedObjects(s, release) {
     });
     assertEquals(restored.metadata.managedFields, managedFields);
   }
+  return fixture;
+}
 
+async function recordedObjects(s, release) {
+  const fixture = await restore(s, clusterFixtureUrl(release));
+  const { namespace, objects } = fixture;
   const edges = await startSite(s, fixture);
   assertEquals(await s.writes(), []);
   const recorded = objects.find(({ kind }) => kind === "Lease");
@@ -103,12 +126,83 @@ async function recordedObjects(s, release) {
   await s.holds({ "direct-plain": C, "dialling-plain": C }, namespace);
   const entries = await s.kube.list(SERVICE_ENTRIES, namespace);
   assertEquals(entries.map(({ spec }) => spec.exportTo), [["*"], ["*"]]);
-  for (const kind of ["DestinationRule", "VirtualService"]) {
+  for (const kind of ["DestinationRule", "VirtualService", "WorkloadEntry"]) {
     await edges.direct.eventually(`no ${kind}`, () => s.kube.list(RECORDED[kind], namespace), []);
   }
 }
 
+/** Checks that every field of the records in the Leases is read. */
+function assertLeasesAreWhole(objects) {
+  const textOf = ({ metadata }) => metadata.annotations["pinnace/record"];
+  const named = (prefix) =>
+    objects.filter(({ kind, metadata }) => kind === "Lease" && metadata.name.startsWith(prefix));
+  const sites = named("pinnace-site-").map((lease) => [lease.metadata.name, textOf(lease)]);
+  assertRecordsAreWhole(new Map(sites));
+  const readers = [
+    ["pinnace-enrolment", 1, (lease) => profileSchema.parse(JSON.parse(textOf(lease)))],
+    ["pinnace-tunnel-", 2, readTunnel],
+    ["pinnace-port-", 4, readPort],
+  ];
+  for (const [prefix, count, read] of readers) {
+    assertEquals(named(prefix).length, count);
+    for (const lease of named(prefix)) assertObjectMatch(read(lease), JSON.parse(textOf(lease)));
+  }
+}
+
+async function recordedSites(s, release) {
+  const { namespace, objects, tunnelAddress } = await restore(
+    s,
+    clusterFixtureUrl(release, "-sites"),
+  );
+  assertLeasesAreWhole(objects);
+  const contents = async (address) => {
+    const entries = await s.kube.list(SERVICE_ENTRIES, namespace);
+    const workloads = await s.kube.list(WORKLOAD_ENTRIES, namespace);
+    const moved = workloads.map(({ metadata: { uid, labels }, spec }) => (
+      { uid, labels, spec: { ...spec, address: spec.address === address } }
+    ));
+    return [...entries, ...moved];
+  };
+  const recorded = await contents(tunnelAddress);
+
+  const sites = await Sites.create(s.stack, namespace);
+  const replica = await startEnrollingReplica(s, sites);
+  await sites.assertFleet(release);
+  await sites.reconnect();
+  await replica.eventually(
+    "only the address is new",
+    () => contents(sites.tunnelAddress),
+    recorded,
+  );
+  const { data } = objects.find(({ kind }) => kind === "Secret");
+  await sites.assertIssuer(atob(data["enrolment-ca.pem"]));
+}
+
+/** One replica writes the endpoints that lead to the other's tunnel. */
+async function mixedTunnels(s, release) {
+  const world = await TunnelWorld.create(s);
+  const old = await world.pod(1, {}, releaseLaunch(release));
+  const current = await world.pod(2);
+  const services = [await world.service("web", "a")];
+  const site = await world.site("fra", { config: current, tunnel: old }, services);
+  await world.serves(old, "web", "a@1");
+  await site.stop();
+  site.balancer.moveTo({ config: old, tunnel: current });
+  site.running.launcher = releaseLaunch(release);
+  await site.start();
+  await site.synced();
+  await world.serves(current, "web", "a@2");
+}
+
 const scenarios = { ...LIVENESS };
+for (const release of TUNNEL_RELEASES) {
+  Object.assign(scenarios, {
+    [`sites, shared hosts and tunnel ports of ${release} are taken over`]: (s) =>
+      recordedSites(s, release),
+    [`tunnels carry traffic between ends and replicas of ${release} and new ones`]: (s) =>
+      mixedTunnels(s, release),
+  });
+}
 for (const release of CLUSTER_RELEASES) {
   Object.assign(scenarios, {
     [`objects and a Lease of ${release} are taken over without a write`]: (s) =>
@@ -132,5 +226,7 @@ interopTest(
   "kubernetes with mixed versions",
   [...KUBE_PEERS, ...ALL_RELEASES.map(releasePeer)],
   (t) =>
-    runScenarios(t, scenarios, { crds: ["ServiceEntry", "DestinationRule", "VirtualService"] }),
+    runScenarios(t, scenarios, {
+      crds: ["ServiceEntry", "WorkloadEntry", "DestinationRule", "VirtualService"],
+    }),
 );

@@ -1,13 +1,19 @@
 /** Runs each earlier release beside this checkout, and upgrades it in place. */
-import { assertEquals } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
+import { Buffer } from "node:buffer";
+import { buffer } from "node:stream/consumers";
 import { VERSION } from "../../lib/base/version.ts";
+import { quickLaunch } from "../daemon/running.ts";
 import { processLaunch } from "../program.ts";
+import { servedEndpoints, Sites } from "./fixtures/sites.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { edge, receiving } from "./lib/edges.ts";
 import { Istiod } from "./lib/istiod.ts";
 import { Pinnace } from "./lib/pinnace.ts";
-import { ALL_RELEASES, releaseLaunch, releasePeer } from "./lib/releases.ts";
+import { ALL_RELEASES, releaseLaunch, releasePeer, TUNNEL_RELEASES } from "./lib/releases.ts";
 import { simple } from "./lib/services.ts";
+import { DEADLINE } from "./lib/wait.ts";
+import { writeAll } from "./tunnel/backends.ts";
 
 /** Waits until istiod has exactly these services, given as the address of each name. */
 function holds(istiod, expected) {
@@ -56,6 +62,80 @@ for (const release of ALL_RELEASES) {
         await sender.write(edgeWith(third));
         await holds(istiod, third);
         assertEquals(await kept(), before);
+      },
+    );
+  }
+}
+
+/** Speaks first, echoes, and speaks again after the client's half-close. */
+async function answer(connection) {
+  using client = connection;
+  await writeAll(client, Buffer.from("hello"));
+  const chunk = new Uint8Array(65_536);
+  for (let length; (length = await client.read(chunk)) !== null;) {
+    await writeAll(client, chunk.subarray(0, length));
+  }
+  await writeAll(client, Buffer.from("bye"));
+}
+
+function startBackend(stack) {
+  const listener = stack.use(Deno.listen({ hostname: "127.0.0.1", port: 0 }));
+  const accept = async () => {
+    // The client reports a connection that fails.
+    for await (const connection of listener) answer(connection).catch(() => {});
+  };
+  void accept();
+  return `127.0.0.1:${listener.addr.port}`;
+}
+
+async function exchange(hostname, port, bytes) {
+  const sent = Buffer.alloc(bytes, `${bytes} bytes;`);
+  using client = await Deno.connect({ hostname, port });
+  const timer = setTimeout(() => client.close(), DEADLINE);
+  const sending = writeAll(client, sent).then(() => client.closeWrite());
+  const [received] = await Promise.all([buffer(client.readable), sending])
+    .finally(() => clearTimeout(timer));
+  const expected = Buffer.concat([Buffer.from("hello"), sent, Buffer.from("bye")]);
+  assert(received.equals(expected), `a wrong answer of ${received.length} bytes to ${bytes}`);
+}
+
+/** Waits for the tunnel, sends traffic of which none may fail, and returns the published port. */
+async function carriesTraffic(receiver, { tunnelAddress }) {
+  const port = await receiver.expect("the tunnel is open", async () => {
+    const [{ address, ports }] = await servedEndpoints(receiver);
+    assertEquals(address, tunnelAddress);
+    const [port] = Object.values(ports);
+    await exchange(address, port, 1);
+    return port;
+  });
+  // The largest needs flow control in both directions.
+  const sizes = [8 << 20, ...Array.from({ length: 20 }, (_, at) => at * 1000)];
+  await Promise.all(sizes.map((bytes) => exchange(tunnelAddress, port, bytes)));
+  return port;
+}
+
+for (const release of TUNNEL_RELEASES) {
+  for (const oldRole of ["edge", "receiver"]) {
+    interopTest(
+      `mixed versions: a tunnel's ${oldRole} is ${release}, and is then upgraded`,
+      [releasePeer(release)],
+      async () => {
+        await using stack = new AsyncDisposableStack();
+        const backend = startBackend(stack);
+        const sites = await Sites.create(stack, "shop", { [oldRole]: release });
+        const receiver = await sites.prepareReceiver();
+        await receiver.running.run();
+        await sites.join("fra");
+        const site = await sites.start("fra", [sites.service("fra", backend)]);
+        const old = oldRole === "edge" ? site : receiver;
+        assertEquals(await isCurrent(old), false);
+        const port = await carriesTraffic(receiver, sites);
+
+        await old.stop();
+        old.running.launcher = quickLaunch();
+        await old.start();
+        assertEquals(await isCurrent(old), true);
+        assertEquals(await carriesTraffic(receiver, sites), port);
       },
     );
   }

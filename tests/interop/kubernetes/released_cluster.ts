@@ -5,11 +5,20 @@
  * @module
  */
 import type { Launcher } from "../../daemon/running.ts";
-import { type KubeObject, LEASES, type Resource, SERVICE_ENTRIES } from "../lib/kube_resources.ts";
+import type { Sites } from "../fixtures/sites.ts";
+import {
+  type KubeObject,
+  LEASES,
+  type Resource,
+  SERVICE_ENTRIES,
+  WORKLOAD_ENTRIES,
+} from "../lib/kube_resources.ts";
 import { type Release, RELEASES } from "../lib/releases.ts";
 import type { Config, Instance } from "./instance.ts";
 import { startReplica } from "./replicas.ts";
-import type { Scenario } from "./scenario.ts";
+import { ISTIO_RULE, LEASE_RULE, type Scenario } from "./scenario.ts";
+
+const SERVICE_RULE = { apiGroups: [""], resources: ["services"], verbs: ["list", "watch"] };
 
 /** What a release wrote to a cluster, and the configurations that made it do so. */
 export interface ClusterFixture {
@@ -24,11 +33,31 @@ export const RECORDED: Readonly<Record<string, Resource>> = {
   ServiceEntry: SERVICE_ENTRIES,
   DestinationRule: { ...SERVICE_ENTRIES, plural: "destinationrules" },
   VirtualService: { ...SERVICE_ENTRIES, plural: "virtualservices" },
+  WorkloadEntry: WORKLOAD_ENTRIES,
   Lease: LEASES,
+  Secret: { group: "", version: "v1", plural: "secrets" },
 };
 
-export function clusterFixtureUrl(release: Release): URL {
-  return new URL(`../../testdata/clusters/${RELEASES[release].slice(0, 8)}.json`, import.meta.url);
+/** The fixture with the suffix `-sites` has the objects of {@link startEnrollingReplica}. */
+export function clusterFixtureUrl(release: Release, suffix: "" | "-sites" = ""): URL {
+  const commit = RELEASES[release].slice(0, 8);
+  return new URL(`../../testdata/clusters/${commit}${suffix}.json`, import.meta.url);
+}
+
+/** Starts a replica for these sites, with its Leases in their namespace. */
+export async function startEnrollingReplica(
+  s: Scenario,
+  sites: Sites,
+  launcher?: Launcher,
+): Promise<Instance> {
+  const { namespace, receive } = sites;
+  const secrets = { apiGroups: [""], resources: ["secrets"], verbs: ["get", "create"] };
+  await s.kube.grant(s.limitedUser, [ISTIO_RULE, LEASE_RULE, SERVICE_RULE, secrets]);
+  const user = { token: s.kube.credentials.token(s.limitedUser) };
+  const kubeconfig = await s.kubeconfig({ user });
+  sites.receiverFlags = ["--kubeconfig", kubeconfig, "--receiver-namespace", namespace];
+  const sinks = [await s.limitedSink({ leaseNamespace: namespace })];
+  return await startReplica(s, "replica", { sinks, receive }, launcher);
 }
 
 /** Starts the replica and both edges with empty stores. Returns the edges once they are in sync. */

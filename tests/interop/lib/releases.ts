@@ -15,6 +15,7 @@ import type { Peer } from "./peers.ts";
 export const RELEASES = {
   "0.1.0": "fdd16bf797fd7158eaf02426b5f532eb59a6413f",
   "0.2.0": "695fbce7a006e34b0ab15d83f2d1a42d4f4f1393",
+  "0.3.0": "438388650dac4444ed2b8fe6104363b66e167036",
 } as const;
 
 export type Release = keyof typeof RELEASES;
@@ -23,6 +24,11 @@ export const ALL_RELEASES = Object.keys(RELEASES) as readonly Release[];
 
 /** The releases that have the Kubernetes sink, and so can be replicas. */
 export const CLUSTER_RELEASES = ALL_RELEASES.filter((release) => release !== "0.1.0");
+
+/** The releases that have tunnels, enrolment and verdicts on single objects. */
+export const TUNNEL_RELEASES: readonly Release[] = CLUSTER_RELEASES.filter((release) =>
+  release !== "0.2.0"
+);
 
 export interface ReleasePeer extends Peer {
   readonly commit: string;
