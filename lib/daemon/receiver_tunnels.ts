@@ -20,7 +20,6 @@ import { LocalRoutes } from "../tunnel/receiver/local_routes.ts";
 import { refuseOwnPorts } from "../tunnel/receiver/own_ports.ts";
 import { PortKeeper } from "../tunnel/receiver/port_keeper.ts";
 import { SentHosts } from "../tunnel/receiver/sent_hosts.ts";
-import { withStandIns } from "../tunnel/receiver/stand_ins.ts";
 import { endpointsOf } from "../tunnel/targets.ts";
 import { TunnelHub, type TunnelHubOptions } from "../tunnel/transport/hub.ts";
 import type { SharedParts } from "./shared_parts.ts";
@@ -100,20 +99,11 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
       convert: (kind, resource) => {
         const found = endpointsOf(kind, resource);
         if ("unsupported" in found) return found.unsupported;
-        return isReplica ? resource : withStandIns(kind, resource, found, site);
+        return isReplica ? resource : hosts.convert(kind, resource, found);
       },
       taken: async (pushes) => {
         if (isReplica) return;
-        const added = pushes.map((
-          { kindName: kind = "", head, resources, refused = [], removed },
-        ) =>
-          hosts.add({
-            kind,
-            isComplete: !head.incremental,
-            resources: [...resources, ...refused].map(({ resource }) => resource),
-            removed,
-          })
-        );
+        const added = pushes.map((push) => hosts.add(push));
         if (added.includes(true)) await this.routes.update();
       },
       [Symbol.dispose]: () => {

@@ -13,11 +13,16 @@ import { type AppliedPushes, BlockedChanges } from "./blocked_changes.ts";
 import { isRestricted, rankingNamespaces, type SourceGrants } from "../snapshot/grants/rights.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
 import { describeGrants } from "../model/grants.ts";
-import { admitPushes } from "./source_admission.ts";
+import { admitPushes, prepareAdmission } from "./source_admission.ts";
 import { DeliveryRecord } from "./delivery_record.ts";
 import { maxBytesOf } from "../snapshot/grants/admission.ts";
 import { SourceResources } from "./source_resources.ts";
+import { systemSlices } from "../base/slices.ts";
+import { runToCompletion } from "../base/run_to_completion.ts";
 import { screenPush, versionsForTunnel } from "./tunnelled.ts";
+
+/** More objects than this are prepared in time slices, because the thread also carries tunnels. */
+const MAX_AT_ONCE = 100;
 
 /** A registered source, connected or not. */
 export class KnownSource extends SourceResources {
@@ -210,6 +215,12 @@ export class KnownSource extends SourceResources {
     signal: AbortSignal,
     isManaged = false,
   ): Promise<TakeResult> {
+    const count =
+      pushes.flatMap(({ resources, refused = [] }) => [...resources, ...refused]).length;
+    const preparing = this.#prepare(stream, pushes);
+    const isCostly = stream.tunnel !== undefined || isRestricted(this.#grants);
+    const isSliced = isCostly && count > MAX_AT_ONCE && !isManaged;
+    const screened = isSliced ? await systemSlices().finish(preparing) : runToCompletion(preparing);
     // Only the newest stream of a source may push.
     if (stream !== this.#stream) return { ok: false, message: "replaced by a newer stream" };
     if (signal.aborted || this.#context.signal.aborted) {
@@ -220,8 +231,6 @@ export class KnownSource extends SourceResources {
     this.#lastPushAt = clock.now();
     for (const { head } of pushes) this.#rejected.accepted(head.type, stream);
     const before = this.set;
-    const guard = isRestricted(this.#grants) ? this.#context.tunnels?.() : undefined;
-    const screened = pushes.map((push) => screenPush(push, { stream: stream.tunnel, guard }));
     const { set, blocked } = this.#admit(screened, isManaged ? undefined : this.#standing());
     const maxBytes = Math.min(maxSetBytes, maxBytesOf(this.#grants));
     const message = sizeProblem(before, set, maxBytes, blocked.byteLength);
@@ -256,6 +265,20 @@ export class KnownSource extends SourceResources {
       ok: false,
       message: `the push is ${this.isHeld ? "held" : "served"} but not saved: ${problem}`,
     };
+  }
+
+  /** Does the work that each object needs on its own. A change of grants ends the stream. */
+  *#prepare(
+    stream: ActiveStream,
+    pushes: readonly AcceptedPush[],
+  ): Generator<void, AcceptedPush[]> {
+    const guard = isRestricted(this.#grants) ? this.#context.tunnels?.() : undefined;
+    const prepared: AcceptedPush[] = [];
+    for (const push of pushes) {
+      const screened = yield* screenPush(push, { stream: stream.tunnel, guard });
+      prepared.push(yield* prepareAdmission(screened, this.#grants, this.hosts));
+    }
+    return prepared;
   }
 
   #admit(pushes: readonly AcceptedPush[], standing: Standing | undefined): AppliedPushes {

@@ -6,7 +6,7 @@ import type { Standing } from "./source_context.ts";
 import { limitTo } from "./limit_set.ts";
 import { isRestricted, type SourceGrants } from "../snapshot/grants/rights.ts";
 import { HostCompletion } from "./host_completion.ts";
-import type { AcceptedPush, SourceSet } from "./received.ts";
+import type { AcceptedPush, ReceivedResource, SourceSet } from "./received.ts";
 import { SERVICE_DOMAIN } from "../snapshot/grants/hosts.ts";
 import type { Resource } from "../model/resource.ts";
 import { claimsOfResource } from "../snapshot/grants/claims.ts";
@@ -29,11 +29,28 @@ export interface AdmissionInput extends AppliedPushes {
 
 export interface Admitted extends AppliedPushes, Partial<Pick<Admission, "tolerated">> {}
 
+/** Returns a push as {@link admitPushes} needs it, with the claims of its objects cached. */
+export function* prepareAdmission(
+  push: AcceptedPush,
+  grants: SourceGrants,
+  { domain = SERVICE_DOMAIN }: HostCompletion,
+): Generator<void, AcceptedPush> {
+  const { kindName: kind } = push;
+  if (kind === undefined || !isRestricted(grants)) return push;
+  const resources: ReceivedResource[] = [];
+  for (const sent of push.resources) {
+    const received = grants.confined && kind === SERVICE_ENTRY ? withVirtualIp(sent) : sent;
+    claimsOfResource(kind, received.resource, domain);
+    resources.push(received);
+    yield;
+  }
+  return { ...push, resources };
+}
+
 /** Without pushes, it judges the blocked changes and the set again. */
 export function admitPushes(input: AdmissionInput, pushes: readonly AcceptedPush[]): Admitted {
   const { grants, standing, hosts, site } = input;
-  const addressed = grants.confined ? pushes.map(withVirtualIps) : pushes;
-  if (standing === undefined) return input.blocked.apply(input.set, addressed);
+  if (standing === undefined) return input.blocked.apply(input.set, pushes);
   const check = restrictionOf(input, standing);
   // An admission that lets every change pass already describes the resulting set.
   let passed: Admission | undefined;
@@ -48,7 +65,7 @@ export function admitPushes(input: AdmissionInput, pushes: readonly AcceptedPush
     complete: (kind, one) => hosts.completeOne(kind, one),
     ...(isRestricted(grants) && { restrict }),
   };
-  let applied = input.blocked.apply(input.set, addressed, conflicts);
+  let applied = input.blocked.apply(input.set, pushes, conflicts);
   if (site !== undefined && pushes.length > 0 && applied.blocked.objects.length > 0) {
     applied = applied.blocked.inherit(applied.set, limitTo(site, grants.namespaces), conflicts);
   }
@@ -95,17 +112,13 @@ function restrictionOf(
 }
 
 /** Gives TCP services the address of `defaults.addresses: auto`, so that they capture no port. */
-function withVirtualIps(push: AcceptedPush): AcceptedPush {
-  if (push.kindName !== SERVICE_ENTRY) return push;
-  const resources = push.resources.map((received) => {
-    const { resource } = received;
-    const { sharedListener, namespace } = claimsOfResource(SERVICE_ENTRY, resource, SERVICE_DOMAIN);
-    const decoded = sharedListener === "tcp" ? decodeEntry(resource) : undefined;
-    if (decoded === undefined) return received;
-    const { hosts, resolution } = decoded.entry;
-    if (!canHaveVirtualIp({ hosts, resolution: resolution as Resolution })) return received;
-    const addresses = [allocateAddress(AUTO_RANGE, namespace, hosts[0]!)];
-    return { ...received, resource: editEntry(resource, decoded, { addresses }) };
-  });
-  return { ...push, resources };
+function withVirtualIp(received: ReceivedResource): ReceivedResource {
+  const { resource } = received;
+  const { sharedListener, namespace } = claimsOfResource(SERVICE_ENTRY, resource, SERVICE_DOMAIN);
+  const decoded = sharedListener === "tcp" ? decodeEntry(resource) : undefined;
+  if (decoded === undefined) return received;
+  const { hosts, resolution } = decoded.entry;
+  if (!canHaveVirtualIp({ hosts, resolution: resolution as Resolution })) return received;
+  const addresses = [allocateAddress(AUTO_RANGE, namespace, hosts[0]!)];
+  return { ...received, resource: editEntry(resource, decoded, { addresses }) };
 }

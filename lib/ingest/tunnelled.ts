@@ -37,7 +37,10 @@ const RESERVED: BlockCause = {
 };
 
 /** Converts the marked objects of a push, and refuses each object that must not be served. */
-export function screenPush(push: AcceptedPush, { stream, guard }: TunnelScreen): AcceptedPush {
+export function* screenPush(
+  push: AcceptedPush,
+  { stream, guard }: TunnelScreen,
+): Generator<void, AcceptedPush> {
   const { kindName: kind = "" } = push;
   if (!TUNNEL_KINDS.includes(kind)) return push;
   const screen = (resource: Resource): Resource | BlockCause => {
@@ -45,10 +48,13 @@ export function screenPush(push: AcceptedPush, { stream, guard }: TunnelScreen):
     return hasStandIn(kind, resource) ? RESERVED : guard?.refusal(kind, resource) ?? resource;
   };
   // The served version of a refused object gets its endpoints.
-  const refused = (push.refused ?? []).map((one): RefusedResource => {
+  const refused: RefusedResource[] = [];
+  for (const one of push.refused ?? []) {
     const result = screen(one.resource);
-    return "code" in result ? { ...one, hasRefusedEndpoints: true } : { ...one, resource: result };
-  });
+    if ("code" in result) refused.push({ ...one, hasRefusedEndpoints: true });
+    else refused.push({ ...one, resource: result });
+    yield;
+  }
   const resources: ReceivedResource[] = [];
   for (const one of push.resources) {
     const result = screen(one.resource);
@@ -57,6 +63,7 @@ export function screenPush(push: AcceptedPush, { stream, guard }: TunnelScreen):
       const resource = { ...one.resource, bytes: new Uint8Array(one.resource.bytes) };
       refused.push({ resource, cause: result, hasRefusedEndpoints: true });
     } else resources.push(result === one.resource ? one : { ...one, resource: result });
+    yield;
   }
   return { ...push, resources, ...(refused.length > 0 && { refused }) };
 }

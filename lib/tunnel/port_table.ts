@@ -11,6 +11,8 @@ export interface PortLease {
   readonly target: TunnelTarget;
   /** The time since which nothing served has had the port, in milliseconds since the epoch. */
   readonly releasedAt?: number | undefined;
+  /** The only role (`roles.ts`) in which a proxy can have the port. Absent if that is not certain. */
+  readonly role?: string | undefined;
 }
 
 export interface PortRules extends Pick<TunnelSettings, "ports" | "portsPerSite"> {
@@ -18,7 +20,17 @@ export interface PortRules extends Pick<TunnelSettings, "ports" | "portsPerSite"
   readonly now: number;
   /** The ports that other programs hold. */
   readonly unusable?: ReadonlySet<number>;
+  /** Returns the role of a target that is wanted or served. */
+  readonly roleOf?: (site: string, target: TunnelTarget) => string | undefined;
+  /**
+   * Set if the table cannot be stored. Ports in use can then still pass to targets of their role,
+   * which does no harm if a restart undoes it.
+   */
+  readonly frozenBy?: BlockCause | undefined;
 }
+
+/** The ports of a site that it no longer wants, by role. Longest released first. */
+type RetiredPorts = ReadonlyMap<string | undefined, PortLease[]>;
 
 /** How long a released port is kept from other targets, as proxies may still have it. Milliseconds. */
 export const QUARANTINE = 60 * 60_000;
@@ -33,6 +45,8 @@ export class PortTable {
   readonly #bySite = new Map<string, Map<TunnelTarget, PortLease>>();
   /** The ports that may be given out: those never used, and the others, oldest first. */
   #free: { readonly fresh: Set<number>; readonly expired: Set<number> } | undefined;
+  /** The number of each site's ports that are in use or in quarantine. */
+  readonly #held = new Map<string, number>();
   #isChanged = false;
 
   constructor(leases: Iterable<PortLease>, rules: PortRules) {
@@ -58,20 +72,23 @@ export class PortTable {
 
   /**
    * Gives ports to all that a site wants, and returns the cause for each group that gets none. A
-   * group gets all of its ports or no new one. Targets that have a port keep it.
+   * group gets all of its ports or no new one. Targets that have a port keep it. If no port is
+   * free, a target takes that of an unwanted one with the same site and role.
    */
   assign<Key>(
     site: string,
     wanted: ReadonlyMap<Key, readonly TunnelTarget[]>,
   ): Map<Key, BlockCause> {
     const hasPort = (target: TunnelTarget): boolean => this.portOf(site, target) !== undefined;
-    let used = new Set([...wanted.values()].flat().filter(hasPort)).size;
+    const all = new Set([...wanted.values()].flat());
+    const retired = this.#retired(site, all);
+    let used = [...all].filter(hasPort).length;
     const refused = new Map<Key, BlockCause>();
     for (const [key, targets] of wanted) {
       const missing = [...new Set(targets)].filter((one) => !hasPort(one));
       if (missing.length === 0) continue;
       const isOverQuota = used + missing.length > this.#rules.portsPerSite;
-      const cause = isOverQuota ? overQuota(this.#rules) : this.#take(site, missing);
+      const cause = isOverQuota ? overQuota(this.#rules) : this.#take(site, missing, retired);
       if (cause === undefined) used += missing.length;
       else refused.set(key, cause);
     }
@@ -86,28 +103,95 @@ export class PortTable {
     }
   }
 
-  #take(site: string, targets: readonly TunnelTarget[]): BlockCause | undefined {
-    const { portsPerSite, now } = this.#rules;
-    const isHeld = (lease?: PortLease): boolean => lease !== undefined && !this.#isExpired(lease);
-    const own = this.#bySite.get(site) ?? new Map<TunnelTarget, PortLease>();
-    const added = targets.filter((one) => !isHeld(own.get(one))).length;
-    if (added > 0 && [...own.values()].filter(isHeld).length + added > HELD_QUOTAS * portsPerSite) {
-      return TOO_MANY_RELEASED;
+  /** Drops the role of each port whose target now has another, as proxies may have it in either. */
+  dropChangedRoles(): void {
+    for (const { role, ...lease } of this.#byPort.values()) {
+      if (role === undefined) continue;
+      const current = this.#rules.roleOf?.(lease.site, lease.target) ?? role;
+      if (current === role) continue;
+      // Replicas can give a target two ports. It must stay on the one that it has.
+      const chosen = this.#bySite.get(lease.site)?.get(lease.target);
+      this.#put(lease);
+      if (chosen !== undefined && chosen.port !== lease.port) this.#put(chosen);
     }
-    const returning = targets.flatMap((one) => this.#usableLease(site, one) ?? []);
-    const { fresh, expired } = this.#free ??= this.#findFree();
-    const needed = targets.length - returning.filter(isHeld).length;
-    if (needed > fresh.size + expired.size) return exhausted(this.#rules);
-    for (const { port, target } of returning) this.#put({ port, site, target });
+  }
+
+  /** Records the role in which alone a port has been published for a whole quarantine. */
+  confirmRole(port: number, role: string): void {
+    this.#put({ ...this.#byPort.get(port)!, role });
+  }
+
+  #take(
+    site: string,
+    targets: readonly TunnelTarget[],
+    retired: RetiredPorts,
+  ): BlockCause | undefined {
+    const { roleOf, frozenBy } = this.#rules;
+    const canReturn = (target: TunnelTarget): boolean =>
+      frozenBy === undefined && this.#isHeld(this.#usableLease(site, target));
+    const needing = targets.filter((target) => !canReturn(target));
+    const { available, cause } = this.#supply(site, needing);
+
+    // Only as many retired ports go early as are lacking.
+    const lacking = Math.max(0, needing.length - available);
+    const heirs = [...Map.groupBy(needing, (target) => roleOf?.(site, target))]
+      .flatMap(([role, alike]) => alike.slice(0, retired.get(role)?.length ?? 0));
+    if (heirs.length < lacking) return cause;
+    for (const target of heirs.slice(0, lacking)) {
+      const { port } = retired.get(roleOf?.(site, target))!.shift()!;
+      this.#give(port, site, target);
+    }
+
+    for (const target of targets) {
+      const own = this.#usableLease(site, target);
+      if (own !== undefined) this.#give(own.port, site, target);
+    }
     for (const target of targets.filter((one) => this.portOf(site, one) === undefined)) {
-      const left = own.get(target);
-      if (left) this.#put({ port: left.port, site: "", target: "", releasedAt: now });
+      const { fresh, expired } = this.#free!;
       const port = fresh.size > 0
         ? this.#choose(fresh, site, target)
         : expired.values().next().value!;
-      this.#put({ port, site, target });
+      this.#give(port, site, target);
     }
     return undefined;
+  }
+
+  /** Returns how many free ports a site can get for these targets, and why it can get no more. */
+  #supply(
+    site: string,
+    targets: readonly TunnelTarget[],
+  ): { available: number; cause: BlockCause } {
+    const { portsPerSite, frozenBy } = this.#rules;
+    if (frozenBy !== undefined) return { available: 0, cause: frozenBy };
+    const { fresh, expired } = this.#free ??= this.#findFree();
+    const free = fresh.size + expired.size;
+    // A target that leaves an unusable port adds nothing to those that its site holds.
+    const moving = targets.filter((one) => this.#isHeld(this.#bySite.get(site)?.get(one))).length;
+    const room = Math.max(0, HELD_QUOTAS * portsPerSite - (this.#held.get(site) ?? 0)) + moving;
+    if (room <= free) return { available: room, cause: TOO_MANY_RELEASED };
+    return { available: free, cause: exhausted(this.#rules) };
+  }
+
+  #retired(site: string, wanted: ReadonlySet<TunnelTarget>): RetiredPorts {
+    const { frozenBy, now } = this.#rules;
+    const leases = [...this.#bySite.get(site)?.values() ?? []]
+      .filter(({ target, role }) => !wanted.has(target) && role !== undefined)
+      .filter((lease) => this.#isHeld(lease) && this.#isUsable(lease.port))
+      .filter(({ releasedAt }) => frozenBy === undefined || releasedAt === undefined)
+      .sort((a, b) => (a.releasedAt ?? now + 1) - (b.releasedAt ?? now + 1));
+    return Map.groupBy(leases, ({ role }) => role);
+  }
+
+  #give(port: number, site: string, target: TunnelTarget): void {
+    const { roleOf, now } = this.#rules;
+    const left = this.#bySite.get(site)?.get(target);
+    if (left !== undefined && left.port !== port) {
+      this.#put({ port: left.port, site: "", target: "", releasedAt: left.releasedAt ?? now });
+    }
+    const role = roleOf?.(site, target);
+    const previous = this.#byPort.get(port);
+    const isOnlyRole = role !== undefined && (!this.#isHeld(previous) || previous?.role === role);
+    this.#put({ port, site, target, ...(isOnlyRole && { role }) });
   }
 
   /** Starts at a hash, so that most targets get the same port again if the whole store is lost. */
@@ -139,6 +223,14 @@ export class PortTable {
     return port >= ports.first && port <= ports.last && !unusable?.has(port);
   }
 
+  #isHeld(lease: PortLease | undefined): boolean {
+    return lease !== undefined && !this.#isExpired(lease);
+  }
+
+  #count(lease: PortLease, change: number): void {
+    if (this.#isHeld(lease)) this.#held.set(lease.site, (this.#held.get(lease.site) ?? 0) + change);
+  }
+
   #isExpired({ releasedAt }: PortLease): boolean {
     return releasedAt !== undefined && this.#rules.now - releasedAt >= QUARANTINE;
   }
@@ -146,11 +238,15 @@ export class PortTable {
   #put(lease: PortLease): void {
     const { port, site, target } = lease;
     const previous = this.#byPort.get(port);
-    if (previous) this.#bySite.get(previous.site)?.delete(previous.target);
+    if (previous) {
+      this.#bySite.get(previous.site)?.delete(previous.target);
+      this.#count(previous, -1);
+    }
+    this.#count(lease, 1);
     this.#byPort.set(port, lease);
     this.#bySite.set(site, (this.#bySite.get(site) ?? new Map()).set(target, lease));
     this.#free?.fresh.delete(port);
-    this.#free?.expired.delete(port);
+    if (!this.#isExpired(lease)) this.#free?.expired.delete(port);
     this.#isChanged = true;
   }
 }

@@ -1,6 +1,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import type { AcceptedPush } from "../../lib/ingest/received.ts";
 import { applyPush, emptySet } from "../../lib/ingest/source_set.ts";
+import { runToCompletion } from "../../lib/base/run_to_completion.ts";
 import { screenPush, withoutMarked } from "../../lib/ingest/tunnelled.ts";
 import type { Resource } from "../../lib/model/resource.ts";
 import { TUNNELS_OFF } from "../../lib/tunnel/marks.ts";
@@ -24,15 +25,20 @@ function pushOf(...resources: Resource[]): AcceptedPush {
 }
 
 Deno.test("without a tunnel, a marked object is refused alone, with its endpoints", () => {
-  const { resources, refused } = screenPush(pushOf(entry(), plain("100::1")), OFF);
+  const { resources, refused } = runToCompletion(screenPush(pushOf(entry(), plain("100::1")), OFF));
   assertEquals(resources.map(({ resource }) => resource.name), ["shop/plain"]);
   assertEquals(refused!.map((one) => [one.cause, one.hasRefusedEndpoints]), [[TUNNELS_OFF, true]]);
   const invalid = [{ ...refused![0]!, hasRefusedEndpoints: false }];
-  assertEquals(screenPush({ ...pushOf(), refused: invalid }, OFF).refused, refused);
+  assertEquals(
+    runToCompletion(screenPush({ ...pushOf(), refused: invalid }, OFF)).refused,
+    refused,
+  );
 });
 
 Deno.test("a source cannot publish a stand-in", () => {
-  const { refused } = screenPush(pushOf(plain(standInFor("fra", "192.168.1.10"))), OFF);
+  const { refused } = runToCompletion(
+    screenPush(pushOf(plain(standInFor("fra", "192.168.1.10"))), OFF),
+  );
   assertStringIncludes(refused![0]!.cause.reason, "reserved for tunnels");
 });
 

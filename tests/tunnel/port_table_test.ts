@@ -84,3 +84,49 @@ Deno.test("unused ports go first, and then those that were released longest ago"
   table.assign("fra", singly(..."abc"));
   assertEquals([..."abc"].map((one) => table.portOf("fra", one)), [3, 2, 1]);
 });
+
+Deno.test("retired ports go early only when none is free, oldest first", () => {
+  const table = new PortTable([], { ...RULES, roleOf: () => "web" });
+  const ports = ["abc", "def", "ghi"].map((targets) => {
+    assertEquals(table.assign("fra", singly(...targets)).size, 0);
+    table.release(({ target }) => !targets.includes(target));
+    return new Set(Array.from(targets, (one) => table.portOf("fra", one)));
+  });
+  assert(ports[1]!.isDisjointFrom(ports[0]!));
+  assertEquals(ports[2], ports[0]);
+});
+
+Deno.test("a port that goes early has had no other site or role for a whole quarantine", () => {
+  const steps = fc.array(fc.tuple(step, fc.subarray([..."abcd"]), fc.boolean()), { minLength: 40 });
+  fc.assert(fc.property(steps, (steps) => {
+    let leases: PortLease[] = [];
+    let now = 0;
+    const history: (PortLease & { at: number })[] = [];
+    for (const [{ site, groups, wait }, canaries, isDelivered] of steps) {
+      now += wait / 4;
+      const targets = groups.flat();
+      const roleOf = (owner: string, target: string) =>
+        owner === site && targets.includes(target) ? `${canaries.includes(target)}` : undefined;
+      const table = new PortTable(leases, { ...RULES, now, roleOf });
+      const before = targets.map((one) => table.portOf(site, one));
+      table.dropChangedRoles();
+      const refused = table.assign(site, new Map(groups.entries()));
+      table.release((one) => isDelivered && one.site === site && !targets.includes(one.target));
+      const granted = groups.filter((_, index) => !refused.has(index)).flat();
+      assert(granted.every((one) => table.portOf(site, one)));
+      for (const [index, target] of targets.entries()) {
+        const port = table.portOf(site, target);
+        assertEquals(port, before[index] ?? port);
+        if (port === undefined) continue;
+        const role = roleOf(site, target);
+        const previous = leases.find((one) => one.port === port);
+        if (previous?.site !== site || previous.target !== target) {
+          const recent = history.filter((one) => one.port === port && now - one.at < QUARANTINE);
+          assert(recent.every((one) => one.site === site && one.role === role));
+        }
+        history.push({ port, site, target, role, at: now });
+      }
+      leases = table.leases;
+    }
+  }));
+});

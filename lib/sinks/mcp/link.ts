@@ -39,7 +39,8 @@ import { audienceOf, sendReports } from "./report_sender.ts";
 import type { SiteProblem, SiteReport } from "../../model/fleet.ts";
 import { Blocks } from "../../model/blocks.ts";
 import { NOT_OFFERED, type SinkTunnelSettings } from "../../model/tunnel.ts";
-import type { MarkedView, ViewMarker } from "../../tunnel/edge/view_marker.ts";
+import type { SlicedMarker } from "../../tunnel/edge/sliced_marker.ts";
+import type { MarkedView } from "../../tunnel/edge/view_marker.ts";
 import type { TunnelLink } from "../../tunnel/edge/sink_tunnels.ts";
 import { errorMessage } from "../../base/error_message.ts";
 
@@ -63,7 +64,7 @@ export interface SinkTarget extends DialTarget {
 
 /** The tunnels of a sink, as its links use them. */
 export interface LinkTunnelling {
-  newMarker(): ViewMarker;
+  newMarker(signal: AbortSignal, onReady: () => void): SlicedMarker;
   /** Makes the tunnels read {@link SinkLink.asTunnelLink} again. */
   changed(): void;
   problemsOf(link: TunnelLink): readonly SiteProblem[];
@@ -282,7 +283,7 @@ export class SinkLink implements AsyncDisposable {
       sink,
       wave,
       opening,
-      filter: this.#filterFor(stream),
+      filter: this.#filterFor(stream, (): void => session.retarget()),
     });
     const receiver = this.#receiver ?? id;
     const open = {
@@ -317,14 +318,19 @@ export class SinkLink implements AsyncDisposable {
     }
   }
 
-  #filterFor(stream: PushStream): (view: Snapshot, node: string) => Snapshot | undefined {
+  #filterFor(
+    stream: PushStream,
+    retarget: () => void,
+  ): (view: Snapshot, node: string) => Snapshot | undefined {
     const pulled = new PulledObjectFilter();
-    const marker = this.#tunnelling?.newMarker();
+    const marker = this.#tunnelling?.newMarker(stream.signal, retarget);
     return (view, node) => {
       if (!this.#mayPush(stream)) return undefined;
       const kept = pulled.apply(view, this.#context.pulledFrom?.(node) ?? []);
       if (marker === undefined) return kept;
-      this.#marked = marker.apply(kept);
+      const marked = marker.apply(kept);
+      if (marked === undefined) return undefined;
+      this.#marked = marked;
       this.#tunnelling?.changed();
       return this.#marked.view;
     };

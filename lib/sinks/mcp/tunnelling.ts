@@ -6,6 +6,7 @@ import type { SiteProblem } from "../../model/fleet.ts";
 import type { SinkTunnelStatus } from "../../model/tunnel.ts";
 import type { Sessions } from "../../server/session/sessions.ts";
 import { SinkTunnels, type TunnelLink } from "../../tunnel/edge/sink_tunnels.ts";
+import { SlicedMarker } from "../../tunnel/edge/sliced_marker.ts";
 import { ViewMarker } from "../../tunnel/edge/view_marker.ts";
 import { TunnelClient, type TunnelClientOptions } from "../../tunnel/transport/client.ts";
 
@@ -60,8 +61,9 @@ export class Tunnelling implements LinkTunnelling, AsyncDisposable {
     }
   }
 
-  newMarker(): ViewMarker {
-    return new ViewMarker(this.#target.tunnel!, this.#target.collections);
+  newMarker(signal: AbortSignal, onReady: () => void): SlicedMarker {
+    const marker = new ViewMarker(this.#target.tunnel!, this.#target.collections);
+    return new SlicedMarker(marker, signal, onReady);
   }
 
   changed(): void {

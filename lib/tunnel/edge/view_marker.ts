@@ -1,4 +1,5 @@
 /** Marks the successive views of one stream. It encodes only the objects that a change affects. */
+import { runToCompletion } from "../../base/run_to_completion.ts";
 import { keyOf } from "../../model/blocks.ts";
 import type { Finding } from "../../model/finding.ts";
 import { kindByName } from "../../model/kind.ts";
@@ -18,6 +19,13 @@ export interface MarkedView {
   readonly view: Snapshot;
   readonly permissions: ReadonlyMap<string, Permissions>;
   readonly findings: ReadonlyMap<string, Finding>;
+}
+
+/** The parts of the next {@link MarkedView}. */
+interface Draft {
+  readonly collections: Map<string, Collection>;
+  readonly permissions: Map<string, Permissions>;
+  readonly findings: Map<string, Finding>;
 }
 
 interface Selector {
@@ -40,44 +48,55 @@ export class ViewMarker {
   }
 
   apply(view: Snapshot): MarkedView {
+    return runToCompletion(this.mark(view));
+  }
+
+  /** Does the same as {@link apply}, in steps. Calls must not overlap. */
+  *mark(view: Snapshot): Generator<void, MarkedView> {
     if (view === this.#input) return this.#marked!;
     const collections = new Map(view.collections);
     const permissions = new Map(this.#marked?.permissions);
     const findings = new Map(this.#marked?.findings);
-    const update = (
-      kind: string,
-      names: Set<string>,
-      mark: (one: Resource) => MarkedObject,
-    ): void => {
-      if (!this.#isSent(kind)) return;
-      const all = view.collections.get(kind)!;
-      const changed: Resource[] = [];
-      const removed: string[] = [];
-      for (const name of names) {
-        const resource = all.get(name);
-        const marked = resource && mark(resource);
-        if (marked?.resource === undefined) removed.push(name);
-        else changed.push(marked.resource);
-        setOrDelete(permissions, keyOf({ kind, name }), marked?.permissions);
-        setOrDelete(findings, keyOf({ kind, name }), marked?.finding);
-      }
-      const before = this.#marked?.view.collections.get(kind) ?? all;
-      collections.set(kind, before.patch(changed, removed));
-    };
+    const draft = { collections, permissions, findings };
 
     const context = { ...this.#settings, view };
     const entries = changedNames(SERVICE_ENTRY, view, this.#input);
-    update(SERVICE_ENTRY, entries, (entry) => markEntry(entry, context));
-    const haveSelectorsChanged = this.#updateSelectors(view, entries);
+    yield* this.#update(draft, SERVICE_ENTRY, entries, (entry) => markEntry(entry, context));
+    const haveSelectorsChanged = yield* this.#updateSelectors(view, entries);
     const workloads = changedNames(WORKLOAD_ENTRY, view, this.#input);
     if (haveSelectorsChanged) {
       for (const { name } of view.collections.get(WORKLOAD_ENTRY)!) workloads.add(name);
     }
-    update(WORKLOAD_ENTRY, workloads, (one) => markWorkload(one, this.#selecting(one), context));
+    const markOne = (one: Resource): MarkedObject =>
+      markWorkload(one, this.#selecting(one), context);
+    yield* this.#update(draft, WORKLOAD_ENTRY, workloads, markOne);
 
     this.#input = view;
     this.#marked = { view: { ...view, collections }, permissions, findings };
     return this.#marked;
+  }
+
+  *#update(
+    { collections, permissions, findings }: Draft,
+    kind: string,
+    names: ReadonlySet<string>,
+    mark: (one: Resource) => MarkedObject,
+  ): Generator<void, void> {
+    if (!this.#isSent(kind)) return;
+    const all = collections.get(kind)!;
+    const changed: Resource[] = [];
+    const removed: string[] = [];
+    for (const name of names) {
+      const resource = all.get(name);
+      const marked = resource && mark(resource);
+      if (marked?.resource === undefined) removed.push(name);
+      else changed.push(marked.resource);
+      setOrDelete(permissions, keyOf({ kind, name }), marked?.permissions);
+      setOrDelete(findings, keyOf({ kind, name }), marked?.finding);
+      yield;
+    }
+    const before = this.#marked?.view.collections.get(kind) ?? all;
+    collections.set(kind, before.patch(changed, removed));
   }
 
   #isSent(kind: string): boolean {
@@ -86,7 +105,7 @@ export class ViewMarker {
   }
 
   /** Returns whether any of the named entries has or had a selector. */
-  #updateSelectors(view: Snapshot, names: Iterable<string>): boolean {
+  *#updateSelectors(view: Snapshot, names: Iterable<string>): Generator<void, boolean> {
     let hasChanged = false;
     for (const name of names) {
       const entry = view.collections.get(SERVICE_ENTRY)!.get(name);
@@ -97,6 +116,7 @@ export class ViewMarker {
         name,
         entry && labels && { entry, labels: Object.entries(labels) },
       );
+      yield;
     }
     return hasChanged;
   }

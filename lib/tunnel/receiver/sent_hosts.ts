@@ -1,8 +1,7 @@
 /** The hosts behind the stand-ins of one stream. A new stream sends all tunnelled objects again. */
 import type { Resource } from "../../model/resource.ts";
-import { isMarked } from "../marks.ts";
-import { endpointsOf } from "../targets.ts";
-import { standInFor } from "./stand_ins.ts";
+import type { Endpoints } from "../targets.ts";
+import { standInFor, withStandIns } from "./stand_ins.ts";
 
 export interface SiteHost {
   readonly standIn: string;
@@ -10,39 +9,44 @@ export interface SiteHost {
   readonly host: string;
 }
 
-export interface SentObjects {
-  readonly kind: string;
-  /** Whether objects of the kind that are not listed are gone. */
-  readonly isComplete: boolean;
-  readonly resources: readonly Resource[];
+interface SentPush {
+  readonly kindName: string | undefined;
+  readonly head: { readonly incremental: boolean };
+  readonly resources: readonly { readonly resource: Resource }[];
+  readonly refused?: SentPush["resources"];
   readonly removed: readonly string[];
 }
 
 export class SentHosts {
   readonly #site: string;
   readonly #byKind = new Map<string, Map<string, readonly SiteHost[]>>();
+  readonly #converted = new WeakMap<Resource, readonly SiteHost[]>();
 
   constructor(site: string) {
     this.#site = site;
   }
 
-  /** Returns whether any of the objects is tunnelled. */
-  add({ kind, isComplete, resources, removed }: SentObjects): boolean {
+  /** Returns a marked object with stand-ins. Its hosts count once its push is added. */
+  convert(kind: string, resource: Resource, found: Endpoints): Resource {
     const site = this.#site;
-    if (isComplete || !this.#byKind.has(kind)) this.#byKind.set(kind, new Map());
+    const hosts = found.endpoints.map(({ address }) => address.toLowerCase())
+      .map((host) => ({ standIn: standInFor(site, host), site, host }));
+    this.#converted.set(resource, hosts);
+    return withStandIns(kind, resource, found, site);
+  }
+
+  /** Takes a push as it was sent. Returns whether any of its objects is tunnelled. */
+  add({ kindName: kind = "", head, resources, refused = [], removed }: SentPush): boolean {
+    if (!head.incremental || !this.#byKind.has(kind)) this.#byKind.set(kind, new Map());
     const byName = this.#byKind.get(kind)!;
     for (const name of removed) byName.delete(name);
-    for (const resource of resources) {
-      byName.delete(resource.name);
-      const found = isMarked(kind, resource) && endpointsOf(kind, resource);
-      if (!found || "unsupported" in found) continue;
-      const hosts = found.endpoints.map(({ address }) => address.toLowerCase());
-      byName.set(
-        resource.name,
-        hosts.map((host) => ({ standIn: standInFor(site, host), site, host })),
-      );
+    const sent = [...resources, ...refused];
+    for (const { resource } of sent) {
+      const hosts = this.#converted.get(resource);
+      if (hosts === undefined) byName.delete(resource.name);
+      else byName.set(resource.name, hosts);
     }
-    return resources.some(({ name }) => byName.has(name));
+    return sent.some(({ resource }) => byName.has(resource.name));
   }
 
   *[Symbol.iterator](): Generator<SiteHost, void> {

@@ -4,6 +4,7 @@
  * merges and pins need not know of tunnels, and an old snapshot cannot name a reused port.
  */
 import { formatHostPort } from "../../base/host_port.ts";
+import { runToCompletion } from "../../base/run_to_completion.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { Collection } from "../../snapshot/collection.ts";
 import { decodeObject } from "../../snapshot/decode_object.ts";
@@ -13,6 +14,7 @@ import type { ServiceEntry, WorkloadEntry } from "../../wire/messages.ts";
 import { hasStandIn, isStandIn, STAND_IN_PREFIX, TUNNEL_KINDS } from "../marks.ts";
 import type { PortLease } from "../port_table.ts";
 import { atAddress, withEndpoints } from "../rewrite.ts";
+import { type Use, usesOf } from "../roles.ts";
 import { type Endpoints, splitTarget, targetsByPort } from "../targets.ts";
 
 export type Backend = Pick<PortLease, "site" | "target">;
@@ -26,6 +28,8 @@ export interface TunnelledObject extends Endpoints {
   readonly resource: Resource;
   /** The backends of each endpoint that is a stand-in. */
   readonly backends: readonly (readonly BackendId[])[];
+  /** Their targets are the IDs of the backends. */
+  readonly uses: readonly Use[];
 }
 
 export function idOf({ site, target }: Backend): BackendId {
@@ -50,6 +54,9 @@ export function standInFor(site: string, host: string): string {
 
 type ObjectsByName = ReadonlyMap<string, TunnelledObject>;
 
+/** Shared by all indexes, because a snapshot has the same resources as the sets of its sources. */
+const objectsByResource = new WeakMap<Resource, TunnelledObject>();
+
 /** Finds the tunnelled objects in similar sets. It reads only what differs from the previous one. */
 export class StandInIndex {
   readonly #known = new WeakMap<Collection, ObjectsByName>();
@@ -57,14 +64,21 @@ export class StandInIndex {
 
   /** An object that has not changed keeps its identity. */
   objectsIn(collections: ReadonlyMap<string, Collection>): TunnelledObject[] {
-    return TUNNEL_KINDS.flatMap((kind) => {
-      const collection = collections.get(kind);
-      if (collection === undefined) return [];
-      return [...(this.#known.get(collection) ?? this.#index(kind, collection)).values()];
-    });
+    return runToCompletion(this.read(collections));
   }
 
-  #index(kind: string, collection: Collection): ObjectsByName {
+  /** Does the same as {@link objectsIn}, in steps. */
+  *read(collections: ReadonlyMap<string, Collection>): Generator<void, TunnelledObject[]> {
+    const found: ObjectsByName[] = [];
+    for (const kind of TUNNEL_KINDS) {
+      const collection = collections.get(kind);
+      if (collection === undefined) continue;
+      found.push(this.#known.get(collection) ?? (yield* this.#index(kind, collection)));
+    }
+    return found.flatMap((objects) => [...objects.values()]);
+  }
+
+  *#index(kind: string, collection: Collection): Generator<void, ObjectsByName> {
     const last = this.#last.get(kind);
     const objects = new Map(last && this.#known.get(last));
     const { changed, removed } = last
@@ -72,8 +86,13 @@ export class StandInIndex {
       : { changed: collection, removed: [] };
     for (const name of removed) objects.delete(name);
     for (const resource of changed) {
-      if (hasStandIn(kind, resource)) objects.set(resource.name, read(kind, resource));
-      else objects.delete(resource.name);
+      const object = objectsByResource.get(resource) ?? read(kind, resource);
+      if (object === undefined) objects.delete(resource.name);
+      else {
+        objectsByResource.set(resource, object);
+        objects.set(resource.name, object);
+      }
+      yield;
     }
     this.#last.set(kind, collection);
     this.#known.set(collection, objects);
@@ -81,12 +100,15 @@ export class StandInIndex {
   }
 }
 
-function read(kind: string, resource: Resource): TunnelledObject {
-  const { spec } = decodeObject(kind, resource);
+function read(kind: string, resource: Resource): TunnelledObject | undefined {
+  if (!hasStandIn(kind, resource)) return undefined;
+  const decoded = decodeObject(kind, resource);
+  const { spec } = decoded;
   const { endpoints, ports }: Endpoints = kind === SERVICE_ENTRY
     ? spec as ServiceEntry
     : { endpoints: [spec as WorkloadEntry], ports: undefined };
-  const backends = endpoints.filter(({ address }) => isStandIn(address))
-    .map((one) => [...targetsByPort(one, ports).values()]);
-  return { kind, resource, endpoints, ports, backends };
+  const standIns = endpoints.filter(({ address }) => isStandIn(address));
+  const backends = standIns.map((one) => [...targetsByPort(one, ports).values()]);
+  const uses = usesOf(resource.name, decoded, { endpoints: standIns, ports });
+  return { kind, resource, endpoints, ports, backends, uses };
 }

@@ -7,6 +7,8 @@ import { TempFolder } from "../../net/tls/certificates.ts";
 import { readConfig } from "../../../lib/cli/read_config.ts";
 import { NO_ORIGINS, type Snapshot } from "../../../lib/snapshot/snapshot.ts";
 import { type MarkedView, ViewMarker } from "../../../lib/tunnel/edge/view_marker.ts";
+import { Slices } from "../../../lib/base/slices.ts";
+import { SlicedMarker } from "../../../lib/tunnel/edge/sliced_marker.ts";
 import { misdirectedTraffic } from "../../../lib/daemon/misdirected_traffic.ts";
 import { privateAddressSteps } from "../../../lib/sinks/mcp/diagnose_tunnel.ts";
 
@@ -168,4 +170,23 @@ Deno.test("check: private addresses without a tunnel get a hint that passes", as
   assertEquals(step!.status, "ok");
   assertMatch(`${step!.detail}; ${step!.remedy}`, /to 192.168.1.10, 10.0.0.1; .*`tunnel: true`/);
   assertEquals(privateAddressSteps(await load({ services: [service("a", ["192.0.2.1"])] })), []);
+});
+
+Deno.test("a view is marked in slices, and a newer one waits for it", async () => {
+  const first = await load({
+    services: [service("a", ["192.0.2.1"]), service("b", ["192.0.2.2"])],
+  });
+  const second = await load({ services: [service("a", ["192.0.2.3"])] });
+  const pending: (() => void)[] = [];
+  const slices = new Slices({ longest: 0, now: () => 0, defer: (next) => pending.push(next) });
+  let marked: MarkedView | undefined;
+  const marker: SlicedMarker = new SlicedMarker(
+    new ViewMarker({ allowLocal: false }, []),
+    new AbortController().signal,
+    () => marked = marker.apply({ ...second }),
+    slices,
+  );
+  assertEquals([marker.apply(first), marker.apply(second)], [undefined, undefined]);
+  for (const next of pending) next();
+  assertEquals(outline(marked!), outline(mark(second)));
 });

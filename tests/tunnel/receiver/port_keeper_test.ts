@@ -13,6 +13,10 @@ class Receiver {
   isWritable = true;
   bindError: string | undefined;
   reasons = "";
+  /** By backend. */
+  roles: Record<string, string> = {};
+  /** The target of the port. */
+  route: string | undefined;
   #keeper!: PortKeeper;
 
   async start(store: { isExpected?: boolean; isCopy?: boolean } = {}): Promise<this> {
@@ -33,6 +37,7 @@ class Receiver {
         },
       },
       listen: (leases) => {
+        this.route = leases[0]?.target;
         const code = this.bindError;
         return Promise.resolve(
           new Map(code ? leases.map(({ port }) => [port, { code, message: code }]) : []),
@@ -51,6 +56,10 @@ class Receiver {
     const { open, refused } = await this.#keeper.update({
       wanted: Array.from(wanted, (host) => [id(host)]),
       served: Array.from(served, (host) => [id(host)]),
+      roles: new Map(
+        Object.entries(this.roles).filter(([host]) => (wanted + served).includes(host))
+          .map(([host, role]) => [id(host), role]),
+      ),
       hosts: HOSTS,
       isDelivered,
     });
@@ -106,5 +115,43 @@ Deno.test("after the loss of the table, ports wait until consumers have dropped 
     assertEquals(await receiver.want("a"), "a");
     await receiver.start({ isExpected: true });
     assertEquals(await receiver.want("a"), "a");
+  }
+});
+
+Deno.test("a port passes to a backend of its role, also after a restart or without a store", async () => {
+  for (const isWritable of [true, false]) {
+    const receiver = await new Receiver().start();
+    receiver.roles = { a: "web", b: "web" };
+    await receiver.want("a");
+    await receiver.start();
+    await receiver.want("a");
+    receiver.isWritable = isWritable;
+    assertEquals(await receiver.want("b", { served: "a" }), "a", "an earlier wave keeps it too");
+    assertEquals([receiver.route, receiver.reasons], ["b:80", ""]);
+    assertEquals(await receiver.want("b"), "b");
+  }
+});
+
+Deno.test("a store that fails closes no port", async () => {
+  const receiver = await new Receiver().start();
+  await receiver.want("a");
+  receiver.isWritable = false;
+  await receiver.want("");
+  receiver.now += QUARANTINE;
+  await receiver.want("");
+  assertEquals(receiver.route, "a:80");
+});
+
+Deno.test("a port of 0.3.0 passes on only after a quarantine in one role", async () => {
+  for (const [wait, route] of [[QUARANTINE - 1, "a:80"], [QUARANTINE, "b:80"]] as const) {
+    const receiver = new Receiver();
+    receiver.stored = [{ port: 1, site: "fra", target: "a:80" }];
+    receiver.roles = { a: "web", b: "web" };
+    await receiver.start();
+    await receiver.want("a");
+    receiver.now += wait;
+    await receiver.want("a");
+    await receiver.want("b");
+    assertEquals(receiver.route, route);
   }
 });

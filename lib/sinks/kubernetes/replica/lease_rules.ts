@@ -48,6 +48,8 @@ export const ANNOTATIONS = {
   confirm: "pinnace/confirm",
   /** On a member's own Lease: the owner name of its site. */
   memberOf: "pinnace/member-of",
+  /** The last `leaseTransitions` of a release that keeps the roles of ports, and {@link roleEpoch}. */
+  portRoles: "pinnace/port-roles",
   /**
    * The `leaseTransitions` for which the annotations below hold. An earlier release that takes the
    * Lease raises that number, but keeps all annotations.
@@ -101,6 +103,15 @@ export function currentAnnotations(lease: LeaseObject | undefined): Annotations 
   const annotations = lease?.metadata.annotations;
   const term = `${lease?.spec?.leaseTransitions ?? 0}`;
   return annotations?.[ANNOTATIONS.term] === term ? annotations : undefined;
+}
+
+/**
+ * Identifies an unbroken series of holders that have kept the roles of the source's tunnel ports.
+ * Undefined after 0.3.0 has held the Lease, which may have published them in other roles.
+ */
+export function roleEpoch(lease: LeaseObject | undefined): string | undefined {
+  const [term, epoch] = lease?.metadata.annotations?.[ANNOTATIONS.portRoles]?.split(" ") ?? [];
+  return term === `${lease?.spec?.leaseTransitions ?? 0}` ? epoch : undefined;
 }
 
 /**
@@ -215,6 +226,7 @@ export function taken(
         [ANNOTATIONS.stream]: label && formatLabel({ ...label, replaces: undefined }),
         [ANNOTATIONS.authenticated]: isAuthenticated(namedBy) ? "true" : undefined,
         [ANNOTATIONS.memberOf]: memberOf,
+        [ANNOTATIONS.portRoles]: `${term} ${roleEpoch(lease) ?? now}`,
         [ANNOTATIONS.term]: `${term}`,
         [ANNOTATIONS.report]: isSameProcess ? before[ANNOTATIONS.report] : undefined,
         [ANNOTATIONS.certificateExpires]: claim.certificateExpires,

@@ -12,7 +12,14 @@ import type { Plan } from "../plan.ts";
 import { Reconciler } from "../reconciler.ts";
 import type { Outcome, Review } from "../steps.ts";
 import { describeEnd, NO_PROBLEMS, type ReplicaContext, type RunningDelivery } from "./delivery.ts";
-import { ANNOTATIONS, type Claim, instanceOf, leaseName, type LeaseObject } from "./lease_rules.ts";
+import {
+  ANNOTATIONS,
+  type Claim,
+  instanceOf,
+  leaseName,
+  type LeaseObject,
+  roleEpoch,
+} from "./lease_rules.ts";
 import type { Hold } from "../../../publish/types.ts";
 import { plainCommand } from "../../../base/shell.ts";
 import { isRestricted, rankingNamespaces } from "../../../snapshot/grants/rights.ts";
@@ -72,6 +79,7 @@ export class SourceDelivery implements RunningDelivery {
     const tasks = [this.#reconciler.run(signal), this.#keeper.run((id) => this.#confirm(id))];
     this.#ports = context.tunnels()?.portsFor(
       claim.name,
+      roleEpoch(taken) ?? claim.holder,
       (state: State) => this.#reconciler.set(state),
       signal,
     );

@@ -16,10 +16,10 @@ export interface StoredPort {
   readonly version: string;
 }
 
-export interface Assignment {
+export interface Assignment<Key = string> {
   readonly portOf: (target: TunnelTarget) => number | undefined;
   /** The groups of targets that did not get all their ports. */
-  readonly refused: ReadonlyMap<string, BlockCause>;
+  readonly refused: ReadonlyMap<Key, BlockCause>;
 }
 
 export class ClusterPorts {
@@ -64,16 +64,17 @@ export class ClusterPorts {
     this.#onChange(lease.site);
   }
 
-  /** Resolves once the ports are stored. Sends no request if every target has one. */
-  async assign(
+  /** Resolves once the ports are stored. Sends no request if each target has one in its role. */
+  async assign<Key>(
     source: string,
-    wanted: ReadonlyMap<string, readonly TunnelTarget[]>,
+    wanted: ReadonlyMap<Key, readonly TunnelTarget[]>,
     rules: PortRules,
     signal: AbortSignal,
-  ): Promise<Assignment> {
+  ): Promise<Assignment<Key>> {
     const own = new PortTable(this.of(source), rules);
     const portOf = (target: TunnelTarget): number | undefined => own.portOf(source, target);
-    if (wanted.values().every((targets) => targets.every(portOf))) {
+    own.dropChangedRoles();
+    if (!own.isChanged && wanted.values().every((targets) => targets.every(portOf))) {
       return { portOf, refused: new Map() };
     }
     using _ = await this.#allocating.acquire(signal);
@@ -81,6 +82,7 @@ export class ClusterPorts {
       const before = new Map(this.all().map((one) => [one.lease.port, one]));
       const leases = Array.from(before.values(), ({ lease }) => lease).sort(byPrecedence);
       const table = new PortTable(leases, rules);
+      table.dropChangedRoles();
       const refused = table.assign(source, wanted);
       const changed = table.leases.filter((lease) => lease !== before.get(lease.port)?.lease);
       let isStored = true;

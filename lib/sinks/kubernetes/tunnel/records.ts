@@ -63,9 +63,15 @@ export function readPort(lease: LeaseObject): PortLease | undefined {
   const [, digits] = /^pinnace-port-([1-9]\d{0,4})$/.exec(lease.metadata.name) ?? [];
   if (digits === undefined) return undefined;
   const port = Number(digits);
-  const { site, target, releasedAt } = contentOf(lease);
+  const { site, target, releasedAt, role } = contentOf(lease);
   if (typeof site !== "string" || typeof target !== "string") return { port, site: "", target: "" };
-  return { port, site, target, ...(typeof releasedAt === "number" && { releasedAt }) };
+  return {
+    port,
+    site,
+    target,
+    ...(typeof releasedAt === "number" && { releasedAt }),
+    ...(typeof role === "string" && { role }),
+  };
 }
 
 /** Returns the address of the tunnel's holder, if that listens on all of these ports. */

@@ -1,7 +1,9 @@
 /** Replaces the endpoints of one source's tunnelled objects with its ports. Does no I/O. */
 import { isMarked, TUNNEL_KINDS } from "../../../tunnel/marks.ts";
 import { rewrite } from "../../../tunnel/rewrite.ts";
-import { targetsOf } from "../../../tunnel/targets.ts";
+import { type Use, usesOf } from "../../../tunnel/roles.ts";
+import { endpointsOf, targetsByPort } from "../../../tunnel/targets.ts";
+import { decodeObject } from "../../../snapshot/decode_object.ts";
 import type { Assignment } from "./ports.ts";
 import type { Resource } from "../../../model/resource.ts";
 import type { TunnelSettings, TunnelTarget } from "../../../model/tunnel.ts";
@@ -13,12 +15,18 @@ import { refuseOwnPorts } from "../../../tunnel/receiver/own_ports.ts";
 interface Marked {
   readonly kind: string;
   readonly resource: Resource;
-  readonly targets: readonly TunnelTarget[];
+  /** The targets of each endpoint. */
+  readonly endpoints: readonly (readonly TunnelTarget[])[];
+  readonly uses: readonly Use[];
   readonly unsupported?: BlockCause;
   /** The last result. Plans cache by the identity of a resource. */
   rewritten?: { readonly ports: string; readonly resource: Resource | undefined };
 }
 
+/** By object key. */
+export type WantedObjects = ReadonlyMap<string, Omit<Marked, "rewritten">>;
+
+/** Its generators yield after each object, so that tunnels are served meanwhile. */
 export class Rewriter {
   readonly #address: string;
   readonly #marked = new WeakMap<Resource, Marked | undefined>();
@@ -27,19 +35,25 @@ export class Rewriter {
     this.#address = address;
   }
 
-  /** Returns the targets that need ports, by the key of their object. */
-  wanted(state: DeliveryState): Map<string, readonly TunnelTarget[]> {
-    const usable = [...this.#newest(state)].filter(([key]) =>
-      !state.refused.get(key)?.hasRefusedEndpoints
-    );
-    return new Map(usable.map(([key, { targets }]) => [key, targets]));
+  /** Returns the objects that need ports. */
+  *wanted(state: DeliveryState): Generator<void, WantedObjects> {
+    const wanted = new Map<string, Marked>();
+    for (const [key, marked] of this.#newest(state)) {
+      if (!state.refused.get(key)?.hasRefusedEndpoints) wanted.set(key, marked);
+      yield;
+    }
+    return wanted;
   }
 
   /** In the result, only an object whose endpoints are refused can have the site's addresses. */
-  apply<State extends DeliveryState>(state: State, assignment: Assignment): State {
+  *apply<State extends DeliveryState>(
+    state: State,
+    assignment: Assignment,
+  ): Generator<void, State> {
     const refused = new Map(state.refused);
     const accepted: Pick<Marked, "kind" | "resource">[] = [];
     for (const [key, marked] of this.#newest(state)) {
+      yield;
       const { kind } = marked;
       const earlier = refused.get(key);
       const resource = this.#rewrite(marked, assignment);
@@ -48,7 +62,7 @@ export class Rewriter {
       else {
         // An entry that would lose all its endpoints for lack of ports stays as it is.
         const isMapped = resource !== undefined &&
-          (marked.targets.length === 0 || !isOutOfService(resource));
+          (marked.uses.length === 0 || !isOutOfService(resource));
         const hasRefusedEndpoints = !isMapped || earlier?.hasRefusedEndpoints === true;
         refused.set(key, {
           kind,
@@ -86,14 +100,13 @@ export class Rewriter {
 
   #read(kind: string, resource: Resource): Marked | undefined {
     if (!this.#marked.has(resource)) {
-      const found = isMarked(kind, resource) ? targetsOf(kind, resource) : undefined;
-      this.#marked.set(resource, found && { kind, resource, targets: [], ...found });
+      this.#marked.set(resource, isMarked(kind, resource) ? read(kind, resource) : undefined);
     }
     return this.#marked.get(resource);
   }
 
   #rewrite(marked: Marked, { portOf }: Assignment): Resource | undefined {
-    const ports = marked.targets.map(portOf).join();
+    const ports = marked.endpoints.flat().map(portOf).join();
     if (marked.rewritten?.ports !== ports) {
       const resource = rewrite(marked.kind, marked.resource, { address: this.#address, portOf });
       marked.rewritten = { ports, resource };
@@ -102,11 +115,19 @@ export class Rewriter {
   }
 }
 
+function read(kind: string, resource: Resource): Marked {
+  const found = endpointsOf(kind, resource);
+  if ("unsupported" in found) return { kind, resource, endpoints: [], uses: [], ...found };
+  const endpoints = found.endpoints.map((one) => [...targetsByPort(one, found.ports).values()]);
+  const uses = usesOf(resource.name, decodeObject(kind, resource), found);
+  return { kind, resource, endpoints, uses };
+}
+
 /** Refuses the objects that are not tunnelled, but lead to the tunnel ports of these replicas. */
-export function refuseEndpointsAt<State extends DeliveryState>(
+export function* refuseEndpointsAt<State extends DeliveryState>(
   replicas: readonly TunnelSettings[],
   state: State,
-): State {
+): Generator<void, State> {
   const refused = new Map(state.refused);
   const check = (kind: string, resource: Resource): void => {
     if (!TUNNEL_KINDS.includes(kind) || isMarked(kind, resource)) return;
@@ -120,7 +141,10 @@ export function refuseEndpointsAt<State extends DeliveryState>(
     });
   };
   for (const [kind, collection] of state.collections) {
-    for (const resource of collection) check(kind, resource);
+    for (const resource of collection) {
+      check(kind, resource);
+      yield;
+    }
   }
   for (const { kind, resource } of state.refused.values()) check(kind, resource);
   return { ...state, refused };

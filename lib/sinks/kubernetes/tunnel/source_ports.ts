@@ -1,12 +1,17 @@
 /** Gets the ports for each state of one source, before that state is written. */
 import type { Assignment, ClusterPorts } from "./ports.ts";
-import { refuseEndpointsAt, Rewriter } from "./rewriter.ts";
+import { refuseEndpointsAt, Rewriter, type WantedObjects } from "./rewriter.ts";
 import { cannotWatch, type TunnelContext } from "./context.ts";
 import type { TunnelSettings, TunnelTarget } from "../../../model/tunnel.ts";
 import type { DeliveryState } from "../../../plugin/destination.ts";
 import { standInFor } from "./placement.ts";
 import { addressIn, tunnelLeaseName } from "./records.ts";
 import { liveTunnel } from "../replica/lease_records.ts";
+import { systemSlices } from "../../../base/slices.ts";
+import { SERVICE_ENTRY } from "../../../snapshot/instances.ts";
+import type { PortRules } from "../../../tunnel/port_table.ts";
+import { labelPairs, type Roles, rolesOf, selectedIn } from "../../../tunnel/roles.ts";
+import { SERVICE } from "../api/resources.ts";
 import { isRestricted } from "../../../snapshot/grants/rights.ts";
 
 /** How long a state waits for the tunnel's replica to listen on new ports, in milliseconds. */
@@ -21,6 +26,8 @@ const IDLE = 3_600_000;
 export interface SourcePortsOptions<State> {
   readonly context: TunnelContext;
   readonly source: string;
+  /** See `roleEpoch`. */
+  readonly epoch: string;
   readonly ports: ClusterPorts;
   readonly settings: TunnelSettings;
   /** Gets each state with its tunnelled objects rewritten. May skip a superseded one. */
@@ -32,6 +39,7 @@ export class SourcePorts<State extends DeliveryState> {
   wanted: ReadonlySet<number> | undefined;
   readonly #options: SourcePortsOptions<State>;
   readonly #rewriter: Rewriter;
+  readonly #slices = systemSlices();
   #state: State | undefined;
   #delivered: { readonly state: State; readonly result: string } | undefined;
   #waitingSince: number | undefined;
@@ -67,47 +75,70 @@ export class SourcePorts<State extends DeliveryState> {
 
   /** Returns the delay after which to repeat it. */
   async #map(state: State, signal: AbortSignal): Promise<number> {
-    const targets = this.#rewriter.wanted(state);
-    const assignment = await this.#assign(targets, signal);
-    const ports = [...targets.values()].flat().flatMap((one) => assignment.portOf(one) ?? []);
+    const objects = await this.#slices.finish(this.#rewriter.wanted(state));
+    const roles = await this.#slices.finish(this.#roles(state, objects));
+    const assignment = await this.#assign(objects, roles, signal);
+    const ports = [...roles.keys()].flatMap((one) => assignment.portOf(one) ?? []);
     this.wanted = new Set(ports);
     const wait = this.#timeToListen(ports);
     if (wait > 0) return wait;
     const result = JSON.stringify([ports, [...assignment.refused]]);
     if (this.#delivered?.state !== state || this.#delivered.result !== result) {
       this.#delivered = { state, result };
-      this.#options.deliver(this.#rewriter.apply(this.#confine(state), assignment));
+      const confined = await this.#slices.finish(this.#confine(state));
+      this.#options.deliver(await this.#slices.finish(this.#rewriter.apply(confined, assignment)));
     }
     return assignment.refused.size > 0 ? RETRY_AFTER : IDLE;
   }
 
-  async #assign(
-    targets: ReadonlyMap<string, readonly TunnelTarget[]>,
-    signal: AbortSignal,
-  ): Promise<Assignment> {
-    const { context: { directory, leases }, source, ports, settings } = this.#options;
+  *#roles(state: State, objects: WantedObjects): Generator<void, Roles> {
+    if (objects.size === 0) return new Map();
+    const { context: { cluster }, epoch } = this.#options;
+    const selected = yield* selectedIn([state.collections]);
+    for (const kind of ["DestinationRule", SERVICE_ENTRY, SERVICE]) {
+      for (const { rule, selector } of cluster.objects.ofKind(kind)) {
+        for (const label of rule?.labels ?? []) selected.bySubsets.add(label);
+        for (const label of selector ? labelPairs(selector) : []) selected.byServices.add(label);
+      }
+    }
+    return yield* rolesOf(objects.values(), selected, epoch);
+  }
+
+  async #assign(objects: WantedObjects, roles: Roles, signal: AbortSignal): Promise<Assignment> {
+    const { context: { cluster, directory, leases }, source, ports, settings } = this.#options;
     if (directory.problem !== undefined) {
       const cause = cannotWatch(leases.namespace);
       return {
         portOf: () => undefined,
-        refused: new Map(targets.keys().map((key) => [key, cause])),
+        refused: new Map(objects.keys().map((key) => [key, cause])),
       };
     }
     const { records, now } = directory;
     const tunnel = liveTunnel(records, source, now);
     const unusable = new Set(tunnel?.holder ? tunnel.taken : []);
-    return await ports.assign(source, targets, { ...settings, now, unusable }, signal);
+    const roleOf = (site: string, target: TunnelTarget): string | undefined =>
+      site === source ? roles.get(target) : undefined;
+    const rules: PortRules = { ...settings, now, unusable, roleOf };
+    // An object that is served takes as many of its endpoints as fit. A new one needs all.
+    const groups = new Map<{ readonly key: string }, readonly TunnelTarget[]>();
+    for (const [key, { kind, resource, endpoints }] of objects) {
+      const isServed = cluster.objects.get(kind, resource.name) !== undefined;
+      for (const targets of isServed ? endpoints : [endpoints.flat()]) groups.set({ key }, targets);
+    }
+    const { portOf, refused } = await ports.assign(source, groups, rules, signal);
+    return { portOf, refused: new Map(Array.from(refused, ([{ key }, cause]) => [key, cause])) };
   }
 
   /** The receiver has refused endpoints in its own range, but knows no other replica's address. */
-  #confine(state: State): State {
+  *#confine(state: State): Generator<void, State> {
     if (state.grants === undefined || !isRestricted(state.grants)) return state;
     const { context: { directory }, settings } = this.#options;
     const addresses = new Set(
       directory.records.values().flatMap(({ tunnel }) => tunnel?.holder ? [tunnel.address] : []),
     );
     addresses.delete(settings.address);
-    return refuseEndpointsAt(Array.from(addresses, (address) => ({ ...settings, address })), state);
+    const replicas = Array.from(addresses, (address) => ({ ...settings, address }));
+    return yield* refuseEndpointsAt(replicas, state);
   }
 
   /** New endpoints that are written earlier have no address yet when the old ones are deleted. */

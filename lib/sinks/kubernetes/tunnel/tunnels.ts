@@ -108,6 +108,7 @@ export class ReplicaTunnels {
   /** Returns undefined if this replica offers no tunnels. Its receiver then refuses marked objects. */
   portsFor<State extends DeliveryState>(
     source: string,
+    epoch: string,
     deliver: (state: State) => void,
     signal: AbortSignal,
   ): SourcePorts<State> | undefined {
@@ -116,6 +117,7 @@ export class ReplicaTunnels {
     const ports = new SourcePorts({
       context: this.#context,
       source,
+      epoch,
       ports: this.#ports,
       settings,
       deliver,

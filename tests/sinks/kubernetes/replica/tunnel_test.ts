@@ -1,5 +1,6 @@
 /** Tests the parts of a replica's tunnels that need no cluster. */
 import { assert, assertEquals, assertFalse, assertMatch, assertStrictEquals } from "@std/assert";
+import { runToCompletion } from "../../../../lib/base/run_to_completion.ts";
 import { manifestOf } from "../../../../lib/sinks/kubernetes/objects.ts";
 import { place, standInFor, unplace } from "../../../../lib/sinks/kubernetes/tunnel/placement.ts";
 import { type Holding, mustRecord } from "../../../../lib/sinks/kubernetes/tunnel/holding.ts";
@@ -109,13 +110,13 @@ Deno.test("replica tunnels: an object without ports is refused alone, and hides 
   ];
   const state: DeliveryState = { collections: desiredOf(sent), refused: new Map() };
   const rewriter = new Rewriter(STAND_IN);
-  const [, none, some] = rewriter.wanted(state).keys();
+  const [, none, some] = runToCompletion(rewriter.wanted(state)).keys();
   const cause = { code: "unwritable", reason: "no ports", remedy: "" } as const;
   const assignment = {
     portOf: (target: string) => target === "192.0.2.1:80" ? 21_000 : undefined,
     refused: new Map([[none!, cause], [some!, cause]]),
   };
-  const { collections, refused } = rewriter.apply(state, assignment);
+  const { collections, refused } = runToCompletion(rewriter.apply(state, assignment));
   const entries = [...collections.get("ServiceEntry")!];
   assertEquals(names(entries), ["shop/all", "shop/plain"]);
   assertStrictEquals(entries[1], plain);
@@ -127,7 +128,9 @@ Deno.test("replica tunnels: an object without ports is refused alone, and hides 
     }]);
   }
   assertStrictEquals(
-    rewriter.apply(state, assignment).collections.get("ServiceEntry")!.get("shop/all"),
+    runToCompletion(rewriter.apply(state, assignment)).collections.get("ServiceEntry")!.get(
+      "shop/all",
+    ),
     entries[0],
   );
 });
