@@ -8,6 +8,7 @@ import { TUNNELS_OFF } from "../../lib/tunnel/marks.ts";
 import { refuseOwnPorts } from "../../lib/tunnel/receiver/own_ports.ts";
 import { standInFor } from "../../lib/tunnel/receiver/stand_ins.ts";
 import { entry } from "../tunnel/objects.ts";
+import { bench, RECEIVE, SIGNAL } from "./sources_bench.ts";
 
 const OFF = { stream: undefined, guard: undefined };
 const plain = (address: string, http = 80) =>
@@ -69,4 +70,17 @@ Deno.test("the set of a replica loses its marked objects before it is served", (
   );
   assertEquals(Array.from(collections.get("ServiceEntry")!, ({ name }) => name), ["shop/plain"]);
   assertEquals([...upstreamVersions.get("ServiceEntry")!.keys()], ["shop/plain"]);
+});
+
+Deno.test("a large push gives way, and is dropped if its stream is replaced meanwhile", async () => {
+  const from = [{ source: "*", namespaces: ["shop"], confined: true }];
+  await using on = bench({ receive: { ...RECEIVE, from } });
+  const entries = Array.from(
+    { length: 101 },
+    (_, n) => entry({}, { name: `s${n}`, annotations: {} }),
+  );
+  const taking = on.connect("fra").take([pushOf(...entries)], SIGNAL);
+  on.connect("fra");
+  assertEquals(await taking, { ok: false, message: "replaced by a newer stream" });
+  assertEquals(on.names("fra"), []);
 });

@@ -155,7 +155,7 @@ class Replica implements Route {
 
   #reconcile() {
     for (let round = 0; round < 20; round++) {
-      const { plan, workloads } = this.#planner.plan(this.#desired, undefined);
+      const { plan, workloads } = runToCompletion(this.#planner.plan(this.#desired, undefined));
       const review = this.review({ plan, owned: plan.owned, ...LIMIT }, this.#desired);
       const steps = new Steps({
         plan,

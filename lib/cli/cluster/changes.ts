@@ -29,6 +29,7 @@ import { type ComparedObject, diffObjects, type DiffReport } from "../diff/repor
 import { keyOf } from "../../model/blocks.ts";
 import { type ClusterChange, withReferences } from "../../sinks/kubernetes/blocked_objects.ts";
 import { Dependences } from "../../snapshot/dependence.ts";
+import { runToCompletion } from "../../base/run_to_completion.ts";
 import { Shapes } from "../../sinks/kubernetes/workloads/shapes.ts";
 
 export interface ChangesInput {
@@ -74,10 +75,10 @@ export function changesOf(input: ChangesInput): Changes {
   const selecting = input.live.filter((live) =>
     live.owner === ownerLabel(owner) && selectsGenerated(live)
   );
-  const { desired, steps } = new Shapes().shape(
+  const { desired, steps } = runToCompletion(new Shapes().shape(
     new Set(selecting.map(({ name }) => name)),
     { ...planInput, problemOf: () => undefined },
-  );
+  ));
   const { writes, orphans, problems, refused } = plan({ ...planInput, desired });
   // An object that should be gone and is not is a difference.
   const isLeftOver = ({ rule, kind, subject = "" }: Problem) =>

@@ -33,6 +33,18 @@ interface ClusterCandidate extends Candidate, ObjectName {
   readonly resource?: Resource;
 }
 
+/** Caches, in steps, the claims that {@link confine} needs at once. */
+export function* readClaims(input: PlanInput, domain: string): Generator<void, void> {
+  for (const [kind, collection] of input.desired) {
+    for (const resource of collection) {
+      claimsOfResource(kind, resource, domain);
+      const live = input.objects.get(kind, resource.name);
+      if (live?.owner !== undefined) liveClaims(live, domain);
+      yield;
+    }
+  }
+}
+
 /** `hasFailed` tells whether the cluster has refused the last write of an entry. */
 export function confine(
   input: PlanInput,

@@ -10,7 +10,7 @@ import { StepRunner } from "./step_runner.ts";
 import { entriesToShape, scopesToShape, Shapes } from "./workloads/shapes.ts";
 import type { Resource } from "../../model/resource.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
-import { confine, type GrantsOf } from "./confinement.ts";
+import { confine, type GrantsOf, readClaims } from "./confinement.ts";
 import type { BlockedObject } from "../../model/blocks.ts";
 import { surroundingsIn } from "./cluster_holders.ts";
 import type { LiveObject } from "./objects.ts";
@@ -62,7 +62,10 @@ export class Planner {
     return scopesToShape([...names, ...entriesToShare(desired, objects)], RULE_KINDS);
   }
 
-  plan({ collections: desired, refused }: DesiredState, grantsOf: GrantsOf | undefined): OwnerPlan {
+  *plan(
+    { collections: desired, refused }: DesiredState,
+    grantsOf: GrantsOf | undefined,
+  ): Generator<void, OwnerPlan> {
     const { cluster, owner, mayWrite } = this.#options;
     const { retries, storedAs } = this.#runner;
     const { serviceDomains } = this;
@@ -76,6 +79,7 @@ export class Planner {
       objects: cluster.objects,
       isWatched: (scope) => cluster.isWatched(scope),
     };
+    if (grantsOf !== undefined) yield* readClaims(asSent, serviceDomains[1]!);
     const mayJoin = this.#merges(desired) ? joinRule(asSent, grantsOf) : undefined;
     if (mayJoin) asSent = { ...asSent, memberships: findMemberships(asSent, mayJoin) };
     const confinement = grantsOf && confine(
@@ -85,9 +89,9 @@ export class Planner {
       (object) => retries.hasObjectFailed(object),
     );
     const input = { ...asSent, ...confinement, problemOf: (step: Step) => retries.problemOf(step) };
-    const site = mayJoin && planSite({ ...input, mayJoin }, this.#generator);
+    const site = mayJoin && (yield* planSite({ ...input, mayJoin }, this.#generator));
     const toShape = site ? new Set<string>() : entriesToShape(desired, cluster.objects, owner);
-    const shaped = site?.shaped ?? this.#shapes.shape(toShape, input);
+    const shaped = site?.shaped ?? (yield* this.#shapes.shape(toShape, input));
     const result = site?.plan ?? plan({ ...input, desired: shaped.desired });
     const inlineOf = (planned: Resource) =>
       shaped.desired.get(SERVICE_ENTRY)?.get(planned.name) === planned

@@ -3,11 +3,12 @@ import { inBatches } from "../../base/slices.ts";
 import type { Logger } from "../../log/log.ts";
 import type { NamespaceRecord } from "../../plugin/sink_host.ts";
 import type { Collections } from "../../publish/source_states.ts";
-import { isSummarized, ownerLabel, summarizeDesired } from "./objects.ts";
+import { isSummarized, type LiveObject, ownerLabel, summarizeDesired } from "./objects.ts";
 import type { Plan } from "./plan.ts";
 import { OwnerScopes } from "./scopes.ts";
 import { type Outcome, type Review, Steps, type StepsInput } from "./steps.ts";
 import { Writer } from "./writer.ts";
+import { planInSlices } from "./sliced_plan.ts";
 import { StepRunner } from "./step_runner.ts";
 import type { GrantsOf } from "./confinement.ts";
 import type { BlockedObject } from "../../model/blocks.ts";
@@ -99,10 +100,9 @@ export class Reconciler<State extends DesiredState> {
       const unwatched = await this.#scopes.watch(state.collections, signal);
       if (grantsOf !== undefined) await this.#scopes.watchHolders();
       await this.#scopes.watchOptional(this.#planner.scopesFor(state.collections));
+      const planned = await this.#plan(state, grantsOf, signal);
       progress.throwIfFailed();
-      const planned = this.#planner.plan(state, grantsOf);
       const { plan, workloads } = planned;
-      this.#dependsOn = planned.dependsOn;
       this.#scopes.watchServices(plan.hosts, this.#planner.serviceDomains);
       const review = this.#options.review(plan, state);
       const steps = new Steps({
@@ -133,6 +133,21 @@ export class Reconciler<State extends DesiredState> {
       const writer = new Writer(cluster, owner, signal, fence?.());
       if (!await progress.run(batch, writer, time, isSuperseded)) return -Infinity;
     }
+  }
+
+  #plan(state: State, grantsOf: GrantsOf | undefined, signal: AbortSignal): Promise<OwnerPlan> {
+    const { cluster, owner } = this.#options;
+    const label = ownerLabel(owner);
+    const reads = (planned: OwnerPlan, live: LiveObject): boolean =>
+      live.owner === label || planned.dependsOn(live);
+    return planInSlices(cluster, () => this.#planSteps(state, grantsOf), reads, signal);
+  }
+
+  /** Follows the plan's dependencies in the same turn in which it ends, so that no event is missed. */
+  *#planSteps(state: State, grantsOf: GrantsOf | undefined): Generator<void, OwnerPlan> {
+    const planned = yield* this.#planner.plan(state, grantsOf);
+    this.#dependsOn = planned.dependsOn;
+    return planned;
   }
 
   async #summarize(collections: Collections, signal: AbortSignal): Promise<void> {

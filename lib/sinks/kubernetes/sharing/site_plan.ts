@@ -2,10 +2,10 @@
 import { isGone, type LiveObject, ownerLabel, summarizeDesired, VERSION_KEY } from "../objects.ts";
 import { type Membership, type Plan, plan, type PlanInput } from "../plan.ts";
 import type { Shaped } from "../workloads/shapes.ts";
-import { type BlockedObject, keyOf } from "../../../model/blocks.ts";
+import { type BlockedObject, keyOf, type ObjectName } from "../../../model/blocks.ts";
 import { type Departure, departureFrom, entriesOf } from "./members.ts";
 import { type GrantsOf, liveClaims } from "../confinement.ts";
-import { type SharingInput, SiteEntries } from "./site_entries.ts";
+import { type EntryDecision, type SharingInput, SiteEntries } from "./site_entries.ts";
 import { namespaceOf } from "../../../model/resource.ts";
 import { canonicalHost } from "../../../snapshot/grants/hosts.ts";
 import { existingWorkloads } from "../workloads/changes.ts";
@@ -88,7 +88,10 @@ export function entriesToShare(desired: Collections, objects: ObjectIndex): stri
 }
 
 /** `input.desired` must have the kind ServiceEntry. */
-export function planSite(input: SharingInput, generator: WorkloadGenerator): SitePlan {
+export function* planSite(
+  input: SharingInput,
+  generator: WorkloadGenerator,
+): Generator<void, SitePlan> {
   generator.startPlan();
   const entries = input.desired.get(SERVICE_ENTRY)!;
   const names = new Set([
@@ -96,10 +99,13 @@ export function planSite(input: SharingInput, generator: WorkloadGenerator): Sit
     ...existingWorkloads(input).keys(),
   ]);
   const site = new SiteEntries(input, generator);
-  const decisions = Array.from(
-    names,
-    (name) => ({ kind: SERVICE_ENTRY, name, ...site.decide(name) }),
-  );
+  const decisions: (EntryDecision & ObjectName)[] = [];
+  for (const name of names) {
+    const decision = site.decide(name);
+    if (decision.withSelector) summarizeDesired(decision.withSelector); // caches it for `plan`
+    decisions.push({ kind: SERVICE_ENTRY, name, ...decision });
+    yield;
+  }
   const reshaped = entries.patch(
     decisions.flatMap(({ withSelector }) => withSelector ?? []),
     decisions.filter(({ isLeaving }) => isLeaving).map(({ name }) => name),

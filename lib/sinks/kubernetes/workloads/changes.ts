@@ -20,6 +20,7 @@ import { keyOf } from "../../../model/blocks.ts";
 import { formatLabels } from "../../../convert/analysis/label_index.ts";
 import { withReferences } from "../blocked_objects.ts";
 import { referencesOfResource } from "../../../snapshot/references.ts";
+import { cachedByIdentity } from "../../../base/cached_by_identity.ts";
 import { isWithdrawn } from "../sharing/members.ts";
 
 export interface ShapeInput extends PlanInput {
@@ -43,16 +44,27 @@ export function existingWorkloads(input: PlanInput): Map<string, LiveObject[]> {
 
 /** Finds the new name of an entry whose rename is blocked. */
 export function successorOf(live: LiveObject, input: ShapeInput): Resource | undefined {
+  const { entries, positions } = newEntriesOf(input);
+  if (entries.length === 0) return undefined;
+  const { identities } = withReferences({ ...live, live }).before!;
+  return entries[Math.min(...identities.map((id) => positions.get(id) ?? Infinity))];
+}
+
+/** The entries that the owner does not have yet, and the position of the first with each identity. */
+const newEntriesOf = cachedByIdentity((input: ShapeInput) => {
   const label = ownerLabel(input.owner);
   const refused = [...input.refused?.values() ?? []]
     .filter(({ kind, hasRefusedEndpoints }) => kind === SERVICE_ENTRY && !hasRefusedEndpoints);
-  const { identities } = withReferences({ ...live, live }).before!;
-  return [...input.desired.get(SERVICE_ENTRY)!, ...refused.map(({ resource }) => resource)]
-    .filter(({ name }) => input.objects.get(SERVICE_ENTRY, name)?.owner !== label)
-    .find((one) =>
-      referencesOfResource(SERVICE_ENTRY, one).identities.some((id) => identities.includes(id))
-    );
-}
+  const entries = [...input.desired.get(SERVICE_ENTRY)!, ...refused.map(({ resource }) => resource)]
+    .filter(({ name }) => input.objects.get(SERVICE_ENTRY, name)?.owner !== label);
+  const positions = new Map<string, number>();
+  for (const [position, entry] of entries.entries()) {
+    for (const id of referencesOfResource(SERVICE_ENTRY, entry).identities) {
+      if (!positions.has(id)) positions.set(id, position);
+    }
+  }
+  return { entries, positions };
+});
 
 export function writesFor({ workloads }: Generated, input: ShapeInput): Step[] {
   return Array.from(workloads, ([name, { resource }]): Write => {

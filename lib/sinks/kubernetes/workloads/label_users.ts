@@ -15,6 +15,8 @@ export class LabelUsers {
   readonly #domain: string;
   /** The labels that the desired rules use, by host. */
   readonly #desired = new Multimap<string>();
+  /** Most hosts have the same wildcards. */
+  readonly #byPattern = new Map<string, readonly string[]>();
 
   /** `domain` completes the short hosts of rules. */
   constructor(objects: ObjectIndex, desired: Collections, domain: string) {
@@ -31,7 +33,7 @@ export class LabelUsers {
   /** Returns the labels that the rules for these hosts use, in the cluster or once written. */
   usedFor(hosts: readonly string[]): string[] {
     const patterns = hosts.flatMap((host) => [host, ...coveringHosts(host), "*"]);
-    const labels = patterns.flatMap((one) => [...this.#desired.get(one), ...this.#usedLive(one)]);
+    const labels = patterns.flatMap((one) => this.#used(one));
     return [...new Set(labels)].sort();
   }
 
@@ -40,6 +42,13 @@ export class LabelUsers {
     return Object.entries(labels)
       .flatMap((label) => [...this.#objects.find(selectorKey(namespace, label))])
       .find(({ selector }) => hasLabels({ labels }, selector!));
+  }
+
+  #used(pattern: string): readonly string[] {
+    const labels = this.#byPattern.get(pattern) ??
+      [...this.#desired.get(pattern), ...this.#usedLive(pattern)];
+    this.#byPattern.set(pattern, labels);
+    return labels;
   }
 
   #usedLive(host: string): string[] {

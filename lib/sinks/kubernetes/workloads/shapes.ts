@@ -65,16 +65,19 @@ export class Shapes {
   readonly #generator = new WorkloadGenerator();
 
   /** `names` come from {@link entriesToShape}. */
-  shape(names: ReadonlySet<string>, input: ShapeInput): Shaped {
+  *shape(names: ReadonlySet<string>, input: ShapeInput): Generator<void, Shaped> {
     const { desired, objects, serviceDomains } = input;
     this.#generator.startPlan();
     if (names.size === 0) return { desired, steps: [], problems: [] };
     const existing = existingWorkloads(input);
     const users = new LabelUsers(objects, desired, serviceDomains.at(-1) ?? "");
-    const shapes = Array.from(names, (name) => ({
-      name,
-      ...this.#shapeOne(name, existing.get(name) ?? [], users, input),
-    }));
+    const shapes: (Shape & { readonly name: string })[] = [];
+    for (const name of names) {
+      const shape = this.#shapeOne(name, existing.get(name) ?? [], users, input);
+      if (shape.withSelector) summarizeDesired(shape.withSelector); // caches it for the comparison
+      shapes.push({ name, ...shape });
+      yield;
+    }
     const reshaped = shapes.flatMap(({ withSelector }) => withSelector ?? []);
     return {
       desired: new Map(desired).set(SERVICE_ENTRY, desired.get(SERVICE_ENTRY)!.patch(reshaped, [])),
