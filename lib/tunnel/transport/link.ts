@@ -6,11 +6,12 @@ import { CLOSE_GRACE } from "../../net/http2/goaway.ts";
 import { encryptedBytesRead, readDirectly, suspendInput, writeDirectly } from "./socket_io.ts";
 import { ProtocolError } from "./http2/frame_reader.ts";
 import { type Role, Session, type SessionEvents } from "./http2/session.ts";
+import { Pacer } from "./pacer.ts";
 import { Turns } from "./turns.ts";
 import { hasChangePriority } from "../../base/change_priority.ts";
 
 /** The callbacks must not throw. */
-export interface LinkEvents extends Omit<SessionEvents, "goAway"> {
+export interface LinkEvents extends Omit<SessionEvents, "goAway" | "pingAnswered"> {
   /** The peer wants new connections to use another tunnel. */
   retired(reason: string): void;
   /** Called once, after the streams have closed. */
@@ -49,6 +50,7 @@ export class Link {
   readonly session: Session;
   /** The connections to check once a tick. */
   readonly watched = new Set<{ tick(): void }>();
+  readonly pacer = new Pacer();
   readonly clock: Clock;
   readonly #socket: Socket;
   readonly #events: LinkEvents;
@@ -70,6 +72,7 @@ export class Link {
     this.clock = clock;
     this.session = new Session(role, {
       ...events,
+      pingAnswered: (id) => this.pacer.answered(id, clock.now()),
       goAway: (code, message) => {
         if (code !== 0 || !this.session.isEstablished) throw new RefusedError(message);
         events.retired(message);
@@ -92,13 +95,20 @@ export class Link {
   /** Writes the session's output. Call it after every change of the session. */
   flush(): void {
     if (this.#isWriting || this.#isReading || !this.#socket.writable) return;
-    if (!this.session.hasOutput) {
-      if (this.#endsWhenIdle && this.session.streams === 0) this.#socket.end();
+    const { pacer, session } = this;
+    // The first probe precedes all data, and so measures the idle link.
+    if (pacer.answers === 0 && session.streams > 0) pacer.requestProbe();
+    const probe = pacer.isProbeDue ? pacer.probe(this.clock.now()) : undefined;
+    if (probe !== undefined) session.ping(probe);
+    const canWrite = pacer.allowance > 0 ? session.hasOutput : session.hasControlOutput;
+    if (!canWrite) {
+      if (this.#endsWhenIdle && session.streams === 0) this.#socket.end();
       return;
     }
     this.#isWriting = true;
     const buffer = spare.pop() ?? new Uint8Array(BATCH);
-    const length = this.session.fill(buffer);
+    const length = session.fill(buffer, pacer.allowance, pacer.frameSize);
+    pacer.sent(length);
     const written = (error?: Error | null) => {
       if (error) return this.destroy(error);
       if (spare.length < MAX_SPARE) spare.push(buffer);

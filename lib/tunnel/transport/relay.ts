@@ -3,15 +3,17 @@
 import type { Socket } from "node:net";
 import type { TunnelTarget } from "../../model/tunnel.ts";
 import { isConnected, READ_SIZE, readDirectly, writeDirectly } from "./socket_io.ts";
-import { ReceiveWindow, type WindowBudget } from "./http2/receive_window.ts";
+import { BASE_WINDOW } from "./http2/receive_window.ts";
 import type { Stream, StreamHandler } from "./http2/stream.ts";
 import { type Link, TICK } from "./link.ts";
 import { ByteQueue } from "./http2/byte_queue.ts";
+import { ConnectionMemory } from "./memory/connection_memory.ts";
+import type { SiteMemory } from "./memory/site_memory.ts";
 
 /** Counts the relays of one tunnel. */
 export interface RelayOwner {
   readonly end: "hub" | "site";
-  readonly windows: WindowBudget;
+  readonly memory: SiteMemory;
   /** Payload bytes into and out of the tunnel. */
   sent: number;
   received: number;
@@ -27,6 +29,10 @@ const MAX_QUEUED = READ_SIZE;
 const ANSWER_TICKS = 60;
 /** Quiet ticks after which a connection that waits for its backend counts as unanswered. */
 const UNANSWERED_TICKS = 2;
+/** The most that is still read from a connection that was reset, in bytes. */
+const MAX_AFTER_RESET = 4 * READ_SIZE;
+/** Milliseconds between an answer and its reset, which discards what the kernel has not sent. */
+const RESET_DELAY = 50;
 
 /** The buffer from which all relays write, until a blocked write takes it. */
 let spare: Uint8Array | undefined;
@@ -36,7 +42,7 @@ export class Relay implements StreamHandler {
   readonly #link: Link;
   readonly #stream: Stream;
   readonly #owner: RelayOwner;
-  readonly #window: ReceiveWindow;
+  readonly #memory: ConnectionMemory;
   #socket: Socket | undefined;
   /** Data for the socket. The window bounds it. */
   readonly #waiting = new ByteQueue();
@@ -45,6 +51,10 @@ export class Relay implements StreamHandler {
   #ticks = 0;
   #quietTicks = 0;
   #awaitsBackend = true;
+  #hasAnswer = false;
+  /** Whether the socket's peer has reset it. */
+  #isBroken = false;
+  #readAfterReset = 0;
   /** Cancels the attempt to connect, if the stream closes before it has a socket. */
   cancel: (() => void) | undefined;
 
@@ -54,7 +64,7 @@ export class Relay implements StreamHandler {
     this.#link = link;
     this.#stream = stream;
     this.#owner = owner;
-    this.#window = new ReceiveWindow(owner.windows);
+    this.#memory = new ConnectionMemory(this, link, stream, owner.memory);
     stream.handler = this;
     link.watched.add(this);
   }
@@ -69,22 +79,17 @@ export class Relay implements StreamHandler {
     const stream = this.#stream;
     this.#socket = socket;
     this.cancel = undefined;
-    readDirectly(socket, (chunk) => {
-      this.#owner.sent += chunk.length;
-      this.#moved(this.#owner.end === "site");
-      session.write(stream, chunk);
-      this.#link.flush();
-      if (stream.queue.length <= MAX_QUEUED) return;
-      this.#isPaused = true;
-      socket.pause();
-    });
+    readDirectly(socket, (chunk) => this.#forward(socket, chunk));
     if (socket.readableEnded) session.end(stream);
     socket.on("end", () => {
+      // A failed write consumes the error, so that a read reports an ordinary end.
+      if (this.#isBroken) return void socket.destroy();
       session.end(stream);
       this.#link.flush();
     });
     socket.on("close", () => {
       this.#socket = undefined;
+      this.#memory.unstall();
       if (stream.state === "closed") return this.#finish();
       if (!socket.readableEnded || !socket.writableFinished) session.reset(stream);
       this.#link.flush();
@@ -110,11 +115,15 @@ export class Relay implements StreamHandler {
   }
 
   closed(isClean: boolean, failure?: string): void {
-    this.#link.watched.delete(this);
     this.cancel?.();
     if (failure !== undefined) this.#owner.failed(failure);
-    if (this.#socket === undefined) this.#finish();
-    else if (!isClean) this.reset();
+    const socket = this.#socket;
+    if (socket === undefined) return this.#finish();
+    if (isClean) return;
+    const followsAnswer = this.#owner.end === "hub" && !this.#link.isClosed && this.#hasAnswer;
+    if (!followsAnswer) return this.reset();
+    const timer = setTimeout(() => this.reset(), RESET_DELAY);
+    socket.once("close", () => clearTimeout(timer));
   }
 
   /** Resets the socket, so that its peer cannot take a cut transfer for a complete one. */
@@ -126,7 +135,7 @@ export class Relay implements StreamHandler {
   /** Resets both sides, and frees the slot before the return. */
   evict(reason: string): void {
     this.#owner.failed(`a connection to ${this.target} was reset, because ${reason}`);
-    this.reset();
+    this.#socket?.resetAndDestroy();
     this.#link.session.abort(this.#stream);
     this.#link.flush();
     this.#finish();
@@ -139,26 +148,57 @@ export class Relay implements StreamHandler {
       const failure = `the site did not answer within ${ANSWER_TICKS * TICK / 1000} s`;
       return this.#link.session.abort(this.#stream, failure);
     }
-    // A socket that is not being read reports no reset. After our own end, it may have closed in
-    // good order with data still unread.
-    const socket = this.#socket;
-    if (socket === undefined || socket.writableEnded) return;
-    if ((this.#isPaused || socket.readableEnded) && !isConnected(socket)) socket.destroy();
+    this.#memory.tick();
+    this.#noticeReset();
   }
 
   /** Writes the waiting data, and then the end, as far as the socket takes them. */
   deliver(): void {
     const socket = this.#socket;
-    while (socket?.writable && !this.#isWriting) {
+    while (socket?.writable && !this.#isWriting && !this.#isBroken) {
       if (this.#waiting.length > 0) this.#write(socket);
-      else if (this.#stream.hasPeerEnded) socket.end();
+      else if (this.#stream.hasPeerEnded) this.#writeEnd(socket);
       else break;
     }
+  }
+
+  #forward(socket: Socket, chunk: Uint8Array): void {
+    const { session } = this.#link;
+    const stream = this.#stream;
+    this.#owner.sent += chunk.length;
+    this.#memory.read(chunk.length);
+    if (socket.writableEnded) this.#memory.unstall();
+    this.#moved(this.#owner.end === "site");
+    session.write(stream, chunk);
+    this.#link.flush();
+    if (this.#isBroken) this.#readAfterReset += chunk.length;
+    if (this.#readAfterReset > MAX_AFTER_RESET) socket.destroy();
+    if (stream.queue.length <= Math.min(MAX_QUEUED, session.windowOf(stream))) return;
+    this.#isPaused = true;
+    socket.pause();
+  }
+
+  #noticeReset(): void {
+    // A socket that is not being read reports no reset. After our own end, it may have closed in
+    // good order with data still unread.
+    const socket = this.#socket;
+    if (socket?.writable && (this.#isPaused || socket.readableEnded) && !isConnected(socket)) {
+      this.#break(socket);
+    }
+    const isReset = this.#isBroken || this.#stream.state === "resetting";
+    if (isReset && this.#memory.isFarReaderStalled) this.#link.session.abort(this.#stream);
+  }
+
+  /** Stops writing, but reads on: the kernel still has what the peer sent before its reset. */
+  #break(socket: Socket): void {
+    this.#isBroken = true;
+    if (socket.readableEnded) socket.destroy();
   }
 
   #moved(isFromBackend: boolean): void {
     this.#quietTicks = 0;
     this.#awaitsBackend = !isFromBackend;
+    this.#hasAnswer ||= isFromBackend;
   }
 
   /** A client that gave up looks like one that half-closed, so neither is ended for this alone. */
@@ -175,21 +215,25 @@ export class Relay implements StreamHandler {
     let wasBlocked = false;
     this.#isWriting = true;
     writeDirectly(socket, buffer.subarray(0, length), (error) => {
-      if (error) socket.destroy();
+      if (error) return this.#break(socket);
       if (socket.destroyed) return;
       spare = buffer;
       this.#isWriting = false;
-      const granted = this.#window.read(length, this.#link.clock);
-      if (granted > 0) this.#link.session.grant(this.#stream, granted);
-      if (!wasBlocked) return;
-      this.deliver();
-      this.#link.flush();
+      this.#memory.wrote(length);
+      if (wasBlocked) this.deliver();
     });
     wasBlocked = true;
+    if (this.#isWriting && !this.#isBroken) this.#memory.blocked(READ_SIZE + BASE_WINDOW);
+  }
+
+  #writeEnd(socket: Socket): void {
+    socket.end();
+    if (this.#owner.end === "hub") this.#memory.answered();
   }
 
   #finish(): void {
-    this.#window.release();
+    this.#link.watched.delete(this);
+    this.#memory.release();
     this.#owner.finished(this);
   }
 }

@@ -2,9 +2,9 @@
 
 import type { TunnelStatus, TunnelTarget } from "../../model/tunnel.ts";
 import type { PortQuota } from "../../net/listen/connection_limiter.ts";
-import { WindowBudget } from "./http2/receive_window.ts";
 import type { Stream } from "./http2/stream.ts";
 import type { Link } from "./link.ts";
+import { SiteMemory } from "./memory/site_memory.ts";
 import { Relay, type RelayOwner } from "./relay.ts";
 import { SlotShare } from "./slot_shares.ts";
 
@@ -13,14 +13,11 @@ export const CONNECTION_SHARE = 1 / 2;
 const NO_CAPACITY = "tunnelled connections have taken half of `limits.connections`, " +
   "or of the open file limit; raise the lower one";
 
-const MIB = 1024 * 1024;
-const PROCESS_WINDOWS = new WindowBudget(128 * MIB);
-
 /** The sites that draw on one quota share its slots. */
 const slotsByQuota = new WeakMap<PortQuota, SlotShare<Relay>>();
 
 export class TunnelState implements RelayOwner {
-  readonly windows = new WindowBudget(48 * MIB, PROCESS_WINDOWS);
+  readonly memory = new SiteMemory();
   sent = 0;
   received = 0;
   readonly end: "hub" | "site";

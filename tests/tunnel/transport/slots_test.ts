@@ -2,8 +2,10 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { ConnectionLimiter } from "../../../lib/net/listen/connection_limiter.ts";
 import { Session } from "../../../lib/tunnel/transport/http2/session.ts";
 import type { Link } from "../../../lib/tunnel/transport/link.ts";
+import { Pacer } from "../../../lib/tunnel/transport/pacer.ts";
 import type { Relay } from "../../../lib/tunnel/transport/relay.ts";
 import { TunnelState } from "../../../lib/tunnel/transport/tunnel_state.ts";
+import { FakeClock } from "../../base/fake_clock.ts";
 import { until } from "../../net/sockets.ts";
 import { echo, TunnelPair } from "./tunnel_pair.ts";
 
@@ -37,7 +39,13 @@ function sharedQuota() {
   const quota = new ConnectionLimiter(100).port();
   const session = new Session("hub", { established() {}, goAway() {} });
   const watched = new Set<Relay>();
-  const link = { session, watched, flush() {} } as unknown as Link;
+  const link = {
+    session,
+    watched,
+    pacer: new Pacer(),
+    clock: new FakeClock(),
+    flush() {},
+  } as unknown as Link;
   return {
     first: new TunnelState("hub", quota),
     second: new TunnelState("hub", quota),

@@ -14,7 +14,6 @@ import {
   FrameType,
   INITIAL_WINDOW_SETTING,
   MAX_FRAME_SIZE_SETTING,
-  PING_FRAME,
   PREFACE,
   settingReader,
   uint32,
@@ -22,10 +21,10 @@ import {
   writeUint32,
 } from "../../../net/http2/frames.ts";
 import { goaway } from "../../../net/http2/goaway.ts";
-import { LinkedQueue } from "../../../net/http2/linked_queue.ts";
 import { FrameReader, MAX_DATA_FRAME, ProtocolError } from "./frame_reader.ts";
 import { decodeHeaders, encodeHeaders, type HeaderFields } from "./header_block.ts";
 import { BASE_WINDOW } from "./receive_window.ts";
+import { SendOrder } from "./send_order.ts";
 import { Stream } from "./stream.ts";
 
 /** A probe never answers the hub's SETTINGS, so the hub does not take it for a tunnel. */
@@ -34,6 +33,7 @@ export type Role = "hub" | "site" | "probe";
 export interface SessionEvents {
   /** The hub has accepted the site. Called at most once. */
   established(): void;
+  pingAnswered?(id: number): void;
   /** Only a site receives requests. It must accept or refuse each. */
   request?(stream: Stream, target: string): void;
   /** Code 0 asks for a new tunnel and leaves the streams open. */
@@ -56,8 +56,8 @@ export class Session {
   readonly #events: SessionEvents;
   readonly #reader: FrameReader;
   readonly #streams = new Map<number, Stream>();
-  /** Streams that may have something to send, in round-robin order. */
-  readonly #ready = new LinkedQueue<Stream>();
+  /** Streams that may have something to send. */
+  readonly #ready = new SendOrder();
   /** Frames that go ahead of all DATA. */
   readonly #control: Uint8Array[] = [];
   #lastStream = -1;
@@ -97,7 +97,16 @@ export class Session {
 
   /** Whether {@link fill} may have something to write. */
   get hasOutput(): boolean {
-    return this.#control.length > 0 || (this.#ready.first !== undefined && this.#sendWindow > 0);
+    return this.hasControlOutput || (!this.#ready.isEmpty && this.#sendWindow > 0);
+  }
+
+  get hasControlOutput(): boolean {
+    return this.#control.length > 0;
+  }
+
+  /** Returns the bytes that the peer lets a stream send. */
+  windowOf(stream: Stream): number {
+    return Math.max(0, Math.min(this.#sendWindow, this.#initialWindow + stream.sendBalance));
   }
 
   /** Returns the number of frames. Throws a {@link ProtocolError}. `now` is in milliseconds. */
@@ -145,7 +154,7 @@ export class Session {
     this.#ready.add(stream);
   }
 
-  /** Queued data that fits the window goes first, because it often explains the reset. */
+  /** Queued data goes first, because it often explains the reset. The caller bounds the wait. */
   reset(stream: Stream): void {
     if (stream.state === "closed") return;
     if (stream.queue.length === 0) return this.abort(stream);
@@ -167,8 +176,8 @@ export class Session {
     this.#send(FrameType.windowUpdate, 0, stream.id, bytesOf(bytes));
   }
 
-  ping(): void {
-    this.#control.push(PING_FRAME);
+  ping(id = 0): void {
+    this.#send(FrameType.ping, 0, 0, Uint8Array.of(...bytesOf(id), 0, 0, 0, 0));
   }
 
   goAway(message: string, code = 0): void {
@@ -181,8 +190,11 @@ export class Session {
     for (const stream of this.#streams.values()) this.#close(stream, false);
   }
 
-  /** Fills a buffer of at least 8 KiB with whole frames, and returns their length. */
-  fill(buffer: Uint8Array): number {
+  /**
+   * Fills a buffer of at least 8 KiB with whole frames, and returns their length. No DATA frame is
+   * larger than `frameSize`, or begins after `allowance` bytes of them.
+   */
+  fill(buffer: Uint8Array, allowance = Infinity, frameSize = Infinity): number {
     let at = 0;
     let taken = 0;
     for (const frame of this.#control) {
@@ -193,26 +205,23 @@ export class Session {
     }
     if (taken > 0) this.#control.splice(0, taken);
     if (this.#control.length > 0) return at; // a stream's HEADERS must precede its DATA
-    while (this.#sendWindow > 0 && at + FRAME_HEADER_LENGTH < buffer.length) {
-      const stream = this.#ready.first;
+    const end = Math.min(at + allowance, buffer.length - FRAME_HEADER_LENGTH);
+    while (this.#sendWindow > 0 && at < end) {
+      const stream = this.#ready.take();
       if (stream === undefined) break;
-      this.#ready.delete(stream);
-      at = this.#fillFrom(stream, buffer, at);
+      at = this.#fillFrom(stream, buffer, at, frameSize);
     }
     return at;
   }
 
   /** Writes at most one DATA frame, and returns the offset after it. */
-  #fillFrom(stream: Stream, buffer: Uint8Array, at: number): number {
+  #fillFrom(stream: Stream, buffer: Uint8Array, at: number, frameSize: number): number {
     const start = at + FRAME_HEADER_LENGTH;
-    const window = Math.min(
-      this.#sendWindow,
-      Math.max(0, this.#initialWindow + stream.sendBalance),
-    );
-    const length = Math.min(stream.queue.length, window, this.#maxFrame, buffer.length - start);
+    const room = Math.min(frameSize, this.#maxFrame, buffer.length - start);
+    const length = Math.min(stream.queue.length, this.windowOf(stream), room);
     const ends = stream.state === "ending" && length === stream.queue.length;
     if (length === 0 && !ends) {
-      if (stream.state === "resetting") this.abort(stream);
+      if (stream.state === "resetting" && stream.queue.length === 0) this.abort(stream);
       return at;
     }
     const flags = ends ? FrameFlag.endStream : 0;
@@ -262,7 +271,8 @@ export class Session {
       case FrameType.settings:
         return isAck ? this.#establish() : this.#onSettings(payload);
       case FrameType.ping:
-        if (!isAck) this.#send(type, FrameFlag.ack, 0, payload);
+        if (isAck) this.#events.pingAnswered?.(uint32(payload, 0));
+        else this.#send(type, FrameFlag.ack, 0, payload);
         return;
       case FrameType.goaway: {
         const message = new TextDecoder().decode(payload.subarray(8));

@@ -1,6 +1,6 @@
 /** The state of one CONNECT stream. Only its session changes it. */
 
-import type { Linked } from "../../../net/http2/linked_queue.ts";
+import type { Linked, LinkedQueue } from "../../../net/http2/linked_queue.ts";
 import { BASE_WINDOW } from "./receive_window.ts";
 import { ByteQueue } from "./byte_queue.ts";
 
@@ -17,6 +17,7 @@ export interface StreamHandler {
 }
 
 export class Stream implements Linked<Stream> {
+  waitsIn: LinkedQueue<Stream> | undefined;
   previous: Stream | undefined;
   next: Stream | undefined;
   handler: StreamHandler | undefined;
