@@ -102,6 +102,8 @@ export const FIGURES = {
   upload: ["1 GB to the site", "s"],
   bulkCpu: ["CPU of both ends per GB", "s"],
   longLink: ["one connection at a 100 ms round trip", "MB/s"],
+  besideDownloads: ["request beside 8 downloads at 1 Mbit/s, relative to no tunnel", "times"],
+  besideUploads: ["request beside 8 uploads at 1 Mbit/s, relative to no tunnel", "times"],
   hubMemory: ["1,000 open connections, at the receiver", "MB"],
   siteMemory: ["1,000 open connections, at the edge", "MB"],
   idleEdit: ["edit without traffic", "ms"],

@@ -260,6 +260,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
     targets: [
       ...atMost({ roundTrip: 2, download: 3, upload: 3 }, [ENVOY]),
       ...atMost({ hubMemory: 100, siteMemory: 100, loadedEdit: 2 }),
+      ...atMost({ besideDownloads: 2, besideUploads: 2 }),
     ],
     runs: { [PINNACE]: 3, [ENVOY]: 3, [BARE_RELAY]: 1 },
   },

@@ -21,7 +21,7 @@ import {
 import { startEnvoy } from "./envoy.ts";
 
 type Starter<T extends Ends> = (layout: Layout) => T | Promise<T>;
-type Tunnel<T extends Ends = Ends> = T & { readonly entry: string };
+type Tunnel<T extends Ends = Ends> = T & { readonly entry: string; readonly backend: string };
 
 /** The blocks of `tcpload` in a gigabyte. */
 const BLOCKS_PER_GB = 1e9 / 262_144;
@@ -35,7 +35,9 @@ export async function measurePinnaceTunnel(context: BenchContext): Promise<Figur
     ...await measureConnections(tunnel),
     ...await measureTraffic(tunnel),
     ...await measureEdits(tunnel, await open(startBareRelay)),
-    ...await measureLongLink(await open(startPinnace, { isFar: true })),
+    ...await measureLongLink(await open(startPinnace, "delay")),
+    besideDownloads: await measureNarrowLink(context, "downloads"),
+    besideUploads: await measureNarrowLink(context, "uploads"),
   };
 }
 
@@ -46,7 +48,7 @@ export async function measureEnvoyTunnel(context: BenchContext): Promise<Figures
   return {
     ...await measureConnections(tunnel),
     ...await measureTraffic(tunnel),
-    ...await measureLongLink(await open(startEnvoy, { isFar: true })),
+    ...await measureLongLink(await open(startEnvoy, "delay")),
   };
 }
 
@@ -63,18 +65,18 @@ async function prepare(context: BenchContext, stack: AsyncDisposableStack) {
   stack.use(await ready("serve", loopback(backend)));
   return async <T extends Ends>(
     starter: Starter<T>,
-    { isFar = false } = {},
+    link?: "delay" | "narrow",
   ): Promise<Tunnel<T>> => {
     const entry = freePort();
     const accept = freePort();
-    const dial = isFar ? freePort() : accept;
-    if (isFar) stack.use(await ready("delay", loopback(dial), loopback(accept)));
+    const dial = link === undefined ? accept : freePort();
+    if (link !== undefined) stack.use(await ready(link, loopback(dial), loopback(accept)));
     const ends = await starter({ context, stack, tls, entry, accept, dial, backend });
     await ends.site.expect("the tunnel carries a connection", async () => {
       await using client = start("tcpload", ["ping", loopback(entry), "50ms"]);
       return (await client.end()).success;
     }, { every: 100 });
-    return { ...ends, entry: loopback(entry) };
+    return { ...ends, entry: loopback(entry), backend: loopback(backend) };
   };
 }
 
@@ -123,6 +125,24 @@ async function measureConnections(tunnel: Tunnel): Promise<Figures> {
 async function measureLongLink(tunnel: Tunnel): Promise<Figures> {
   const { mean } = await time(tunnel, "download", "3s");
   return { longLink: 1e6 / (mean * BLOCKS_PER_GB) };
+}
+
+/** Returns the time of a small request on a full link, relative to a like link without a tunnel. */
+async function measureNarrowLink(
+  context: BenchContext,
+  load: "downloads" | "uploads",
+): Promise<number> {
+  await using stack = new AsyncDisposableStack();
+  const open = await prepare(context, stack);
+  const tunnel = await open(startPinnace, "narrow");
+  const direct = loopback(freePort());
+  stack.use(await ready("narrow", direct, tunnel.backend));
+  const request = async (entry: string) => {
+    await using _transfers = await ready(load, entry, "8");
+    return (await time({ ...tunnel, entry }, "connect", "8s")).median;
+  };
+  const [tunnelled, plain] = await Promise.all([request(tunnel.entry), request(direct)]);
+  return tunnelled / plain;
 }
 
 /**

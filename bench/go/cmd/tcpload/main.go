@@ -1,9 +1,10 @@
-// tcpload is the backend, the clients and the long link of the tunnel benchmark.
+// tcpload is the backend, the clients and the links of the tunnel benchmark.
 //
 //	tcpload serve ADDRESS          a backend; a connection's first byte selects what it does
 //	tcpload delay ADDRESS TARGET   a relay that adds a round trip of 100 ms
+//	tcpload narrow ADDRESS TARGET  a relay of 1 Mbit/s, with a round trip of 60 ms
 //	tcpload ping|connect|download|upload ADDRESS DURATION
-//	tcpload hold|flood ADDRESS CONNECTIONS
+//	tcpload hold|flood|downloads|uploads ADDRESS CONNECTIONS
 package main
 
 import (
@@ -25,6 +26,12 @@ const (
 	oneWay   = 50 * time.Millisecond
 )
 
+var transfers = map[string][]string{
+	"flood":     {"download", "upload"},
+	"downloads": {"download"},
+	"uploads":   {"upload"},
+}
+
 func main() {
 	mode, address := os.Args[1], os.Args[2]
 	switch mode {
@@ -36,8 +43,10 @@ func main() {
 			go delay(near, far)
 			delay(far, near)
 		})
-	case "hold", "flood":
-		keepOpen(address, report.Must(strconv.Atoi(os.Args[3])), mode == "flood")
+	case "narrow":
+		narrow(address, os.Args[3])
+	case "hold", "flood", "downloads", "uploads":
+		keepOpen(address, report.Must(strconv.Atoi(os.Args[3])), transfers[mode])
 	default:
 		measure(operation(mode, address), report.Must(time.ParseDuration(os.Args[3])))
 	}
@@ -143,14 +152,14 @@ func measure(operate func(), duration time.Duration) {
 	report.Event("done", time.Now(), map[string]any{"count": len(times), "mean": mean, "median": times[len(times)/2]})
 }
 
-// keepOpen runs until it is killed. A flood has as many downloads as uploads.
-func keepOpen(address string, connections int, flood bool) {
+// keepOpen runs until it is killed. The connections take the modes in turn, or are idle.
+func keepOpen(address string, connections int, modes []string) {
 	for index := range connections {
-		if !flood {
+		if len(modes) == 0 {
 			defer ping(dial(address, echo)).Close()
 			continue
 		}
-		operate := operation([]string{"download", "upload"}[index%2], address)
+		operate := operation(modes[index%len(modes)], address)
 		go func() {
 			for {
 				operate()
