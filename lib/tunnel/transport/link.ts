@@ -11,7 +11,7 @@ import { Turns } from "./turns.ts";
 import { hasChangePriority } from "../../base/change_priority.ts";
 
 /** The callbacks must not throw. */
-export interface LinkEvents extends Omit<SessionEvents, "goAway" | "pingAnswered"> {
+export interface LinkEvents extends Omit<SessionEvents, "goAway" | "probed" | "pingAnswered"> {
   /** The peer wants new connections to use another tunnel. */
   retired(reason: string): void;
   /** Called once, after the streams have closed. */
@@ -72,6 +72,11 @@ export class Link {
     this.clock = clock;
     this.session = new Session(role, {
       ...events,
+      established: () => {
+        if (role !== "probe") this.pacer.requestProbe();
+        events.established();
+      },
+      probed: (sentAt) => this.pacer.inbound.record(sentAt, clock.now()),
       pingAnswered: (id) => this.pacer.answered(id, clock.now()),
       goAway: (code, message) => {
         if (code !== 0 || !this.session.isEstablished) throw new RefusedError(message);
@@ -96,10 +101,10 @@ export class Link {
   flush(): void {
     if (this.#isWriting || this.#isReading || !this.#socket.writable) return;
     const { pacer, session } = this;
-    // The first probe precedes all data, and so measures the idle link.
-    if (pacer.answers === 0 && session.streams > 0) pacer.requestProbe();
+    // The idle link is measured twice, because the edge's first push may delay the first probe.
+    if (pacer.answers === 1 && session.streams > 0) pacer.requestProbe();
     const probe = pacer.isProbeDue ? pacer.probe(this.clock.now()) : undefined;
-    if (probe !== undefined) session.ping(probe);
+    if (probe !== undefined) session.ping(probe, this.clock.now());
     const canWrite = pacer.allowance > 0 ? session.hasOutput : session.hasControlOutput;
     if (!canWrite) {
       if (this.#endsWhenIdle && session.streams === 0) this.#socket.end();

@@ -5,6 +5,7 @@
  */
 
 import { TokenBucket } from "../../base/token_bucket.ts";
+import { InboundDelay } from "./inbound_delay.ts";
 
 /** In bytes. */
 const MIN_WINDOW = 16_384;
@@ -12,6 +13,10 @@ const INITIAL_WINDOW = 65_536;
 const MAX_WINDOW = 2 ** 30;
 /** The round trip may grow to twice that of the idle link, plus this many milliseconds. */
 const QUEUE_DELAY = 80;
+/** The part of the peer's queue that is tolerated on top. With all of it, both queues would grow. */
+const INBOUND_PART = 1 / 2;
+/** The answers at the smallest window from which a longer idle round trip is learnt. */
+const DRAINED_ANSWERS = 8;
 const PROBES_PER_WINDOW = 4;
 const FRAMES_PER_WINDOW = 8;
 /** A peer ends the tunnel beyond 20 PINGs a second, or 200 at once. */
@@ -31,12 +36,14 @@ interface Probe {
 
 /** Times are in milliseconds. */
 export class Pacer {
+  readonly inbound = new InboundDelay();
   /** Unanswered, oldest first. */
   readonly #probes: Probe[] = [];
   readonly #tokens = new TokenBucket(PROBE_RATE);
   readonly #reserve = new TokenBucket(RESERVE_RATE);
   #window = INITIAL_WINDOW;
   #idleRoundTrip = Infinity;
+  #drainedRoundTrips: number[] = [];
   #sent = 0;
   #probed = 0;
   #delivered = 0;
@@ -100,14 +107,24 @@ export class Pacer {
 
   #resize({ at, inFlight, since }: Probe, now: number): void {
     const roundTrip = now - at;
+    const inbound = Math.min(this.inbound.at(now), roundTrip);
     const rate = inFlight / Math.max(1, now - since);
-    // A delay that remains at the smallest window comes from the path or from other traffic.
-    const isDrained = this.#window === MIN_WINDOW && inFlight <= MIN_WINDOW + 2 * this.frameSize;
-    if (isDrained || roundTrip < this.#idleRoundTrip) this.#idleRoundTrip = roundTrip;
-    const target = 2 * this.#idleRoundTrip + QUEUE_DELAY;
+    this.#learnIdleRoundTrip(inFlight, roundTrip, inbound);
+    const target = 2 * this.#idleRoundTrip + QUEUE_DELAY + INBOUND_PART * inbound;
     const fitting = Math.min(rate * target, 3 * inFlight, MAX_WINDOW);
     // One late answer may be a lost packet or a busy peer, so the window shrinks in steps.
     const floor = roundTrip > target ? 0.75 * this.#window : this.#window;
     this.#window = Math.max(MIN_WINDOW, floor, fitting);
+  }
+
+  /** A delay that remains at the smallest window comes from the path or from other traffic. */
+  #learnIdleRoundTrip(inFlight: number, roundTrip: number, inbound: number): void {
+    const isDrained = this.#window === MIN_WINDOW && inFlight <= MIN_WINDOW + 2 * this.frameSize;
+    if (isDrained) this.#drainedRoundTrips.push(roundTrip - inbound);
+    if (this.#drainedRoundTrips.length === DRAINED_ANSWERS) {
+      this.#idleRoundTrip = Math.max(this.#idleRoundTrip, Math.min(...this.#drainedRoundTrips));
+      this.#drainedRoundTrips = [];
+    }
+    this.#idleRoundTrip = Math.min(this.#idleRoundTrip, roundTrip);
   }
 }

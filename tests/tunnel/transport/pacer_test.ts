@@ -13,35 +13,60 @@ interface Path {
   readonly roundTrip: number;
 }
 
-/** Saturates a simulated link for 40 s, which changes after 10 s, and measures the last 10 s. */
-function saturate(before: Path, after: Path) {
-  const pacer = new Pacer();
-  const peerLimit = new TokenBucket(FRAME_LIMITS.pings);
-  const answers: { id: number; at: number }[] = [];
-  let busyUntil = 0;
-  let longestQueue = 0;
-  let sent = 0;
-  pacer.requestProbe();
-  for (let now = 0; now < 40_000; now++) {
-    const { bytesPerMs, roundTrip } = now < 10_000 ? before : after;
-    if (now === 30_000) longestQueue = sent = 0;
-    busyUntil = Math.max(busyUntil, now);
-    while (answers[0] && answers[0].at <= now) pacer.answered(answers.shift()!.id, now);
+/** One end of a simulated link, and the direction in which it sends. */
+class End {
+  readonly pacer = new Pacer();
+  readonly #peerLimit = new TokenBucket(FRAME_LIMITS.pings);
+  readonly #onTheWay: { at: number; arrive(now: number): void }[] = [];
+  #busyUntil = 0;
+  longestQueue = 0;
+  sent = 0;
+
+  step(now: number, path: Path, peer: End, hasData: boolean): void {
+    const { pacer } = this;
+    this.#busyUntil = Math.max(this.#busyUntil, now);
+    while (this.#onTheWay[0] && this.#onTheWay[0].at <= now) this.#onTheWay.shift()!.arrive(now);
+    if (now === 0) pacer.requestProbe();
     while (true) {
       const id = pacer.isProbeDue ? pacer.probe(now) : undefined;
       if (id !== undefined) {
-        assert(peerLimit.spend(now), "too many PINGs");
-        answers.push({ id, at: busyUntil + roundTrip });
+        assert(this.#peerLimit.spend(now), "too many PINGs");
+        this.#send(path, (arrival) => {
+          peer.pacer.inbound.record(now + 12_345, arrival);
+          peer.#send(path, (answer) => pacer.answered(id, answer));
+        });
       }
-      if (pacer.allowance <= 0) break;
+      if (!hasData || pacer.allowance <= 0) break;
       pacer.sent(pacer.frameSize);
-      sent += pacer.frameSize;
-      busyUntil += pacer.frameSize / bytesPerMs;
-      assert(busyUntil - now < 10_000, "the window does not close");
+      this.sent += pacer.frameSize;
+      this.#busyUntil += pacer.frameSize / path.bytesPerMs;
+      assert(this.#busyUntil - now < 10_000, "the window does not close");
     }
-    longestQueue = Math.max(longestQueue, busyUntil - now);
+    this.longestQueue = Math.max(this.longestQueue, this.#busyUntil - now);
   }
-  return { longestQueue, used: sent / 10_000 / after.bytesPerMs };
+
+  #send({ roundTrip }: Path, arrive: (now: number) => void): void {
+    this.#onTheWay.push({ at: this.#busyUntil + roundTrip / 2, arrive });
+  }
+}
+
+/** Saturates a link for 60 s, which changes after 10 s, and checks the last 20 s. */
+function assertPaced(before: Path, after: Path, { bothWays = false } = {}): void {
+  const [first, second] = [new End(), new End()];
+  const senders = bothWays ? [first, second] : [first];
+  for (let now = 0; now < 60_000; now++) {
+    const path = now < 10_000 ? before : after;
+    if (now === 40_000) senders.forEach((end) => end.longestQueue = end.sent = 0);
+    first.step(now, path, second, now > 1000);
+    second.step(now, path, first, bothWays && now > 5000);
+  }
+  for (const { sent, longestQueue } of senders) {
+    const used = sent / 20_000 / after.bytesPerMs;
+    // With data both ways, answers arrive in bursts.
+    const [minUsed, maxQueue] = bothWays ? [0.6, 1000] : [0.9, 300 + 2 * after.roundTrip];
+    const isGood = used > minUsed && longestQueue < maxQueue;
+    assert(isGood, JSON.stringify({ before, after, bothWays, longestQueue, used }));
+  }
 }
 
 Deno.test("tunnel pacer: keeps a link busy and its queue short, also after the link changes", () => {
@@ -49,11 +74,11 @@ Deno.test("tunnel pacer: keeps a link busy and its queue short, also after the l
   const near = { bytesPerMs: 125_000, roundTrip: 1 };
   const far = { bytesPerMs: 12_500, roundTrip: 600 };
   const medium = { bytesPerMs: 1250, roundTrip: 30 };
-  for (const paths of [[slow, slow], [near, near], [medium, slow], [slow, near], [medium, far]]) {
-    const { longestQueue, used } = saturate(paths[0]!, paths[1]!);
-    const isGood = used > 0.9 && longestQueue < 300 + 2 * paths[1]!.roundTrip;
-    assert(isGood, JSON.stringify({ paths, longestQueue, used }));
-  }
+  for (const path of [slow, near, medium]) assertPaced(path, path);
+  assertPaced(medium, slow);
+  assertPaced(slow, near);
+  assertPaced(medium, far);
+  for (const path of [slow, near, medium]) assertPaced(path, path, { bothWays: true });
 });
 
 Deno.test("tunnel pacer: a link holds data back until its peer confirms the delivery", async () => {

@@ -33,6 +33,8 @@ export type Role = "hub" | "site" | "probe";
 export interface SessionEvents {
   /** The hub has accepted the site. Called at most once. */
   established(): void;
+  /** The peer sent a PING with an ID and its time. */
+  probed?(sentAt: number): void;
   pingAnswered?(id: number): void;
   /** Only a site receives requests. It must accept or refuse each. */
   request?(stream: Stream, target: string): void;
@@ -176,8 +178,9 @@ export class Session {
     this.#send(FrameType.windowUpdate, 0, stream.id, bytesOf(bytes));
   }
 
-  ping(id = 0): void {
-    this.#send(FrameType.ping, 0, 0, Uint8Array.of(...bytesOf(id), 0, 0, 0, 0));
+  /** A keepalive has neither an ID nor a time. */
+  ping(id = 0, now = 0): void {
+    this.#send(FrameType.ping, 0, 0, Uint8Array.of(...bytesOf(id), ...bytesOf(now >>> 0)));
   }
 
   goAway(message: string, code = 0): void {
@@ -271,9 +274,9 @@ export class Session {
       case FrameType.settings:
         return isAck ? this.#establish() : this.#onSettings(payload);
       case FrameType.ping:
-        if (isAck) this.#events.pingAnswered?.(uint32(payload, 0));
-        else this.#send(type, FrameFlag.ack, 0, payload);
-        return;
+        if (isAck) return this.#events.pingAnswered?.(uint32(payload, 0));
+        if (uint32(payload, 0) !== 0) this.#events.probed?.(uint32(payload, 4));
+        return this.#send(type, FrameFlag.ack, 0, payload);
       case FrameType.goaway: {
         const message = new TextDecoder().decode(payload.subarray(8));
         return this.#events.goAway(uint32(payload, 4), printable(message));
