@@ -57,8 +57,8 @@ Deno.test("request events: a request in flight may fail only if connections may 
 Deno.test("request events: the timeline joins like failures", () => {
   const failed = [failure(11), failure(19), failure(20), failure(21)];
   assertEquals(timeline(failed, forbidden(failed, [WINDOW]), 10), [
-    "1.0 to 1.0 s: 1 to fra, allowed: 503",
-    "9.0 to 10.0 s: 2 to fra, allowed: 503",
-    "11.0 to 11.0 s: 1 to fra, NOT ALLOWED: 503",
+    "1.0 to 1.0 s, fra, allowed: 1 × 503",
+    "9.0 to 10.0 s, fra, allowed: 2 × 503",
+    "11.0 to 11.0 s, fra, NOT ALLOWED: 1 × 503",
   ]);
 });

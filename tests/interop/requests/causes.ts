@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { assert, assertEquals } from "@std/assert";
+import { assert } from "@std/assert";
 import { scaled } from "../../scale.ts";
 import { succeeds } from "../enrolment/bench.ts";
 import type { ServiceConfig } from "../lib/pinnace.ts";
@@ -40,8 +40,7 @@ export async function deletePod(world: World): Promise<void> {
 }
 
 export async function killContainer(world: World): Promise<void> {
-  const { status } = await holderOf(world, "fra");
-  const id = status.containerStatuses![0]!.containerID.replace("containerd://", "");
+  const id = receiver.containerOf(await holderOf(world, "fra"));
   await ctr("tasks", "kill", "--signal=KILL", id);
 }
 
@@ -113,7 +112,7 @@ export async function killBackend(world: World): Promise<void> {
   const outcome = await knock(address);
   world.primary = world.fra.startBackend("primary", BACKENDS.primary);
   await world.primary.expect("it listens", () => world.primary.text.length > 0);
-  assertEquals(outcome, "refused", "the dead backend's port");
+  assert(outcome === "refused", `a connection to the dead backend's port was ${outcome}`);
   await accepts(address, 5000);
 }
 
@@ -129,8 +128,11 @@ export async function hangBackend(world: World): Promise<void> {
 
 /** With the kernel's default buffers, these would hold more memory than the chart allows. */
 export async function stallReaders(world: World): Promise<void> {
-  using _ = await crowd(await endpointOf(world, "flood"), 400, "");
+  const address = await endpointOf(world, "flood");
+  using _ = await crowd(address, 400, "");
   await othersConnect();
+  const bytes = await receiver.memoryAt(address.hostname);
+  assert(bytes < receiver.MEMORY_LIMIT, `the pod and its sockets hold ${bytes} bytes`);
 }
 
 export async function stopApi({ api }: World): Promise<void> {
@@ -144,18 +146,19 @@ export async function restartApi({ api }: World): Promise<void> {
   await api.start();
 }
 
-/** For a minute, answers take up to 7 s. */
-export async function slowApi(world: World): Promise<void> {
-  for (let round = 0; round < 8; round++) {
-    await suspendApi(world, 7);
-    await sleep(0.2);
-  }
-  await world.api.ready();
+/** For a minute, every answer that needs etcd takes at least 7 s. */
+export async function slowApi({ api }: World): Promise<void> {
+  api.storage.roundTrip = 7000;
+  await sleep(60);
+  api.storage.roundTrip = 0;
+  await api.ready();
 }
 
-export async function freezeApi(world: World): Promise<void> {
-  await suspendApi(world, 90);
-  await world.api.ready();
+export async function freezeApi({ api }: World): Promise<void> {
+  api.process.signal("SIGSTOP");
+  await sleep(90);
+  api.process.signal("SIGCONT");
+  await api.ready();
 }
 
 export async function cutDuringOutage(world: World): Promise<void> {
@@ -189,12 +192,6 @@ export async function uninstall(world: World): Promise<void> {
   const stale = specs.split("\n").filter((spec) => addresses.some((one) => spec.includes(one)));
   assert(stale.length === 0, `${stale.length} objects keep a dead pod's address: ${stale[0]}`);
   for (const host of HOSTS) await withdrawn(world, host);
-}
-
-async function suspendApi({ api }: World, seconds: number): Promise<void> {
-  api.process.signal("SIGSTOP");
-  await sleep(seconds);
-  api.process.signal("SIGCONT");
 }
 
 /** The requests alone would not show a lack of slots, because the sidecar reuses its connections. */

@@ -46,8 +46,8 @@ export interface Event {
 const FRA_ONLY: readonly HostName[] = ["fra", "failover"];
 const FRA_ALL: readonly HostName[] = [...FRA_ONLY, "shared"];
 
-/** istiod and kube-proxy wait for up to a minute before they watch the API server again. */
-const API = { disturbs: ["api"], aftermath: 60 } as const;
+/** istiod and kube-proxy back off for up to a minute before they watch, and again before they list. */
+const API = { disturbs: ["api"], aftermath: 120 } as const;
 const PODS = { disturbs: ["pods"], needs: ["api"] } as const;
 const SITE = { disturbs: ["fra"], needs: ["api"] } as const;
 const BACKEND = { disturbs: ["backends"], needs: ["fra", "pods"] } as const;
@@ -102,6 +102,7 @@ export const EVENTS = [
       { hosts: ["shared"], seconds: 5, after: "start" },
     ],
     mayCut: ["fra"],
+    isShort: true,
   },
   {
     name: "Edge restarts",
@@ -123,10 +124,15 @@ export const EVENTS = [
     isShort: true,
   },
   { name: "Backend hangs", cause: "hangBackend", ...BACKEND },
-  { name: "Clients stop reading", cause: "stallReaders", ...BACKEND },
+  {
+    name: "Clients stop reading",
+    cause: "stallReaders",
+    ...BACKEND,
+    needs: [...BACKEND.needs, "api"],
+  },
   { name: "API server down for 60 s", cause: "stopApi", ...API, isShort: true },
-  { name: "API server restarts", cause: "restartApi", ...API },
-  { name: "API server slow", cause: "slowApi", ...API },
+  { name: "API server restarts", cause: "restartApi", ...API, aftermath: 60 },
+  { name: "API server slow", cause: "slowApi", ...API, aftermath: 60 },
   { name: "API server frozen", cause: "freezeApi", ...API },
   {
     name: "Tunnel cut during an API outage",

@@ -5,6 +5,7 @@
  */
 import { assert } from "@std/assert";
 import { dump } from "js-yaml";
+import { SlowLink } from "../../net/http2/slow_link.ts";
 import { unpacked } from "../lib/debian.ts";
 import { CONTAINERD, NODE_VERSION } from "../lib/node_peers.ts";
 import type { Process } from "../lib/process.ts";
@@ -24,6 +25,8 @@ export const BALANCERS = ["10.78.0.1", "10.78.0.2"] as const;
 
 /** For conditions that take a command to check, and minutes on a busy machine. */
 export const PATIENTLY = { deadline: 180_000, every: 1000 } as const;
+
+const ETCD_PORT = 2379;
 
 const DNS_RECORDS = `${HOME}/records`;
 
@@ -48,7 +51,6 @@ const KUBEADM = [{
 }];
 
 const API_FLAGS = {
-  "etcd-servers": "http://127.0.0.1:2379",
   "advertise-address": PUBLIC,
   "service-cluster-ip-range": SERVICES,
   "authorization-mode": "RBAC",
@@ -99,9 +101,13 @@ const COREFILE = `. {
 
 export class ApiServer {
   process!: Process;
+  /** Its link to etcd. The round trip is in milliseconds. */
+  readonly storage = { roundTrip: 0 };
+  readonly #link = SlowLink.start(ETCD_PORT, this.storage);
 
   async start(): Promise<void> {
-    this.process = launchWith("kube-apiserver", API_FLAGS);
+    const etcd = `http://127.0.0.1:${(await this.#link).port}`;
+    this.process = launchWith("kube-apiserver", { ...API_FLAGS, "etcd-servers": etcd });
     await this.ready();
   }
 

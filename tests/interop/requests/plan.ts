@@ -11,7 +11,7 @@ export type Scenario = readonly Event[];
 
 const ALL: readonly Event[] = EVENTS;
 
-const PAIRS = 6;
+const PAIRS = 5;
 
 export function nameOf(scenario: Scenario): string {
   return scenario.map(({ name }) => name).join(" + ");

@@ -8,7 +8,7 @@ import { succeeds } from "../enrolment/bench.ts";
 import { CHART } from "../lib/chart.ts";
 import { until } from "../lib/wait.ts";
 import { REPOSITORY } from "./image.ts";
-import { BALANCERS, kubectl, PATIENTLY, setDnsRecord } from "./node.ts";
+import { BALANCERS, ctr, kubectl, PATIENTLY, setDnsRecord } from "./node.ts";
 import { execute, HOME, LOGS, write } from "./programs.ts";
 
 export const RECEIVER_HOST = "receiver.example.org";
@@ -18,6 +18,9 @@ const NAMESPACE = `--namespace=${RELEASE}`;
 
 /** The chart's default. */
 const REPLICAS = 2;
+
+/** The chart's default, in bytes. */
+export const MEMORY_LIMIT = 2 ** 30;
 
 const VALUES = {
   image: { repository: REPOSITORY },
@@ -96,6 +99,23 @@ export async function settle(): Promise<void> {
 export function restartCount(): number {
   keepPodLogs();
   return globSync(`${LOGS}/pod-*.log`).filter((path) => !path.endsWith(".0.log")).length;
+}
+
+export function containerOf({ status }: Pod): string {
+  return status.containerStatuses![0]!.containerID.replace("containerd://", "");
+}
+
+/**
+ * Returns the bytes in the process and sockets of the pod at an address. cgroup v2 would kill the pod
+ * for their sum, but v1 leaves out the sockets.
+ */
+export async function memoryAt(address: string): Promise<number> {
+  const pod = (await pods()).find(({ status }) => status.podIP === address)!;
+  const [pid] = /^\d+/m.exec(await ctr("tasks", "ps", containerOf(pod)))!;
+  const [, kibibytes] = /RssAnon:\s+(\d+)/.exec(await Deno.readTextFile(`/proc/${pid}/status`))!;
+  const sockets = await execute("nsenter", `--target=${pid}`, "--net", "ss", "-Htnm");
+  const queues = sockets.matchAll(/[(,][rw](\d+)/g).map(([, bytes]) => Number(bytes));
+  return queues.reduce((sum, bytes) => sum + bytes, Number(kibibytes) * 1024);
 }
 
 function isServing({ metadata, status }: Pod): boolean {

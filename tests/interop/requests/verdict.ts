@@ -28,6 +28,9 @@ export interface Window {
 /** A request that was sent this shortly before an event may not have reached its backend. */
 const TRANSIT = 0.5;
 
+/** Failures that are further apart get separate lines in a timeline. */
+const MAX_GAP = 3;
+
 export function windowsOf(
   event: Event,
   times: Readonly<Record<"start" | "end", number>>,
@@ -60,16 +63,19 @@ export function timeline(
   bad: readonly Request[],
   start: number,
 ): string[] {
-  const runs: { label: string; first: number; last: number; count: number }[] = [];
+  const runs: { label: string; requests: Request[] }[] = [];
   for (const request of failed) {
-    const { host, takes, sent, error } = request;
+    const { host, takes, sent } = request;
     const verdict = bad.includes(request) ? "NOT ALLOWED" : "allowed";
-    const label = `${host}${takes > 0 ? ` (${takes} s)` : ""}, ${verdict}: ${error}`;
-    const run = runs.findLast((one) => one.label === label && sent - one.last < 3);
-    if (run === undefined) runs.push({ label, first: sent, last: sent, count: 1 });
-    else Object.assign(run, { last: sent, count: run.count + 1 });
+    const label = `${host}${takes > 0 ? ` (${takes} s)` : ""}, ${verdict}`;
+    const run = runs.findLast((one) => one.label === label);
+    if (run !== undefined && sent - run.requests.at(-1)!.sent < MAX_GAP) run.requests.push(request);
+    else runs.push({ label, requests: [request] });
   }
-  return runs.map(({ label, first, last, count }) =>
-    `${(first - start).toFixed(1)} to ${(last - start).toFixed(1)} s: ${count} to ${label}`
-  );
+  return runs.map(({ label, requests }) => {
+    const [first, last] = [0, -1].map((at) => (requests.at(at)!.sent - start).toFixed(1));
+    const byError = Map.groupBy(requests, ({ error }) => error);
+    const counts = [...byError].map(([error, { length }]) => `${length} × ${error}`);
+    return `${first} to ${last} s, ${label}: ${counts.join(", ")}`;
+  });
 }

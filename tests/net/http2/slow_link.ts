@@ -8,7 +8,7 @@ import { once } from "node:events";
 import net from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 
-/** The properties of a link, in each direction. */
+/** The properties of a link, in each direction. A change applies to later bytes. */
 export interface LinkShape {
   /** Bytes per second. Default: unlimited. */
   readonly rate?: number;
@@ -59,10 +59,11 @@ export class SlowLink implements Disposable {
     this.#server.close();
   }
 
-  #forward(from: net.Socket, to: net.Socket, { rate = Infinity, roundTrip = 0 }: LinkShape): void {
+  #forward(from: net.Socket, to: net.Socket, shape: LinkShape): void {
     let queue = Promise.resolve();
     let busyUntil = 0;
     const enqueue = (bytes: number, deliver: () => void) => {
+      const { rate = Infinity, roundTrip = 0 } = shape;
       busyUntil = Math.max(busyUntil, performance.now()) + 1000 * bytes / rate;
       const due = busyUntil + roundTrip / 2;
       queue = queue.then(async () => {
