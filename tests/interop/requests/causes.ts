@@ -126,10 +126,10 @@ export async function hangBackend(world: World): Promise<void> {
   await othersConnect();
 }
 
-/** With the kernel's default buffers, these would hold more memory than the chart allows. */
+/** The backend sends without end, so every buffer on the way fills. */
 export async function stallReaders(world: World): Promise<void> {
   const address = await endpointOf(world, "flood");
-  using _ = await crowd(address, 400, "");
+  using _ = await crowd(address, 1000, "");
   await othersConnect();
   const bytes = await receiver.memoryAt(address.hostname);
   assert(bytes < receiver.MEMORY_LIMIT, `the pod and its sockets hold ${bytes} bytes`);
