@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
+import { settle } from "../../base/fake_clock.ts";
 import { until } from "../../net/sockets.ts";
 import { RelayRig } from "./relay_rig.ts";
 
@@ -13,13 +14,14 @@ function answerAndReset(backend: Socket, bytes: number): Promise<void> {
 
 Deno.test("tunnel: an answer arrives although writing the rest of the upload fails", async () => {
   await using rig = await RelayRig.open();
-  rig.socket.pause();
+  await rig.exhaustWindow();
   await answerAndReset(rig.backend, 10);
   rig.relay.data(new Uint8Array(1000));
   rig.relay.deliver();
-  rig.socket.resume();
+  await settle();
+  rig.grant(100_000);
   await until(() => rig.events.length > 0, "the stream closes");
-  assertEquals([rig.received, rig.events], [10, ["reset"]]);
+  assertEquals([rig.received, rig.events], [RelayRig.OVER_WINDOW + 10, ["reset"]]);
 });
 
 Deno.test("tunnel: an answer that precedes a reset waits for its window, also in a link stall", async () => {

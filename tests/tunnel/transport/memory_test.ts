@@ -30,9 +30,9 @@ Deno.test("tunnel memory: past the budget, the site that holds too much loses it
   assertEquals(evicted, ["a"]);
   stall(greedy, "e", 4, 7000);
   assertEquals(evicted, ["a", "b"]);
-  for (const site of [modest, greedy]) site.review(34_000);
+  for (const site of [modest, greedy]) site.review(24_000);
   assertEquals(evicted, ["a", "b"]);
-  for (const site of [modest, greedy]) site.review(40_000);
+  for (const site of [modest, greedy]) site.review(30_000);
   assertEquals([evicted, process.bytes], [["a", "b", "c", "d"], 12 * MIB]);
 });
 

@@ -10,7 +10,7 @@ const GRACE = 2000;
 const HARD_BUDGET = 384 * MIB;
 /** For the connections of one site that have been stalled for {@link LONG_STALL} milliseconds. */
 const LONG_STALL_BUDGET = 48 * MIB;
-const LONG_STALL = 30_000;
+const LONG_STALL = 20_000;
 
 export interface Evictable {
   evict(reason: string): void;
