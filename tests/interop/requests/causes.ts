@@ -12,7 +12,7 @@ import { type Address, Echo, viaSidecar } from "../tunnel/clients.ts";
 import { PRIVATE } from "../tunnel/network.ts";
 import { crowd, knock } from "./direct_clients.ts";
 import { HOSTS } from "./events.ts";
-import { BALANCERS, ctr, kubectl, PATIENTLY, setDnsRecord } from "./node.ts";
+import { BALANCERS, ctr, kubectl, setDnsRecord } from "./node.ts";
 import { execute } from "./programs.ts";
 import * as receiver from "./receiver.ts";
 import { sleep } from "./traffic.ts";
@@ -47,13 +47,14 @@ export async function killContainer(world: World): Promise<void> {
 /** Both addresses keep working. */
 export async function changeDns({ ams }: World): Promise<void> {
   const current = await execute("getent", "ahostsv4", receiver.RECEIVER_HOST);
-  const next = BALANCERS.find((address) => !current.includes(address))!;
+  const at = BALANCERS.findIndex((address) => current.includes(address));
+  const next = BALANCERS[(at + 1) % BALANCERS.length]!;
   await setDnsRecord(receiver.RECEIVER_HOST, next);
-  // An edge looks the name up every 30 s.
-  await sleep(45);
-  await until("an edge connects to the new address", async () => {
-    return await ams.network.machine.run("ss", "-Htn", `dst ${next}`) !== "";
-  }, PATIENTLY);
+  const dialled = until("an edge dials the new address", async () => {
+    return await ams.network.router.run("conntrack", "--dump", "--orig-dst", next) !== "";
+  });
+  // Each edge looks the name up every 30 s.
+  await Promise.all([dialled, sleep(45)]);
 }
 
 export async function stallLink(world: World): Promise<void> {

@@ -21,7 +21,10 @@ const PODS = "10.244.0.0/24";
 const SERVICES = "10.96.0.0/16";
 
 /** kube-proxy serves these addresses once a Service's status has them. */
-export const BALANCERS = ["10.78.0.1", "10.78.0.2"] as const;
+export const BALANCERS: readonly string[] = Array.from(
+  { length: 8 },
+  (_, at) => `10.78.0.${at + 1}`,
+);
 
 /** For conditions that take a command to check, and minutes on a busy machine. */
 export const PATIENTLY = { deadline: 180_000, every: 1000 } as const;

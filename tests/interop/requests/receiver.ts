@@ -46,7 +46,7 @@ export interface Pod {
 
 export async function install(): Promise<void> {
   setInterval(keepPodLogs, 1000);
-  await setDnsRecord(RECEIVER_HOST, BALANCERS[0]);
+  await setDnsRecord(RECEIVER_HOST, BALANCERS[0]!);
   await kubectl("create", "namespace", RELEASE);
   await kubectl("label", "namespace", RELEASE, "pod-security.kubernetes.io/enforce=restricted");
   await succeeds("certs", "ca", `${HOME}/ca`);
