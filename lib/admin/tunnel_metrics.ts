@@ -8,7 +8,7 @@ export interface MeteredTunnels {
   readonly tunnels: readonly TunnelStatus[];
 }
 
-type Count = Exclude<keyof TunnelStatus, "state" | "since" | "lastError">;
+type Count = Exclude<keyof TunnelStatus, "state" | "since" | "lastError" | "deadBackends">;
 
 export function addTunnelMetrics(meters: Meters, current: () => readonly MeteredTunnels[]): void {
   const read =

@@ -25,3 +25,7 @@ export function describeConnections(tunnel: TunnelStatus): string {
 export function describeTraffic({ bytesToSite, bytesFromSite }: TunnelStatus): string {
   return `${formatSize(bytesToSite)} to the site, ${formatSize(bytesFromSite)} from it`;
 }
+
+export function describeDeadBackends({ deadBackends }: TunnelStatus): string | undefined {
+  return deadBackends && `unreachable: ${deadBackends.map(({ target }) => target).join(", ")}`;
+}

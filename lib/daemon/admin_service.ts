@@ -202,7 +202,10 @@ export class AdminService implements AsyncDisposable {
     const { cache, ports, inbound } = this.#sources;
     const { listen, receive } = ports();
     if (cache.current === undefined) return { ok: false, reason: "no snapshot to serve yet" };
-    if (inbound.problem !== undefined) return { ok: false, reason: inbound.problem };
+    // Edges must reach a replica with tunnels during an outage, so it stays in its Service.
+    if (inbound.problem !== undefined && inbound.tunnelKeeper === undefined) {
+      return { ok: false, reason: inbound.problem };
+    }
     // An instance that only dials sinks needs no port.
     if (this.#hasPorts && listen.length === 0) return { ok: false, reason: "no port is open" };
     const dead = [...listen, ...receive].find(({ alive }) => !alive);

@@ -40,7 +40,7 @@ export interface AdminServiceSources {
   readonly served: NonNullable<AdminSources["served"]>;
   /** The reasons that discovery responses and pushes are withheld. */
   readonly withheld: () => readonly WithholdingReason[];
-  readonly inbound: Pick<DestinationSlot, "destination" | "problem">;
+  readonly inbound: Pick<DestinationSlot, "destination" | "problem" | "tunnelKeeper">;
   /** All firing alerts. */
   readonly alerts: () => readonly Alert[];
   /** Counts of webhook notifications by outcome. */

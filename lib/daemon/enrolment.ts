@@ -23,6 +23,7 @@ import type { Alert } from "../model/alerts.ts";
 import { replicaSink } from "../model/kubernetes_sinks.ts";
 import type { EnrolSettings, Settings, SourceRule } from "../model/settings.ts";
 import type { ClientVerdict, PortEnrolment } from "../net/tls/enrolled.ts";
+import { TUNNEL_PROTOCOL } from "../net/listen/listen_options.ts";
 import { peerChain } from "../net/tls/runtime_handle.ts";
 import type { ClusterSiteStore } from "../sinks/kubernetes/replica/site_store.ts";
 import { StoreError } from "../store/store.ts";
@@ -134,8 +135,8 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
     void this.#service.serve(secured, address);
   }
 
-  judge(leaf: Uint8Array): ClientVerdict {
-    return this.#judge(presentedBy(leaf, this.#enrol.trustDomain));
+  judge(leaf: Uint8Array, secured: TLSSocket): ClientVerdict {
+    return this.#judge(presentedBy(leaf, this.#enrol.trustDomain), secured);
   }
 
   track(secured: TLSSocket, raw: Socket): void {
@@ -209,7 +210,8 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
     this.#firstRead.abort();
     for (const raw of this.#connections.keys()) this.#closeIfRefused(raw);
     const { damaged, rules } = this.#roster;
-    const message = `a site is refused, because its record is missing or unreadable ` +
+    const message =
+      `a site's configuration is refused, because its record is missing or unreadable ` +
       `(${listFirst(damaged, 5)}); ${DAMAGED_HINT}`;
     this.#report("damaged records", damaged.length > 0 ? message : undefined);
     if (JSON.stringify(rules) === JSON.stringify(this.#rules)) return;
@@ -218,13 +220,14 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
     this.#options.onRulesChanged();
   }
 
-  #judge(presented: Presented): ClientVerdict {
-    return this.#roster.judge(presented, this.#settings.receive?.from ?? []);
+  #judge(presented: Presented, { alpnProtocol }: TLSSocket): ClientVerdict {
+    const purpose = alpnProtocol === TUNNEL_PROTOCOL ? "tunnel" : "configuration";
+    return this.#roster.judge(presented, this.#settings.receive?.from ?? [], purpose);
   }
 
   #closeIfRefused(raw: Socket): void {
     const { secured, presented } = this.#connections.get(raw)!;
-    if (this.#judge(presented).refusal === undefined) return;
+    if (this.#judge(presented, secured).refusal === undefined) return;
     secured.destroy();
     raw.destroy();
   }
@@ -232,6 +235,7 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
   async #issue(request: CertificateRequest): Promise<Outcome> {
     const { issue } = await import("../enrol/issuer.ts");
     if (this.#store === undefined) throw new Error("the cluster is unreachable");
+    if (!this.#roster.isCurrent) throw new Error("the site records cannot be read");
     const outcome = await issue(this.#store, request, this.#enrol, Date.now());
     // The edge connects right after the answer, and the port must know its key by then.
     const { certificate } = outcome.record.credential!;

@@ -8,7 +8,7 @@ import { FindingLog } from "../log/finding_log.ts";
 import type { BlockCause } from "../model/blocks.ts";
 import type { Finding } from "../model/finding.ts";
 import type { Resource } from "../model/resource.ts";
-import type { TunnelSettings } from "../model/tunnel.ts";
+import type { Box, TunnelPlacement, TunnelSettings } from "../model/tunnel.ts";
 import { ListenError } from "../net/listen/listener.ts";
 import type { SinkStatus } from "../plugin/sink.ts";
 import type { Collections } from "../publish/source_states.ts";
@@ -37,6 +37,8 @@ export interface TunnelHost extends Pick<SharedParts, "log" | "limiter" | "inbou
 export interface ReceiverTunnelsOptions extends TunnelHost, Pick<TunnelHubOptions, "authorize"> {
   readonly sources: Sources;
   readonly isReplica: () => boolean;
+  /** Returns the box whose configuration a single receiver serves. */
+  readonly servedBox: (source: string) => Box | undefined;
 }
 
 /** The time that open connections get to finish at shutdown, in milliseconds. */
@@ -132,21 +134,29 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
 
   /** Moves a replica's tunnels to the others, while it still carries their traffic. */
   async handOver(): Promise<void> {
-    const { destination } = this.#options.inbound;
-    if (this.hub === undefined || destination?.handOver === undefined) return;
+    const { tunnelKeeper } = this.#options.inbound;
+    if (this.hub === undefined || tunnelKeeper === undefined || !this.#options.isReplica()) return;
     this.hub.handOver();
-    await destination.handOver();
+    await tunnelKeeper.handOver();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#subscription?.[Symbol.dispose]();
     this.#options.inbound.tunnel = undefined;
+    this.#options.inbound.tunnelKeeper = undefined;
     await Promise.all([this.routes[Symbol.asyncDispose](), this.hub?.drain(DRAIN_TIMEOUT)]);
   }
 
   #refresh(): void {
     const { cache, overlay } = this.#options;
     if (cache.current !== undefined) overlay.refresh([], monotonicClock.now());
+  }
+
+  #placementOf(source: string): TunnelPlacement {
+    const { inbound, isReplica, servedBox } = this.#options;
+    if (!isReplica()) return { served: servedBox(source), isPublished: true };
+    return inbound.tunnelKeeper?.placementOf(source) ??
+      { served: undefined, isPublished: false, refusal: inbound.problem };
   }
 
   #createHub({ address, forwarded, connectionsPerSite }: TunnelSettings): TunnelHub {
@@ -165,6 +175,11 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
         const verdict = authorize(peer);
         const refused = "source" in verdict ? addressProblem() : undefined;
         return refused === undefined ? verdict : { refused };
+      },
+      placementOf: (source) => this.#placementOf(source),
+      onBackendChange: ({ source, target: backend }, reason) => {
+        if (reason === undefined) logger.info("a backend is reachable again", { source, backend });
+        else logger.warn("closed the port of an unreachable backend", { source, backend, reason });
       },
       onChange: (source, { state, lastError }) => {
         if (state === "up") logger.info("tunnel is up", { source });

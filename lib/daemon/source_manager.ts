@@ -38,10 +38,11 @@ import { ownershipAlerts } from "../ingest/ownership_alerts.ts";
 import type { Enrolment, EnrolmentOptions } from "./enrolment.ts";
 import { canonicalJson } from "../base/canonical_json.ts";
 import type { Outage } from "./fleet/edge_report.ts";
+import type { Rival } from "../fleet/rival.ts";
 import type { EnrolledSite } from "../fleet/fleet.ts";
 import type { ReceivedStreamInfo } from "../sources/mcp/receiver_observer.ts";
 import type { ReceiverTunnels, TunnelHost } from "./receiver_tunnels.ts";
-import type { TunnelStatus } from "../model/tunnel.ts";
+import type { Box, TunnelStatus } from "../model/tunnel.ts";
 import { hasStandIns } from "../ingest/tunnelled.ts";
 
 export interface SourceManagerOptions
@@ -83,6 +84,8 @@ const UNUSED_DEFAULTS: SourceDefaults = { namespace: "", exportTo: [] };
 export class SourceManager implements AsyncDisposable {
   readonly sources: Sources;
   onStreamClosed: ((stream: ReceivedStreamInfo) => void) | undefined;
+  /** Returns the box in the last report of a source, also after a restart. */
+  lastReportedBox: ((source: string) => Box | undefined) | undefined;
   readonly #suggest: Suggest;
   readonly #offline: Suggest;
   readonly #warmup: Warmup;
@@ -171,6 +174,11 @@ export class SourceManager implements AsyncDisposable {
 
   get streams(): readonly ReceivedStreamInfo[] {
     return this.#listener.streams;
+  }
+
+  /** Returns the last other box that was turned away. */
+  rivalOf(source: string): Rival | undefined {
+    return this.#listener.rivalOf(source);
   }
 
   /** Undefined unless tunnels are on, or the store has tunnelled objects. */
@@ -293,6 +301,7 @@ export class SourceManager implements AsyncDisposable {
         ...this.#tunnelHost,
         sources: this.sources,
         isReplica: () => this.#isReplica,
+        servedBox: (source) => this.#listener.boxOf(source) ?? this.lastReportedBox?.(source),
         authorize: ({ identity }) => this.#listener.authorizeTunnel(identity),
       });
       await this.#tunnels.start();

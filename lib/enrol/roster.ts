@@ -56,6 +56,10 @@ export class Roster {
     this.#log = log;
   }
 
+  get isCurrent(): boolean {
+    return this.#isCurrent;
+  }
+
   get records(): SiteRecord[] {
     return [...this.#entries.values()].flatMap(({ record }) => record ?? []);
   }
@@ -87,15 +91,25 @@ export class Roster {
     this.#isCurrent = true;
   }
 
-  /** Refuses every certificate until the next update, because a revocation could go unseen. */
+  /** Refuses all but tunnels until the next update, because a revocation could go unseen. */
   suspend(): void {
     this.#isCurrent = false;
   }
 
-  /** `from` has the configured rules, without those of the sites. */
-  judge({ ids, uris, key, isEnrolled }: Presented, from: readonly SourceRule[]): ClientVerdict {
+  /**
+   * `from` has the configured rules, without those of the sites. A tunnel goes by the records as
+   * they were last read: it changes nothing in the mesh, and requests depend on it.
+   */
+  judge(
+    { ids, uris, key, isEnrolled }: Presented,
+    from: readonly SourceRule[],
+    purpose: "configuration" | "tunnel" = "configuration",
+  ): ClientVerdict {
     const entries = ids.flatMap((id) => this.#entries.get(id) ?? []);
-    if (!this.#isCurrent || entries.some(({ isDamaged }) => isDamaged)) {
+    const isKnown = purpose === "tunnel"
+      ? this.#isLoaded && entries.every(({ record }) => record !== undefined)
+      : this.#isCurrent && entries.every(({ isDamaged }) => !isDamaged);
+    if (!isKnown) {
       return { refusal: "cannot be checked against the site records; see the receiver's log" };
     }
     const credential = entries[0]?.record?.credential;

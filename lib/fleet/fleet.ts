@@ -9,6 +9,7 @@ import {
   type SiteState,
   TUNNEL_DOWN,
 } from "../model/fleet.ts";
+import type { DeadBackend } from "../model/tunnel.ts";
 import { errorsFirst } from "./report.ts";
 
 /** The fields of a site record that the view reads. Times are in milliseconds since the epoch. */
@@ -91,9 +92,20 @@ function withoutUnusedTunnel(contact: SiteContact): SiteContact {
 }
 
 function tunnelProblems({ isConnected, tunnel, report }: SiteContact): SiteProblem[] {
+  if (tunnel?.state === "up") return (tunnel.deadBackends ?? []).map(backendProblem);
   if (!isConnected || tunnel?.state !== "down") return [];
   const isReported = report?.problems.some(({ kind, subject }) => kind === "tunnel" && !subject);
   return isReported ? [] : [TUNNEL_DOWN];
+}
+
+function backendProblem({ target, reason }: DeadBackend): SiteProblem {
+  return {
+    kind: "tunnel",
+    severity: "warning",
+    subject: target,
+    message: `its tunnel port refuses connections: ${reason}`,
+    remedy: "start the backend or correct the endpoint; the port opens again by itself",
+  };
 }
 
 function stateOf({ isConnected }: SiteContact, problems: readonly SiteProblem[]): SiteState {

@@ -3,6 +3,7 @@ import { escapeControls } from "../base/display.ts";
 import { isMapping } from "../base/is_mapping.ts";
 import { truncate } from "../base/text.ts";
 import { PROBLEM_KINDS, type SiteProblem, type SiteReport } from "../model/fleet.ts";
+import { readBox } from "../model/tunnel.ts";
 
 /** The collection of the MCP message whose `system_version_info` is a report. */
 export const REPORT_COLLECTION = "$report";
@@ -35,11 +36,13 @@ export function parseReport(text: string): SiteReport | undefined {
   if (typeof version !== "string" || !VERSION_SYNTAX.test(version)) return undefined;
   if (!isMapping(counts) || !Array.isArray(problems)) return undefined;
   const expires = readTime(certificateExpires);
+  const box = readBox(value["box"]);
   return boundReport({
     version,
     services: readCount(services),
     ...(expires && { certificateExpires: expires }),
     ...(value["usesTunnel"] === true && { usesTunnel: true }),
+    ...(box && { box }),
     counts: {
       configErrors: readCount(counts["configErrors"]),
       blockedObjects: readCount(counts["blockedObjects"]),

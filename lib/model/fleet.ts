@@ -1,6 +1,6 @@
 /** The reports of edges, and the view of all sites that a receiver makes of them. Times are RFC 3339. */
 import type { Blocks } from "./blocks.ts";
-import type { TunnelStatus } from "./tunnel.ts";
+import type { Box, TunnelStatus } from "./tunnel.ts";
 
 export const PROBLEM_KINDS = [
   "config",
@@ -41,6 +41,8 @@ export interface SiteReport {
   readonly certificateExpires?: string | undefined;
   /** Set if the sink has `tunnel`. The receiver has the counters. */
   readonly usesTunnel?: true | undefined;
+  /** Set if the sink has `tunnel`. */
+  readonly box?: Box | undefined;
   readonly counts: {
     readonly configErrors: number;
     readonly blockedObjects: number;
@@ -67,7 +69,7 @@ export interface SiteContact {
   readonly memberOf?: string | undefined;
   /** Absent for earlier releases and other programs. */
   readonly report?: SiteReport | undefined;
-  /** The problems that a single receiver sees itself, for a source that sends no report. */
+  /** The problems that the receiver sees itself. */
   readonly observed?: readonly SiteProblem[] | undefined;
   /** The receiver's end of the site's tunnel. Absent if the site has none. */
   readonly tunnel?: TunnelStatus | undefined;
@@ -104,4 +106,5 @@ export interface ReportAudience {
   readonly blocks: Blocks | undefined;
   /** Undefined unless the sink has `tunnel`. */
   readonly tunnelProblems?: readonly SiteProblem[] | undefined;
+  readonly box?: Box | undefined;
 }

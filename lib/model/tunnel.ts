@@ -1,4 +1,5 @@
 /** The terms that a tunnel's two ends share with delivery and with the status. */
+import { isMapping } from "../base/is_mapping.ts";
 
 /**
  * `true` on a ServiceEntry or WorkloadEntry that an edge sends to be tunnelled. A receiver never
@@ -33,6 +34,43 @@ export interface SinkTunnelSettings {
   readonly allowLocal: boolean;
 }
 
+/** Tells apart the edges that present one certificate. */
+export interface Box {
+  /** The UUID of the process, as in the label of its configuration stream. */
+  readonly process: string;
+  /** A hash of the services and targets that it publishes through the tunnel. */
+  readonly digest?: string | undefined;
+}
+
+/** Returns undefined for anything else. */
+export function readBox(value: unknown): Box | undefined {
+  const isId = (text: unknown): text is string =>
+    typeof text === "string" && /^[\da-f-]{1,64}$/.test(text);
+  if (!isMapping(value) || !isId(value.process)) return undefined;
+  return { process: value.process, ...(isId(value.digest) && { digest: value.digest }) };
+}
+
+/** The facts about one source by which a receiver treats its tunnels. */
+export interface TunnelPlacement {
+  /** The box whose configuration is served, if that is known. */
+  readonly served: Box | undefined;
+  /** Whether the source's endpoints may have this process's address. */
+  readonly isPublished: boolean;
+  /** Set while this replica may be cut off from the others, with the reason. */
+  readonly isolation?: string | undefined;
+  /** Set while a new tunnel would carry no traffic here, with the reason. */
+  readonly refusal?: string | undefined;
+}
+
+/** A backend to which the edge cannot connect. */
+export interface DeadBackend {
+  readonly target: TunnelTarget;
+  readonly reason: string;
+}
+
+/** The most that a status lists. */
+export const MAX_DEAD_BACKENDS = 20;
+
 /** One tunnel, as either end sees it. The counters outlast reconnects. */
 export interface TunnelStatus {
   readonly state: "up" | "down";
@@ -44,6 +82,11 @@ export interface TunnelStatus {
   readonly bytesToSite: number;
   readonly bytesFromSite: number;
   readonly lastError?: { readonly at: string; readonly message: string } | undefined;
+  readonly deadBackends?: readonly DeadBackend[] | undefined;
+}
+
+export function withDeadBackends(status: TunnelStatus, dead: readonly DeadBackend[]): TunnelStatus {
+  return dead.length > 0 ? { ...status, deadBackends: dead } : status;
 }
 
 /** An edge's tunnel to one receiver of a sink. */

@@ -10,7 +10,7 @@ import type { BlockedObject } from "../model/blocks.ts";
 import type { SourceGrants } from "../snapshot/grants/rights.ts";
 import type { SiteContact, SiteReport } from "../model/fleet.ts";
 import type { TunnelHub } from "../tunnel/transport/hub.ts";
-import type { TunnelSettings } from "../model/tunnel.ts";
+import type { TunnelPlacement, TunnelSettings } from "../model/tunnel.ts";
 
 /** A source that has opened a stream. */
 export interface Claimant {
@@ -61,15 +61,18 @@ export interface Destination {
    * Changes nothing, and never rejects.
    */
   refusal?(claimant: Claimant, signal: AbortSignal): Promise<EndStatus | undefined>;
-  /** Returns the reason why this replica cannot hold a source's tunnel. */
-  tunnelRefusal?(source: string): string | undefined;
-  /** Resolves, within 11 s, when the mesh no longer needs this replica's tunnels. Never rejects. */
-  handOver?(): Promise<void>;
   /** Returns the sources of all replicas. `incomplete` says why some may be missing. */
   contacts?(): {
     readonly contacts: readonly SiteContact[];
     readonly incomplete?: string | undefined;
   };
+}
+
+/** Publishes the tunnels of a replica. It outlives each destination. */
+export interface TunnelKeeper {
+  placementOf(source: string): TunnelPlacement;
+  /** Resolves, within 23 s, when the mesh no longer needs this replica's tunnels. Never rejects. */
+  handOver(): Promise<void>;
 }
 
 const CONNECTING = "it is still connecting";
@@ -78,8 +81,8 @@ const CONNECTING = "it is still connecting";
 export class DestinationSlot {
   /** Set before the sinks start, if tunnels are on. The hub outlives their restarts. */
   tunnel: { readonly hub: TunnelHub; readonly settings: TunnelSettings } | undefined;
-  /** Whether a source's tunnel would carry traffic here even while there is no destination. */
-  hasTunnelPorts: ((source: string) => boolean) | undefined;
+  /** Set once a replica with tunnels has read its cluster. */
+  tunnelKeeper: TunnelKeeper | undefined;
   readonly #listeners = new Set<() => void>();
   #isRequired = false;
   #current: Destination | undefined;
@@ -93,7 +96,6 @@ export class DestinationSlot {
     return {
       claim: () => Promise.resolve(status),
       refusal: () => Promise.resolve(status),
-      tunnelRefusal: (source) => this.hasTunnelPorts?.(source) ? undefined : status.message,
     };
   }
 

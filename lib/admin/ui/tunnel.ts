@@ -2,7 +2,12 @@
 import { tunnelStateOf } from "../../fleet/query.ts";
 import type { FleetSite } from "../../model/fleet.ts";
 import type { TunnelStatus } from "../../model/tunnel.ts";
-import { describeConnections, describeTraffic, type ListedTunnel } from "../tunnel_text.ts";
+import {
+  describeConnections,
+  describeDeadBackends,
+  describeTraffic,
+  type ListedTunnel,
+} from "../tunnel_text.ts";
 import {
   age,
   badge,
@@ -26,7 +31,7 @@ export function tunnelRow(tunnel: ListedTunnel, now: number): Content[] {
   return [
     [html`<b>${tunnel.name}</b>`, detail(tunnel.address)],
     stateOf(tunnel, now),
-    describeConnections(tunnel),
+    [describeConnections(tunnel), detail(describeDeadBackends(tunnel))],
     describeTraffic(tunnel),
     lastErrorOf(tunnel, now),
   ];

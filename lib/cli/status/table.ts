@@ -21,7 +21,7 @@ import {
 import { plural, withoutPrefix } from "../../base/text.ts";
 import { BLOCKED_COLUMNS, blockedRows } from "./blocked.ts";
 import { siteLines } from "./sites.ts";
-import { listTunnels } from "../../admin/tunnel_text.ts";
+import { describeDeadBackends, listTunnels } from "../../admin/tunnel_text.ts";
 import { formatSize } from "../../config/settings/units.ts";
 
 export interface StatusLayout extends Layout {
@@ -291,7 +291,10 @@ function tunnelRows(status: Status, layout: StatusLayout): Cell[][] {
     `${one.failedConnections}/${one.totalConnections}`,
     formatSize(one.bytesToSite),
     formatSize(one.bytesFromSite),
-    one.lastError ? `${age(one.lastError.at, layout)} ago: ${one.lastError.message}` : "",
+    [
+      describeDeadBackends(one),
+      one.lastError && `${age(one.lastError.at, layout)} ago: ${one.lastError.message}`,
+    ].filter(Boolean).join("; "),
   ]);
 }
 

@@ -59,6 +59,11 @@ export class ContactBook implements AsyncDisposable {
     return this.#entries;
   }
 
+  /** The entry may be outdated while its source has a stream. */
+  find(source: string): Entry | undefined {
+    return this.#entries.get(source);
+  }
+
   closed(stream: ReceivedStreamInfo): void {
     this.#record(stream);
     this.#isChanged = true;

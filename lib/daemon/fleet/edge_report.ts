@@ -86,6 +86,7 @@ export function buildReport(state: EdgeState, audience: ReportAudience): SiteRep
     services: audience.services,
     ...(certificateExpires && { certificateExpires }),
     ...(audience.tunnelProblems && { usesTunnel: true }),
+    ...(audience.box && { box: audience.box }),
     counts: {
       configErrors: errors.length,
       blockedObjects: blocks.length + unlistedBlocks,

@@ -10,6 +10,7 @@ import type { DestinationSlot } from "../../plugin/destination.ts";
 import type { SourceManager } from "../source_manager.ts";
 import { ContactBook, type ContactBookOptions } from "./contact_book.ts";
 import { MAX_MESSAGE } from "../../fleet/report.ts";
+import { rivalProblems } from "../../fleet/rival.ts";
 import { escapeControls } from "../../base/display.ts";
 import { truncate } from "../../base/text.ts";
 import { siteSourceName } from "../../ingest/source_rules.ts";
@@ -29,6 +30,7 @@ export class ReceiverFleet implements AsyncDisposable {
       streams: () => manager.isReplica ? [] : manager.streams,
       isKnown: (source) => manager.sources.has(source),
     });
+    manager.lastReportedBox = (source) => this.#book.find(source)?.report?.box;
     manager.onStreamClosed = (stream) => {
       if (!manager.isReplica) this.#book.closed(stream);
     };
@@ -72,6 +74,7 @@ export class ReceiverFleet implements AsyncDisposable {
     return inbound.map((status) => {
       const entry = entries.get(status.name);
       const stream = streams.get(status.name);
+      const rival = this.#manager.rivalOf(status.name);
       return {
         ...entry,
         source: status.name,
@@ -79,7 +82,10 @@ export class ReceiverFleet implements AsyncDisposable {
         connectedAt: stream && timestampOf(stream.openedAt),
         memberOf: status.site,
         ...(tunnels.has(status.name) && { tunnel: tunnels.get(status.name) }),
-        observed: entry?.report ? undefined : observedProblems(status),
+        observed: [
+          ...entry?.report ? [] : observedProblems(status),
+          ...rivalProblems(rival, entry?.report?.box?.process, monotonicClock.now()),
+        ],
       };
     });
   }

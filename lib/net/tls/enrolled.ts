@@ -21,7 +21,7 @@ export interface PortEnrolment {
   readonly protocol: string;
   serve(secured: TLSSocket, address: string): void;
   /** Decides on a DER certificate before its chain is verified. */
-  judge(leaf: Uint8Array): ClientVerdict;
+  judge(leaf: Uint8Array, secured: TLSSocket): ClientVerdict;
   /** Closes an admitted connection as soon as its certificate is refused. */
   track(secured: TLSSocket, raw: Socket): void;
 }

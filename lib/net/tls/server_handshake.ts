@@ -169,7 +169,7 @@ async function verifyClient(
   const { certificateExpiry, certificateNames, certificateSubject, verifyChain } = await loadX509();
   const { uris, dnsNames } = certificateNames(leaf);
   const clientName = [...uris, ...dnsNames].join(", ") || certificateSubject(leaf);
-  const verdict = policy.enrolment?.judge(leaf) ?? {};
+  const verdict = policy.enrolment?.judge(leaf, secured) ?? {};
   const refusal = verdict.refusal === undefined
     ? verifyChain(chain, { ca: verdict.ca ?? ca, role: "client", now: policy.now() })
     : { kind: "invalid", detail: verdict.refusal };

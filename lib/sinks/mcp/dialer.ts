@@ -136,7 +136,7 @@ export class SinkDialer implements AsyncDisposable {
         const found = await lookUp.find(signal);
         if (signal.aborted) return;
         this.#unresolved = undefined;
-        this.#links.configure(found);
+        this.#links.configure([...found, ...this.#tunnelling?.hostsToKeep(found) ?? []]);
       } catch (error) {
         if (signal.aborted) return;
         // Existing links stay: a DNS failure is no reason to disconnect.

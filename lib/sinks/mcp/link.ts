@@ -38,7 +38,7 @@ import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { audienceOf, sendReports } from "./report_sender.ts";
 import type { SiteProblem, SiteReport } from "../../model/fleet.ts";
 import { Blocks } from "../../model/blocks.ts";
-import { NOT_OFFERED, type SinkTunnelSettings } from "../../model/tunnel.ts";
+import { type Box, NOT_OFFERED, type SinkTunnelSettings } from "../../model/tunnel.ts";
 import type { SlicedMarker } from "../../tunnel/edge/sliced_marker.ts";
 import type { MarkedView } from "../../tunnel/edge/view_marker.ts";
 import type { TunnelLink } from "../../tunnel/edge/sink_tunnels.ts";
@@ -68,6 +68,7 @@ export interface LinkTunnelling {
   /** Makes the tunnels read {@link SinkLink.asTunnelLink} again. */
   changed(): void;
   problemsOf(link: TunnelLink): readonly SiteProblem[];
+  boxOf(link: TunnelLink): Box;
 }
 
 export interface LinkContext extends SinkStreams, Timing {
@@ -95,6 +96,12 @@ interface LinkGroup {
 
 /** One group per daemon, so that duplicate streams are detected across sinks. */
 const groups = new WeakMap<Sessions, LinkGroup>();
+
+export function groupOf(sessions: Sessions): LinkGroup {
+  const group = groups.get(sessions) ?? { process: crypto.randomUUID(), streams: new Map() };
+  groups.set(sessions, group);
+  return group;
+}
 
 /** Keeps one stream to one address of a sink. Disposing it ends the stream. */
 export class SinkLink implements AsyncDisposable {
@@ -127,8 +134,7 @@ export class SinkLink implements AsyncDisposable {
     this.#target = target;
     this.#context = context;
     this.#tunnelling = tunnelling;
-    this.#group = groups.get(sessions) ?? { process: crypto.randomUUID(), streams: new Map() };
-    groups.set(sessions, this.#group);
+    this.#group = groupOf(sessions);
     this.#lag = new LagTracker(target.collections, clock.now());
     this.#loop = new ReconnectLoop(context);
     this.#done = this.#loop.run(() => this.#connect(signal), ({ reason }, delay) => {
@@ -165,6 +171,7 @@ export class SinkLink implements AsyncDisposable {
       acceptedExcept: isAccepted ? session.blocks ?? Blocks.NONE : undefined,
       isServedElsewhere: (this.#carrier?.target ?? this.#target).name !== this.#target.name,
       lacksTunnel: this.#lacksTunnel,
+      hasFailed: this.#loop.lastError !== undefined,
     };
   }
 
@@ -367,6 +374,7 @@ export class SinkLink implements AsyncDisposable {
       isAwaitingAnswer ? undefined : reports?.build({
         ...audienceOf(session, name, collections),
         tunnelProblems: this.#tunnelling?.problemsOf(this.asTunnelLink()),
+        box: this.#tunnelling?.boxOf(this.asTunnelLink()),
       });
     const onMessage = (): void => {
       isAwaitingAnswer = false;

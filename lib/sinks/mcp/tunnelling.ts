@@ -1,9 +1,10 @@
 /** Connects the links of a sink that has `tunnel` to its tunnels. Only such a sink loads this file. */
 import type { SinkContext } from "../../plugin/sink.ts";
-import type { LinkTunnelling, SinkTarget } from "./link.ts";
+import { groupOf, type LinkTunnelling, type SinkTarget } from "./link.ts";
+import { ExpectedView } from "./expected_view.ts";
 import { canonicalJson } from "../../base/canonical_json.ts";
 import type { SiteProblem } from "../../model/fleet.ts";
-import type { SinkTunnelStatus } from "../../model/tunnel.ts";
+import type { Box, SinkTunnelStatus } from "../../model/tunnel.ts";
 import type { Sessions } from "../../server/session/sessions.ts";
 import { SinkTunnels, type TunnelLink } from "../../tunnel/edge/sink_tunnels.ts";
 import { SlicedMarker } from "../../tunnel/edge/sliced_marker.ts";
@@ -30,6 +31,7 @@ export class Tunnelling implements LinkTunnelling, AsyncDisposable {
   readonly #context: SinkContext;
   readonly #key: string;
   readonly #shared: SharedTunnels;
+  readonly #expected: ExpectedView;
   readonly #abort = new AbortController();
   #links: () => readonly TunnelLink[] = () => [];
   #findings = "[]";
@@ -40,11 +42,14 @@ export class Tunnelling implements LinkTunnelling, AsyncDisposable {
     this.#target = target;
     this.#context = context;
     this.#key = canonicalJson([connection, instance]);
+    const marker = this.newMarker(this.#abort.signal, () => this.changed());
+    this.#expected = new ExpectedView(target, context, marker);
+    const { process } = groupOf(sessions);
     const byKey = shared.get(sessions) ?? new Map<string, SharedTunnels>();
     const open = (options: TunnelClientOptions): TunnelClient => new TunnelClient(options);
     this.#shared = byKey.get(this.#key) ??
       {
-        tunnels: new SinkTunnels({ sink: target.name, target, log, clock, limiter, open }),
+        tunnels: new SinkTunnels({ sink: target.name, target, process, log, clock, limiter, open }),
         users: 0,
       };
     this.#shared.users++;
@@ -69,7 +74,7 @@ export class Tunnelling implements LinkTunnelling, AsyncDisposable {
   changed(): void {
     if (this.#abort.signal.aborted) return;
     const { tunnels } = this.#shared;
-    tunnels.follow(this.#links());
+    tunnels.follow(this.#links(), () => this.#expected.get());
     const findings = tunnels.findings();
     const text = JSON.stringify(findings);
     if (text !== this.#findings) this.#context.problems({ findings, holds: [] });
@@ -78,6 +83,14 @@ export class Tunnelling implements LinkTunnelling, AsyncDisposable {
 
   problemsOf(link: TunnelLink): SiteProblem[] {
     return this.#shared.tunnels.problemsOf(link);
+  }
+
+  boxOf(link: TunnelLink): Box {
+    return this.#shared.tunnels.boxOf(link);
+  }
+
+  hostsToKeep(resolved: readonly string[]): string[] {
+    return this.#shared.tunnels.hostsToKeep(resolved);
   }
 
   status(): SinkTunnelStatus[] {

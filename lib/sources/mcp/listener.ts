@@ -28,6 +28,8 @@ import { SourceAccess, type SourceAccessOptions } from "./source_access.ts";
 import type { PortEnrolment } from "../../net/tls/enrolled.ts";
 import type { PeerIdentity } from "../../net/http2/filter.ts";
 import type { TunnelHub, TunnelVerdict } from "../../tunnel/transport/hub.ts";
+import type { Rival } from "../../fleet/rival.ts";
+import type { Box } from "../../model/tunnel.ts";
 import { nameTunnel } from "./source_name.ts";
 
 export interface ReceiverListenerOptions
@@ -106,10 +108,16 @@ export class ReceiverListener implements AsyncDisposable {
 
   authorizeTunnel(identity: PeerIdentity): TunnelVerdict {
     if (this.#open === undefined) return { refused: "the receiver is starting or stopping" };
-    const verdict = nameTunnel(identity, this.#open.access.from);
-    if ("refused" in verdict) return verdict;
-    const refused = this.#options.inbound.destination?.tunnelRefusal?.(verdict.source);
-    return refused === undefined ? verdict : { refused };
+    return nameTunnel(identity, this.#open.access.from);
+  }
+
+  /** Returns the box that has the open stream of a source. */
+  boxOf(source: string): Box | undefined {
+    return this.#open?.receiver.boxOf(source);
+  }
+
+  rivalOf(source: string): Rival | undefined {
+    return this.#open?.receiver.rivalOf(source);
   }
 
   /** Updates the access rules of the open port. They also apply to open streams. */
@@ -154,7 +162,7 @@ export class ReceiverListener implements AsyncDisposable {
         collections: receive.collections.length > 0 ? receive.collections : ALL_COLLECTIONS,
         registry: rejectSelf(registry, instance),
         inbound,
-        hasTunnels: tunnels !== undefined,
+        tunnels,
         serving: this.#options.serving,
         onClosed: this.#options.onClosed,
         validate,

@@ -24,6 +24,9 @@ import type { PushServer } from "../../net/grpc/server.ts";
 import { nameSource, type NamingOptions, type SourceNaming } from "./source_name.ts";
 import { SourceHistory } from "./source_history.ts";
 import { isConnection, type SourceConnection, type SourceRegistry } from "../../ingest/registry.ts";
+import { type Rival, RIVAL_REFUSAL } from "../../fleet/rival.ts";
+import type { Box } from "../../model/tunnel.ts";
+import type { TunnelHub } from "../../tunnel/transport/hub.ts";
 import { isAuthenticated } from "../../ingest/source_rules.ts";
 
 export interface ReceiverOptions {
@@ -35,7 +38,7 @@ export interface ReceiverOptions {
   readonly registry: SourceRegistry;
   /** Has the destination that a replica delivers each stream to. */
   readonly inbound?: DestinationSlot;
-  readonly hasTunnels?: boolean;
+  readonly tunnels?: Pick<TunnelHub, "current"> | undefined;
   readonly validate: PushValidator;
   readonly sender: Sender;
   readonly observer: ReceiverObserver;
@@ -101,13 +104,27 @@ export class Receiver implements AsyncDisposable {
     return [...this.#live.values()];
   }
 
+  /** Returns the box that has the open stream of a source. */
+  boxOf(source: string): Box | undefined {
+    const stream = this.#bySource.get(source);
+    const label = stream && labelOf(stream);
+    const report = stream && this.#live.get(stream)?.contact.report;
+    return label && { process: label.process, digest: report?.box?.digest };
+  }
+
+  rivalOf(source: string): Rival | undefined {
+    return this.#histories.get(source)?.rival;
+  }
+
   /** Accepts a stream that a source opened, or closes it with the reason for the rejection. */
   open(stream: PushStream): void {
     const naming = this.#authorize(stream);
     if ("code" in naming) return this.#refuse(stream, naming);
     const history = this.#histories.get(naming.name) ?? new SourceHistory();
-    if (!this.#claim(stream, naming, history)) return;
     const destination = this.#options.inbound?.destination;
+    // A replica's destination decides this, because the tunnel may be at another replica.
+    if (destination === undefined && this.#refuseRival(stream, naming, history)) return;
+    if (!this.#claim(stream, naming, history)) return;
     if (destination === undefined) return this.#accept(stream, naming, history);
     const claiming = this.#acceptOnReplica(stream, naming, history, destination)
       .finally(() => this.#running.delete(claiming));
@@ -234,6 +251,22 @@ export class Receiver implements AsyncDisposable {
     stream.end({ code, message });
   }
 
+  /** Closes the stream, and returns true, while another process has the source's tunnel. */
+  #refuseRival(
+    stream: PushStream,
+    { name, instance }: NamedSource,
+    history: SourceHistory,
+  ): boolean {
+    const { tunnels, clock, observer } = this.#options;
+    const served = tunnels?.current(name)?.liveProcess;
+    const process = labelOf(stream)?.process;
+    if (served === undefined || served === process) return false;
+    history.rival = { process, instance, at: clock.now() };
+    observer.denied(addressOf(stream), `source ${name}: ${RIVAL_REFUSAL.message}`);
+    stream.end(RIVAL_REFUSAL);
+    return true;
+  }
+
   /** Returns whether the stream may use its name. Closes the stream if not. */
   #claim(stream: PushStream, { name }: NamedSource, history: SourceHistory): boolean {
     const live = this.#bySource.get(name);
@@ -254,7 +287,7 @@ export class Receiver implements AsyncDisposable {
   }
 
   #mayTunnel(by: NamedSource["by"]): boolean {
-    return this.#options.hasTunnels === true && (by === "uri" || by === "dns");
+    return this.#options.tunnels !== undefined && (by === "uri" || by === "dns");
   }
 
   #infoOf(stream: PushStream, { name, by, instance, resumes, namespaces }: NamedSource) {

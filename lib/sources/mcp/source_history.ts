@@ -4,6 +4,7 @@
  */
 import { DIAL_BACKOFF } from "../../base/backoff.ts";
 import { RetryBackoff } from "../../base/pace.ts";
+import type { Rival } from "../../fleet/rival.ts";
 
 /** A collection is skipped after this many consecutive streams ended on it. */
 const MAX_FAILED_STREAMS = 3;
@@ -37,6 +38,8 @@ export class SourceHistory {
   readonly unsaved: RetryBackoff = new RetryBackoff(DIAL_BACKOFF);
   /** Whether the name was ever authenticated. */
   authenticated = false;
+  /** The last other box that was turned away. */
+  rival: Rival | undefined;
   #address: string | undefined;
   /** The collection on which the latest streams ended, and the number of those streams. */
   #suspect: { readonly collection: string; readonly times: number } | undefined;

@@ -1,18 +1,20 @@
 /**
- * Keeps one tunnel to each distinct receiver of a sink. A tunnel opens once a receiver has accepted
- * a configuration stream, and outlasts that stream.
+ * Keeps one tunnel to each distinct receiver of a sink. A tunnel uses any address of its receiver,
+ * and does not depend on the configuration stream.
  */
 import type { Clock } from "../../base/clock.ts";
+import { digestOf } from "./digest.ts";
 import { LOCAL_ADDRESS_RULE } from "./mark.ts";
 import { PermittedTargets } from "./permitted_targets.ts";
 import type { MarkedView } from "./view_marker.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import { monotonicTimeOf, timestampOf } from "../../base/monotonic_time.ts";
 import type { Logger } from "../../log/log.ts";
-import type { Blocks } from "../../model/blocks.ts";
+import { Blocks } from "../../model/blocks.ts";
 import type { Finding } from "../../model/finding.ts";
 import { type SiteProblem, TUNNEL_DOWN } from "../../model/fleet.ts";
 import {
+  type Box,
   NOT_OFFERED,
   type SinkTunnelStatus,
   type TunnelStatus,
@@ -35,22 +37,30 @@ export interface TunnelLink {
   readonly isServedElsewhere: boolean;
   /** Whether the receiver offered no tunnel when it last answered. */
   readonly lacksTunnel: boolean;
+  /** Whether its last stream or dial has failed. */
+  readonly hasFailed: boolean;
 }
+
+type Client = Pick<TunnelClient, "host" | "isInUse" | "isEmpty" | "status" | "release" | "drain">;
 
 export interface SinkTunnelsOptions {
   readonly sink: string;
   readonly target: DialTarget;
+  /** The UUID in the labels of the streams. */
+  readonly process: string;
   readonly log: Logger;
   readonly clock: Clock;
   readonly limiter?: TunnelClientOptions["limiter"];
-  readonly open: (options: TunnelClientOptions) => Pick<TunnelClient, "status" | "drain">;
+  readonly open: (options: TunnelClientOptions) => Client;
 }
 
 interface Tunnel {
-  /** The link that last had the receiver's stream. The next dial uses its host. */
+  /** The link that last had the receiver's stream. Before the first stream, it has no receiver. */
   link: Pick<TunnelLink, "host" | "receiver">;
+  sent: MarkedView;
+  hasBeenUp: boolean;
   readonly permitted: PermittedTargets;
-  readonly client: Pick<TunnelClient, "status" | "drain">;
+  readonly client: Client;
 }
 
 /** Times are in milliseconds. A sink must stop within 3 s. */
@@ -65,6 +75,8 @@ export class SinkTunnels implements AsyncDisposable {
   readonly #options: SinkTunnelsOptions;
   /** Oldest first. */
   readonly #tunnels = new Set<Tunnel>();
+  /** The tunnels that only finish their connections, each with the one that has replaced it. */
+  readonly #replaced = new Map<Tunnel, Tunnel>();
   readonly #draining = new Set<Promise<unknown>>();
   readonly #backendFailures = new Throttle({ period: 60_000 });
   #links: readonly TunnelLink[] = [];
@@ -75,21 +87,40 @@ export class SinkTunnels implements AsyncDisposable {
     this.#withoutTunnelSince = options.clock.now();
   }
 
-  /** Call it when a link changes or has a new view, and every second. */
-  follow(links: readonly TunnelLink[]): void {
+  /**
+   * Call it when a link changes or has a new view, and every second. `expected` returns the view
+   * for a tunnel that opens before any stream.
+   */
+  follow(links: readonly TunnelLink[], expected: () => MarkedView | undefined): void {
     const now = this.#options.clock.now();
     this.#links = links;
     this.#closeUnneeded();
     for (const link of links) {
       const { host, receiver, sent, acceptedExcept } = link;
       if (sent === undefined) continue;
-      const tunnel = this.#tunnels.values().find((one) => one.link.receiver === receiver) ??
-        this.#open({ host, receiver });
+      const tunnel = this.#tunnelOf(link) ?? this.#open({ host, receiver }, sent);
       tunnel.link = { host, receiver };
-      tunnel.permitted.send(sent.permissions);
+      send(tunnel, sent);
       if (acceptedExcept !== undefined) tunnel.permitted.confirm(acceptedExcept, now);
     }
+    this.#openWithoutStream(expected, now);
     for (const { permitted } of this.#tunnels) permitted.expire(now);
+  }
+
+  boxOf(link: TunnelLink): Box {
+    const sent = this.#tunnelOf(link)?.sent;
+    return { process: this.#options.process, digest: sent && digestOf(sent) };
+  }
+
+  /**
+   * Returns the addresses that keep their links even if the sink's name has lost them. Only a stream
+   * at the old address can show whether a new one leads to the same receiver.
+   */
+  hostsToKeep(resolved: readonly string[]): string[] {
+    const hasMoved = this.#links.some(({ host, sent }) => sent && resolved.includes(host));
+    return [...this.#tunnels]
+      .filter(({ client }) => client.isInUse || (client.host !== undefined && !hasMoved))
+      .map(({ link }) => link.host);
   }
 
   status(): SinkTunnelStatus[] {
@@ -155,43 +186,95 @@ export class SinkTunnels implements AsyncDisposable {
     return this.#links.some(({ lacksTunnel }) => lacksTunnel);
   }
 
+  #tunnelOf({ host, receiver }: TunnelLink): Tunnel | undefined {
+    const all = [...this.#tunnels];
+    return all.find(({ link }) => link.receiver === receiver) ??
+      all.find(({ link, client }) => link.receiver === undefined && (client.host ?? host) === host);
+  }
+
+  /** The receiver accepts such a tunnel only if it already serves the same services and targets. */
+  #openWithoutStream(expected: () => MarkedView | undefined, now: number): void {
+    const [first] = this.#links;
+    const [tunnel] = this.#tunnels;
+    const isUnserved = this.#links.every(({ hasFailed, lacksTunnel }) => hasFailed && !lacksTunnel);
+    if (first === undefined || !isUnserved) return;
+    // Once accepted, it keeps its view, because the receiver cannot learn of another.
+    if (tunnel?.link.receiver !== undefined || tunnel?.hasBeenUp) return;
+    const view = expected();
+    if (view === undefined) return;
+    const waiting = tunnel ?? this.#open({ host: first.host, receiver: undefined }, view);
+    send(waiting, view);
+    waiting.permitted.confirm(Blocks.NONE, now);
+  }
+
   #closeUnneeded(): void {
+    for (const tunnel of this.#replaced.keys()) {
+      if (tunnel.client.isEmpty) this.#replaced.delete(tunnel);
+    }
     // A sink that has just been restarted has no links until its name is resolved.
     if (this.#links.length === 0) return;
-    const receivers = new Set<string | undefined>();
+    const byReceiver = new Map<string | undefined, Tunnel>();
     // Of two tunnels that turn out to share a receiver, it sends connections to the newer.
     for (const tunnel of [...this.#tunnels].reverse()) {
-      const link = this.#links.find(({ host }) => host === tunnel.link.host) ??
-        this.#links.find(({ receiver }) => receiver === tunnel.link.receiver);
+      const link = this.#linkOf(tunnel);
       const receiver = link?.receiver ?? tunnel.link.receiver;
-      if (link === undefined || link.isServedElsewhere || receivers.has(receiver)) {
-        this.#close(tunnel);
-        continue;
+      const newer = byReceiver.get(receiver);
+      if (link === undefined || link.isServedElsewhere) this.#close(tunnel);
+      else if (newer !== undefined) this.#replace(tunnel, newer);
+      else {
+        tunnel.link = { host: link.host, receiver };
+        byReceiver.set(receiver, tunnel);
       }
-      tunnel.link = { host: link.host, receiver };
-      receivers.add(receiver);
     }
   }
 
-  #open(link: Tunnel["link"]): Tunnel {
-    const permitted = new PermittedTargets();
-    const opening = { link, permitted };
+  #linkOf({ link, client }: Tunnel): TunnelLink | undefined {
+    return this.#links.find(({ host }) => host === client.host) ??
+      this.#links.find(({ host }) => host === link.host) ??
+      this.#links.find(({ receiver }) => receiver === link.receiver);
+  }
+
+  /** An address that has never answered may lead to another receiver, so it is the last resort. */
+  #hostsOf(own: Tunnel["link"]): string[] {
+    const same = this.#links.filter(({ receiver }) => receiver === own.receiver);
+    const hasStream = same.some(({ sent }) => sent !== undefined);
+    const unknown = hasStream ? [] : this.#links.filter(({ receiver }) => receiver === undefined);
+    return [...new Set([own, ...same, ...unknown].map(({ host }) => host))];
+  }
+
+  #open(link: Tunnel["link"], sent: MarkedView): Tunnel {
+    const { target, limiter, process } = this.#options;
+    const opening = { link, sent, permitted: new PermittedTargets(), hasBeenUp: false };
     const client = this.#options.open({
-      target: this.#options.target,
-      limiter: this.#options.limiter,
-      get host(): string {
-        return opening.link.host;
-      },
-      lookup: (target) => permitted.lookUp(target),
+      target,
+      limiter,
+      hosts: () => this.#hostsOf(opening.link),
+      box: () => ({ process, digest: digestOf(opening.sent) }),
+      lookup: (target) => (this.#replaced.get(tunnel) ?? tunnel).permitted.lookUp(target),
       onBackendFailure: (target, reason) => this.#logBackendFailure(target, reason),
-      onChange: (status) => this.#logChange(opening.link.host, status),
+      onChange: (status) => {
+        tunnel.hasBeenUp ||= status.state === "up";
+        this.#logChange(tunnel.client.host ?? tunnel.link.host, status);
+      },
     });
-    const tunnel = Object.assign(opening, { client });
+    const tunnel: Tunnel = Object.assign(opening, { client });
     this.#tunnels.add(tunnel);
     return tunnel;
   }
 
+  #replace(tunnel: Tunnel, successor: Tunnel): void {
+    this.#tunnels.delete(tunnel);
+    tunnel.client.release();
+    for (const one of [tunnel, ...this.#replacedBy(tunnel)]) this.#replaced.set(one, successor);
+  }
+
+  #replacedBy(successor: Tunnel): Tunnel[] {
+    return [...this.#replaced.keys()].filter((one) => this.#replaced.get(one) === successor);
+  }
+
   #close(tunnel: Tunnel): void {
+    for (const one of this.#replacedBy(tunnel)) this.#close(one);
+    this.#replaced.delete(tunnel);
     this.#tunnels.delete(tunnel);
     this.#withoutTunnelSince = this.#options.clock.now();
     const draining: Promise<unknown> = tunnel.client.drain(DRAIN_TIMEOUT)
@@ -200,7 +283,8 @@ export class SinkTunnels implements AsyncDisposable {
   }
 
   #statusOf({ link, client }: Tunnel): SinkTunnelStatus {
-    return { address: formatHostPort(link.host, this.#options.target.port), ...client.status() };
+    const address = formatHostPort(client.host ?? link.host, this.#options.target.port);
+    return { address, ...client.status() };
   }
 
   #logBackendFailure(backend: string, reason: string): void {
@@ -221,4 +305,9 @@ export class SinkTunnels implements AsyncDisposable {
     if (status.state === "up") log.info("tunnel is up", { sink, address });
     else log.warn("tunnel is down", { sink, address, reason: whyDown(status) });
   }
+}
+
+function send(tunnel: Tunnel, view: MarkedView): void {
+  tunnel.sent = view;
+  tunnel.permitted.send(view.permissions);
 }

@@ -5,14 +5,14 @@ import type { TLSSocket } from "node:tls";
 import { type Clock, monotonicClock } from "../../base/clock.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
-import { ConnectError } from "../../net/connect_error.ts";
+import { ConnectError, TimeoutError } from "../../net/connect_error.ts";
 import { connectThrough } from "../../net/dial/connect_proxy.ts";
 import type { DialTarget } from "../../net/dial/dial_target.ts";
 import { connectFailure, connectTcp } from "../../net/dial/tcp.ts";
 import { TUNNEL_PROTOCOL } from "../../net/listen/listen_options.ts";
 import { type ClientTlsMaterial, readClientTls, secureClient } from "../../net/tls/client_tls.ts";
 import { ADD_CLIENT } from "../../net/tls/tls_errors.ts";
-import { Link, RefusedError } from "./link.ts";
+import { Link, type LinkEvents, RefusedError } from "./link.ts";
 import type { Stream } from "./http2/stream.ts";
 
 export interface TunnelAddress {
@@ -29,7 +29,7 @@ export interface LinkRequest extends TunnelAddress {
 }
 
 /** The callbacks must not throw, and may be called before {@link dialLink} resolves. */
-export interface DialEvents {
+export interface DialEvents extends Pick<LinkEvents, "greeting" | "notice" | "tick"> {
   request(link: Link, stream: Stream, target: string): void;
   retired(reason: string): void;
   closed(link: Link, error: Error): void;
@@ -57,6 +57,7 @@ export async function dialLink(
   const socket = await connect(request, tls);
   const established = Promise.withResolvers<void>();
   const link: Link = new Link(socket, request.role, request.clock, {
+    ...events,
     established: established.resolve,
     request: (stream, target) => events?.request(link, stream, target),
     retired: (reason) => events?.retired(reason),
@@ -71,8 +72,16 @@ export async function dialLink(
   } catch (error) {
     link.destroy(new Error(errorMessage(error)));
     if (!(error instanceof RefusedError)) throw error;
-    throw new RefusedError(`the receiver refused the tunnel: ${error.message}`);
+    throw refusedBecause(error.message);
   }
+}
+
+export function refusedBecause(reason: string): RefusedError {
+  return new RefusedError(`the receiver refused the tunnel: ${reason}`);
+}
+
+export function timedOut(ms: number): TimeoutError {
+  return new TimeoutError(`no connection within ${ms / 1000} s`);
 }
 
 /**

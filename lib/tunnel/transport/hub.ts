@@ -2,12 +2,22 @@
 
 import type { Socket } from "node:net";
 import { type Clock, monotonicClock } from "../../base/clock.ts";
-import type { TunnelRoute, TunnelStatus } from "../../model/tunnel.ts";
+import { TokenBucket } from "../../base/token_bucket.ts";
+import {
+  type DeadBackend,
+  type TunnelPlacement,
+  type TunnelRoute,
+  type TunnelStatus,
+  withDeadBackends,
+} from "../../model/tunnel.ts";
 import { KEEPALIVE_DELAY } from "../../net/dial/tcp.ts";
 import { sendGoAway } from "../../net/http2/goaway.ts";
 import { ConnectionLimiter, type PortQuota } from "../../net/listen/connection_limiter.ts";
 import type { PortTunnels, TunnelPeer } from "../../net/listen/listen_options.ts";
+import { BackendHealth } from "./backend_health.ts";
 import { Link } from "./link.ts";
+import { decodeBox, NO_ADVICE } from "./notices.ts";
+import { SiteTunnels, type Tunnel } from "./site_tunnels.ts";
 import { PORT_SHARE, type PortFailure, RoutePorts } from "./route_ports.ts";
 import { CONNECTION_SHARE, TunnelState, untilDrained } from "./tunnel_state.ts";
 
@@ -21,6 +31,10 @@ export interface TunnelHubOptions {
   readonly connectionsPerSite: number;
   /** Names the source of a verified certificate. The site is told the reason for a refusal. */
   readonly authorize: (peer: Required<TunnelPeer>) => TunnelVerdict;
+  /** Read for each new tunnel, and every second for each open one. */
+  readonly placementOf: (source: string) => TunnelPlacement;
+  /** Called when a backend dies, and with undefined when it recovers. */
+  readonly onBackendChange?: (route: TunnelRoute, reason: string | undefined) => void;
   /** Called when a source's tunnel goes up or down. */
   readonly onChange?: (source: string, status: TunnelStatus) => void;
   /** The connection limit of the process. Default: a separate one. */
@@ -33,23 +47,28 @@ export interface TunnelHubOptions {
 interface Site {
   readonly source: string;
   readonly state: TunnelState;
-  /** Oldest first. */
-  readonly tunnels: Set<Tunnel>;
-  /** The tunnel for new connections. */
-  current: Tunnel | undefined;
+  readonly tunnels: SiteTunnels;
+  readonly health: BackendHealth;
+  /** The total of its traffic, and the time at which that last changed. */
+  lastUse?: { readonly bytes: number; readonly at: number };
 }
 
-interface Tunnel {
-  readonly link: Link;
-  readonly peer: TunnelPeer;
-  isUsable: boolean;
+/** The tunnel that gets a source's new connections. */
+export interface CurrentTunnel {
+  readonly id: number;
+  /** Whether it only stands in for that of the box whose configuration is served. */
+  readonly isSubstitute: boolean;
+  /** Set while it shows that the process whose configuration is served is running. */
+  readonly liveProcess: string | undefined;
 }
 
+/** The sites that are asked to dial. Their handshakes share the thread with the traffic. */
+const ASK_RATE = { burst: 50, perSecond: 50 };
 /**
- * The newest tunnel of a site gets its new connections. Older ones stay until they close or fall
- * silent, or two live ones, such as over IPv4 and IPv6, would replace each other for ever.
+ * An edge of 0.3.0 drops its first tunnel 30 s after it has a second, when istiod may not have
+ * recovered from an outage yet. So it is asked only after this many milliseconds without traffic.
  */
-const MAX_TUNNELS_PER_SITE = 8;
+const UNUSED_AFTER = 60_000;
 const STREAMS_PER_TUNNEL = 1e9;
 const SHUTTING_DOWN = "the receiver is shutting down";
 
@@ -61,28 +80,48 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
   readonly #sites = new Map<string, Site>();
   /** The source of every open tunnel, including those that are not established yet. */
   readonly #tunnels = new Map<Tunnel, string>();
+  readonly #clock: Clock;
+  readonly #asks = new TokenBucket(ASK_RATE);
+  #lastTunnel = 0;
+  #usedAt = -Infinity;
   #isDraining = false;
 
   constructor(options: TunnelHubOptions) {
     const { host, limiter = new ConnectionLimiter() } = options;
     this.#options = options;
     this.#quota = limiter.port(CONNECTION_SHARE);
-    this.#ports = new RoutePorts(
+    this.#clock = options.clock ?? monotonicClock;
+    this.#ports = new RoutePorts({
       host,
-      limiter.port(PORT_SHARE),
-      (socket, route) => this.#carry(socket, route),
-    );
+      quota: limiter.port(PORT_SHARE),
+      admit: (socket, route) => this.#carry(socket, route),
+      isReachable: ({ source, target }) => {
+        const site = this.#sites.get(source);
+        return site?.tunnels.current !== undefined && !site.health.isDead(target);
+      },
+      onRemoved: ({ source, target }) => this.#sites.get(source)?.health.forget(target),
+    });
+  }
+
+  /** The time since the last connection began, in milliseconds. 0 while one is open. */
+  get idleTime(): number {
+    const isBusy = this.#sites.values().some(({ state }) => state.connections > 0);
+    return isBusy ? 0 : this.#clock.now() - this.#usedAt;
   }
 
   accept(socket: Socket, peer: TunnelPeer): void {
-    const verdict = this.#isDraining ? { refused: SHUTTING_DOWN } : this.#authorize(peer);
+    const verdict = this.#admit(peer);
     if ("refused" in verdict) {
       void sendGoAway(socket, verdict.refused).then(() => socket.destroy());
       return;
     }
     const { source } = verdict;
-    const link = new Link(socket, "hub", this.#options.clock ?? monotonicClock, {
-      established: () => this.#established(this.#siteOf(source), tunnel),
+    const link = new Link(socket, "hub", this.#clock, {
+      notice: (fields) => {
+        if (!link.session.isEstablished) tunnel.box = decodeBox(fields);
+      },
+      established: () => this.#established(source, tunnel),
+      tick: () => this.#review(source),
       retired: (reason) => {
         this.#withdraw(source, tunnel, reason);
         link.endWhenIdle();
@@ -93,7 +132,14 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
         this.#withdraw(source, tunnel, message);
       },
     });
-    const tunnel: Tunnel = { link, peer, isUsable: false };
+    const tunnel: Tunnel = {
+      id: ++this.#lastTunnel,
+      link,
+      peer,
+      box: undefined,
+      advice: NO_ADVICE,
+      withdrawal: undefined,
+    };
     this.#tunnels.set(tunnel, source);
   }
 
@@ -108,13 +154,29 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
     return this.#ports.set(site, routes);
   }
 
-  /** Undefined for a source that has had neither a tunnel nor a client. */
+  /** Undefined for a source that has had no tunnel. */
   status(source: string): TunnelStatus | undefined {
-    return this.#sites.get(source)?.state.status();
+    const site = this.#sites.get(source);
+    return site && statusOf(site);
   }
 
   statuses(): ReadonlyMap<string, TunnelStatus> {
-    return new Map(this.#sites.values().map(({ source, state }) => [source, state.status()]));
+    return new Map(this.#sites.values().map((site) => [site.source, statusOf(site)]));
+  }
+
+  current(source: string): CurrentTunnel | undefined {
+    const { current, kinship, isResponsive } = this.#sites.get(source)?.tunnels ?? {};
+    return current && {
+      id: current.id,
+      isSubstitute: kinship === "equivalent",
+      liveProcess: kinship === "served" && isResponsive ? current.box!.process : undefined,
+    };
+  }
+
+  /** Keeps the ports of these backends closed until a probe succeeds. */
+  presumeDead(source: string, backends: readonly DeadBackend[]): void {
+    for (const dead of backends) this.#sites.get(source)?.health.presumeDead(dead);
+    if (backends.length > 0) this.#ports.refresh();
   }
 
   /** Authorizes every tunnel again. Call it when the rules change. */
@@ -126,17 +188,14 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
     }
   }
 
-  /** Closes the tunnels and connections of a source. Its routes stay, and it may dial again. */
-  close(source: string, reason: string): void {
-    for (const [{ link }, owner] of this.#tunnels) {
-      if (owner === source) link.close(reason);
-    }
-    this.#sites.get(source)?.state.resetAll();
-  }
-
-  /** Like {@link close}, and also removes the source's counters. */
+  /** Closes the tunnels and connections of a source, and removes its counters. It may dial again. */
   forget(source: string): void {
-    this.close(source, "the receiver has removed this site");
+    for (const [{ link }, owner] of this.#tunnels) {
+      if (owner === source) link.close("the receiver has removed this site");
+    }
+    const site = this.#sites.get(source);
+    site?.state.resetAll();
+    site?.health[Symbol.dispose]();
     this.#sites.delete(source);
   }
 
@@ -156,6 +215,7 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
    */
   async drain(timeout: number): Promise<void> {
     this.handOver();
+    for (const { health } of this.#sites.values()) health[Symbol.dispose]();
     for (const [tunnel, source] of this.#tunnels) {
       this.#withdraw(source, tunnel, SHUTTING_DOWN);
       tunnel.link.endWhenIdle();
@@ -175,6 +235,17 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
     return this.drain(0);
   }
 
+  /** An isolated replica has asked the edge to find another, so it takes no second tunnel itself. */
+  #admit(peer: TunnelPeer): TunnelVerdict {
+    if (this.#isDraining) return { refused: SHUTTING_DOWN };
+    const verdict = this.#authorize(peer);
+    if ("refused" in verdict) return verdict;
+    const { isolation, refusal } = this.#options.placementOf(verdict.source);
+    const hasTunnel = this.#sites.get(verdict.source)?.tunnels.isResponsive;
+    const refused = refusal ?? (hasTunnel ? isolation : undefined);
+    return refused === undefined ? verdict : { refused };
+  }
+
   #authorize({ address, identity }: TunnelPeer): TunnelVerdict {
     if (identity === undefined) return { refused: "a tunnel requires a client certificate" };
     return this.#options.authorize({ address, identity });
@@ -184,39 +255,59 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
     let site = this.#sites.get(source);
     if (site === undefined) {
       const state = new TunnelState("hub", this.#quota);
-      site = { source, state, tunnels: new Set(), current: undefined };
+      const tunnels = new SiteTunnels();
+      const health = new BackendHealth({
+        clock: this.#clock,
+        link: () => tunnels.current?.link,
+        onChange: (target, reason) => {
+          this.#ports.refresh();
+          this.#options.onBackendChange?.({ source, target }, reason);
+        },
+      });
+      site = { source, state, tunnels, health };
       this.#sites.set(source, site);
     }
     return site;
   }
 
-  #established(site: Site, tunnel: Tunnel): void {
-    tunnel.isUsable = !this.#isDraining;
-    site.tunnels.add(tunnel);
-    this.#select(site);
-    if (site.tunnels.size <= MAX_TUNNELS_PER_SITE) return;
-    const [oldest] = site.tunnels;
-    oldest!.link.close(`more than ${MAX_TUNNELS_PER_SITE} tunnels use this site's certificate`);
+  #established(source: string, tunnel: Tunnel): void {
+    if (this.#isDraining) return tunnel.link.close(SHUTTING_DOWN);
+    this.#siteOf(source).tunnels.add(tunnel, this.#options.placementOf(source));
+    this.#review(source);
   }
 
   #withdraw(source: string, tunnel: Tunnel, reason: string): void {
-    tunnel.isUsable = false;
-    const site = this.#sites.get(source);
-    if (site?.current !== tunnel) return;
-    site.state.error(reason);
-    this.#select(site);
+    tunnel.withdrawal ??= reason;
+    this.#review(source);
   }
 
-  #select(site: Site): void {
-    site.current = [...site.tunnels].findLast(({ isUsable }) => isUsable);
-    if (!site.state.setUp(site.current !== undefined)) return;
-    this.#options.onChange?.(site.source, site.state.status());
+  #review(source: string): void {
+    const site = this.#sites.get(source);
+    if (site === undefined) return;
+    const { state, tunnels } = site;
+    const placement = this.#options.placementOf(source);
+    const before = tunnels.current;
+    tunnels.select(placement);
+    tunnels.advise(placement, (tunnel) => this.#mayAsk(site, tunnel));
+    const loss = before?.withdrawal ?? before?.link.silence;
+    if (loss !== undefined) state.error(loss);
+    if (!state.setUp(tunnels.current !== undefined)) return;
+    this.#ports.refresh();
+    this.#options.onChange?.(source, statusOf(site));
+  }
+
+  #mayAsk(site: Site, { box }: Tunnel): boolean {
+    const now = this.#clock.now();
+    const bytes = site.state.sent + site.state.received;
+    if (site.lastUse?.bytes !== bytes) site.lastUse = { bytes, at: now };
+    if (box === undefined && now - site.lastUse.at < UNUSED_AFTER) return false;
+    return this.#asks.spend(now);
   }
 
   #carry(socket: Socket, { source, target }: TunnelRoute): void {
     if (socket.destroyed) return; // while the port's watch held it
     socket.on("error", () => {}); // "close" follows
-    const { state, current } = this.#siteOf(source);
+    const { state, health, tunnels: { current } } = this.#siteOf(source);
     const { connectionsPerSite, streamsPerTunnel = STREAMS_PER_TUNNEL } = this.#options;
     const refuse = (message?: string) => {
       state.refused(message);
@@ -232,10 +323,16 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
       link.close("the tunnel has run out of stream IDs");
       return refuse();
     }
+    this.#usedAt = this.#clock.now();
+    health.observe(target, stream);
     socket.setKeepAlive(true, KEEPALIVE_DELAY);
     state.relay(link, stream, target).attach(socket);
     if (link.session.opened === streamsPerTunnel) {
       link.retire("the tunnel is running out of stream IDs");
     }
   }
+}
+
+function statusOf({ state, health }: Site): TunnelStatus {
+  return withDeadBackends(state.status(), health.listDead());
 }

@@ -14,6 +14,8 @@ import { hasChangePriority } from "../../base/change_priority.ts";
 export interface LinkEvents extends Omit<SessionEvents, "goAway" | "probed" | "pingAnswered"> {
   /** The peer wants new connections to use another tunnel. */
   retired(reason: string): void;
+  /** Called once a tick while the tunnel is established. */
+  tick?(): void;
   /** Called once, after the streams have closed. */
   closed(error: Error): void;
 }
@@ -30,7 +32,15 @@ export const TICK = 1000;
  * waits for an answer, which on a saturated link would queue behind the data.
  */
 const PING_TICKS = 2;
-const DEAD_TICKS = 8;
+/** After this much silence, the tunnel may be lost, and the edge dials another. */
+const QUIET_TICKS = 4;
+/** After this much, the tunnel counts as down, and gets no new connections. */
+const SILENT_TICKS = 8;
+/**
+ * Only after this much do its connections end. TCP doubles the time between retransmissions, so a
+ * stall of 30 s can cause a silence of 60 s.
+ */
+const DEAD_TICKS = 75;
 
 /** Bytes of input, or of output, after which other work gets a turn of the event loop. */
 const TURN_BYTES = 262_144;
@@ -64,6 +74,7 @@ export class Link {
   #input = 0;
   #output = 0;
   #ticksSinceWrite = 0;
+  #silentTicks = 0;
 
   constructor(socket: Socket, role: Role, clock: Clock, events: LinkEvents) {
     this.#socket = socket;
@@ -95,6 +106,17 @@ export class Link {
 
   get isClosed(): boolean {
     return this.#isClosed;
+  }
+
+  /** Whether the peer has missed its pings. */
+  get isQuiet(): boolean {
+    return this.#silentTicks >= QUIET_TICKS;
+  }
+
+  /** Set while the peer has been silent for so long that the tunnel counts as down. */
+  get silence(): string | undefined {
+    if (this.#silentTicks < SILENT_TICKS) return undefined;
+    return `${this.#peer} was silent for ${SILENT_TICKS * TICK / 1000} s`;
   }
 
   /** Writes the session's output. Call it after every change of the session. */
@@ -136,11 +158,6 @@ export class Link {
   retire(reason: string): void {
     this.session.goAway(reason);
     this.flush();
-  }
-
-  async retireAfter(ms: number, reason: string): Promise<void> {
-    await this.clock.sleep(ms, this.#closed.signal);
-    this.retire(reason);
   }
 
   /** Closes the tunnel after its last stream. */
@@ -194,20 +211,20 @@ export class Link {
   }
 
   async #watch(): Promise<void> {
-    let silentTicks = 0;
     let seen = 0;
-    while (silentTicks < DEAD_TICKS) {
+    while (this.#silentTicks < (this.session.isEstablished ? DEAD_TICKS : SILENT_TICKS)) {
       await this.clock.sleep(TICK, this.#closed.signal);
       if (this.#isClosed) return;
-      silentTicks++;
+      this.#silentTicks++;
       if (!this.session.isEstablished) continue;
       const read = encryptedBytesRead(this.#socket);
-      if (read !== seen) silentTicks = 0;
+      if (read !== seen) this.#silentTicks = 0;
       seen = read;
       if (++this.#ticksSinceWrite >= PING_TICKS && !this.#isWriting) this.session.ping();
       for (const connection of this.watched) connection.tick();
+      this.#events.tick?.();
       this.flush();
     }
-    this.destroy(new Error(`${this.#peer} was silent for ${DEAD_TICKS * TICK / 1000} s`));
+    this.destroy(new Error(`${this.#peer} was silent for ${this.#silentTicks * TICK / 1000} s`));
   }
 }

@@ -1,4 +1,8 @@
-/** The ports on which a hub accepts the clients of its sites. */
+/**
+ * The ports on which a hub accepts the clients of its sites. A port listens only while its backend
+ * can be reached: Envoy retries and ejects after a refused connect, but not after a reset.
+ * https://www.envoyproxy.io/docs/envoy/latest/configuration/http/http_filters/router_filter#x-envoy-retry-on
+ */
 
 import type { Socket } from "node:net";
 import { errorMessage } from "../../base/error_message.ts";
@@ -9,9 +13,11 @@ import { type Listener, listenTcp } from "../../net/listen/listener.ts";
 /** The part of `limits.connections` that listening sockets may take. */
 export const PORT_SHARE = 1 / 4;
 const NO_CAPACITY = "tunnel ports have taken a quarter of `limits.connections`, " +
-  "or of the open file limit; raise the lower one";
+  "or their part of the open file limit; raise the lower one";
 /** How often a port is checked, in milliseconds. It is long because there may be thousands. */
 const WATCH_INTERVAL = 60_000;
+/** The time before a port that did not open again is retried, in milliseconds. */
+const REOPEN_RETRY = 1000;
 
 /** The reason why a port is not open. */
 export interface PortFailure {
@@ -20,27 +26,38 @@ export interface PortFailure {
   readonly code: string | undefined;
 }
 
-interface OpenPort {
+/** The callbacks must not throw. */
+export interface RoutePortsOptions {
+  readonly host: string;
+  readonly quota: PortQuota;
+  readonly admit: (socket: Socket, route: TunnelRoute) => void;
+  readonly isReachable: (route: TunnelRoute) => boolean;
+  /** Called when a port no longer has this route. */
+  readonly onRemoved: (route: TunnelRoute) => void;
+}
+
+interface RoutePort {
+  readonly number: number;
   route: TunnelRoute;
-  listener?: Listener;
+  listener?: Listener | undefined;
+  /** Set while it should listen, but cannot. */
+  failure?: PortFailure | undefined;
 }
 
 export class RoutePorts implements AsyncDisposable {
-  readonly #host: string;
-  readonly #quota: PortQuota;
-  readonly #admit: (socket: Socket, route: TunnelRoute) => void;
-  readonly #bySite = new Map<string, Map<number, OpenPort>>();
+  readonly #options: RoutePortsOptions;
+  readonly #bySite = new Map<string, Map<number, RoutePort>>();
   /** Changes apply in order, so a port that one site gave up is free for the next. */
   #last: Promise<unknown> = Promise.resolve();
+  #isRefreshQueued = false;
+  #retry: ReturnType<typeof setTimeout> | undefined;
   #isClosed = false;
 
-  constructor(host: string, quota: PortQuota, admit: (socket: Socket, route: TunnelRoute) => void) {
-    this.#host = host;
-    this.#quota = quota;
-    this.#admit = admit;
+  constructor(options: RoutePortsOptions) {
+    this.#options = options;
   }
 
-  /** Replaces the routes of a site. Returns the reason for each port that is not open. */
+  /** Replaces the routes of a site. Returns the reason for each port that cannot be used. */
   set(site: string, routes: ReadonlyMap<number, TunnelRoute>): Promise<Map<number, PortFailure>> {
     const copy = new Map(routes);
     const applied = this.#last.then(() => this.#apply(site, copy));
@@ -48,53 +65,95 @@ export class RoutePorts implements AsyncDisposable {
     return applied;
   }
 
+  /** Call it when a route may have become reachable or unreachable. */
+  refresh(): void {
+    if (this.#isRefreshQueued || this.#isClosed) return;
+    this.#isRefreshQueued = true;
+    this.#last = this.#last.then(async () => {
+      this.#isRefreshQueued = false;
+      await this.#follow(this.#bySite.values().flatMap((ports) => ports.values()));
+    });
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
     await this.#last;
+    clearTimeout(this.#retry);
     await Promise.all(this.#bySite.keys().map((site) => this.set(site, new Map())));
-    this.#quota.close();
+    this.#options.quota.close();
   }
 
   async #apply(
     site: string,
     routes: ReadonlyMap<number, TunnelRoute>,
   ): Promise<Map<number, PortFailure>> {
-    const ports = this.#bySite.get(site) ?? new Map<number, OpenPort>();
-    for (const [port, open] of ports) {
-      const route = routes.get(port);
-      if (route !== undefined) open.route = route;
+    const ports = this.#bySite.get(site) ?? new Map<number, RoutePort>();
+    for (const [number, port] of ports) {
+      const route = routes.get(number);
+      const isSame = route?.source === port.route.source && route.target === port.route.target;
+      if (!isSame) this.#options.onRemoved(port.route);
+      // Another program can take the number while the port is closed.
+      if (route !== undefined && port.failure?.code !== "EADDRINUSE") port.route = route;
       else {
-        ports.delete(port);
-        this.#quota.release();
-        await open.listener?.[Symbol.asyncDispose]();
+        ports.delete(number);
+        this.#options.quota.release();
+        await port.listener?.[Symbol.asyncDispose]();
       }
     }
     const failures = new Map<number, PortFailure>();
-    for (const [port, route] of routes) {
-      try {
-        if (!ports.has(port)) ports.set(port, await this.#open(port, route));
-      } catch (error) {
-        const { code } = ((error as Error).cause ?? {}) as NodeJS.ErrnoException;
-        failures.set(port, { message: errorMessage(error), code });
-      }
+    for (const [number, route] of routes) {
+      if (ports.has(number)) continue;
+      const port: RoutePort = { number, route };
+      const failure = await this.#claim(port);
+      if (failure === undefined) ports.set(number, port);
+      else failures.set(number, failure);
     }
     if (ports.size > 0) this.#bySite.set(site, ports);
     else this.#bySite.delete(site);
+    await this.#follow(ports.values());
     return failures;
   }
 
-  async #open(port: number, route: TunnelRoute): Promise<OpenPort> {
-    if (this.#isClosed) throw new Error("the receiver is shutting down");
-    if (!this.#quota.take()) throw new Error(NO_CAPACITY);
-    const open: OpenPort = { route };
+  /** Listens even for an unreachable route, to learn whether the port may be published. */
+  async #claim(port: RoutePort): Promise<PortFailure | undefined> {
+    const { quota } = this.#options;
+    if (this.#isClosed) return { message: "the receiver is shutting down", code: undefined };
+    if (!quota.take()) return { message: NO_CAPACITY, code: undefined };
+    await this.#listen(port);
+    if (port.failure !== undefined) quota.release();
+    return port.failure;
+  }
+
+  /** Opens and closes listeners to match the routes that are reachable. */
+  async #follow(ports: Iterable<RoutePort>): Promise<void> {
+    for (const port of ports) {
+      const { listener, route } = port;
+      const isWanted = !this.#isClosed && this.#options.isReachable(route);
+      if (isWanted && listener === undefined) {
+        await this.#listen(port);
+        if (port.failure !== undefined) this.#retryLater();
+      } else if (!isWanted && listener !== undefined) {
+        port.listener = undefined;
+        await listener[Symbol.asyncDispose]();
+      }
+    }
+  }
+
+  #retryLater(): void {
+    clearTimeout(this.#retry);
+    this.#retry = setTimeout(() => this.refresh(), REOPEN_RETRY);
+  }
+
+  async #listen(port: RoutePort): Promise<void> {
+    const { host, admit } = this.#options;
     try {
-      open.listener = await listenTcp({ host: this.#host, port }, {
-        admit: (socket) => this.#admit(socket, open.route),
+      port.listener = await listenTcp({ host, port: port.number }, {
+        admit: (socket) => admit(socket, port.route),
       }, { allowHalfOpen: true, watchEvery: WATCH_INTERVAL * (1 + Math.random()) });
-      return open;
+      port.failure = undefined;
     } catch (error) {
-      this.#quota.release();
-      throw error;
+      const { code } = ((error as Error).cause ?? {}) as NodeJS.ErrnoException;
+      port.failure = { message: errorMessage(error), code };
     }
   }
 }

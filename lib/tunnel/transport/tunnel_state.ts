@@ -11,7 +11,7 @@ import { SlotShare } from "./slot_shares.ts";
 /** The part of `limits.connections` that tunnelled connections may take. */
 export const CONNECTION_SHARE = 1 / 2;
 const NO_CAPACITY = "tunnelled connections have taken half of `limits.connections`, " +
-  "or of the open file limit; raise the lower one";
+  "or their part of the open file limit; raise the lower one";
 
 /** The sites that draw on one quota share its slots. */
 const slotsByQuota = new WeakMap<PortQuota, SlotShare<Relay>>();

@@ -99,11 +99,16 @@ export class TunnelWorld {
     return Object.assign(replica, { address });
   }
 
-  async site(name: string, paths: Paths, services: readonly Config[]): Promise<Site> {
+  async site(
+    name: string,
+    paths: Paths,
+    services: readonly Config[],
+    identity = name,
+  ): Promise<Site> {
     const balancer = new SplitBalancer();
     balancer.paths = paths;
     const port = await this.listen((client) => balancer.accept(client));
-    const source = this.sourceOf(name);
+    const source = this.sourceOf(identity);
     const tls = await this.#issue(name, source, "--client");
     const sink = { name: "hq", address: `127.0.0.1:${port}`, tls, tunnel: true };
     const edge = await startEdge(this.#s, name, { sink }, services, { push: { guard: 1 } });

@@ -31,6 +31,13 @@ function shows(instance: Instance, pattern: RegExp): Promise<boolean> {
   });
 }
 
+function fleetShows(replica: Instance, pattern: RegExp): Promise<boolean> {
+  return replica.expect(
+    `the fleet has ${pattern}`,
+    async () => pattern.test((await replica.running.get("/api/v1/fleet")).text),
+  );
+}
+
 const QUICK: Scenarios = {
   async "tunnels: the first replica to start removes a dead one's endpoints"(s) {
     const world = await TunnelWorld.create(s);
@@ -160,7 +167,9 @@ const QUICK: Scenarios = {
 };
 
 const SLOW: Scenarios = {
-  async "tunnels: a replica that is cut off from the API server gives up its tunnel"(s) {
+  async "tunnels: a replica that is cut off from the API server serves until the endpoints move"(
+    s,
+  ) {
     const world = await TunnelWorld.create(s);
     const { proxy, sink } = await s.proxiedSink();
     const [one, two] = await Promise.all([world.pod(1), world.pod(2, { sinks: [sink] })]);
@@ -169,12 +178,60 @@ const SLOW: Scenarios = {
     ]);
     await world.serves(two, "db", "x@2");
     site.balancer.paths = { config: one, tunnel: one };
+    const [before] = await world.endpoints("db");
+    const seen = new Set<string>();
+    const restore = proxy.fail();
+    await until("the tunnel moves", async () => {
+      const answers = await world.answers("db");
+      seen.add(`${answers}`);
+      return seen.has("x@1");
+    });
+    assertEquals(seen.difference(new Set(["x@1", "x@2"])), new Set());
+    assertEquals(await ask(before!), "x");
+    assertEquals((await two.running.get("/readyz")).status, 200);
+
+    // Without a second tunnel, the others still remove its endpoints.
+    restore();
+    site.balancer.moveTo({ config: one, tunnel: two });
+    await world.serves(two, "db", "x@2");
     proxy.fail();
     await world.serves(one, "db");
-    await until("the tunnel moves", async () => `${await world.answers("db")}` === "x@1", {
-      every: 1000,
-      deadline: 180_000,
-    });
+  },
+
+  async "tunnels: an edge that restarts during an outage finds the published replica"(s) {
+    const world = await TunnelWorld.create(s);
+    const { proxy, sink } = await s.proxiedSink();
+    const [one, two] = await Promise.all([1, 2].map((at) => world.pod(at, { sinks: [sink] })));
+    const site = await world.site("a", { config: one, tunnel: two }, [
+      await world.service("db", "x"),
+    ]);
+    await world.serves(two, "db", "x@2");
+    await fleetShows(two, /"digest"/);
+    proxy.fail();
+    await Promise.all([one, two].map((pod) => pod.behind(/not connected/)));
+    await site.stop();
+    site.balancer.moveTo({ config: one, tunnel: one });
+    await site.start();
+    await shows(site, /refused the tunnel: this replica's API server/);
+    site.balancer.moveTo({ config: one, tunnel: two });
+    await world.serves(two, "db", "x@2");
+  },
+
+  async "tunnels: a second box with the same identity takes neither the stream nor the traffic"(s) {
+    const world = await TunnelWorld.create(s);
+    const [one, two] = await Promise.all([world.pod(1), world.pod(2)]);
+    const services = [await world.service("db", "x")];
+    const first = await world.site("a", { config: one, tunnel: one }, services);
+    await world.serves(one, "db", "x@1");
+    await fleetShows(two, /"digest"/);
+    first.balancer.moveTo({ tunnel: one });
+    const copy = await world.site("copy", { config: two, tunnel: two }, services, "a");
+    await shows(copy, /another running edge has the same identity/);
+    await shows(copy, /"state":"up","since":"[^"]+","connections"/);
+    await fleetShows(one, /a second edge connects/);
+    assertEquals(await world.answers("db"), ["x@1"]);
+    await first.stop();
+    await world.serves(two, "db", "x@2");
   },
 
   async "tunnels: istiod drops and restores generated and handwritten WorkloadEntries"(s) {

@@ -92,7 +92,7 @@ export async function natForgets(world: World): Promise<void> {
   await resumesAfter(world, () => fra.router.run("conntrack", "--flush")).finally(() =>
     cluster.balanceOver(all)
   );
-  await until("the old connection ends", () => old.socket.destroyed);
+  await until("the old connection ends", () => old.socket.destroyed, { deadline: 120_000 });
 }
 
 /** The pod's successor gets the same address. */

@@ -18,9 +18,14 @@ import { parseReport } from "../../../lib/fleet/report.ts";
 /** The tunnels of a sink, with clients that never connect. */
 class Bench {
   now = monotonicNow();
+  expected: TunnelLink["sent"];
+  readonly drained: TunnelClientOptions[] = [];
+  /** The state of every client. */
+  readonly state = { host: undefined as string | undefined, isInUse: false, isEmpty: false };
   readonly clients = new Set<TunnelClientOptions>();
   readonly tunnels = new SinkTunnels({
     sink: "hq",
+    process: "a1",
     target: { host: "hq.example.org", port: 9901, headers: {} },
     log: {} as Logger,
     clock: { ...systemClock, now: () => this.now },
@@ -29,23 +34,25 @@ class Bench {
       const status = { state: "down", since: timestampOf(this.now) } as TunnelStatus;
       const drain = (): Promise<void> => {
         this.clients.delete(options);
+        this.drained.push(options);
         return Promise.resolve();
       };
-      return { status: () => status, drain };
+      const release = () => this.clients.delete(options);
+      return Object.setPrototypeOf({ status: () => status, drain, release }, this.state);
     },
   });
 
   /** Returns the hosts that the open tunnels would dial. */
   hostsAfter(...links: TunnelLink[]): string {
-    this.tunnels.follow(links);
-    return Array.from(this.clients, ({ host }) => host).join();
+    this.tunnels.follow(links, () => this.expected);
+    return Array.from(this.clients, ({ hosts }) => hosts!()[0]).join();
   }
 
   /** Returns the permitted targets after a link has been in this state for a time. */
   permittedAfter(ms: number, state: Partial<TunnelLink>): string {
-    this.tunnels.follow([link("a", "one", state)]);
+    this.hostsAfter(link("a", "one", state));
     this.now += ms;
-    this.tunnels.follow([link("a", "one", state)]);
+    this.hostsAfter(link("a", "one", state));
     const [client] = this.clients;
     return ["old:1", "new:1", "other:1"].filter(client!.lookup).join();
   }
@@ -61,6 +68,7 @@ function link(
     acceptedExcept: undefined,
     isServedElsewhere: false,
     lacksTunnel: false,
+    hasFailed: false,
   };
   return { host, receiver, ...idle, ...more };
 }
@@ -102,6 +110,40 @@ Deno.test("sink tunnels: each distinct receiver has one, which outlasts its stre
   assertEquals(bench.tunnels.status(), []);
 });
 
+Deno.test("sink tunnels: a tunnel may use every address of its receiver", () => {
+  const bench = new Bench();
+  const others = [link("b", "one"), link("c", "two"), link("d", undefined)];
+  bench.hostsAfter(link("a", "one", sending("old:1")), ...others);
+  const [client] = bench.clients;
+  assertEquals(client!.hosts!(), ["a", "b"]);
+  bench.hostsAfter(link("a", "one"), ...others);
+  assertEquals(client!.hosts!(), ["a", "b", "d"]);
+});
+
+Deno.test("sink tunnels: neither a DNS change nor a second tunnel closes one that is in use", () => {
+  const bench = new Bench();
+  bench.state.isInUse = true;
+  bench.hostsAfter(link("a", "one", sending("old:1")));
+  const [first] = bench.clients;
+  assertEquals(bench.tunnels.hostsToKeep(["b"]), ["a"]);
+  bench.hostsAfter(link("a", "one"), link("b", "two", sending("new:1")));
+  assertEquals(bench.hostsAfter(link("a", "two"), link("b", "two", sending("new:1"))), "b");
+  assertEquals([bench.tunnels.hostsToKeep(["b"]), bench.drained], [["b"], []]);
+  assertEquals(["old:1", "new:1"].filter(first!.lookup), ["new:1"]);
+});
+
+Deno.test("sink tunnels: one opens without a stream, and the first stream takes it over", () => {
+  const bench = new Bench();
+  bench.expected = sending("old:1").sent;
+  assertEquals(bench.hostsAfter(link("a", undefined)), "");
+  assertEquals(bench.hostsAfter(link("a", undefined, { hasFailed: true, lacksTunnel: true })), "");
+  assertEquals(bench.hostsAfter(link("a", undefined, { hasFailed: true })), "a");
+  const [first] = bench.clients;
+  assert(first!.lookup("old:1"));
+  bench.hostsAfter(link("a", "one", sending("old:1")));
+  assertEquals([...bench.clients], [first]);
+});
+
 Deno.test("sink tunnels: a removed target is permitted while the mesh may still use it", () => {
   const bench = new Bench();
   const long = 10 * REMOVAL_GRACE;
@@ -131,7 +173,7 @@ Deno.test("sink tunnels: an outage is reported after 10 s, and raises an alert a
     const sink = { name: "hq", address: "", links: [], tunnels: bench.tunnels.status() };
     return [bench.tunnels.problemsOf(up), sinkAlerts([sink], bench.now).map(({ kind }) => kind)];
   };
-  bench.tunnels.follow([up]);
+  bench.hostsAfter(up);
   assertEquals(stateAfter(9000), [[], []]);
   assertEquals(stateAfter(1000), [[TUNNEL_DOWN], []]);
   assertEquals(stateAfter(50_000), [[TUNNEL_DOWN], ["tunnelDown"]]);

@@ -77,10 +77,10 @@ export class Mesh implements AsyncDisposable {
   }
 
   /** Starts an edge, or changes its services. */
-  async edge(name: string, services: readonly Config[]): Promise<Running> {
+  async edge(name: string, services: readonly Config[], identity = name): Promise<Running> {
     const known = this.#edges.get(name);
     const edge = known ??
-      await this.#prepare(await authority.issue({ names: `URI:${sourceOf(name)}` }));
+      await this.#prepare(await authority.issue({ names: `URI:${sourceOf(identity)}` }));
     this.#edges.set(name, edge);
     const sinks = [{ name: "hq", address: `localhost:${this.port}`, tls: "tls", tunnel: true }];
     await write(edge, { instance: name, sinks, services, push: { guard: 1 } });

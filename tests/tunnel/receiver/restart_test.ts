@@ -30,7 +30,7 @@ fullTest(
 
     await edge.end("SIGTERM");
     await mesh.start();
-    assertEquals(await mesh.reaches("web", ["closed", "closed"]), ports);
+    assertEquals(await mesh.reaches("web", ["refused", "refused"]), ports);
     await edge.run();
     assertEquals(await mesh.reaches("web", ["c", "b"]), ports);
     const everServed = mesh.history.flatMap((served) => served.get("web") ?? []);

@@ -43,7 +43,7 @@ fullTest(
     assertNotEquals(second, first);
 
     await ams.end("SIGTERM");
-    assertEquals(await greeting(mesh.address, second!), "closed");
+    assertEquals(await greeting(mesh.address, second!), "refused");
     assertEquals(await mesh.reaches("web", ["a"]), [first]);
     await mesh.command("sources", "forget", sourceOf("ams"));
     await eventually(async () => assertEquals(await greeting(mesh.address, second!), "refused"));
@@ -167,7 +167,7 @@ fullTest("revoking an invited site closes its connections", async () => {
   using connection = await mesh.connect(port!);
   await mesh.command("revoke", "fra");
   assertEquals(await read(connection), "closed");
-  assertEquals(await greeting(mesh.address, port!), "closed");
+  assertEquals(await greeting(mesh.address, port!), "refused");
 });
 
 fullTest("an address that the receiver lacks fails the check, unless it is forwarded", async () => {

@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import net from "node:net";
 import type { DialTarget } from "../../../lib/net/dial/dial_target.ts";
 import { probeTunnel } from "../../../lib/tunnel/transport/dial.ts";
+import { OVERLAP } from "../../../lib/tunnel/transport/edge_links.ts";
 import type { TunnelVerdict } from "../../../lib/tunnel/transport/hub.ts";
 import { TestProxy } from "../../net/dial/proxies.ts";
 import { Relay } from "../../net/dial/relay.ts";
@@ -18,7 +19,7 @@ Deno.test("tunnel: fails at once while down, works through a proxy, and ignores 
   const port = await pair.backend(echo);
   const target = { ...pair.target, proxy: { host: "127.0.0.1", port: proxy.port } };
   await probe(target);
-  assertEquals(await pair.connect(port).outcome(), "ECONNRESET");
+  assertEquals(await pair.connect(port).outcome(), "ECONNREFUSED");
   await pair.site({ target });
   await probe(target);
   await pair.connect(port).echoes();
@@ -75,21 +76,25 @@ Deno.test("tunnel: stays up while idle, and redials after a silent drop and a de
   await pair.advanceUntil(() => pair.clock.now() >= droppedAt, "20 s have passed", 500);
   await open.echoes();
   nat.black = true;
+  await pair.clock.advance(5500);
+  await until(() => nat.connections > 1, "the edge dials early");
+  assertEquals(pair.status.state, "up");
   await pair.advanceUntil(
     () => site.status().state === "down" && pair.status.state === "down",
     "both notice",
     500,
   );
   assert(pair.clock.now() - droppedAt <= 9500);
-  assertStringIncludes(site.status().lastError!.message, "silent for 8 s");
-  assertEquals(await open.outcome(), "ECONNRESET");
+  assertStringIncludes(pair.status.lastError!.message, "silent for 8 s");
   await pair.advanceUntil(
-    () => site.status().lastError!.message.includes("within 3 s"),
+    () => site.status().lastError!.message.includes("no connection within"),
     "a dial times out",
   );
   nat.black = false;
   await pair.advanceUntil(() => site.status().state === "up", "the tunnel is back");
   await pair.connect(port).echoes();
+  await pair.advanceUntil(() => open.socket.destroyed, "the old connection ends", 500);
+  assertEquals(await open.outcome(), "ECONNRESET");
 });
 
 Deno.test("tunnel: survives a link on which one TLS record takes longer than the timeout", async () => {
@@ -148,7 +153,7 @@ for (const cause of ["stream IDs run out", "certificate is renewed"]) {
     };
     while (proxy.heads.length < 2) await advance(1);
     await probe(pair.target);
-    await advance(32);
+    await advance(OVERLAP / 1000 + 2);
     open.socket.end();
     await pair.advanceUntil(() => proxy.open === 2, "only the new tunnel is left");
     await pair.connect(port).echoes();

@@ -3,6 +3,7 @@
 import { Buffer } from "node:buffer";
 import { once } from "node:events";
 import net from "node:net";
+import type { TunnelPlacement } from "../../../lib/model/tunnel.ts";
 import type { DialTarget } from "../../../lib/net/dial/dial_target.ts";
 import { TunnelClient, type TunnelClientOptions } from "../../../lib/tunnel/transport/client.ts";
 import { TunnelHub, type TunnelHubOptions } from "../../../lib/tunnel/transport/hub.ts";
@@ -30,6 +31,7 @@ export class TunnelPair implements AsyncDisposable {
   /** The backends' open connections. */
   readonly accepted = new Set<net.Socket>();
   readonly changes: string[] = [];
+  placement: TunnelPlacement = { served: undefined, isPublished: true };
   hub!: TunnelHub;
   port!: Bench;
   files!: TempFolder;
@@ -43,6 +45,7 @@ export class TunnelPair implements AsyncDisposable {
         host: "127.0.0.1",
         connectionsPerSite: 4096,
         authorize: ({ identity }) => ({ source: identity.uris[0]! }),
+        placementOf: () => pair.placement,
         onChange: (_, { state }) => pair.changes.push(state),
         clock,
         ...options,

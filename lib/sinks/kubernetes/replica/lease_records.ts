@@ -1,5 +1,8 @@
 /** Summarizes the Leases of one namespace, and derives the state of each source. No I/O. */
 import { parseReport, readTime } from "../../../fleet/report.ts";
+import { readRival, type Rival, rivalProblems } from "../../../fleet/rival.ts";
+import { parseLabel } from "../../../server/session/duplicate_streams.ts";
+import { parseMapping } from "../tunnel/placement.ts";
 import type { SiteContact, SiteReport } from "../../../model/fleet.ts";
 import type { SitePresence } from "../../../model/shared_hosts.ts";
 import { OWNER_KEY } from "../objects.ts";
@@ -45,6 +48,7 @@ export interface LeaseRecord {
   readonly certificateExpires: string | undefined;
   readonly reportText: string | undefined;
   readonly report: SiteReport | undefined;
+  readonly rival: Rival | undefined;
   /** The namespaces that the owner's objects were written to. */
   readonly writtenTo: readonly string[];
   readonly tunnel: TunnelRecord | undefined;
@@ -78,6 +82,7 @@ export function recordOf(lease: LeaseObject, known?: LeaseRecord): LeaseRecord {
     certificateExpires: readTime(current?.[ANNOTATIONS.certificateExpires]),
     reportText,
     report: reportText === known?.reportText ? known?.report : parse(),
+    rival: readRival(parseMapping(annotations[ANNOTATIONS.rival] ?? "{}")),
     writtenTo: annotations[ANNOTATIONS.namespaces]?.split(",").filter(Boolean) ?? [],
     tunnel: readTunnel(lease),
     port: readPort(lease),
@@ -113,6 +118,7 @@ export function contactsOf(records: LeaseRecords, now: number): SiteContact[] {
     const { source, owner, spec, certificateExpires, report } = record;
     const { holder, renewedAt } = stateOf(record, records, now);
     const tunnel = liveTunnel(records, source, now)?.status;
+    const observed = rivalProblems(record.rival, parseLabel(record.stream)?.process, now);
     const contact = {
       source,
       isConnected: holder !== undefined,
@@ -123,6 +129,7 @@ export function contactsOf(records: LeaseRecords, now: number): SiteContact[] {
       memberOf: owner === source ? undefined : owner.slice(siteSourceName("").length),
       report,
       ...(tunnel && { tunnel }),
+      ...(observed.length > 0 && { observed }),
     };
     const other = contacts.get(source);
     if (other === undefined || isMoreRecent(contact, other)) contacts.set(source, contact);

@@ -46,6 +46,8 @@ export const ANNOTATIONS = {
   namespaces: "pinnace/namespaces",
   /** Set by an operator to the ID of a held deletion. */
   confirm: "pinnace/confirm",
+  /** The last other box that was turned away, as JSON. */
+  rival: "pinnace/rival",
   /** On a member's own Lease: the owner name of its site. */
   memberOf: "pinnace/member-of",
   /** The last `leaseTransitions` of a release that keeps the roles of ports, and {@link roleEpoch}. */
@@ -225,6 +227,7 @@ export function taken(
         [ANNOTATIONS.synced]: undefined,
         [ANNOTATIONS.stream]: label && formatLabel({ ...label, replaces: undefined }),
         [ANNOTATIONS.authenticated]: isAuthenticated(namedBy) ? "true" : undefined,
+        [ANNOTATIONS.rival]: isSameProcess ? before[ANNOTATIONS.rival] : undefined,
         [ANNOTATIONS.memberOf]: memberOf,
         [ANNOTATIONS.portRoles]: `${term} ${roleEpoch(lease) ?? now}`,
         [ANNOTATIONS.term]: `${term}`,

@@ -4,7 +4,7 @@ import type { Cluster } from "../cluster.ts";
 import type { LeaseDirectory } from "./directory.ts";
 import type { Leases } from "./lease.ts";
 import type { LeaseRecord } from "./lease_records.ts";
-import { holderOf, LEASE_SECONDS, replicaOf } from "./lease_rules.ts";
+import { holderOf, LEASE_SECONDS, replicaLeaseName, replicaOf } from "./lease_rules.ts";
 import type { ReplicaLease } from "./replica_lease.ts";
 
 /**
@@ -75,6 +75,9 @@ export class Liveness {
     );
     // A replica's Lease has the time of its sources' last contact, until theirs are released.
     const needed = new Set(records.map(({ renewedThrough }) => renewedThrough));
+    // A late replica would need several slow requests to create its Lease again.
+    const holders = new Set(records.flatMap(({ tunnel }) => tunnel?.holder ?? []));
+    for (const holder of holders) needed.add(replicaLeaseName(holder));
     const dead = records.filter(({ role, name, spec }) =>
       role === "replica" && !needed.has(name) && !live.has(spec.holderIdentity ?? "")
     );

@@ -47,11 +47,7 @@ export async function runReplica(
   const leases = new Leases(client, namespace, (lease) => directory.stored(lease));
   // The replica's own requests must not wait behind those for its sources.
   const own = new Leases(client, namespace, (lease) => directory.stored(lease));
-  await own.checkAccess(cluster.signal).catch((error) => {
-    void holder?.beginOutage();
-    throw error;
-  });
-  holder?.endOutage();
+  await own.checkAccess(cluster.signal);
   await cluster.monitor(async () =>
     void await own.get(leaseName(context.instance), cluster.signal)
   );
@@ -156,15 +152,6 @@ class Replica implements Destination, AsyncDisposable {
     return this.#context.directory.contacts();
   }
 
-  tunnelRefusal(): string | undefined {
-    const obstacle = this.#tunnels?.obstacle;
-    return obstacle && `${obstacle.reason}; ${obstacle.remedy}`;
-  }
-
-  async handOver(): Promise<void> {
-    await this.#tunnels?.handOver();
-  }
-
   /** Loads the code for tunnels, once this replica offers them or another has used them. */
   async startTunnels(options: TunnelsOptions): Promise<void> {
     if (this.#tunnels !== undefined) return;
@@ -172,6 +159,7 @@ class Replica implements Destination, AsyncDisposable {
     if (!options.holder && !records.values().some(({ tunnel, port }) => tunnel ?? port)) return;
     const { ReplicaTunnels } = await import("../tunnel/tunnels.ts");
     this.#tunnels = new ReplicaTunnels(this.#context, options);
+    this.#sink.inbound.tunnelKeeper = options.holder;
     this.#report();
   }
 
@@ -189,7 +177,7 @@ class Replica implements Destination, AsyncDisposable {
   }
 
   #describeAccess(): string {
-    return `${this.#context.liveness.problem} ${this.tunnelRefusal()}`;
+    return `${this.#context.liveness.problem} ${this.#tunnels?.obstacle?.reason}`;
   }
 
   #claimOf(claimant: Claimant): Claim {
@@ -218,6 +206,8 @@ class Replica implements Destination, AsyncDisposable {
     const member = memberClaimOf(claim);
     const duplicate = this.#knownDuplicate(member ?? claim);
     if (duplicate !== undefined) return duplicate;
+    const refusal = await this.#tunnels?.refuseRival(member ?? claim, signal);
+    if (refusal !== undefined) return refusal;
     if (member === undefined) return await this.#takeOwner(claim, signal);
     // A member's own Lease has one source, so no claim stands by for it.
     const lease = await leases.take(member, signal, liveness.seconds) as LeaseObject | EndStatus;

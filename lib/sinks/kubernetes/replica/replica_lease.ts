@@ -17,12 +17,23 @@ const REPLICA_SECONDS = 10;
 /** Milliseconds. */
 const RENEW_INTERVAL = 3000;
 
+/** A renewal that takes this long puts the Lease at risk. Milliseconds. */
+const LATE_AFTER = 4000;
+
+/** With a slow API server, the Lease also lasts for this many round trips, up to a limit. */
+const SLOW_EXTENSION = { roundTrips: 3, maxSeconds: 50 };
+
 export class ReplicaLease implements AsyncDisposable {
   readonly #cluster: Cluster;
   readonly #leases: Leases;
   readonly #identity: string;
   #lease: LeaseObject | undefined;
   #started: Promise<void> | undefined;
+  /** The start of the first attempt since the last renewal. */
+  #renewingSince: number | undefined;
+  /** The time that the last renewal took, in milliseconds. */
+  #latency = 0;
+  #lateAt = -Infinity;
 
   /** `leases` must not be that of the sources, whose queue could delay a renewal. */
   constructor(cluster: Cluster, leases: Leases, identity: string) {
@@ -33,6 +44,17 @@ export class ReplicaLease implements AsyncDisposable {
 
   get exists(): boolean {
     return this.#lease !== undefined;
+  }
+
+  /** Whether the current renewal, or else the last one, is late. */
+  get isLate(): boolean {
+    const now = this.#cluster.clock.now();
+    return Math.max(this.#latency, now - (this.#renewingSince ?? now)) >= LATE_AFTER;
+  }
+
+  /** The last time at which a renewal was late. */
+  get lateAt(): number {
+    return this.isLate ? this.#cluster.clock.now() : this.#lateAt;
   }
 
   /** Creates the Lease at the first call, and renews it as long as the cluster runs. */
@@ -48,8 +70,13 @@ export class ReplicaLease implements AsyncDisposable {
 
   /** A rejection ends every stream, so a brief error such as an election in etcd is outlasted. */
   async #renew(): Promise<void> {
+    const { clock, signal } = this.#cluster;
+    this.#renewingSince ??= clock.now();
     try {
-      await this.#store(this.#identity, this.#cluster.signal);
+      await this.#store(this.#identity, signal);
+      this.#lateAt = this.lateAt;
+      this.#latency = clock.now() - this.#renewingSince;
+      this.#renewingSince = undefined;
     } catch (error) {
       const isLive = holderOf(this.#lease, this.#leases.client.serverTime) !== undefined;
       if (!isLive || !hasStatus(error, 500)) throw error;
@@ -58,12 +85,14 @@ export class ReplicaLease implements AsyncDisposable {
 
   async #store(holderIdentity: string | undefined, signal: AbortSignal): Promise<void> {
     const name = replicaLeaseName(this.#identity);
+    const extension = SLOW_EXTENSION.roundTrips * Math.floor(this.#latency / 1000);
+    const leaseDurationSeconds = REPLICA_SECONDS + Math.min(extension, SLOW_EXTENSION.maxSeconds);
     const replace = (before: LeaseObject | undefined) => {
       const labels = { ...before?.metadata.labels, ...MANAGED_BY, [ROLE_KEY]: "replica" };
       const renewTime = microTime(this.#leases.client.serverTime);
       return this.#leases.store({
         metadata: { ...before?.metadata, name, labels },
-        spec: { holderIdentity, leaseDurationSeconds: REPLICA_SECONDS, renewTime },
+        spec: { holderIdentity, leaseDurationSeconds, renewTime },
       }, signal);
     };
     // Another replica deletes the Lease if this one is paused for long.

@@ -9,24 +9,29 @@ import { abandoned, tunnelLease } from "./records.ts";
 /** After a stall of the API server, a live replica renews within this time. Milliseconds. */
 const CONFIRM_AFTER = 4000;
 
+/** After an outage, the other replicas also get their longest backoff to connect again. */
+export const SETTLING_TIME: number = DIAL_BACKOFF.max + CONFIRM_AFTER;
+
 export class DeadReplicas {
   readonly #context: TunnelContext;
-  readonly #notBefore: number;
+  readonly #isUnsettled: () => boolean;
+  readonly #self: string | undefined;
   /** The time at which the server first showed a holder's Lease as expired. */
   readonly #suspected = new Map<string, number>();
 
-  /** After an outage, the other replicas get their longest backoff to connect again. */
-  constructor(context: TunnelContext, isAfterOutage: boolean) {
+  /** `isUnsettled` says whether the API server has lately been down or slow for this process. */
+  constructor(context: TunnelContext, isUnsettled: () => boolean, self?: string) {
     this.#context = context;
-    this.#notBefore = context.cluster.clock.now() + (isAfterOutage ? DIAL_BACKOFF.max : 0);
+    this.#isUnsettled = isUnsettled;
+    this.#self = self;
   }
 
   async release(): Promise<void> {
-    const { cluster: { clock, signal }, directory, leases, log } = this.#context;
+    const { cluster: { signal }, directory, leases, log } = this.#context;
     const live = directory.liveReplicas();
-    if (live === undefined || clock.now() < this.#notBefore) return;
+    if (live === undefined) return;
     const stale = directory.records.values().filter(({ tunnel }) =>
-      tunnel?.holder && !live.has(tunnel.holder)
+      tunnel?.holder && tunnel.holder !== this.#self && !live.has(tunnel.holder)
     );
     const byHolder = Map.groupBy(stale, ({ tunnel }) => tunnel!.holder!);
     for (const holder of this.#suspected.keys()) {
@@ -55,6 +60,6 @@ export class DeadReplicas {
     }
     const since = this.#suspected.get(holder) ?? clock.now();
     this.#suspected.set(holder, since);
-    return askedAt - since >= CONFIRM_AFTER;
+    return askedAt - since >= (this.#isUnsettled() ? SETTLING_TIME : CONFIRM_AFTER);
   }
 }

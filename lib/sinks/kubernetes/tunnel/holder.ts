@@ -7,30 +7,31 @@ import type { TunnelHub } from "../../../tunnel/transport/hub.ts";
 import { type LeaseRecord, recordOf } from "../replica/lease_records.ts";
 import type { Clock } from "../../../base/clock.ts";
 import { abandoned, tunnelLease, tunnelLeaseName, type TunnelRecord } from "./records.ts";
-import type { TunnelSettings, TunnelStatus } from "../../../model/tunnel.ts";
-import type { TunnelContext } from "./context.ts";
+import type { TunnelPlacement, TunnelSettings, TunnelStatus } from "../../../model/tunnel.ts";
+import { cannotWatch, type TunnelContext } from "./context.ts";
 import { ClusterPorts } from "./ports.ts";
 import { forEachConcurrently } from "../../../base/semaphore.ts";
 import { MAX_SLOW } from "../steps.ts";
-import { countersOf, mustRecord } from "./holding.ts";
+import { mustRecord } from "./holding.ts";
+import type { TunnelKeeper } from "../../../plugin/destination.ts";
+import type { ReplicaLease } from "../replica/replica_lease.ts";
+import { handOver } from "./hand_over.ts";
+import { PublishedSources } from "./published.ts";
+import { servedBox } from "./served_box.ts";
 
 /** A tunnel that returns within this time keeps its endpoints. Milliseconds. */
 const RELEASE_AFTER = 3000;
 
-/** The time before a port that could not be opened is tried again, in milliseconds. */
+/** The interval at which ports are checked, and tried again, in milliseconds. */
 const LISTEN_RETRY = 10_000;
 
 /** How long the result of a write stands in for the watch, in milliseconds. */
 const WATCH_LAG = 5000;
 
-/** How long a tunnel may be unused during an outage before it is closed, in milliseconds. */
-const UNUSED_LIMIT = 60_000;
-
-/** The time between two readings of its counters, in milliseconds. */
-const USE_INTERVAL = 2000;
+const NO_CONTACT = "this replica's API server is unreachable or slow";
 
 /** Follows the `instance` in the identity of a replica that accepts tunnels. */
-export const HOLDER_MARK = "/tunnel-";
+const HOLDER_MARK = "/tunnel-";
 
 interface Listeners extends Pick<TunnelRecord, "listening" | "taken"> {
   readonly leases: readonly PortLease[];
@@ -44,21 +45,28 @@ interface HeldTunnel {
   status: TunnelStatus;
   lastUp: number;
   listeners?: Listeners;
-  /** The `since` of the last tunnel that was recorded as up. */
-  recordedSince?: string;
+  /** The ID of the tunnel for which the Lease was last taken. */
+  recordedTunnel?: number | undefined;
+  /** Whether endpoints may have this address. It stays set while the cluster cannot be read. */
+  isPublished?: boolean;
   written?: { readonly record: LeaseRecord | undefined; readonly at: number };
-  /** Set during an outage. */
-  lastUse?: { readonly counters: string; readonly at: number } | undefined;
 }
 
-export class TunnelHolder {
+/** The last connection to the cluster. After its end, it still has what was last read. */
+interface Connection {
+  readonly context: TunnelContext;
+  readonly lease: Pick<ReplicaLease, "isLate">;
+  readonly published: PublishedSources;
+}
+
+export class TunnelHolder implements TunnelKeeper {
   readonly identity: string;
   readonly hub: TunnelHub;
   readonly settings: TunnelSettings;
   readonly #clock: Clock;
   readonly #held = new Map<string, HeldTunnel>();
   #isLeaving = false;
-  #outage: AbortController | undefined;
+  #connection: Connection | undefined;
 
   constructor(hub: TunnelHub, settings: TunnelSettings, instance: string, clock: Clock) {
     this.identity = instance + HOLDER_MARK + crypto.randomUUID().slice(0, 8);
@@ -74,63 +82,80 @@ export class TunnelHolder {
     );
   }
 
-  has(source: string): boolean {
-    return this.#held.has(source);
-  }
-
-  /** Releases all Leases at the next {@link sync}. The ports stay open. */
-  leave(): void {
-    this.#isLeaving = true;
-  }
-
-  /** Sends no request unless something has changed. Calls must not overlap. */
-  async sync(context: TunnelContext, ports: ClusterPorts): Promise<void> {
-    const now = this.#clock.now();
-    const statuses = this.hub.statuses();
-    for (const [source, status] of statuses) {
-      if (status.state !== "up" || this.#held.has(source)) continue;
-      this.#held.set(source, { source, leaseName: tunnelLeaseName(source), status, lastUp: now });
-    }
-    await forEachConcurrently([...this.#held.values()], MAX_SLOW, async (held) => {
-      held.status = statuses.get(held.source) ?? { ...held.status, state: "down", connections: 0 };
-      held.lastUse = undefined;
-      if (held.status.state === "up") held.lastUp = now;
-      const isOver = now - held.lastUp >= RELEASE_AFTER;
-      await this.#listen(held, isOver ? [] : ports.of(held.source), context);
-      const isRecorded = await this.#record(held, isOver, context);
-      if (isOver && isRecorded) this.#held.delete(held.source);
-    });
+  connect(context: TunnelContext, lease: Connection["lease"]): void {
+    const published = new PublishedSources(context, this.settings.address);
+    this.#connection = { context, lease, published };
   }
 
   /**
-   * Closes unused tunnels until {@link endOutage}. If only this replica is cut off, the others remove
-   * its endpoints. Its tunnels then fall silent, and are of use again only at another replica.
-   * Call it at each failure, because it also ends when no tunnel is up.
+   * An isolated replica turns away a site whose endpoints it could not publish, or would take from
+   * another replica. The edge then keeps dialling until it reaches the published one.
    */
-  async beginOutage(): Promise<void> {
-    this.endOutage();
-    this.#outage = new AbortController();
-    const { signal } = this.#outage;
-    while (!signal.aborted) {
-      const up = [...this.#held.values()]
-        .filter(({ source }) => this.hub.status(source)?.state === "up");
-      if (up.length === 0) return;
-      for (const held of up) this.#closeIfUnused(held);
-      await this.#clock.sleep(USE_INTERVAL, signal);
+  placementOf(source: string): TunnelPlacement {
+    const { cluster, directory } = this.#connection!.context;
+    const isolation = this.#isolation;
+    const isPublished = this.#held.get(source)?.isPublished === true;
+    const served = servedBox(directory.records, source);
+    if (isolation === undefined || isPublished) return { served, isPublished, isolation };
+    const stored = directory.records.get(tunnelLeaseName(source))?.tunnel;
+    const isElsewhere = stored?.holder !== undefined && stored.status.state === "up";
+    const canPublish = !cluster.signal.aborted && directory.problem === undefined;
+    const refusal = canPublish && !isElsewhere ? undefined : isolation;
+    return { served, isPublished, isolation, refusal };
+  }
+
+  handOver(): Promise<void> {
+    const replicas = this.#connection!.context.directory.liveReplicas() ?? [];
+    return handOver({
+      clock: this.#clock,
+      hasSuccessor: [...replicas].some((one) => one !== this.identity && one.includes(HOLDER_MARK)),
+      isPublished: () => this.#held.values().some(({ isPublished }) => isPublished),
+      idleTime: () => this.hub.idleTime,
+      leave: () => this.#isLeaving = true,
+    });
+  }
+
+  /** Sends no request unless something has changed. Calls must not overlap. */
+  async sync(ports: ClusterPorts): Promise<void> {
+    const { context } = this.#connection!;
+    for (const [source, status] of this.hub.statuses()) {
+      if (status.state !== "up" || this.#held.has(source)) continue;
+      const leaseName = tunnelLeaseName(source);
+      this.#held.set(source, { source, leaseName, status, lastUp: this.#clock.now() });
+      const before = context.directory.records.get(leaseName)?.tunnel?.status;
+      const dead = before?.state === "up" ? before.deadBackends ?? [] : [];
+      const targets = new Set(ports.of(source).map(({ target }) => target));
+      this.hub.presumeDead(source, dead.filter(({ target }) => targets.has(target)));
     }
+    await forEachConcurrently([...this.#held.values()], MAX_SLOW, async (held) => {
+      if (context.directory.problem === undefined) await this.#sync(held, ports, context);
+    });
   }
 
-  endOutage(): void {
-    this.#outage?.abort();
+  /** A replica cannot tell an outage of the API server from being cut off alone. */
+  get #isolation(): string | undefined {
+    const { context: { cluster, directory, leases }, lease } = this.#connection!;
+    if (cluster.signal.aborted || lease.isLate) return NO_CONTACT;
+    if (directory.problem === undefined) return undefined;
+    const { reason, remedy } = cannotWatch(leases.namespace);
+    return `${reason}; ${remedy}`;
   }
 
-  #closeIfUnused(held: HeldTunnel): void {
+  async #sync(held: HeldTunnel, ports: ClusterPorts, context: TunnelContext): Promise<void> {
+    const { source } = held;
+    await this.#listen(held, ports.of(source), context);
     const now = this.#clock.now();
-    const counters = countersOf(this.hub.status(held.source) ?? held.status);
-    if (held.lastUse?.counters !== counters) held.lastUse = { counters, at: now };
-    if (now - held.lastUse.at < UNUSED_LIMIT) return;
-    held.lastUse = undefined;
-    this.hub.close(held.source, "the replica cannot reach its API server");
+    held.status = this.hub.status(source) ?? { ...held.status, state: "down", connections: 0 };
+    if (held.status.state === "up") held.lastUp = now;
+    // A release that is sent during an outage could arrive after the tunnel has returned.
+    const isOver = now - held.lastUp >= RELEASE_AFTER && this.#isolation === undefined;
+    await this.#record(held, isOver, context);
+    if (context.cluster.signal.aborted || context.directory.problem !== undefined) return;
+    const isHolder = this.#known(held, context)?.tunnel?.holder === this.identity;
+    held.isPublished = isHolder || this.#connection!.published.all.has(source);
+    if (!isOver || held.isPublished) return;
+    await this.#listen(held, [], context);
+    this.#held.delete(source);
   }
 
   async #listen(
@@ -142,7 +167,7 @@ export class TunnelHolder {
     const at = this.#clock.now();
     const isSame = before?.leases.length === leases.length &&
       leases.every((lease, index) => lease === before.leases[index]);
-    if (isSame && (before.error === undefined || at - before.at < LISTEN_RETRY)) return;
+    if (isSame && at - before.at < LISTEN_RETRY) return;
     const routes = new Map(leases.map(({ port, target }) => [port, { source, target }]));
     const failures = await this.hub.setRoutes(source, routes);
     const message = failures.values().next().value?.message;
@@ -158,25 +183,37 @@ export class TunnelHolder {
     if (!isKnown) context.onProblems();
   }
 
-  /** Resolves with false if the Lease has changed meanwhile. */
-  async #record(held: HeldTunnel, isOver: boolean, context: TunnelContext): Promise<boolean> {
-    const { cluster: { signal }, directory, leases } = context;
-    const { leaseName, status, written } = held;
-    const sinceWrite = this.#clock.now() - (written?.at ?? -Infinity);
+  /** Returns the newest version of the tunnel's Lease that this replica has seen. */
+  #known(
+    { leaseName, written }: HeldTunnel,
+    { directory }: TunnelContext,
+  ): LeaseRecord | undefined {
     const watched = directory.records.get(leaseName);
-    const isLagging = sinceWrite < WATCH_LAG &&
-      !(Number(watched?.resourceVersion) >= Number(written?.record?.resourceVersion));
-    const known = isLagging ? written?.record : watched;
+    if (written === undefined || this.#clock.now() - written.at >= WATCH_LAG) return watched;
+    const isCurrent = Number(watched?.resourceVersion) >= Number(written.record?.resourceVersion);
+    return isCurrent ? watched : written.record;
+  }
+
+  async #record(held: HeldTunnel, isOver: boolean, context: TunnelContext): Promise<void> {
+    const { cluster: { signal }, leases } = context;
+    const { source, leaseName, written } = held;
+    const sinceWrite = this.#clock.now() - (written?.at ?? -Infinity);
+    const known = this.#known(held, context);
     const own = this.#describe(held, isOver);
-    const isNew = status.state === "up" && status.since !== held.recordedSince;
+    const current = this.hub.current(source);
+    // A substitute gets only a Lease that no other tunnel uses.
+    const tunnel = current?.isSubstitute ? undefined : current?.id;
+    if (tunnel === undefined) held.recordedTunnel = undefined;
+    const isNew = tunnel !== held.recordedTunnel;
     if (!mustRecord({ identity: this.identity, own, stored: known?.tunnel, isNew, sinceWrite })) {
-      return true;
+      return;
     }
+    // The write may take effect even if its response is lost.
+    held.isPublished = true;
     const stored = await leases.store(tunnelLease(own, known?.resourceVersion), signal);
     const latest = stored ?? await leases.get(leaseName, signal);
     held.written = { record: latest && recordOf(latest), at: this.#clock.now() };
-    if (stored !== undefined && isNew) held.recordedSince = status.since;
-    return stored !== undefined;
+    if (stored !== undefined) held.recordedTunnel = tunnel;
   }
 
   #describe({ source, status, listeners }: HeldTunnel, isOver: boolean): TunnelRecord {
@@ -185,6 +222,7 @@ export class TunnelHolder {
       source,
       holder: isOver ? undefined : this.identity,
       address: this.settings.address,
+      process: this.hub.current(source)?.liveProcess,
       listening,
       taken,
       status: { ...status, lastError: error ?? status.lastError },

@@ -2,8 +2,8 @@
 import type { TunnelRecord } from "./records.ts";
 import type { TunnelStatus } from "../../../model/tunnel.ts";
 
-/** The shortest time between writes for a new error, and for new counters. Milliseconds. */
-const WRITE_INTERVAL = { error: 10_000, counters: 60_000 };
+/** The shortest time between writes for each kind of change. Milliseconds. */
+const WRITE_INTERVAL = { backends: 2000, error: 10_000, counters: 60_000 };
 
 export interface Holding {
   readonly identity: string;
@@ -29,12 +29,15 @@ export function mustRecord({ identity, own, stored, isNew, sinceWrite }: Holding
   ) {
     return true;
   }
+  if (differs(({ process }) => process)) return true;
+  if (sinceWrite < WRITE_INTERVAL.backends) return false;
+  if (differs(({ status }) => status.deadBackends?.map(({ target }) => target))) return true;
   if (sinceWrite < WRITE_INTERVAL.error) return false;
   if (differs(({ status }) => status.lastError?.at)) return true;
   return sinceWrite >= WRITE_INTERVAL.counters && differs(({ status }) => countersOf(status));
 }
 
-export function countersOf(status: TunnelStatus): string {
+function countersOf(status: TunnelStatus): string {
   const { connections, totalConnections, failedConnections, bytesToSite, bytesFromSite } = status;
   return [connections, totalConnections, failedConnections, bytesToSite, bytesFromSite].join();
 }

@@ -1,11 +1,16 @@
 /** The Leases of tunnels: one for each source, and one for each port. Does no I/O. */
 import { isMapping } from "../../../base/is_mapping.ts";
 import { MAX_MESSAGE, readText, readTime } from "../../../fleet/report.ts";
-import type { TunnelStatus } from "../../../model/tunnel.ts";
+import {
+  type DeadBackend,
+  MAX_DEAD_BACKENDS,
+  type TunnelStatus,
+  withDeadBackends,
+} from "../../../model/tunnel.ts";
 import type { PortLease } from "../../../tunnel/port_table.ts";
 import { MANAGED_BY, ownerSlug } from "../objects.ts";
 import { instanceOf, type LeaseObject, ROLE_KEY } from "../replica/lease_rules.ts";
-import { list } from "../spec_summary.ts";
+import { list, mappings } from "../spec_summary.ts";
 import { parseMapping } from "./placement.ts";
 
 /** The annotation with a Lease's content, as JSON. */
@@ -17,6 +22,8 @@ export interface TunnelRecord {
   /** The identity in the Lease of the replica that has the tunnel. Undefined once it is released. */
   readonly holder: string | undefined;
   readonly address: string;
+  /** The edge process whose configuration is served, while its tunnel shows that it runs. */
+  readonly process?: string | undefined;
   readonly listening: readonly number[];
   /** The ports that another program has at that address. */
   readonly taken: readonly number[];
@@ -45,16 +52,17 @@ export function portLease({ port, ...content }: PortLease, version?: string): Le
 /** Returns undefined for any other Lease, and for a damaged one. */
 export function readTunnel(lease: LeaseObject): TunnelRecord | undefined {
   if (lease.metadata.labels?.[ROLE_KEY] !== "tunnel") return undefined;
-  const { source, address, listening, taken, status } = contentOf(lease);
+  const { source, address, process, listening, taken, status } = contentOf(lease);
   if (typeof source !== "string" || typeof address !== "string") return undefined;
   if (lease.metadata.name !== tunnelLeaseName(source) || !isMapping(status)) return undefined;
   return {
     source,
     holder: lease.spec?.holderIdentity || undefined,
     address,
+    ...(typeof process === "string" && { process }),
     listening: list(listening).map(readNumber),
     taken: list(taken).map(readNumber),
-    status: readStatus(status),
+    status: withDeadBackends(readStatus(status), readDeadBackends(status.deadBackends)),
   };
 }
 
@@ -108,6 +116,13 @@ function leaseWith(name: string, role: string, content: object, version?: string
 
 function contentOf({ metadata }: LeaseObject): Readonly<Record<string, unknown>> {
   return parseMapping(metadata.annotations?.[RECORD_KEY] ?? "");
+}
+
+function readDeadBackends(value: unknown): DeadBackend[] {
+  return mappings(value).slice(0, MAX_DEAD_BACKENDS).map(({ target, reason }) => ({
+    target: readText(target, MAX_MESSAGE),
+    reason: readText(reason, MAX_MESSAGE),
+  }));
 }
 
 function readStatus(fields: Readonly<Record<string, unknown>>): TunnelStatus {

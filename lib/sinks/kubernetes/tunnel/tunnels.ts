@@ -8,25 +8,25 @@ import { RULES } from "../findings.ts";
 import type { SinkContext } from "../../../plugin/sink.ts";
 import type { TunnelHub } from "../../../tunnel/transport/hub.ts";
 import type { Leases } from "../replica/lease.ts";
-import { HOLDER_MARK, TunnelHolder } from "./holder.ts";
-import { cannotWatch, type TunnelContext, tunnelledObjects } from "./context.ts";
+import { TunnelHolder } from "./holder.ts";
+import { cannotWatch, type TunnelContext } from "./context.ts";
 import { ClusterPorts } from "./ports.ts";
 import { SourcePorts } from "./source_ports.ts";
 import { addressIn } from "./records.ts";
 import { liveTunnel } from "../replica/lease_records.ts";
-import { DeadReplicas } from "./dead_replicas.ts";
+import { DeadReplicas, SETTLING_TIME } from "./dead_replicas.ts";
 import { ReplicaLease } from "../replica/replica_lease.ts";
 import type { BlockCause } from "../../../model/blocks.ts";
 import type { Finding } from "../../../model/finding.ts";
 import type { DeliveryState } from "../../../plugin/destination.ts";
+import type { EndStatus } from "../../../net/grpc/push_stream.ts";
+import type { Claim } from "../replica/lease_rules.ts";
+import { refuseRival } from "./served_box.ts";
 import { Throttle } from "../../../log/throttle.ts";
 import { errorMessage } from "../../../base/error_message.ts";
 
 /** Milliseconds. */
 const INTERVALS = { follow: 100, hold: 250, deadReplicas: 1000, sweep: 5000, retry: 1000 };
-
-/** The time for tunnels to move, for the rest to be removed, and for proxies to learn of either. */
-const HAND_OVER = { move: 7000, remove: 2000, propagate: 2000 };
 
 const MAX_FINDINGS = 50;
 
@@ -38,7 +38,6 @@ export function holderFor({ inbound, instance, clock }: SinkContext): TunnelHold
   const { hub, settings } = inbound.tunnel;
   const holder = holders.get(hub) ?? new TunnelHolder(hub, settings, instance, clock);
   holders.set(hub, holder);
-  inbound.hasTunnelPorts = (source) => holder.has(source);
   return holder;
 }
 
@@ -67,7 +66,12 @@ export class ReplicaTunnels {
       return addressIn(liveTunnel(directory.records, source, directory.now), ports);
     };
     this.#follower = new Follower(context, holder?.identity);
-    const dead = new DeadReplicas(context, isAfterOutage);
+    // This Lease is left to expire, because the tunnels stay when the sink connects again.
+    const lease = holder && new ReplicaLease(cluster, ownLeases, holder.identity);
+    const outageEnd = isAfterOutage ? cluster.clock.now() : -Infinity;
+    const isUnsettled = (): boolean =>
+      cluster.clock.now() - Math.max(outageEnd, lease?.lateAt ?? -Infinity) < SETTLING_TIME;
+    const dead = new DeadReplicas(context, isUnsettled, holder?.identity);
     const sweeper = new Sweeper(
       context,
       this.#ports,
@@ -76,12 +80,11 @@ export class ReplicaTunnels {
     this.#repeat(() => this.#follower.follow(), INTERVALS.follow);
     this.#repeat(() => dead.release(), INTERVALS.deadReplicas);
     this.#repeat(() => sweeper.sweep(), INTERVALS.sweep);
-    if (holder === undefined) return;
-    // This Lease is left to expire, because the tunnels stay when the sink connects again.
-    const lease = new ReplicaLease(cluster, ownLeases, holder.identity);
+    if (holder === undefined || lease === undefined) return;
+    holder.connect(context, lease);
     this.#repeat(async () => {
       await lease.start().catch((error) => cluster.fail(error));
-      await holder.sync(context, this.#ports);
+      await holder.sync(this.#ports);
     }, INTERVALS.hold);
   }
 
@@ -129,32 +132,8 @@ export class ReplicaTunnels {
     return ports;
   }
 
-  /** Waits until no endpoint has this replica's address. The sites must have been told to redial. */
-  async handOver(): Promise<void> {
-    const holder = this.#holder;
-    if (holder === undefined) return;
-    const { cluster: { clock, signal }, directory } = this.#context;
-    const isReleased = (): boolean =>
-      directory.records.values().every(({ tunnel }) => tunnel?.holder !== holder.identity);
-    const isUnpublished = (): boolean =>
-      tunnelledObjects(this.#context).values().every(({ tunnel }) =>
-        tunnel!.address !== holder.settings.address
-      );
-    const hasSuccessor = [...directory.liveReplicas() ?? []]
-      .some((one) => one !== holder.identity && one.includes(HOLDER_MARK));
-    const mayHaveClients = hasSuccessor && !isUnpublished();
-    if (hasSuccessor) await this.#until(isReleased, HAND_OVER.move);
-    holder.leave();
-    await this.#until(() => isReleased() && isUnpublished(), HAND_OVER.remove);
-    if (mayHaveClients) await clock.sleep(HAND_OVER.propagate, signal);
-  }
-
-  async #until(isDone: () => boolean, timeout: number): Promise<void> {
-    const { clock, signal } = this.#context.cluster;
-    const deadline = clock.now() + timeout;
-    while (!isDone() && !signal.aborted && clock.now() < deadline) {
-      await clock.sleep(INTERVALS.follow, signal);
-    }
+  refuseRival(claim: Claim, signal: AbortSignal): Promise<EndStatus | undefined> {
+    return refuseRival(this.#context, claim, signal);
   }
 
   /** A failed task must not end the streams of sources. The cluster's own check notices an outage. */

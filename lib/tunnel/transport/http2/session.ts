@@ -40,11 +40,16 @@ export interface SessionEvents {
   request?(stream: Stream, target: string): void;
   /** Code 0 asks for a new tunnel and leaves the streams open. */
   goAway(code: number, message: string): void;
+  notice?(fields: HeaderFields): void;
+  /** Returns the notice that a site sends before the tunnel is established. */
+  greeting?(): Readonly<Record<string, string>> | undefined;
 }
 
 /** The largest stream ID, and the largest window. */
 export const MAX_31_BITS = 0x7fff_ffff;
 const CONNECT_ERROR = 0xa;
+/** Earlier releases ignore this frame type: https://www.rfc-editor.org/rfc/rfc9113#section-5.5 */
+const NOTICE_FRAME = 0xf0;
 const TABLE_SIZE_SETTING = 1;
 const ERROR_HEADER = "x-pinnace-error";
 /** Maximum characters of a message from or to the peer. */
@@ -183,6 +188,11 @@ export class Session {
     this.#send(FrameType.ping, 0, 0, Uint8Array.of(...bytesOf(id), ...bytesOf(now >>> 0)));
   }
 
+  /** The fields must fit into 4 KiB. */
+  notify(fields: Readonly<Record<string, string>>): void {
+    this.#send(NOTICE_FRAME, 0, 0, encodeHeaders(fields));
+  }
+
   goAway(message: string, code = 0): void {
     const last = this.#role === "hub" ? 0 : MAX_31_BITS;
     this.#control.push(goaway(code, last, message));
@@ -283,6 +293,10 @@ export class Session {
       }
       case FrameType.windowUpdate:
         return this.#onGrant(id, uint32(payload, 0) & MAX_31_BITS);
+      case NOTICE_FRAME: {
+        const fields = decodeHeaders(payload);
+        if (fields !== undefined) this.#events.notice?.(fields);
+      }
     }
   }
 
@@ -292,8 +306,12 @@ export class Session {
     const stream = this.#find(id);
     if (stream === undefined) return;
     if (stream.isAccepted) throw new ProtocolError("a second response");
-    if (fields.get(":status") === "200") stream.isAccepted = true;
-    else this.abort(stream, printable(fields.get(ERROR_HEADER) ?? "the site refused a connection"));
+    const status = Number(fields.get(":status"));
+    stream.isAccepted = status === 200;
+    if (stream.isAccepted) return stream.answer({ status, reason: "" });
+    const reason = printable(fields.get(ERROR_HEADER) ?? "the site refused a connection");
+    stream.answer({ status, reason });
+    this.abort(stream, reason);
   }
 
   #onRequest(id: number, fields: HeaderFields): void {
@@ -334,10 +352,13 @@ export class Session {
       throw new ProtocolError("invalid SETTINGS");
     }
     for (const stream of this.#streams.values()) this.#ready.add(stream);
-    if (this.#role === "site" && !this.#hasSettings) this.#sendSettings();
+    if (this.#role === "site" && !this.#hasSettings) {
+      this.#sendSettings();
+      const greeting = this.#events.greeting?.();
+      if (greeting !== undefined) this.notify(greeting);
+    }
     this.#hasSettings = true;
     this.#send(FrameType.settings, FrameFlag.ack, 0, new Uint8Array(0));
-    if (this.#role === "hub") this.#establish();
   }
 
   #establish(): void {
@@ -386,6 +407,7 @@ export class Session {
     if (!this.#streams.delete(stream.id)) return;
     stream.state = "closed";
     this.#ready.delete(stream);
+    stream.answer(undefined);
     stream.handler?.closed(isClean, failure);
   }
 }

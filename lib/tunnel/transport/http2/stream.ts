@@ -16,11 +16,19 @@ export interface StreamHandler {
   closed(isClean: boolean, failure?: string): void;
 }
 
+/** The site's response to a CONNECT request. */
+export interface Answer {
+  readonly status: number;
+  readonly reason: string;
+}
+
 export class Stream implements Linked<Stream> {
   waitsIn: LinkedQueue<Stream> | undefined;
   previous: Stream | undefined;
   next: Stream | undefined;
   handler: StreamHandler | undefined;
+  /** Called once at the hub, with undefined if the stream closes without an answer. */
+  onAnswer: ((answer: Answer | undefined) => void) | undefined;
   /** Bytes that the peer granted beyond its initial window, minus the bytes sent. */
   sendBalance = 0;
   /** Bytes that the peer may still send. */
@@ -33,4 +41,10 @@ export class Stream implements Linked<Stream> {
   readonly queue = new ByteQueue();
 
   constructor(readonly id: number) {}
+
+  answer(answer: Answer | undefined): void {
+    const { onAnswer } = this;
+    this.onAnswer = undefined;
+    onAnswer?.(answer);
+  }
 }

@@ -23,7 +23,7 @@ import type { LeaseObject } from "../../../../lib/sinks/kubernetes/replica/lease
 import type { DeliveryState } from "../../../../lib/plugin/destination.ts";
 import type { Resource } from "../../../../lib/model/resource.ts";
 import { FakeClock } from "../../../base/fake_clock.ts";
-import { TunnelHolder } from "../../../../lib/sinks/kubernetes/tunnel/holder.ts";
+import { DeadReplicas } from "../../../../lib/sinks/kubernetes/tunnel/dead_replicas.ts";
 
 const NOW = "2026-01-01T00:00:00.000Z";
 const STAND_IN = standInFor("pinnace", "a/b");
@@ -200,44 +200,32 @@ Deno.test("replica tunnels: the newer tunnel keeps the Lease, and an idle one wr
   assert(writes({ stored: abandoned(other, NOW) }));
 });
 
-/** Returns a holder of one tunnel, whose edge reconnects at once when it is closed. */
-async function holderInOutage() {
-  const clock = new FakeClock();
-  const status = { ...RECORD.status };
-  const closed: string[] = [];
-  const hub = {
-    statuses: () => new Map([["a", status]]),
-    status: () => status,
-    setRoutes: () => new Map(),
-    close: (source: string) => closed.push(source),
-  };
-  const holder = new TunnelHolder(hub as never, { address: RECORD.address } as never, "one", clock);
-  const leases = { store: () => undefined, get: () => undefined };
-  const context = { cluster: {}, directory: { records: new Map() }, leases };
-  await holder.sync(context as never, { of: () => [] } as never);
-  return { holder, clock, status, closed, outage: holder.beginOutage() };
-}
-
-Deno.test("holder: an outage closes a tunnel a minute after its last use, without a retry of the sink", async () => {
-  const { clock, status, closed, outage } = await holderInOutage();
-  await clock.advance(30_000);
-  status.bytesFromSite++;
-  await clock.advance(59_000);
-  assertEquals(closed, []);
-  await clock.advance(5000);
-  assertEquals(closed, ["a"]);
-  await clock.advance(50_000);
-  assertEquals(closed, ["a"]);
-  status.state = "down";
-  await clock.advance(5000);
-  await outage;
-});
-
-Deno.test("holder: an unused tunnel stays open once the outage is over", async () => {
-  const { holder, clock, closed } = await holderInOutage();
-  await clock.advance(30_000);
-  void holder.beginOutage();
-  holder.endOutage();
-  await clock.advance(120_000);
-  assertEquals([closed, clock.sleeping], [[], 0]);
+Deno.test("dead replicas: a replica never releases itself, and waits longer after slow answers", async () => {
+  for (const [isUnsettled, seconds] of [[false, 4], [true, 34]] as const) {
+    const clock = new FakeClock();
+    const start = clock.now();
+    const released: unknown[] = [];
+    const records = new Map(
+      ["self", "other"].map((
+        holder,
+      ) => [holder, { tunnel: { ...RECORD, holder, source: holder } }]),
+    );
+    const store = (lease: LeaseObject) => {
+      const { source } = readTunnel(lease)!;
+      records.delete(source);
+      released.push([source, (clock.now() - start) / 1000]);
+    };
+    const context = {
+      cluster: { clock },
+      directory: { records, liveReplicas: () => new Set() },
+      leases: { client: { serverTime: 0 }, get: () => undefined, store },
+      log: { warn: () => {} },
+    };
+    const dead = new DeadReplicas(context as never, () => isUnsettled, "self");
+    for (let second = 0; second < 60; second++) {
+      await dead.release();
+      await clock.advance(1000);
+    }
+    assertEquals(released, [["other", seconds]]);
+  }
 });

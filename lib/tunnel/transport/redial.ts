@@ -1,0 +1,50 @@
+/** Chooses the time, the address and the timeout of an edge's next dial. Has no I/O or clock. */
+
+import { type Backoff, backoffDelay } from "../../base/backoff.ts";
+import type { Need } from "./edge_links.ts";
+
+/** Times are in milliseconds. The first limit is low, because traffic fails until the next attempt. */
+const DELAYS: Readonly<Record<Exclude<Need, "none">, Backoff>> = {
+  urgent: { initial: 200, max: 4000 },
+  spare: { initial: 200, max: 15_000 },
+};
+/** The first timeout is short, to get past a dead replica. Later ones suit a slow link. */
+const TIMEOUTS: Backoff = { initial: 3000, max: 10_000 };
+/** The part of a backoff step that a refusal counts for, as the next dial may reach another replica. */
+const REFUSAL_STEP = 1 / 2;
+
+export type DialResult = "opened" | "refused" | "timedOut" | "failed";
+
+export class Redial {
+  #steps = 0;
+  #timeouts = 0;
+  #hasJustTimedOut = false;
+  #lastHost: string | undefined;
+
+  /** Takes the hosts in turn. The timeout grows only after all of them have had their turn. */
+  next(hosts: readonly string[]): { readonly host: string | undefined; readonly timeout: number } {
+    const count = Math.max(1, hosts.length);
+    const last = hosts.findIndex((host) => host === this.#lastHost);
+    this.#lastHost = hosts[(last + 1) % count];
+    const round = 1 + Math.floor(this.#timeouts / count);
+    return { host: this.#lastHost, timeout: backoffDelay(round, 0, TIMEOUTS) };
+  }
+
+  record(result: DialResult): void {
+    this.#steps += result === "refused" ? REFUSAL_STEP : 1;
+    this.#hasJustTimedOut = result === "timedOut";
+    if (result === "timedOut") this.#timeouts++;
+    else if (result !== "failed") this.#timeouts = 0;
+  }
+
+  /** A timeout has been a wait already. */
+  delay(need: Exclude<Need, "none">, random: number): number {
+    const steps = this.#hasJustTimedOut ? 1 : Math.max(1, this.#steps);
+    return backoffDelay(steps, random, DELAYS[need]);
+  }
+
+  reset(): void {
+    this.#steps = 0;
+    this.#timeouts = 0;
+  }
+}

@@ -1,0 +1,198 @@
+/** Tests what clients of a tunnel see when its link, a backend or the control side fails. */
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import type net from "node:net";
+import { OVERLAP } from "../../../lib/tunnel/transport/edge_links.ts";
+import { TunnelClient } from "../../../lib/tunnel/transport/client.ts";
+import { Relay } from "../../net/dial/relay.ts";
+import { until } from "../../net/sockets.ts";
+import { echo, SITE, TunnelPair } from "./tunnel_pair.ts";
+
+const BOX = { process: "a1", digest: "d1" };
+const SERVED = { served: BOX, isPublished: true };
+const ISOLATED = { ...SERVED, isolation: "no API server" };
+
+async function pass(pair: TunnelPair, ms: number): Promise<void> {
+  const end = pair.clock.now() + ms;
+  await pair.advanceUntil(() => pair.clock.now() >= end, `${ms} ms have passed`, 500);
+}
+
+/** Forwards each connection to the port that `choose` returns. */
+async function balancer(pair: TunnelPair, choose: () => number) {
+  const sockets: net.Socket[] = [];
+  const port = await pair.listen((near) => {
+    const far = pair.connect(choose()).socket;
+    for (const [from, to] of [[near, far], [far, near]] as const) {
+      from.on("data", (chunk) => to.write(chunk));
+      from.on("end", () => to.end()).on("close", () => to.destroy());
+      sockets.push(from);
+    }
+  });
+  return { sockets, target: { ...pair.target, port } };
+}
+
+Deno.test("tunnel: a stalled link closes its ports early, and keeps its connections", async () => {
+  await using pair = await TunnelPair.start();
+  const nowhere = await pair.listen(() => {});
+  let to = pair.target.port;
+  const { sockets, target } = await balancer(pair, () => to);
+  await pair.site({ target });
+  const port = await pair.backend(echo);
+  const open = await pair.connect(port).echoes();
+  to = nowhere;
+  for (const socket of sockets) socket.pause();
+  await pass(pair, 10_000);
+  assertEquals(await pair.connect(port).outcome(), "ECONNREFUSED");
+  await pass(pair, 50_000);
+  for (const socket of sockets) socket.resume();
+  await open.echoes();
+  await pair.advanceUntil(() => pair.status.state === "up", "the same tunnel is used again");
+  await pair.connect(port).echoes();
+});
+
+Deno.test("tunnel: the edge dials its other addresses", async () => {
+  await using pair = await TunnelPair.start();
+  const { target, clock } = pair;
+  const hosts = () => ["127.0.0.2", "127.0.0.1"];
+  await using site = new TunnelClient({ target, clock, hosts, lookup: () => undefined });
+  await pair.advanceUntil(() => site.status().state === "up", "the tunnel is up");
+  assertEquals(site.host, "127.0.0.1");
+});
+
+Deno.test("tunnel: a dead backend's port refuses until a probe succeeds", async () => {
+  await using pair = await TunnelPair.start();
+  let address = "127.0.0.1";
+  const site = await pair.site({ resolve: () => Promise.resolve([address]) });
+  const backend = `db.test:${await pair.listen(echo)}`;
+  const port = await pair.route(backend, { mayBeLocal: true });
+  const other = await pair.backend(echo);
+  const open = await pair.connect(port).echoes();
+  address = "127.0.0.2";
+  assertEquals(await pair.connect(port).outcome(), "ECONNRESET");
+  await pair.advanceUntil(() => pair.status.deadBackends !== undefined, "probes confirm it");
+  await pass(pair, 30_000);
+  assertEquals(await pair.connect(port).outcome(), "ECONNREFUSED");
+  const dead = [{ target: backend, reason: `cannot connect to ${backend}: connection refused` }];
+  assertEquals([pair.status.deadBackends, site.status().deadBackends], [dead, dead]);
+  await open.echoes();
+  await pair.connect(other).echoes();
+
+  address = "127.0.0.1";
+  await pair.clock.advance(2000);
+  await until(() => pair.status.deadBackends === undefined, "the next probe succeeds");
+  await pair.connect(port).echoes();
+  assertEquals(site.status().deadBackends, undefined);
+});
+
+for (const cause of ["a slow answer", "a lack of descriptors at the edge"]) {
+  Deno.test(`tunnel: ${cause} closes no port`, async () => {
+    await using pair = await TunnelPair.start();
+    let asked = 0;
+    await pair.site({
+      resolve: () => {
+        asked++;
+        return cause === "a slow answer"
+          ? new Promise(() => {})
+          : Promise.reject(new Error("EMFILE"));
+      },
+    });
+    const port = await pair.route("db.test:1", { mayBeLocal: true });
+    for (let count = 1; count <= 5; count++) {
+      const { socket } = pair.connect(port);
+      await until(() => asked === count, "the edge is asked");
+      if (!socket.destroyed) socket.resetAndDestroy();
+    }
+    await pass(pair, 9000);
+    assertEquals(pair.status.deadBackends, undefined);
+  });
+}
+
+Deno.test("tunnel: belongs to the served box, or else to one that publishes the same", async () => {
+  await using pair = await TunnelPair.start();
+  pair.placement = SERVED;
+  const port = await pair.backend(echo);
+  const served = await pair.site({ box: () => BOX });
+  const twin = await pair.site({ box: () => ({ ...BOX, process: "b2" }) });
+  const { target, clock } = pair;
+  const box = { process: "c3", digest: "d2" };
+  await using other = new TunnelClient({ target, clock, box: () => box, lookup: () => undefined });
+  await until(() => other.status().lastError !== undefined, "the other box is refused");
+  assertStringIncludes(other.status().lastError!.message, "does not serve this edge's");
+  const counts = () => [served, twin, other].map((one) => one.status().totalConnections);
+  await pair.connect(port).echoes();
+  assertEquals(counts(), [1, 0, 0]);
+
+  await served.drain(0);
+  await until(() => pair.hub.current(SITE)!.isSubstitute, "the twin stands in");
+  const open = await pair.connect(port).echoes();
+  assertEquals(counts(), [1, 1, 0]);
+
+  pair.placement = { ...SERVED, served: { process: "e5", digest: "d3" } };
+  await pair.advanceUntil(() => pair.status.state === "down", "no box is the served one");
+  assertEquals(await pair.connect(port).outcome(), "ECONNREFUSED");
+  await open.echoes();
+});
+
+Deno.test("tunnel: an isolated replica gets a second tunnel dialled, and keeps the first", async () => {
+  await using one = await TunnelPair.start();
+  await using two = await TunnelPair.start({ clock: one.clock });
+  one.placement = SERVED;
+  two.placement = { ...ISOLATED, isPublished: false, refusal: "no API server" };
+  let dials = 0;
+  const { sockets, target } = await balancer(one, () => (dials++ % 3 ? two : one).target.port);
+  await one.site({ target, box: () => BOX });
+  const port = await one.backend(echo);
+  const first = one.hub.current(SITE)!.id;
+
+  one.placement = ISOLATED;
+  await one.advanceUntil(() => dials > 4, "the edge keeps dialling");
+  assertEquals([one.hub.current(SITE)!.id, two.changes], [first, []]);
+  for (const socket of sockets) socket.destroy();
+  await one.advanceUntil(() => one.changes.length === 3, "it finds the published replica again");
+
+  two.placement = SERVED;
+  await one.advanceUntil(() => two.changes.length === 1, "the other replica accepts");
+  await pass(one, OVERLAP + 5000);
+  const open = await one.connect(port).echoes();
+  one.placement = { ...SERVED, isPublished: false };
+  await pass(one, OVERLAP + 5000);
+  await until(() => one.status.state === "down", "the first tunnel is retired");
+  await open.echoes();
+});
+
+Deno.test("tunnel: an edge without notices is asked to dial once its tunnel is unused", async () => {
+  await using pair = await TunnelPair.start();
+  await using nat = await Relay.start(pair.target.port);
+  await pair.site({ target: { ...pair.target, port: nat.port } });
+  pair.placement = ISOLATED;
+  const open = pair.connect(await pair.backend(echo));
+  for (let second = 0; second < 70; second++) {
+    await pair.clock.advance(1000);
+    await open.echoes();
+  }
+  assertEquals(nat.connections, 1);
+  await pass(pair, 60_000);
+  await pair.advanceUntil(() => nat.connections > 2, "the edge keeps dialling");
+  await open.echoes();
+  assertEquals(pair.changes, ["up"]);
+});
+
+Deno.test("tunnel: the quota and a revocation cover all tunnels of a site", async () => {
+  let isRevoked = false;
+  await using pair = await TunnelPair.start({
+    connectionsPerSite: 2,
+    authorize: () => isRevoked ? { refused: "revoked" } : { source: SITE },
+  });
+  const port = await pair.backend(echo);
+  const open = [];
+  for (let count = 0; count < 2; count++) {
+    await pair.site();
+    open.push(await pair.connect(port).echoes());
+  }
+  for (let count = 0; count < 5; count++) {
+    assertEquals(await pair.connect(port).outcome(), "ECONNRESET");
+  }
+  assert(open.every(({ socket }) => !socket.destroyed));
+  isRevoked = true;
+  pair.hub.recheck();
+  for (const one of open) assertEquals(await one.outcome(), "ECONNRESET");
+});
