@@ -210,8 +210,7 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
     this.#firstRead.abort();
     for (const raw of this.#connections.keys()) this.#closeIfRefused(raw);
     const { damaged, rules } = this.#roster;
-    const message =
-      `a site's configuration is refused, because its record is missing or unreadable ` +
+    const message = `a site is refused, because its record is missing or unreadable ` +
       `(${listFirst(damaged, 5)}); ${DAMAGED_HINT}`;
     this.#report("damaged records", damaged.length > 0 ? message : undefined);
     if (JSON.stringify(rules) === JSON.stringify(this.#rules)) return;

@@ -27,6 +27,7 @@ export class FileSiteStore implements SiteStore {
   readonly place: string;
   readonly #store: string;
   readonly #signal: AbortSignal;
+  #lastIds: readonly string[] = [];
 
   constructor(store: string, signal: AbortSignal) {
     this.place = join(store, "sites");
@@ -35,14 +36,16 @@ export class FileSiteStore implements SiteStore {
   }
 
   async list(): Promise<RecordTexts> {
+    // If the whole folder has gone, as with a lost mount, its records are unreadable, not deleted.
+    if (await this.#version() === undefined) return new Map(this.#lastIds.map((id) => [id, ""]));
     const texts = new Map<string, string>();
-    if (await this.#version() === undefined) return texts;
     for await (const { name } of Deno.readDir(this.place)) {
       const id = /^(pinnace-site-\w+)\.json$/.exec(name)?.[1];
       if (id === undefined) continue;
       const read = await readSmallFile(join(this.place, name), MAX_RECORD);
       texts.set(id, read.ok ? read.text : ""); // An unreadable record counts as damaged.
     }
+    this.#lastIds = [...texts.keys()];
     return texts;
   }
 

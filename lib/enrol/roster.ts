@@ -25,7 +25,8 @@ export interface Presented {
 }
 
 interface Entry {
-  readonly text: string;
+  /** Undefined once the record has been deleted. */
+  readonly text: string | undefined;
   /** The last readable version. */
   readonly record: SiteRecord | undefined;
   readonly isDamaged: boolean;
@@ -80,10 +81,10 @@ export class Roster {
   /** No command deletes a record, so one that vanishes counts as damaged and widens no access. */
   update(texts: RecordTexts): void {
     for (const id of new Set([...this.#entries.keys(), ...texts.keys()])) {
-      const text = texts.get(id) ?? "";
+      const text = texts.get(id);
       const before = this.#entries.get(id);
       if (text === before?.text) continue;
-      const record = parseRecord(id, text);
+      const record = parseRecord(id, text ?? "");
       this.#entries.set(id, { text, record: record ?? before?.record, isDamaged: !record });
       if (this.#isLoaded && record !== undefined) this.#logChange(before?.record, record);
     }
@@ -107,7 +108,8 @@ export class Roster {
   ): ClientVerdict {
     const entries = ids.flatMap((id) => this.#entries.get(id) ?? []);
     const isKnown = purpose === "tunnel"
-      ? this.#isLoaded && entries.every(({ record }) => record !== undefined)
+      ? this.#isLoaded &&
+        entries.every(({ text, record }) => text !== undefined && record !== undefined)
       : this.#isCurrent && entries.every(({ isDamaged }) => !isDamaged);
     if (!isKnown) {
       return { refusal: "cannot be checked against the site records; see the receiver's log" };

@@ -104,6 +104,17 @@ Deno.test("enrolment: a certificate needs an intact record that names its key", 
       confined: true,
     }]);
   }
+
+  assert(new Roster(QUIET).judge(handMade, [], "tunnel").refusal, "the records were never read");
+  assert(roster.judge(enrolled, [], "tunnel").refusal, "the record is deleted");
+  roster.update(new Map([[recordId(source), "{"]]));
+  roster.suspend();
+  assertEquals(roster.judge(enrolled, [], "tunnel"), { ca: issuer });
+  assert(roster.judge({ ...enrolled, key: "other" }, [], "tunnel").refusal);
+  const revoked = { ...record, credential: undefined, revoked: { at: 1, keys: [], remove: false } };
+  roster.update(new Map([[recordId(source), JSON.stringify(revoked)]]));
+  roster.suspend();
+  assertMatch(roster.judge(enrolled, [], "tunnel").refusal!, /is revoked/);
 });
 
 Deno.test("enrolment: limits the rate of each client, and the size of a message", async () => {

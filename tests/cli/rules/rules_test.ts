@@ -24,7 +24,9 @@ const NOT_RULES = [
   "certificate-expires",
   "lease",
   "member-of",
+  "port-roles",
   "report",
+  "rival",
   "term",
   "tunnel-placement",
 ].map((name) => `pinnace/${name}`);
