@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
+import { QuietOutput } from "../../../lib/tunnel/transport/memory/quiet_output.ts";
 import { Reader, ReaderCheck } from "../../../lib/tunnel/transport/memory/reader_check.ts";
 import { Stalls } from "../../../lib/tunnel/transport/memory/stalls.ts";
 import { MIB, ProcessTally, SOCKET_BUFFER } from "../../../lib/tunnel/transport/memory/tally.ts";
@@ -44,6 +45,49 @@ Deno.test("tunnel memory: unread input counts, but not while the link is stalled
     pressure(rig.state.memory.stalls, 0);
     assertEquals(rig.state.connections, left);
   }
+});
+
+Deno.test("tunnel memory: the site with too much quiet output loses its largest", () => {
+  const [process, stalls] = [new ProcessTally(), new ProcessTally()];
+  const [modest, greedy] = [new QuietOutput(process, stalls), new QuietOutput(process, stalls)];
+  const evicted: string[] = [];
+  const rest = (site: QuietOutput, name: string, mib: number) =>
+    site.set({ evict: () => evicted.push(name) }, mib * MIB);
+  rest(greedy, "database", 1);
+  for (const name of ["a", "b", "c"]) rest(greedy, name, 80);
+  rest(modest, "other site", 20);
+  assertEquals(evicted, []);
+  rest(greedy, "small", 1);
+  assertEquals(evicted, ["a"]);
+  stalls.bytes = 384 * MIB;
+  rest(greedy, "small", 1);
+  assertEquals([evicted, process.bytes], [["a", "b", "c"], 23 * MIB]);
+});
+
+Deno.test("tunnel memory: only large output counts, while it is quiet on a working link", async () => {
+  await using rig = await RelayRig.open();
+  const counted = new Map<unknown, number>();
+  rig.state.memory.quiet.set = (relay, bytes) => counted.set(relay, bytes);
+  rig.state.memory.quiet.delete = (relay) => counted.delete(relay);
+  const countedAfter = (ticks: number, linkWorks = true) => {
+    rig.tick(ticks, { linkWorks });
+    return counted.get(rig.relay);
+  };
+  await rig.deliver(MIB / 8);
+  assertEquals(countedAfter(60), undefined, "a small answer");
+  for (let step = 0; step < 4; step++) {
+    await rig.deliver(1000);
+    assertEquals(countedAfter(2), undefined, "a moving transfer");
+  }
+  assertEquals(countedAfter(60, false), undefined, "a stalled link");
+  assertEquals(countedAfter(1), 4000);
+  rig.backend.write("next");
+  await until(() => rig.state.sent > 0, "the relay has read it");
+  assertEquals(countedAfter(60), undefined, "the peer has replied");
+  await rig.deliver(MIB / 4);
+  assertEquals(countedAfter(3), MIB / 8);
+  rig.relay.evict("it must stop counting");
+  assertEquals(counted.size, 0);
 });
 
 const ANSWER = Buffer.alloc(MIB);
@@ -108,6 +152,24 @@ Deno.test("tunnel memory: readers that stall together are found before they all 
     found++;
   }
   assertEquals(found, 300);
+});
+
+Deno.test("tunnel memory: answers that fit their buffers do not all end together", () => {
+  const { check, running, send } = transfers(1000);
+  const sent = new Map<Reader, number>();
+  let finished = 0;
+  for (let second = 1; second <= 60; second++) {
+    const before = finished;
+    for (const reader of running) {
+      if (sent.get(reader) === 2 * MIB) continue;
+      sent.set(reader, (sent.get(reader) ?? 0) + STEP);
+      send(reader);
+      if (sent.get(reader) === 2 * MIB) finished++;
+    }
+    assert(finished - before < 200, `${finished - before} ended in second ${second}`);
+    check.review(second * 1000);
+  }
+  assertEquals(finished, 1000);
 });
 
 Deno.test("tunnel memory: a check spares other backends, and ends if it finds nothing", () => {

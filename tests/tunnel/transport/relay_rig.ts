@@ -65,6 +65,17 @@ export class RelayRig implements AsyncDisposable {
     await until(() => this.state.sent === RelayRig.OVER_WINDOW, "the relay has read it");
   }
 
+  /** Sends data from the hub, and waits until the backend has read it. */
+  async deliver(bytes: number): Promise<void> {
+    const total = this.backend.resume().bytesRead + bytes;
+    this.#hub.write(this.#stream, new Uint8Array(bytes));
+    await until(() => {
+      this.#exchange();
+      this.relay.deliver();
+      return this.backend.bytesRead === total;
+    }, "the backend has read it");
+  }
+
   grant(bytes: number): void {
     this.#hub.grant(this.#stream, bytes);
     this.#exchange();

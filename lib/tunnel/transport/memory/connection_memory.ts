@@ -11,6 +11,8 @@ import { SOCKET_BUFFER } from "./tally.ts";
 
 /** Ticks with a working link and a closed window, after which the far reader counts as stalled. */
 const FAR_STALL_TICKS = 5;
+/** Ticks with a working link and no data, after which a connection counts as quiet. */
+const QUIET_TICKS = 2;
 /** A shorter read is taken for a request or an acknowledgement, whose sender also reads. */
 const MAX_MESSAGE = 4096;
 /** Linux starts a receive buffer at this size, and grows it by about this part of what is read. */
@@ -31,6 +33,10 @@ export class ConnectionMemory {
   #ungranted = 0;
   #read = 0;
   #written = 0;
+  /** Bytes written since the socket's peer last sent any. */
+  #unconfirmed = 0;
+  #quietTicks = 0;
+  #hasMoved = false;
   #stalledOutput = 0;
   #farStallTicks = 0;
   /** The link's answers and the stream's bytes sent, at the last tick. */
@@ -54,6 +60,8 @@ export class ConnectionMemory {
   /** Records a read from the socket. */
   read(bytes: number): void {
     this.#read += bytes;
+    this.#unconfirmed = 0;
+    this.#endQuiet();
     if (bytes < MAX_MESSAGE) this.#site.readers.clear(this.#reader);
   }
 
@@ -63,6 +71,8 @@ export class ConnectionMemory {
     const { clock } = this.#link;
     this.unstall();
     this.#written += bytes;
+    this.#unconfirmed += bytes;
+    this.#endQuiet();
     readers.wrote(this.#reader, bytes);
     this.#ungranted += this.#window.read(bytes, clock);
     if (this.#ungranted > 0 && readers.admit(this.#reader, clock)) this.#grant();
@@ -87,27 +97,48 @@ export class ConnectionMemory {
   }
 
   tick(): void {
-    this.#watchFarReader();
+    // Only ticks in which the link worked count, so that its stall is not blamed on a reader.
+    const linkWorked = this.#link.pacer.answers !== this.#seenAnswers;
+    this.#seenAnswers = this.#link.pacer.answers;
+    this.#watchFarReader(linkWorked);
     this.#countStall();
+    this.#watchQuiet(linkWorked);
     this.#site.tick(this.#link.clock.now());
   }
 
   release(): void {
+    this.#unconfirmed = 0;
+    this.#endQuiet();
     this.#site.stalls.delete(this.#connection);
     this.#site.readers.clear(this.#reader);
     this.#window.release();
   }
 
-  /** Counts only ticks in which the link worked, so that its stall is not blamed on a reader. */
-  #watchFarReader(): void {
+  #watchQuiet(linkWorked: boolean): void {
+    // The first bytes go to the peer's receive buffer, even if it does not read.
+    const bytes = Math.min(this.#unconfirmed - RECEIVE_BUFFER, SOCKET_BUFFER);
+    const isHeldBack = this.#ungranted > 0 || this.#stalledOutput > 0;
+    if (bytes <= 0 || isHeldBack) return this.#endQuiet();
+    if (linkWorked && !this.#hasMoved) this.#quietTicks++;
+    this.#hasMoved = false;
+    if (this.#quietTicks < QUIET_TICKS) this.#link.pacer.requestProbe();
+    else this.#site.quiet.set(this.#connection, bytes);
+  }
+
+  #endQuiet(): void {
+    if (this.#quietTicks >= QUIET_TICKS) this.#site.quiet.delete(this.#connection);
+    this.#quietTicks = 0;
+    this.#hasMoved = true;
+  }
+
+  #watchFarReader(linkWorked: boolean): void {
     const { pacer, session } = this.#link;
     const queued = this.#stream.queue.length;
     const sent = this.#read - queued;
     const isHeldBack = queued > 0 && session.windowOf(this.#stream) === 0;
     if (isHeldBack) pacer.requestProbe();
     if (!isHeldBack || sent !== this.#seenSent) this.#farStallTicks = 0;
-    else if (pacer.answers !== this.#seenAnswers) this.#farStallTicks++;
-    this.#seenAnswers = pacer.answers;
+    else if (linkWorked) this.#farStallTicks++;
     this.#seenSent = sent;
   }
 

@@ -24,11 +24,15 @@ const MIN_BYTES_PER_MS = 4000;
 const MIN_MEASURED_MS = 500;
 /** While waiting readers get more bytes than this between reviews, the samples cannot run ahead. */
 const MAX_LATE = MIB;
+/** Bytes for the answers that may finish after one review, while the others wait. */
+const BATCH = 64 * MIB;
 
 /** One connection. Only its {@link ReaderCheck} changes the fields. */
 export class Reader {
   unchecked = 0;
   counted = 0;
+  /** It does not wait while it has fewer unchecked bytes than this. */
+  allowance = SMALL;
   isProven = false;
   hasMoved = false;
 
@@ -50,6 +54,8 @@ export class ReaderCheck {
   #progress = { since: 0, bytes: 0 };
   /** Bytes that reached waiting readers since the last review, from their earlier grants. */
   #lateBytes = 0;
+  /** The most that a sample took before its data ended. Zero if transfers seem to go on. */
+  #answerSize = 0;
 
   constructor(process: ProcessTally, stalls: { readonly isFull: boolean }) {
     this.#tally = new Tally(process);
@@ -64,6 +70,7 @@ export class ReaderCheck {
     if (this.#waiting.has(reader)) this.#lateBytes += bytes;
     if (reader.unchecked >= PROOF) {
       reader.isProven = true;
+      if (this.#samples.has(reader)) this.#answerSize = 0;
       return this.clear(reader);
     }
     const part = reader.isProven ? PROVEN_PART : 1;
@@ -73,7 +80,8 @@ export class ReaderCheck {
 
   /** Returns whether the reader may be sent more. If not, it waits. */
   admit(reader: Reader, clock: { now(): number }): boolean {
-    if (reader.unchecked < SMALL || !this.#isNeeded || this.#samples.has(reader)) return true;
+    if (reader.unchecked < reader.allowance) return true;
+    if (!this.#isNeeded || this.#samples.has(reader)) return true;
     if (!this.#waiting.has(reader) && this.#isBystander(reader)) return true;
     if (this.#waiting.size === 0) this.#restart(clock.now());
     this.#waiting.add(reader);
@@ -90,6 +98,7 @@ export class ReaderCheck {
   /** Stops counting what a reader has been sent, and ends its wait. */
   clear(reader: Reader): void {
     reader.unchecked = 0;
+    reader.allowance = SMALL;
     if (reader.counted === 0) return;
     this.#count(reader, 0);
     this.#readers.delete(reader);
@@ -100,6 +109,7 @@ export class ReaderCheck {
 
   /** Call it about once a second. */
   review(now: number): void {
+    if (this.#waiting.size === 0 && this.#samples.size === 0) this.#answerSize = 0;
     if (this.#lateBytes > MAX_LATE || this.#samples.size === 0) this.#restart(now);
     else this.#judge(now);
     this.#lateBytes = 0;
@@ -108,13 +118,30 @@ export class ReaderCheck {
 
   #judge(now: number): void {
     for (const sample of [...this.#samples]) {
-      if (!sample.hasMoved) this.clear(sample);
+      if (!sample.hasMoved) {
+        this.#answerSize = Math.max(this.#answerSize, sample.unchecked);
+        this.clear(sample);
+      }
       sample.hasMoved = false;
     }
     if (this.#waiting.size === 0 || !this.#isFutile(now)) return;
+    if (this.#answerSize > 0) return this.#releaseBatch();
     for (const reader of this.#waiting) this.#release(reader);
     // The samples keep their lead for the next check.
     for (const reader of this.#readers.difference(this.#samples)) this.clear(reader);
+  }
+
+  /** Answers that fit their buffers count only once they end, so they must not all end together. */
+  #releaseBatch(): void {
+    const size = Math.min(this.#answerSize, SOCKET_BUFFER);
+    for (const reader of this.#readers.difference(this.#waiting).difference(this.#samples)) {
+      if (!reader.hasMoved) this.clear(reader);
+      reader.hasMoved = false;
+    }
+    for (const reader of [...this.#waiting].slice(0, Math.ceil(BATCH / size))) {
+      reader.allowance = reader.unchecked + size;
+      this.#release(reader);
+    }
   }
 
   #restart(now: number): void {
