@@ -57,8 +57,8 @@ export interface SinkTunnelsOptions {
 interface Tunnel {
   /** The link that last had the receiver's stream. Before the first stream, it has no receiver. */
   link: Pick<TunnelLink, "host" | "receiver">;
-  sent: MarkedView;
-  hasBeenUp: boolean;
+  /** The view that the stream is sent, or would be. The receiver is told its digest. */
+  view: MarkedView;
   readonly permitted: PermittedTargets;
   readonly client: Client;
 }
@@ -89,7 +89,7 @@ export class SinkTunnels implements AsyncDisposable {
 
   /**
    * Call it when a link changes or has a new view, and every second. `expected` returns the view
-   * for a tunnel that opens before any stream.
+   * that a stream would be sent.
    */
   follow(links: readonly TunnelLink[], expected: () => MarkedView | undefined): void {
     const now = this.#options.clock.now();
@@ -100,16 +100,17 @@ export class SinkTunnels implements AsyncDisposable {
       if (sent === undefined) continue;
       const tunnel = this.#tunnelOf(link) ?? this.#open({ host, receiver }, sent);
       tunnel.link = { host, receiver };
-      send(tunnel, sent);
+      tunnel.view = sent;
+      tunnel.permitted.send(sent.permissions);
       if (acceptedExcept !== undefined) tunnel.permitted.confirm(acceptedExcept, now);
     }
-    this.#openWithoutStream(expected, now);
+    this.#followWithoutStream(expected, now);
     for (const { permitted } of this.#tunnels) permitted.expire(now);
   }
 
   boxOf(link: TunnelLink): Box {
-    const sent = this.#tunnelOf(link)?.sent;
-    return { process: this.#options.process, digest: sent && digestOf(sent) };
+    const view = this.#tunnelOf(link)?.view;
+    return { process: this.#options.process, digest: view && digestOf(view) };
   }
 
   /**
@@ -192,19 +193,24 @@ export class SinkTunnels implements AsyncDisposable {
       all.find(({ link, client }) => link.receiver === undefined && (client.host ?? host) === host);
   }
 
-  /** The receiver accepts such a tunnel only if it already serves the same services and targets. */
-  #openWithoutStream(expected: () => MarkedView | undefined, now: number): void {
+  /**
+   * The receiver uses the tunnel of a process that it does not serve only while it publishes the
+   * same as the served one. So it must learn of edits, such as those to a copy of another site.
+   */
+  #followWithoutStream(expected: () => MarkedView | undefined, now: number): void {
     const [first] = this.#links;
-    const [tunnel] = this.#tunnels;
     const isUnserved = this.#links.every(({ hasFailed, lacksTunnel }) => hasFailed && !lacksTunnel);
     if (first === undefined || !isUnserved) return;
-    // Once accepted, it keeps its view, because the receiver cannot learn of another.
-    if (tunnel?.link.receiver !== undefined || tunnel?.hasBeenUp) return;
     const view = expected();
     if (view === undefined) return;
-    const waiting = tunnel ?? this.#open({ host: first.host, receiver: undefined }, view);
-    send(waiting, view);
-    waiting.permitted.confirm(Blocks.NONE, now);
+    if (this.#tunnels.size === 0) this.#open({ host: first.host, receiver: undefined }, view);
+    for (const tunnel of this.#tunnels) {
+      tunnel.view = view;
+      // After a stream, the receiver still serves what that stream has sent.
+      if (tunnel.link.receiver !== undefined) continue;
+      tunnel.permitted.send(view.permissions);
+      tunnel.permitted.confirm(Blocks.NONE, now);
+    }
   }
 
   #closeUnneeded(): void {
@@ -242,20 +248,17 @@ export class SinkTunnels implements AsyncDisposable {
     return [...new Set([own, ...same, ...unknown].map(({ host }) => host))];
   }
 
-  #open(link: Tunnel["link"], sent: MarkedView): Tunnel {
+  #open(link: Tunnel["link"], view: MarkedView): Tunnel {
     const { target, limiter, process } = this.#options;
-    const opening = { link, sent, permitted: new PermittedTargets(), hasBeenUp: false };
+    const opening = { link, view, permitted: new PermittedTargets() };
     const client = this.#options.open({
       target,
       limiter,
       hosts: () => this.#hostsOf(opening.link),
-      box: () => ({ process, digest: digestOf(opening.sent) }),
+      box: () => ({ process, digest: digestOf(opening.view) }),
       lookup: (target) => (this.#replaced.get(tunnel) ?? tunnel).permitted.lookUp(target),
       onBackendFailure: (target, reason) => this.#logBackendFailure(target, reason),
-      onChange: (status) => {
-        tunnel.hasBeenUp ||= status.state === "up";
-        this.#logChange(tunnel.client.host ?? tunnel.link.host, status);
-      },
+      onChange: (status) => this.#logChange(tunnel.client.host ?? tunnel.link.host, status),
     });
     const tunnel: Tunnel = Object.assign(opening, { client });
     this.#tunnels.add(tunnel);
@@ -305,9 +308,4 @@ export class SinkTunnels implements AsyncDisposable {
     if (status.state === "up") log.info("tunnel is up", { sink, address });
     else log.warn("tunnel is down", { sink, address, reason: whyDown(status) });
   }
-}
-
-function send(tunnel: Tunnel, view: MarkedView): void {
-  tunnel.sent = view;
-  tunnel.permitted.send(view.permissions);
 }

@@ -9,7 +9,7 @@ import { ConnectionLimiter, type PortQuota } from "../../net/listen/connection_l
 import { BackendConnector, type BackendOptions } from "./backend_connector.ts";
 import { dialLink, readTunnelTls, refusedBecause, timedOut } from "./dial.ts";
 import { type EdgeLink, EdgeLinks, type Need, OVERLAP } from "./edge_links.ts";
-import { RefusedError } from "./link.ts";
+import { type Link, RefusedError } from "./link.ts";
 import { decodeAdvice, encodeBox, NO_ADVICE } from "./notices.ts";
 import { type DialResult, Redial } from "./redial.ts";
 import { CONNECTION_SHARE, TunnelState, untilDrained } from "./tunnel_state.ts";
@@ -19,7 +19,7 @@ export interface TunnelClientOptions extends BackendOptions {
   readonly target: DialTarget;
   /** Returns the target's addresses that may lead to this receiver, the best first. Default: any. */
   readonly hosts?: () => readonly string[];
-  /** Identifies the edge in each new tunnel. */
+  /** Identifies the edge. Read for each new tunnel, and every second. */
   readonly box?: () => Box;
   /** Called when the tunnel goes up or down, or stays down for another reason. */
   readonly onChange?: (status: TunnelStatus) => void;
@@ -167,8 +167,9 @@ export class TunnelClient implements AsyncDisposable {
       obsolescence: undefined,
       neededAt: clock.now(),
     };
-    const link = await dialLink({ target, host, role: "site", clock, signal }, tls, {
-      greeting: () => box && encodeBox(box()),
+    let announced = box?.();
+    const link: Link = await dialLink({ target, host, role: "site", clock, signal }, tls, {
+      greeting: () => announced && encodeBox(announced),
       request: (link, stream, target) => {
         this.#usedAt = clock.now();
         facts.neededAt = this.#usedAt;
@@ -182,7 +183,12 @@ export class TunnelClient implements AsyncDisposable {
         facts.obsolescence ??= reason;
         this.#review();
       },
-      tick: () => this.#review(),
+      tick: () => {
+        const latest = box?.();
+        if (latest && latest.digest !== announced?.digest) link.session.notify(encodeBox(latest));
+        announced = latest;
+        this.#review();
+      },
       closed: (link, { message }) => {
         const wasCurrent = link === this.#links.current?.link;
         facts.obsolescence ??= message;

@@ -117,9 +117,7 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
     }
     const { source } = verdict;
     const link = new Link(socket, "hub", this.#clock, {
-      notice: (fields) => {
-        if (!link.session.isEstablished) tunnel.box = decodeBox(fields);
-      },
+      notice: (fields) => tunnel.box = decodeBox(fields) ?? tunnel.box,
       established: () => this.#established(source, tunnel),
       tick: () => this.#review(source),
       retired: (reason) => {

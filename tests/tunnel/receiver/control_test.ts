@@ -59,7 +59,15 @@ fullTest(
     const first = await mesh.edge("fra", [mesh.service("till", ["a"])]);
     const ports = await mesh.reaches("till", ["a"]);
     const states = mesh.history.length;
-    const copy = await mesh.edge("copy", [mesh.service("till", ["b"])], "fra");
+    const copy = await mesh.edge("copy", [mesh.service("till", ["a"])], "fra");
+    const tunnelIs = (state: string) =>
+      eventually(async () => {
+        const { sinks } = JSON.parse((await copy.get("/api/v1/status")).text);
+        assertEquals(sinks[0].tunnels[0].state, state);
+      });
+    await tunnelIs("up");
+    await mesh.edge("copy", [mesh.service("till", ["b"])]);
+    await tunnelIs("down");
     await shows(copy, "status", "another running edge has the same identity");
     await shows(copy, "status", "does not serve this edge's configuration");
     await shows(mesh.receiver, "fleet", "a second edge connects");
