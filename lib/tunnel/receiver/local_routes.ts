@@ -8,7 +8,7 @@ import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { hasStandIn, TUNNEL_KINDS } from "../marks.ts";
 import { rolesOf, selectedIn, type SelectedLabels } from "../roles.ts";
 import { tunnelFindings } from "./findings.ts";
-import { keptFor, type SiteObjects } from "./kept_objects.ts";
+import { keptFor, type KeptObjects, type SiteObjects } from "./kept_objects.ts";
 import type { Demand, PortKeeper, Ports } from "./port_keeper.ts";
 import type { SentHosts } from "./sent_hosts.ts";
 import { isReachable, ServedEndpoints } from "./served_endpoints.ts";
@@ -51,6 +51,7 @@ export class LocalRoutes implements AsyncDisposable {
   readonly #offers = new Map<string, Offer>();
   readonly #end = new AbortController();
   #served: readonly TunnelledObject[] = [];
+  #kept: KeptObjects = new Map();
   readonly #slices = systemSlices();
   #survey: Survey | undefined;
   #isSurveyDue = true;
@@ -169,7 +170,8 @@ export class LocalRoutes implements AsyncDisposable {
     const blocks = refused.size !== this.#refused.size ||
       refused.entries().some(([key, { reason }]) => this.#refused.get(key)?.reason !== reason);
     this.#refused = refused;
-    const ports = this.endpoints.setPorts(open, new Map(sites.flatMap(({ kept }) => [...kept])));
+    this.#kept = this.#allKept();
+    const ports = this.endpoints.setPorts(open, this.#kept);
     this.#options.onUpdated({ ports, blocks });
   }
 
@@ -183,7 +185,7 @@ export class LocalRoutes implements AsyncDisposable {
     const selected = yield* selectedIn(new Set(sets.map(({ collections }) => collections)));
     for (const [offer, objects] of newest) this.#keep(offer, objects, selected);
     yield;
-    const kept = offers.flatMap(({ site }) => [...site.kept.values()]);
+    const kept = [...this.#allKept().values()];
     // A kept endpoint keeps its role, although the change that waits may have removed its subset.
     for (const label of kept.flatMap(({ uses }) => uses).flatMap(({ labels }) => labels)) {
       if (this.#survey?.selected.bySubsets.has(label)) selected.bySubsets.add(label);
@@ -202,6 +204,20 @@ export class LocalRoutes implements AsyncDisposable {
     const kept = keptFor(objects, offer.site, (one) => isReachable(one, open), selected);
     if (kept.size < offer.site.kept.size) this.#isSurveyDue = true; // to release their ports
     offer.site = { objects, kept };
+  }
+
+  /** A version without a port needs its substitute until no wave is served that version. */
+  #allKept(): KeptObjects {
+    const all = new Map(this.#offers.values().flatMap(({ site }) => site.kept));
+    if (this.#kept.size === 0) return all;
+    const withoutPort = this.#served.filter((one) => !isReachable(one, this.#ports.open));
+    const waiting = new Set(withoutPort.flatMap(({ backends }) => backends.flat()));
+    const covered = new Set(all.keys().flatMap(({ backends }) => backends.flat()));
+    const needed = waiting.difference(covered);
+    for (const [sent, substitute] of this.#kept) {
+      if (sent.backends.flat().some((id) => needed.has(id))) all.set(sent, substitute);
+    }
+    return all;
   }
 
   /** While the store hangs, updates go on with the ports that are open. */

@@ -33,6 +33,7 @@ fullTest("in a full range, a service follows its backends or keeps those that it
 
 Deno.test("a replaced workload stays, and is blocked, until its successor has a port", async () => {
   const id = (host: string) => idOf({ site: "fra", target: `${host}:80` });
+  let published: Snapshot[] = [];
   let open = new Map([[id("a"), 1]]);
   const cause = { code: "unwritable", reason: "no port", remedy: "" } as const;
   const update = ({ wanted }: Demand): Promise<Ports> => {
@@ -43,7 +44,7 @@ Deno.test("a replaced workload stays, and is blocked, until its successor has a 
     keeper: { update } as never,
     address: "10.0.0.5",
     clock: new FakeClock(),
-    served: () => [],
+    served: () => published,
     isDelivered: () => true,
     onUpdated: () => {},
   });
@@ -53,6 +54,11 @@ Deno.test("a replaced workload stays, and is blocked, until its successor has a 
     const collections: Snapshot["collections"] = new Map([["WorkloadEntry", all]]);
     routes.offer("fra", collections);
     await routes.update();
+    for (const previous of published) {
+      assertEquals(routes.endpoints.of(previous).collections.get("WorkloadEntry")!.size, 1);
+    }
+    published = [{ collections } as Snapshot];
+    routes.servedChanged();
     const served = routes.endpoints.of({ collections } as Snapshot).collections;
     return [[...served.get("WorkloadEntry")!], routes.blocksOf("fra")]
       .map((objects) => objects.map(({ name }) => name));
