@@ -141,21 +141,28 @@ export class TunnelClient implements AsyncDisposable {
   async #dial(stopping: AbortSignal): Promise<DialResult> {
     const { host, timeout } = this.#redial.next(this.#options.hosts?.() ?? []);
     const attempt = new AbortController();
-    const signal = AbortSignal.any([stopping, attempt.signal]);
-    void this.#clock.sleep(timeout, signal).then(() => attempt.abort(timedOut(timeout)));
+    const timer = new AbortController();
+    void this.#clock.sleep(timeout, timer.signal).then(() => {
+      if (!timer.signal.aborted) attempt.abort(timedOut(timeout));
+    });
     try {
-      await this.#open(host, signal);
+      // The receiver may move traffic to a tunnel as soon as it is greeted, so the timeout ends there.
+      await this.#open(host, AbortSignal.any([stopping, attempt.signal]), () => timer.abort());
       return "opened";
     } catch (error) {
       this.#review(errorMessage(error));
       if (error instanceof RefusedError) return "refused";
       return error instanceof TimeoutError ? "timedOut" : "failed";
     } finally {
-      attempt.abort();
+      timer.abort();
     }
   }
 
-  async #open(host: string | undefined, signal: AbortSignal): Promise<void> {
+  async #open(
+    host: string | undefined,
+    signal: AbortSignal,
+    onGreeting: () => void,
+  ): Promise<void> {
     const { target, box } = this.#options;
     const clock = this.#clock;
     const tls = await readTunnelTls(target, signal);
@@ -169,7 +176,10 @@ export class TunnelClient implements AsyncDisposable {
     };
     let announced = box?.();
     const link: Link = await dialLink({ target, host, role: "site", clock, signal }, tls, {
-      greeting: () => announced && encodeBox(announced),
+      greeting: () => {
+        onGreeting();
+        return announced && encodeBox(announced);
+      },
       request: (link, stream, target) => {
         this.#usedAt = clock.now();
         facts.neededAt = this.#usedAt;
