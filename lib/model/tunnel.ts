@@ -58,6 +58,8 @@ export interface TunnelPlacement {
   readonly isPublished: boolean;
   /** Set while this replica may be cut off from the others, with the reason. */
   readonly isolation?: string | undefined;
+  /** Whether another replica has a tunnel, and proxies might learn of a move late. */
+  readonly shouldStayElsewhere?: boolean;
   /** Set while a new tunnel would carry no traffic here, with the reason. */
   readonly refusal?: string | undefined;
 }

@@ -10,7 +10,7 @@ import { BackendConnector, type BackendOptions } from "./backend_connector.ts";
 import { dialLink, readTunnelTls, refusedBecause, timedOut } from "./dial.ts";
 import { type EdgeLink, EdgeLinks, type Need, OVERLAP } from "./edge_links.ts";
 import { type Link, RefusedError } from "./link.ts";
-import { decodeAdvice, encodeBox, NO_ADVICE } from "./notices.ts";
+import { decodeAdvice, encodeBox, encodeGreeting, NO_ADVICE } from "./notices.ts";
 import { type DialResult, Redial } from "./redial.ts";
 import { CONNECTION_SHARE, TunnelState, untilDrained } from "./tunnel_state.ts";
 
@@ -178,7 +178,7 @@ export class TunnelClient implements AsyncDisposable {
     const link: Link = await dialLink({ target, host, role: "site", clock, signal }, tls, {
       greeting: () => {
         onGreeting();
-        return announced && encodeBox(announced);
+        return announced && encodeGreeting(announced, this.#need === "urgent");
       },
       request: (link, stream, target) => {
         this.#usedAt = clock.now();

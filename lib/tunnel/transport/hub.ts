@@ -16,7 +16,7 @@ import { ConnectionLimiter, type PortQuota } from "../../net/listen/connection_l
 import type { PortTunnels, TunnelPeer } from "../../net/listen/listen_options.ts";
 import { BackendHealth } from "./backend_health.ts";
 import { Link } from "./link.ts";
-import { decodeBox, NO_ADVICE } from "./notices.ts";
+import { decodeBox, isUrgent, NO_ADVICE } from "./notices.ts";
 import { SiteTunnels, type Tunnel } from "./site_tunnels.ts";
 import { PORT_SHARE, type PortFailure, RoutePorts } from "./route_ports.ts";
 import { CONNECTION_SHARE, TunnelState, untilDrained } from "./tunnel_state.ts";
@@ -49,8 +49,6 @@ interface Site {
   readonly state: TunnelState;
   readonly tunnels: SiteTunnels;
   readonly health: BackendHealth;
-  /** The total of its traffic, and the time at which that last changed. */
-  lastUse?: { readonly bytes: number; readonly at: number };
 }
 
 /** The tunnel that gets a source's new connections. */
@@ -64,11 +62,6 @@ export interface CurrentTunnel {
 
 /** The sites that are asked to dial. Their handshakes share the thread with the traffic. */
 const ASK_RATE = { burst: 50, perSecond: 50 };
-/**
- * An edge of 0.3.0 drops its first tunnel 30 s after it has a second, when istiod may not have
- * recovered from an outage yet. So it is asked only after this many milliseconds without traffic.
- */
-const UNUSED_AFTER = 60_000;
 const STREAMS_PER_TUNNEL = 1e9;
 const SHUTTING_DOWN = "the receiver is shutting down";
 
@@ -117,7 +110,10 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
     }
     const { source } = verdict;
     const link = new Link(socket, "hub", this.#clock, {
-      notice: (fields) => tunnel.box = decodeBox(fields) ?? tunnel.box,
+      notice: (fields) => {
+        tunnel.box = decodeBox(fields) ?? tunnel.box;
+        tunnel.isUrgent = isUrgent(fields);
+      },
       established: () => this.#established(source, tunnel),
       tick: () => this.#review(source),
       retired: (reason) => {
@@ -135,6 +131,7 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
       link,
       peer,
       box: undefined,
+      isUrgent: false,
       advice: NO_ADVICE,
       withdrawal: undefined,
     };
@@ -286,20 +283,12 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
     const placement = this.#options.placementOf(source);
     const before = tunnels.current;
     tunnels.select(placement);
-    tunnels.advise(placement, (tunnel) => this.#mayAsk(site, tunnel));
+    tunnels.advise(placement, () => this.#asks.spend(this.#clock.now()));
     const loss = before?.withdrawal ?? before?.link.silence;
     if (loss !== undefined) state.error(loss);
     if (!state.setUp(tunnels.current !== undefined)) return;
     this.#ports.refresh();
     this.#options.onChange?.(source, statusOf(site));
-  }
-
-  #mayAsk(site: Site, { box }: Tunnel): boolean {
-    const now = this.#clock.now();
-    const bytes = site.state.sent + site.state.received;
-    if (site.lastUse?.bytes !== bytes) site.lastUse = { bytes, at: now };
-    if (box === undefined && now - site.lastUse.at < UNUSED_AFTER) return false;
-    return this.#asks.spend(now);
   }
 
   #carry(socket: Socket, { source, target }: TunnelRoute): void {

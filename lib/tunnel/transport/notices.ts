@@ -31,3 +31,11 @@ export function encodeBox({ process, digest }: Box): Record<string, string> {
 export function decodeBox(fields: HeaderFields): Box | undefined {
   return readBox(Object.fromEntries(fields));
 }
+
+export function encodeGreeting(box: Box, isUrgent: boolean): Record<string, string> {
+  return { ...encodeBox(box), urgent: isUrgent ? "1" : "0" };
+}
+
+export function isUrgent(greeting: HeaderFields): boolean {
+  return greeting.get("urgent") === "1";
+}

@@ -13,6 +13,8 @@ export interface Tunnel {
   readonly peer: TunnelPeer;
   /** Undefined for an edge of 0.3.0. */
   box: Box | undefined;
+  /** Whether its edge says that it has no other tunnel to rely on. */
+  isUrgent: boolean;
   /** The last advice that the edge was given. */
   advice: Advice;
   /** Set once the tunnel takes no more connections, with the reason. */
@@ -26,6 +28,8 @@ const PREFERENCE: readonly Kinship[] = ["served", "unidentified", "equivalent"];
 
 const FOREIGN = "the receiver does not serve this edge's configuration; " +
   "if that lasts, see the state of the sink";
+
+const ELSEWHERE = "another replica keeps this site's tunnel until the API server is stable";
 
 function kinshipOf(box: Box | undefined, served: Box | undefined): Kinship {
   if (box === undefined) return "unidentified";
@@ -61,6 +65,7 @@ export class SiteTunnels {
   add(tunnel: Tunnel, placement: TunnelPlacement): void {
     const { served = this.#served } = placement;
     if (kinshipOf(tunnel.box, served) === "foreign") return tunnel.link.close(FOREIGN);
+    if (placement.shouldStayElsewhere && !tunnel.isUrgent) return tunnel.link.close(ELSEWHERE);
     this.#tunnels.add(tunnel);
     this.select(placement);
     const surplus = surplusOf(this.#tunnels, this.#current);
@@ -88,12 +93,12 @@ export class SiteTunnels {
   }
 
   /** Tells each edge what has changed. `mayAsk` is called before one is asked to dial. */
-  advise({ isPublished, isolation }: TunnelPlacement, mayAsk: (tunnel: Tunnel) => boolean): void {
+  advise({ isPublished, isolation }: TunnelPlacement, mayAsk: () => boolean): void {
     for (const tunnel of this.#tunnels) {
       const { link, box, advice: before } = tunnel;
       const advice = {
         isPublished: isPublished && tunnel === this.#current,
-        wantsAnother: isolation !== undefined && (before.wantsAnother || mayAsk(tunnel)),
+        wantsAnother: isolation !== undefined && (before.wantsAnother || mayAsk()),
       };
       const isNewRequest = advice.wantsAnother !== before.wantsAnother;
       if (!isNewRequest && advice.isPublished === before.isPublished) continue;

@@ -159,18 +159,29 @@ Deno.test("tunnel: an isolated replica gets a second tunnel dialled, and keeps t
   await open.echoes();
 });
 
-Deno.test("tunnel: an edge without notices is asked to dial once its tunnel is unused", async () => {
+Deno.test("tunnel: while the API server is unsettled, it moves only if its replica stops", async () => {
+  await using one = await TunnelPair.start();
+  await using two = await TunnelPair.start({ clock: one.clock });
+  one.placement = ISOLATED;
+  two.placement = { ...SERVED, isPublished: false, shouldStayElsewhere: true };
+  let dials = 0;
+  const { target } = await balancer(one, () => (dials++ ? two : one).target.port);
+  const site = await one.site({ target, box: () => BOX });
+  await one.advanceUntil(
+    () => /another replica keeps/.test(site.status().lastError?.message ?? ""),
+    "a spare is refused",
+  );
+  assertEquals(two.changes, []);
+  one.hub.handOver();
+  await one.advanceUntil(() => two.changes.length === 1, "the other replica accepts");
+});
+
+Deno.test("tunnel: an edge without notices is asked to dial too", async () => {
   await using pair = await TunnelPair.start();
   await using nat = await Relay.start(pair.target.port);
   await pair.site({ target: { ...pair.target, port: nat.port } });
   pair.placement = ISOLATED;
   const open = pair.connect(await pair.backend(echo));
-  for (let second = 0; second < 70; second++) {
-    await pair.clock.advance(1000);
-    await open.echoes();
-  }
-  assertEquals(nat.connections, 1);
-  await pass(pair, 60_000);
   await pair.advanceUntil(() => nat.connections > 2, "the edge keeps dialling");
   await open.echoes();
   assertEquals(pair.changes, ["up"]);

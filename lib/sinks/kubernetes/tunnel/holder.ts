@@ -56,6 +56,8 @@ interface HeldTunnel {
 interface Connection {
   readonly context: TunnelContext;
   readonly lease: Pick<ReplicaLease, "isLate">;
+  /** Whether the API server has lately been down or slow. */
+  readonly isUnsettled: () => boolean;
   readonly published: PublishedSources;
 }
 
@@ -82,26 +84,31 @@ export class TunnelHolder implements TunnelKeeper {
     );
   }
 
-  connect(context: TunnelContext, lease: Connection["lease"]): void {
+  connect(context: TunnelContext, lease: Connection["lease"], isUnsettled: () => boolean): void {
     const published = new PublishedSources(context, this.settings.address);
-    this.#connection = { context, lease, published };
+    this.#connection = { context, lease, isUnsettled, published };
   }
 
   /**
-   * An isolated replica turns away a site whose endpoints it could not publish, or would take from
-   * another replica. The edge then keeps dialling until it reaches the published one.
+   * A replica turns away a site whose endpoints it could not publish. The edge then keeps dialling
+   * until it reaches the published one.
    */
   placementOf(source: string): TunnelPlacement {
-    const { cluster, directory } = this.#connection!.context;
+    const { context: { cluster, directory }, isUnsettled } = this.#connection!;
     const isolation = this.#isolation;
     const isPublished = this.#held.get(source)?.isPublished === true;
     const served = servedBox(directory.records, source);
-    if (isolation === undefined || isPublished) return { served, isPublished, isolation };
+    if (isPublished) return { served, isPublished, isolation };
     const stored = directory.records.get(tunnelLeaseName(source))?.tunnel;
     const isElsewhere = stored?.holder !== undefined && stored.status.state === "up";
     const canPublish = !cluster.signal.aborted && directory.problem === undefined;
-    const refusal = canPublish && !isElsewhere ? undefined : isolation;
-    return { served, isPublished, isolation, refusal };
+    return {
+      served,
+      isPublished,
+      isolation,
+      shouldStayElsewhere: isElsewhere && isUnsettled(),
+      refusal: canPublish ? undefined : isolation,
+    };
   }
 
   handOver(): Promise<void> {

@@ -81,7 +81,7 @@ export class ReplicaTunnels {
     this.#repeat(() => dead.release(), INTERVALS.deadReplicas);
     this.#repeat(() => sweeper.sweep(), INTERVALS.sweep);
     if (holder === undefined || lease === undefined) return;
-    holder.connect(context, lease);
+    holder.connect(context, lease, isUnsettled);
     this.#repeat(async () => {
       await lease.start().catch((error) => cluster.fail(error));
       await holder.sync(this.#ports);
