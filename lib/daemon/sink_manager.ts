@@ -57,6 +57,14 @@ export function checkAdvice(sink: SinkStatus, offline: Suggest): string {
   return hasFailed ? `; to find the cause, run: ${offline("check", "--sink", name)}` : "";
 }
 
+/** A replica's sink writes the resources of each source separately. */
+const REPLICA_KINDS = {
+  kubernetes: {
+    ...kinds.kubernetes,
+    run: async (...args) => await (await import("../sinks/kubernetes/replica/run.ts")).run(...args),
+  } satisfies typeof kinds.kubernetes,
+};
+
 /** The settings whose change restarts a sink. */
 interface SinkKey {
   readonly config: SinkSettings;
@@ -71,7 +79,7 @@ export class SinkManager implements AsyncDisposable {
 
   constructor(host: Omit<SinkHost, "instance">) {
     this.#sinks = new Supervisor(({ config, instance, replica }) => {
-      const sink = pluginOf<Sink>(kinds, config.kind ?? "mcp");
+      const sink = pluginOf<Sink>(replica ? REPLICA_KINDS : kinds, config.kind ?? "mcp");
       return new RunningSink(sink, config, { ...host, instance }, replica !== undefined);
     });
   }

@@ -5,6 +5,10 @@ import { namespaceOf } from "../../model/resource.ts";
 /** Added to the selected label of a withdrawn WorkloadEntry, so that no entry selects it. */
 export const WITHDRAWN = ".withdrawn";
 
+export function isWithdrawn({ selectedAs }: LiveObject): boolean {
+  return selectedAs?.endsWith(WITHDRAWN) === true;
+}
+
 /** Finds the objects whose endpoints lead to the tunnels of one receiver. */
 export function tunnelledKey(leaseNamespace: string): string {
   return `tunnelled ${leaseNamespace}`;

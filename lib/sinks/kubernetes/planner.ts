@@ -15,15 +15,15 @@ import type { BlockedObject } from "../../model/blocks.ts";
 import { surroundingsIn } from "./cluster_holders.ts";
 import type { LiveObject } from "./objects.ts";
 import { WorkloadGenerator } from "./workloads/generate.ts";
-import { entriesToShare, findMemberships, joinRule, planSite } from "./sharing/site_plan.ts";
+import type { SitePlanner } from "./site_planner.ts";
 import { SELECTOR_KEY } from "./spec_summary.ts";
 import { RULE_KINDS } from "../../model/shared_hosts.ts";
 
 export interface PlannerOptions extends Pick<PlanInput, "owner" | "mayWrite"> {
   readonly cluster: Cluster;
   readonly settings: () => Pick<Settings, "defaults">;
-  /** Whether the owner's endpoints are merged with those that other owners have for a host. */
-  readonly mergesEndpoints?: () => boolean;
+  /** Returns one while the owner's endpoints are merged with those of other owners. */
+  readonly sitePlanner?: () => SitePlanner | undefined;
 }
 
 export interface DesiredState extends Pick<PlanInput, "refused"> {
@@ -58,8 +58,9 @@ export class Planner {
   scopesFor(desired: Collections): Scope[] {
     const { cluster: { objects }, owner } = this.#options;
     const names = entriesToShape(desired, objects, owner);
-    if (!this.#merges(desired)) return scopesToShape(names);
-    return scopesToShape([...names, ...entriesToShare(desired, objects)], RULE_KINDS);
+    const sites = this.#sitePlannerFor(desired);
+    if (sites === undefined) return scopesToShape(names);
+    return scopesToShape([...names, ...sites.entriesToShare(desired, objects)], RULE_KINDS);
   }
 
   *plan(
@@ -80,8 +81,11 @@ export class Planner {
       isWatched: (scope) => cluster.isWatched(scope),
     };
     if (grantsOf !== undefined) yield* readClaims(asSent, serviceDomains[1]!);
-    const mayJoin = this.#merges(desired) ? joinRule(asSent, grantsOf) : undefined;
-    if (mayJoin) asSent = { ...asSent, memberships: findMemberships(asSent, mayJoin) };
+    const sites = this.#sitePlannerFor(desired);
+    const mayJoin = sites?.joinRule(asSent, grantsOf);
+    if (sites && mayJoin) {
+      asSent = { ...asSent, memberships: sites.findMemberships(asSent, mayJoin) };
+    }
     const confinement = grantsOf && confine(
       asSent,
       grantsOf,
@@ -89,7 +93,7 @@ export class Planner {
       (object) => retries.hasObjectFailed(object),
     );
     const input = { ...asSent, ...confinement, problemOf: (step: Step) => retries.problemOf(step) };
-    const site = mayJoin && (yield* planSite({ ...input, mayJoin }, this.#generator));
+    const site = sites && mayJoin && (yield* sites.plan({ ...input, mayJoin }, this.#generator));
     const toShape = site ? new Set<string>() : entriesToShape(desired, cluster.objects, owner);
     const shaped = site?.shaped ?? (yield* this.#shapes.shape(toShape, input));
     const result = site?.plan ?? plan({ ...input, desired: shaped.desired });
@@ -114,8 +118,8 @@ export class Planner {
     };
   }
 
-  #merges(desired: Collections): boolean {
-    return desired.has(SERVICE_ENTRY) && this.#options.mergesEndpoints?.() === true;
+  #sitePlannerFor(desired: Collections): SitePlanner | undefined {
+    return desired.has(SERVICE_ENTRY) ? this.#options.sitePlanner?.() : undefined;
   }
 }
 

@@ -10,7 +10,7 @@ import { type DeleteResult, Writer } from "./writer.ts";
 import { MAX_IN_FLIGHT } from "./api/client.ts";
 import { forEachConcurrently } from "../../base/semaphore.ts";
 import { listFirst } from "../../base/text.ts";
-import { isWithdrawn } from "./sharing/members.ts";
+import { isWithdrawn } from "./index_keys.ts";
 
 /** How long a batch waits for its last requests, in milliseconds. They then finish on their own. */
 const SLOW_AFTER = 2000;

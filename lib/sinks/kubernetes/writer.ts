@@ -23,9 +23,9 @@ import type { Write } from "./plan.ts";
 import { TIMED_OUT } from "./api/client.ts";
 import type { ObjectName } from "../../model/blocks.ts";
 import { OBJECT } from "./api/reply_shapes.ts";
-import type { Departure } from "./sharing/members.ts";
 import { place, type Placed, PLACEMENT_KEY, type TunnelUse } from "./tunnel/placement.ts";
 import { WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
+import type { Departure } from "./steps.ts";
 
 /** A failed request. */
 export interface Failure {

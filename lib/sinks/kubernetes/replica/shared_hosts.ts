@@ -21,11 +21,10 @@ import {
   withdrawnFinding,
 } from "../../../model/shared_host_findings.ts";
 import { type LiveObject, ownerNameOf } from "../objects.ts";
-import { isWithdrawn } from "../sharing/members.ts";
 import { forEachConcurrently } from "../../../base/semaphore.ts";
 import { MAX_SLOW } from "../steps.ts";
 import { Writer } from "../writer.ts";
-import { WITHDRAWN } from "../index_keys.ts";
+import { isWithdrawn, WITHDRAWN } from "../index_keys.ts";
 
 /** Milliseconds. */
 const CHECK_INTERVAL = 1000;

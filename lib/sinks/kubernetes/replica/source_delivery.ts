@@ -26,6 +26,7 @@ import { isRestricted, rankingNamespaces } from "../../../snapshot/grants/rights
 import { LeaseKeeper } from "./lease_keeper.ts";
 import type { SiteReport } from "../../../model/fleet.ts";
 import type { SourcePorts } from "../tunnel/source_ports.ts";
+import { SITE_PLANNER } from "../sharing/site_plan.ts";
 
 interface State extends DeliveryState {
   readonly report: Reporter;
@@ -64,7 +65,7 @@ export class SourceDelivery implements RunningDelivery {
           `on the replica ${instanceOf(claim.holder)}, or: ${alternative}`;
         return { code: "held", reason, remedy };
       },
-      mergesEndpoints: () => mergeModeOf(settings()) !== "refuse",
+      sitePlanner: () => mergeModeOf(settings()) === "refuse" ? undefined : SITE_PLANNER,
       namespaces: lease,
       fence: () => lease.fence(),
       mayWrite: (name, namespace) => mayWrite(settings(), name, namespace),

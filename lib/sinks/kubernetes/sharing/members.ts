@@ -1,25 +1,13 @@
 /** Reads from a cluster's objects which sites serve a shared entry. Does no I/O. */
 import { isGone, type LiveObject, ownerNameOf, parentOf } from "../objects.ts";
-import { selectorKey, WITHDRAWN, workloadsKey } from "../index_keys.ts";
+import { isWithdrawn, selectorKey, WITHDRAWN, workloadsKey } from "../index_keys.ts";
 import { ObjectIndex } from "../object_index.ts";
 import { sharedIdOf } from "./definition.ts";
 import { namespaceOf } from "../../../model/resource.ts";
 import { SELECTOR_KEY } from "../spec_summary.ts";
 import { liveClaims } from "../confinement.ts";
 import { RULE_KINDS } from "../../../model/shared_hosts.ts";
-
-/** Takes the place of deleting an entry that other sites serve too. */
-export interface Departure {
-  /** The site that gets the entry and its rules. Absent if the one that leaves does not own them. */
-  readonly successor?: string;
-  readonly handedOver: readonly LiveObject[];
-  /** The endpoints of the site that leaves. */
-  readonly workloads: readonly LiveObject[];
-}
-
-export function isWithdrawn({ selectedAs }: LiveObject): boolean {
-  return selectedAs?.endsWith(WITHDRAWN) === true;
-}
+import type { Departure } from "../steps.ts";
 
 /** Returns the generated WorkloadEntries of all sites for a definition, withdrawn ones included. */
 export function workloadsFor(objects: ObjectIndex, namespace: string, id: string): LiveObject[] {

@@ -18,7 +18,6 @@ import {
   existingWorkloads,
   findObstacle,
   type Obstacle,
-  type ShapeInput,
   successorOf,
   writesFor,
 } from "../workloads/changes.ts";
@@ -32,15 +31,12 @@ import { keyOf } from "../../../model/blocks.ts";
 import { definitionOf, sharedIdOf } from "./definition.ts";
 import { awaitsOtherSites, differentDefinition, notMerged, notShareable } from "./findings.ts";
 import { SELECTOR_KEY } from "../spec_summary.ts";
-import { belongsTo, compareAge, isWithdrawn, workloadsFor, workloadsOf } from "./members.ts";
+import { belongsTo, compareAge, workloadsFor, workloadsOf } from "./members.ts";
 import { decodeEntry } from "../../../wire/decode_entry.ts";
 import { editEntry, fitEndpoints, fitOptionsOf } from "../../../snapshot/endpoints.ts";
 import { isMapping } from "../../../base/is_mapping.ts";
-
-export interface SharingInput extends ShapeInput {
-  /** Whether the site may add its endpoints to another owner's entry. */
-  readonly mayJoin: (entry: LiveObject) => boolean;
-}
+import { isWithdrawn } from "../index_keys.ts";
+import type { SharingInput } from "../site_planner.ts";
 
 export interface EntryDecision {
   /** The changes of the site's WorkloadEntries. */

@@ -1,11 +1,11 @@
 /** Plans the objects of one site when replicas merge endpoints. Does no I/O. */
 import { isGone, type LiveObject, ownerLabel, summarizeDesired, VERSION_KEY } from "../objects.ts";
 import { type Membership, type Plan, plan, type PlanInput } from "../plan.ts";
-import type { Shaped } from "../workloads/shapes.ts";
-import { type BlockedObject, keyOf, type ObjectName } from "../../../model/blocks.ts";
-import { type Departure, departureFrom, entriesOf } from "./members.ts";
+import type { SharingInput, SitePlan, SitePlanner } from "../site_planner.ts";
+import { keyOf, type ObjectName } from "../../../model/blocks.ts";
+import { departureFrom, entriesOf } from "./members.ts";
 import { type GrantsOf, liveClaims } from "../confinement.ts";
-import { type EntryDecision, type SharingInput, SiteEntries } from "./site_entries.ts";
+import { type EntryDecision, SiteEntries } from "./site_entries.ts";
 import { namespaceOf } from "../../../model/resource.ts";
 import { canonicalHost } from "../../../snapshot/grants/hosts.ts";
 import { existingWorkloads } from "../workloads/changes.ts";
@@ -20,22 +20,17 @@ import { type Claims, claimsOfResource } from "../../../snapshot/grants/claims.t
 import { differentRule } from "./findings.ts";
 import { Collection } from "../../../snapshot/collection.ts";
 import { RULE_KINDS } from "../../../model/shared_hosts.ts";
+import type { Departure } from "../steps.ts";
 
-export interface SitePlan {
-  readonly plan: Plan;
-  readonly shaped: Shaped;
-  readonly results: {
-    /** The entries that have been accepted without some of their endpoints. */
-    readonly blocked: readonly BlockedObject[];
-    readonly departures: ReadonlyMap<LiveObject, Departure>;
-    readonly evictedBy: RuleVerdicts["evictedBy"];
-  };
-  /** Whether a change of another site's rule or endpoint can change the plan. */
-  readonly dependsOn: (live: LiveObject) => boolean;
-}
+export const SITE_PLANNER: SitePlanner = {
+  entriesToShare,
+  joinRule,
+  findMemberships,
+  plan: planSite,
+};
 
 /** Returns the test whether a site may add its endpoints to another owner's entry. */
-export function joinRule(
+function joinRule(
   input: PlanInput,
   grantsOf: GrantsOf | undefined,
 ): SharingInput["mayJoin"] {
@@ -48,7 +43,7 @@ export function joinRule(
   };
 }
 
-export function findMemberships(
+function findMemberships(
   input: PlanInput,
   mayJoin: SharingInput["mayJoin"],
 ): Map<string, Membership> {
@@ -79,16 +74,14 @@ export function findMemberships(
   return memberships;
 }
 
-/** Returns the names of a site's entries, and of the others that have their hosts. */
-export function entriesToShare(desired: Collections, objects: ObjectIndex): string[] {
+function entriesToShare(desired: Collections, objects: ObjectIndex): string[] {
   return [...desired.get(SERVICE_ENTRY) ?? []].flatMap((resource) => {
     const others = summarizeDesired(resource).hosts.flatMap((host) => [...objects.find(host)]);
     return [resource, ...others.filter(sharedIdOf)].map(({ name }) => name);
   });
 }
 
-/** `input.desired` must have the kind ServiceEntry. */
-export function* planSite(
+function* planSite(
   input: SharingInput,
   generator: WorkloadGenerator,
 ): Generator<void, SitePlan> {

@@ -1,10 +1,11 @@
 /** Decides which endpoints of disconnected or unhealthy sites are withdrawn or restored. Does no I/O. */
 import { type LiveObject, ownerNameOf } from "../objects.ts";
-import { isWithdrawn, workloadsOf } from "./members.ts";
+import { workloadsOf } from "./members.ts";
 import { type Absences, failingSites, sitesToWithdraw } from "../../../model/shared_hosts.ts";
 import { ObjectIndex } from "../object_index.ts";
 import { SERVICE_ENTRY } from "../../../snapshot/instances.ts";
 import { isPrivateAddress } from "../../../model/private_address.ts";
+import { isWithdrawn } from "../index_keys.ts";
 
 /** An entry that several sites serve, or that has withdrawn endpoints. */
 export interface SharedHost {

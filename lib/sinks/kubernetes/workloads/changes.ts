@@ -21,7 +21,7 @@ import { formatLabels } from "../../../convert/analysis/label_index.ts";
 import { withReferences } from "../blocked_objects.ts";
 import { referencesOfResource } from "../../../snapshot/references.ts";
 import { cachedByIdentity } from "../../../base/cached_by_identity.ts";
-import { isWithdrawn } from "../sharing/members.ts";
+import { isWithdrawn } from "../index_keys.ts";
 
 export interface ShapeInput extends PlanInput {
   /** Returns why a step keeps failing, if it does. */
