@@ -8,11 +8,13 @@ const LAYERS = [
   ["wire", "log", "fleet"],
   ["config", "convert", "snapshot"],
   ["store", "view", "protocol", "net"],
+  ["hosts"],
   ["publish", "tunnel"],
   ["rollout", "ingest"],
   ["server", "admin"],
   ["plugin", "enrol"],
   ["sources", "sinks", "health"],
+  ["receiver"],
   ["daemon"],
   ["cli"],
   ["main.ts"],
@@ -131,7 +133,8 @@ Deno.test("imports: the layer check rejects forbidden imports", () => {
   assert(!one("lib/protocol/xds/sotw.ts", "lib/base/clock.ts"));
   assert(one("lib/protocol/xds/sotw.ts", "lib/snapshot/collection.ts"));
   assert(one("lib/protocol/xds/sotw.ts", "lib/snapshot/snapshot.ts", true));
-  assert(!one("lib/sources/xds/link.ts", "lib/sources/mcp/receiver.ts", true));
+  assert(!one("lib/sources/xds/link.ts", "lib/sources/consul/mod.ts", true));
+  assert(!one("lib/sinks/kubernetes/run.ts", "lib/receiver/replica/replica.ts"));
   assert(one("lib/sinks/mod.ts", "lib/sinks/mcp/mod.ts"));
   assert(one("lib/cli/run/run.ts", "lib/daemon/daemon.ts"));
 });

@@ -25,7 +25,7 @@ import type { EnrolSettings, Settings, SourceRule } from "../model/settings.ts";
 import type { ClientVerdict, PortEnrolment } from "../net/tls/enrolled.ts";
 import { TUNNEL_PROTOCOL } from "../net/listen/listen_options.ts";
 import { peerChain } from "../net/tls/runtime_handle.ts";
-import type { ClusterSiteStore } from "../sinks/kubernetes/replica/site_store.ts";
+import type { ClusterSiteStore } from "../receiver/replica/site_store.ts";
 import { StoreError } from "../store/store.ts";
 
 export interface EnrolmentOptions {
@@ -180,7 +180,7 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
   async #followCluster(ok: () => void): Promise<void> {
     const { ApiClient } = await import("../sinks/kubernetes/api/client.ts");
     const { readAccess } = await import("../sinks/kubernetes/api/kubeconfig.ts");
-    const { ClusterSiteStore } = await import("../sinks/kubernetes/replica/site_store.ts");
+    const { ClusterSiteStore } = await import("../receiver/replica/site_store.ts");
     const kubernetes = replicaSink(this.#settings)?.kubernetes;
     if (kubernetes === undefined) {
       throw new Error("the receiver is no longer a replica; restart it");

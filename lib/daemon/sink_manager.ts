@@ -61,7 +61,7 @@ export function checkAdvice(sink: SinkStatus, offline: Suggest): string {
 const REPLICA_KINDS = {
   kubernetes: {
     ...kinds.kubernetes,
-    run: async (...args) => await (await import("../sinks/kubernetes/replica/run.ts")).run(...args),
+    run: async (...args) => await (await import("../receiver/replica/run.ts")).run(...args),
   } satisfies typeof kinds.kubernetes,
 };
 

@@ -5,7 +5,7 @@ import { kindByCollection } from "../model/kind.ts";
 import type { SourceStatus } from "../ingest/source_events.ts";
 import type { HeldCandidate } from "../publish/types.ts";
 import type { PullStatus } from "../plugin/source.ts";
-import type { ReceivedStreamInfo } from "../sources/mcp/receiver_observer.ts";
+import type { ReceivedStreamInfo } from "../receiver/stream/receiver_observer.ts";
 import { listFirst } from "../base/text.ts";
 
 export interface SourceStatusInput {

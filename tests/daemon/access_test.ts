@@ -14,7 +14,7 @@ import {
 } from "../../lib/wire/messages.ts";
 import { until } from "../interop/lib/wait.ts";
 import { Issuer, jwks } from "../net/tls/issuer.ts";
-import { ENTRIES, RawSource, WORKLOADS } from "../sources/mcp/receiver_bench.ts";
+import { ENTRIES, RawSource, WORKLOADS } from "../receiver/stream/receiver_bench.ts";
 import { authority, client, mutual, otherAuthority } from "../net/tls/tls_bench.ts";
 import { pinnace } from "../cli/command.ts";
 import {

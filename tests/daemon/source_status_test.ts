@@ -3,7 +3,7 @@ import type { PullStatus } from "../../lib/plugin/source.ts";
 import { sourceStatuses } from "../../lib/daemon/source_status.ts";
 import type { SourceStatus } from "../../lib/ingest/source_events.ts";
 import type { HeldCandidate } from "../../lib/publish/types.ts";
-import type { ReceivedStreamInfo } from "../../lib/sources/mcp/receiver_observer.ts";
+import type { ReceivedStreamInfo } from "../../lib/receiver/stream/receiver_observer.ts";
 
 function known(name: string, changed: Partial<SourceStatus> = {}): SourceStatus {
   return { name, state: "connected", since: 1, resources: {}, streams: 1, held: false, ...changed };

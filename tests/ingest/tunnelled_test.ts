@@ -5,8 +5,8 @@ import { runToCompletion } from "../../lib/base/run_to_completion.ts";
 import { screenPush, withoutMarked } from "../../lib/ingest/tunnelled.ts";
 import type { Resource } from "../../lib/model/resource.ts";
 import { TUNNELS_OFF } from "../../lib/tunnel/marks.ts";
-import { refuseOwnPorts } from "../../lib/tunnel/receiver/own_ports.ts";
-import { standInFor } from "../../lib/tunnel/receiver/stand_ins.ts";
+import { refuseOwnPorts } from "../../lib/tunnel/own_ports.ts";
+import { standInFor } from "../../lib/receiver/single/tunnel/stand_ins.ts";
 import { entry } from "../tunnel/objects.ts";
 import { bench, RECEIVE, SIGNAL } from "./sources_bench.ts";
 

@@ -14,7 +14,7 @@ import { Retries } from "../../lib/sinks/kubernetes/retries.ts";
 import { Steps } from "../../lib/sinks/kubernetes/steps.ts";
 import { SETTINGS } from "../snapshot/snapshots.ts";
 import { type Objects, snapshotOf } from "../view/istio_objects.ts";
-import { SITE_PLANNER } from "../../lib/sinks/kubernetes/sharing/site_plan.ts";
+import { SITE_PLANNER } from "../../lib/receiver/replica/sharing/site_plan.ts";
 
 export interface Route {
   /** Returns the ID of the hold, if there is one. */

@@ -6,11 +6,11 @@ import {
   leasesPath,
   renewedThrough,
   ROLE_KEY,
-} from "../../sinks/kubernetes/replica/lease_rules.ts";
+} from "../../receiver/replica/lease_rules.ts";
 import type { Connection } from "./connection.ts";
 import { LEASE as LEASE_SHAPE } from "../../sinks/kubernetes/api/reply_shapes.ts";
 import { type ApiObject, LEASE } from "../../sinks/kubernetes/api/resources.ts";
-import { recordOf, recordsByName, stateOf } from "../../sinks/kubernetes/replica/lease_records.ts";
+import { recordOf, recordsByName, stateOf } from "../../receiver/replica/lease_records.ts";
 
 export interface OwnerLease {
   readonly owner: string;

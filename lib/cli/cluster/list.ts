@@ -1,6 +1,6 @@
 /** `pinnace cluster list`: shows the owners that have objects or a Lease in a cluster. */
 import { KINDS } from "../../model/kind.ts";
-import { instanceOf } from "../../sinks/kubernetes/replica/lease_rules.ts";
+import { instanceOf } from "../../receiver/replica/lease_rules.ts";
 import { duration } from "../../base/display.ts";
 import { safeJson } from "../output/terminal.ts";
 import { type Cell, cell, tableLines } from "../output/text_table.ts";

@@ -3,9 +3,9 @@ import { monotonicClock } from "../../base/clock.ts";
 import { escapeControls } from "../../base/display.ts";
 import { Log } from "../../log/log.ts";
 import { Cluster } from "../../sinks/kubernetes/cluster.ts";
-import { LeaseDirectory } from "../../sinks/kubernetes/replica/directory.ts";
-import { Leases } from "../../sinks/kubernetes/replica/lease.ts";
-import { cleanUp } from "../../sinks/kubernetes/tunnel/cleanup.ts";
+import { LeaseDirectory } from "../../receiver/replica/directory.ts";
+import { Leases } from "../../receiver/replica/lease.ts";
+import { cleanUp } from "../../receiver/replica/tunnel/cleanup.ts";
 import { ClusterError, runClusterCommand } from "./connection.ts";
 import type { ReleaseTunnelsFlags } from "./flags.ts";
 

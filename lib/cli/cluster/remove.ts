@@ -5,11 +5,7 @@ import { MAX_IN_FLIGHT } from "../../sinks/kubernetes/api/client.ts";
 import { ApiError } from "../../sinks/kubernetes/api/errors.ts";
 import type { ApiObject } from "../../sinks/kubernetes/api/resources.ts";
 import { type LiveObject, ownerLabel } from "../../sinks/kubernetes/objects.ts";
-import {
-  instanceOf,
-  LEASE_SECONDS,
-  leasesPath,
-} from "../../sinks/kubernetes/replica/lease_rules.ts";
+import { instanceOf, LEASE_SECONDS, leasesPath } from "../../receiver/replica/lease_rules.ts";
 import { escapeControls } from "../../base/display.ts";
 import type { Screens } from "../output/terminal.ts";
 import { ClusterError, type Connection, MAX_NAMES, runClusterCommand, warn } from "./connection.ts";

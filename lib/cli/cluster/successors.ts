@@ -1,9 +1,9 @@
 /** Finds the objects that other sites still need when their owner is removed. */
 import type { Inventory, Owner } from "./inventory.ts";
 import type { LiveObject } from "../../sinks/kubernetes/objects.ts";
-import { sharedIdOf } from "../../sinks/kubernetes/sharing/definition.ts";
+import { sharedIdOf } from "../../receiver/replica/sharing/definition.ts";
 import { ObjectIndex } from "../../sinks/kubernetes/object_index.ts";
-import { departureFrom } from "../../sinks/kubernetes/sharing/members.ts";
+import { departureFrom } from "../../receiver/replica/sharing/members.ts";
 import { SERVICE_DOMAIN } from "../../snapshot/grants/hosts.ts";
 
 /**

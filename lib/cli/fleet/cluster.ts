@@ -2,8 +2,8 @@
 import { DAMAGED_HINT, parseRecord } from "../../enrol/record.ts";
 import { buildFleet } from "../../fleet/fleet.ts";
 import type { Fleet } from "../../model/fleet.ts";
-import { leaseScope, listContacts } from "../../sinks/kubernetes/replica/directory.ts";
-import { ClusterSiteStore, receiverNamespaces } from "../../sinks/kubernetes/replica/site_store.ts";
+import { leaseScope, listContacts } from "../../receiver/replica/directory.ts";
+import { ClusterSiteStore, receiverNamespaces } from "../../receiver/replica/site_store.ts";
 import {
   ClusterError,
   type Connection,

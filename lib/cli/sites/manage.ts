@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { systemClock } from "../../base/clock.ts";
 import { createEnrolmentCa } from "../../enrol/issuer.ts";
 import { editRecord, isKnownSite, type SiteGrants } from "../../enrol/record.ts";
-import { LEASE_SECONDS } from "../../sinks/kubernetes/replica/lease_rules.ts";
+import { LEASE_SECONDS } from "../../receiver/replica/lease_rules.ts";
 import { linesToText, SetupError } from "../certs/setup_error.ts";
 import type { Connection } from "../cluster/connection.ts";
 import { takeInventory } from "../cluster/inventory.ts";

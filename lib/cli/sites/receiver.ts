@@ -8,7 +8,7 @@ import { type SiteStore, sourceOf, sourceSchema } from "../../enrol/record.ts";
 import { replicaSink } from "../../model/kubernetes_sinks.ts";
 import type { Settings } from "../../model/settings.ts";
 import { hasStatus } from "../../sinks/kubernetes/api/errors.ts";
-import { ClusterSiteStore, receiverNamespaces } from "../../sinks/kubernetes/replica/site_store.ts";
+import { ClusterSiteStore, receiverNamespaces } from "../../receiver/replica/site_store.ts";
 import { ArgumentError, reportErrors, SetupError } from "../certs/setup_error.ts";
 import { ClusterError, type Connection, targetOf, withCluster } from "../cluster/connection.ts";
 import { folderOf } from "../init/plan.ts";

@@ -4,7 +4,7 @@ import { nearest } from "../../base/nearest.ts";
 import { parseRecord, recordId, sourceOf } from "../../enrol/record.ts";
 import { shortName } from "../../fleet/fleet.ts";
 import type { SiteContact } from "../../model/fleet.ts";
-import { listContacts } from "../../sinks/kubernetes/replica/directory.ts";
+import { listContacts } from "../../receiver/replica/directory.ts";
 import { decodeJsonFile } from "../../store/json_file.ts";
 import { FLEET_STATE } from "../../store/state_file.ts";
 import { exists } from "../certs/write_files.ts";

@@ -24,7 +24,7 @@ import { TlsServer, type TlsServerOptions } from "../../net/tls/tls_server.ts";
 import { readToken, TokenFileError } from "../../base/token_file.ts";
 import { Keyring } from "../../net/auth/keyring.ts";
 import { KubeconfigError } from "../../sinks/kubernetes/api/kubeconfig.ts";
-import { portOf } from "../../sources/mcp/listener.ts";
+import { portOf } from "../../receiver/stream/listener.ts";
 import { LoginError, readLine } from "../../sources/nacos/login.ts";
 import type { ReadConfig } from "../read_config.ts";
 import { checkKubeconfig } from "./kubeconfig_check.ts";

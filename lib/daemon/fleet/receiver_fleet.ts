@@ -8,7 +8,7 @@ import type { Fleet, SiteContact, SiteProblem } from "../../model/fleet.ts";
 import type { ReceiveSettings } from "../../model/settings.ts";
 import type { DestinationSlot } from "../../plugin/destination.ts";
 import type { SourceManager } from "../source_manager.ts";
-import { ContactBook, type ContactBookOptions } from "./contact_book.ts";
+import { ContactBook, type ContactBookOptions } from "../../receiver/single/contact_book.ts";
 import { MAX_MESSAGE } from "../../fleet/report.ts";
 import { rivalProblems } from "../../fleet/rival.ts";
 import { escapeControls } from "../../base/display.ts";

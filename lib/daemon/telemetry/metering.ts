@@ -7,7 +7,7 @@ import type { PublisherEvent } from "../../publish/publisher.ts";
 import { REFUSAL_LIMITS } from "../../net/listen/connection_acceptor.ts";
 import type { ListenerHooks } from "../../net/listen/listener.ts";
 import type { SessionObserver } from "../../server/session/session.ts";
-import type { ReceiverObserver } from "../../sources/mcp/receiver_observer.ts";
+import type { ReceiverObserver } from "../../receiver/stream/receiver_observer.ts";
 
 /** Counts session events. */
 export function meterSessions(metrics: Metrics): SessionObserver {

@@ -3,7 +3,10 @@ import type { Suggest } from "../../base/shell.ts";
 import type { PullObserver } from "../../plugin/source.ts";
 import { explain, type Log, type Logger, suppressedField, Throttle } from "../../log/log.ts";
 import type { SourceEvent } from "../../ingest/source_events.ts";
-import type { ReceivedStreamInfo, ReceiverObserver } from "../../sources/mcp/receiver_observer.ts";
+import type {
+  ReceivedStreamInfo,
+  ReceiverObserver,
+} from "../../receiver/stream/receiver_observer.ts";
 import type { Withholding } from "../../server/session/withholding.ts";
 import { DownTargets } from "../../log/down_targets.ts";
 import { isReconnectRequest } from "../../plugin/reconnect_loop.ts";

@@ -10,7 +10,7 @@ import type { PublisherEvent } from "../../publish/publisher.ts";
 import type { SnapshotCache } from "../../snapshot/cache.ts";
 import type { SourceEvent } from "../../ingest/source_events.ts";
 import type { ListenerHooks } from "../../net/listen/listener.ts";
-import type { ReceiverObserver } from "../../sources/mcp/receiver_observer.ts";
+import type { ReceiverObserver } from "../../receiver/stream/receiver_observer.ts";
 import type { SessionObserver } from "../../server/session/session.ts";
 import { summariseAcks } from "./ack_summary.ts";
 import { recordAnswers } from "./event_answers.ts";

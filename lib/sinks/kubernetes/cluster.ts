@@ -12,7 +12,7 @@ import { ObjectIndex, type ObjectListener } from "./object_index.ts";
 import { type LiveObject, OWNER_KEY, summarizeLive } from "./objects.ts";
 import { LabelSearch } from "./api/label_search.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
-import type { Locate } from "./tunnel/placement.ts";
+import type { Locate } from "./placement.ts";
 
 /** Why a scope cannot be watched. */
 export type ScopeFailure = ApiError | "excluded" | "too many";

@@ -7,7 +7,7 @@ import type { StringMap } from "../../wire/messages.ts";
 import { type ApiObject, type ManagedFields, SERVICE } from "./api/resources.ts";
 import { findInvalidMetadata } from "./metadata_limits.ts";
 import { SELECTOR_KEY, type SpecSummary, summarizeSpec } from "./spec_summary.ts";
-import { type Placement, PLACEMENT_KEY, unplace } from "./tunnel/placement.ts";
+import { type Placement, PLACEMENT_KEY, unplace } from "./placement.ts";
 import { WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
 
 export const FIELD_MANAGER = "pinnace";

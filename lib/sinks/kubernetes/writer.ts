@@ -23,7 +23,7 @@ import type { Write } from "./plan.ts";
 import { TIMED_OUT } from "./api/client.ts";
 import type { ObjectName } from "../../model/blocks.ts";
 import { OBJECT } from "./api/reply_shapes.ts";
-import { place, type Placed, PLACEMENT_KEY, type TunnelUse } from "./tunnel/placement.ts";
+import { place, type Placed, PLACEMENT_KEY, type TunnelUse } from "./placement.ts";
 import { WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
 import type { Departure } from "./steps.ts";
 

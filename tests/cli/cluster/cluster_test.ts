@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { ownerLabel } from "../../../lib/sinks/kubernetes/objects.ts";
-import { leaseName } from "../../../lib/sinks/kubernetes/replica/lease_rules.ts";
+import { leaseName } from "../../../lib/receiver/replica/lease_rules.ts";
 import { pinnace } from "../command.ts";
 import { StubCluster } from "./stub_cluster.ts";
 

@@ -4,7 +4,7 @@
  * @module
  */
 import { ownerLabel } from "../../../lib/sinks/kubernetes/objects.ts";
-import { leaseName } from "../../../lib/sinks/kubernetes/replica/lease_rules.ts";
+import { leaseName } from "../../../lib/receiver/replica/lease_rules.ts";
 import { folder } from "../command.ts";
 
 interface Stored {

@@ -7,7 +7,7 @@ import {
   meterSessions,
   meterSources,
 } from "../../../lib/daemon/telemetry/metering.ts";
-import type { ReceivedStreamInfo } from "../../../lib/sources/mcp/receiver_observer.ts";
+import type { ReceivedStreamInfo } from "../../../lib/receiver/stream/receiver_observer.ts";
 import { snapshotOf } from "../../snapshot/snapshots.ts";
 import { ack, nack, peer, push } from "./session_events.ts";
 

@@ -6,7 +6,7 @@ import {
   logSources,
   logTokenProblems,
 } from "../../../lib/daemon/telemetry/source_log.ts";
-import type { ReceivedStreamInfo } from "../../../lib/sources/mcp/receiver_observer.ts";
+import type { ReceivedStreamInfo } from "../../../lib/receiver/stream/receiver_observer.ts";
 import { FakeClock } from "../../base/fake_clock.ts";
 import { bench } from "../../log/log_bench.ts";
 

@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { settle } from "../../net/fakes.ts";
-import { Bench, ENTRIES, PinnaceSource, RawSource } from "../../sources/mcp/receiver_bench.ts";
+import { Bench, ENTRIES, PinnaceSource, RawSource } from "../../receiver/stream/receiver_bench.ts";
 import { Bench as SinkBench, SINK } from "./sink_bench.ts";
 import { SlowLink } from "../../net/http2/slow_link.ts";
 import { until } from "../../net/sockets.ts";

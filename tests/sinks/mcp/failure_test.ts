@@ -2,7 +2,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { wrongProtocol } from "../../../lib/net/dial/dial_failure.ts";
 import { explainSinkEnd } from "../../../lib/sinks/mcp/failure.ts";
 import { Authority } from "../../net/tls/certificates.ts";
-import { PinnaceSource } from "../../sources/mcp/receiver_bench.ts";
+import { PinnaceSource } from "../../receiver/stream/receiver_bench.ts";
 import { dial, failureOf, SecureServing } from "../../net/tls/secure_serving.ts";
 import { Serving } from "../../server/serving.ts";
 import { until } from "../../net/sockets.ts";

@@ -10,7 +10,7 @@ import { Sender } from "../../../lib/net/grpc/sender.ts";
 import { resourcesCodec } from "../../../lib/wire/messages.ts";
 import { concat } from "../../net/http2/frames.ts";
 import { PullBench } from "../../sources/xds/pull_bench.ts";
-import { Bench, ENTRIES, RawSource } from "../../sources/mcp/receiver_bench.ts";
+import { Bench, ENTRIES, RawSource } from "../../receiver/stream/receiver_bench.ts";
 import { dial } from "../../net/tls/secure_serving.ts";
 import { Caller, messageOf, PATH, Serving } from "../../server/serving.ts";
 import { SlowLink } from "../../net/http2/slow_link.ts";

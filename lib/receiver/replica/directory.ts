@@ -1,0 +1,183 @@
+/** Follows the Leases of all replicas and their sources, so that each replica knows the fleet. */
+import type { SiteContact } from "../../model/fleet.ts";
+import type { SitePresence } from "../../model/shared_hosts.ts";
+import type { ApiClient } from "../../sinks/kubernetes/api/client.ts";
+import { hasStatus } from "../../sinks/kubernetes/api/errors.ts";
+import {
+  type ApiObject,
+  LEASE,
+  Resources,
+  type Scope,
+  type WatchEvent,
+} from "../../sinks/kubernetes/api/resources.ts";
+import type { Cluster } from "../../sinks/kubernetes/cluster.ts";
+import { MANAGED_BY } from "../../sinks/kubernetes/objects.ts";
+import {
+  contactsOf,
+  type LeaseRecord,
+  type LeaseRecords,
+  presenceOf,
+  recordOf,
+  recordsByName,
+  stateOf,
+} from "./lease_records.ts";
+import type { LeaseObject } from "./lease_rules.ts";
+
+/** The time before a forbidden watch is tried again, in milliseconds. */
+const RETRY_AFTER = 10_000;
+
+/** Selects the Leases of owners, members and replicas. One watch keeps their changes in order. */
+export function leaseScope(namespace: string): Scope {
+  const labelSelector = Object.entries(MANAGED_BY).map((label) => label.join("=")).join();
+  return { kind: LEASE, namespace, labelSelector };
+}
+
+/** Reads once what {@link LeaseDirectory.contacts} returns. An empty namespace stands for all. */
+export async function listContacts(
+  client: ApiClient,
+  namespace: string,
+  signal: AbortSignal,
+): Promise<SiteContact[]> {
+  const read = (lease: ApiObject): [string, LeaseRecord] => {
+    const record = recordOf(lease);
+    // The names of the other Leases are not looked up, and may repeat across namespaces.
+    return [record.role === "replica" || record.tunnel ? record.name : lease.metadata.uid, record];
+  };
+  const { objects } = await new Resources(client).list(leaseScope(namespace), {}, read, signal);
+  return contactsOf(new Map(objects), client.serverTime);
+}
+
+export class LeaseDirectory {
+  readonly #cluster: Cluster;
+  readonly #namespace: string;
+  readonly #listeners = new Map<string, Set<() => void>>();
+  readonly #observers: ((name: string) => void)[] = [];
+  #records = new Map<string, LeaseRecord>();
+  #isWatching = false;
+  /** The time of this replica's first write after which the watch has delivered nothing. */
+  #silentSince: number | undefined;
+
+  constructor(cluster: Cluster, namespace: string) {
+    this.#cluster = cluster;
+    this.#namespace = namespace;
+  }
+
+  /** Set while the directory has only this replica's own Leases, with the cause and the remedy. */
+  get problem(): string | undefined {
+    if (this.#isWatching) return undefined;
+    return "this replica cannot see the sources of other replicas, or disconnected ones; grant " +
+      `list and watch on leases.coordination.k8s.io in the namespace ${this.#namespace}`;
+  }
+
+  get records(): LeaseRecords {
+    return this.#records;
+  }
+
+  /** The server's time. It stops while the watch is dead, or all Leases would seem to expire. */
+  get now(): number {
+    return this.#silentSince ?? this.#cluster.resources.client.serverTime;
+  }
+
+  /** Resolves once the Leases are listed, or that is forbidden. Runs as long as the cluster. */
+  start(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#follow(resolve).catch((error) => {
+        this.#cluster.fail(error);
+        reject(error);
+      });
+    });
+  }
+
+  /** Returns one item for each owner, in the server's time. Undefined with a {@link problem}. */
+  presence(): readonly SitePresence[] | undefined {
+    return this.#isWatching ? presenceOf(this.#records, this.now) : undefined;
+  }
+
+  contacts(): { readonly contacts: readonly SiteContact[]; readonly incomplete?: string } {
+    const contacts = contactsOf(this.#records, this.now);
+    const incomplete = this.problem;
+    if (incomplete === undefined) return { contacts };
+    // A source that has left may be connected to another replica.
+    return { contacts: contacts.filter(({ isConnected }) => isConnected), incomplete };
+  }
+
+  /** Returns the identities of the replicas that renew a Lease. Undefined with a {@link problem}. */
+  liveReplicas(): ReadonlySet<string> | undefined {
+    if (!this.#isWatching) return undefined;
+    const replicas = this.#records.values().filter(({ role }) => role === "replica").toArray();
+    return new Set(replicas.flatMap((record) => this.holderOf(record) ?? []));
+  }
+
+  holderOf(record: LeaseRecord): string | undefined {
+    return stateOf(record, this.#records, this.now).holder;
+  }
+
+  /** Calls `listener` when the Lease of that name, or {@link problem}, may have changed. */
+  subscribe(name: string, listener: () => void): Disposable {
+    const listeners = this.#listeners.get(name) ?? new Set();
+    this.#listeners.set(name, listeners.add(listener));
+    return {
+      [Symbol.dispose]: () => {
+        if (listeners.delete(listener) && listeners.size === 0) this.#listeners.delete(name);
+      },
+    };
+  }
+
+  /** Calls `observer` with the name of each Lease: now, and when it changes or is deleted. */
+  observe(observer: (name: string) => void): void {
+    this.#observers.push(observer);
+    for (const name of this.#records.keys()) observer(name);
+  }
+
+  /** Takes note of a Lease that this replica has written. */
+  stored(lease: LeaseObject): void {
+    const { name, resourceVersion } = lease.metadata;
+    const known = this.#records.get(name);
+    if (this.#isWatching) {
+      const isUnseen = Number(known?.resourceVersion ?? 0) < Number(resourceVersion);
+      if (isUnseen) this.#silentSince = this.now;
+    } else if (lease.spec?.holderIdentity) this.#records.set(name, recordOf(lease, known));
+    else this.#records.delete(name);
+  }
+
+  async #follow(onSettled: () => void): Promise<never> {
+    const { resources, clock, signal } = this.#cluster;
+    const scope = leaseScope(this.#namespace);
+    const read = (lease: LeaseObject) => recordOf(lease, this.#records.get(lease.metadata.name));
+    while (true) {
+      try {
+        for await (const event of resources.follow(scope, read, clock, signal)) {
+          this.#apply(event);
+          if (event.type === "listed") onSettled();
+        }
+      } catch (error) {
+        if (!hasStatus(error, 403)) throw error;
+      }
+      if (this.#isWatching) this.#replace([], false);
+      onSettled();
+      await clock.sleep(RETRY_AFTER, signal);
+    }
+  }
+
+  #apply(event: WatchEvent<LeaseRecord>): void {
+    if (event.type === "listed") return this.#replace(event.objects, true);
+    const { name } = event.object;
+    this.#silentSince = undefined;
+    if (event.type === "deleted") this.#records.delete(name);
+    else this.#records.set(name, event.object);
+    this.#notify(name);
+  }
+
+  #replace(records: readonly LeaseRecord[], isWatching: boolean): void {
+    const names = new Set([...this.#records.keys(), ...this.#listeners.keys()]);
+    this.#records = recordsByName(records);
+    this.#isWatching = isWatching;
+    this.#silentSince = undefined;
+    for (const name of names.union(this.#records)) this.#notify(name);
+  }
+
+  #notify(name: string): void {
+    for (const observer of this.#observers) observer(name);
+    for (const listener of this.#listeners.get(name) ?? []) listener();
+  }
+}

@@ -1,0 +1,166 @@
+/** Summarizes the Leases of one namespace, and derives the state of each source. No I/O. */
+import { parseReport, readTime } from "../../fleet/report.ts";
+import { readRival, type Rival, rivalProblems } from "../../fleet/rival.ts";
+import { parseLabel } from "../../server/session/duplicate_streams.ts";
+import { parseMapping } from "../../sinks/kubernetes/placement.ts";
+import type { SiteContact, SiteReport } from "../../model/fleet.ts";
+import type { SitePresence } from "../../model/shared_hosts.ts";
+import { OWNER_KEY } from "../../sinks/kubernetes/objects.ts";
+import {
+  ANNOTATIONS,
+  claimedName,
+  currentAnnotations,
+  effectiveSpec,
+  holderOf,
+  instanceOf,
+  type LeaseObject,
+  type LeaseSpec,
+  renewedThrough,
+  replicaLeaseName,
+  ROLE_KEY,
+} from "./lease_rules.ts";
+import { siteSourceName } from "../../ingest/source_rules.ts";
+import {
+  abandoned,
+  readPort,
+  readTunnel,
+  tunnelLeaseName,
+  type TunnelRecord,
+} from "./tunnel/records.ts";
+import type { PortLease } from "../../tunnel/port_table.ts";
+
+export interface LeaseRecord {
+  readonly name: string;
+  readonly resourceVersion: string;
+  /** `other` is the Lease of a tunnel or a port, or one that no replica would use. */
+  readonly role: "owner" | "member" | "replica" | "other";
+  /** As stored. */
+  readonly spec: LeaseSpec;
+  readonly renewedThrough: string | undefined;
+  /** For a member's Lease, this is its site. */
+  readonly owner: string;
+  readonly source: string;
+  readonly stream: string | undefined;
+  /** False for a site's Lease whose holder keeps a member's Lease as well. */
+  readonly isContact: boolean;
+  readonly isSynced: boolean;
+  readonly hasConfirmation: boolean;
+  readonly certificateExpires: string | undefined;
+  readonly reportText: string | undefined;
+  readonly report: SiteReport | undefined;
+  readonly rival: Rival | undefined;
+  /** The namespaces that the owner's objects were written to. */
+  readonly writtenTo: readonly string[];
+  readonly tunnel: TunnelRecord | undefined;
+  readonly port: PortLease | undefined;
+}
+
+/** By the name of the Lease. */
+export type LeaseRecords = ReadonlyMap<string, LeaseRecord>;
+
+/** `known` is an earlier record of the Lease. It saves parsing the report at each renewal. */
+export function recordOf(lease: LeaseObject, known?: LeaseRecord): LeaseRecord {
+  const { name, resourceVersion = "", annotations = {} } = lease.metadata;
+  const current = currentAnnotations(lease);
+  const role = roleOf(lease);
+  const owner = annotations[ANNOTATIONS.memberOf] ?? annotations[OWNER_KEY] ?? "";
+  const source = annotations[ANNOTATIONS.source] ?? owner;
+  const reportText = current?.[ANNOTATIONS.report];
+  const parse = () => reportText === undefined ? undefined : parseReport(reportText);
+  return {
+    name,
+    resourceVersion,
+    role,
+    spec: lease.spec ?? {},
+    renewedThrough: renewedThrough(lease),
+    owner,
+    source,
+    stream: annotations[ANNOTATIONS.stream],
+    isContact: role === "member" || (role === "owner" && (source === owner || !current)),
+    isSynced: annotations[ANNOTATIONS.synced] !== undefined,
+    hasConfirmation: annotations[ANNOTATIONS.confirm] !== undefined,
+    certificateExpires: readTime(current?.[ANNOTATIONS.certificateExpires]),
+    reportText,
+    report: reportText === known?.reportText ? known?.report : parse(),
+    rival: readRival(parseMapping(annotations[ANNOTATIONS.rival] ?? "{}")),
+    writtenTo: annotations[ANNOTATIONS.namespaces]?.split(",").filter(Boolean) ?? [],
+    tunnel: readTunnel(lease),
+    port: readPort(lease),
+  };
+}
+
+export function recordsByName(records: readonly LeaseRecord[]): Map<string, LeaseRecord> {
+  return new Map(records.map((record) => [record.name, record]));
+}
+
+/** Returns the holder, if the Lease is held at the server's time `now`, and its last renewal. */
+export function stateOf(
+  { spec: own, renewedThrough: through }: LeaseRecord,
+  records: LeaseRecords,
+  now: number,
+): { readonly holder: string | undefined; readonly renewedAt: string | undefined } {
+  const spec = through === undefined ? own : effectiveSpec(own, records.get(through)?.spec);
+  return { holder: holderOf({ spec }, now), renewedAt: spec.renewTime };
+}
+
+export function presenceOf(records: LeaseRecords, now: number): SitePresence[] {
+  return records.values().filter(({ role }) => role === "owner").map((record) => {
+    const { holder, renewedAt = "" } = stateOf(record, records, now);
+    const disconnectedAt = holder === undefined ? Date.parse(renewedAt) || 0 : undefined;
+    return { name: record.owner, disconnectedAt };
+  }).toArray();
+}
+
+/** Returns one contact for each source. One that has joined or left a site has several Leases. */
+export function contactsOf(records: LeaseRecords, now: number): SiteContact[] {
+  const contacts = new Map<string, SiteContact>();
+  for (const record of records.values().filter(({ isContact }) => isContact)) {
+    const { source, owner, spec, certificateExpires, report } = record;
+    const { holder, renewedAt } = stateOf(record, records, now);
+    const tunnel = liveTunnel(records, source, now)?.status;
+    const observed = rivalProblems(record.rival, parseLabel(record.stream)?.process, now);
+    const contact = {
+      source,
+      isConnected: holder !== undefined,
+      connectedAt: holder && readTime(spec.acquireTime),
+      lastContact: readTime(renewedAt),
+      certificateExpires,
+      replica: holder && instanceOf(holder),
+      memberOf: owner === source ? undefined : owner.slice(siteSourceName("").length),
+      report,
+      ...(tunnel && { tunnel }),
+      ...(observed.length > 0 && { observed }),
+    };
+    const other = contacts.get(source);
+    if (other === undefined || isMoreRecent(contact, other)) contacts.set(source, contact);
+  }
+  return [...contacts.values()];
+}
+
+/** Returns a source's tunnel. It has a holder only if that replica renews its Lease. */
+export function liveTunnel(
+  records: LeaseRecords,
+  source: string,
+  now: number,
+): TunnelRecord | undefined {
+  const tunnel = records.get(tunnelLeaseName(source))?.tunnel;
+  if (tunnel?.holder === undefined) return tunnel;
+  const replica = records.get(replicaLeaseName(tunnel.holder));
+  if (holderOf(replica, now) !== undefined) return tunnel;
+  return abandoned(tunnel, readTime(replica?.spec.renewTime) ?? new Date(now).toISOString());
+}
+
+function isMoreRecent(one: SiteContact, other: SiteContact): boolean {
+  if (one.isConnected !== other.isConnected) return one.isConnected;
+  return (one.lastContact ?? "") > (other.lastContact ?? "");
+}
+
+function roleOf(
+  { metadata: { name, labels, annotations = {} } }: LeaseObject,
+): LeaseRecord["role"] {
+  if (labels?.[ROLE_KEY] === "replica") return "replica";
+  const owner = annotations[OWNER_KEY];
+  const memberOf = annotations[ANNOTATIONS.memberOf];
+  if (owner === undefined || name !== claimedName({ owner, memberOf })) return "other";
+  return memberOf === undefined ? "owner" : "member";
+}

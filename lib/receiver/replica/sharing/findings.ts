@@ -1,0 +1,57 @@
+/** The findings about hosts that several sites serve through replicas. */
+import { type Problem, problem, RULES } from "../../../sinks/kubernetes/findings.ts";
+import { type LiveObject, OWNER_KEY } from "../../../sinks/kubernetes/objects.ts";
+import { SERVICE_ENTRY } from "../../../snapshot/instances.ts";
+import { listFirst } from "../../../base/text.ts";
+import type { ObjectName } from "../../../model/blocks.ts";
+import type { Obstacle } from "../../../sinks/kubernetes/workloads/changes.ts";
+
+/** A site must not learn the names of others. */
+const OWNER_REMEDY = `the owner, which the entry's annotation ${OWNER_KEY} names; if that site ` +
+  "is gone or revoked, `pinnace cluster remove` passes the entry on";
+
+export function differentDefinition(name: string, entry: LiveObject): Problem {
+  const { ports = [], resolution, location = "MESH_EXTERNAL" } = JSON.parse(entry.spec);
+  const texts = ports.map((one: Record<string, unknown>) =>
+    `${one.number}/${one.protocol} ${one.name}`
+  );
+  return problem(
+    RULES.sharedHost,
+    { kind: SERVICE_ENTRY, name },
+    `it differs from ${entry.name}, which another site owns and which has the hosts ` +
+      `${listFirst(entry.hosts, 3)}, the ports ${
+        listFirst(texts, 5)
+      }, ${resolution} and ${location}`,
+    `use the same, or make this change at most sites and at ${OWNER_REMEDY}`,
+  );
+}
+
+export function awaitsOtherSites(name: string, agreeing: number, serving: number): Problem {
+  return problem(
+    RULES.sharedHost,
+    { kind: SERVICE_ENTRY, name },
+    "the change of its hosts, ports, resolution or location would drop the endpoints of other " +
+      `sites: only ${agreeing} of the ${serving} that serve it have made it`,
+    "it applies once more than half have; remove sites that are gone with `pinnace cluster remove`",
+  );
+}
+
+export function differentRule(rule: ObjectName, entry: LiveObject): Problem {
+  return problem(
+    RULES.sharedHost,
+    rule,
+    `the site that owns ${entry.name} decides the rules for its hosts, and has no such ${rule.kind}`,
+    `make the change at ${OWNER_REMEDY}`,
+  );
+}
+
+export function notMerged(name: string, { message, hint = "" }: Obstacle): Problem {
+  const text = `not all of its endpoints are merged with those of the other sites: ${message}`;
+  return problem(RULES.sharedHost, { kind: SERVICE_ENTRY, name }, text, hint);
+}
+
+export function notShareable(name: string, { message, hint = "" }: Obstacle): Problem {
+  const text = `its endpoints stay inline, so no other site can serve its hosts: ${message}`;
+  const found = problem(RULES.sharedHost, { kind: SERVICE_ENTRY, name }, text, hint);
+  return { ...found, severity: "warning" };
+}

@@ -1,0 +1,174 @@
+/** Writes the resources of one stream to the cluster, for as long as it holds its source's Lease. */
+import { matchesAny } from "../../base/pattern.ts";
+import { policyOf } from "../../ingest/source_rules.ts";
+import { mergeModeOf, type Settings } from "../../model/settings.ts";
+import type { DeliveryState, Reporter } from "../../plugin/destination.ts";
+import type { Problems } from "../../plugin/problem_report.ts";
+import type { Collections } from "../../publish/source_states.ts";
+import { emptySnapshot } from "../../snapshot/snapshot.ts";
+import { SnapshotViews } from "../../view/select.ts";
+import {
+  type ClusterHold,
+  DeletionGuard,
+  describeClusterHold,
+} from "../../sinks/kubernetes/deletion_guard.ts";
+import type { Plan } from "../../sinks/kubernetes/plan.ts";
+import { Reconciler } from "../../sinks/kubernetes/reconciler.ts";
+import type { Outcome, Review } from "../../sinks/kubernetes/steps.ts";
+import { describeEnd, NO_PROBLEMS, type ReplicaContext, type RunningDelivery } from "./delivery.ts";
+import {
+  ANNOTATIONS,
+  type Claim,
+  instanceOf,
+  leaseName,
+  type LeaseObject,
+  roleEpoch,
+} from "./lease_rules.ts";
+import type { Hold } from "../../publish/types.ts";
+import { plainCommand } from "../../base/shell.ts";
+import { isRestricted, rankingNamespaces } from "../../snapshot/grants/rights.ts";
+import { LeaseKeeper } from "./lease_keeper.ts";
+import type { SiteReport } from "../../model/fleet.ts";
+import type { SourcePorts } from "./tunnel/source_ports.ts";
+import { SITE_PLANNER } from "./sharing/site_plan.ts";
+
+interface State extends DeliveryState {
+  readonly report: Reporter;
+}
+
+export class SourceDelivery implements RunningDelivery {
+  readonly lost: Promise<string>;
+  readonly done: Promise<void>;
+  problems: Problems = NO_PROBLEMS;
+  readonly #context: ReplicaContext;
+  readonly #claim: Claim;
+  readonly #abort = new AbortController();
+  readonly #keeper: LeaseKeeper;
+  readonly #guard: DeletionGuard;
+  readonly #reconciler: Reconciler<State>;
+  readonly #ports: SourcePorts<State> | undefined;
+  readonly #views = new SnapshotViews();
+  /** Whether the guard has passed a state of this stream. */
+  #hasPassed = false;
+
+  constructor(context: ReplicaContext, claim: Claim, taken: LeaseObject) {
+    const { cluster, settings } = this.#context = context;
+    const { owner } = this.#claim = claim;
+    const signal = AbortSignal.any([cluster.signal, this.#abort.signal]);
+    this.#keeper = new LeaseKeeper(context, claim, taken, signal);
+    const { lease } = this.#keeper;
+    this.#guard = new DeletionGuard(owner);
+    this.#reconciler = new Reconciler<State>({
+      cluster,
+      owner,
+      settings,
+      describeHold: (hold) => {
+        const { id, message: reason, alternative } = this.#toHold(hold);
+        const remedy =
+          `if the removal is intended, run \`${plainCommand("snapshots", "confirm", id)}\` ` +
+          `on the replica ${instanceOf(claim.holder)}, or: ${alternative}`;
+        return { code: "held", reason, remedy };
+      },
+      sitePlanner: () => mergeModeOf(settings()) === "refuse" ? undefined : SITE_PLANNER,
+      namespaces: lease,
+      fence: () => lease.fence(),
+      mayWrite: (name, namespace) => mayWrite(settings(), name, namespace),
+      log: context.log.with({ source: claim.name }),
+      review: (plan, { collections }) => this.#review(plan, collections),
+      grantsIn: ({ grants }) => grants && isRestricted(grants) ? () => grants : undefined,
+      onOutcome: (state, outcome, tolerated) => {
+        this.#setProblems(outcome);
+        state.report(outcome.blocked, tolerated);
+      },
+    });
+    const tasks = [this.#reconciler.run(signal), this.#keeper.run((id) => this.#confirm(id))];
+    this.#ports = context.tunnels()?.portsFor(
+      claim.name,
+      roleEpoch(taken) ?? claim.holder,
+      (state: State) => this.#reconciler.set(state),
+      signal,
+    );
+    if (this.#ports !== undefined) tasks.push(this.#ports.run(signal));
+    this.lost = Promise.race(tasks).catch(describeEnd);
+    this.done = this.lost.then(async () => {
+      this.#abort.abort();
+      await Promise.allSettled(tasks);
+      await this.#keeper.release();
+    });
+  }
+
+  update({ collections: all, refused, grants }: DeliveryState, report: State["report"]): void {
+    const { select, settings } = this.#context;
+    // A member of a site that sends nothing valid must yield to another.
+    const entries = all.get("ServiceEntry");
+    const hasSynced = entries !== undefined && (entries.size > 0 || refused.size === 0);
+    if (hasSynced && this.#claim.owner !== this.#claim.name) {
+      this.#keeper.annotate("synced", "true");
+    }
+    const view = select &&
+      this.#views.of(select, { ...emptySnapshot(settings()), collections: all });
+    const next = this.#ports ?? this.#reconciler;
+    next.set({ collections: view?.collections ?? all, refused, grants, report });
+  }
+
+  describe(report: SiteReport): void {
+    this.#keeper.annotate("report", JSON.stringify(report));
+  }
+
+  [Symbol.dispose](): void {
+    this.#abort.abort();
+  }
+
+  #review(plan: Plan, desired: Collections): Review {
+    const { cluster, settings } = this.#context;
+    const { instance } = this.#claim;
+    const isEmpty = desired.values().every(({ size }) => size === 0);
+    const isOtherInstance = (this.#keeper.lease.annotation("instance") ?? instance) !== instance;
+    const hold = this.#guard.check({
+      plan,
+      owned: plan.owned,
+      isVetted: () => false,
+      limit: settings().push.guard,
+      isUnproven: !this.#hasPassed && (isEmpty || isOtherInstance),
+      now: cluster.clock.now(),
+    });
+    this.#hasPassed ||= hold === undefined;
+    if (this.#hasPassed) this.#keeper.annotate("instance", instance);
+    return { hold, removable: plan.orphans, problems: [] };
+  }
+
+  #confirm(id: string): void {
+    if (this.#guard.confirm(id)) this.#reconciler.wake();
+  }
+
+  #setProblems({ problems, hold }: Outcome): void {
+    const held = hold && this.#toHold(hold);
+    const before = this.problems;
+    this.problems = held === undefined && problems.length === 0 ? NO_PROBLEMS : {
+      findings: problems.map((one) => ({
+        ...one,
+        message: `${one.message} (source ${this.#claim.name})`,
+      })),
+      holds: held ? [held] : [],
+    };
+    if (this.problems !== before) this.#context.onProblems();
+  }
+
+  #toHold(hold: ClusterHold): Hold {
+    const { name, owner } = this.#claim;
+    return {
+      ...hold,
+      part: name,
+      message: `source ${name} ${describeClusterHold(hold)}`,
+      alternative: `kubectl annotate --overwrite -n ${this.#context.leases.namespace} lease ` +
+        `${leaseName(owner)} ${ANNOTATIONS.confirm}=${hold.id}`,
+      confirm: () => this.#confirm(hold.id),
+    };
+  }
+}
+
+/** An owner that `receive.from` does not know, such as an edge with its own sink, has no limits. */
+function mayWrite(settings: Settings, name: string, namespace: string): boolean {
+  const namespaces = rankingNamespaces(policyOf({ name }, settings) ?? { namespaces: [] });
+  return namespaces.length === 0 || matchesAny(namespaces, namespace);
+}

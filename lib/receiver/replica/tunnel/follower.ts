@@ -1,0 +1,99 @@
+/**
+ * Keeps tunnelled endpoints at the replica that holds their tunnel. That replica writes its own
+ * address, and every replica removes the endpoints of a tunnel that none holds. Neither changes
+ * what the owner has planned, so neither needs the owner's Lease or its stream.
+ */
+import { Writer } from "../../../sinks/kubernetes/writer.ts";
+import { type TunnelContext, tunnelledObjects } from "./context.ts";
+import type { Finding } from "../../../model/finding.ts";
+import { isGone, type LiveObject } from "../../../sinks/kubernetes/objects.ts";
+import { addressIn, readTunnel, tunnelLeaseName, type TunnelRecord } from "./records.ts";
+import { forEachConcurrently } from "../../../base/semaphore.ts";
+import { MAX_SLOW } from "../../../sinks/kubernetes/steps.ts";
+
+/** The time before a refused write is tried again, in milliseconds. */
+const RETRY_AFTER = 5000;
+
+const MAX_FINDINGS = 50;
+
+export class Follower {
+  readonly #context: TunnelContext;
+  readonly #identity: string | undefined;
+  /** The last refusal, by source. */
+  readonly #failures = new Map<string, { readonly finding: Finding; readonly retryAt: number }>();
+  #isOutdated = true;
+
+  /** `identity` is undefined if this replica holds no tunnels. */
+  constructor(context: TunnelContext, identity: string | undefined) {
+    const { cluster, directory } = this.#context = context;
+    this.#identity = identity;
+    cluster.subscribe(({ tunnel }) => this.#isOutdated ||= tunnel !== undefined);
+    directory.observe((name) => {
+      const record = directory.records.get(name);
+      this.#isOutdated ||= record === undefined || record.tunnel !== undefined;
+    });
+  }
+
+  get findings(): readonly Finding[] {
+    return this.#failures.values().take(MAX_FINDINGS).map(({ finding }) => finding).toArray();
+  }
+
+  /** Whether the last {@link follow} found nothing to move, and nothing has changed since. */
+  get isCurrent(): boolean {
+    return !this.#isOutdated;
+  }
+
+  /** Costs nothing unless a tunnel or a tunnelled object has changed. */
+  async follow(): Promise<void> {
+    if (!this.#isOutdated) return;
+    const { cluster: { clock }, directory, onProblems } = this.#context;
+    const misplaced = new Map<string, LiveObject[]>();
+    const bySource = Map.groupBy(tunnelledObjects(this.#context), ({ tunnel }) => tunnel!.source);
+    for (const [source, all] of bySource) {
+      const some = this.#misplaced(all, directory.records.get(tunnelLeaseName(source))?.tunnel);
+      if (some.length > 0) misplaced.set(source, some);
+    }
+    this.#isOutdated = misplaced.size > 0;
+    const before = JSON.stringify(this.findings);
+    for (const source of this.#failures.keys()) {
+      if (!misplaced.has(source)) this.#failures.delete(source);
+    }
+    await forEachConcurrently(misplaced, MAX_SLOW, async ([source, some]) => {
+      const retryAt = this.#failures.get(source)?.retryAt ?? -Infinity;
+      if (clock.now() >= retryAt) await this.#move(source, some);
+    });
+    if (JSON.stringify(this.findings) !== before) onProblems();
+  }
+
+  #misplaced(objects: readonly LiveObject[], record: TunnelRecord | undefined): LiveObject[] {
+    if (record?.holder !== undefined && record.holder !== this.#identity) return [];
+    return objects.filter((live) =>
+      !isGone(live) && live.tunnel!.address !== addressIn(record, live.tunnel!.ports)
+    );
+  }
+
+  /** The Lease is read after the objects, so a write conflicts with that of any later holder. */
+  async #move(source: string, objects: readonly LiveObject[]): Promise<void> {
+    const { cluster, leases, log } = this.#context;
+    const lease = await leases.get(tunnelLeaseName(source), cluster.signal);
+    const record = lease && readTunnel(lease);
+    const writer = new Writer(cluster, source, cluster.signal, undefined);
+    const written: (string | undefined)[] = [];
+    await forEachConcurrently(this.#misplaced(objects, record), MAX_SLOW, async (live) => {
+      const address = addressIn(record, live.tunnel!.ports);
+      const result = await writer.move(live, address);
+      if (result === "updated") written.push(address);
+      else if (result !== undefined) {
+        const message =
+          `its endpoints cannot follow the tunnel of ${source}: ${result.problem.message}`;
+        const retryAt = cluster.clock.now() + RETRY_AFTER;
+        this.#failures.set(source, { finding: { ...result.problem, message }, retryAt });
+      }
+    });
+    for (const [address, { length: count }] of Map.groupBy(written, (one) => one)) {
+      if (address === undefined) {
+        log.info("removed endpoints that have no tunnel", { source, count });
+      } else log.info("published tunnel endpoints", { source, address, count });
+    }
+  }
+}

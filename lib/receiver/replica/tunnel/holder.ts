@@ -1,0 +1,239 @@
+/**
+ * Listens on the ports of the sources whose tunnels reach this replica, and records that in their
+ * Leases. It outlives the sink's connection to the cluster, so an outage leaves traffic alone.
+ */
+import type { PortLease } from "../../../tunnel/port_table.ts";
+import type { TunnelHub } from "../../../tunnel/transport/hub.ts";
+import { type LeaseRecord, recordOf } from "../lease_records.ts";
+import type { Clock } from "../../../base/clock.ts";
+import { abandoned, tunnelLease, tunnelLeaseName, type TunnelRecord } from "./records.ts";
+import type { TunnelPlacement, TunnelSettings, TunnelStatus } from "../../../model/tunnel.ts";
+import { cannotWatch, type TunnelContext } from "./context.ts";
+import { ClusterPorts } from "./ports.ts";
+import { forEachConcurrently } from "../../../base/semaphore.ts";
+import { MAX_SLOW } from "../../../sinks/kubernetes/steps.ts";
+import { mustRecord } from "./holding.ts";
+import type { TunnelKeeper } from "../../../plugin/destination.ts";
+import type { ReplicaLease } from "../replica_lease.ts";
+import { handOver } from "./hand_over.ts";
+import { PublishedSources } from "./published.ts";
+import { servedBox } from "./served_box.ts";
+
+/** A tunnel that returns within this time keeps its endpoints. Milliseconds. */
+const RELEASE_AFTER = 3000;
+
+/** The interval at which ports are checked, and tried again, in milliseconds. */
+const LISTEN_RETRY = 10_000;
+
+/** How long the result of a write stands in for the watch, in milliseconds. */
+const WATCH_LAG = 5000;
+
+const NO_CONTACT = "this replica's API server is unreachable or slow";
+
+/** Follows the `instance` in the identity of a replica that accepts tunnels. */
+const HOLDER_MARK = "/tunnel-";
+
+interface Listeners extends Pick<TunnelRecord, "listening" | "taken"> {
+  readonly leases: readonly PortLease[];
+  readonly error: TunnelStatus["lastError"];
+  readonly at: number;
+}
+
+interface HeldTunnel {
+  readonly source: string;
+  readonly leaseName: string;
+  status: TunnelStatus;
+  lastUp: number;
+  listeners?: Listeners;
+  /** The ID of the tunnel for which the Lease was last taken. */
+  recordedTunnel?: number | undefined;
+  /** Whether endpoints may have this address. It stays set while the cluster cannot be read. */
+  isPublished?: boolean;
+  written?: { readonly record: LeaseRecord | undefined; readonly at: number };
+}
+
+/** The last connection to the cluster. After its end, it still has what was last read. */
+interface Connection {
+  readonly context: TunnelContext;
+  readonly lease: Pick<ReplicaLease, "isLate">;
+  /** Whether the API server has lately been down or slow. */
+  readonly isUnsettled: () => boolean;
+  readonly published: PublishedSources;
+}
+
+export class TunnelHolder implements TunnelKeeper {
+  readonly identity: string;
+  readonly hub: TunnelHub;
+  readonly settings: TunnelSettings;
+  readonly #clock: Clock;
+  readonly #held = new Map<string, HeldTunnel>();
+  #isLeaving = false;
+  #connection: Connection | undefined;
+
+  constructor(hub: TunnelHub, settings: TunnelSettings, instance: string, clock: Clock) {
+    this.identity = instance + HOLDER_MARK + crypto.randomUUID().slice(0, 8);
+    this.hub = hub;
+    this.settings = settings;
+    this.#clock = clock;
+  }
+
+  /** The sources that have ports which cannot be opened, each with a reason. */
+  get listenErrors(): string[] {
+    return [...this.#held.values()].flatMap(({ source, listeners }) =>
+      listeners?.error ? `${listeners.error.message} (source ${source})` : []
+    );
+  }
+
+  connect(context: TunnelContext, lease: Connection["lease"], isUnsettled: () => boolean): void {
+    const published = new PublishedSources(context, this.settings.address);
+    this.#connection = { context, lease, isUnsettled, published };
+  }
+
+  /**
+   * A replica turns away a site whose endpoints it could not publish. The edge then keeps dialling
+   * until it reaches the published one.
+   */
+  placementOf(source: string): TunnelPlacement {
+    const { context: { cluster, directory }, isUnsettled } = this.#connection!;
+    const isolation = this.#isolation;
+    const isPublished = this.#held.get(source)?.isPublished === true;
+    const served = servedBox(directory.records, source);
+    if (isPublished) return { served, isPublished, isolation };
+    const stored = directory.records.get(tunnelLeaseName(source))?.tunnel;
+    const isElsewhere = stored?.holder !== undefined && stored.status.state === "up";
+    const canPublish = !cluster.signal.aborted && directory.problem === undefined;
+    return {
+      served,
+      isPublished,
+      isolation,
+      shouldStayElsewhere: isElsewhere && isUnsettled(),
+      refusal: canPublish ? undefined : isolation,
+    };
+  }
+
+  handOver(): Promise<void> {
+    const replicas = this.#connection!.context.directory.liveReplicas() ?? [];
+    return handOver({
+      clock: this.#clock,
+      hasSuccessor: [...replicas].some((one) => one !== this.identity && one.includes(HOLDER_MARK)),
+      isPublished: () => this.#held.values().some(({ isPublished }) => isPublished),
+      idleTime: () => this.hub.idleTime,
+      leave: () => this.#isLeaving = true,
+    });
+  }
+
+  /** Sends no request unless something has changed. Calls must not overlap. */
+  async sync(ports: ClusterPorts): Promise<void> {
+    const { context } = this.#connection!;
+    for (const [source, status] of this.hub.statuses()) {
+      if (status.state !== "up" || this.#held.has(source)) continue;
+      const leaseName = tunnelLeaseName(source);
+      this.#held.set(source, { source, leaseName, status, lastUp: this.#clock.now() });
+      const before = context.directory.records.get(leaseName)?.tunnel?.status;
+      const dead = before?.state === "up" ? before.deadBackends ?? [] : [];
+      const targets = new Set(ports.of(source).map(({ target }) => target));
+      this.hub.presumeDead(source, dead.filter(({ target }) => targets.has(target)));
+    }
+    await forEachConcurrently([...this.#held.values()], MAX_SLOW, async (held) => {
+      if (context.directory.problem === undefined) await this.#sync(held, ports, context);
+    });
+  }
+
+  /** A replica cannot tell an outage of the API server from being cut off alone. */
+  get #isolation(): string | undefined {
+    const { context: { cluster, directory, leases }, lease } = this.#connection!;
+    if (cluster.signal.aborted || lease.isLate) return NO_CONTACT;
+    if (directory.problem === undefined) return undefined;
+    const { reason, remedy } = cannotWatch(leases.namespace);
+    return `${reason}; ${remedy}`;
+  }
+
+  async #sync(held: HeldTunnel, ports: ClusterPorts, context: TunnelContext): Promise<void> {
+    const { source } = held;
+    await this.#listen(held, ports.of(source), context);
+    const now = this.#clock.now();
+    held.status = this.hub.status(source) ?? { ...held.status, state: "down", connections: 0 };
+    if (held.status.state === "up") held.lastUp = now;
+    // A release that is sent during an outage could arrive after the tunnel has returned.
+    const isOver = now - held.lastUp >= RELEASE_AFTER && this.#isolation === undefined;
+    await this.#record(held, isOver, context);
+    if (context.cluster.signal.aborted || context.directory.problem !== undefined) return;
+    const isHolder = this.#known(held, context)?.tunnel?.holder === this.identity;
+    held.isPublished = isHolder || this.#connection!.published.all.has(source);
+    if (!isOver || held.isPublished) return;
+    await this.#listen(held, [], context);
+    this.#held.delete(source);
+  }
+
+  async #listen(
+    held: HeldTunnel,
+    leases: readonly PortLease[],
+    context: TunnelContext,
+  ): Promise<void> {
+    const { source, listeners: before } = held;
+    const at = this.#clock.now();
+    const isSame = before?.leases.length === leases.length &&
+      leases.every((lease, index) => lease === before.leases[index]);
+    if (isSame && at - before.at < LISTEN_RETRY) return;
+    const routes = new Map(leases.map(({ port, target }) => [port, { source, target }]));
+    const failures = await this.hub.setRoutes(source, routes);
+    const message = failures.values().next().value?.message;
+    const isKnown = message === before?.error?.message;
+    const error = message === undefined ? undefined : { at: new Date().toISOString(), message };
+    held.listeners = {
+      leases,
+      at,
+      listening: [...routes.keys()].filter((port) => !failures.has(port)),
+      taken: [...routes.keys()].filter((port) => failures.get(port)?.code === "EADDRINUSE"),
+      error: isKnown ? before?.error : error,
+    };
+    if (!isKnown) context.onProblems();
+  }
+
+  /** Returns the newest version of the tunnel's Lease that this replica has seen. */
+  #known(
+    { leaseName, written }: HeldTunnel,
+    { directory }: TunnelContext,
+  ): LeaseRecord | undefined {
+    const watched = directory.records.get(leaseName);
+    if (written === undefined || this.#clock.now() - written.at >= WATCH_LAG) return watched;
+    const isCurrent = Number(watched?.resourceVersion) >= Number(written.record?.resourceVersion);
+    return isCurrent ? watched : written.record;
+  }
+
+  async #record(held: HeldTunnel, isOver: boolean, context: TunnelContext): Promise<void> {
+    const { cluster: { signal }, leases } = context;
+    const { source, leaseName, written } = held;
+    const sinceWrite = this.#clock.now() - (written?.at ?? -Infinity);
+    const known = this.#known(held, context);
+    const own = this.#describe(held, isOver);
+    const current = this.hub.current(source);
+    // A substitute gets only a Lease that no other tunnel uses.
+    const tunnel = current?.isSubstitute ? undefined : current?.id;
+    if (tunnel === undefined) held.recordedTunnel = undefined;
+    const isNew = tunnel !== held.recordedTunnel;
+    if (!mustRecord({ identity: this.identity, own, stored: known?.tunnel, isNew, sinceWrite })) {
+      return;
+    }
+    // The write may take effect even if its response is lost.
+    held.isPublished = true;
+    const stored = await leases.store(tunnelLease(own, known?.resourceVersion), signal);
+    const latest = stored ?? await leases.get(leaseName, signal);
+    held.written = { record: latest && recordOf(latest), at: this.#clock.now() };
+    if (stored !== undefined) held.recordedTunnel = tunnel;
+  }
+
+  #describe({ source, status, listeners }: HeldTunnel, isOver: boolean): TunnelRecord {
+    const { listening, taken, error } = listeners!;
+    const record = {
+      source,
+      holder: isOver ? undefined : this.identity,
+      address: this.settings.address,
+      process: this.hub.current(source)?.liveProcess,
+      listening,
+      taken,
+      status: { ...status, lastError: error ?? status.lastError },
+    };
+    return this.#isLeaving ? abandoned(record, new Date().toISOString()) : record;
+  }
+}

@@ -1,0 +1,166 @@
+/**
+ * The tunnels of a replica, during one connection to the cluster. A replica that offers none runs
+ * this too once it finds their Leases, to clean up after the others.
+ */
+import { Follower } from "./follower.ts";
+import { Sweeper } from "./sweeper.ts";
+import { RULES } from "../../../sinks/kubernetes/findings.ts";
+import type { SinkContext } from "../../../plugin/sink.ts";
+import type { TunnelHub } from "../../../tunnel/transport/hub.ts";
+import type { Leases } from "../lease.ts";
+import { TunnelHolder } from "./holder.ts";
+import { cannotWatch, type TunnelContext } from "./context.ts";
+import { ClusterPorts } from "./ports.ts";
+import { SourcePorts } from "./source_ports.ts";
+import { addressIn } from "./records.ts";
+import { liveTunnel } from "../lease_records.ts";
+import { DeadReplicas, SETTLING_TIME } from "./dead_replicas.ts";
+import { ReplicaLease } from "../replica_lease.ts";
+import type { BlockCause } from "../../../model/blocks.ts";
+import type { Finding } from "../../../model/finding.ts";
+import type { DeliveryState } from "../../../plugin/destination.ts";
+import type { EndStatus } from "../../../net/grpc/push_stream.ts";
+import type { Claim } from "../lease_rules.ts";
+import { refuseRival } from "./served_box.ts";
+import { Throttle } from "../../../log/throttle.ts";
+import { errorMessage } from "../../../base/error_message.ts";
+
+/** Milliseconds. */
+const INTERVALS = { follow: 100, hold: 250, deadReplicas: 1000, sweep: 5000, retry: 1000 };
+
+const MAX_FINDINGS = 50;
+
+const holders = new WeakMap<TunnelHub, TunnelHolder>();
+
+/** Returns the same holder for every connection to the cluster. Undefined if tunnels are off. */
+export function holderFor({ inbound, instance, clock }: SinkContext): TunnelHolder | undefined {
+  if (inbound.tunnel === undefined) return undefined;
+  const { hub, settings } = inbound.tunnel;
+  const holder = holders.get(hub) ?? new TunnelHolder(hub, settings, instance, clock);
+  holders.set(hub, holder);
+  return holder;
+}
+
+export interface TunnelsOptions {
+  readonly holder: TunnelHolder | undefined;
+  /** The queue of the replica's own requests. */
+  readonly ownLeases: Leases;
+  readonly isAfterOutage: boolean;
+}
+
+export class ReplicaTunnels {
+  readonly #context: TunnelContext;
+  readonly #holder: TunnelHolder | undefined;
+  readonly #ports: ClusterPorts;
+  readonly #follower: Follower;
+  readonly #sources = new Map<string, Pick<SourcePorts<never>, "wake" | "wanted">>();
+
+  /** Runs as long as the cluster. */
+  constructor(context: TunnelContext, { holder, ownLeases, isAfterOutage }: TunnelsOptions) {
+    const { cluster, directory, leases } = this.#context = context;
+    this.#holder = holder;
+    this.#ports = new ClusterPorts(leases, (source) => this.#sources.get(source)?.wake());
+    directory.observe((name) => this.#ports.learn(name, directory.records.get(name)));
+    cluster.locateTunnel = ({ receiver, source, ports }) => {
+      if (receiver !== leases.namespace) return undefined;
+      return addressIn(liveTunnel(directory.records, source, directory.now), ports);
+    };
+    this.#follower = new Follower(context, holder?.identity);
+    // This Lease is left to expire, because the tunnels stay when the sink connects again.
+    const lease = holder && new ReplicaLease(cluster, ownLeases, holder.identity);
+    const outageEnd = isAfterOutage ? cluster.clock.now() : -Infinity;
+    const isUnsettled = (): boolean =>
+      cluster.clock.now() - Math.max(outageEnd, lease?.lateAt ?? -Infinity) < SETTLING_TIME;
+    const dead = new DeadReplicas(context, isUnsettled, holder?.identity);
+    const sweeper = new Sweeper(
+      context,
+      this.#ports,
+      (source) => this.#sources.get(source)?.wanted,
+    );
+    this.#repeat(() => this.#follower.follow(), INTERVALS.follow);
+    this.#repeat(() => dead.release(), INTERVALS.deadReplicas);
+    this.#repeat(() => sweeper.sweep(), INTERVALS.sweep);
+    if (holder === undefined || lease === undefined) return;
+    holder.connect(context, lease, isUnsettled);
+    this.#repeat(async () => {
+      await lease.start().catch((error) => cluster.fail(error));
+      await holder.sync(this.#ports);
+    }, INTERVALS.hold);
+  }
+
+  /** Set if this replica offers tunnels, but cannot publish them. */
+  get obstacle(): BlockCause | undefined {
+    const { directory, leases } = this.#context;
+    return this.#holder && directory.problem ? cannotWatch(leases.namespace) : undefined;
+  }
+
+  get findings(): readonly Finding[] {
+    const { obstacle } = this;
+    if (obstacle !== undefined) {
+      return [{
+        rule: RULES.leaseAccess.id,
+        severity: "error",
+        message: obstacle.reason,
+        hint: obstacle.remedy,
+      }];
+    }
+    const errors = this.#holder?.listenErrors.slice(0, MAX_FINDINGS) ?? [];
+    return [...this.#follower.findings, ...errors.map(portFinding)];
+  }
+
+  /** Returns undefined if this replica offers no tunnels. Its receiver then refuses marked objects. */
+  portsFor<State extends DeliveryState>(
+    source: string,
+    epoch: string,
+    deliver: (state: State) => void,
+    signal: AbortSignal,
+  ): SourcePorts<State> | undefined {
+    if (this.#holder === undefined) return undefined;
+    const { settings } = this.#holder;
+    const ports = new SourcePorts({
+      context: this.#context,
+      source,
+      epoch,
+      ports: this.#ports,
+      settings,
+      deliver,
+    });
+    this.#sources.set(source, ports);
+    signal.addEventListener("abort", () => {
+      if (this.#sources.get(source) === ports) this.#sources.delete(source);
+    }, { once: true });
+    return ports;
+  }
+
+  refuseRival(claim: Claim, signal: AbortSignal): Promise<EndStatus | undefined> {
+    return refuseRival(this.#context, claim, signal);
+  }
+
+  /** A failed task must not end the streams of sources. The cluster's own check notices an outage. */
+  #repeat(task: () => Promise<void>, interval: number): void {
+    const { cluster, directory, log } = this.#context;
+    const failures = new Throttle({ period: 60_000 });
+    void cluster.monitor(async () => {
+      if (directory.problem !== undefined) return;
+      try {
+        await task();
+      } catch (error) {
+        if (cluster.signal.aborted) return;
+        failures.run(
+          "",
+          () => log.warn("cannot update tunnels in the cluster", { reason: errorMessage(error) }),
+        );
+        await cluster.clock.sleep(INTERVALS.retry, cluster.signal);
+      }
+    }, interval);
+  }
+}
+
+function portFinding(reason: string): Finding {
+  return {
+    rule: RULES.tunnelPort.id,
+    severity: RULES.tunnelPort.severity,
+    message: `the endpoints of a tunnel port are not published: ${reason}`,
+    hint: "it is retried; check `receive.tunnel` and `limits.connections`",
+  };
+}
