@@ -5,7 +5,7 @@ import type { GrantsOf } from "./confinement.ts";
 import type { ObjectIndex } from "./object_index.ts";
 import type { LiveObject } from "./objects.ts";
 import type { Membership, Plan, PlanInput } from "./plan.ts";
-import type { Departure } from "./steps.ts";
+import type { Departure } from "./departure.ts";
 import type { WorkloadGenerator } from "./workloads/generate.ts";
 import type { ShapeInput } from "./workloads/changes.ts";
 import type { Shaped } from "./workloads/shapes.ts";

@@ -16,15 +16,7 @@ import type { Plan, Write } from "./plan.ts";
 import { MAX_IN_FLIGHT } from "./api/client.ts";
 import { isOfRegistry, SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { Dependences } from "../../snapshot/dependence.ts";
-
-/** Takes the place of deleting an entry that other sites serve too. */
-export interface Departure {
-  /** The site that gets the entry and its rules. Absent if the one that leaves does not own them. */
-  readonly successor?: string;
-  readonly handedOver: readonly LiveObject[];
-  /** The endpoints of the site that leaves. */
-  readonly workloads: readonly LiveObject[];
-}
+import type { Departure } from "./departure.ts";
 
 /** The decision on what a plan would remove. */
 export interface Review {

@@ -25,7 +25,7 @@ import type { ObjectName } from "../../model/blocks.ts";
 import { OBJECT } from "./api/reply_shapes.ts";
 import { place, type Placed, PLACEMENT_KEY, type TunnelUse } from "./placement.ts";
 import { WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
-import type { Departure } from "./steps.ts";
+import type { Departure } from "./departure.ts";
 
 /** A failed request. */
 export interface Failure {

@@ -17,7 +17,7 @@ import { namespaceOf } from "../../../model/resource.ts";
 import { SELECTOR_KEY } from "../../../sinks/kubernetes/spec_summary.ts";
 import { liveClaims } from "../../../sinks/kubernetes/confinement.ts";
 import { RULE_KINDS } from "../../../model/shared_hosts.ts";
-import type { Departure } from "../../../sinks/kubernetes/steps.ts";
+import type { Departure } from "../../../sinks/kubernetes/departure.ts";
 
 /** Returns the generated WorkloadEntries of all sites for a definition, withdrawn ones included. */
 export function workloadsFor(objects: ObjectIndex, namespace: string, id: string): LiveObject[] {

@@ -35,7 +35,7 @@ import { type Claims, claimsOfResource } from "../../../snapshot/grants/claims.t
 import { differentRule } from "./findings.ts";
 import { Collection } from "../../../snapshot/collection.ts";
 import { RULE_KINDS } from "../../../model/shared_hosts.ts";
-import type { Departure } from "../../../sinks/kubernetes/steps.ts";
+import type { Departure } from "../../../sinks/kubernetes/departure.ts";
 
 export const SITE_PLANNER: SitePlanner = {
   entriesToShare,
