@@ -7,7 +7,7 @@ import { matchesAny } from "../base/pattern.ts";
 import type { Resource } from "../model/resource.ts";
 import type { Collection } from "../snapshot/collection.ts";
 import { splitRuns } from "../store/sections.ts";
-import type { Snapshot } from "../snapshot/snapshot.ts";
+import { type Snapshot, sourceOf } from "../snapshot/snapshot.ts";
 import type { ResourceLine } from "./resource_schema.ts";
 
 /** Selects the resources to list. */
@@ -79,9 +79,10 @@ function* chunksOf(
   const resources = collections.reduce((sum, [, { size }]) => sum + size, 0);
   yield encodeLines([{ snapshot: snapshot.id, instance, resources }]);
   for (const [kind, collection] of collections) {
-    const origins = snapshot.origins?.get(kind);
     for (const run of splitRuns(collection)) {
-      yield encodeLines(run.map((one) => lineOf(kind, one, origins?.get(one.name)?.version)));
+      yield encodeLines(
+        run.map((one) => lineOf(kind, one, sourceOf(snapshot.origins, kind, one.name))),
+      );
     }
   }
   yield encodeLines([{ end: true }]);

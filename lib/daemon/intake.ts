@@ -16,6 +16,7 @@ import type { Block } from "../model/blocks.ts";
 import type { Overlay } from "../rollout/overlay.ts";
 import type { BlockedEntries } from "../publish/merge/offer.ts";
 import type { TunnelHost } from "./receiver_tunnels.ts";
+import { sourceOf } from "../snapshot/snapshot.ts";
 
 export interface IntakeOptions {
   readonly store: SnapshotStore;
@@ -80,7 +81,7 @@ export class Intake {
     const blockedInCluster = (source: string) => {
       const origins = shared.cache.current?.snapshot.origins;
       return hooks.sinkBlocks().filter(({ kind, name }) =>
-        origins?.get(kind)?.get(name)?.version === source
+        sourceOf(origins, kind, name) === source
       );
     };
     this.sources = new SourceManager({
@@ -105,7 +106,7 @@ export class Intake {
         held: () => publisher.holds(),
         hidden: (name) => merge.hidden(name),
       },
-      standingOf: (name) => ({
+      conflictsOf: (name) => ({
         undelivered: [
           ...blockedInCluster(name),
           ...this.sources.tunnelling?.routes.blocksOf(name) ?? [],
@@ -113,7 +114,7 @@ export class Intake {
         ],
         lost: Array.from(merge.hidden(name), conflictBlock),
         joinsLocal: () => merge.joinsLocal(name),
-        surroundings: (domain) => merge.surroundingsOf(name, domain),
+        existingHosts: (domain) => merge.existingHostsOf(name, domain),
         predict: (kind, resource) => {
           const conflict = merge.predict(name, kind, resource, blockedEntry);
           return conflict && conflictBlock(conflict);

@@ -29,7 +29,7 @@ import { reportServing, type Verdicts } from "./serving_report.ts";
 import { sourceStatuses } from "./source_status.ts";
 import { ReceiverListener, type ReceiverListenerOptions } from "../receiver/stream/listener.ts";
 import type { Alert } from "../model/alerts.ts";
-import type { Standing } from "../ingest/source_context.ts";
+import type { SourceConflicts } from "../ingest/source_context.ts";
 import type { BlockedAt } from "../admin/blocked.ts";
 import { Collection } from "../snapshot/collection.ts";
 import { type TlsTarget, tlsTargetsIn } from "../snapshot/tls_targets.ts";
@@ -48,7 +48,7 @@ import { hasStandIns } from "../ingest/tunnelled.ts";
 export interface SourceManagerOptions
   extends Omit<ReceiverListenerOptions, "registry" | "validate" | "serving"> {
   readonly verdicts: Verdicts;
-  readonly standingOf: (name: string) => Standing;
+  readonly conflictsOf: (name: string) => SourceConflicts;
   readonly store: SourceStore;
   readonly warmup: Omit<WarmupOptions, "clock" | "sources">;
   /** Publishes a source's resources; see `Publisher.offer`. */
@@ -123,7 +123,7 @@ export class SourceManager implements AsyncDisposable {
           : options.offer(name, collections, offer);
       },
       tunnels: () => this.#tunnels,
-      standingOf: (name) => this.#isReplica ? undefined : options.standingOf(name),
+      conflictsOf: (name) => this.#isReplica ? undefined : options.conflictsOf(name),
       pause: options.pause,
       allowed: options.allowed,
       onEvent: (event) => {

@@ -8,7 +8,7 @@ import type { SourceStatus } from "./source_events.ts";
 import { siteSourceName, type SourcePolicy } from "./source_rules.ts";
 import { RejectedPushes } from "./rejected_pushes.ts";
 import { byteLengthOf, initialVersions, sizeProblem } from "./source_set.ts";
-import type { SourceContext, Standing } from "./source_context.ts";
+import type { SourceConflicts, SourceContext } from "./source_context.ts";
 import { type AppliedPushes, BlockedChanges } from "./blocked_changes.ts";
 import { isRestricted, rankingNamespaces, type SourceGrants } from "../snapshot/grants/rights.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
@@ -89,10 +89,10 @@ export class KnownSource extends SourceResources {
     const hasRules = this.set.collections.entries()
       .some(([kind, { size }]) => kind !== SERVICE_ENTRY && size > 0);
     const isDue = isRestricted(this.#grants)
-      ? !this.#isAudited || hasRules || !this.#record.isEmpty || this.#standing()?.joinsLocal()
+      ? !this.#isAudited || hasRules || !this.#record.isEmpty || this.#conflicts()?.joinsLocal()
       : this.blocked.hasConflict;
-    if (isDue && this.#standing() !== undefined) {
-      const { set, blocked } = this.#admit([], this.#standing());
+    if (isDue && this.#conflicts() !== undefined) {
+      const { set, blocked } = this.#admit([], this.#conflicts());
       if (stream !== undefined) stream.blocked = blocked;
       if (set !== this.set) void this.adopt(set, false);
     }
@@ -231,7 +231,7 @@ export class KnownSource extends SourceResources {
     this.#lastPushAt = clock.now();
     for (const { head } of pushes) this.#rejected.accepted(head.type, stream);
     const before = this.set;
-    const { set, blocked } = this.#admit(screened, isManaged ? undefined : this.#standing());
+    const { set, blocked } = this.#admit(screened, isManaged ? undefined : this.#conflicts());
     const maxBytes = Math.min(maxSetBytes, maxBytesOf(this.#grants));
     const message = sizeProblem(before, set, maxBytes, blocked.byteLength);
     if (message !== undefined) {
@@ -281,13 +281,13 @@ export class KnownSource extends SourceResources {
     return prepared;
   }
 
-  #admit(pushes: readonly AcceptedPush[], standing: Standing | undefined): AppliedPushes {
+  #admit(pushes: readonly AcceptedPush[], conflicts: SourceConflicts | undefined): AppliedPushes {
     const site = this.#context.siteOf(this);
     const { tolerated, ...applied } = admitPushes({
       set: this.set,
       blocked: this.blocked,
       grants: this.#grants,
-      standing,
+      conflicts,
       hosts: this.hosts,
       served: (site ?? this).accepted,
       site: site?.set,
@@ -302,16 +302,16 @@ export class KnownSource extends SourceResources {
     return this.site === undefined ? this.name : siteSourceName(this.site);
   }
 
-  #standing(): Standing | undefined {
-    return this.#context.standingOf?.(this.#servedAs);
+  #conflicts(): SourceConflicts | undefined {
+    return this.#context.conflictsOf?.(this.#servedAs);
   }
 
   #updateBlocks(): void {
-    const standing = this.#standing();
-    if (standing === undefined) return;
+    const conflicts = this.#conflicts();
+    if (conflicts === undefined) return;
     this.#record.setBlocked([
-      ...standing.undelivered,
-      ...standing.lost,
+      ...conflicts.undelivered,
+      ...conflicts.lost,
       ...this.#stream?.blocked.objects ?? [],
     ]);
   }

@@ -2,7 +2,7 @@
 import { type Admission, admit, type Candidate } from "../snapshot/grants/admission.ts";
 import type { Collections } from "../publish/source_states.ts";
 import type { AppliedPushes, Conflicts } from "./blocked_changes.ts";
-import type { Standing } from "./source_context.ts";
+import type { SourceConflicts } from "./source_context.ts";
 import { limitTo } from "./limit_set.ts";
 import { isRestricted, type SourceGrants } from "../snapshot/grants/rights.ts";
 import { HostCompletion } from "./host_completion.ts";
@@ -20,7 +20,7 @@ import { keyOf } from "../model/blocks.ts";
 export interface AdmissionInput extends AppliedPushes {
   readonly grants: SourceGrants;
   /** Undefined if the destination judges the objects. */
-  readonly standing: Standing | undefined;
+  readonly conflicts: SourceConflicts | undefined;
   readonly hosts: HostCompletion;
   /** The set that is served for the source or its site. It has the removals that are held. */
   readonly served: SourceSet;
@@ -49,38 +49,38 @@ export function* prepareAdmission(
 
 /** Without pushes, it judges the blocked changes and the set again. */
 export function admitPushes(input: AdmissionInput, pushes: readonly AcceptedPush[]): Admitted {
-  const { grants, standing, hosts, site } = input;
-  if (standing === undefined) return input.blocked.apply(input.set, pushes);
-  const check = restrictionOf(input, standing);
+  const { grants, conflicts, hosts, site } = input;
+  if (conflicts === undefined) return input.blocked.apply(input.set, pushes);
+  const check = restrictionOf(input, conflicts);
   // An admission that lets every change pass already describes the resulting set.
   let passed: Admission | undefined;
   const restrict: typeof check = (stored, changes) => {
     const admission = check(stored, changes);
     const isClean = admission.refused.size === 0 && changes.every(({ cause }) => !cause);
-    passed = isClean && standing.lost.length === 0 ? admission : undefined;
+    passed = isClean && conflicts.lost.length === 0 ? admission : undefined;
     return admission;
   };
-  const conflicts: Conflicts = {
-    ...standing,
+  const checks: Conflicts = {
+    ...conflicts,
     complete: (kind, one) => hosts.completeOne(kind, one),
     ...(isRestricted(grants) && { restrict }),
   };
-  let applied = input.blocked.apply(input.set, pushes, conflicts);
+  let applied = input.blocked.apply(input.set, pushes, checks);
   if (site !== undefined && pushes.length > 0 && applied.blocked.objects.length > 0) {
-    applied = applied.blocked.inherit(applied.set, limitTo(site, grants.namespaces), conflicts);
+    applied = applied.blocked.inherit(applied.set, limitTo(site, grants.namespaces), checks);
   }
   const { collections } = applied.set;
   const { evicted = [], tolerated = [], refused } = passed ??
-    conflicts.restrict?.(collections, []) ?? {};
+    checks.restrict?.(collections, []) ?? {};
   // The loser of a conflict would be served, unchecked, as soon as its rival goes.
-  const leaving = [...evicted, ...standing.lost.filter((one) => refused?.has(keyOf(one)))];
-  if (leaving.length > 0) applied = applied.blocked.evict(applied.set, leaving, conflicts);
+  const leaving = [...evicted, ...conflicts.lost.filter((one) => refused?.has(keyOf(one)))];
+  if (leaving.length > 0) applied = applied.blocked.evict(applied.set, leaving, checks);
   return { ...applied, tolerated };
 }
 
 function restrictionOf(
   { grants, hosts: { domain = SERVICE_DOMAIN }, served }: AdmissionInput,
-  { surroundings, lost, predict }: Standing,
+  { existingHosts, lost, predict }: SourceConflicts,
 ): NonNullable<Conflicts["restrict"]> {
   const claims = (kind: string, one?: Resource) => one && claimsOfResource(kind, one, domain);
   return (stored: Collections, changes) => {
@@ -107,7 +107,7 @@ function restrictionOf(
       const isBlocked = cause !== undefined;
       candidates.push({ served: claims(kind, before), wanted: claims(kind, desired), isBlocked });
     }
-    return admit(candidates, grants, surroundings(domain));
+    return admit(candidates, grants, existingHosts(domain));
   };
 }
 

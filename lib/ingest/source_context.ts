@@ -6,11 +6,11 @@ import type { StoredSource } from "./received.ts";
 import type { SourceEvent } from "./source_events.ts";
 import type { Conflicts } from "./blocked_changes.ts";
 import type { BlockedObject } from "../model/blocks.ts";
-import type { Surroundings } from "../snapshot/grants/rights.ts";
+import type { ExistingHosts } from "../snapshot/grants/rights.ts";
 import type { SourceTunnels } from "./tunnelled.ts";
 
-export interface Standing extends Omit<Conflicts, "complete" | "restrict"> {
-  readonly surroundings: (domain: string) => Surroundings;
+export interface SourceConflicts extends Omit<Conflicts, "complete" | "restrict"> {
+  readonly existingHosts: (domain: string) => ExistingHosts;
   /** Whether it shares a host with the local configuration, which may have taken it later. */
   readonly joinsLocal: () => boolean;
   /** The objects that wait for a confirmation, or that this instance's cluster does not take. */
@@ -34,7 +34,7 @@ export interface SourceServices {
    */
   readonly allowed: (name: string, namespaces: readonly string[], isConfined?: boolean) => void;
   /** Returns the union's decisions on a source's resources. A replica has none: its cluster decides. */
-  readonly standingOf?: (name: string) => Standing | undefined;
+  readonly conflictsOf?: (name: string) => SourceConflicts | undefined;
   /** Returns undefined while tunnels are off. */
   readonly tunnels?: () => SourceTunnels | undefined;
   /** Must not throw. */

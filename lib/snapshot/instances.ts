@@ -8,7 +8,7 @@ import type { Resource } from "../model/resource.ts";
 import { decodeEntry } from "../wire/decode_entry.ts";
 import { hasAnnotation } from "../wire/entry_head.ts";
 import { contentHash } from "../wire/hash.ts";
-import type { Snapshot } from "./snapshot.ts";
+import { type Snapshot, sourceOf } from "./snapshot.ts";
 
 export const SERVICE_ENTRY = "ServiceEntry";
 export const WORKLOAD_ENTRY = "WorkloadEntry";
@@ -28,7 +28,7 @@ export function isOutOfService({ bytes }: Resource): boolean {
  * Edges and xDS servers have no `kind`, so they cannot use the annotation to bypass a rollout.
  */
 export function registryOf(snapshot: Snapshot, name: string): string | undefined {
-  const source = snapshot.origins?.get(SERVICE_ENTRY)?.get(name)?.version;
+  const source = sourceOf(snapshot.origins, SERVICE_ENTRY, name);
   if (!snapshot.settings.pull.some(({ url, kind }) => url === source && kind)) return undefined;
   const entry = snapshot.collections.get(SERVICE_ENTRY)!.get(name);
   return entry && isOfRegistry(entry) ? source : undefined;

@@ -22,7 +22,7 @@ export interface Snapshot {
   readonly manifests?: Collection;
   readonly settings: Settings;
   /**
-   * The source of each non-local resource, by kind. An entry's `version` holds the source name.
+   * The source of each non-local resource, by kind. Read it with {@link sourceOf}.
    * Used to restore ownership after a restart. Not sent to peers and not part of the id. Absent or
    * empty if there are no remote sources.
    */
@@ -30,6 +30,15 @@ export interface Snapshot {
 }
 
 export type SnapshotParts = Omit<Snapshot, "id">;
+
+/** Returns the name of the source that supplied a resource, or undefined for a local one. */
+export function sourceOf(
+  origins: Snapshot["origins"],
+  kind: string,
+  name: string,
+): string | undefined {
+  return origins?.get(kind)?.get(name)?.version;
+}
 
 /** The `anyType` of the services collection. Never sent to peers. */
 export const SERVICES_ANY_TYPE = "pinnace/Service";

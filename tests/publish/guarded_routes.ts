@@ -150,7 +150,7 @@ class Replica implements Route {
   }
 
   review(input, _desired) {
-    const hold = this.guard.check({ ...input, isVetted: () => false });
+    const hold = this.guard.check({ ...input, passedEarlierGuard: () => false });
     return { hold, removable: input.plan.orphans, problems: [] };
   }
 

@@ -2,7 +2,7 @@
 import { renderResource } from "../../convert/render.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { ServiceRecord } from "../../model/service.ts";
-import type { Snapshot } from "../../snapshot/snapshot.ts";
+import { type Snapshot, sourceOf } from "../../snapshot/snapshot.ts";
 import { href, link, type Markup } from "./markup.ts";
 
 type Labels = Readonly<Record<string, string>>;
@@ -68,7 +68,7 @@ const fileOf = cached((record) => parseRecord(record).file);
 /** Returns the name of the source that supplies a service, or else the file that defines it. */
 export function originOf({ origins, services, manifests }: Snapshot, name: string): string {
   const record = services.get(name) ?? manifests?.get(`ServiceEntry ${name}`);
-  return origins?.get("ServiceEntry")?.get(name)?.version ?? (record ? fileOf(record) : "unknown");
+  return sourceOf(origins, "ServiceEntry", name) ?? (record ? fileOf(record) : "unknown");
 }
 
 /** Returns the text that a search looks at, apart from the origin. */

@@ -69,7 +69,7 @@ export function changesOf(input: ChangesInput): Changes {
     objects,
     isWatched: () => true,
     storedAs: new WeakMap(),
-    serviceDomains: [],
+    clusterDomain: "",
   };
   // The sink's permissions decide whether another entry gets a selector, so it is shown inline.
   const selecting = input.live.filter((live) =>

@@ -3,7 +3,7 @@ import { resourceLineSchema } from "../../admin/resource_schema.ts";
 import { explain } from "../../log/log.ts";
 import type { Resource } from "../../model/resource.ts";
 import { SnapshotFileError } from "../../store/snapshot_file.ts";
-import type { Snapshot } from "../../snapshot/snapshot.ts";
+import { type Snapshot, sourceOf } from "../../snapshot/snapshot.ts";
 import { isSnapshotFile, readSnapshotFile, storedFiles } from "../../store/stored_file.ts";
 import { AdminError, type AdminOptions, streamAdminLines } from "../admin/client.ts";
 import { objectsOf } from "../config_objects.ts";
@@ -109,7 +109,7 @@ function storedSide(path: string): DiffSide {
 function* objectsIn({ collections, origins }: Snapshot): Generator<SideObject, void, void> {
   for (const [kind, collection] of collections) {
     for (const resource of collection) {
-      const source = origins?.get(kind)?.get(resource.name)?.version;
+      const source = sourceOf(origins, kind, resource.name);
       yield { kind, resource, ...(source === undefined ? {} : { source }) };
     }
   }

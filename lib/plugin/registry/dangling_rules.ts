@@ -14,7 +14,7 @@ import { shortHostDomain } from "../../model/full_host.ts";
 import { hasLabels } from "../../model/in_service.ts";
 import type { Resource } from "../../model/resource.ts";
 import { type SuppliedHosts, supplierOf } from "../../model/supplied_hosts.ts";
-import type { Snapshot } from "../../snapshot/snapshot.ts";
+import { type Snapshot, sourceOf } from "../../snapshot/snapshot.ts";
 import { readEntryHead } from "../../wire/entry_head.ts";
 
 const MAX_FINDINGS = 20;
@@ -95,7 +95,7 @@ export class DanglingRules {
       const hosts = this.#hosts.get(resource) ??
         readEntryHead(resource.bytes).hosts.map((one) => one.toLowerCase());
       this.#hosts.set(resource, hosts);
-      const source = origins?.get("ServiceEntry")?.get(resource.name)?.version;
+      const source = sourceOf(origins, "ServiceEntry", resource.name);
       if (source !== undefined) served.sources.add(source);
       for (const host of hosts) {
         served.entries.set(host, [...served.entries.get(host) ?? [], resource]);

@@ -9,9 +9,9 @@ import type { SourceService } from "../source_service.ts";
 import type { Catalogue, Slot } from "./catalogue.ts";
 
 /** The registry lists a service without instances, or does not list it, or the config drops it. */
-export type Fate = "emptied" | "unlisted" | "deselected";
+export type RemovalReason = "emptied" | "unlisted" | "deselected";
 
-export type Fates = ReadonlyMap<Slot, Fate>;
+export type RemovalReasons = ReadonlyMap<Slot, RemovalReason>;
 
 export interface HeldLoss {
   /** Changes only when a service joins the hold. */
@@ -28,7 +28,7 @@ interface RecentLoss {
 interface AppliedLoss extends RecentLoss {
   readonly slot: Slot;
   readonly entries: readonly SourceService[];
-  fate: Fate;
+  reason: RemovalReason;
 }
 
 export class Losses {
@@ -38,7 +38,7 @@ export class Losses {
   /** The losses within the window, oldest first, by slot key. */
   readonly #applied = new Map<string, AppliedLoss>();
   readonly #recentlyHeld = new Map<string, RecentLoss>();
-  readonly #held = new Map<Slot, Fate>();
+  readonly #held = new Map<Slot, RemovalReason>();
   /** The XOR of the hashes of the held keys, and its value when the last of them joined. */
   #sum = 0n;
   #digest = 0n;
@@ -66,12 +66,12 @@ export class Losses {
     return { removed: this.#held.size, of: this.#of, limit: this.limit };
   }
 
-  /** Updates the fate of a service that is already lost. Returns whether that loss is held. */
-  amend(slot: Slot, fate: Fate): boolean {
+  /** Updates why a service is lost. Returns whether that loss is held. */
+  amend(slot: Slot, reason: RemovalReason): boolean {
     const applied = this.#applied.get(slot.key);
-    if (applied?.slot === slot) applied.fate = fate;
+    if (applied?.slot === slot) applied.reason = reason;
     if (this.#held.get(slot) === "deselected") return true;
-    if (this.#held.has(slot)) this.#held.set(slot, fate);
+    if (this.#held.has(slot)) this.#held.set(slot, reason);
     return this.#held.has(slot);
   }
 
@@ -88,7 +88,7 @@ export class Losses {
    * Returns the slots that become held, or none if the caller may apply these losses. A hold also
    * restores the losses of the window, so that it does not depend on how the registry batched them.
    */
-  check(fates: Fates, services: number, now: number, isStrict: boolean): Slot[] {
+  check(reasons: RemovalReasons, services: number, now: number, isStrict: boolean): Slot[] {
     const windows = [this.#applied, this.#recentlyHeld];
     for (const recent of windows) {
       for (const [key, { time }] of recent) {
@@ -97,50 +97,50 @@ export class Losses {
       }
     }
     const { limit } = this;
-    if (fates.size === 0 || limit >= 1) return [];
+    if (reasons.size === 0 || limit >= 1) return [];
     const of = Math.max(services, ...windows.map((one) => one.values().next().value?.of ?? 0));
-    const removed = fates.size + this.#applied.size + this.#recentlyHeld.size;
+    const removed = reasons.size + this.#applied.size + this.#recentlyHeld.size;
     if (!isStrict && !isExcessive({ removed, of, limit })) {
-      for (const [slot, fate] of fates) {
-        if (fate === "deselected") continue;
+      for (const [slot, reason] of reasons) {
+        if (reason === "deselected") continue;
         const entries = this.#catalogue.entriesOf(slot);
-        this.#applied.set(slot.key, { slot, fate, entries, time: now, of });
+        this.#applied.set(slot.key, { slot, reason, entries, time: now, of });
       }
       return [];
     }
-    const held = [...fates.keys()];
-    for (const { slot, entries, fate, time } of this.#applied.values()) {
+    const held = [...reasons.keys()];
+    for (const { slot, entries, reason, time } of this.#applied.values()) {
       if (!this.#catalogue.restore(slot, entries)) continue;
-      this.#hold(slot, fate, { time, of });
+      this.#hold(slot, reason, { time, of });
       held.push(slot);
     }
     this.#applied.clear();
-    for (const [slot, fate] of fates) this.#hold(slot, fate, { time: now, of });
+    for (const [slot, reason] of reasons) this.#hold(slot, reason, { time: now, of });
     this.#of = of;
     this.#isStrict ||= isStrict;
     return held;
   }
 
   /** Ends a hold that is no longer needed, and returns its losses. */
-  review(hasAnyReturned: boolean): Fates | undefined {
+  review(hasAnyReturned: boolean): RemovalReasons | undefined {
     this.#isStrict &&= !hasAnyReturned && this.limit < 1;
     if (this.#held.size === 0 || this.#isStrict || isExcessive(this.#share)) return undefined;
     return this.release();
   }
 
   /** Ends the hold, and returns its losses. */
-  release(): Fates {
-    const fates = new Map(this.#held);
+  release(): RemovalReasons {
+    const reasons = new Map(this.#held);
     this.#held.clear();
     this.#recentlyHeld.clear();
     this.#sum = 0n;
     this.#isStrict = false;
-    return fates;
+    return reasons;
   }
 
-  #hold(slot: Slot, fate: Fate, loss: RecentLoss): void {
+  #hold(slot: Slot, reason: RemovalReason, loss: RecentLoss): void {
     if (!this.#held.has(slot)) this.#digest = this.#sum ^= hashOf(slot);
-    this.#held.set(slot, fate);
+    this.#held.set(slot, reason);
     this.#recentlyHeld.set(slot.key, loss);
   }
 }

@@ -9,7 +9,7 @@ import { byClaim, type Catalogue, type Slot } from "./catalogue.ts";
 import type { RegistryService } from "./feed.ts";
 import { describeUnreadable, emptyFinding, missingFinding } from "./findings.ts";
 import { checkInstances, type Instance, placeOf, toInstances } from "./instances.ts";
-import { type Fate, type Fates, type HeldLoss, Losses } from "./losses.ts";
+import { type HeldLoss, Losses, type RemovalReason, type RemovalReasons } from "./losses.ts";
 import type { RegistryKeys, ServiceKeys } from "./keys.ts";
 import { keysFor } from "./options.ts";
 
@@ -35,7 +35,7 @@ interface Timed {
 }
 
 interface Awaited extends Timed {
-  fate: Fate;
+  reason: RemovalReason;
 }
 
 interface Returning extends Timed {
@@ -59,7 +59,7 @@ export class Retention {
   /** Services that have had their grace period, or whose removal was confirmed. */
   readonly #expired = new WeakSet<Slot>();
   /** The losses of the current step, and the number of services before it. */
-  readonly #lost = new Map<Slot, Fate>();
+  readonly #lost = new Map<Slot, RemovalReason>();
   #services = 0;
   /** Services whose instances the registry has reported gone, and that only a hold has kept. */
   readonly #keptByHold = new WeakSet<Slot>();
@@ -121,12 +121,14 @@ export class Retention {
     this.#isEmpty = present.length === 0;
     for (const slot of [...this.#catalogue.slots()]) {
       const { id } = slot;
-      const fate = emptyIds.has(id) && this.#catalogue.slotOf(id) === slot ? "emptied" : "unlisted";
-      if (presentIds.has(id) || this.#losses.amend(slot, fate)) continue;
-      if (fate === "unlisted" && this.#restarting.has(slot)) continue;
+      const reason = emptyIds.has(id) && this.#catalogue.slotOf(id) === slot
+        ? "emptied"
+        : "unlisted";
+      if (presentIds.has(id) || this.#losses.amend(slot, reason)) continue;
+      if (reason === "unlisted" && this.#restarting.has(slot)) continue;
       const isFilteredOut = slot.hasOldFilter && !this.#isEmpty && !this.#isUnreadable(slot);
-      if (isFilteredOut) this.#lose(slot, fate === "emptied" ? fate : "deselected");
-      else this.#await(slot, fate);
+      if (isFilteredOut) this.#lose(slot, reason === "emptied" ? reason : "deselected");
+      else this.#await(slot, reason);
     }
     for (const service of present) yield this.#serve(service, true);
     this.#end();
@@ -163,11 +165,11 @@ export class Retention {
       for (const [, { latest }] of takeDue(this.#returning, now)) this.#catalogue.write(latest);
       const expired = takeDue(this.#awaited, now);
       const isStrict = !this.#hasAnyReturned && expired.some(([slot]) => slot.endpoints > 0);
-      for (const [slot, { fate }] of expired) {
+      for (const [slot, { reason }] of expired) {
         this.#expired.add(slot);
-        if (this.#isUnreadable(slot)) this.#await(slot, fate);
-        else if (isStrict) this.#lost.set(slot, fate);
-        else this.#lose(slot, fate);
+        if (this.#isUnreadable(slot)) this.#await(slot, reason);
+        else if (isStrict) this.#lost.set(slot, reason);
+        else this.#lose(slot, reason);
       }
       this.#settle(isStrict);
     });
@@ -176,9 +178,9 @@ export class Retention {
   /** Applies the held losses. Without a connection no time passes, so removals cannot wait. */
   confirm(now: number, isConnected: boolean): void {
     this.#step(now, () => {
-      const fates = this.#losses.release();
-      for (const slot of fates.keys()) this.#expired.add(slot);
-      this.#applyAll(fates, !isConnected);
+      const reasons = this.#losses.release();
+      for (const slot of reasons.keys()) this.#expired.add(slot);
+      this.#applyAll(reasons, !isConnected);
     });
   }
 
@@ -203,9 +205,9 @@ export class Retention {
   #end(): void {
     this.#settle(false);
     // Once enough services have returned, the others get the grace period to follow.
-    for (const [slot, fate] of this.#losses.review(this.#hasAnyReturned) ?? []) {
-      if (fate === "deselected") this.#apply(slot, fate);
-      else this.#await(slot, fate);
+    for (const [slot, reason] of this.#losses.review(this.#hasAnyReturned) ?? []) {
+      if (reason === "deselected") this.#apply(slot, reason);
+      else this.#await(slot, reason);
     }
   }
 
@@ -274,40 +276,40 @@ export class Retention {
   }
 
   /** Handles a service that the registry reports without instances, or no longer lists. */
-  #miss(id: string, fate: Fate): void {
+  #miss(id: string, reason: RemovalReason): void {
     this.#catalogue.withdraw(id);
     const slot = this.#catalogue.slotOf(id);
-    if (slot === undefined || this.#losses.amend(slot, fate)) return;
+    if (slot === undefined || this.#losses.amend(slot, reason)) return;
     const awaited = this.#awaited.get(slot);
     const isGoing = this.#leaving.has(slot) || this.#restarting.has(slot);
-    if (awaited !== undefined) awaited.fate = fate;
-    else if (fate !== "unlisted" || !isGoing) this.#lose(slot, fate);
+    if (awaited !== undefined) awaited.reason = reason;
+    else if (reason !== "unlisted" || !isGoing) this.#lose(slot, reason);
   }
 
   /** Keeps a service as it is. A reconnect does not extend a grace period that has begun. */
-  #await(slot: Slot, fate: Fate): void {
+  #await(slot: Slot, reason: RemovalReason): void {
     const until = this.#awaited.get(slot)?.until ?? this.#now + this.#options.grace;
     this.#returning.delete(slot);
     this.#leaving.delete(slot);
     this.#restarting.delete(slot);
-    if (slot.endpoints === 0 && fate === "emptied") this.#awaited.delete(slot);
-    else this.#awaited.set(slot, { until, fate });
+    if (slot.endpoints === 0 && reason === "emptied") this.#awaited.delete(slot);
+    else this.#awaited.set(slot, { until, reason });
   }
 
-  #lose(slot: Slot, fate: Fate): void {
+  #lose(slot: Slot, reason: RemovalReason): void {
     this.#clear(slot);
-    if (slot.endpoints > 0 || fate === "deselected") this.#lost.set(slot, fate);
-    else this.#apply(slot, fate);
+    if (slot.endpoints > 0 || reason === "deselected") this.#lost.set(slot, reason);
+    else this.#apply(slot, reason);
   }
 
-  #applyAll(fates: Fates, isImmediate: boolean): void {
-    for (const [slot, fate] of fates) this.#apply(slot, fate, isImmediate);
+  #applyAll(reasons: RemovalReasons, isImmediate: boolean): void {
+    for (const [slot, reason] of reasons) this.#apply(slot, reason, isImmediate);
   }
 
-  #apply(slot: Slot, fate: Fate, isImmediate = false): void {
-    if (fate === "emptied") return this.#catalogue.empty(slot);
+  #apply(slot: Slot, reason: RemovalReason, isImmediate = false): void {
+    if (reason === "emptied") return this.#catalogue.empty(slot);
     const isFinal = this.#expired.has(slot) || this.#catalogue.isAwaited(slot);
-    if (fate === "deselected" || isImmediate || (isFinal && slot.endpoints === 0)) {
+    if (reason === "deselected" || isImmediate || (isFinal && slot.endpoints === 0)) {
       return this.#catalogue.remove(slot);
     }
     this.#catalogue.empty(slot);

@@ -10,7 +10,7 @@ import { FindingLog } from "../../log/finding_log.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { BlockedObject } from "../../model/blocks.ts";
 import { ServedHolders } from "./served_holders.ts";
-import type { Surroundings } from "../../snapshot/grants/rights.ts";
+import type { ExistingHosts } from "../../snapshot/grants/rights.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { replicaSink } from "../../model/kubernetes_sinks.ts";
 import type { BlockedEntries } from "./offer.ts";
@@ -119,8 +119,8 @@ export class MergeController implements Disposable {
     return this.#union?.joinsLocal(source) ?? false;
   }
 
-  surroundingsOf(source: string, domain: string): Surroundings {
-    return this.#holders.surroundingsOf(source, this.#union, domain);
+  existingHostsOf(source: string, domain: string): ExistingHosts {
+    return this.#holders.existingHostsOf(source, this.#union, domain);
   }
 
   /** Logs the conflicts, skipping those that were already logged and still exist. */

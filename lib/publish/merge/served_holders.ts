@@ -3,7 +3,7 @@ import { Holders } from "../../snapshot/grants/holders.ts";
 import type { Union } from "./union.ts";
 import { Collection } from "../../snapshot/collection.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";
-import type { Surroundings } from "../../snapshot/grants/rights.ts";
+import type { ExistingHosts } from "../../snapshot/grants/rights.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { claimsOfResource } from "../../snapshot/grants/claims.ts";
 import { LOCAL_PART } from "../source_states.ts";
@@ -15,7 +15,7 @@ export class ServedHolders {
   #indexed = EMPTY;
   #domain = "";
 
-  surroundingsOf(source: string, union: Union | undefined, domain: string): Surroundings {
+  existingHostsOf(source: string, union: Union | undefined, domain: string): ExistingHosts {
     if (domain !== this.#domain) {
       this.#holders = new Holders();
       this.#indexed = EMPTY;

@@ -127,7 +127,7 @@ export class SourceDelivery implements RunningDelivery {
     const hold = this.#guard.check({
       plan,
       owned: plan.owned,
-      isVetted: () => false,
+      passedEarlierGuard: () => false,
       limit: settings().push.guard,
       isUnproven: !this.#hasPassed && (isEmpty || isOtherInstance),
       now: cluster.clock.now(),

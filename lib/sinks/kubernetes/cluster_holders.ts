@@ -3,7 +3,7 @@ import { Holders } from "../../snapshot/grants/holders.ts";
 import { parseRange } from "../../snapshot/grants/ranges.ts";
 import { SERVICE } from "./api/resources.ts";
 import type { Cluster } from "./cluster.ts";
-import type { Surroundings } from "../../snapshot/grants/rights.ts";
+import type { ExistingHosts } from "../../snapshot/grants/rights.ts";
 import { isGone, ownerLabel } from "./objects.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { keyOf, type ObjectName } from "../../model/blocks.ts";
@@ -18,7 +18,7 @@ interface Index {
 
 const indexes = new WeakMap<Cluster, Index>();
 
-export function surroundingsIn(cluster: Cluster, owner: string, domain: string): Surroundings {
+export function existingHostsIn(cluster: Cluster, owner: string, domain: string): ExistingHosts {
   let index = indexes.get(cluster);
   if (index?.domain !== domain) {
     index?.subscription[Symbol.dispose]();

@@ -13,7 +13,7 @@ import {
   summarizeDesired,
 } from "./objects.ts";
 import { type BlockedObject, keyOf, type ObjectName } from "../../model/blocks.ts";
-import type { SourceGrants, Surroundings } from "../../snapshot/grants/rights.ts";
+import type { ExistingHosts, SourceGrants } from "../../snapshot/grants/rights.ts";
 import type { RefusedObject } from "../../ingest/received.ts";
 import { namespaceOf, type Resource } from "../../model/resource.ts";
 import { membershipOf, ownedObjects, type PlanInput } from "./plan.ts";
@@ -49,17 +49,17 @@ export function* readClaims(input: PlanInput, domain: string): Generator<void, v
 export function confine(
   input: PlanInput,
   grantsOf: GrantsOf,
-  around: Surroundings,
+  existing: ExistingHosts,
   hasFailed: (object: ObjectName) => boolean,
 ): Confinement {
   const refused = new Map(input.refused);
   const evicted: LiveObject[] = [];
   const tolerated: BlockedObject[] = [];
   const confined = new Set<string>();
-  const all = candidatesOf(input, around.domain, hasFailed);
+  const all = candidatesOf(input, existing.domain, hasFailed);
   for (const [grants, candidates] of Map.groupBy(all, grantsOf)) {
     if (grants === undefined) continue;
-    const admission = admit(candidates, grants, around);
+    const admission = admit(candidates, grants, existing);
     for (const one of admission.tolerated) tolerated.push(one);
     for (const one of admission.evicted) {
       evicted.push(membershipOf(one, input) ?? input.objects.get(one.kind, one.name)!);

@@ -25,7 +25,7 @@ export interface ClusterHold {
 
 export interface GuardInput extends LossInput {
   /** Whether another guard has already passed the loss of this object. */
-  readonly isVetted: (object: LiveObject) => boolean;
+  readonly passedEarlierGuard: (object: LiveObject) => boolean;
   /** The value of `push.guard`. */
   readonly limit: number;
   /** Whether this may be another sender with the same name. Losing all objects is then held. */
@@ -64,7 +64,9 @@ export class DeletionGuard {
   check(input: GuardInput): ClusterHold | undefined {
     const losses = new PlanLosses(input);
     const { lost } = losses;
-    const unchecked = lost.filter((one) => !this.#approved.has(one.uid) && !input.isVetted(one));
+    const unchecked = lost.filter((one) =>
+      !this.#approved.has(one.uid) && !input.passedEarlierGuard(one)
+    );
     if (unchecked.length > 0 || this.#hold !== undefined) {
       this.#hold = this.#checkLosses(losses, new Set(unchecked), input);
     }

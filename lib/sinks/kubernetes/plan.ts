@@ -89,8 +89,8 @@ export interface PlanInput {
   readonly isWatched: (scope: Scope) => boolean;
   /** The object that the server made of a resource. A webhook or a default may have changed it. */
   readonly storedAs: Pick<WeakMap<Resource, LiveObject>, "get">;
-  /** The domains of the cluster's Services, such as `svc.cluster.local`. */
-  readonly serviceDomains: readonly string[];
+  /** The suffix that completes short hosts, such as `svc.cluster.local`. */
+  readonly clusterDomain: string;
   /**
    * Whether an owner may write to a namespace. If set, a host belongs to one owner, as on a single
    * receiver. Otherwise a shared host is only reported.
@@ -182,11 +182,11 @@ export function membershipOf({ kind, name }: ObjectName, input: PlanInput): Live
 }
 
 /** Reports the Services and the other owners' entries that compete for an entry's traffic. */
-function findOverlaps(write: Write, { objects, serviceDomains }: PlanInput): Problem[] {
+function findOverlaps(write: Write, { objects, clusterDomain }: PlanInput): Problem[] {
   const { hosts, listeners = [] } = summarizeDesired(write.resource);
   const problems: Problem[] = [];
   for (const host of hosts) {
-    const service = serviceOf(host, serviceDomains);
+    const service = serviceOf(host, clusterDomain);
     if (service && objects.get(SERVICE, service)) problems.push(serviceHost(write, host, service));
   }
   for (const listener of listeners) {
@@ -207,9 +207,10 @@ export function isCurrent({ live, resource }: Write, { owner, storedAs }: PlanIn
 }
 
 /** Returns the `namespace/name` of the Service that would have this host. */
-export function serviceOf(host: string, domains: readonly string[]): string | undefined {
+export function serviceOf(host: string, clusterDomain: string): string | undefined {
   const [, name, namespace, domain] = /^([^.*]+)\.([^.]+)\.(svc\..+)$/.exec(host) ?? [];
-  return domain !== undefined && domains.includes(domain) ? `${namespace}/${name}` : undefined;
+  const isOfCluster = domain === clusterDomain || domain === "svc.cluster.local";
+  return isOfCluster ? `${namespace}/${name}` : undefined;
 }
 
 interface Conflict {

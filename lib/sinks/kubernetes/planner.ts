@@ -12,7 +12,7 @@ import type { Resource } from "../../model/resource.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { confine, type GrantsOf, readClaims } from "./confinement.ts";
 import type { BlockedObject } from "../../model/blocks.ts";
-import { surroundingsIn } from "./cluster_holders.ts";
+import { existingHostsIn } from "./cluster_holders.ts";
 import type { LiveObject } from "./objects.ts";
 import { WorkloadGenerator } from "./workloads/generate.ts";
 import type { SitePlanner } from "./site_planner.ts";
@@ -50,8 +50,8 @@ export class Planner {
     this.#runner = runner;
   }
 
-  get serviceDomains(): readonly string[] {
-    return ["svc.cluster.local", shortHostDomain(this.#options.settings().defaults)];
+  get clusterDomain(): string {
+    return shortHostDomain(this.#options.settings().defaults);
   }
 
   /** Returns the scopes that a plan reads, besides those of the owner's objects. */
@@ -69,18 +69,18 @@ export class Planner {
   ): Generator<void, OwnerPlan> {
     const { cluster, owner, mayWrite } = this.#options;
     const { retries, storedAs } = this.#runner;
-    const { serviceDomains } = this;
+    const { clusterDomain } = this;
     let asSent: PlanInput = {
       owner,
       desired,
       refused,
       mayWrite,
-      serviceDomains,
+      clusterDomain,
       storedAs,
       objects: cluster.objects,
       isWatched: (scope) => cluster.isWatched(scope),
     };
-    if (grantsOf !== undefined) yield* readClaims(asSent, serviceDomains[1]!);
+    if (grantsOf !== undefined) yield* readClaims(asSent, clusterDomain);
     const sites = this.#sitePlannerFor(desired);
     const mayJoin = sites?.joinRule(asSent, grantsOf);
     if (sites && mayJoin) {
@@ -89,7 +89,7 @@ export class Planner {
     const confinement = grantsOf && confine(
       asSent,
       grantsOf,
-      surroundingsIn(cluster, owner, serviceDomains[1]!),
+      existingHostsIn(cluster, owner, clusterDomain),
       (object) => retries.hasObjectFailed(object),
     );
     const input = { ...asSent, ...confinement, problemOf: (step: Step) => retries.problemOf(step) };
@@ -102,7 +102,7 @@ export class Planner {
         ? desired.get(SERVICE_ENTRY)!.get(planned.name)!
         : planned;
     const hasRefusals = (confinement?.refused.size ?? 0) > (refused?.size ?? 0);
-    const services = new Set(result.hosts.values().map((host) => serviceOf(host, serviceDomains)));
+    const services = new Set(result.hosts.values().map((host) => serviceOf(host, clusterDomain)));
     const hasWorkloads = site !== undefined || toShape.size > 0;
     return {
       plan: result,

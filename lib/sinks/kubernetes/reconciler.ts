@@ -103,7 +103,7 @@ export class Reconciler<State extends DesiredState> {
       const planned = await this.#plan(state, grantsOf, signal);
       progress.throwIfFailed();
       const { plan, workloads } = planned;
-      this.#scopes.watchServices(plan.hosts, this.#planner.serviceDomains);
+      this.#scopes.watchServices(plan.hosts, this.#planner.clusterDomain);
       const review = this.#options.review(plan, state);
       const steps = new Steps({
         plan,

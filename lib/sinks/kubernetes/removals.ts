@@ -7,7 +7,7 @@ import type { LiveObject } from "./objects.ts";
 import type { Review } from "./steps.ts";
 import { keyOf } from "../../model/blocks.ts";
 
-export interface RemovalInput extends Omit<GuardInput, "isVetted"> {
+export interface RemovalInput extends Omit<GuardInput, "passedEarlierGuard"> {
   readonly desired: Collections;
   /** Changes when the sink's `peers` filter does. */
   readonly filter: string;
@@ -42,7 +42,7 @@ export class Removals {
     const hold = this.guard.check({
       ...input,
       plan: { ...plan, orphans: [...own, ...older] },
-      isVetted: (one) => accepted?.filter === filter && wasWanted(one),
+      passedEarlierGuard: (one) => accepted?.filter === filter && wasWanted(one),
       isUnproven: input.isUnproven && accepted === undefined,
     });
     if (hold === undefined) this.#accepted = { desired, filter };

@@ -113,10 +113,10 @@ export class OwnerScopes {
   }
 
   /** Starts watching the Services that these hosts may collide with, where that is allowed. */
-  watchServices(hosts: Iterable<string>, domains: readonly string[]): void {
+  watchServices(hosts: Iterable<string>, clusterDomain: string): void {
     if (this.#cluster.isWatched({ kind: SERVICE, namespace: "" })) return;
     const namespaces = new Set<string>();
-    for (const host of hosts) namespaces.add(namespaceOf(serviceOf(host, domains) ?? ""));
+    for (const host of hosts) namespaces.add(namespaceOf(serviceOf(host, clusterDomain) ?? ""));
     namespaces.delete("");
     for (const namespace of namespaces) {
       this.#cluster.watch({ kind: SERVICE, namespace }).catch(() => {}); // the cluster reports an outage

@@ -12,7 +12,7 @@ import { Reconciler } from "./reconciler.ts";
 import { Removals } from "./removals.ts";
 import { keyOf, type ObjectName } from "../../model/blocks.ts";
 import { heldCause } from "../../publish/guard.ts";
-import type { Snapshot } from "../../snapshot/snapshot.ts";
+import { type Snapshot, sourceOf } from "../../snapshot/snapshot.ts";
 import type { GrantsOf } from "./confinement.ts";
 import { isRestricted, type SourceGrants } from "../../snapshot/grants/rights.ts";
 import { isPulled, policyOf } from "../../ingest/source_rules.ts";
@@ -101,7 +101,7 @@ function grantsIn({ origins }: Snapshot, settings: Settings): GrantsOf | undefin
   const rules = { ...settings, kinds: ["xds", ...settings.pull.flatMap(({ kind }) => kind ?? [])] };
   const bySource = new Map<string, SourceGrants | undefined>();
   return ({ kind, name }) => {
-    const source = origins?.get(kind)?.get(name)?.version;
+    const source = sourceOf(origins, kind, name);
     if (source === undefined || isPulled(source, rules)) return undefined;
     if (!bySource.has(source)) {
       const policy = policyOf({ name: source }, rules);
@@ -127,6 +127,6 @@ class ObjectSources {
     const { kind, name } = object;
     const { collections, origins } = this.#view ?? {};
     if (collections?.get(kind)?.get(name) === undefined) return this.#ofOrphans.get(keyOf(object));
-    return origins?.get(kind)?.get(name)?.version ?? LOCAL_PART;
+    return sourceOf(origins, kind, name) ?? LOCAL_PART;
   }
 }

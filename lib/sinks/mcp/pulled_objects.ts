@@ -1,7 +1,7 @@
 /** Keeps objects from being pushed to the instance that they were pulled from, which could never delete them. */
 import { Collection } from "../../snapshot/collection.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";
-import { NO_ORIGINS, type Snapshot } from "../../snapshot/snapshot.ts";
+import { NO_ORIGINS, type Snapshot, sourceOf } from "../../snapshot/snapshot.ts";
 
 const EMPTY = Collection.empty(MCP_RESOURCE_TYPE_URL);
 
@@ -20,7 +20,9 @@ export class PulledObjectFilter {
         all.diff(last?.view.collections.get(kind) ?? EMPTY),
         origins.diff(last?.view.origins?.get(kind) ?? NO_ORIGINS),
       ].flatMap(({ changed, removed }) => [...changed.map(({ name }) => name), ...removed]);
-      const own = names.filter((name) => !sources.includes(origins.get(name)?.version ?? ""));
+      const own = names.filter((name) =>
+        !sources.includes(sourceOf(view.origins, kind, name) ?? "")
+      );
       const before = last?.kept.collections.get(kind) ?? EMPTY;
       return [kind, before.patch(own.flatMap((name) => all.get(name) ?? []), names)];
     }));

@@ -1,6 +1,6 @@
 /** Decides which objects of a source a destination takes, in the same way on every route. */
 import { type Claims, STEERING_LABEL } from "./claims.ts";
-import { Rights, type SourceGrants, type Surroundings, type Violation } from "./rights.ts";
+import { type ExistingHosts, Rights, type SourceGrants, type Violation } from "./rights.ts";
 import { type BlockCause, type BlockedObject, keyOf } from "../../model/blocks.ts";
 import { Multimap } from "../../base/indexes/multimap.ts";
 import { refusalFor } from "./remedies.ts";
@@ -41,9 +41,9 @@ export interface Admission {
 export function admit(
   candidates: readonly Candidate[],
   grants: SourceGrants,
-  around: Surroundings,
+  existing: ExistingHosts,
 ): Admission {
-  const rights = new Rights(grants, around);
+  const rights = new Rights(grants, existing);
   const quota = new QuotaUse(candidates, grants);
   const declared = new Multimap<Claims>();
   const refused = new Map<string, BlockCause>();

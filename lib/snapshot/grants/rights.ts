@@ -33,7 +33,7 @@ export interface Violation extends Pick<BlockCause, "isHostLost"> {
   readonly isOwnership?: boolean;
 }
 
-export interface Surroundings {
+export interface ExistingHosts {
   readonly holders: Holders;
   /** Tells whether a holder belongs to this source, to another, or to none. */
   readonly ownerOf: (holder: Holder) => "self" | "source" | "none";
@@ -72,14 +72,14 @@ function isLimited({ namespaces, exceptNamespaces, confined }: SourceGrants): bo
 
 export class Rights {
   readonly #grants: SourceGrants;
-  readonly #around: Surroundings;
+  readonly #existing: ExistingHosts;
   readonly #hosts: readonly string[];
   readonly #ranges: readonly Range[];
 
-  constructor(grants: SourceGrants, around: Surroundings) {
+  constructor(grants: SourceGrants, existing: ExistingHosts) {
     this.#grants = grants;
-    this.#around = around;
-    this.#hosts = (grants.hosts ?? []).map((host) => canonicalHost(host, around.domain));
+    this.#existing = existing;
+    this.#hosts = (grants.hosts ?? []).map((host) => canonicalHost(host, existing.domain));
     this.#ranges = (grants.addresses ?? []).flatMap((text) => parseRange(text) ?? []);
   }
 
@@ -111,7 +111,7 @@ export class Rights {
   *#checkHost(host: string, claims: Claims, isDeclared: boolean): Generator<Violation, void> {
     if (this.#hosts.includes(host) && host !== "*") return;
     const { confined, hosts } = this.#grants;
-    const { domain } = this.#around;
+    const { domain } = this.#existing;
     const grant = ["hosts", host === "*" ? "**" : host] as const;
     if (host === "*" && this.#hosts.includes("**")) return;
     const isGranted = matchesAny(this.#hosts, host);
@@ -134,7 +134,7 @@ export class Rights {
       .find(({ isService }) => !(isService && mayNameServices));
     if (rival !== undefined) {
       const whose = rival.isService ? "a Kubernetes Service" : "another owner";
-      const isLocal = rival.hosts.includes(host) && this.#around.isLocal?.(rival);
+      const isLocal = rival.hosts.includes(host) && this.#existing.isLocal?.(rival);
       const isOwnership = rival.isService || isLocal || !(isEntry || isDeclared);
       yield {
         reason: `its host ${host} belongs to ${whose}`,
@@ -148,7 +148,7 @@ export class Rights {
   }
 
   *#rivalsFor(host: string, isEntry: boolean, isDeclared: boolean): Generator<Holder, void> {
-    const { holders, ownerOf } = this.#around;
+    const { holders, ownerOf } = this.#existing;
     const { confined } = this.#grants;
     for (const holder of holders.ofHost(host)) {
       const owner = ownerOf(holder);
@@ -168,7 +168,7 @@ export class Rights {
   *#checkRange(range: Range, { isAllocated, hosts }: Claims): Generator<Violation, void> {
     if (this.#ranges.some(({ bits }) => bits === range.bits)) return;
     const { confined, addresses } = this.#grants;
-    const { holders, ownerOf } = this.#around;
+    const { holders, ownerOf } = this.#existing;
     const { text } = range;
     const grant = ["addresses", text] as const;
     const isGranted = isAllocated || this.#ranges.some((one) => containsRange(one, range));

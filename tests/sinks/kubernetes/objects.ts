@@ -90,7 +90,7 @@ export function planOf(
     objects: indexOf(live),
     isWatched: () => true,
     storedAs: new WeakMap(),
-    serviceDomains: ["svc.cluster.local"],
+    clusterDomain: "svc.cluster.local",
     ...options,
   });
 }

@@ -22,7 +22,7 @@ function inputOf(
       now: 0,
       filter: "",
       incomplete: undefined,
-      isVetted: () => false,
+      passedEarlierGuard: () => false,
     },
     ...more,
   };

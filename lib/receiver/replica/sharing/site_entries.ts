@@ -82,7 +82,7 @@ export class SiteEntries {
     this.#input = input;
     this.#generator = generator;
     this.#label = ownerLabel(input.owner);
-    this.#users = new LabelUsers(input.objects, input.desired, input.serviceDomains.at(-1)!);
+    this.#users = new LabelUsers(input.objects, input.desired, input.clusterDomain);
     this.#workloads = existingWorkloads(input);
   }
 

@@ -49,7 +49,7 @@ function joinRule(
   input: PlanInput,
   grantsOf: GrantsOf | undefined,
 ): SharingInput["mayJoin"] {
-  const domain = input.serviceDomains.at(-1)!;
+  const domain = input.clusterDomain;
   return (entry) => {
     if (input.mayWrite?.(input.owner, namespaceOf(entry.name)) === false) return false;
     const { confined, hosts = [] } = grantsOf?.(entry) ?? {};
@@ -192,7 +192,7 @@ interface RuleVerdicts {
 /** Compares a site's rules for the hosts of other owners' entries with those of the owners. */
 function compareRules(input: PlanInput, followed: readonly LiveObject[]): RuleVerdicts {
   const { objects, desired, refused, owner } = input;
-  const domain = input.serviceDomains.at(-1)!;
+  const domain = input.clusterDomain;
   const byHost = new Map(
     followed.flatMap((entry) => liveClaims(entry, domain).hosts.map((host) => [host, entry])),
   );
@@ -228,7 +228,7 @@ function compareRules(input: PlanInput, followed: readonly LiveObject[]): RuleVe
 
 function findDepartures(
   { orphans, displaced }: Plan,
-  { objects, memberships, serviceDomains }: PlanInput,
+  { objects, memberships, clusterDomain }: PlanInput,
   entries: Collection,
 ): Map<LiveObject, Departure> {
   const departures = new Map<LiveObject, Departure>();
@@ -238,7 +238,7 @@ function findDepartures(
   for (const live of orphans.filter(({ kind }) => kind === SERVICE_ENTRY)) {
     // After a rename, the new entry selects the other sites' endpoints.
     if (selectors.has(sharedIdOf(live)) || memberships?.has(live.name)) continue;
-    const departure = departureFrom(objects, live, serviceDomains.at(-1)!);
+    const departure = departureFrom(objects, live, clusterDomain);
     if (departure !== undefined) departures.set(live, departure);
   }
   for (const live of [...orphans, ...displaced]) {

@@ -66,11 +66,11 @@ export class Shapes {
 
   /** `names` come from {@link entriesToShape}. */
   *shape(names: ReadonlySet<string>, input: ShapeInput): Generator<void, Shaped> {
-    const { desired, objects, serviceDomains } = input;
+    const { desired, objects, clusterDomain } = input;
     this.#generator.startPlan();
     if (names.size === 0) return { desired, steps: [], problems: [] };
     const existing = existingWorkloads(input);
-    const users = new LabelUsers(objects, desired, serviceDomains.at(-1) ?? "");
+    const users = new LabelUsers(objects, desired, clusterDomain);
     const shapes: (Shape & { readonly name: string })[] = [];
     for (const name of names) {
       const shape = this.#shapeOne(name, existing.get(name) ?? [], users, input);
