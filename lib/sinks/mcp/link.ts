@@ -124,6 +124,8 @@ export class SinkLink implements AsyncDisposable {
   #lacksTunnel = false;
   /** Whether the previous stream was offered a tunnel. */
   #expectsTunnel = false;
+  /** An ended stream that the receiver may still take for live, as after the death of a replica. */
+  #abandoned: string | undefined;
   /** With a tunnel, the newest view of the link's own stream. */
   #marked: MarkedView | undefined;
 
@@ -200,14 +202,14 @@ export class SinkLink implements AsyncDisposable {
 
   /** Streams or stands by until that fails. */
   async #connect(signal: AbortSignal): Promise<Disconnect> {
-    let replaces: string | undefined;
+    let isRetry = false;
     while (true) {
-      const reason = explainRefusal(await this.#attempt(replaces, signal).catch(errorMessage));
+      const reason = explainRefusal(await this.#attempt(signal).catch(errorMessage));
       const id = keptStream(reason);
       if (id === undefined) return { reason };
       const kept = this.#group.streams.get(id);
       // One immediate retry replaces an abandoned stream. More would bypass the backoff.
-      if (kept === undefined && replaces !== undefined) return { reason };
+      if (kept === undefined && isRetry) return { reason };
       if (kept !== undefined && !isInterchangeable(kept.target, this.#target)) {
         const reason =
           `sink ${kept.target.name} connects to the same receiver, which accepts one stream ` +
@@ -216,7 +218,8 @@ export class SinkLink implements AsyncDisposable {
       }
       if (kept !== undefined) await this.#standBy(kept, signal);
       if (signal.aborted) return { reason };
-      replaces = kept?.signal.aborted === false ? undefined : id;
+      isRetry = kept?.signal.aborted !== false;
+      this.#abandoned = isRetry ? id : undefined;
     }
   }
 
@@ -235,21 +238,21 @@ export class SinkLink implements AsyncDisposable {
    * a stream that declares it, even if no message is compressed, so that is tried again without.
    */
   async #attempt(
-    replaces: string | undefined,
     signal: AbortSignal,
     declaresGzip = !this.#rejectsGzip,
   ): Promise<string> {
     const id = crypto.randomUUID();
-    const label = formatLabel({ process: this.#group.process, id, replaces });
+    const label = formatLabel({ process: this.#group.process, id, replaces: this.#abandoned });
     const stream = await this.#dial(label, declaresGzip, signal);
     const reason = await this.#runStream(id, stream, signal);
     this.#expectsTunnel = hasFeature(stream.responseHeaders, "tunnel");
     const isAnswered = stream.traffic.received > 0;
+    if (this.#carrier?.signal === stream.signal) this.#abandoned = id;
     if (isAnswered && !declaresGzip) {
       this.#rejectsGzip = !hasFeature(stream.responseHeaders, "gzip");
     }
     const isRejected = declaresGzip && !isAnswered && stream.failure?.startsWith("UNIMPLEMENTED");
-    return isRejected && !signal.aborted ? await this.#attempt(replaces, signal, false) : reason;
+    return isRejected && !signal.aborted ? await this.#attempt(signal, false) : reason;
   }
 
   async #dial(label: string, declaresGzip: boolean, signal: AbortSignal): Promise<PushStream> {

@@ -67,6 +67,35 @@ Deno.test("two addresses: an abandoned stream is replaced at once, but only once
   assertEquals(bench.dialer.status()[0]!.links[0]!.state.kind, "waiting");
 });
 
+Deno.test("failover: an edge names its lost stream until another is answered", async () => {
+  await using bench = new SinkBench();
+  bench.dialer.configure([SINK]);
+  for (const isAnswered of [true, false, true]) {
+    await settle();
+    if (isAnswered) bench.ask();
+    await settle();
+    const dials = bench.dialled.length;
+    bench.streams.at(-1)!.cut("gone");
+    while (bench.dialled.length === dials) await bench.clock.pass(1000);
+  }
+  const ids = labels(bench).map((label) => label[1]);
+  assertEquals(labels(bench).map((label) => label[2]), [undefined, ids[0], ids[0], ids[2]]);
+});
+
+Deno.test("failover: an edge that names the wrong stream still gets one retry at once", async () => {
+  await using bench = new SinkBench();
+  bench.dialer.configure([SINK]);
+  await settle();
+  bench.ask();
+  await settle();
+  bench.streams[0]!.cut("gone");
+  await bench.clock.pass(1000);
+  const other = uuid();
+  bench.streams[1]!.cut(declined(other));
+  await settle();
+  assertEquals(labels(bench).map((label) => label[2]), [undefined, labels(bench)[0]![1], other]);
+});
+
 Deno.test("two addresses: a standby is checked every 30 s and may find another replica", async () => {
   await using bench = new SinkBench();
   bench.addresses = ["192.0.2.1", "192.0.2.2"];
