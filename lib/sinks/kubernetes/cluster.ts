@@ -57,7 +57,7 @@ export class Cluster implements Disposable {
     this.namespaces = namespaces;
     this.clock = clock;
     this.signal = AbortSignal.any([signal, this.#abort.signal]);
-    this.#owners = new LabelSearch(this.resources, OWNER_KEY, this.signal);
+    this.#owners = new LabelSearch(this.resources, OWNER_KEY, clock, this.signal);
   }
 
   /** Ends all use of the connection. The sink then reports `error` and starts again. */

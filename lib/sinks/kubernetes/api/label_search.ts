@@ -1,8 +1,13 @@
 /** Finds the namespaces in which objects have a value of one label. Concurrent searches share lists. */
+import type { Clock } from "../../../base/clock.ts";
+import { TokenBucket } from "../../../base/token_bucket.ts";
 import type { ApiObject, Resources, Scope } from "./resources.ts";
 
 /** Keeps the URL below the 8 KiB that proxies commonly allow. */
 const MAX_VALUES = 100;
+
+/** The lists of one scope. When many sources connect at once, the wait lets more of them share one. */
+const LIST_RATE = { burst: 3, perSecond: 2 };
 
 interface Batch {
   readonly values: Set<string>;
@@ -16,11 +21,20 @@ interface Batch {
 export class LabelSearch {
   readonly #resources: Pick<Resources, "list">;
   readonly #label: string;
+  readonly #clock: Clock;
   readonly #signal: AbortSignal;
+  /** By scope. Few scopes are searched: every kind in the namespaces of the sources. */
+  readonly #rates = new Map<string, TokenBucket>();
   /** The last unfinished batch of each scope. It starts when the one before it has ended. */
   readonly #last = new Map<string, Batch>();
 
-  constructor(resources: Pick<Resources, "list">, label: string, signal: AbortSignal) {
+  constructor(
+    resources: Pick<Resources, "list">,
+    label: string,
+    clock: Clock,
+    signal: AbortSignal,
+  ) {
+    this.#clock = clock;
     this.#resources = resources;
     this.#label = label;
     this.#signal = signal;
@@ -37,14 +51,24 @@ export class LabelSearch {
     const key = `${scope.kind}/${scope.namespace}`;
     const last = this.#last.get(key);
     if (last?.hasStarted === false && last.values.size < MAX_VALUES) return last;
-    const found = Promise.allSettled([last?.found]).then(() => this.#list(scope, batch)).finally(
-      () => {
+    const found = Promise.allSettled([last?.found])
+      .then(() => this.#pace(key, batch))
+      .then(() => this.#list(scope, batch))
+      .finally(() => {
         if (this.#last.get(key) === batch) this.#last.delete(key);
-      },
-    );
+      });
     const batch: Batch = { values: new Set(), found, hasStarted: false };
     this.#last.set(key, batch);
     return batch;
+  }
+
+  /** A full batch gains nothing by waiting. */
+  async #pace(key: string, { values }: Batch): Promise<void> {
+    if (values.size >= MAX_VALUES) return;
+    const rate = this.#rates.get(key) ?? new TokenBucket(LIST_RATE);
+    this.#rates.set(key, rate);
+    const wait = rate.borrow(1, this.#clock.now());
+    if (wait > 0) await this.#clock.sleep(wait, this.#signal);
   }
 
   async #list(scope: Scope, batch: Batch): Batch["found"] {
