@@ -70,11 +70,7 @@ export class Leases {
 
   /** Like {@link get}, with the spec that tells whether a source is connected. */
   async getEffective(name: string, signal: AbortSignal): Promise<LeaseObject | undefined> {
-    const lease = await this.get(name, signal);
-    const through = lease && renewedThrough(lease);
-    if (lease === undefined || through === undefined) return lease;
-    const replica = await this.get(through, signal);
-    return { ...lease, spec: effectiveSpec(lease.spec, replica?.spec) };
+    return await this.#withEffectiveSpec(await this.get(name, signal), signal);
   }
 
   /** Asks the server whether any replica has a stream of the owner. */
@@ -125,8 +121,8 @@ export class Leases {
   ): Promise<LeaseObject | "standby" | EndStatus> {
     using _ = await this.#claims.acquire(signal);
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-      const lease = await this.getEffective(claimedName(claim), signal);
-      const decision = decide(lease, claim, this.client.serverTime);
+      const lease = await this.get(claimedName(claim), signal);
+      const decision = await this.#decide(lease, claim, signal);
       if (decision !== "take") return decision;
       const stored = await this.store(taken(lease, claim, this.client.serverTime, seconds), signal);
       if (stored !== undefined) return stored;
@@ -136,8 +132,26 @@ export class Leases {
 
   /** Whether a standby would now get the Lease. */
   async isAvailable(claim: Claim, signal: AbortSignal): Promise<boolean> {
-    const lease = await this.getEffective(claimedName(claim), signal);
-    return decide(lease, claim, this.client.serverTime) === "take";
+    const lease = await this.get(claimedName(claim), signal);
+    return await this.#decide(lease, claim, signal) === "take";
+  }
+
+  /** Reads the holder's own Lease only if it matters whether the holder is alive. */
+  async #decide(lease: LeaseObject | undefined, claim: Claim, signal: AbortSignal) {
+    const now = this.client.serverTime;
+    const renewed = lease && { ...lease, spec: { ...lease.spec, renewTime: microTime(now) } };
+    if (decide(renewed, claim, now) === "take") return "take";
+    return decide(await this.#withEffectiveSpec(lease, signal), claim, this.client.serverTime);
+  }
+
+  async #withEffectiveSpec(
+    lease: LeaseObject | undefined,
+    signal: AbortSignal,
+  ): Promise<LeaseObject | undefined> {
+    const through = lease && renewedThrough(lease);
+    if (lease === undefined || through === undefined) return lease;
+    const replica = await this.get(through, signal);
+    return { ...lease, spec: effectiveSpec(lease.spec, replica?.spec) };
   }
 
   /** Resolves with undefined if the response has the status `expected`. */

@@ -130,3 +130,23 @@ Deno.test("lease: an operator's annotation survives a renewal, and namespaces a 
   await first.add(["shop"]);
   assertEquals([first.annotation("confirm"), (await hold(successor)).known], ["abc", ["shop"]]);
 });
+
+Deno.test("lease: a takeover reads the holder's own Lease only if its life matters", async () => {
+  const requestsOf = async (claim: Claim) => {
+    const held = taken(undefined, claimOf("r1"), 0, 900);
+    const lease = { ...held, metadata: { ...held.metadata, resourceVersion: "1" } };
+    const replica = { spec: { holderIdentity: "r1", renewTime: new Date(990_000).toISOString() } };
+    const requests: string[] = [];
+    const call = ({ method = "GET", path, body }: Record<string, string>) => {
+      const isReplica = path!.includes("pinnace-replica-");
+      requests.push(`${method} ${isReplica ? "replica" : "source"}`);
+      return Promise.resolve(body ?? (isReplica ? replica : lease));
+    };
+    await new Leases({ call, serverTime: 1_000_000 } as never, "pinnace").take(claim, signal);
+    return requests;
+  };
+  assertEquals(await requestsOf(successor), ["GET source", "PUT source"]);
+  // The source's own Lease has expired, but the replica that holds it is alive.
+  const restarted = claimOf("r2", { label: undefined });
+  assertEquals(await requestsOf(restarted), ["GET source", "GET replica"]);
+});
