@@ -25,6 +25,8 @@ export interface Wire {
   write(message: Message, taken: (bytes: number) => void, lost: () => void): void;
   /** Sends the response headers. Server side only. */
   sendHeaders?(headers: Readonly<Record<string, string>>): void;
+  /** See {@link PushStream.beginMessage}. Server side only. */
+  beginMessage?(): void;
   /** Tells the server that no more messages follow. Client side only. */
   halfClose?(): void;
   /** Starts delivering requests. */
@@ -120,6 +122,10 @@ export class PieceStream implements PushStream {
 
   sendHeaders(headers: Readonly<Record<string, string>>): void {
     if (this.#wire.writable) this.#wire.sendHeaders?.(headers);
+  }
+
+  beginMessage(): void {
+    if (this.#wire.writable) this.#wire.beginMessage?.();
   }
 
   halfClose(): void {

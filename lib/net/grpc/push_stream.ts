@@ -87,6 +87,11 @@ export interface PushStream {
   write(message: Message, taken?: (bytes: number) => void): Promise<void>;
   /** Sends the response headers before the first message. Does nothing on an outbound stream. */
   sendHeaders?(headers: Readonly<Record<string, string>>): void;
+  /**
+   * Sends the first byte of the first message ahead of the rest, which makes that message
+   * uncompressed. Call it at most once, before any write. Does nothing on an outbound stream.
+   */
+  beginMessage?(): void;
   /** Finishes sending and keeps receiving. Call it between writes. Does nothing if inbound. */
   halfClose?(): void;
   /** Marks the last message as solicited, so that it does not count against `limits.requests`. */

@@ -15,6 +15,9 @@ import { type EndStatus, STATUS_CODES } from "./push_stream.ts";
 /** A grpc-js call with raw messages. */
 export type Call = grpc.ServerDuplexStream<Uint8Array, Uint8Array>;
 
+/** The first byte of the gRPC prefix of an uncompressed message. */
+const UNCOMPRESSED_FLAG = Uint8Array.of(0);
+
 /**
  * Writes messages through the filter, which must have `sendsData` set. grpc-js still handles
  * headers, trailers and the requests that `DirectReadWire` does not read.
@@ -26,6 +29,8 @@ export class ServerWire implements Wire {
   readonly #limits: CallLimits;
   /** Most gRPC clients accept gzip, but only one that asks for it is worth the CPU time. */
   readonly #compresses: boolean;
+  /** Set from {@link beginMessage} until the next write. Resolves when the byte has left the queue. */
+  #begun: Promise<unknown> | undefined;
 
   constructor(call: Call, http2: ServerHttp2Stream, filter: Http2Filter, limits: CallLimits) {
     this.#call = call;
@@ -47,6 +52,7 @@ export class ServerWire implements Wire {
   write(message: Message, taken: (bytes: number) => void, lost: () => void): void {
     this.#filter.share?.chargeResponse(message.length);
     if (!this.#http2.headersSent) this.sendHeaders({});
+    if (this.#begun !== undefined) return void this.#finishMessage(message, taken, lost);
     if (!this.#compresses) return this.#send(message, taken);
     writeCompressed(
       message,
@@ -56,11 +62,36 @@ export class ServerWire implements Wire {
     );
   }
 
-  #send(message: WireMessage, taken: (bytes: number) => void): void {
-    const pieces = [grpcPrefix(message), ...message.pieces];
+  beginMessage(): void {
+    if (!this.#http2.headersSent) this.sendHeaders({});
+    const { promise, resolve } = Promise.withResolvers<unknown>();
+    this.#begun = promise;
     this.#filter.data!.send(this.#http2.id!, {
-      pieces,
-      length: GRPC_PREFIX_LENGTH + message.length,
+      pieces: [UNCOMPRESSED_FLAG],
+      length: UNCOMPRESSED_FLAG.length,
+      taken: resolve,
+      dropped: () => resolve(undefined),
+    });
+  }
+
+  async #finishMessage(
+    message: Message,
+    taken: (bytes: number) => void,
+    lost: () => void,
+  ): Promise<void> {
+    await this.#begun;
+    this.#begun = undefined;
+    if (!this.writable) return lost();
+    taken(UNCOMPRESSED_FLAG.length);
+    this.#send(message, taken, UNCOMPRESSED_FLAG.length);
+  }
+
+  /** `sent` counts the bytes of the prefix that have been sent before. */
+  #send(message: WireMessage, taken: (bytes: number) => void, sent = 0): void {
+    const prefix = grpcPrefix(message);
+    this.#filter.data!.send(this.#http2.id!, {
+      pieces: [sent === 0 ? prefix : prefix.subarray(sent), ...message.pieces],
+      length: GRPC_PREFIX_LENGTH - sent + message.length,
       taken,
     });
   }

@@ -22,6 +22,7 @@ import { ReceiverStream } from "./receiver_stream.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
 import type { PushServer } from "../../net/grpc/server.ts";
 import { nameSource, type NamingOptions, type SourceNaming } from "./source_name.ts";
+import { announceSlowClaim } from "./slow_claim.ts";
 import { SourceHistory } from "./source_history.ts";
 import { isConnection, type SourceConnection, type SourceRegistry } from "../../ingest/registry.ts";
 import { type Rival, RIVAL_REFUSAL } from "../../fleet/rival.ts";
@@ -182,6 +183,8 @@ export class Receiver implements AsyncDisposable {
     const { name, by: namedBy, instance } = naming;
     const certificateExpires = stream.peer.identity?.expires;
     const claimant = { name, namedBy, instance, label: labelOf(stream), certificateExpires };
+    const headers = this.#mayTunnel(namedBy) ? FEATURES_WITH_TUNNEL : {};
+    using _ = announceSlowClaim(stream, headers, this.#options.clock);
     const result = await destination.claim(claimant, stream.signal);
     if ("code" in result) return this.#refuse(stream, result);
     if (this.#disposed || stream.signal.aborted) {

@@ -149,6 +149,7 @@ export class Bench implements AsyncDisposable {
           namespaces: source.namespaces ?? [],
           initialVersions: (collection) => record.held.get(collection) ?? {},
           cautious: this.cautious,
+          collections: new Map(),
           blocks: Blocks.NONE,
           onBlocks: () => {},
           take: async (pushes, signal) => {
@@ -246,6 +247,7 @@ export class PinnaceSource implements AsyncDisposable {
   readonly #sessions: Sessions;
   readonly #dialer: SinkDialer;
   readonly events: string[] = [];
+  #traffic: { readonly received: number } | undefined;
 
   /** Given several ports, the sink's host name resolves to one address per port. */
   constructor(ports: number | readonly number[], instance: string) {
@@ -275,11 +277,12 @@ export class PinnaceSource implements AsyncDisposable {
       collections: () => collectionResolver({ unknownCollection: "empty" }),
       resolve: () => Promise.resolve([...routes.keys()]),
       instance,
-      dial: (target, address, path, options) =>
-        dialTarget({ ...target, port: routes.get(address.host!)! }, { host: "127.0.0.1" }, path, {
-          ...options,
-          now,
-        }),
+      dial: async (target, address, path, options) => {
+        const routed = { ...target, port: routes.get(address.host!)! };
+        const stream = await dialTarget(routed, { host: "127.0.0.1" }, path, { ...options, now });
+        this.#traffic = stream.traffic;
+        return stream;
+      },
       observer: { up() {}, down() {} },
       unresolved() {},
     });
@@ -288,6 +291,11 @@ export class PinnaceSource implements AsyncDisposable {
   /** The status of its only sink. */
   get sink(): SinkStatus {
     return this.#dialer.status();
+  }
+
+  /** The bytes that have arrived on its newest stream. */
+  get bytesReceived(): number {
+    return this.#traffic?.received ?? 0;
   }
 
   /** Replaces the published ServiceEntries, given as versions by name. */
