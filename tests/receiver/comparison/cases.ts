@@ -1,0 +1,142 @@
+/**
+ * Fixed cases of the comparison. Add a shrunk failure here, with the result that keeps traffic with
+ * the host's present, live owner.
+ *
+ * @module
+ */
+import { assertEquals, fail } from "@std/assert";
+import type { ReceiverName } from "./checks.ts";
+import { describeFailure, type Outcome } from "./comparison.ts";
+import type { Case, Event } from "./events.ts";
+import type { HostView } from "./view.ts";
+
+export interface FixedCase extends Case {
+  /** What both receivers serve for the host `pos` in the end. */
+  readonly expected: Partial<HostView>;
+  /** Replaces `expected` for the replica, where it differs by policy. */
+  readonly expectedOfReplica?: Partial<HostView>;
+}
+
+const THREE_SITES: readonly Event[] = [
+  { do: "join", site: "a", rule: 1 },
+  { do: "join", site: "b", rule: 1 },
+  { do: "join", site: "c", rule: 1 },
+];
+
+export const CASES: Readonly<Record<string, FixedCase>> = {
+  "a rename does not give the host to a blocked rival": {
+    mode: "separate",
+    events: [
+      { do: "join", site: "b", name: "copy", host: "new" },
+      { do: "leave", site: "b" },
+      { do: "join", site: "a" },
+      { do: "join", site: "b", name: "copy" },
+      { do: "rename", site: "a", name: "till" },
+    ],
+    expected: { owners: ["a"], endpoints: ["a1"] },
+  },
+  "a rename keeps the rules of a shared host": {
+    mode: "merge",
+    events: [
+      { do: "join", site: "a", name: "pos-a", rule: 7 },
+      { do: "join", site: "b", name: "pos-b" },
+      { do: "rename", site: "a", name: "till-a" },
+    ],
+    expected: { owners: ["a"], endpoints: ["a1", "b1"], rules: [7] },
+  },
+  "an owner without endpoints keeps the host and its rules": {
+    mode: "merge",
+    events: [
+      { do: "join", site: "a", rule: 7 },
+      { do: "join", site: "b" },
+      { do: "empty", site: "a" },
+      { do: "edit", site: "a", endpoints: [1] },
+    ],
+    expected: { owners: ["a"], endpoints: ["a1", "b1"], rules: [7] },
+  },
+  "a connected site takes over before a withdrawn one": {
+    mode: "withdraw",
+    events: [
+      ...THREE_SITES,
+      { do: "disconnect", site: "b" },
+      { do: "edit", site: "a", rule: 2 },
+      { do: "edit", site: "c", rule: 2 },
+      { do: "leave", site: "a" },
+    ],
+    expected: { owners: ["c"], endpoints: ["c1"], rules: [2] },
+  },
+  "a handover keeps the rule although its write fails": {
+    mode: "merge",
+    events: [
+      { do: "join", site: "a", rule: 7 },
+      { do: "join", site: "b", rule: 7 },
+      { do: "disconnect", site: "b" },
+      { do: "leave", site: "a", refusing: "DestinationRule" },
+    ],
+    expected: { owners: ["b"], endpoints: ["b1"], rules: [7] },
+  },
+  "withdrawn sites are withdrawn again after a restart": {
+    mode: "withdraw",
+    events: [
+      ...THREE_SITES,
+      { do: "disconnect", site: "b" },
+      { do: "disconnect", site: "c" },
+      { do: "restart" },
+    ],
+    expected: { owners: ["a"], endpoints: ["a1"] },
+  },
+  "a withdrawn site does not count among the unhealthy ones": {
+    mode: "withdraw",
+    events: [
+      ...THREE_SITES,
+      { do: "fail", site: "c" },
+      { do: "disconnect", site: "c" },
+      { do: "fail", site: "b" },
+    ],
+    expected: { endpoints: ["a1"] },
+  },
+  "a change of the eleventh port waits for a majority": {
+    mode: "merge",
+    ports: 11,
+    events: [...THREE_SITES, { do: "edit", site: "a", port: 9900 }],
+    expected: {
+      endpoints: ["a1", "b1", "c1"],
+      ports: [8001, 8002, 8003, 8004, 8005, 8006, 8007, 8008, 8009, 8010, 9000],
+    },
+  },
+  "the owner's move to another host waits for a majority": {
+    mode: "merge",
+    events: [
+      { do: "join", site: "a", name: "pos-a" },
+      { do: "join", site: "b", name: "pos-b" },
+      { do: "edit", site: "a", host: "new" },
+    ],
+    expected: { owners: ["a"], endpoints: ["a1", "b1"] },
+  },
+  "only a single receiver counts a withdrawn site against a change of ports": {
+    mode: "withdraw",
+    events: [
+      { do: "join", site: "a" },
+      { do: "join", site: "b" },
+      { do: "disconnect", site: "b" },
+      { do: "edit", site: "a", port: 9900 },
+    ],
+    expected: { endpoints: ["a1"], ports: [9000] },
+    expectedOfReplica: { endpoints: ["a1"], ports: [9900] },
+  },
+};
+
+export function assertExpected(one: FixedCase, outcome: Outcome): void {
+  const { expected, expectedOfReplica } = one;
+  const { mode, ports, events } = one;
+  if (outcome.violations.length > 0) {
+    fail(`\n${describeFailure({ mode, ...(ports && { ports }), events }, outcome)}`);
+  }
+  const assertServes = (name: ReceiverName, wanted: Partial<HostView>) => {
+    const served = outcome.views[name].hosts.pos;
+    assertEquals(served, { ...served, ...wanted }, name);
+  };
+  assertServes("single", expected);
+  assertServes("replica", expectedOfReplica ?? expected);
+  assertEquals(outcome.hasParted, expectedOfReplica !== undefined, "parted by policy");
+}

@@ -1,0 +1,122 @@
+/**
+ * What must hold for each receiver, and between the two. No I/O.
+ *
+ * @module
+ */
+import { isDeepStrictEqual } from "node:util";
+import { type Host, HOSTS, type SiteName, type Sites } from "./events.ts";
+import type { Hosts, View } from "./view.ts";
+
+export type ReceiverName = "single" | "replica";
+export type Views = Readonly<Record<ReceiverName, View>>;
+
+export interface Violation {
+  /** The kind of failure, which shrinking preserves. */
+  readonly check: string;
+  readonly message: string;
+}
+
+/** `sites` is the state after the event, and `before` what the receiver served before it. */
+export function checkOwnership(
+  receiver: ReceiverName,
+  before: Hosts,
+  now: Hosts,
+  sites: Sites,
+): Violation[] {
+  return HOSTS.flatMap((host) => {
+    const sentFor = (site: SiteName | undefined) => {
+      const sent = site && sites.get(site)?.sent;
+      return sent?.host === host ? sent : undefined;
+    };
+    const [oldOwner] = before[host].owners;
+    const { rules } = now[host];
+    // The entry of an owner that leaves may outlast the creation of its successor's.
+    const owners = now[host].owners.filter((site) => site !== oldOwner || sentFor(site));
+    if (owners.length > 1 || (sentFor(oldOwner) && owners[0] !== oldOwner)) {
+      const message = `${host} has passed from ${oldOwner} to ${owners.join(" and ") || "nobody"}`;
+      return { check: `${receiver} keeps the owner`, message };
+    }
+    // A site that was blocked until now has had no chance to write its rule.
+    const [owner] = owners;
+    const wasMember = owner === oldOwner || servingSites(before, host).includes(owner!);
+    const hasLostRule = before[host].rules.length > 0 && rules.length === 0;
+    if (!hasLostRule || !wasMember || !sentFor(owner)?.rule) return [];
+    const message = `${host} has lost its rule, although its owner ${owner} has one`;
+    return { check: `${receiver} keeps the rule`, message };
+  });
+}
+
+export function checkRestart(receiver: ReceiverName, before: View, now: View): Violation[] {
+  const changed = new Set(before.versions).symmetricDifference(new Set(now.versions));
+  const ownersOf = ({ hosts }: View) => HOSTS.map((host) => hosts[host].owners);
+  if (changed.size === 0 && isDeepStrictEqual(ownersOf(before), ownersOf(now))) return [];
+  const message = `the restart has changed ${[...changed].join(", ") || "an owner"}`;
+  return [{ check: `${receiver} restarts without a change`, message }];
+}
+
+/** Returns the differences, those that clients notice first. */
+export function compare({ single, replica }: Views): Violation[] {
+  const ofHosts = (["endpoints", "ports", "rules", "owners"] as const).flatMap((aspect) =>
+    HOSTS.flatMap((host) =>
+      differenceOf(aspect, ` of ${host}`, single.hosts[host][aspect], replica.hosts[host][aspect])
+    )
+  );
+  const ofWithdrawals = HOSTS.flatMap((host) =>
+    differenceOf("withdrawn sites", ` of ${host}`, single.withdrawn[host], replica.withdrawn[host])
+  );
+  const ofBlocks = differenceOf("blocked objects", "", single.blocked, replica.blocked);
+  return [...ofHosts, ...ofWithdrawals, ...ofBlocks];
+}
+
+function differenceOf(
+  aspect: string,
+  scope: string,
+  single: readonly unknown[],
+  replica: readonly unknown[],
+): Violation[] {
+  if (isDeepStrictEqual(single, replica)) return [];
+  const message = `${aspect}${scope}: single [${single.join(", ")}], replica [${
+    replica.join(", ")
+  }]`;
+  return [{ check: `equal ${aspect}`, message }];
+}
+
+/**
+ * Whether the receivers differ by their one policy. When an owner changes a definition, a replica
+ * leaves withdrawn sites out of the vote, and a single receiver counts them against the change.
+ * That holds only if the two counts give different results, and each receiver follows its own.
+ */
+export function differsByPolicy(before: Views, now: Views, sites: Sites): boolean {
+  return HOSTS.some((host) => {
+    const { owners: [oldOwner], ports: oldPorts } = before.replica.hosts[host];
+    const hasStayed = oldOwner !== undefined && sites.get(oldOwner)?.sent !== undefined;
+    const owner = hasStayed ? oldOwner : now.single.hosts[host].owners[0];
+    const wanted = owner && sites.get(owner)?.sent;
+    if (!wanted || (wanted.host === host && oldPorts.includes(wanted.port))) return false;
+
+    const wasWithdrawn = before.replica.withdrawn[host];
+    const members = [
+      ...new Set([owner, ...servingSites(before.replica.hosts, host), ...wasWithdrawn]),
+    ]
+      .filter((site) => site === owner || sites.get(site)?.sent?.endpoints.length);
+    const isWithdrawn = (site: SiteName) =>
+      site !== owner && !servingSites(now.single.hosts, host).includes(site) &&
+      (!sites.get(site)!.isConnected || sites.get(site)!.sent!.isFailing);
+    const agrees = (site: SiteName) => {
+      const { isConnected, sent } = sites.get(site)!;
+      return isConnected && sent!.host === wanted.host && sent!.port === wanted.port;
+    };
+    const voters = members.filter((site) => !isWithdrawn(site));
+    const agreeing = voters.filter(agrees).length;
+    const isServedBy = ({ hosts }: View) =>
+      hosts[wanted.host].owners.includes(owner) && hosts[wanted.host].ports.includes(wanted.port);
+    const passesOnReplica = 2 * agreeing > voters.length;
+    const passesOnSingle = 2 * agreeing > members.length;
+    const isKeptBySingle = isDeepStrictEqual(now.single.hosts[host].ports, oldPorts);
+    return passesOnReplica && isServedBy(now.replica) && !passesOnSingle && isKeptBySingle;
+  });
+}
+
+function servingSites(hosts: Hosts, host: Host): SiteName[] {
+  return hosts[host].endpoints.map((endpoint) => endpoint[0] as SiteName);
+}

@@ -1,0 +1,116 @@
+/**
+ * The events that both receivers get, and what they do to the sites. Every list of events is valid,
+ * so that any may be dropped while a failure is shrunk.
+ *
+ * @module
+ */
+
+export type SiteName = "a" | "b" | "c" | "d";
+export type Host = "pos" | "new";
+export type Kind = "ServiceEntry" | "WorkloadEntry" | "DestinationRule";
+
+export const HOSTS: readonly Host[] = ["pos", "new"];
+export const KINDS: readonly Kind[] = ["ServiceEntry", "WorkloadEntry", "DestinationRule"];
+
+/** The part of a site's file that concerns the contested hosts. */
+export interface Service {
+  readonly name: string;
+  readonly host: Host;
+  /** The number of its last port. */
+  readonly port: number;
+  /** The last part of each endpoint's address. */
+  readonly endpoints: readonly number[];
+  readonly isFailing: boolean;
+  /** The `maxConnections` of its DestinationRule. With 0, it has no rule. */
+  readonly rule: number;
+  /** Renaming the entry does not rename the rule. */
+  readonly rulePrefix: string;
+}
+
+type Fields = Partial<Pick<Service, "host" | "port" | "endpoints" | "rule">>;
+
+export type SiteEvent =
+  & { readonly site: SiteName }
+  & (
+    /** Writes a whole new service, and connects the site. */
+    | { readonly do: "join"; readonly name?: string } & Fields
+    | { readonly do: "edit" } & Fields
+    | { readonly do: "rename"; readonly name: string }
+    | { readonly do: "empty" | "fail" | "recover" | "disconnect" | "reconnect" }
+    /** Removes the entry and its rule from the file. */
+    | { readonly do: "leave" }
+    /** Disconnects the site, and runs `sources forget` or `cluster remove`. */
+    | { readonly do: "forget" }
+  );
+
+export type Event = (SiteEvent | { readonly do: "restart" }) & {
+  /** During the event and for a while after it, the cluster refuses to store this kind. */
+  readonly refusing?: Kind;
+};
+
+export interface Case {
+  /** `merge` is `merge: endpoints` with `mergeSameName`, and `withdraw` adds `withdrawAfter`. */
+  readonly mode: "separate" | "merge" | "withdraw";
+  /** The number of ports of each entry. Default: 1. */
+  readonly ports?: number;
+  readonly events: readonly Event[];
+}
+
+export interface Site {
+  readonly isConnected: boolean;
+  readonly file?: Service | undefined;
+  /** The file as the receivers last got it. */
+  readonly sent?: Service | undefined;
+}
+
+export type Sites = ReadonlyMap<SiteName, Site>;
+
+export const DEFAULT_PORT = 9000;
+
+export function applyEvent(sites: Sites, event: Event): Sites {
+  if (event.do === "restart") return sites;
+  const before = sites.get(event.site);
+  if (before === undefined && event.do !== "join") return sites;
+  const next = new Map(sites);
+  if (event.do === "forget") {
+    next.delete(event.site);
+    return next;
+  }
+  const file = fileAfter(before?.file, event);
+  const connects = event.do === "join" || event.do === "reconnect";
+  const isConnected = connects || (event.do !== "disconnect" && before!.isConnected);
+  return next.set(event.site, { isConnected, file, sent: isConnected ? file : before?.sent });
+}
+
+function fileAfter(file: Service | undefined, event: SiteEvent): Service | undefined {
+  if (event.do === "join") {
+    const { name = "pos", host = "pos", port = DEFAULT_PORT, endpoints = [1], rule = 0 } = event;
+    return { name, host, port, endpoints, rule, isFailing: false, rulePrefix: name };
+  }
+  if (file === undefined) return undefined;
+  switch (event.do) {
+    case "edit": {
+      const { host = file.host, port = file.port, endpoints = file.endpoints } = event;
+      return { ...file, host, port, endpoints, rule: event.rule ?? file.rule };
+    }
+    case "rename":
+      return { ...file, name: event.name };
+    case "empty":
+      return { ...file, endpoints: [] };
+    case "fail":
+    case "recover":
+      return { ...file, isFailing: event.do === "fail" };
+    case "leave":
+      return undefined;
+    default:
+      return file;
+  }
+}
+
+/** Returns source text for `cases.ts`. */
+export function formatCase({ events, ...setup }: Case): string {
+  const literal = (value: object) =>
+    Object.entries(value).map(([key, one]) => `${key}: ${JSON.stringify(one)}`).join(", ");
+  const lines = events.map((event) => `    { ${literal(event)} },`);
+  return ["{", `  ${literal(setup)},`, "  events: [", ...lines, "  ],", "}"].join("\n");
+}

@@ -1,0 +1,185 @@
+/**
+ * Runs whole Pinnace processes in this thread, on a clock that only the test advances. It replaces
+ * the runtime's timers, workers and waits for files, and nothing of Pinnace.
+ *
+ * @module
+ */
+import { setImmediate } from "node:timers";
+import { startWorker } from "../../../lib/config/worker/worker.ts";
+import { istioConverter } from "../../../lib/daemon/config/converter.ts";
+import { registerKinds } from "../../../lib/daemon/config/kinds.ts";
+import { startValidationWorker } from "../../../lib/ingest/validate/worker.ts";
+import { randomFrom } from "../../interop/lib/random_services.ts";
+import { stub } from "../../stub.ts";
+
+/** The passing of time, simulated or real. */
+export interface Time {
+  sleep(ms: number): Promise<void>;
+  /** Waits for work that needs no time on the clock, such as opening a port. */
+  until(what: string, isDone: () => boolean | Promise<boolean>): Promise<void>;
+  /** Like {@link until}, for work that has a promise. */
+  finish<T>(what: string, work: Promise<T>): Promise<T>;
+}
+
+interface Timer {
+  readonly dueAt: number;
+  readonly period: number | undefined;
+  readonly callback: () => void;
+}
+
+const real = {
+  setTimeout: setTimeout.bind(globalThis),
+  clearTimeout: clearTimeout.bind(globalThis),
+  now: performance.now.bind(performance),
+};
+
+/** The real time after which a wait fails, in milliseconds. */
+const DEADLINE = 20_000;
+
+/** The real time after which a wait lets the clock run, in case it is for a timer. Milliseconds. */
+const PATIENCE = 250;
+
+/** Above the IDs of real timers. */
+const FIRST_TIMER_ID = 2 ** 30;
+
+/** Disposing it restores the runtime. */
+export class Simulation implements Time, Disposable {
+  readonly #stubs = new DisposableStack();
+  readonly #timers = new Map<number, Timer>();
+  #now = Math.ceil(real.now());
+  #lastId = FIRST_TIMER_ID;
+
+  constructor() {
+    // Kubernetes rounds creation times, so every run starts at the same point of a second.
+    const epoch = 1000 * Math.ceil(Date.now() / 1000) - this.#now;
+    const clear = (id: number) => this.#timers.delete(id) || real.clearTimeout(id);
+    const globals = {
+      setTimeout: (callback: () => void, ms = 0) => this.#schedule(callback, ms, undefined),
+      setInterval: (callback: () => void, ms: number) => this.#schedule(callback, ms, ms),
+      clearTimeout: clear,
+      clearInterval: clear,
+      Worker: ThreadlessWorker,
+    };
+    for (const [name, value] of Object.entries(globals)) this.#replace(globalThis, name, value);
+    this.#replace(performance, "now", () => this.#now);
+    this.#replace(Date, "now", () => epoch + this.#now);
+    this.#replace(Math, "random", randomFrom(1));
+    this.#makeFilesImmediate();
+  }
+
+  async sleep(ms: number): Promise<void> {
+    const end = this.#now + ms;
+    do await nextTurn(); while (this.#fireNext(end));
+    this.#now = end;
+  }
+
+  until(what: string, isDone: () => boolean | Promise<boolean>): Promise<void> {
+    return this.#wait(what, isDone, []);
+  }
+
+  async finish<T>(what: string, work: Promise<T>): Promise<T> {
+    let isDone = false;
+    const done = Promise.allSettled([work]).then(() => isDone = true);
+    await this.#wait(what, () => isDone, [done]);
+    return await work;
+  }
+
+  [Symbol.dispose](): void {
+    this.#stubs.dispose();
+  }
+
+  /** Any of `signs` ends the pause between two checks. */
+  async #wait(
+    what: string,
+    isDone: () => boolean | Promise<boolean>,
+    signs: readonly Promise<unknown>[],
+  ): Promise<void> {
+    const startedAt = real.now();
+    await this.sleep(0);
+    while (!await isDone()) {
+      const waited = real.now() - startedAt;
+      if (waited > DEADLINE) throw new Error(`timed out waiting until ${what}`);
+      const pause = Promise.withResolvers<void>();
+      const timer = real.setTimeout(pause.resolve, 1);
+      await Promise.race([pause.promise, ...signs]);
+      real.clearTimeout(timer);
+      await this.sleep(waited > PATIENCE ? 1 : 0);
+    }
+  }
+
+  #schedule(callback: () => void, ms: number, period: number | undefined): number {
+    this.#timers.set(++this.#lastId, { dueAt: this.#now + Math.max(0, ms), period, callback });
+    return this.#lastId;
+  }
+
+  /** Returns false if no timer is due by `end`. */
+  #fireNext(end: number): boolean {
+    let next: [number, Timer] | undefined;
+    for (const entry of this.#timers) {
+      if (entry[1].dueAt < (next?.[1].dueAt ?? Infinity)) next = entry;
+    }
+    if (next === undefined || next[1].dueAt > end) return false;
+    const [id, timer] = next;
+    this.#now = Math.max(this.#now, timer.dueAt);
+    if (timer.period === undefined) this.#timers.delete(id);
+    else this.#timers.set(id, { ...timer, dueAt: this.#now + timer.period });
+    timer.callback();
+    return true;
+  }
+
+  /** Otherwise the clock would run past the store's timeouts while it waits for the disk. */
+  #makeFilesImmediate(): void {
+    const useSync = (target: object, name: string) =>
+      this.#replace(target, name, function (this: object | undefined, ...args: unknown[]) {
+        return Promise.try(() => Reflect.get(target, `${name}Sync`).apply(this, args));
+      });
+    for (const name of ["open", "stat", "mkdir", "rename", "remove", "readFile", "readLink"]) {
+      useSync(Deno, name);
+    }
+    for (const name of ["read", "write", "stat", "seek", "truncate"]) {
+      useSync(Deno.FsFile.prototype, name);
+    }
+    this.#replace(Deno.FsFile.prototype, "sync", () => Promise.resolve());
+    this.#replace(Deno, "readDir", Deno.readDirSync);
+  }
+
+  #replace(target: object, name: string, value: unknown): void {
+    this.#stubs.use(stub(target as Record<string, unknown>, name, value));
+  }
+}
+
+function nextTurn(): Promise<void> {
+  return new Promise((resolve) => setImmediate(resolve));
+}
+
+/** Runs the role of a worker in this thread. Its watch reports nothing, because no file changes. */
+class ThreadlessWorker extends EventTarget {
+  readonly #scope = Object.assign(new EventTarget(), {
+    postMessage: (data: unknown) => deliver(this, data),
+  });
+
+  constructor(_url: string, { name }: { readonly name: string }) {
+    super();
+    const scope = this.#scope as unknown as Worker;
+    if (name === "load") {
+      registerKinds();
+      startWorker(scope, { converter: istioConverter() });
+    } else if (name === "validate") startValidationWorker(scope);
+    else if (name === "watch") {
+      scope.addEventListener("message", ({ data }) => {
+        scope.postMessage({ kind: data.kind === "ping" ? "pong" : "watching" });
+      });
+    } else throw new TypeError(`cannot simulate the worker ${name}`);
+  }
+
+  postMessage(data: unknown): void {
+    deliver(this.#scope, data);
+  }
+
+  terminate(): void {}
+}
+
+function deliver(target: EventTarget, message: unknown): void {
+  const data = structuredClone(message);
+  queueMicrotask(() => target.dispatchEvent(new MessageEvent("message", { data })));
+}

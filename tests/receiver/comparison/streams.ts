@@ -1,0 +1,170 @@
+/**
+ * The MCP peers of a receiver: the sites that push to it, and a reader in the place of istiod.
+ *
+ * @module
+ */
+import { renderResource } from "../../../lib/convert/render.ts";
+import { Blocks } from "../../../lib/model/blocks.ts";
+import { kindByCollection, kindByName } from "../../../lib/model/kind.ts";
+import {
+  FEATURES_HEADER,
+  INSTANCE_HEADER,
+  RESUMES_HEADER,
+} from "../../../lib/model/stream_headers.ts";
+import {
+  decodeVerdicts,
+  isRetained,
+  MORE_FOLLOWS,
+  VERDICTS_TYPE,
+} from "../../../lib/protocol/verdicts.ts";
+import {
+  RESOURCE_SINK_PATH,
+  RESOURCE_SOURCE_PATH,
+} from "../../../lib/server/services/method_paths.ts";
+import { flatten, type Message } from "../../../lib/wire/compose.ts";
+import { contentHash } from "../../../lib/wire/hash.ts";
+import { specCodec } from "../../../lib/wire/istio.ts";
+import { readIstioJson } from "../../../lib/wire/istio_json.ts";
+import {
+  mcpResourceCodec,
+  requestResourcesCodec,
+  resourcesCodec,
+} from "../../../lib/wire/messages.ts";
+import { FakeStream } from "../../net/fakes.ts";
+import { type Kind, KINDS } from "./events.ts";
+import type { Json } from "./memory_api.ts";
+
+export interface IstioObject {
+  readonly kind: Kind;
+  /** `namespace/name`. */
+  readonly name: string;
+  readonly spec: Json;
+}
+
+export interface ServedObject extends IstioObject {
+  /** Changes with each write. */
+  readonly version: string;
+  readonly owner: string | undefined;
+}
+
+/** Pushes a site's objects as an edge does: only the changes, and those of all kinds as one group. */
+export class SiteStream extends FakeStream {
+  override readonly path = RESOURCE_SINK_PATH;
+  override readonly metadata: Readonly<Record<string, string[]>>;
+  /** The receiver's last report. */
+  blocks = Blocks.NONE;
+  #objects: readonly IstioObject[];
+  /** The versions that the receiver has, by collection and name. */
+  readonly #known = new Map<string, Readonly<Record<string, string>>>();
+  /** The nonces of the unanswered pushes. */
+  readonly #unanswered = new Set<string>();
+  #pushes = 0;
+
+  constructor(source: string, objects: readonly IstioObject[]) {
+    super({ address: "127.0.0.1" });
+    this.#objects = objects;
+    this.metadata = {
+      [INSTANCE_HEADER]: [source],
+      [RESUMES_HEADER]: ["1"],
+      [FEATURES_HEADER]: ["verdicts"],
+    };
+  }
+
+  /** Whether the receiver has acknowledged every push. Throws if it has ended the stream. */
+  isAcknowledged(): boolean {
+    if (!this.signal.aborted) return this.#pushes > 0 && this.#unanswered.size === 0;
+    const reason = this.ended?.message ?? this.failure;
+    throw new Error(`the stream of ${this.metadata[INSTANCE_HEADER]} has ended: ${reason}`);
+  }
+
+  publish(objects: readonly IstioObject[]): void {
+    this.#objects = objects;
+    const changes = [...this.#known.keys()].map((collection) => this.#changeOf(collection))
+      .filter(({ resources, removedResources }) => resources.length + removedResources.length > 0);
+    for (const change of changes) this.#push(change, change !== changes.at(-1));
+  }
+
+  override write(message: Message): Promise<void> {
+    const request = requestResourcesCodec.decode(flatten(message));
+    const { collection, responseNonce, errorDetail } = request;
+    if (collection === VERDICTS_TYPE) this.blocks = decodeVerdicts(errorDetail)!;
+    else if (responseNonce === "") {
+      this.#known.set(collection, request.initialResourceVersions);
+      this.#push(this.#changeOf(collection), false);
+    } else if (errorDetail && !isRetained(errorDetail)) {
+      this.cut(`a push was rejected: ${errorDetail.message}`);
+    } else this.#unanswered.delete(responseNonce);
+    return Promise.resolve();
+  }
+
+  #changeOf(collection: string) {
+    const known = this.#known.get(collection)!;
+    const kind = kindByCollection(collection)?.kind;
+    const all = this.#objects.filter((one) => one.kind === kind).map(encode);
+    const versions = Object.fromEntries(
+      all.map(({ metadata }) => [metadata.name, metadata.version]),
+    );
+    this.#known.set(collection, versions);
+    return {
+      collection,
+      resources: all.filter(({ metadata }) => known[metadata.name] !== metadata.version),
+      removedResources: Object.keys(known).filter((name) => !(name in versions)),
+    };
+  }
+
+  #push(change: object, hasMore: boolean): void {
+    const nonce = `${++this.#pushes}${hasMore ? MORE_FOLLOWS : ""}`;
+    this.#unanswered.add(nonce);
+    const bytes = resourcesCodec.encode({ ...change, nonce, incremental: true });
+    queueMicrotask(() => this.request(bytes));
+  }
+}
+
+function encode({ kind, name, spec }: IstioObject) {
+  const { message, problems } = readIstioJson(kindByName(kind)!.message, spec);
+  if (message === undefined) throw new Error(`invalid ${kind}: ${JSON.stringify(problems)}`);
+  const metadata = { name, version: contentHash([JSON.stringify(spec)]) };
+  return { metadata, body: specCodec(kind).pack(message) };
+}
+
+/** Subscribes to what a receiver serves. */
+export class ReaderStream extends FakeStream {
+  override readonly path = RESOURCE_SOURCE_PATH;
+  readonly #objects = new Map<string, Omit<ServedObject, "owner">[]>();
+  /** The number of responses so far. */
+  responses = 0;
+
+  constructor() {
+    super({ address: "127.0.0.1" });
+  }
+
+  get objects(): Omit<ServedObject, "owner">[] {
+    return [...this.#objects.values()].flat();
+  }
+
+  get hasAllKinds(): boolean {
+    return this.#objects.size === KINDS.length;
+  }
+
+  subscribe(): void {
+    for (const kind of KINDS) this.#ask(kindByName(kind)!.collection, "");
+  }
+
+  override write(message: Message): Promise<void> {
+    const { collection, nonce, resources } = resourcesCodec.decode(flatten(message));
+    const objects = resources.map((one) => {
+      const { name, version } = one.metadata!;
+      const { kind, spec } = renderResource({ name, version, bytes: mcpResourceCodec.encode(one) });
+      return { kind: kind as Kind, name, version, spec };
+    });
+    this.#objects.set(collection, objects);
+    this.responses++;
+    queueMicrotask(() => this.#ask(collection, nonce));
+    return Promise.resolve();
+  }
+
+  #ask(collection: string, responseNonce: string): void {
+    const sinkNode = { id: "istiod" };
+    this.request(requestResourcesCodec.encode({ sinkNode, collection, responseNonce }));
+  }
+}
