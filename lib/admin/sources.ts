@@ -41,7 +41,6 @@ export interface AdminSources {
   readonly consumers: () => readonly Consumer[];
   /** Returns all sites, or undefined if this is not a receiver. */
   readonly fleet?: () => Fleet | undefined;
-  readonly isReplica?: () => boolean;
   readonly blocked?: () => readonly BlockedAt[];
   readonly snapshots: () => Promise<readonly ListedSnapshot[]>;
   readonly rollout: RolloutControl;

@@ -121,7 +121,7 @@ export class AdminService implements AsyncDisposable {
   }
 
   get #isReplica(): boolean {
-    return this.#sources.inbound.destination !== undefined;
+    return this.#sources.backend().name === "replica";
   }
 
   async #listen(admin: string, access: AdminAccess | undefined): Promise<AdminListener> {
@@ -151,7 +151,6 @@ export class AdminService implements AsyncDisposable {
           events: (query) => this.#sources.events().list(query),
           consumers: this.#sources.consumers,
           blocked: this.#sources.blocked,
-          isReplica: () => this.#isReplica,
           published: () => this.#published(),
           snapshots: () => this.#snapshots(),
           rollout: this.#rolloutControl(),
@@ -180,11 +179,12 @@ export class AdminService implements AsyncDisposable {
   }
 
   #rolloutControl(): RolloutControl {
-    const { rollout, inbound } = this.#sources;
+    const { rollout, backend } = this.#sources;
     const message = "a pin has no effect on the cluster of a receiver replica; pin on the edge";
     return {
       find: (id) => rollout().find(id),
-      pin: async (id) => inbound.destination ? { ok: false, message } : await rollout().pin(id),
+      pin: async (id) =>
+        backend().publishesSources ? await rollout().pin(id) : { ok: false, message },
       unpin: () => rollout().unpin(),
       promote: (promotion) => rollout().promote(promotion),
     };
@@ -199,13 +199,11 @@ export class AdminService implements AsyncDisposable {
   }
 
   #ready(): Health {
-    const { cache, ports, inbound } = this.#sources;
+    const { cache, ports, backend } = this.#sources;
     const { listen, receive } = ports();
     if (cache.current === undefined) return { ok: false, reason: "no snapshot to serve yet" };
-    // Edges must reach a replica with tunnels during an outage, so it stays in its Service.
-    if (inbound.problem !== undefined && inbound.tunnelKeeper === undefined) {
-      return { ok: false, reason: inbound.problem };
-    }
+    const { whyNotReady } = backend();
+    if (whyNotReady !== undefined) return { ok: false, reason: whyNotReady };
     // An instance that only dials sinks needs no port.
     if (this.#hasPorts && listen.length === 0) return { ok: false, reason: "no port is open" };
     const dead = [...listen, ...receive].find(({ alive }) => !alive);

@@ -6,7 +6,7 @@ import type { AdminSources } from "../admin/sources.ts";
 import type { StatusCertificate, StatusSource } from "../admin/status.ts";
 import type { Finding } from "../model/finding.ts";
 import type { ListenerStatus } from "../net/listen/listeners.ts";
-import type { DestinationSlot } from "../plugin/destination.ts";
+import type { Backend } from "../receiver/backend.ts";
 import type { SinkStatus } from "../plugin/sink.ts";
 import type { Rollout } from "../rollout/rollout.ts";
 import type { SessionInfo } from "../server/session/session.ts";
@@ -40,7 +40,7 @@ export interface AdminServiceSources {
   readonly served: NonNullable<AdminSources["served"]>;
   /** The reasons that discovery responses and pushes are withheld. */
   readonly withheld: () => readonly WithholdingReason[];
-  readonly inbound: Pick<DestinationSlot, "destination" | "problem" | "tunnelKeeper">;
+  readonly backend: () => Pick<Backend, "name" | "publishesSources" | "whyNotReady">;
   /** All firing alerts. */
   readonly alerts: () => readonly Alert[];
   /** Counts of webhook notifications by outcome. */

@@ -31,21 +31,17 @@ import type { RolloutController } from "./rollout_controller.ts";
 import { folderOf } from "./config/store_path.ts";
 import { MergeController } from "../publish/merge/merge_controller.ts";
 import { openAddresses, throwIfIdle } from "../net/listen/waiting_port.ts";
-import { DestinationSlot } from "../plugin/destination.ts";
 import { SettingsFollower } from "./config/settings_follower.ts";
 import { Delivery, type DeliveryOptions } from "./delivery.ts";
 import { Intake, type IntakeOptions } from "./intake.ts";
 import type { LiveEndpoints } from "./live_endpoints.ts";
 import { portOptions, type SharedParts } from "./shared_parts.ts";
 import { Holds } from "../publish/holds.ts";
-import { ReplicaListing } from "./replica_listing.ts";
 import { blocksOf } from "../admin/blocked.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { ConfigProblems } from "./fleet/config_problems.ts";
 import { buildReport, type EdgeState } from "./fleet/edge_report.ts";
 import { WebhookAlerts } from "./fleet/webhook_alerts.ts";
-import type { ReceiverFleet } from "./fleet/receiver_fleet.ts";
-import type { StateFile } from "../store/state_file.ts";
 
 export interface DaemonOptions
   extends
@@ -54,8 +50,6 @@ export interface DaemonOptions
     IntakeOptions,
     DeliveryOptions {
   readonly log: Log;
-  /** Stores the reports of a single receiver's sources. */
-  readonly fleet: StateFile<unknown>;
 }
 
 /** Neither the configuration nor the store provides anything to serve. The findings explain why. */
@@ -74,8 +68,6 @@ export class Daemon implements AsyncDisposable {
   readonly #cache = new SnapshotCache();
   readonly #publisher: Publisher;
   readonly #holds: Holds;
-  #replicaListing: ReplicaListing | undefined;
-  readonly #inbound = new DestinationSlot();
   readonly #rollouts: RolloutController;
   readonly #live: LiveEndpoints;
   readonly #alerting: Alerting;
@@ -102,8 +94,6 @@ export class Daemon implements AsyncDisposable {
   readonly #rules: Intake["rules"];
   readonly #clientCertificates = new ClientCertificates(systemClock);
   readonly #configProblems: ConfigProblems;
-  #fleet: ReceiverFleet | undefined;
-  #isDisposed = false;
   #settings: Settings | undefined;
   #bounds = boundsOf();
   #isRestored = false;
@@ -142,7 +132,6 @@ export class Daemon implements AsyncDisposable {
       }),
       sender: new Sender({ now: () => performance.now() }),
       serving: new ServingState(),
-      inbound: this.#inbound,
       dial: dialWith(() => this.#settings!.limits),
       settings: () => this.#settings! && this.#sources.withSites(this.#settings!),
     };
@@ -150,6 +139,7 @@ export class Daemon implements AsyncDisposable {
     const delivery = new Delivery(shared, options, {
       incomplete: () => this.#incompleteReason(),
       namespaces: () => this.#configState.namespaces,
+      sinkFor: (config) => this.#sources.backend.sinkFor(config),
       onBlocked: () => this.#sources.sources.review(),
       report: (audience) => buildReport(this.#edgeState(), audience),
       pulledFrom: (server) => this.#configState.pulledFrom(server),
@@ -247,12 +237,10 @@ export class Daemon implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#isDisposed = true;
     this.#shared.serving.set(false);
-    if (this.#sources.tunnelling) await this.#sources.tunnelling.handOver();
+    if (this.#sources.tunnelling) await this.#sources.backend.handOver();
     this.#clientCertificates[Symbol.dispose]();
     await Promise.all([
-      this.#fleet?.[Symbol.asyncDispose](),
       this.#rollouts[Symbol.asyncDispose](),
       this.#live[Symbol.asyncDispose](),
       this.#alerting[Symbol.asyncDispose](),
@@ -322,7 +310,7 @@ export class Daemon implements AsyncDisposable {
 
   /** Applies the settings at startup, including those that later need a restart to change. */
   async #apply(settings: Settings): Promise<void> {
-    if (settings.receive !== undefined) await this.#startFleet();
+    if (settings.receive !== undefined) await this.#sources.startFleet();
     await this.#sources.loadSites(settings);
     await this.#sources.loadTunnels(settings);
     this.#applyLive(settings);
@@ -335,13 +323,6 @@ export class Daemon implements AsyncDisposable {
     throwIfIdle({ listen: this.#discovery.ports, receive: this.#sources.ports }, settings);
     await this.#adminService.open(settings);
     this.#allow(settings);
-  }
-
-  async #startFleet(): Promise<void> {
-    const { ReceiverFleet } = await import("./fleet/receiver_fleet.ts");
-    if (this.#fleet !== undefined || this.#isDisposed) return;
-    this.#fleet = new ReceiverFleet(this.#sources, this.#inbound, this.#options.fleet);
-    await this.#fleet.start();
   }
 
   #edgeState(): EdgeState {
@@ -369,7 +350,6 @@ export class Daemon implements AsyncDisposable {
     this.#alerting.configure(settings);
     this.#clientCertificates.configure(clientUses(settings, this.#folder));
     this.#sources.configure(settings); // starts the warm-up, so it must precede the sinks
-    this.#inbound.require(this.#sources.isReplica);
     if (this.#configState.mayDial) this.#sinks.configure(settings);
     if (this.#merge.configure(settings)) this.#publisher.mergeSettingsChanged();
   }
@@ -388,10 +368,11 @@ export class Daemon implements AsyncDisposable {
       publisher: () => this.#publisher,
       holds: () => this.#holds,
       blocked: () => [...blocksOf(consumers()), ...this.#sources.blocks()],
-      inbound: this.#inbound,
+      backend: () => this.#sources.backend,
       rollout: () => this.#rollouts.rollout,
       checks: () => this.#live.results,
-      served: (id) => this.#sources.isReplica ? undefined : this.#live.overlay.find(id),
+      served: (id) =>
+        this.#sources.backend.publishesSources ? this.#live.overlay.find(id) : undefined,
       withheld: () => this.#discovery.sessions.withholding.reasons,
       alerts: this.#alerts,
       notices: () => this.#alerting.webhook.counts,
@@ -403,7 +384,7 @@ export class Daemon implements AsyncDisposable {
       ports: () => ({ listen: this.#discovery.ports, receive: this.#sources.ports }),
       clientCertificates: () => this.#clientCertificates.list(),
       sources: () => this.#sources.statuses(this.#holds.list()),
-      fleet: () => this.#settings?.receive && this.#fleet?.view(this.#settings.receive),
+      fleet: () => this.#settings?.receive && this.#sources.fleet(this.#settings.receive),
       tunnels: () => this.#sources.tunnels(),
       forget: (name) => this.#sources.sources.forget(name),
       events: () => this.#shared.telemetry.events,
@@ -429,11 +410,7 @@ export class Daemon implements AsyncDisposable {
 
   #listedSnapshot(): Snapshot | undefined {
     const published = this.#cache.current?.snapshot;
-    if (published === undefined) return undefined;
-    const { isReplica, tunnelling } = this.#sources;
-    if (!isReplica) return tunnelling?.routes.endpoints.of(published) ?? published;
-    this.#replicaListing ??= new ReplicaListing(this.#log, published.settings);
-    return this.#replicaListing.of(published, this.#sources.sources.delivered());
+    return published && this.#sources.backend.listed(published);
   }
 
   #incompleteReason(): string | undefined {

@@ -17,6 +17,7 @@ import type { Consumer } from "../admin/consumer.ts";
 import { lackingWithdrawals } from "../admin/blocked.ts";
 import type { ReportAudience, SiteReport } from "../model/fleet.ts";
 import type { UsedView } from "../server/session/wave_assignments.ts";
+import type { Backend } from "../receiver/backend.ts";
 
 export interface DeliveryOptions {
   readonly store: SnapshotStore;
@@ -26,7 +27,7 @@ export interface DeliveryOptions {
   readonly views: StateFile<UsedView>;
 }
 
-interface DeliveryHooks extends Pick<StatefulSinkServices, "incomplete"> {
+interface DeliveryHooks extends Pick<StatefulSinkServices, "incomplete">, Pick<Backend, "sinkFor"> {
   /** A function, because the record is created after the delivery. */
   readonly namespaces: () => NamespaceRecord;
   readonly onBlocked: () => void;
@@ -90,7 +91,6 @@ export class Delivery {
       onBlocked: hooks.onBlocked,
       observe: telemetry.sink,
       settings: shared.settings,
-      inbound: shared.inbound,
       streams: {
         sessions,
         dial: shared.dial,
@@ -108,6 +108,6 @@ export class Delivery {
         observer: telemetry.links,
         unresolved: logUnresolved(log, commands.offline),
       },
-    });
+    }, hooks.sinkFor);
   }
 }

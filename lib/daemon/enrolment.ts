@@ -20,7 +20,7 @@ import { EnrolService } from "../enrol/service.ts";
 import type { Sources } from "../ingest/sources.ts";
 import type { Logger } from "../log/log.ts";
 import type { Alert } from "../model/alerts.ts";
-import { replicaSink } from "../model/kubernetes_sinks.ts";
+import { clusterOf } from "../receiver/backends.ts";
 import type { EnrolSettings, Settings, SourceRule } from "../model/settings.ts";
 import type { ClientVerdict, PortEnrolment } from "../net/tls/enrolled.ts";
 import { TUNNEL_PROTOCOL } from "../net/listen/listen_options.ts";
@@ -86,7 +86,7 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
    */
   async start(): Promise<void> {
     const { signal } = this.#abort;
-    if (replicaSink(this.#settings) !== undefined) {
+    if (clusterOf(this.#settings) !== undefined) {
       this.#repeat(READING, RETRY_INTERVAL, (ok) => this.#followCluster(ok));
       const waiting = AbortSignal.any([signal, this.#firstRead.signal]);
       await monotonicClock.sleep(FIRST_READ_TIMEOUT, waiting);
@@ -181,7 +181,7 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
     const { ApiClient } = await import("../sinks/kubernetes/api/client.ts");
     const { readAccess } = await import("../sinks/kubernetes/api/kubeconfig.ts");
     const { ClusterSiteStore } = await import("../receiver/replica/site_store.ts");
-    const kubernetes = replicaSink(this.#settings)?.kubernetes;
+    const kubernetes = clusterOf(this.#settings);
     if (kubernetes === undefined) {
       throw new Error("the receiver is no longer a replica; restart it");
     }

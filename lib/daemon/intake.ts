@@ -11,7 +11,7 @@ import { ServedFindings } from "./served_findings.ts";
 import { portOptions, type SharedParts } from "./shared_parts.ts";
 import { SourceManager } from "./source_manager.ts";
 import { logTokenProblems, reportWarmup } from "./telemetry/source_log.ts";
-import type { WarmupMarker } from "../store/state_file.ts";
+import type { StateFile, WarmupMarker } from "../store/state_file.ts";
 import type { Block } from "../model/blocks.ts";
 import type { Overlay } from "../rollout/overlay.ts";
 import type { BlockedEntries } from "../publish/merge/offer.ts";
@@ -26,6 +26,8 @@ export interface IntakeOptions {
   readonly sources: SourceStore;
   readonly warmup: WarmupMarker;
   readonly tunnelPorts: TunnelHost["file"];
+  /** Stores the reports of a single receiver's sources. */
+  readonly fleet: StateFile<unknown>;
   readonly workerUrl: string;
 }
 
@@ -89,7 +91,7 @@ export class Intake {
       store: options.sources,
       suggest: shared.commands.admin,
       offline: shared.commands.offline,
-      inbound: shared.inbound,
+      contacts: options.fleet,
       warmup: {
         marker: options.warmup,
         flushed: () => publisher.flushed(),

@@ -8,7 +8,7 @@ import { FindingLog } from "../log/finding_log.ts";
 import type { BlockCause } from "../model/blocks.ts";
 import type { Finding } from "../model/finding.ts";
 import type { Resource } from "../model/resource.ts";
-import type { Box, TunnelPlacement, TunnelSettings } from "../model/tunnel.ts";
+import type { TunnelSettings } from "../model/tunnel.ts";
 import { ListenError } from "../net/listen/listener.ts";
 import type { SinkStatus } from "../plugin/sink.ts";
 import type { Collections } from "../publish/source_states.ts";
@@ -23,9 +23,10 @@ import { SentHosts } from "../receiver/single/tunnel/sent_hosts.ts";
 import { endpointsOf } from "../tunnel/targets.ts";
 import { TunnelHub, type TunnelHubOptions } from "../tunnel/transport/hub.ts";
 import type { SharedParts } from "./shared_parts.ts";
+import type { Backend } from "../receiver/backend.ts";
 
 /** The parts of the daemon, other than the sources, that tunnels use. */
-export interface TunnelHost extends Pick<SharedParts, "log" | "limiter" | "inbound" | "cache"> {
+export interface TunnelHost extends Pick<SharedParts, "log" | "limiter" | "cache"> {
   readonly file: StateFile<PortLease>;
   readonly isStoreCopied: boolean;
   readonly overlay: Overlay;
@@ -36,9 +37,7 @@ export interface TunnelHost extends Pick<SharedParts, "log" | "limiter" | "inbou
 
 export interface ReceiverTunnelsOptions extends TunnelHost, Pick<TunnelHubOptions, "authorize"> {
   readonly sources: Sources;
-  readonly isReplica: () => boolean;
-  /** Returns the box whose configuration a single receiver serves. */
-  readonly servedBox: (source: string) => Box | undefined;
+  readonly backend: () => Backend;
 }
 
 /** The time that open connections get to finish at shutdown, in milliseconds. */
@@ -75,10 +74,14 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
     });
   }
 
+  /** Undefined while tunnels are off. */
+  get entrance(): { readonly hub: TunnelHub; readonly settings: TunnelSettings } | undefined {
+    return this.hub && { hub: this.hub, settings: this.#settings! };
+  }
+
   /** Opens the stored ports. Await it before any peer or sink is served. */
   async start(): Promise<void> {
-    const { sources, overlay, inbound, isStoreCopied } = this.#options;
-    inbound.tunnel = this.hub && { hub: this.hub, settings: this.#settings! };
+    const { sources, overlay, isStoreCopied } = this.#options;
     for (const [name, collections] of sources.inboundSets()) this.routes.offer(name, collections);
     overlay.setAddressMap((snapshot) => this.routes.endpoints.of(snapshot));
     this.#subscription = overlay.subscribe(() => this.routes.servedChanged());
@@ -88,23 +91,24 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
 
   /** Call it before the publisher gets the set, so that new endpoints appear with their ports. */
   offered(source: string, collections: Collections | undefined): void {
-    if (!this.routes.offer(source, collections)) return;
+    const published = this.#options.backend().publishesSources ? collections : undefined;
+    if (!this.routes.offer(source, published)) return;
     const pause = this.#options.pause();
     void this.routes.update().finally(() => pause[Symbol.dispose]());
   }
 
   open(site: string): TunnelStream {
-    const isReplica = this.#options.isReplica();
+    const { publishesSources } = this.#options.backend();
     const hosts = new SentHosts(site);
     this.routes.streams.add(hosts);
     return {
       convert: (kind, resource) => {
         const found = endpointsOf(kind, resource);
         if ("unsupported" in found) return found.unsupported;
-        return isReplica ? resource : hosts.convert(kind, resource, found);
+        return publishesSources ? hosts.convert(kind, resource, found) : resource;
       },
       taken: async (pushes) => {
-        if (isReplica) return;
+        if (!publishesSources) return;
         const added = pushes.map((push) => hosts.add(push));
         if (added.includes(true)) await this.routes.update();
       },
@@ -124,7 +128,7 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
 
   /** A replica also forgets a source whose configuration stream has moved, but may have its tunnel. */
   forgotten(source: string): void {
-    if (!this.#options.isReplica()) this.hub?.forget(source);
+    if (this.#options.backend().hasAllSources) this.hub?.forget(source);
   }
 
   findings(): Finding[] {
@@ -132,31 +136,14 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
     return this.routes.findings(streams.some(({ kind }) => kind === "istio"));
   }
 
-  /** Moves a replica's tunnels to the others, while it still carries their traffic. */
-  async handOver(): Promise<void> {
-    const { tunnelKeeper } = this.#options.inbound;
-    if (this.hub === undefined || tunnelKeeper === undefined || !this.#options.isReplica()) return;
-    this.hub.handOver();
-    await tunnelKeeper.handOver();
-  }
-
   async [Symbol.asyncDispose](): Promise<void> {
     this.#subscription?.[Symbol.dispose]();
-    this.#options.inbound.tunnel = undefined;
-    this.#options.inbound.tunnelKeeper = undefined;
     await Promise.all([this.routes[Symbol.asyncDispose](), this.hub?.drain(DRAIN_TIMEOUT)]);
   }
 
   #refresh(): void {
     const { cache, overlay } = this.#options;
     if (cache.current !== undefined) overlay.refresh([], monotonicClock.now());
-  }
-
-  #placementOf(source: string): TunnelPlacement {
-    const { inbound, isReplica, servedBox } = this.#options;
-    if (!isReplica()) return { served: servedBox(source), isPublished: true };
-    return inbound.tunnelKeeper?.placementOf(source) ??
-      { served: undefined, isPublished: false, refusal: inbound.problem };
   }
 
   #createHub({ address, forwarded, connectionsPerSite }: TunnelSettings): TunnelHub {
@@ -176,7 +163,7 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
         const refused = "source" in verdict ? addressProblem() : undefined;
         return refused === undefined ? verdict : { refused };
       },
-      placementOf: (source) => this.#placementOf(source),
+      placementOf: (source) => this.#options.backend().placementOf(source),
       onBackendChange: ({ source, target: backend }, reason) => {
         if (reason === undefined) logger.info("a backend is reachable again", { source, backend });
         else logger.warn("closed the port of an unreachable backend", { source, backend, reason });
@@ -189,7 +176,7 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
   }
 
   #createKeeper(settings: TunnelSettings): PortKeeper {
-    const { file, sources, isReplica } = this.#options;
+    const { file, sources, backend } = this.#options;
     return new PortKeeper({
       settings,
       file,
@@ -199,7 +186,7 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
         const routes = leases.map(({ port, site, target }) =>
           [port, { source: sources.activeMember(site) ?? site, target }] as const
         );
-        return this.hub!.setRoutes(OWN_ROUTES, new Map(isReplica() ? [] : routes));
+        return this.hub!.setRoutes(OWN_ROUTES, new Map(backend().publishesSources ? routes : []));
       },
     });
   }

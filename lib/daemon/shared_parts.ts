@@ -6,7 +6,6 @@ import type { Sender } from "../net/grpc/sender.ts";
 import type { ServingState } from "../net/grpc/serving_state.ts";
 import type { ClientScheduler } from "../net/listen/client_scheduler.ts";
 import type { ConnectionLimiter } from "../net/listen/connection_limiter.ts";
-import type { DestinationSlot } from "../plugin/destination.ts";
 import type { SnapshotCache } from "../snapshot/cache.ts";
 import type { Commands } from "./command_flags.ts";
 import { logPorts } from "./telemetry/port_log.ts";
@@ -25,7 +24,6 @@ export interface SharedParts {
   readonly scheduler: ClientScheduler;
   readonly sender: Sender;
   readonly serving: ServingState;
-  readonly inbound: DestinationSlot;
   readonly dial: ReturnType<typeof dialWith>;
   /** Returns the settings in effect. Do not call it before the first ones are applied. */
   readonly settings: () => Settings;

@@ -4,7 +4,6 @@ import type { Consumer } from "../admin/consumer.ts";
 import { Supervisor } from "../base/supervisor.ts";
 import type { PeerRule, Settings, SinkSettings } from "../model/settings.ts";
 import type { Finding } from "../model/finding.ts";
-import { replicaSink } from "../model/kubernetes_sinks.ts";
 import { ruleFor, sinkFacts } from "../model/peer_rules.ts";
 import { pluginOf } from "../plugin/plugin.ts";
 import { RunningSink, type Sink, type SinkHost, type SinkStatus } from "../plugin/sink.ts";
@@ -15,6 +14,7 @@ import type { Alert } from "../model/alerts.ts";
 import { whyDown } from "../model/tunnel.ts";
 import type { Lag } from "../plugin/sink_member.ts";
 import { monotonicTimeOf } from "../base/monotonic_time.ts";
+import type { Backend } from "../receiver/backend.ts";
 
 /** How long a sink may lack the current data before it raises an alert. Milliseconds. */
 const ALERT_AFTER = 60_000;
@@ -57,30 +57,24 @@ export function checkAdvice(sink: SinkStatus, offline: Suggest): string {
   return hasFailed ? `; to find the cause, run: ${offline("check", "--sink", name)}` : "";
 }
 
-/** A replica's sink writes the resources of each source separately. */
-const REPLICA_KINDS = {
-  kubernetes: {
-    ...kinds.kubernetes,
-    run: async (...args) => await (await import("../receiver/replica/run.ts")).run(...args),
-  } satisfies typeof kinds.kubernetes,
-};
-
 /** The settings whose change restarts a sink. */
 interface SinkKey {
   readonly config: SinkSettings;
   readonly instance: string;
-  /** Set for the sink of a replica, which applies its `peers` rule itself. */
-  readonly replica?: { readonly rule: PeerRule | undefined };
+  /** Set for the sink of the receiver's back end, which applies its `peers` rule itself. */
+  readonly backend?: { readonly rule: PeerRule | undefined };
 }
 
 /** Starts, restarts and stops sinks as the settings change. Disposing it stops all. */
 export class SinkManager implements AsyncDisposable {
+  readonly #sinkFor: Backend["sinkFor"];
   readonly #sinks: Supervisor<SinkKey, RunningSink>;
 
-  constructor(host: Omit<SinkHost, "instance">) {
-    this.#sinks = new Supervisor(({ config, instance, replica }) => {
-      const sink = pluginOf<Sink>(replica ? REPLICA_KINDS : kinds, config.kind ?? "mcp");
-      return new RunningSink(sink, config, { ...host, instance }, replica !== undefined);
+  constructor(host: Omit<SinkHost, "instance">, sinkFor: Backend["sinkFor"]) {
+    this.#sinkFor = sinkFor;
+    this.#sinks = new Supervisor(({ config, instance }) => {
+      const sink = sinkFor(config) ?? pluginOf<Sink>(kinds, config.kind ?? "mcp");
+      return new RunningSink(sink, config, { ...host, instance });
     });
   }
 
@@ -113,8 +107,8 @@ export class SinkManager implements AsyncDisposable {
     this.#sinks.configure(sinks.map((config) => ({
       config,
       instance,
-      ...(config === replicaSink(settings) &&
-        { replica: { rule: ruleFor(peers, sinkFacts(config.name)) } }),
+      ...(this.#sinkFor(config) &&
+        { backend: { rule: ruleFor(peers, sinkFacts(config.name)) } }),
     })));
   }
 

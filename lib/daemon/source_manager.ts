@@ -1,7 +1,7 @@
 /** Runs the remote sources: the ResourceSink receiver, the pulls, and their resource registry. */
 import { spawnWorker } from "../base/spawn_worker.ts";
 import type { StatusSource } from "../admin/status.ts";
-import type { Settings, SourceSettings } from "../model/settings.ts";
+import type { ReceiveSettings, Settings, SourceSettings } from "../model/settings.ts";
 import { ValidationWorker } from "../ingest/validate/push_validator.ts";
 import type { SourceStore } from "../ingest/received.ts";
 import type { SourceEvent, SourceStatus } from "../ingest/source_events.ts";
@@ -19,7 +19,6 @@ import { Supervisor } from "../base/supervisor.ts";
 import type { Suggest } from "../base/shell.ts";
 import type { Logger } from "../log/log.ts";
 import { shortHostDomain } from "../model/full_host.ts";
-import { replicaSink } from "../model/kubernetes_sinks.ts";
 import { pluginOf } from "../plugin/plugin.ts";
 import { RunningSource } from "../plugin/running_source.ts";
 import type { Source, SourceDefaults, SourceStreams } from "../plugin/source.ts";
@@ -38,18 +37,21 @@ import { ownershipAlerts } from "../ingest/ownership_alerts.ts";
 import type { Enrolment, EnrolmentOptions } from "./enrolment.ts";
 import { canonicalJson } from "../base/canonical_json.ts";
 import type { Outage } from "./fleet/edge_report.ts";
-import type { Rival } from "../fleet/rival.ts";
-import type { EnrolledSite } from "../fleet/fleet.ts";
-import type { ReceivedStreamInfo } from "../receiver/stream/receiver_observer.ts";
+import type { Fleet } from "../model/fleet.ts";
+import type { Backend } from "../receiver/backend.ts";
+import { Backends, clusterOf } from "../receiver/backends.ts";
+import type { StateFile } from "../store/state_file.ts";
 import type { ReceiverTunnels, TunnelHost } from "./receiver_tunnels.ts";
-import type { Box, TunnelStatus } from "../model/tunnel.ts";
+import type { TunnelStatus } from "../model/tunnel.ts";
 import { hasStandIns } from "../ingest/tunnelled.ts";
 
 export interface SourceManagerOptions
-  extends Omit<ReceiverListenerOptions, "registry" | "validate" | "serving"> {
+  extends Omit<ReceiverListenerOptions, "registry" | "validate" | "serving" | "backend"> {
   readonly verdicts: Verdicts;
   readonly conflictsOf: (name: string) => SourceConflicts;
   readonly store: SourceStore;
+  /** Stores the reports of a single receiver's sources. */
+  readonly contacts: StateFile<unknown>;
   readonly warmup: Omit<WarmupOptions, "clock" | "sources">;
   /** Publishes a source's resources; see `Publisher.offer`. */
   readonly offer: SourcesOptions["offer"];
@@ -67,9 +69,6 @@ export interface SourceManagerOptions
   readonly streams: Omit<SourceStreams, "registry" | "validate" | "sender">;
 }
 
-/** How long a replica keeps a disconnected source's set, to resume from it. Milliseconds. */
-const REPLICA_KEEP = 60_000;
-
 /** The settings whose change restarts an entry of `include`. */
 interface PullKey {
   readonly config: SourceSettings;
@@ -83,9 +82,7 @@ const UNUSED_DEFAULTS: SourceDefaults = { namespace: "", exportTo: [] };
 /** Receives resources from remote sources. Disposing it closes all streams. */
 export class SourceManager implements AsyncDisposable {
   readonly sources: Sources;
-  onStreamClosed: ((stream: ReceivedStreamInfo) => void) | undefined;
-  /** Returns the box in the last report of a source, also after a restart. */
-  lastReportedBox: ((source: string) => Box | undefined) | undefined;
+  readonly #backends: Backends;
   readonly #suggest: Suggest;
   readonly #offline: Suggest;
   readonly #warmup: Warmup;
@@ -103,27 +100,32 @@ export class SourceManager implements AsyncDisposable {
   #rules: Collection | undefined;
   #tlsTargets: readonly TlsTarget[] = [];
   #guardLimit = 1;
-  /** On a replica, the cluster is the guard's baseline and decides conflicts. */
-  #isReplica = false;
 
   constructor(options: SourceManagerOptions) {
     this.#suggest = options.suggest;
     this.#offline = options.offline;
     this.#sites = options.sites;
     this.#tunnelHost = options.tunnelHost;
+    this.#backends = new Backends({
+      log: options.tunnelHost.log,
+      file: options.contacts,
+      offer: options.offer,
+      conflictsOf: options.conflictsOf,
+      sources: () => this.sources,
+      listener: () => this.#listener,
+      streams: () => this.#listener.streams,
+      tunnels: () => this.#tunnels,
+    });
     this.sources = new Sources({
       suggest: options.suggest,
       store: options.store,
       clock: monotonicClock,
-      // A replica's sources go to its cluster instead of the union.
       offer: (name, collections, offer) => {
-        this.#tunnels?.offered(name, this.#isReplica ? undefined : collections);
-        return this.#isReplica
-          ? options.offer(name, undefined, { ...offer, trusted: true })
-          : options.offer(name, collections, offer);
+        this.#tunnels?.offered(name, collections);
+        return this.backend.offer(name, collections, offer);
       },
       tunnels: () => this.#tunnels,
-      conflictsOf: (name) => this.#isReplica ? undefined : options.conflictsOf(name),
+      conflictsOf: (name) => this.backend.conflictsOf(name),
       pause: options.pause,
       allowed: options.allowed,
       onEvent: (event) => {
@@ -145,7 +147,8 @@ export class SourceManager implements AsyncDisposable {
       ...options,
       registry: this.sources,
       validate,
-      onClosed: (stream) => this.onStreamClosed?.(stream),
+      backend: () => this.backend,
+      onClosed: (stream) => this.#backends.closed(stream),
       serving: (name) => reportServing(name, this.sources, options.verdicts),
     });
     const { folder, sender, pullLog: log } = options;
@@ -158,8 +161,8 @@ export class SourceManager implements AsyncDisposable {
     });
   }
 
-  get isReplica(): boolean {
-    return this.#isReplica;
+  get backend(): Backend {
+    return this.#backends.current;
   }
 
   /** Whether a source that warm-up gave up on is still missing. */
@@ -172,15 +175,6 @@ export class SourceManager implements AsyncDisposable {
     return this.#listener.ports;
   }
 
-  get streams(): readonly ReceivedStreamInfo[] {
-    return this.#listener.streams;
-  }
-
-  /** Returns the last other box that was turned away. */
-  rivalOf(source: string): Rival | undefined {
-    return this.#listener.rivalOf(source);
-  }
-
   /** Undefined unless tunnels are on, or the store has tunnelled objects. */
   get tunnelling(): ReceiverTunnels | undefined {
     return this.#tunnels;
@@ -191,8 +185,13 @@ export class SourceManager implements AsyncDisposable {
     return this.#tunnels?.hub?.statuses() ?? new Map();
   }
 
-  get siteRecords(): readonly EnrolledSite[] {
-    return this.#enrolment?.records ?? [];
+  /** At startup, call it on a receiver once the sources are loaded. */
+  startFleet(): Promise<void> {
+    return this.#backends.startFleet();
+  }
+
+  fleet(receive: ReceiveSettings): Fleet | undefined {
+    return this.#backends.fleet(receive, this.#enrolment?.records ?? []);
   }
 
   /** Returns the `include` entries whose last attempt to connect failed. */
@@ -234,7 +233,7 @@ export class SourceManager implements AsyncDisposable {
   /** Returns the alerts about sources. `overlaps` counts their conflicts. */
   alerts(overlaps: () => readonly Overlap[]): Alert[] {
     const ownership = ownershipAlerts(this.#currentStatuses());
-    if (this.#isReplica) return ownership;
+    if (!this.backend.hasAllSources) return ownership;
     const stale = staleSourceAlerts(
       this.sources.status(),
       overlaps,
@@ -247,7 +246,8 @@ export class SourceManager implements AsyncDisposable {
 
   /** A replica's facts about a source that has left are out of date: another replica may have it. */
   #currentStatuses(): readonly SourceStatus[] {
-    return this.sources.status().filter(({ state }) => !this.#isReplica || state === "connected");
+    const { hasAllSources } = this.backend;
+    return this.sources.status().filter(({ state }) => hasAllSources || state === "connected");
   }
 
   /** Loads and publishes the stored sources. `restored` is the snapshot served in the meantime. */
@@ -255,8 +255,8 @@ export class SourceManager implements AsyncDisposable {
     if (restored !== undefined) {
       await this.loadSites(restored.settings);
       this.published(restored);
-      this.#isReplica = replicaSink(restored.settings) !== undefined;
-      this.sources.configure(rulesOf(this.withSites(restored.settings)));
+      this.#backends.choose(restored.settings);
+      this.sources.configure(rulesOf(this.withSites(restored.settings), this.backend));
     }
     const { collections = NO_COLLECTIONS, origins = NO_COLLECTIONS } = restored ?? {};
     await this.sources.load({ served: collections, origins });
@@ -266,7 +266,7 @@ export class SourceManager implements AsyncDisposable {
   /** Reads the records of enrolled sites. At startup, call it before {@link configure}. */
   async loadSites(settings: Settings): Promise<void> {
     const enrol = settings.receive?.enrol;
-    const key = enrol && canonicalJson([enrol, replicaSink(settings)?.kubernetes ?? {}]);
+    const key = enrol && canonicalJson([enrol, clusterOf(settings) ?? {}]);
     if (key === this.#enrolmentKey) return;
     this.#enrolmentKey = key;
     await this.#listener[Symbol.asyncDispose]();
@@ -281,7 +281,7 @@ export class SourceManager implements AsyncDisposable {
       onRulesChanged: () => {
         if (this.#settings === undefined) return;
         this.configureAccess(this.#settings);
-        this.sources.configure(rulesOf(this.withSites(this.#settings)));
+        this.sources.configure(rulesOf(this.withSites(this.#settings), this.backend));
       },
     });
     await this.#enrolment.start();
@@ -300,8 +300,7 @@ export class SourceManager implements AsyncDisposable {
       this.#tunnels = new ReceiverTunnels(receive?.tunnel, {
         ...this.#tunnelHost,
         sources: this.sources,
-        isReplica: () => this.#isReplica,
-        servedBox: (source) => this.#listener.boxOf(source) ?? this.lastReportedBox?.(source),
+        backend: () => this.backend,
         authorize: ({ identity }) => this.#listener.authorizeTunnel(identity),
       });
       await this.#tunnels.start();
@@ -324,15 +323,15 @@ export class SourceManager implements AsyncDisposable {
     const { push } = settings;
     const isNewLimit = push.guard !== this.#guardLimit;
     this.#guardLimit = push.guard;
-    const wasReplica = this.#isReplica;
-    this.#isReplica = replicaSink(settings) !== undefined;
-    if (this.#isReplica !== wasReplica) this.sources.offerAll();
+    const isNewBackend = this.#backends.choose(settings);
+    if (isNewBackend) this.sources.offerAll();
     this.#enrolment?.configure(settings);
-    this.sources.configure(rulesOf(this.withSites(settings)));
-    this.#warmup.configure(rulesOf(settings));
+    this.sources.configure(rulesOf(this.withSites(settings), this.backend));
+    this.#warmup.configure(rulesOf(settings, this.backend));
     this.#settings = settings;
     this.#configurePulls(settings);
     if (isNewLimit) { for (const source of this.#pulls.tasks) source.guardLimitChanged(); }
+    if (isNewBackend) this.#listener.endStreams("the receiver's sinks have changed; reconnect");
   }
 
   /** Follows the local rules that affect how registries are read. */
@@ -374,11 +373,14 @@ export class SourceManager implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    // The contact book records the streams before they close.
+    const saved = this.#backends[Symbol.asyncDispose]();
     this.#settings = undefined;
     this.#closing.abort();
     this.sources.stop();
     this.#warmup[Symbol.dispose]();
     await Promise.all([
+      saved,
       this.#enrolment?.[Symbol.asyncDispose](),
       this.#pulls[Symbol.asyncDispose](),
       this.#tunnels?.[Symbol.asyncDispose](),
@@ -389,11 +391,10 @@ export class SourceManager implements AsyncDisposable {
   }
 }
 
-function rulesOf(settings: Settings): SourceRules {
+function rulesOf(settings: Settings, { overrides }: Backend): SourceRules {
   const { receive, pull } = settings;
-  const replica = replicaSink(settings) && { keep: REPLICA_KEEP, warmup: 0 };
   return {
-    ...(receive && { receive: { ...receive, ...replica } }),
+    ...(receive && { receive: { ...receive, ...overrides } }),
     pull,
     kinds: Object.keys(kinds),
     domain: shortHostDomain(settings.defaults),

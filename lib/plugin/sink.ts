@@ -21,8 +21,8 @@ import type { ConnectionLimiter } from "../net/listen/connection_limiter.ts";
 /** A destination for the published resources: an entry of `sinks`. */
 export interface Sink<Config = object> extends Plugin<Config, SinkSettings, SinkContext> {
   /**
-   * Set if the sink serves MCP or xDS through {@link SinkContext.streams}. Each of its streams is
-   * then a member of the wave, and it must not call `next`, `ack` or `nack`.
+   * Set if the sink is not itself in a wave, and so must not call `next`, `ack` or `nack`. Each MCP
+   * or xDS stream that it serves through {@link SinkContext.streams} is a member instead.
    */
   readonly streaming?: true;
 }
@@ -111,14 +111,13 @@ export class RunningSink implements AsyncDisposable {
   readonly #observer: AnswerObserver;
   #reported: (() => SinkStatus) | undefined;
 
-  /** The sink of a replica takes its resources from `inbound`, so it is in no wave. */
-  constructor(sink: Sink, config: SinkSettings, host: SinkHost, isReplica = false) {
+  constructor(sink: Sink, config: SinkSettings, host: SinkHost) {
     const task = new PluginTask(config.name, config.address, host, host.streams.observer);
     this.#task = task;
     this.#downSince = host.clock.now();
     this.#observer = host.observe(config);
     this.#problems = new ProblemReport(host.log.with({ sink: config.name }));
-    this.#member = sink.streaming || isReplica
+    this.#member = sink.streaming
       ? undefined
       : new SinkMember(config, host.streams.sessions, host.clock);
     const member = () => {

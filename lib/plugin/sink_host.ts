@@ -1,6 +1,5 @@
 /** The services for sinks whose destination keeps its state while Pinnace is stopped. */
 import type { Settings } from "../model/settings.ts";
-import type { DestinationSlot } from "./destination.ts";
 
 /** Remembers the namespaces written to, for an account that cannot search all namespaces. */
 export interface NamespaceRecord {
@@ -29,6 +28,4 @@ export interface StatefulSinkServices {
   readonly incomplete: () => string | undefined;
   /** Kept in the store, and shared by all sinks. */
   readonly namespaces: NamespaceRecord;
-  /** The slot in which a replica's sink registers to get each source's resources. */
-  readonly inbound: DestinationSlot;
 }

@@ -44,7 +44,7 @@ class Fixture implements AsyncDisposable {
       checks: () => undefined,
       served: () => undefined,
       withheld: () => [],
-      inbound: { destination: undefined, problem: undefined },
+      backend: () => ({ name: "single", publishesSources: true, whyNotReady: undefined }),
       forget: (name) => Promise.resolve({ ok: true, message: name }),
       alerts: () => this.#publisher.status().alerts,
       notices: () => ({}),

@@ -33,9 +33,9 @@ const REJECTED = holding("bad", "Unconfirmed", "It rejected a push");
 const UNUSED = holding("idle", "Not sent", "It did not request it, or may not see it", false);
 
 /** Lists the sinks first, then the peers that connected to Pinnace. */
-export function holdersOf({ status, consumers, sources }: PageInput): Holder[] {
+export function holdersOf({ status, consumers }: PageInput): Holder[] {
   // A replica lists only what its cluster has.
-  if (sources.isReplica?.()) {
+  if (status.replica) {
     return status.sinks.map(({ name }) => ({ name, consumer: undefined, hasAll: true }));
   }
   const bySink = Map.groupBy(consumers, ({ sink }) => sink);

@@ -2,7 +2,7 @@
 import { errorMessage } from "../../base/error_message.ts";
 import type { Logger } from "../../log/log.ts";
 import type { Settings } from "../../model/settings.ts";
-import type { Delivery } from "../../plugin/destination.ts";
+import type { Delivery } from "../backend.ts";
 import type { Problems } from "../../plugin/problem_report.ts";
 import type { Select } from "../../view/select.ts";
 import type { Cluster } from "../../sinks/kubernetes/cluster.ts";

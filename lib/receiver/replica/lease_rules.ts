@@ -1,7 +1,7 @@
 /** The content of a source's Lease, and the decision whether a new stream may take it. No I/O. */
 import { isAuthenticated } from "../../ingest/source_rules.ts";
 import type { EndStatus } from "../../net/grpc/push_stream.ts";
-import type { Claimant } from "../../plugin/destination.ts";
+import type { Claimant } from "../backend.ts";
 import {
   formatLabel,
   parseLabel,

@@ -3,7 +3,7 @@
  * each member has a Lease of its own for its report and its last contact.
  */
 import type { SiteReport } from "../../model/fleet.ts";
-import type { DeliveryState, Reporter } from "../../plugin/destination.ts";
+import type { DeliveryState, Reporter } from "../backend.ts";
 import type { Problems } from "../../plugin/problem_report.ts";
 import { describeEnd, type ReplicaContext, type RunningDelivery } from "./delivery.ts";
 import { LeaseKeeper } from "./lease_keeper.ts";

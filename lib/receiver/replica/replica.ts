@@ -5,7 +5,7 @@ import { policyOf, siteSourceName } from "../../ingest/source_rules.ts";
 import { Throttle } from "../../log/log.ts";
 import type { KubernetesSinkSettings } from "../../model/settings.ts";
 import type { EndStatus } from "../../net/grpc/push_stream.ts";
-import type { Claimant, Delivery, Destination } from "../../plugin/destination.ts";
+import type { Claimant, Delivery } from "../backend.ts";
 import type { SinkContext } from "../../plugin/sink.ts";
 import { ruleFor, sinkFacts } from "../../model/peer_rules.ts";
 import type { Cluster } from "../../sinks/kubernetes/cluster.ts";
@@ -24,6 +24,7 @@ import { parseLabel, relationOfLabels } from "../../server/session/duplicate_str
 import { SharedHosts } from "./shared_hosts.ts";
 import { RULES } from "../../sinks/kubernetes/findings.ts";
 import type { ReplicaTunnels, TunnelsOptions } from "./tunnel/tunnels.ts";
+import type { ConnectedReplica, ReplicaHost } from "./host.ts";
 
 /** Milliseconds. */
 const MAINTENANCE_INTERVAL = 2500;
@@ -33,14 +34,16 @@ const started = new WeakSet<SinkContext>();
 
 /** Runs until the cluster's signal is aborted, and rejects with its reason. */
 export async function runReplica(
+  host: ReplicaHost,
   { name, kubernetes }: KubernetesSinkSettings,
   context: SinkContext,
   cluster: Cluster,
 ): Promise<void> {
   const isAfterOutage = started.has(context);
   started.add(context);
-  const holder = context.inbound.tunnel &&
-    (await import("./tunnel/tunnels.ts")).holderFor(context);
+  const tunnel = host.tunnel();
+  const holder = tunnel &&
+    (await import("./tunnel/tunnels.ts")).holderFor(tunnel, context);
   const { client } = cluster.resources;
   const namespace = kubernetes.leaseNamespace ?? client.access.namespace;
   const directory = new LeaseDirectory(cluster, namespace);
@@ -62,16 +65,16 @@ export async function runReplica(
   const log = context.log.with({ sink: name });
   if (directory.problem !== undefined) log.warn(directory.problem);
   const parts = { cluster, leases, directory, liveness, select, log };
-  await using replica = new Replica(context, identity, parts);
+  await using replica = new Replica(host, context, identity, parts);
   const tunnels = { holder, ownLeases: own, isAfterOutage };
   await cluster.monitor(() => replica.startTunnels(tunnels), MAINTENANCE_INTERVAL);
   cluster.repeat(() => replica.maintain(), MAINTENANCE_INTERVAL);
-  using _ = context.inbound.offer(replica);
+  using _ = host.attach(replica);
   context.connected(client.access.server);
   await whenAborted(cluster.signal);
   const { reason } = cluster.signal;
   // The Leases are released first, which takes a while during an outage.
-  if (!(reason instanceof DOMException)) context.inbound.failed(errorMessage(reason));
+  if (!(reason instanceof DOMException)) host.failed(errorMessage(reason));
   throw reason;
 }
 
@@ -92,7 +95,8 @@ function memberClaimOf(claim: Claim): Claim | undefined {
   return owner === name ? undefined : { ...claim, owner: name, memberOf: owner };
 }
 
-class Replica implements Destination, AsyncDisposable {
+class Replica implements ConnectedReplica, AsyncDisposable {
+  readonly #host: ReplicaHost;
   readonly #sink: SinkContext;
   readonly #context: ReplicaContext;
   readonly #identity: string;
@@ -106,10 +110,12 @@ class Replica implements Destination, AsyncDisposable {
   #reportedAccess = "";
 
   constructor(
+    host: ReplicaHost,
     sink: SinkContext,
     identity: string,
     parts: Omit<ReplicaContext, "settings" | "tunnels" | "onProblems">,
   ) {
+    this.#host = host;
     this.#sink = sink;
     this.#context = {
       ...parts,
@@ -159,7 +165,7 @@ class Replica implements Destination, AsyncDisposable {
     if (!options.holder && !records.values().some(({ tunnel, port }) => tunnel ?? port)) return;
     const { ReplicaTunnels } = await import("./tunnel/tunnels.ts");
     this.#tunnels = new ReplicaTunnels(this.#context, options);
-    this.#sink.inbound.tunnelKeeper = options.holder;
+    if (options.holder !== undefined) this.#host.keepTunnels(options.holder);
     this.#report();
   }
 

@@ -4,17 +4,19 @@ import type { KubernetesSinkSettings } from "../../model/settings.ts";
 import type { SinkContext } from "../../plugin/sink.ts";
 import { runConnected } from "../../sinks/kubernetes/run.ts";
 import { runReplica } from "./replica.ts";
+import type { ReplicaHost } from "./host.ts";
 
-/** Implements `Sink.run`. */
+/** Implements `Sink.run` with the arguments after `host`. */
 export async function run(
+  host: ReplicaHost,
   config: KubernetesSinkSettings,
   context: SinkContext,
   signal: AbortSignal,
 ): Promise<void> {
   try {
-    await runConnected(config, context, signal, runReplica);
+    await runConnected(config, context, signal, (...args) => runReplica(host, ...args));
   } catch (error) {
-    if (!signal.aborted) context.inbound.failed(errorMessage(error));
+    if (!signal.aborted) host.failed(errorMessage(error));
     throw error;
   }
 }

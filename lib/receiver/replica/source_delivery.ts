@@ -2,7 +2,7 @@
 import { matchesAny } from "../../base/pattern.ts";
 import { policyOf } from "../../ingest/source_rules.ts";
 import { mergeModeOf, type Settings } from "../../model/settings.ts";
-import type { DeliveryState, Reporter } from "../../plugin/destination.ts";
+import type { DeliveryState, Reporter } from "../backend.ts";
 import type { Problems } from "../../plugin/problem_report.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import { emptySnapshot } from "../../snapshot/snapshot.ts";

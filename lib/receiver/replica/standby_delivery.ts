@@ -2,7 +2,7 @@
  * The stream of a site's inactive member. It writes nothing. To take over, it ends, because only
  * data that is requested after the Lease is taken is known to be current.
  */
-import type { DeliveryReport, DeliveryState } from "../../plugin/destination.ts";
+import type { DeliveryReport, DeliveryState } from "../backend.ts";
 import type { Problems } from "../../plugin/problem_report.ts";
 import {
   describeEnd,

@@ -10,7 +10,6 @@ import type { PushValidator } from "../../ingest/received.ts";
 import type { SourceRegistry } from "../../ingest/registry.ts";
 import { monotonicClock } from "../../base/clock.ts";
 import { ListenError } from "../../net/listen/listener.ts";
-import type { DestinationSlot } from "../../plugin/destination.ts";
 import { Receiver, type ReceiverOptions } from "./receiver.ts";
 import type { ReceivedStreamInfo } from "./receiver_observer.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
@@ -36,9 +35,8 @@ export interface ReceiverListenerOptions
   extends
     Omit<ListenersOptions, "server">,
     SourceAccessOptions,
-    Pick<ReceiverOptions, "serving" | "onClosed"> {
+    Pick<ReceiverOptions, "backend" | "serving" | "onClosed"> {
   readonly registry: SourceRegistry;
-  readonly inbound: DestinationSlot;
   readonly validate: PushValidator;
   readonly sender: Sender;
   /** The state that health checks report. */
@@ -120,6 +118,11 @@ export class ReceiverListener implements AsyncDisposable {
     return this.#open?.receiver.rivalOf(source);
   }
 
+  /** Makes every source reconnect. */
+  endStreams(message: string): void {
+    this.#open?.receiver.endAll(message);
+  }
+
   /** Updates the access rules of the open port. They also apply to open streams. */
   allow(receive: ReceiveSettings | undefined): void {
     if (receive === undefined) return;
@@ -143,7 +146,7 @@ export class ReceiverListener implements AsyncDisposable {
     const { message: maxReceive } = bounds;
     const { limited } = this.#options.hooks;
     await using opened = new AsyncDisposableStack();
-    const { registry, inbound, validate, sender, observer, state } = this.#options;
+    const { registry, backend, validate, sender, observer, state } = this.#options;
     const access = opened.use(new SourceAccess(receive, this.#options));
     await access.configure(receive);
     const { admit } = access.authorizer;
@@ -161,8 +164,8 @@ export class ReceiverListener implements AsyncDisposable {
         naming: access,
         collections: receive.collections.length > 0 ? receive.collections : ALL_COLLECTIONS,
         registry: rejectSelf(registry, instance),
-        inbound,
-        tunnels,
+        backend,
+        offersTunnels: tunnels !== undefined,
         serving: this.#options.serving,
         onClosed: this.#options.onClosed,
         validate,

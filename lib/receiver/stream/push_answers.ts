@@ -1,6 +1,6 @@
 /** Answers the accepted pushes of a stream. On a replica, that waits for the cluster. */
 import type { Status } from "../../wire/messages.ts";
-import type { Delivery } from "../../plugin/destination.ts";
+import type { Delivery } from "../backend.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import type { SourceConnection } from "../../ingest/registry.ts";
 import { MAX_NACK_LENGTH, VerdictReports } from "../../ingest/verdict_reports.ts";

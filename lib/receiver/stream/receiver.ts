@@ -12,7 +12,7 @@ import { formatHostPort } from "../../base/host_port.ts";
 import { kindByCollection } from "../../model/kind.ts";
 import type { PushValidator } from "../../ingest/received.ts";
 import type { Clock } from "../../base/clock.ts";
-import type { Delivery, Destination, DestinationSlot } from "../../plugin/destination.ts";
+import type { Admission, Delivery } from "../backend.ts";
 import { labelOf, relationOf } from "../../server/session/duplicate_streams.ts";
 import { type InboxLimits, InboxPool } from "../../base/inbox.ts";
 import type { EndStatus, PushStream } from "../../net/grpc/push_stream.ts";
@@ -27,7 +27,6 @@ import { SourceHistory } from "./source_history.ts";
 import { isConnection, type SourceConnection, type SourceRegistry } from "../../ingest/registry.ts";
 import { type Rival, RIVAL_REFUSAL } from "../../fleet/rival.ts";
 import type { Box } from "../../model/tunnel.ts";
-import type { TunnelHub } from "../../tunnel/transport/hub.ts";
 import { isAuthenticated } from "../../ingest/source_rules.ts";
 
 export interface ReceiverOptions {
@@ -37,9 +36,9 @@ export interface ReceiverOptions {
   /** The MCP collections to request. */
   readonly collections: readonly string[];
   readonly registry: SourceRegistry;
-  /** Has the destination that a replica delivers each stream to. */
-  readonly inbound?: DestinationSlot;
-  readonly tunnels?: Pick<TunnelHub, "current"> | undefined;
+  /** Returns the current back end. Default: one that accepts every stream at once. */
+  readonly backend?: (() => Admission) | undefined;
+  readonly offersTunnels?: boolean;
   readonly validate: PushValidator;
   readonly sender: Sender;
   readonly observer: ReceiverObserver;
@@ -77,7 +76,6 @@ export class Receiver implements AsyncDisposable {
   readonly #permissions = new WeakMap<PushStream, string>();
   readonly #running = new Set<Promise<void>>();
   readonly #histories = new Map<string, SourceHistory>();
-  readonly #modeChanges: Disposable | undefined;
   #keys = 0;
   #disposed = false;
 
@@ -89,9 +87,6 @@ export class Receiver implements AsyncDisposable {
       ...options.inbox,
     };
     this.#limiter = new InboxPool(options.maxQueuedBytes ?? 4 * this.#inbox.bytes);
-    this.#modeChanges = options.inbound?.onModeChange(() =>
-      this.#endAll("the receiver's sinks have changed; reconnect")
-    );
   }
 
   /** Adds ResourceSink to a server. */
@@ -122,12 +117,11 @@ export class Receiver implements AsyncDisposable {
     const naming = this.#authorize(stream);
     if ("code" in naming) return this.#refuse(stream, naming);
     const history = this.#histories.get(naming.name) ?? new SourceHistory();
-    const destination = this.#options.inbound?.destination;
-    // A replica's destination decides this, because the tunnel may be at another replica.
-    if (destination === undefined && this.#refuseRival(stream, naming, history)) return;
+    if (this.#refuseRival(stream, naming, history)) return;
     if (!this.#claim(stream, naming, history)) return;
-    if (destination === undefined) return this.#accept(stream, naming, history);
-    const claiming = this.#acceptOnReplica(stream, naming, history, destination)
+    const backend = this.#options.backend?.();
+    if (backend?.claim === undefined) return this.#accept(stream, naming, history);
+    const claiming = this.#acceptClaimed(stream, naming, history, backend.claim.bind(backend))
       .finally(() => this.#running.delete(claiming));
     this.#running.add(claiming);
   }
@@ -153,13 +147,13 @@ export class Receiver implements AsyncDisposable {
 
   /** Tells a caller how its stream would be received, without registering it as a source. */
   async #reportAdmission(stream: PushStream): Promise<void> {
-    const { instance: receiver, registry, inbound, maxMessage } = this.#options;
+    const { instance: receiver, registry, backend, maxMessage } = this.#options;
     const naming = this.#authorize(stream);
     if ("code" in naming) return stream.end(naming);
     const { name, by: namedBy, instance, namespaces, kinds } = naming;
     const refused = registry.refusal?.(this.#infoOf(stream, naming));
     const refusal = refused === undefined
-      ? await inbound?.destination?.refusal?.({ name, namedBy, label: undefined }, stream.signal)
+      ? await backend?.().refusal?.({ name, namedBy, label: undefined }, stream.signal)
       : denial(refused);
     if (refusal !== undefined) return stream.end(refusal);
     const other = this.list().find((live) => live.source === name && live.instance !== instance);
@@ -174,18 +168,18 @@ export class Receiver implements AsyncDisposable {
   }
 
   /** Accepts a stream once it has the right to write its source's resources. */
-  async #acceptOnReplica(
+  async #acceptClaimed(
     stream: PushStream,
     naming: NamedSource,
     history: SourceHistory,
-    destination: Destination,
+    claim: NonNullable<Admission["claim"]>,
   ): Promise<void> {
     const { name, by: namedBy, instance } = naming;
     const certificateExpires = stream.peer.identity?.expires;
     const claimant = { name, namedBy, instance, label: labelOf(stream), certificateExpires };
     const headers = this.#mayTunnel(namedBy) ? FEATURES_WITH_TUNNEL : {};
     using _ = announceSlowClaim(stream, headers, this.#options.clock);
-    const result = await destination.claim(claimant, stream.signal);
+    const result = await claim(claimant, stream.signal);
     if ("code" in result) return this.#refuse(stream, result);
     if (this.#disposed || stream.signal.aborted) {
       result[Symbol.dispose]();
@@ -238,12 +232,12 @@ export class Receiver implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#disposed = true;
-    this.#modeChanges?.[Symbol.dispose]();
-    this.#endAll("shutting down");
+    this.endAll("shutting down");
     await Promise.all(this.#running);
   }
 
-  #endAll(message: string): void {
+  /** Makes every source reconnect. */
+  endAll(message: string): void {
     for (const handler of this.#live.values()) handler.end({ code: "UNAVAILABLE", message });
   }
 
@@ -260,8 +254,8 @@ export class Receiver implements AsyncDisposable {
     { name, instance }: NamedSource,
     history: SourceHistory,
   ): boolean {
-    const { tunnels, clock, observer } = this.#options;
-    const served = tunnels?.current(name)?.liveProcess;
+    const { backend, clock, observer } = this.#options;
+    const served = backend?.().tunnelProcessOf?.(name);
     const process = labelOf(stream)?.process;
     if (served === undefined || served === process) return false;
     history.rival = { process, instance, at: clock.now() };
@@ -290,7 +284,7 @@ export class Receiver implements AsyncDisposable {
   }
 
   #mayTunnel(by: NamedSource["by"]): boolean {
-    return this.#options.tunnels !== undefined && (by === "uri" || by === "dns");
+    return this.#options.offersTunnels === true && (by === "uri" || by === "dns");
   }
 
   #infoOf(stream: PushStream, { name, by, instance, resumes, namespaces }: NamedSource) {

@@ -8,7 +8,7 @@ import type { RetryBackoff } from "../../base/pace.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { ReceiverObserver } from "./receiver_observer.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
-import type { Delivery } from "../../plugin/destination.ts";
+import type { Delivery } from "../backend.ts";
 import type { PushBatches } from "./push_batches.ts";
 import type { NamedBy } from "./source_name.ts";
 import type { SourceConnection } from "../../ingest/registry.ts";

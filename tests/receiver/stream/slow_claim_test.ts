@@ -1,7 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { hasFeature } from "../../../lib/model/stream_headers.ts";
 import { dialTarget } from "../../../lib/net/dial/dial_target.ts";
-import { DestinationSlot } from "../../../lib/plugin/destination.ts";
 import { announceSlowClaim, SLOW_CLAIM } from "../../../lib/receiver/stream/slow_claim.ts";
 import { RESOURCE_SINK_PATH } from "../../../lib/server/services/method_paths.ts";
 import { ANSWER_DEADLINE } from "../../../lib/sinks/mcp/heartbeat.ts";
@@ -18,10 +17,8 @@ const DELIVERY = { lost: new Promise(() => {}), update() {}, [Symbol.dispose]() 
 async function replica() {
   const clock = new FakeClock();
   const claims: ((result: object) => void)[] = [];
-  const inbound = new DestinationSlot();
-  inbound.require(true);
-  inbound.offer({ claim: () => new Promise((resolve) => claims.push(resolve as never)) });
-  return Object.assign(await Bench.start({ inbound, clock }), { clock, claims });
+  const backend = () => ({ claim: () => new Promise((resolve) => claims.push(resolve as never)) });
+  return Object.assign(await Bench.start({ backend, clock }), { clock, claims });
 }
 
 async function dialSlowly(bench: Awaited<ReturnType<typeof replica>>) {

@@ -13,7 +13,7 @@ import { ClusterPorts } from "./ports.ts";
 import { forEachConcurrently } from "../../../base/semaphore.ts";
 import { MAX_SLOW } from "../../../sinks/kubernetes/steps.ts";
 import { mustRecord } from "./holding.ts";
-import type { TunnelKeeper } from "../../../plugin/destination.ts";
+import type { TunnelKeeper } from "../host.ts";
 import type { ReplicaLease } from "../replica_lease.ts";
 import { handOver } from "./hand_over.ts";
 import { PublishedSources } from "./published.ts";

@@ -8,7 +8,7 @@ import type { Assignment } from "./ports.ts";
 import type { Resource } from "../../../model/resource.ts";
 import type { TunnelSettings, TunnelTarget } from "../../../model/tunnel.ts";
 import { type BlockCause, keyOf } from "../../../model/blocks.ts";
-import type { DeliveryState } from "../../../plugin/destination.ts";
+import type { DeliveryState } from "../../backend.ts";
 import { isOutOfService } from "../../../snapshot/instances.ts";
 import { refuseOwnPorts } from "../../../tunnel/own_ports.ts";
 

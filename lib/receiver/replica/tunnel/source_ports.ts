@@ -3,7 +3,7 @@ import type { Assignment, ClusterPorts } from "./ports.ts";
 import { refuseEndpointsAt, Rewriter, type WantedObjects } from "./rewriter.ts";
 import { cannotWatch, type TunnelContext } from "./context.ts";
 import type { TunnelSettings, TunnelTarget } from "../../../model/tunnel.ts";
-import type { DeliveryState } from "../../../plugin/destination.ts";
+import type { DeliveryState } from "../../backend.ts";
 import { standInFor } from "../../../sinks/kubernetes/placement.ts";
 import { addressIn, tunnelLeaseName } from "./records.ts";
 import { liveTunnel } from "../lease_records.ts";

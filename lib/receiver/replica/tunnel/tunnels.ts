@@ -18,12 +18,13 @@ import { DeadReplicas, SETTLING_TIME } from "./dead_replicas.ts";
 import { ReplicaLease } from "../replica_lease.ts";
 import type { BlockCause } from "../../../model/blocks.ts";
 import type { Finding } from "../../../model/finding.ts";
-import type { DeliveryState } from "../../../plugin/destination.ts";
+import type { DeliveryState } from "../../backend.ts";
 import type { EndStatus } from "../../../net/grpc/push_stream.ts";
 import type { Claim } from "../lease_rules.ts";
 import { refuseRival } from "./served_box.ts";
 import { Throttle } from "../../../log/throttle.ts";
 import { errorMessage } from "../../../base/error_message.ts";
+import type { TunnelSettings } from "../../../model/tunnel.ts";
 
 /** Milliseconds. */
 const INTERVALS = { follow: 100, hold: 250, deadReplicas: 1000, sweep: 5000, retry: 1000 };
@@ -32,10 +33,11 @@ const MAX_FINDINGS = 50;
 
 const holders = new WeakMap<TunnelHub, TunnelHolder>();
 
-/** Returns the same holder for every connection to the cluster. Undefined if tunnels are off. */
-export function holderFor({ inbound, instance, clock }: SinkContext): TunnelHolder | undefined {
-  if (inbound.tunnel === undefined) return undefined;
-  const { hub, settings } = inbound.tunnel;
+/** Returns the same holder for every connection to the cluster. */
+export function holderFor(
+  { hub, settings }: { readonly hub: TunnelHub; readonly settings: TunnelSettings },
+  { instance, clock }: SinkContext,
+): TunnelHolder {
   const holder = holders.get(hub) ?? new TunnelHolder(hub, settings, instance, clock);
   holders.set(hub, holder);
   return holder;

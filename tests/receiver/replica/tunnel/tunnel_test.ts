@@ -20,7 +20,7 @@ import { QUARANTINE } from "../../../../lib/tunnel/port_table.ts";
 import { desiredOf, entry, names, remote } from "../../../sinks/kubernetes/objects.ts";
 import { TUNNEL_ANNOTATION } from "../../../../lib/model/tunnel.ts";
 import type { LeaseObject } from "../../../../lib/receiver/replica/lease_rules.ts";
-import type { DeliveryState } from "../../../../lib/plugin/destination.ts";
+import type { DeliveryState } from "../../../../lib/receiver/backend.ts";
 import type { Resource } from "../../../../lib/model/resource.ts";
 import { FakeClock } from "../../../base/fake_clock.ts";
 import { DeadReplicas } from "../../../../lib/receiver/replica/tunnel/dead_replicas.ts";

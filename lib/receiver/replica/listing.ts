@@ -1,9 +1,9 @@
 /** Gives the admin routes of a replica the objects that it has delivered. It publishes none. */
-import type { Collections, Merger } from "../publish/source_states.ts";
-import type { Snapshot } from "../snapshot/snapshot.ts";
-import { MergeController } from "../publish/merge/merge_controller.ts";
-import type { Log } from "../log/log.ts";
-import type { Settings } from "../model/settings.ts";
+import type { Collections, Merger } from "../../publish/source_states.ts";
+import type { Snapshot } from "../../snapshot/snapshot.ts";
+import { MergeController } from "../../publish/merge/merge_controller.ts";
+import type { Log } from "../../log/log.ts";
+import type { Settings } from "../../model/settings.ts";
 
 /** Merges the sources' sets only when they are asked for, so that a push does not pay for it. */
 export class ReplicaListing {

@@ -1,0 +1,106 @@
+/**
+ * The interface between a receiver and the place where its sources' resources go. A single receiver
+ * merges them into its snapshots. A replica has only some sources, so it writes each to its cluster.
+ */
+import type { EndStatus } from "../net/grpc/push_stream.ts";
+import type { Collections } from "../publish/source_states.ts";
+import type { StreamLabel } from "../server/session/duplicate_streams.ts";
+import type { RefusedObject } from "../ingest/received.ts";
+import type { BlockedObject } from "../model/blocks.ts";
+import type { SourceGrants } from "../snapshot/grants/rights.ts";
+import type { SiteContact, SiteReport } from "../model/fleet.ts";
+import type { TunnelPlacement } from "../model/tunnel.ts";
+import type { SourceConflicts, SourceServices } from "../ingest/source_context.ts";
+import type { ReceiveSettings, SinkSettings } from "../model/settings.ts";
+import type { Sink } from "../plugin/sink.ts";
+import type { Snapshot } from "../snapshot/snapshot.ts";
+
+/** A source that has opened a stream. */
+export interface Claimant {
+  readonly name: string;
+  readonly namedBy: string;
+  /** This and `label` are set if the source is a Pinnace. */
+  readonly instance?: string | undefined;
+  readonly label: StreamLabel | undefined;
+  /** The expiry of its client certificate, in RFC 3339. */
+  readonly certificateExpires?: string | undefined;
+}
+
+/** The resources of one source. */
+export interface DeliveryState {
+  readonly collections: Collections;
+  /** Newer versions that must not be written, by key. The destination keeps what it has of them. */
+  readonly refused: ReadonlyMap<string, RefusedObject>;
+  readonly grants?: SourceGrants | undefined;
+}
+
+/** The objects that the destination does not have as one call of {@link Delivery.update} asked. */
+export type DeliveryReport = readonly BlockedObject[];
+
+/** `tolerated` has the objects that stay although they exceed the source's grants. */
+export type Reporter = (blocked: DeliveryReport, tolerated?: DeliveryReport) => void;
+
+/** The exclusive right to write one source's resources. Disposing it gives up that right. */
+export interface Delivery extends Disposable {
+  /** Resolves with the reason if the right is lost. The stream must then end. */
+  readonly lost: Promise<string>;
+  /**
+   * Replaces the resources. Kinds that are missing are left alone. `report` is called with the
+   * result, and again whenever that may have changed. It may be skipped for a superseded update.
+   */
+  update(state: DeliveryState, report: Reporter): void;
+  /** Shares the source's newest report with all replicas. The caller limits its size and rate. */
+  describe?(report: SiteReport): void;
+}
+
+export interface Contacts {
+  readonly contacts: readonly SiteContact[];
+  /** Why some sources may be missing, if they may. */
+  readonly incomplete?: string | undefined;
+}
+
+/** Decides which stream may speak for a source. */
+export interface Admission {
+  /** Returns the process that has the source's tunnel here, and whose stream no other may replace. */
+  tunnelProcessOf?(source: string): string | undefined;
+  /**
+   * Returns a delivery, or the status with which to end the stream. Never rejects. The source's
+   * resources must be requested afterwards: only then are they newer than any earlier replica's.
+   * Absent if the newest stream always has that right, and a push is delivered once it is saved.
+   */
+  claim?(claimant: Claimant, signal: AbortSignal): Promise<Delivery | EndStatus>;
+  /**
+   * Returns the status that a claim would get for a reason other than another stream of the source.
+   * Changes nothing, and never rejects.
+   */
+  refusal?(claimant: Claimant, signal: AbortSignal): Promise<EndStatus | undefined>;
+}
+
+export interface Backend extends Admission {
+  /** For the status and the metrics. */
+  readonly name: "single" | "replica";
+  /** False if a source that has left this process may be connected to another. */
+  readonly hasAllSources: boolean;
+  /** Whether the sets of sources pass this process's guard, snapshots, pins and tunnel ports. */
+  readonly publishesSources: boolean;
+  /** Replaces these settings of `receive`. */
+  readonly overrides: Pick<ReceiveSettings, "keep" | "warmup">;
+  /** Why edges should not be sent to this process now. */
+  readonly whyNotReady: string | undefined;
+
+  /** Takes the set of a source whenever it has changed. */
+  offer: SourceServices["offer"];
+  /** Returns what runs in place of a configured sink, if the back end delivers through it. */
+  sinkFor(config: SinkSettings): Sink | undefined;
+
+  /** Returns the verdicts on a source's objects, unless its {@link Delivery} reports them. */
+  conflictsOf(source: string): SourceConflicts | undefined;
+  /** Returns every source of the receiver, connected or not. */
+  contacts(receive: ReceiveSettings): Contacts;
+  /** Returns the published snapshot with the sources' objects as clients get them. */
+  listed(published: Snapshot): Snapshot;
+
+  placementOf(source: string): TunnelPlacement;
+  /** Resolves, within 23 s, when the mesh no longer needs this process's tunnels. Never rejects. */
+  handOver(): Promise<void>;
+}

@@ -1,0 +1,64 @@
+/** Chooses the back end. The settings can change it while the process runs. */
+import type { buildFleet, EnrolledSite } from "../fleet/fleet.ts";
+import type { Fleet } from "../model/fleet.ts";
+import { replicaSink } from "../model/kubernetes_sinks.ts";
+import type { KubernetesSettings, ReceiveSettings, Settings } from "../model/settings.ts";
+import type { Backend } from "./backend.ts";
+import { ReplicaBackend, type ReplicaBackendOptions } from "./replica/backend.ts";
+import { SingleBackend, type SingleBackendOptions } from "./single/backend.ts";
+import type { ReceivedStreamInfo } from "./stream/receiver_observer.ts";
+
+/** Returns the cluster that has the state of the receiver, or undefined if its store has it. */
+export function clusterOf(settings: Settings): KubernetesSettings | undefined {
+  return replicaSink(settings)?.kubernetes;
+}
+
+export class Backends implements AsyncDisposable {
+  readonly #single: SingleBackend;
+  readonly #replica: ReplicaBackend;
+  #buildFleet: typeof buildFleet | undefined;
+
+  constructor(options: SingleBackendOptions & ReplicaBackendOptions) {
+    const streams = () => this.current === this.#single ? options.streams() : [];
+    this.#single = new SingleBackend({ ...options, streams });
+    this.#replica = new ReplicaBackend(options);
+  }
+
+  get current(): Backend {
+    return this.#replica.sink === undefined ? this.#single : this.#replica;
+  }
+
+  /** Returns whether the back end has changed. */
+  choose(settings: Settings): boolean {
+    const before = this.current;
+    this.#replica.sink = replicaSink(settings);
+    return this.current !== before;
+  }
+
+  /** Loads what only a receiver needs. The sources must have been loaded. */
+  async startFleet(): Promise<void> {
+    const { buildFleet } = await import("../fleet/fleet.ts");
+    await this.#single.startContacts();
+    this.#buildFleet = buildFleet;
+  }
+
+  /** Returns undefined before {@link startFleet} has ended. */
+  fleet(receive: ReceiveSettings, records: readonly EnrolledSite[]): Fleet | undefined {
+    if (this.#buildFleet === undefined) return undefined;
+    const { contacts, incomplete } = this.current.contacts(receive);
+    if (incomplete === undefined) return this.#buildFleet(contacts, records, Date.now());
+    // A site that has joined may be connected to a replica that this one cannot see.
+    const seen = new Set(contacts.map(({ source }) => source));
+    const known = records.filter(({ source, credential }) => !credential || seen.has(source));
+    return this.#buildFleet(contacts, known, Date.now(), incomplete);
+  }
+
+  /** Call it when a stream has ended. */
+  closed(stream: ReceivedStreamInfo): void {
+    if (this.current === this.#single) this.#single.closed(stream);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#single[Symbol.asyncDispose]();
+  }
+}

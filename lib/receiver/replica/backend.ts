@@ -1,0 +1,146 @@
+/** The back end of a replica. It outlives each connection to the cluster, and loads no client. */
+import type { Sources } from "../../ingest/sources.ts";
+import type { Log } from "../../log/log.ts";
+import type { SiteContact } from "../../model/fleet.ts";
+import type { KubernetesSinkSettings, SinkSettings } from "../../model/settings.ts";
+import type { TunnelPlacement, TunnelStatus } from "../../model/tunnel.ts";
+import type { EndStatus } from "../../net/grpc/push_stream.ts";
+import type { Sink } from "../../plugin/sink.ts";
+import kubernetes from "../../sinks/kubernetes/mod.ts";
+import type { Snapshot } from "../../snapshot/snapshot.ts";
+import type { TunnelHub } from "../../tunnel/transport/hub.ts";
+import type { Backend, Claimant, Contacts, Delivery } from "../backend.ts";
+import { ReplicaListing } from "./listing.ts";
+import type { ConnectedReplica, ReplicaHost, TunnelKeeper } from "./host.ts";
+
+export interface ReplicaBackendOptions {
+  readonly log: Log;
+  readonly sources: () => Pick<Sources, "delivered">;
+  readonly offer: Backend["offer"];
+  readonly tunnels: () => { readonly entrance: ReturnType<ReplicaHost["tunnel"]> } | undefined;
+}
+
+/** How long a disconnected source's set is kept, to resume from it. Milliseconds. */
+const KEEP = 60_000;
+
+const CONNECTING = "it is still connecting";
+
+export class ReplicaBackend implements Backend, ReplicaHost {
+  readonly name = "replica";
+  readonly hasAllSources = false;
+  readonly publishesSources = false;
+  readonly overrides = { keep: KEEP, warmup: 0 };
+  /** The sink that writes to the cluster. */
+  sink: KubernetesSinkSettings | undefined;
+  readonly tunnel: ReplicaHost["tunnel"];
+  readonly #options: ReplicaBackendOptions;
+  readonly #keepers = new WeakMap<TunnelHub, TunnelKeeper>();
+  #connected: ConnectedReplica | undefined;
+  #reason = CONNECTING;
+  #listing: ReplicaListing | undefined;
+
+  constructor(options: ReplicaBackendOptions) {
+    this.#options = options;
+    this.tunnel = () => options.tunnels()?.entrance;
+  }
+
+  /** Edges must reach a replica with tunnels during an outage, so it stays in its Service. */
+  get whyNotReady(): string | undefined {
+    return this.#tunnelKeeper === undefined ? this.#problem : undefined;
+  }
+
+  async claim(claimant: Claimant, signal: AbortSignal): Promise<Delivery | EndStatus> {
+    return await this.#connected?.claim(claimant, signal) ?? this.#unavailable();
+  }
+
+  async refusal(claimant: Claimant, signal: AbortSignal): Promise<EndStatus | undefined> {
+    if (this.#connected === undefined) return this.#unavailable();
+    return await this.#connected.refusal(claimant, signal);
+  }
+
+  /** Withdraws what this process has published as a single receiver. */
+  readonly offer: Backend["offer"] = (name, _, options) =>
+    this.#options.offer(name, undefined, { ...options, trusted: true });
+
+  sinkFor(config: SinkSettings): Sink | undefined {
+    if (config.name !== this.sink?.name) return undefined;
+    const sink: typeof kubernetes = {
+      ...kubernetes,
+      streaming: true,
+      run: async (...args) => await (await import("./run.ts")).run(this, ...args),
+    };
+    return sink as Sink;
+  }
+
+  /** The cluster decides conflicts. */
+  conflictsOf(): undefined {
+    return undefined;
+  }
+
+  contacts(): Contacts {
+    if (this.#connected === undefined) return { contacts: [], incomplete: this.#problem };
+    const { contacts, incomplete } = this.#connected.contacts();
+    const own = this.tunnel()?.hub.statuses();
+    return {
+      contacts: contacts.map((one) => withOwnTunnel(one, own?.get(one.source))),
+      incomplete,
+    };
+  }
+
+  listed(published: Snapshot): Snapshot {
+    this.#listing ??= new ReplicaListing(this.#options.log, published.settings);
+    return this.#listing.of(published, this.#options.sources().delivered());
+  }
+
+  placementOf(source: string): TunnelPlacement {
+    return this.#tunnelKeeper?.placementOf(source) ??
+      { served: undefined, isPublished: false, refusal: this.#problem };
+  }
+
+  async handOver(): Promise<void> {
+    const keeper = this.#tunnelKeeper;
+    if (keeper === undefined) return;
+    this.tunnel()!.hub.handOver();
+    await keeper.handOver();
+  }
+
+  attach(replica: ConnectedReplica): Disposable {
+    this.#connected = replica;
+    this.#reason = CONNECTING;
+    return {
+      [Symbol.dispose]: () => {
+        if (this.#connected === replica) this.#connected = undefined;
+      },
+    };
+  }
+
+  failed(reason: string): void {
+    this.#reason = reason;
+  }
+
+  keepTunnels(keeper: TunnelKeeper): void {
+    const tunnel = this.tunnel();
+    if (tunnel !== undefined) this.#keepers.set(tunnel.hub, keeper);
+  }
+
+  get #tunnelKeeper(): TunnelKeeper | undefined {
+    const tunnel = this.tunnel();
+    return tunnel && this.#keepers.get(tunnel.hub);
+  }
+
+  /** Why sources cannot be accepted now. */
+  get #problem(): string | undefined {
+    return this.#connected === undefined ? this.#unavailable().message : undefined;
+  }
+
+  #unavailable(): EndStatus {
+    const message = `the receiver cannot write to its cluster: ${this.#reason}`;
+    return { code: "UNAVAILABLE", message };
+  }
+}
+
+/** The cluster's copy of the counters lags behind those of the replica that holds the tunnel. */
+function withOwnTunnel(contact: SiteContact, own: TunnelStatus | undefined): SiteContact {
+  const isHolder = own?.state === "up" && own.since === contact.tunnel?.since;
+  return isHolder ? { ...contact, tunnel: own } : contact;
+}

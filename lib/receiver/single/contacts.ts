@@ -1,0 +1,82 @@
+/** The sources of a single receiver, as its fleet shows them. */
+import { monotonicClock } from "../../base/clock.ts";
+import { escapeControls } from "../../base/display.ts";
+import { timestampOf } from "../../base/monotonic_time.ts";
+import { truncate } from "../../base/text.ts";
+import { MAX_MESSAGE } from "../../fleet/report.ts";
+import { type Rival, rivalProblems } from "../../fleet/rival.ts";
+import { expectedSources } from "../../ingest/expected_sources.ts";
+import type { SourceStatus } from "../../ingest/source_events.ts";
+import { siteSourceName } from "../../ingest/source_rules.ts";
+import type { Sources } from "../../ingest/sources.ts";
+import type { SiteContact, SiteProblem } from "../../model/fleet.ts";
+import type { ReceiveSettings } from "../../model/settings.ts";
+import type { TunnelStatus } from "../../model/tunnel.ts";
+import { ContactBook, type ContactBookOptions } from "./contact_book.ts";
+
+export interface SingleContactsOptions extends Pick<ContactBookOptions, "file" | "streams"> {
+  readonly sources: Sources;
+  readonly tunnels: () => ReadonlyMap<string, TunnelStatus> | undefined;
+  /** Returns the last other box that was turned away. */
+  readonly rivalOf: (source: string) => Rival | undefined;
+}
+
+export class SingleContacts {
+  readonly book: ContactBook;
+  readonly #options: SingleContactsOptions;
+
+  constructor(options: SingleContactsOptions) {
+    const { file, streams, sources } = this.#options = options;
+    const isKnown = (source: string): boolean => sources.has(source);
+    this.book = new ContactBook({ file, streams, isKnown, clock: monotonicClock });
+  }
+
+  list(receive: ReceiveSettings): SiteContact[] {
+    return [...this.#neverSeen(receive), ...this.#ownContacts()];
+  }
+
+  #ownContacts(): SiteContact[] {
+    const entries = this.book.read();
+    const streams = new Map(this.#options.streams().map((stream) => [stream.source, stream]));
+    const tunnels = this.#options.tunnels();
+    const inbound = this.#options.sources.status()
+      .filter(({ name, pulled }) => !pulled && !name.startsWith(siteSourceName("")));
+    return inbound.map((status) => {
+      const entry = entries.get(status.name);
+      const stream = streams.get(status.name);
+      const rival = this.#options.rivalOf(status.name);
+      return {
+        ...entry,
+        source: status.name,
+        isConnected: stream !== undefined,
+        connectedAt: stream && timestampOf(stream.openedAt),
+        memberOf: status.site,
+        ...(tunnels?.has(status.name) && { tunnel: tunnels.get(status.name) }),
+        observed: [
+          ...entry?.report ? [] : observedProblems(status),
+          ...rivalProblems(rival, entry?.report?.box?.process, monotonicClock.now()),
+        ],
+      };
+    });
+  }
+
+  /** Returns the names in `receive.expect` that no source has. */
+  #neverSeen(receive: ReceiveSettings): SiteContact[] {
+    const expect = receive.expect?.filter((name) => !name.includes("*")) ?? [];
+    if (expect.length === 0) return [];
+    const { sources } = this.#options;
+    const known = sources.status().map(({ name }) => sources.find(name)!);
+    return expectedSources({ receive: { ...receive, expect, warmup: "unlimited" }, pull: [] })
+      .filter(({ label, isMetBy }) => !sources.has(label) && !known.some(isMetBy))
+      .map(({ label }) => ({ source: label, isConnected: false }));
+  }
+}
+
+function observedProblems({ blocks, refused }: SourceStatus): SiteProblem[] {
+  const message = blocks?.hasRefusal ? blocks.describe() : refused?.message;
+  return message === undefined ? [] : [{
+    kind: "blocked",
+    severity: "error",
+    message: escapeControls(truncate(message, MAX_MESSAGE)),
+  }];
+}
