@@ -61,24 +61,22 @@ export class Intake {
     const blockedEntry: BlockedEntries = (source, name) =>
       this.sources.sources.blockedEntry(source, name);
     this.rules = new ServedFindings(log);
+    const onEvent = (event: PublisherEvent): void => {
+      if (event.kind === "restored") log.configure(event.stored.snapshot.settings.log);
+      if (event.kind === "published") this.sources.published(event.publication.snapshot);
+      hooks.onEvent(event);
+      telemetry.publisher(event);
+      if (["published", "held", "released"].includes(event.kind)) this.sources.sources.review();
+      if (event.kind !== "published") return;
+      merge.logFindings();
+      this.rules.published(event.publication.snapshot);
+    };
     const publisher = this.publisher = new Publisher({
       cache: shared.cache,
       store: options.store,
       clock: monotonicClock,
       createMerger: merge.createMerger,
-      onEvent: (event) => {
-        if (event.kind === "restored") log.configure(event.stored.snapshot.settings.log);
-        if (event.kind === "released" && event.why === "confirmed" && event.part !== undefined) {
-          this.sources.sources.confirmed(event.part);
-        }
-        if (event.kind === "published") this.sources.published(event.publication.snapshot);
-        hooks.onEvent(event);
-        telemetry.publisher(event);
-        if (["published", "held", "released"].includes(event.kind)) this.sources.sources.review();
-        if (event.kind !== "published") return;
-        merge.logFindings();
-        this.rules.published(event.publication.snapshot);
-      },
+      onEvent,
     });
     const blockedInCluster = (source: string) => {
       const origins = shared.cache.current?.snapshot.origins;
@@ -100,19 +98,21 @@ export class Intake {
       workerUrl: options.workerUrl,
       sender: shared.sender,
       offer: (name, collections, options) => publisher.offer(name, collections, options),
+      guardLimit: () => publisher.guardLimit,
+      onHold: onEvent,
       pause: () => publisher.pause(),
       allowed: (name, namespaces, isConfined) => {
         if (merge.allow(name, namespaces, isConfined)) publisher.mergeSettingsChanged();
       },
       verdicts: {
-        held: () => publisher.holds(),
+        held: () => this.sources.sources.holds(),
         hidden: (name) => merge.hidden(name),
       },
       conflictsOf: (name) => ({
         undelivered: [
           ...blockedInCluster(name),
           ...this.sources.tunnelling?.routes.blocksOf(name) ?? [],
-          ...publisher.heldObjects(name),
+          ...this.sources.sources.heldObjects(name),
         ],
         lost: Array.from(merge.hidden(name), conflictBlock),
         joinsLocal: () => merge.joinsLocal(name),

@@ -89,7 +89,7 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
     this.#refresh();
   }
 
-  /** Call it before the publisher gets the set, so that new endpoints appear with their ports. */
+  /** Pauses publishing, so that new endpoints appear with their ports. */
   offered(source: string, collections: Collections | undefined): void {
     const published = this.#options.backend().publishesSources ? collections : undefined;
     if (!this.routes.offer(source, published)) return;

@@ -7,7 +7,7 @@ import { LOCAL_PART } from "../publish/source_states.ts";
 import type { HeldCandidate } from "../publish/types.ts";
 import type { LostConflicts, ServingReport } from "../server/services/admission.ts";
 
-/** The publisher's decisions about the updates of sources. */
+/** The decisions of the guard and the union about the updates of sources. */
 export interface Verdicts {
   readonly held: () => readonly HeldCandidate[];
   readonly hidden: (source: string) => Iterable<Hidden>;

@@ -55,6 +55,8 @@ export interface SourceManagerOptions
   readonly warmup: Omit<WarmupOptions, "clock" | "sources">;
   /** Publishes a source's resources; see `Publisher.offer`. */
   readonly offer: SourcesOptions["offer"];
+  readonly guardLimit: SourcesOptions["guardLimit"];
+  readonly onHold: SourcesOptions["onHold"];
   readonly pause: SourcesOptions["pause"];
   /** Called with the namespaces that a source may write to. */
   readonly allowed: SourcesOptions["allowed"];
@@ -120,10 +122,9 @@ export class SourceManager implements AsyncDisposable {
       suggest: options.suggest,
       store: options.store,
       clock: monotonicClock,
-      offer: (name, collections, offer) => {
-        this.#tunnels?.offered(name, collections);
-        return this.backend.offer(name, collections, offer);
-      },
+      offer: (name, collections, offer) => this.backend.offer(name, collections, offer),
+      guardLimit: () => this.backend.publishesSources ? options.guardLimit() : 1,
+      onHold: options.onHold,
       tunnels: () => this.#tunnels,
       conflictsOf: (name) => this.backend.conflictsOf(name),
       pause: options.pause,
@@ -225,9 +226,9 @@ export class SourceManager implements AsyncDisposable {
     return this.#pulls.tasks.flatMap(({ findings }) => findings);
   }
 
-  /** Returns the removals that `include` entries hold for confirmation. */
+  /** Returns the held changes of sources, and the removals that `include` entries hold themselves. */
   holds(): Hold[] {
-    return this.#pulls.tasks.flatMap(({ holds }) => holds);
+    return [...this.sources.holds(), ...this.#pulls.tasks.flatMap(({ holds }) => holds)];
   }
 
   /** Returns the alerts about sources. `overlaps` counts their conflicts. */

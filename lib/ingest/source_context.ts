@@ -1,7 +1,7 @@
 /** The services that the registry provides to each source. */
 import type { Clock } from "../base/clock.ts";
-import type { OfferOptions } from "../publish/types.ts";
-import type { Collections, OfferResult } from "../publish/source_states.ts";
+import type { HoldEvent, OfferOptions } from "../publish/types.ts";
+import type { Collections } from "../publish/source_states.ts";
 import type { StoredSource } from "./received.ts";
 import type { SourceEvent } from "./source_events.ts";
 import type { Conflicts } from "./blocked_changes.ts";
@@ -20,12 +20,16 @@ export interface SourceConflicts extends Omit<Conflicts, "complete" | "restrict"
 /** The services that the registry passes on from its owner. */
 export interface SourceServices {
   readonly clock: Clock;
-  /** Publishes a source's resources unless the guard holds them. See `Publisher.offer`. */
+  /** Publishes the resources of a source that have passed its guard. See `Publisher.offer`. */
   readonly offer: (
     name: string,
     collections: Collections | undefined,
     options: OfferOptions,
-  ) => OfferResult;
+  ) => void;
+  /** Returns the share of a set whose loss is held. 1 disables the guard. */
+  readonly guardLimit: () => number;
+  /** Must not throw. */
+  readonly onHold: (event: HoldEvent) => void;
   /** Suspends publishing until disposed, so that a set is saved first. See `Publisher.pause`. */
   readonly pause: () => Disposable;
   /**

@@ -1,7 +1,11 @@
 /** The resources of one source: its accepted and held sets, their offers and their persistence. */
 import type { SourceSet, SourceState, StoredSource } from "./received.ts";
 import { HostCompletion } from "./host_completion.ts";
-import type { OfferOptions } from "../publish/types.ts";
+import type { BlockedObject } from "../model/blocks.ts";
+import type { Cause } from "../model/cause.ts";
+import type { GuardOptions } from "../publish/guard.ts";
+import { type Collections, GuardedSet } from "../publish/source_states.ts";
+import type { HeldCandidate } from "../publish/types.ts";
 import { isAuthenticated } from "./source_rules.ts";
 import { SetSaver } from "./store/set_saver.ts";
 import { addMissing, withCollections } from "./source_set.ts";
@@ -10,8 +14,10 @@ import { withoutMarked } from "./tunnelled.ts";
 
 type ResourcesContext = Pick<
   SourceContext<unknown>,
-  "clock" | "signal" | "save" | "offer" | "pause" | "onEvent"
+  "clock" | "signal" | "save" | "offer" | "guardLimit" | "tunnels" | "pause" | "onEvent" | "onHold"
 >;
+
+type Guarding = "unguarded" | Omit<GuardOptions, "limit" | "now">;
 
 export abstract class SourceResources {
   readonly name: string;
@@ -19,6 +25,8 @@ export abstract class SourceResources {
   readonly hosts = new HostCompletion();
   readonly #context: ResourcesContext;
   readonly #saver: SetSaver;
+  /** The accepted and the held set as they are served: with complete hosts. */
+  readonly #guarded: GuardedSet;
   #namedBy: string | undefined;
   #set: SourceSet;
   /** Differs from `#set` during a hold. */
@@ -39,6 +47,7 @@ export abstract class SourceResources {
     this.#held = stored.held !== undefined;
     this.#leaving = stored.leaving ?? false;
     this.#site = stored.site;
+    this.#guarded = new GuardedSet(name, context.onHold);
     this.#saver = new SetSaver({
       saved: stored,
       clock: context.clock,
@@ -63,6 +72,15 @@ export abstract class SourceResources {
   /** The last set that passed the guard. */
   get accepted(): SourceSet {
     return this.#accepted;
+  }
+
+  /** The change that waits for a confirmation. */
+  get hold(): HeldCandidate | undefined {
+    return this.#guarded.held;
+  }
+
+  get heldObjects(): readonly BlockedObject[] {
+    return this.#guarded.heldObjects;
   }
 
   /** The name of the site that the source is a member of. */
@@ -92,20 +110,20 @@ export abstract class SourceResources {
   }
 
   /** Offers the accepted set, bypassing the guard. A site member offers nothing. */
-  offerAccepted(options: Partial<OfferOptions> = {}): void {
-    const { clock, offer } = this.#context;
+  offerAccepted(causes?: readonly Cause[]): void {
     const collections = this.#site === undefined ? this.#accepted.collections : undefined;
-    offer(this.name, collections && this.hosts.complete(collections), {
-      changedAt: clock.now(),
-      ...options,
-      trusted: true,
-    });
+    this.#offer(collections && this.hosts.complete(collections), "unguarded", causes);
+  }
+
+  /** Stops serving the source, unless the guard holds that. */
+  offerRemoval(options: Guarding, causes?: readonly Cause[]): void {
+    this.#offer(undefined, options, causes);
   }
 
   /** Offers the held set, if any, so that it waits for confirmation again. */
   offerHeld(): void {
     if (!this.#held) return;
-    this.#offer({ changedAt: this.#context.clock.now(), held: true });
+    this.#offerLatest({ strict: true });
     if (!this.#held) void this.save();
   }
 
@@ -138,8 +156,11 @@ export abstract class SourceResources {
     void this.save();
   }
 
-  /** Accepts the held set after it has been confirmed. */
-  confirmed(): void {
+  /** Serves the held change. */
+  confirm(id: string): void {
+    this.#guarded.confirm();
+    this.#publish([{ kind: "source", name: this.name }, { kind: "confirmed", id }]);
+    if (this.#leaving) return;
     this.#held = false;
     this.#accepted = this.#set;
     void this.save();
@@ -189,7 +210,7 @@ export abstract class SourceResources {
   protected limit(limited: SourceSet): void {
     if (limited === this.#set) return;
     this.#set = limited;
-    this.#offer({ changedAt: this.#context.clock.now(), held: this.#held });
+    this.#offerLatest({ strict: this.#held });
     void this.save();
   }
 
@@ -203,19 +224,36 @@ export abstract class SourceResources {
     this.#set = set;
     // Save before publishing, so that a restart does not serve less than was served before.
     const pause = this.#context.pause();
-    this.#offer({ changedAt: this.#context.clock.now(), trusted });
+    this.#offerLatest(trusted ? "unguarded" : {});
     this.onAdopted();
     return this.#saver.commit(this.#state, pause, signal);
   }
 
-  #offer(options: OfferOptions): void {
-    const onPassed = (passed: SourceSet["collections"]) =>
-      this.#accepted = withCollections(this.#accepted, passed);
-    const collections = () => this.hosts.complete(this.#set.collections);
+  #offerLatest(options: Guarding): void {
+    const before = this.#guarded.served;
     // The set of a site member is offered, and guarded, by its site.
-    this.#held = this.#site === undefined &&
-      this.#context.offer(this.name, collections(), { ...options, onPassed }) === "held";
+    if (this.#site === undefined) this.#offer(this.hosts.complete(this.#set.collections), options);
+    const { served, held } = this.#guarded;
+    this.#held = held !== undefined;
     if (!this.#held) this.#accepted = this.#set;
+    else if (served !== before) this.#accepted = withCollections(this.#accepted, served!);
+  }
+
+  #offer(
+    collections: Collections | undefined,
+    options: Guarding,
+    causes?: readonly Cause[],
+  ): void {
+    const { clock, guardLimit, tunnels } = this.#context;
+    tunnels?.()?.offered(this.name, collections);
+    if (options === "unguarded") this.#guarded.force(collections);
+    else this.#guarded.offer(collections, { ...options, limit: guardLimit(), now: clock.now() });
+    this.#publish(causes);
+  }
+
+  #publish(causes: readonly Cause[] | undefined): void {
+    const { clock, offer } = this.#context;
+    offer(this.name, this.#guarded.served, { changedAt: clock.now(), ...(causes && { causes }) });
   }
 
   get #state(): SourceState {

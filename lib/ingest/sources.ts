@@ -5,7 +5,7 @@
  */
 import { plainCommand, type Suggest } from "../base/shell.ts";
 import type { Collections } from "../publish/source_states.ts";
-import type { Outcome } from "../publish/types.ts";
+import type { Hold, Outcome } from "../publish/types.ts";
 import type { SourceStore, StoredSource } from "./received.ts";
 import { servedBySource } from "../publish/merge/origins.ts";
 import { countByKind, limitToNames } from "./limit_set.ts";
@@ -22,6 +22,7 @@ import { isRestricted, rankingNamespaces } from "../snapshot/grants/rights.ts";
 import type { SitePresence } from "../model/shared_hosts.ts";
 import type { Resource } from "../model/resource.ts";
 import { waitAtMost } from "../base/clock.ts";
+import type { BlockedObject } from "../model/blocks.ts";
 
 export interface SourcesOptions extends SourceServices {
   readonly store: SourceStore;
@@ -110,11 +111,7 @@ export class Sources implements PullRegistry, AsyncDisposable {
         this.#recover(name, collections);
       }
     }
-    const options = {
-      changedAt: this.#options.clock.now(),
-      trusted: true,
-      causes: [{ kind: "start" }],
-    } as const;
+    const options = { changedAt: this.#options.clock.now(), causes: [{ kind: "start" }] } as const;
     // Offer what each source owned before offering its full set, so that no ownership changes.
     const offering = [...this.#sources.values()].filter(({ site }) => site === undefined);
     for (const { name, accepted, hosts } of offering) {
@@ -124,7 +121,7 @@ export class Sources implements PullRegistry, AsyncDisposable {
       );
       this.#options.offer(name, owned, options);
     }
-    for (const source of offering) source.offerAccepted(options);
+    for (const source of offering) source.offerAccepted(options.causes);
   }
 
   /** Applies new rules. Removes the sources that they do not allow, subject to the guard. */
@@ -211,12 +208,17 @@ export class Sources implements PullRegistry, AsyncDisposable {
     }
   }
 
-  /** Called when a held change of this source is confirmed. */
-  confirmed(name: string): void {
-    const source = this.#sources.get(name);
-    if (source === undefined) return;
-    if (policyOf(source, this.#rules) === undefined) void this.#forget(source, "unconfigured");
-    else source.confirmed();
+  /** Returns the changes that wait for a confirmation. */
+  holds(): Hold[] {
+    return [...this.#sources.values()].flatMap((source) => {
+      const { hold } = source;
+      return hold === undefined ? [] : { ...hold, confirm: () => this.#confirm(source, hold.id) };
+    });
+  }
+
+  /** Returns the objects of a source that wait for a confirmation. */
+  heldObjects(name: string): readonly BlockedObject[] {
+    return this.#sources.get(name)?.heldObjects ?? [];
   }
 
   /** Returns the status of each source, in the order in which they were first seen. */
@@ -386,15 +388,20 @@ export class Sources implements PullRegistry, AsyncDisposable {
     if (site && !this.#end.signal.aborted && policyOf(site, this.#rules)) this.#sites.update(site);
   }
 
+  #confirm(source: KnownSource, id: string): void {
+    if (source.hold?.id !== id) return;
+    source.confirm(id);
+    if (source.leaving) void this.#remove(source, "unconfigured");
+  }
+
   #removeGuarded(source: KnownSource): void {
     const { name, leaving } = source;
     // A missing `receive` key may be a truncated file, so it needs confirmation at any size.
-    const held = leaving || (this.#rules.receive === undefined && !isPulled(name, this.#rules));
-    const changedAt = this.#options.clock.now();
+    const strict = leaving || (this.#rules.receive === undefined && !isPulled(name, this.#rules));
     source.end(`source ${name} was removed from the configuration`);
     const causes = [{ kind: "settings" }, { kind: "source", name }] as const;
-    const offered = this.#options.offer(name, undefined, { changedAt, causes, held });
-    if (offered === "held") source.leaving = true;
+    source.offerRemoval({ strict }, causes);
+    if (source.hold !== undefined) source.leaving = true;
     else void this.#forget(source, "unconfigured");
   }
 
@@ -421,8 +428,7 @@ export class Sources implements PullRegistry, AsyncDisposable {
 
   /** Removes a source, bypassing the guard. Resolves to whether its file was deleted. */
   #remove(source: KnownSource, why: ForgetReason): Promise<boolean> {
-    const { offer, clock } = this.#options;
-    offer(source.name, undefined, { changedAt: clock.now(), trusted: true });
+    source.offerRemoval("unguarded");
     return this.#forget(source, why);
   }
 

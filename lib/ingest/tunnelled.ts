@@ -12,6 +12,8 @@ export interface SourceTunnels {
   open(site: string): TunnelStream;
   /** Returns the reason why a restricted source may not publish an object that is not tunnelled. */
   refusal(kind: string, resource: Resource): BlockCause | undefined;
+  /** Gets the newest set, held or not, before it is published. Undefined removes it. */
+  offered(source: string, collections: SourceSet["collections"] | undefined): void;
   /** Called when a site has another active member. */
   activeChanged(): void;
 }

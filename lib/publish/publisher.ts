@@ -1,26 +1,24 @@
 /**
  * Combines the local configuration with the resources of other sources, then saves and publishes
- * the result. The guard checks each source separately and never holds settings. Changes that arrive
+ * the result. The guard checks the local configuration, and never holds settings. Changes that arrive
  * during a save are merged into the next publication.
  */
 import { errorMessage } from "../base/error_message.ts";
 import type { Cause } from "../model/cause.ts";
 import { runToCompletion } from "../base/run_to_completion.ts";
 import type { Publication, SnapshotCache } from "../snapshot/cache.ts";
-import { localCollections, makeSnapshot, type Snapshot } from "../snapshot/snapshot.ts";
+import {
+  collectionsId,
+  localCollections,
+  makeSnapshot,
+  type Snapshot,
+} from "../snapshot/snapshot.ts";
 import type { SnapshotStore, StoredSnapshot } from "../store/store.ts";
 import type { Clock } from "../base/clock.ts";
 import { isRoutineSnapshot } from "../snapshot/routine_change.ts";
 import { DeferredSaves } from "./deferred_saves.ts";
 import { LocalConfigState, mergePending, type PendingChange } from "./local_config_state.ts";
-import {
-  type Collections,
-  LOCAL_PART,
-  localOnlyMerger,
-  type Merger,
-  type OfferResult,
-  SourceStates,
-} from "./source_states.ts";
+import { type Collections, LOCAL_PART, localOnlyMerger, type Merger } from "./source_states.ts";
 import type {
   Hold,
   Load,
@@ -32,7 +30,6 @@ import type {
 import { describePublishing, SAVE_TIMEOUT } from "./publisher_status.ts";
 import { type SaveOutcome, Saver } from "../store/saver.ts";
 import type { Alert } from "../model/alerts.ts";
-import type { BlockedObject } from "../model/blocks.ts";
 import { prioritizeChange } from "../base/change_priority.ts";
 
 export { SAVE_TIMEOUT as SAVE_BUDGET } from "./publisher_status.ts";
@@ -59,7 +56,8 @@ export class Publisher implements AsyncDisposable {
   readonly #onEvent: (event: PublisherEvent) => void;
   readonly #saver: Saver;
   readonly #deferred: DeferredSaves;
-  readonly #sources: SourceStates;
+  /** The ID of the resources that each source has in the merger. */
+  readonly #offered = new Map<string, string>();
   readonly #createMerger: (stored: Snapshot | undefined) => Merger;
   #merger: Merger | undefined;
   readonly #local: LocalConfigState;
@@ -86,10 +84,6 @@ export class Publisher implements AsyncDisposable {
     this.#local = new LocalConfigState(() => clock.now(), {
       held: (id, verdict) => onEvent({ kind: "held", id, verdict }),
       released: (id, why) => onEvent({ kind: "released", id, why }),
-    });
-    this.#sources = new SourceStates({
-      held: ({ id, part, verdict }) => onEvent({ kind: "held", id, part: part!, verdict }),
-      released: ({ id, part }, why) => onEvent({ kind: "released", id, part: part!, why }),
     });
     this.#saver = new Saver(store, clock, {
       saved: (id, { ms, ...report }) => {
@@ -150,55 +144,36 @@ export class Publisher implements AsyncDisposable {
     this.#start();
   }
 
+  /** The value of `push.guard` in the newest settings. Before there are any, nothing is held. */
+  get guardLimit(): number {
+    return this.#local.settings?.push.guard ?? 1;
+  }
+
   /**
-   * Replaces all resources of a source, or removes the source if `collections` is undefined. Unless
-   * the guard holds the update, it is published asynchronously with any other changes. Nothing is
-   * published until settings are available.
+   * Replaces all resources of a source, or removes the source if `collections` is undefined. They
+   * must have passed the source's guard. They are published asynchronously with any other changes,
+   * once settings are available.
    */
-  offer(
-    part: string,
-    collections: Collections | undefined,
-    options: OfferOptions,
-  ): OfferResult {
-    const { changedAt, trusted = false, causes = [{ kind: "source", name: part }] } = options;
-    if (this.#closed) return "same";
-    const limit = trusted ? 1 : this.#local.settings?.push.guard ?? 1;
-    const strict = options.held ?? false;
-    const offered = this.#sources.offer(part, collections, {
-      limit,
-      strict,
-      now: this.#clock.now(),
-    }, (passed) => {
-      this.#change(part, passed, { causes, changedAt });
-      options.onPassed?.(passed);
-    });
-    if (offered === "accepted") {
-      this.#change(part, collections, { causes, changedAt });
-    }
-    return offered;
+  offer(part: string, collections: Collections | undefined, options: OfferOptions): void {
+    const { changedAt, causes = [{ kind: "source", name: part }] } = options;
+    const id = collections && collectionsId(part, collections);
+    if (this.#closed || id === this.#offered.get(part)) return;
+    if (id === undefined) this.#offered.delete(part);
+    else this.#offered.set(part, id);
+    this.#merged.set(part, collections);
+    this.#pending = mergePending(this.#pending, { causes, changedAt });
+    this.#start();
   }
 
-  /** Returns the objects of a source that wait for a confirmation. */
-  heldObjects(part: string): readonly BlockedObject[] {
-    return this.#sources.heldObjects(part);
-  }
-
-  /** Returns the changes that the guard holds, the local one first. */
+  /** Returns the change of the local configuration that the guard holds, if any. */
   holds(): Hold[] {
-    const all = [this.#local.held ?? [], this.#sources.held].flat();
-    return all.map(({ id, part, verdict, since, message }) => (
-      { id, ...(part && { part }), verdict, since, message, confirm: () => this.#confirm(id) }
-    ));
+    if (this.#local.held === undefined) return [];
+    const { id, verdict, since, message } = this.#local.held;
+    return [{ id, verdict, since, message, confirm: () => this.#confirm(id) }];
   }
 
   #confirm(id: string): void {
-    if (this.#local.confirm(id)) return this.#start();
-    const part = this.#sources.confirm(id);
-    if (part === undefined) return;
-    const { name, collections } = part;
-    const causes: readonly Cause[] = [{ kind: "source", name }, { kind: "confirmed", id }];
-    // Measure latency from now, to exclude the wait for the operator.
-    this.#change(name, collections, { causes, changedAt: this.#clock.now() });
+    if (this.#local.confirm(id)) this.#start();
   }
 
   /** Schedules a publication after the merge settings have changed. */
@@ -305,13 +280,6 @@ export class Publisher implements AsyncDisposable {
 
   get #merged(): Merger {
     return this.#merger ??= this.#createMerger(undefined);
-  }
-
-  /** Applies an accepted update from a source. */
-  #change(part: string, collections: Collections | undefined, due: PendingChange): void {
-    this.#merged.set(part, collections);
-    this.#pending = mergePending(this.#pending, due);
-    this.#start();
   }
 
   #publish(publication: Publication, outcome: SaveOutcome | "deferred"): void {

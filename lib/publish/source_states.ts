@@ -1,12 +1,12 @@
 /**
- * Tracks the accepted and held resources of each remote source. Each source has its own guard, so a
- * faulty source does not block the others.
+ * The states of a source's resources: held by its guard, served, and merged with those of others.
+ * Each source has its own guard, so a faulty source does not block the others.
  */
 import type { Collection } from "../snapshot/collection.ts";
 import { isLargeLoss, isRoutineChange } from "../snapshot/routine_change.ts";
 import { collectionsId } from "../snapshot/snapshot.ts";
 import { describeHold, Guard, type GuardOptions, heldCause } from "./guard.ts";
-import type { HeldCandidate } from "./types.ts";
+import type { HeldCandidate, HoldEvent } from "./types.ts";
 import type { BlockedObject } from "../model/blocks.ts";
 import { holdLosses, listLosses } from "../snapshot/loss.ts";
 
@@ -26,125 +26,98 @@ export interface Merger {
   readonly origins?: Collections;
 }
 
-/** The accepted resources of one source, and its held update if there is one. */
-interface SourceState {
-  readonly accepted: Collections;
-  readonly guard: Guard;
-  readonly held?: HeldUpdate;
-}
-
 interface HeldUpdate extends HeldCandidate {
-  readonly collections: Collections;
+  /** Undefined for the removal of the source. */
+  readonly collections: Collections | undefined;
   /** The number of losses when the hold got its ID. */
   readonly firstRemoved: number;
   readonly blocks: readonly BlockedObject[];
 }
 
-/** The result of an offer. `same` means that nothing changed. */
-export type OfferResult = "accepted" | "held" | "same";
-
-/** Called when an update is held or released. Must not throw. */
-export interface SourceHooks {
-  held(candidate: HeldCandidate): void;
-  released(candidate: HeldCandidate, why: "confirmed" | "replaced"): void;
-}
-
 const NONE: Collections = new Map();
 
-export class SourceStates {
-  readonly #hooks: SourceHooks;
-  readonly #states = new Map<string, SourceState>();
+/** The resources of one source that its guard has passed, and the update that it holds. */
+export class GuardedSet {
+  readonly #name: string;
+  readonly #onEvent: (event: HoldEvent) => void;
+  readonly #guard = new Guard();
+  #served: Collections | undefined;
+  #held: HeldUpdate | undefined;
 
-  constructor(hooks: SourceHooks) {
-    this.#hooks = hooks;
+  /** `onEvent` must not throw. */
+  constructor(name: string, onEvent: (event: HoldEvent) => void) {
+    this.#name = name;
+    this.#onEvent = onEvent;
   }
 
-  /** The updates that are held for confirmation, in source order. */
-  get held(): readonly HeldCandidate[] {
-    return [...this.#states.values()].flatMap(({ held }) => held === undefined ? [] : [held]);
+  /** Undefined while the source is absent. */
+  get served(): Collections | undefined {
+    return this.#served;
   }
 
-  /** Returns the objects of a source that wait for a confirmation. */
-  heldObjects(name: string): readonly BlockedObject[] {
-    return this.#states.get(name)?.held?.blocks ?? [];
+  get held(): HeldCandidate | undefined {
+    if (this.#held === undefined) return undefined;
+    const { id, verdict, since, message } = this.#held;
+    return { id, part: this.#name, verdict, since, message };
+  }
+
+  /** The objects that wait for a confirmation. */
+  get heldObjects(): readonly BlockedObject[] {
+    return this.#held?.blocks ?? [];
   }
 
   /**
-   * Accepts an update from a source unless its guard holds it. Only the changes that cause a loss
-   * wait, with what depends on them, and `onPassed` gets the accepted resources that result.
+   * Serves an update, or removes the source, unless the guard holds that. Only the changes that
+   * cause a loss wait, with what depends on them.
    */
-  offer(
-    name: string,
-    collections: Collections | undefined,
-    options: GuardOptions,
-    onPassed: (accepted: Collections) => void = () => {},
-  ): OfferResult {
-    const part = this.#states.get(name);
-    const { accepted: before = NONE, held: earlier, guard = new Guard() } = part ?? {};
-    const after = collections ?? NONE;
-    const contentId = collectionsId(name, after);
-    if (earlier && collectionsId(name, earlier.collections) === contentId) return "held";
-    const verdict = guard.check(before, after, options);
-    if (verdict.pass) {
-      this.#release(name, "replaced");
-      const isPresenceUnchanged = (part !== undefined) === (collections !== undefined);
-      if (isPresenceUnchanged && collectionsId(name, before) === contentId) return "same";
-      this.#accept(name, collections, guard);
-      return "accepted";
-    }
+  offer(collections: Collections | undefined, options: GuardOptions): void {
+    const name = this.#name;
+    const earlier = this.#held;
+    const [before, after] = [this.#served ?? NONE, collections ?? NONE];
+    const heldBefore = earlier?.collections ?? NONE;
+    if (earlier && collectionsId(name, heldBefore) === collectionsId(name, after)) return;
+    const verdict = this.#guard.check(before, after, options);
+    if (verdict.pass) return this.#serve(collections, "replaced");
     // The ID outlasts routine losses, or a busy source could never be confirmed.
     const isSameHold = earlier !== undefined &&
-      (listLosses(earlier.collections, after).size === 0 ||
-        isRoutineChange(earlier.collections, after)) &&
+      (listLosses(heldBefore, after).size === 0 || isRoutineChange(heldBefore, after)) &&
       !isLargeLoss(verdict.removed - earlier.firstRemoved, verdict.of);
-    if (!isSameHold) this.#release(name, "replaced");
+    if (!isSameHold) this.#release("replaced");
     const { id, since, firstRemoved } = isSameHold
       ? earlier
-      : { id: contentId, since: options.now, firstRemoved: verdict.removed };
+      : { id: collectionsId(name, after), since: options.now, firstRemoved: verdict.removed };
     const subject = collections ? `source ${name}` : `${name} is no longer configured, which`;
     const message = `${subject} ${describeHold(verdict)}`;
-    const cause = heldCause({ id, message });
-    const { served: accepted, blocks } = holdLosses(before, after, cause);
-    const held = {
-      id,
-      part: name,
-      verdict,
-      since,
-      message,
-      collections: after,
-      firstRemoved,
-      blocks,
-    };
-    this.#states.set(name, { accepted, guard, held });
-    if (!isSameHold) this.#hooks.held(held);
-    if (accepted !== before) onPassed(accepted);
-    return "held";
+    const { served, blocks } = holdLosses(before, after, heldCause({ id, message }));
+    this.#served = served;
+    this.#held = { id, verdict, since, message, collections, firstRemoved, blocks };
+    if (!isSameHold) this.#onEvent({ kind: "held", id, part: name, verdict });
   }
 
-  /** Confirms the held update with this ID. Returns the source's name and new collections. */
-  confirm(
-    id: string,
-  ): { readonly name: string; readonly collections: Collections | undefined } | undefined {
-    for (const [name, { held }] of this.#states) {
-      if (held?.id !== id) continue;
-      const collections = held.collections === NONE ? undefined : held.collections;
-      this.#release(name, "confirmed");
-      this.#accept(name, collections, new Guard());
-      return { name, collections };
-    }
-    return undefined;
+  /** Like {@link offer}, but bypasses the guard. */
+  force(collections: Collections | undefined): void {
+    this.#guard.reset();
+    this.#serve(collections, "replaced");
   }
 
-  #accept(name: string, collections: Collections | undefined, guard: Guard): void {
-    if (collections === undefined) this.#states.delete(name);
-    else this.#states.set(name, { accepted: collections, guard });
+  /** Serves the held update, if there is one. */
+  confirm(): void {
+    if (this.#held === undefined) return;
+    this.#guard.reset();
+    this.#serve(this.#held.collections, "confirmed");
   }
 
-  #release(name: string, why: "confirmed" | "replaced"): void {
-    const part = this.#states.get(name);
-    if (part?.held === undefined) return;
-    this.#states.set(name, { accepted: part.accepted, guard: part.guard });
-    this.#hooks.released(part.held, why);
+  #serve(collections: Collections | undefined, why: "confirmed" | "replaced"): void {
+    this.#served = collections;
+    if (collections === undefined) this.#guard.reset();
+    this.#release(why);
+  }
+
+  #release(why: "confirmed" | "replaced"): void {
+    if (this.#held === undefined) return;
+    const { id } = this.#held;
+    this.#held = undefined;
+    this.#onEvent({ kind: "released", id, part: this.#name, why });
   }
 }
 

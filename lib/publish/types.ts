@@ -4,7 +4,6 @@ import type { CollectionChange } from "../model/change.ts";
 import type { Finding } from "../model/finding.ts";
 import type { Settings } from "../model/settings.ts";
 import type { Publication } from "../snapshot/cache.ts";
-import type { Collection } from "../snapshot/collection.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { SaveReport, StoredSnapshot } from "../store/store.ts";
 import type { Verdict } from "./guard.ts";
@@ -32,15 +31,24 @@ export interface TakeOptions {
 export interface OfferOptions {
   /** When the change was detected, in milliseconds since the epoch. */
   readonly changedAt: number;
-  /** Whether to skip the guard. Default: false. */
-  readonly trusted?: boolean;
-  /** Restores a stored hold: any loss is held, unless `push.guard` is 1. Default: false. */
-  readonly held?: boolean;
-  /** Called with the accepted resources if a part of a held update has passed. */
-  readonly onPassed?: (accepted: ReadonlyMap<string, Collection>) => void;
   /** Default: the source. */
   readonly causes?: readonly Cause[];
 }
+
+/** `part` is the name of the source, and absent for the local configuration. */
+export type HoldEvent =
+  | {
+    readonly kind: "held";
+    readonly id: string;
+    readonly part?: string;
+    readonly verdict: Verdict;
+  }
+  | {
+    readonly kind: "released";
+    readonly id: string;
+    readonly part?: string;
+    readonly why: "confirmed" | "replaced";
+  };
 
 /** An event for logs and metrics. */
 export type PublisherEvent =
@@ -54,18 +62,7 @@ export type PublisherEvent =
     /** The state of the save at publication, or `memory` if the store is not durable. */
     readonly save: SaveOutcome | "deferred" | "memory";
   }
-  | {
-    readonly kind: "held";
-    readonly id: string;
-    readonly part?: string;
-    readonly verdict: Verdict;
-  }
-  | {
-    readonly kind: "released";
-    readonly id: string;
-    readonly part?: string;
-    readonly why: "confirmed" | "replaced";
-  }
+  | HoldEvent
   | {
     readonly kind: "saved";
     readonly id: string;

@@ -88,7 +88,7 @@ export interface Backend extends Admission {
   /** Why edges should not be sent to this process now. */
   readonly whyNotReady: string | undefined;
 
-  /** Takes the set of a source whenever it has changed. */
+  /** Takes the set of a source that has passed the guard. */
   offer: SourceServices["offer"];
   /** Returns what runs in place of a configured sink, if the back end delivers through it. */
   sinkFor(config: SinkSettings): Sink | undefined;

@@ -6,6 +6,7 @@ import { FileSourceStore } from "../../lib/ingest/store/source_store.ts";
 import { disk } from "../../lib/store/file_system.ts";
 import { settle } from "../base/fake_clock.ts";
 import { bench, many, PULL, push, RECEIVE, restarted, sync, take, TYPE } from "./sources_bench.ts";
+import { Holds } from "../../lib/publish/holds.ts";
 
 Deno.test("held sets: a hold from accumulated removals can be confirmed after a restart", async () => {
   await using first = bench();
@@ -13,11 +14,11 @@ Deno.test("held sets: a hold from accumulated removals can be confirmed after a 
   for (const count of [25, 19]) await take(edge, ...many(count));
   await using second = await restarted(first);
   assertEquals(second.names("edge").length, 25);
-  assertEquals(second.parts.held.map(({ id }) => id), [first.parts.held[0]!.id]);
+  assertEquals(second.held.map(({ id }) => id), [first.held[0]!.id]);
   second.confirm();
   await settle();
   await using third = await restarted(second);
-  assertEquals([third.names("edge").length, third.parts.held], [19, []]);
+  assertEquals([third.names("edge").length, third.held], [19, []]);
 });
 
 Deno.test("held sets: a source resumes from the held set, and a repair clears the hold", async () => {
@@ -28,7 +29,7 @@ Deno.test("held sets: a source resumes from the held set, and a repair clears th
   assertEquals(edge.initialVersions(TYPE), { "a/svc-0": "a/svc-0@1" });
   await take(edge, ...many(30));
   await using third = await restarted(second);
-  assertEquals([third.names("edge").length, third.parts.held], [30, []]);
+  assertEquals([third.names("edge").length, third.held], [30, []]);
 });
 
 Deno.test("held sets: a held push is not acknowledged unless it is saved", async () => {
@@ -79,7 +80,28 @@ Deno.test("held sets: removing the receive key holds the removal of a source of 
   await using b = bench();
   await sync(b, "edge", "a/only");
   b.sources.configure({ pull: [] });
-  assertEquals([b.names("edge"), b.parts.held.length], [["a/only"], 1]);
+  assertEquals([b.names("edge"), b.held.length], [["a/only"], 1]);
   b.sources.configure({ receive: RECEIVE, pull: [] });
-  assertEquals([b.names("edge"), b.parts.held.length], [["a/only"], 0]);
+  assertEquals([b.names("edge"), b.held.length], [["a/only"], 0]);
+});
+
+Deno.test("held sets: a held source blocks no other, and is served once confirmed", async () => {
+  await using b = bench();
+  await take(await sync(b, "edge", ...many(40)), ...many(5));
+  await sync(b, "other", "b/new");
+  const holds = new Holds({ holds: () => [] }, [b.sources]);
+  assertEquals([b.names("edge").length, b.names("other")], [40, ["b/new"]]);
+  assertEquals(holds.alerts().map(({ kind, subject }) => [kind, subject]), [["held", "edge"]]);
+  assertEquals(holds.confirm(b.held[0]!.id), { ok: true });
+  assertEquals([b.names("edge").length, b.held], [5, []]);
+});
+
+Deno.test("held sets: forgetting a source whose empty set is held removes its resources", async () => {
+  await using b = bench();
+  const edge = await sync(b, "edge", ...many(40));
+  await take(edge);
+  edge[Symbol.dispose]();
+  assertEquals(b.held.length, 1);
+  await b.sources.forget("edge");
+  assertEquals([[...b.effect.keys()], b.held], [[], []]);
 });

@@ -67,7 +67,7 @@ Deno.test("sites: grouping, renaming and dissolving lose nothing and need no con
   b.sources.configure({ receive: RECEIVE, pull: [] });
   assertEquals(served(b), { one: all, two: all });
   await settle();
-  assertEquals([b.parts.held, [...b.disk.sources.keys()]], [[], ["one", "two"]]);
+  assertEquals([b.held, [...b.disk.sources.keys()]], [[], ["one", "two"]]);
 });
 
 Deno.test("sites: the guard holds the loss from grouping unrelated sources", async () => {
@@ -75,7 +75,7 @@ Deno.test("sites: the guard holds the loss from grouping unrelated sources", asy
   await sync(b, "small", "b/only");
   await sync(b, "large", ...many(30));
   b.sources.configure({ receive, pull: [] });
-  assertEquals([b.names(SITE).length, b.parts.held.map(({ part }) => part)], [31, [SITE]]);
+  assertEquals([b.names(SITE).length, b.held.map(({ part }) => part)], [31, [SITE]]);
 });
 
 Deno.test("sites: a revoked member fails over, and removing the site is guarded", async () => {

@@ -9,7 +9,7 @@ import type { SourceStore, StoredSource, ValidationResult } from "../../lib/inge
 import type { SourceConnection, SourceStreamInfo } from "../../lib/ingest/registry.ts";
 import type { SourceEvent } from "../../lib/ingest/source_events.ts";
 import { Sources } from "../../lib/ingest/sources.ts";
-import { type Collections, SourceStates } from "../../lib/publish/source_states.ts";
+import type { Collections } from "../../lib/publish/source_states.ts";
 import { FakeClock, settle } from "../base/fake_clock.ts";
 import { resource } from "../snapshot/snapshots.ts";
 
@@ -74,7 +74,6 @@ export class Bench implements AsyncDisposable {
   /** The collections in effect, by source. */
   readonly effect = new Map<string, Collections>();
   readonly offers: string[] = [];
-  readonly parts = new SourceStates({ held: () => {}, released: () => {} });
   readonly sources: Sources;
 
   constructor(readonly disk = new Disk()) {
@@ -84,20 +83,11 @@ export class Bench implements AsyncDisposable {
       onEvent: (event) => this.events.push(event),
       pause: () => ({ [Symbol.dispose]: () => {} }),
       allowed: (name, namespaces) => this.allowed.push(`${name}: ${namespaces.join(" ")}`),
-      offer: (name, collections, { trusted = false, held = false, onPassed }) => {
-        const limit = trusted ? 1 : 0.5;
-        const offered = this.parts.offer(
-          name,
-          collections,
-          { limit, strict: held, now: 0 },
-          (passed) => {
-            this.#put(name, passed);
-            onPassed?.(passed);
-          },
-        );
-        if (offered === "accepted") this.#put(name, collections);
+      guardLimit: () => 0.5,
+      onHold: () => {},
+      offer: (name, collections) => {
+        this.#put(name, collections);
         this.offers.push(`${name}: ${this.names(name).join(" ")}`);
-        return offered;
       },
     });
   }
@@ -107,11 +97,13 @@ export class Bench implements AsyncDisposable {
     else this.effect.set(name, collections);
   }
 
+  get held() {
+    return this.sources.holds();
+  }
+
   /** Confirms the hold. Expects exactly one held source. */
   confirm(): void {
-    const { name, collections } = this.parts.confirm(this.parts.held[0]!.id)!;
-    this.#put(name, collections);
-    this.sources.confirmed(name);
+    this.held[0]!.confirm();
   }
 
   connect(name: string, more: Partial<SourceStreamInfo> = {}) {

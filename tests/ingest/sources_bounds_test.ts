@@ -4,7 +4,6 @@ import type { SourceConnection } from "../../lib/ingest/registry.ts";
 import { MemorySourceStore } from "../../lib/ingest/store/memory_source_store.ts";
 import { MAX_SOURCES } from "../../lib/ingest/store/source_store.ts";
 import { EVICTION_SIZE, Sources } from "../../lib/ingest/sources.ts";
-import { SourceStates } from "../../lib/publish/source_states.ts";
 import { FakeClock } from "../base/fake_clock.ts";
 import { fullTest } from "../scale.ts";
 import { resource } from "../snapshot/snapshots.ts";
@@ -31,7 +30,6 @@ function push(
 }
 
 function registry({ guard = 1, maxSetBytes }: { guard?: number; maxSetBytes?: number } = {}) {
-  const parts = new SourceStates({ held: () => {}, released: () => {} });
   const offered = new Map<string, number>();
   const sources = new Sources({
     store: new MemorySourceStore(),
@@ -40,12 +38,9 @@ function registry({ guard = 1, maxSetBytes }: { guard?: number; maxSetBytes?: nu
     allowed: () => {},
     pause: () => ({ [Symbol.dispose]: () => {} }),
     ...(maxSetBytes === undefined ? {} : { maxSetBytes }),
-    offer: (name, collections, { trusted = false }) => {
-      const limit = trusted ? 1 : guard;
-      const verdict = parts.offer(name, collections, { limit, now: 0 });
-      if (verdict === "accepted") offered.set(name, collections?.get("ServiceEntry")?.size ?? 0);
-      return verdict;
-    },
+    guardLimit: () => guard,
+    onHold: () => {},
+    offer: (name, collections) => offered.set(name, collections?.get("ServiceEntry")?.size ?? 0),
   });
   const receive = { address: "a", insecure: true, from: [], tokens: {}, merge: "refuse" } as const;
   sources.configure({ receive: { ...receive, collections: [] }, pull: [] });

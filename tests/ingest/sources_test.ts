@@ -117,7 +117,7 @@ Deno.test("sources: removing a rule evicts its source unless the guard holds the
   assertEquals(b.names("small"), [], "a small source is removed at once");
   assertEquals(b.names(PULL.url).length, 40, "a large source needs confirmation");
   b.sources.configure({ pull: [PULL] });
-  assertEquals(b.parts.held, [], "restoring the rule clears the hold");
+  assertEquals(b.held, [], "restoring the rule clears the hold");
   b.sources.configure({ pull: [] });
   b.confirm();
   await settle();

@@ -148,9 +148,9 @@ Deno.test("source host: a patch does not release the hold of narrowed namespaces
   await using host = await Host.start(entry("a"));
   await host.patch([...services(30), service("x", "127.0.0.1", "bank")]);
   await host.run(entry("a", { namespaces: ["bank"] }));
-  const [{ id }] = host.parts.held as [typeof host.parts.held[0]];
+  const [{ id }] = host.held as [typeof host.held[0]];
   await host.patch([service("x", "127.0.0.2", "bank")]);
-  assertEquals([host.parts.held[0]?.id, host.names("reg://a").length], [id, 31]);
+  assertEquals([host.held[0]?.id, host.names("reg://a").length], [id, 31]);
 });
 
 Deno.test("source host: an edited entry takes over its services, also while stopped", async () => {
@@ -158,7 +158,7 @@ Deno.test("source host: an edited entry takes over its services, also while stop
   await first.patch(services(30));
   const { context: old } = first;
   await first.run(entry("b"));
-  assertEquals([[...first.effect.keys()], first.parts.held], [["reg://b"], []]);
+  assertEquals([[...first.effect.keys()], first.held], [["reg://b"], []]);
   assertEquals([...(await first.context.services()).names()].length, 30);
   await assertRejects(() => old.services(), Error, "the source was removed");
   await using second = await Host.start(entry("c"), first.disk);
@@ -175,7 +175,7 @@ Deno.test("source host: only a new entry of the same kind takes over, the most s
   await host.run(unrelated, entry("c"));
   for (let count = 0; count < 2; count++) await host.run(unrelated, other);
   assertEquals([...host.effect.keys()], ["reg://c"]);
-  assertMatch(host.parts.held[0]!.message, /^reg:\/\/c is no longer configured/);
+  assertMatch(host.held[0]!.message, /^reg:\/\/c is no longer configured/);
 });
 
 Deno.test("source host: an entry that another one covers is removed without a hold", async () => {
@@ -184,6 +184,6 @@ Deno.test("source host: an entry that another one covers is removed without a ho
   await host.run(entry("b"), entry("a"));
   await host.patch(services(31));
   await host.run(entry("b"));
-  assert(host.parts.held.length === 0);
+  assert(host.held.length === 0);
   assertEquals([...host.effect.keys()], ["reg://b"]);
 });

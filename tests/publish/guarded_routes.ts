@@ -4,7 +4,7 @@ import { Buffer } from "node:buffer";
 import { renderResource } from "../../lib/convert/render.ts";
 import { runToCompletion } from "../../lib/base/run_to_completion.ts";
 import { LocalConfigState } from "../../lib/publish/local_config_state.ts";
-import { SourceStates } from "../../lib/publish/source_states.ts";
+import { GuardedSet } from "../../lib/publish/source_states.ts";
 import { DeletionGuard } from "../../lib/sinks/kubernetes/deletion_guard.ts";
 import { ObjectIndex } from "../../lib/sinks/kubernetes/object_index.ts";
 import { DURING_HOLD_KEY, manifestOf, summarizeLive } from "../../lib/sinks/kubernetes/objects.ts";
@@ -77,31 +77,29 @@ class Edge implements Route {
 }
 
 class SingleReceiver implements Route {
-  #states = new SourceStates(HOOKS);
-  #accepted;
+  #set = new GuardedSet("edge", () => {});
   #wasHolding = false;
 
   offer(objects) {
-    const { collections } = snapshotOf(objects);
-    const accept = (accepted) => this.#accepted = accepted;
-    const options = { ...LIMIT, strict: this.#wasHolding };
+    this.#set.offer(snapshotOf(objects).collections, { ...LIMIT, strict: this.#wasHolding });
     this.#wasHolding = false;
-    if (this.#states.offer("edge", collections, options, accept) !== "held") accept(collections);
-    return this.#states.held[0]?.id;
+    return this.#set.held?.id;
   }
 
   confirm(id) {
-    this.#accepted = this.#states.confirm(id).collections;
+    assert(this.#set.held?.id === id);
+    this.#set.confirm();
   }
 
   restart() {
-    this.#wasHolding = this.#states.held.length > 0;
-    this.#states = new SourceStates(HOOKS);
-    this.#states.offer("edge", this.#accepted, LIMIT);
+    const { served, held } = this.#set;
+    this.#wasHolding = held !== undefined;
+    this.#set = new GuardedSet("edge", () => {});
+    this.#set.offer(served, LIMIT);
   }
 
   served() {
-    return render(this.#accepted);
+    return render(this.#set.served);
   }
 }
 

@@ -180,22 +180,22 @@ Deno.test("routine changes: pass a held deletion, which keeps its ID", async () 
     on.effect.get("edge")!.get("ServiceEntry")!.get(`shop/${name}`)!.version;
   await send(...entries(30));
   await send(entry("s0", 2), entry("s1", 1), entry("s2", 1));
-  const { id } = first.parts.held[0]!;
+  const { id } = first.held[0]!;
   await send(entry("s0", 2), entry("s1", 3), entry("s2", 0));
-  assertEquals([first.parts.held[0]!.id, first.names("edge").length], [id, 30]);
+  assertEquals([first.held[0]!.id, first.names("edge").length], [id, 30]);
   // Only the loss of a last endpoint waits with the deletion.
   const expected = [entry("s0", 2), entry("s1", 3), entry("s2", 1)].map(({ version }) => version);
   assertEquals(["s0", "s1", "s2"].map((name) => served(first, name)), expected);
   await settle();
   await using second = await restarted(first);
   assertEquals(["s0", "s1", "s2"].map((name) => served(second, name)), expected);
-  assert(second.parts.held.length === 1);
+  assert(second.held.length === 1);
 
   await send(entry("s0", 2), entry("s1", 4, { port: 81 }), entry("s2", 0));
-  assertEquals(first.parts.held[0]!.id, id);
+  assertEquals(first.held[0]!.id, id);
   assertEquals(served(first, "s1"), entry("s1", 4, { port: 81 }).version);
   await send(entry("s1", 4, { port: 81 }), entry("s2", 0));
-  assertNotEquals(first.parts.held[0]!.id, id);
+  assertNotEquals(first.held[0]!.id, id);
   first.confirm();
   assertEquals(first.names("edge").length, 2);
 });
@@ -216,15 +216,15 @@ Deno.test("routine changes: a receiver withdraws a registry's unhealthy services
     );
   for (const all of [services(30, 1), services(30, 0, true), services(30, 1)]) {
     await send(all);
-    assertEquals([bench.parts.held, serves(all)], [[], true]);
+    assertEquals([bench.held, serves(all)], [[], true]);
   }
   await send(services(30, 0));
-  assertEquals([bench.parts.held.length, serves(services(30, 1))], [1, true]);
+  assertEquals([bench.held.length, serves(services(30, 1))], [1, true]);
 
   await send(services(3, 1));
-  const { id } = bench.parts.held[0]!;
+  const { id } = bench.held[0]!;
   for (const all of [services(3, 0, true), services(3, 2)]) {
     await send(all);
-    assertEquals([bench.parts.held[0]!.id, serves(all)], [id, true]);
+    assertEquals([bench.held[0]!.id, serves(all)], [id, true]);
   }
 });

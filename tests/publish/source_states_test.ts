@@ -1,13 +1,12 @@
 import { assertEquals } from "@std/assert";
 import { MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
-import { type Collections, type Merger, SourceStates } from "../../lib/publish/source_states.ts";
+import { type Collections, GuardedSet, type Merger } from "../../lib/publish/source_states.ts";
 import { Publisher } from "../../lib/publish/publisher.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
 import { SnapshotCache } from "../../lib/snapshot/cache.ts";
 import { resource, SETTINGS, snapshotOf } from "../snapshot/snapshots.ts";
 import { FakeClock, settle } from "../base/fake_clock.ts";
 import { entriesOf, loadOf, names, ScriptedStore } from "./loads.ts";
-import { Holds } from "../../lib/publish/holds.ts";
 
 const LIMIT = { limit: 0.5, now: 0 };
 
@@ -16,52 +15,36 @@ function entries(from: number, to: number, text = "x"): Collections {
   return new Map([["ServiceEntry", Collection.of(MCP_RESOURCE_TYPE_URL, all)]]);
 }
 
-/** Creates source states that record their events. */
-function parts() {
+/** Creates the set of a source that serves 40 entries, and records its events. */
+function guarded() {
   const events: string[] = [];
-  return {
-    events,
-    parts: new SourceStates({
-      held: ({ part, verdict }) => events.push(`held ${part} ${verdict.removed}/${verdict.of}`),
-      released: ({ part }, why) => events.push(`released ${part} ${why}`),
-    }),
-  };
+  const set = new GuardedSet("edge", (event) => {
+    const detail = event.kind === "held"
+      ? `${event.verdict.removed}/${event.verdict.of}`
+      : event.why;
+    events.push(`${event.kind} ${event.part} ${detail}`);
+  });
+  set.offer(entries(0, 40), LIMIT);
+  return { set, events, served: () => set.served?.get("ServiceEntry")?.size };
 }
 
-Deno.test("source states: an unchanged offer emits no event", () => {
-  const { parts: all, events } = parts();
-  assertEquals(all.offer("edge", entries(0, 3), LIMIT), "accepted");
-  assertEquals(all.offer("edge", entries(0, 3), LIMIT), "same");
-  assertEquals(all.offer("gone", undefined, LIMIT), "same");
-  assertEquals(all.offer("empty", new Map(), LIMIT), "accepted", "an empty source is registered");
-  assertEquals(all.offer("empty", new Map(), LIMIT), "same");
-  assertEquals(events, []);
-});
-
-Deno.test("source states: holds only the source that would lose half of its resources", () => {
-  const { parts: all, events } = parts();
-  all.offer("edge", entries(0, 40), LIMIT);
-  assertEquals(all.offer("edge", entries(0, 20), LIMIT), "held");
-  assertEquals(
-    all.offer("edge", entries(0, 20), LIMIT),
-    "held",
-    "a repeated hold is reported once",
-  );
-  assertEquals(all.offer("other", entries(40, 80), LIMIT), "accepted");
-  assertEquals(all.held.map(({ part }) => part), ["edge"]);
-  assertEquals(all.offer("edge", entries(0, 30), LIMIT), "accepted");
-  assertEquals(all.held, []);
+Deno.test("guarded set: holds the loss of half of the resources, and reports that once", () => {
+  const { set, events, served } = guarded();
+  set.offer(entries(0, 20), LIMIT);
+  set.offer(entries(0, 20), LIMIT);
+  assertEquals([served(), set.held?.part, set.heldObjects.length], [40, "edge", 20]);
+  set.offer(entries(0, 30), LIMIT);
+  assertEquals([served(), set.held], [30, undefined]);
   assertEquals(events, ["held edge 20/40", "released edge replaced"]);
 });
 
-Deno.test("source states: holds the removal of a source like a mass deletion", () => {
-  const { parts: all } = parts();
-  all.offer("edge", entries(0, 40), LIMIT);
-  assertEquals(all.offer("edge", undefined, LIMIT), "held");
-  const { id } = all.held[0]!;
-  assertEquals(all.confirm("another"), undefined);
-  assertEquals(all.confirm(id), { name: "edge", collections: undefined });
-  assertEquals(all.offer("edge", undefined, LIMIT), "same");
+Deno.test("guarded set: holds the removal of a source like a mass deletion", () => {
+  const { set, events, served } = guarded();
+  set.offer(undefined, LIMIT);
+  assertEquals(served(), 40);
+  set.confirm();
+  assertEquals([set.served, set.held], [undefined, undefined]);
+  assertEquals(events, ["held edge 40/40", "released edge confirmed"]);
 });
 
 /** Merges by name. The later source wins a conflict. */
@@ -110,29 +93,28 @@ Deno.test("publisher: publishes remote and local resources together, across a re
   const next = bench(store);
   await next.publisher.restore();
   assertEquals(next.served(), 6, "served before the source is restored");
-  next.publisher.offer("edge", entries(100, 104), { changedAt: 4, trusted: true });
+  next.publisher.offer("edge", entries(100, 104), { changedAt: 4 });
   next.publisher.take(loadOf(entriesOf(names(0, 2))), { changedAt: 5, full: true });
   await next.publisher.idle();
   assertEquals(next.cache.current?.snapshot.id, id);
   assertEquals(store.begun.length, 2, "nothing was republished");
 });
 
-Deno.test("publisher: a held source blocks no others and is published once confirmed", async () => {
-  const { publisher, served } = bench();
-  publisher.take(loadOf(entriesOf(names(0, 2))), { changedAt: 1 });
-  publisher.offer("edge", entries(100, 140), { changedAt: 1 });
-  await publisher.idle();
-  assertEquals(publisher.offer("edge", entries(100, 105), { changedAt: 2 }), "held");
-  publisher.take(loadOf(entriesOf(names(2, 3))), { changedAt: 2 });
-  await publisher.idle();
-  assertEquals(served(), 43);
-  const heldParts = publisher.holds();
-  const alerts = new Holds(publisher).alerts();
-  assertEquals(heldParts.map(({ part }) => part), ["edge"]);
-  assertEquals(alerts.map(({ kind }) => kind), ["held"]);
-  assertEquals(new Holds(publisher).confirm(heldParts[0]!.id), { ok: true });
-  await publisher.idle();
-  assertEquals(served(), 8);
+Deno.test("publisher: an offer of the same resources does not reach the merger", () => {
+  const sets: string[] = [];
+  const merger = { set: (part: string) => void sets.push(part), collections: new Map() };
+  const options = {
+    cache: new SnapshotCache(),
+    store: new ScriptedStore(),
+    clock: new FakeClock(),
+  };
+  const publisher = new Publisher({ ...options, createMerger: () => merger });
+  for (const changedAt of [1, 2]) {
+    publisher.offer("edge", entries(0, 3), { changedAt });
+    publisher.offer("gone", undefined, { changedAt });
+    publisher.offer("empty", new Map(), { changedAt });
+  }
+  assertEquals(sets, ["edge", "empty"]);
 });
 
 Deno.test("publisher: publishes the offers made during a pause as one snapshot", async () => {

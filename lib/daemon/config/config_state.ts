@@ -207,7 +207,7 @@ export class ConfigState implements AsyncDisposable {
     const [complete, isClean] = [this.#complete, this.#cleanLoad !== undefined];
     await publisher.flushed();
     const { published } = publisher.status();
-    const held = publisher.holds().find(({ part }) => part === undefined);
+    const [held] = publisher.holds();
     const isServed = complete && held === undefined;
     if (isServed) {
       this.#withholdReason = undefined;

@@ -13,6 +13,7 @@ import type { PublisherEvent } from "../../publish/publisher.ts";
 import { resourceCount, type Snapshot } from "../../snapshot/snapshot.ts";
 import { formatCauses } from "../../model/cause.ts";
 import { formatChange } from "./change_summary.ts";
+import type { HoldEvent } from "../../publish/types.ts";
 
 /** gRPC's default maximum message size in bytes, which old Pilot versions use. */
 const GRPC_DEFAULT_MAX_BYTES = 4 * 1024 * 1024;
@@ -93,9 +94,7 @@ function logPublished(logger: Logger, { publication, before, save }: Published):
   });
 }
 
-type GuardEvent = Extract<PublisherEvent, { kind: "held" | "released" }>;
-
-function logHeld(logger: Logger, event: GuardEvent, suggest: Suggest, suppressed: number): void {
+function logHeld(logger: Logger, event: HoldEvent, suggest: Suggest, suppressed: number): void {
   const { id, part: source } = event;
   const more = suppressedField(suppressed);
   if (event.kind === "released") {

@@ -60,7 +60,7 @@ export class ReplicaBackend implements Backend, ReplicaHost {
 
   /** Withdraws what this process has published as a single receiver. */
   readonly offer: Backend["offer"] = (name, _, options) =>
-    this.#options.offer(name, undefined, { ...options, trusted: true });
+    this.#options.offer(name, undefined, options);
 
   sinkFor(config: SinkSettings): Sink | undefined {
     if (config.name !== this.sink?.name) return undefined;
