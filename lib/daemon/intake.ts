@@ -2,7 +2,7 @@
 import { monotonicClock } from "../base/clock.ts";
 import type { SourceStore } from "../ingest/received.ts";
 import { resolveHost } from "../net/dial/dial_target.ts";
-import { conflictBlock, MergeController } from "../publish/merge/merge_controller.ts";
+import { MergeController } from "../publish/merge/merge_controller.ts";
 import { Publisher, type PublisherEvent } from "../publish/publisher.ts";
 import type { Sessions } from "../server/session/sessions.ts";
 import { hasAdsClient } from "../sources/xds/node.ts";
@@ -14,7 +14,7 @@ import { logTokenProblems, reportWarmup } from "./telemetry/source_log.ts";
 import type { StateFile, WarmupMarker } from "../store/state_file.ts";
 import type { Block } from "../model/blocks.ts";
 import type { Overlay } from "../rollout/overlay.ts";
-import type { BlockedEntries } from "../publish/merge/offer.ts";
+import { UnionConflicts } from "../receiver/single/union_conflicts.ts";
 import type { TunnelHost } from "./receiver_tunnels.ts";
 import { sourceOf } from "../snapshot/snapshot.ts";
 
@@ -58,16 +58,14 @@ export class Intake {
       },
     });
     hooks.overlay.setFilter((entry) => merge.withdrawals!.filter(entry));
-    const blockedEntry: BlockedEntries = (source, name) =>
-      this.sources.sources.blockedEntry(source, name);
     this.rules = new ServedFindings(log);
     const onEvent = (event: PublisherEvent): void => {
       if (event.kind === "restored") log.configure(event.stored.snapshot.settings.log);
       if (event.kind === "published") this.sources.published(event.publication.snapshot);
       hooks.onEvent(event);
       telemetry.publisher(event);
-      if (["published", "held", "released"].includes(event.kind)) this.sources.sources.review();
       if (event.kind !== "published") return;
+      this.sources.sources.review();
       merge.logFindings();
       this.rules.published(event.publication.snapshot);
     };
@@ -78,12 +76,16 @@ export class Intake {
       createMerger: merge.createMerger,
       onEvent,
     });
-    const blockedInCluster = (source: string) => {
-      const origins = shared.cache.current?.snapshot.origins;
-      return hooks.sinkBlocks().filter(({ kind, name }) =>
-        sourceOf(origins, kind, name) === source
-      );
-    };
+    const conflicts = new UnionConflicts({
+      merge,
+      blockedEntry: (source, name) => this.sources.sources.blockedEntry(source, name),
+      sinkBlocks: hooks.sinkBlocks,
+      sourceOf: (kind, name) => sourceOf(shared.cache.current?.snapshot.origins, kind, name),
+      waiting: (source) => [
+        ...this.sources.tunnelling?.routes.blocksOf(source) ?? [],
+        ...this.sources.sources.heldObjects(source),
+      ],
+    });
     this.sources = new SourceManager({
       ...portOptions(shared, "receive"),
       store: options.sources,
@@ -108,20 +110,8 @@ export class Intake {
         held: () => this.sources.sources.holds(),
         hidden: (name) => merge.hidden(name),
       },
-      conflictsOf: (name) => ({
-        undelivered: [
-          ...blockedInCluster(name),
-          ...this.sources.tunnelling?.routes.blocksOf(name) ?? [],
-          ...this.sources.sources.heldObjects(name),
-        ],
-        lost: Array.from(merge.hidden(name), conflictBlock),
-        joinsLocal: () => merge.joinsLocal(name),
-        existingHosts: (domain) => merge.existingHostsOf(name, domain),
-        predict: (kind, resource) => {
-          const conflict = merge.predict(name, kind, resource, blockedEntry);
-          return conflict && conflictBlock(conflict);
-        },
-      }),
+      conflictsOf: (name) => conflicts.of(name),
+      takeChanges: () => conflicts.takeChanges(),
       onEvent: telemetry.sources,
       observer: telemetry.receiver,
       tokenProblem: logTokenProblems(log),

@@ -68,7 +68,7 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
       isDelivered: () => isDelivered(options.consumers(), options.sinks()),
       onUpdated: ({ ports, blocks }) => {
         if (ports) this.#refresh();
-        if (blocks) options.sources.review();
+        if (blocks.length > 0) options.sources.review(blocks);
         this.#findingLog.logNow(this.findings());
       },
     });

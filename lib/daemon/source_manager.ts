@@ -28,7 +28,7 @@ import { reportServing, type Verdicts } from "./serving_report.ts";
 import { sourceStatuses } from "./source_status.ts";
 import { ReceiverListener, type ReceiverListenerOptions } from "../receiver/stream/listener.ts";
 import type { Alert } from "../model/alerts.ts";
-import type { SourceConflicts } from "../ingest/source_context.ts";
+import type { SourceConflicts, UnionChanges } from "../ingest/source_context.ts";
 import type { BlockedAt } from "../admin/blocked.ts";
 import { Collection } from "../snapshot/collection.ts";
 import { type TlsTarget, tlsTargetsIn } from "../snapshot/tls_targets.ts";
@@ -49,6 +49,7 @@ export interface SourceManagerOptions
   extends Omit<ReceiverListenerOptions, "registry" | "validate" | "serving" | "backend"> {
   readonly verdicts: Verdicts;
   readonly conflictsOf: (name: string) => SourceConflicts;
+  readonly takeChanges: () => UnionChanges;
   readonly store: SourceStore;
   /** Stores the reports of a single receiver's sources. */
   readonly contacts: StateFile<unknown>;
@@ -127,6 +128,7 @@ export class SourceManager implements AsyncDisposable {
       onHold: options.onHold,
       tunnels: () => this.#tunnels,
       conflictsOf: (name) => this.backend.conflictsOf(name),
+      takeChanges: options.takeChanges,
       pause: options.pause,
       allowed: options.allowed,
       onEvent: (event) => {

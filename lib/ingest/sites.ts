@@ -5,6 +5,7 @@
  * active member. A failover is therefore an ordinary update: the guard checks it, and the site
  * keeps its names and hosts.
  */
+import { Multimap } from "../base/indexes/multimap.ts";
 import { coversNames } from "./limit_set.ts";
 import type { KnownSource } from "./source.ts";
 import type { SourceStatus } from "./source_events.ts";
@@ -17,6 +18,8 @@ export class Sites {
   readonly #onActiveChanged: () => void;
   /** Each site's active member. A site without one, as after a restart, serves its stored set. */
   readonly #active = new WeakMap<KnownSource, KnownSource>();
+  /** By the source name of their site. */
+  readonly #members = new Multimap<KnownSource>();
 
   /** `sources` is the live registry, sites included; `create` adds an empty site to it. */
   constructor(
@@ -40,7 +43,16 @@ export class Sites {
 
   /** Returns the members of a site, oldest first. */
   members(site: KnownSource): KnownSource[] {
-    return [...this.#sources.values()].filter((one) => this.of(one) === site);
+    return [...this.#members.get(site.name)].sort((a, b) => a.firstSeen - b.firstSeen);
+  }
+
+  /** Call it for each source that enters the registry. */
+  add(source: KnownSource): void {
+    if (source.site !== undefined) this.#members.add(siteSourceName(source.site), source);
+  }
+
+  delete(source: KnownSource): void {
+    if (source.site !== undefined) this.#members.delete(siteSourceName(source.site), source);
   }
 
   /** Moves a source into or out of a site without removing the resources served from it. */
@@ -52,6 +64,8 @@ export class Sites {
     const previous = this.of(source);
     const isServed = previous === undefined || canReplace(source, previous);
     if (isServed) site?.absorb(source.accepted.collections);
+    this.delete(source);
+    if (name !== undefined) this.#members.add(siteSourceName(name), source);
     source.moveTo(name);
   }
 

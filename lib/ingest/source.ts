@@ -11,7 +11,9 @@ import { byteLengthOf, initialVersions, sizeProblem } from "./source_set.ts";
 import type { SourceConflicts, SourceContext } from "./source_context.ts";
 import { type AppliedPushes, BlockedChanges } from "./blocked_changes.ts";
 import { isRestricted, rankingNamespaces, type SourceGrants } from "../snapshot/grants/rights.ts";
-import { SERVICE_ENTRY } from "../snapshot/instances.ts";
+import { JudgementInputs } from "./judgement_inputs.ts";
+import { collectionsId } from "../snapshot/snapshot.ts";
+import { canonicalJson } from "../base/canonical_json.ts";
 import { describeGrants } from "../model/grants.ts";
 import { admitPushes, prepareAdmission } from "./source_admission.ts";
 import { DeliveryRecord } from "./delivery_record.ts";
@@ -30,8 +32,6 @@ export class KnownSource extends SourceResources {
   #stream: ActiveStream | undefined;
   #staleSince: number;
   #grants: SourceGrants = { namespaces: [] };
-  /** Whether the set has been checked against the current grants. */
-  #isAudited = false;
   #keep: number | undefined;
   readonly #expiry: Expiry;
   #lastPushAt: number | undefined;
@@ -64,6 +64,10 @@ export class KnownSource extends SourceResources {
     return this.#stream?.blocked ?? BlockedChanges.NONE;
   }
 
+  get hasVerdicts(): boolean {
+    return !this.#record.isEmpty;
+  }
+
   get isConnected(): boolean {
     return this.#stream?.connectedSince !== undefined;
   }
@@ -77,6 +81,7 @@ export class KnownSource extends SourceResources {
 
   override moveTo(site: string | undefined): void {
     super.moveTo(site);
+    this.#context.outdated(this);
     // Tunnel ports belong to the site, so the source must send its tunnelled objects again.
     if (this.#stream?.tunnel) this.end("the site of this source has changed");
   }
@@ -85,17 +90,14 @@ export class KnownSource extends SourceResources {
   review(): void {
     const stream = this.#stream;
     const before = this.#record.blocks;
-    // Other sources can bring only a rule, or a blocked change, into or out of the grants.
-    const hasRules = this.set.collections.entries()
-      .some(([kind, { size }]) => kind !== SERVICE_ENTRY && size > 0);
-    const isDue = isRestricted(this.#grants)
-      ? !this.#isAudited || hasRules || !this.#record.isEmpty || this.#conflicts()?.joinsLocal()
-      : this.blocked.hasConflict;
-    if (isDue && this.#conflicts() !== undefined) {
-      const { set, blocked } = this.#admit([], this.#conflicts());
+    const conflicts = this.#conflicts();
+    if (conflicts !== undefined && (isRestricted(this.#grants) || this.blocked.hasConflict)) {
+      const { set, blocked } = this.#admit([], conflicts);
       if (stream !== undefined) stream.blocked = blocked;
-      if (set !== this.set) void this.adopt(set, false);
-    }
+      // An evicted object can return at once. Adopting that would cause the next review.
+      const idOf = ({ collections }: SourceSet) => collectionsId(this.name, collections);
+      if (set !== this.set && idOf(set) !== idOf(this.set)) void this.adopt(set, false);
+    } else this.#context.judged(this, undefined);
     this.#updateBlocks();
     if (this.#record.blocks !== before) stream?.onBlocks?.();
   }
@@ -107,8 +109,8 @@ export class KnownSource extends SourceResources {
       this.end("the grants of this source have changed");
     }
     if (!isRestricted(grants)) this.#record.setTolerated([]);
+    if (canonicalJson(grants) !== canonicalJson(this.#grants)) this.#context.outdated(this);
     this.#grants = grants;
-    this.#isAudited = false;
     this.#context.allowed(this.name, rankingNamespaces(grants), grants.confined);
     if (keep !== this.#keep) {
       this.#keep = keep;
@@ -235,13 +237,15 @@ export class KnownSource extends SourceResources {
     const maxBytes = Math.min(maxSetBytes, maxBytesOf(this.#grants));
     const message = sizeProblem(before, set, maxBytes, blocked.byteLength);
     if (message !== undefined) {
+      this.#context.outdated(this);
       for (const { head } of pushes) {
         this.#recordRejection({ kind: "refused", head, findings: [], message });
       }
       return { ok: false, message };
     }
     stream.blocked = blocked;
-    if (blocked.hasConflict) this.#context.conflicted();
+    // A blocked change may be the agreement that an owner waits for.
+    if (blocked.objects.length > 0) this.#context.outdated(this);
     const mapping = stream.tunnel?.taken(pushes);
     // A trusted offer would release a hold that a change of the settings has caused.
     const saving = this.adopt(set, isManaged && !this.isHeld, signal);
@@ -283,17 +287,18 @@ export class KnownSource extends SourceResources {
 
   #admit(pushes: readonly AcceptedPush[], conflicts: SourceConflicts | undefined): AppliedPushes {
     const site = this.#context.siteOf(this);
+    const inputs = conflicts && new JudgementInputs(conflicts);
     const { tolerated, ...applied } = admitPushes({
       set: this.set,
       blocked: this.blocked,
       grants: this.#grants,
-      conflicts,
+      conflicts: inputs,
       hosts: this.hosts,
       served: (site ?? this).accepted,
       site: site?.set,
     }, pushes);
     if (tolerated) this.#record.setTolerated(tolerated);
-    this.#isAudited = true;
+    if (inputs) this.#context.judged(this, inputs);
     return applied;
   }
 

@@ -2,7 +2,7 @@
 import { type Admission, admit, type Candidate } from "../snapshot/grants/admission.ts";
 import type { Collections } from "../publish/source_states.ts";
 import type { AppliedPushes, Conflicts } from "./blocked_changes.ts";
-import type { SourceConflicts } from "./source_context.ts";
+import type { JudgementInputs } from "./judgement_inputs.ts";
 import { limitTo } from "./limit_set.ts";
 import { isRestricted, type SourceGrants } from "../snapshot/grants/rights.ts";
 import { HostCompletion } from "./host_completion.ts";
@@ -20,7 +20,7 @@ import { keyOf } from "../model/blocks.ts";
 export interface AdmissionInput extends AppliedPushes {
   readonly grants: SourceGrants;
   /** Undefined if the destination judges the objects. */
-  readonly conflicts: SourceConflicts | undefined;
+  readonly conflicts: JudgementInputs | undefined;
   readonly hosts: HostCompletion;
   /** The set that is served for the source or its site. It has the removals that are held. */
   readonly served: SourceSet;
@@ -61,7 +61,8 @@ export function admitPushes(input: AdmissionInput, pushes: readonly AcceptedPush
     return admission;
   };
   const checks: Conflicts = {
-    ...conflicts,
+    lost: conflicts.lost,
+    predict: (kind, one) => conflicts.predict(kind, one),
     complete: (kind, one) => hosts.completeOne(kind, one),
     ...(isRestricted(grants) && { restrict }),
   };
@@ -75,25 +76,25 @@ export function admitPushes(input: AdmissionInput, pushes: readonly AcceptedPush
   // The loser of a conflict would be served, unchecked, as soon as its rival goes.
   const leaving = [...evicted, ...conflicts.lost.filter((one) => refused?.has(keyOf(one)))];
   if (leaving.length > 0) applied = applied.blocked.evict(applied.set, leaving, checks);
+  conflicts.finish(applied.blocked.objects);
   return { ...applied, tolerated };
 }
 
 function restrictionOf(
   { grants, hosts: { domain = SERVICE_DOMAIN }, served }: AdmissionInput,
-  { existingHosts, lost, predict }: SourceConflicts,
+  conflicts: JudgementInputs,
 ): NonNullable<Conflicts["restrict"]> {
   const claims = (kind: string, one?: Resource) => one && claimsOfResource(kind, one, domain);
   return (stored: Collections, changes) => {
     const candidates: Candidate[] = [];
     const changed = Map.groupBy(changes, ({ kind }) => kind);
-    const hidden = new Set(lost.map(({ name }) => name));
+    const hidden = new Set(conflicts.lost.map(({ name }) => name));
     for (const [kind, collection] of stored) {
       const names = new Set(changed.get(kind)?.map(({ name }) => name));
       for (const resource of collection) {
         if (names.has(resource.name)) continue;
         const own = claims(kind, resource);
-        const isLost = hidden.has(resource.name) &&
-          predict(kind, resource);
+        const isLost = hidden.has(resource.name) && conflicts.predict(kind, resource);
         candidates.push({ served: isLost ? undefined : own, wanted: own, isBlocked: !!isLost });
       }
       const held = served.collections.get(kind);
@@ -107,7 +108,7 @@ function restrictionOf(
       const isBlocked = cause !== undefined;
       candidates.push({ served: claims(kind, before), wanted: claims(kind, desired), isBlocked });
     }
-    return admit(candidates, grants, existingHosts(domain));
+    return admit(candidates, grants, conflicts.existingHosts(domain));
   };
 }
 

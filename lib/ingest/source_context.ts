@@ -4,17 +4,21 @@ import type { HoldEvent, OfferOptions } from "../publish/types.ts";
 import type { Collections } from "../publish/source_states.ts";
 import type { StoredSource } from "./received.ts";
 import type { SourceEvent } from "./source_events.ts";
-import type { Conflicts } from "./blocked_changes.ts";
 import type { BlockedObject } from "../model/blocks.ts";
-import type { ExistingHosts } from "../snapshot/grants/rights.ts";
+import type { JudgementInputs, OtherSources } from "./judgement_inputs.ts";
 import type { SourceTunnels } from "./tunnelled.ts";
 
-export interface SourceConflicts extends Omit<Conflicts, "complete" | "restrict"> {
-  readonly existingHosts: (domain: string) => ExistingHosts;
-  /** Whether it shares a host with the local configuration, which may have taken it later. */
-  readonly joinsLocal: () => boolean;
+export interface SourceConflicts extends OtherSources {
   /** The objects that wait for a confirmation, or that this instance's cluster does not take. */
   readonly undelivered: readonly BlockedObject[];
+}
+
+/** What has changed for the {@link SourceConflicts} of all sources, except for predictions. */
+export interface UnionChanges {
+  /** The keys under which `existingHosts` now finds something else, by the owner of that. */
+  readonly keys: ReadonlyMap<string, ReadonlySet<string>>;
+  /** The sources whose objects are lost, or blocked in a cluster, in another way than before. */
+  readonly sources: Iterable<string>;
 }
 
 /** The services that the registry passes on from its owner. */
@@ -39,6 +43,8 @@ export interface SourceServices {
   readonly allowed: (name: string, namespaces: readonly string[], isConfined?: boolean) => void;
   /** Returns the union's decisions on a source's resources. A replica has none: its cluster decides. */
   readonly conflictsOf?: (name: string) => SourceConflicts | undefined;
+  /** Returns the changes since the last call. */
+  readonly takeChanges?: () => UnionChanges;
   /** Returns undefined while tunnels are off. */
   readonly tunnels?: () => SourceTunnels | undefined;
   /** Must not throw. */
@@ -54,8 +60,10 @@ export interface SourceContext<Source> extends SourceServices {
   readonly expired: (source: Source) => void;
   /** Called when the set or connection of a source changes, so that its site can be updated. */
   readonly changed: (source: Source) => void;
-  /** Called when a push leaves a conflict, which may be the agreement that an owner waits for. */
-  readonly conflicted: () => void;
+  /** Called with what a judgement of the source has read, or undefined if it needs none. */
+  readonly judged: (source: Source, inputs: JudgementInputs | undefined) => void;
+  /** Has a source judged again soon, with all that the changes so far concern. */
+  readonly outdated: (source: Source) => void;
   readonly siteOf: (member: Source) => Source | undefined;
   /** The maximum size of one source's set, in bytes. */
   readonly maxSetBytes: number;

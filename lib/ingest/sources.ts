@@ -18,9 +18,10 @@ import type { SourceContext, SourceServices } from "./source_context.ts";
 import type { ForgetReason, SourceStatus } from "./source_events.ts";
 import { findSuccessor, wasTakenOver } from "./successors.ts";
 import { canReplace, Sites } from "./sites.ts";
-import { isRestricted, rankingNamespaces } from "../snapshot/grants/rights.ts";
+import { rankingNamespaces } from "../snapshot/grants/rights.ts";
 import type { SitePresence } from "../model/shared_hosts.ts";
 import type { Resource } from "../model/resource.ts";
+import { ReviewQueue } from "./review_queue.ts";
 import { waitAtMost } from "../base/clock.ts";
 import type { BlockedObject } from "../model/blocks.ts";
 
@@ -46,8 +47,6 @@ const MAX_SET_BYTES = 128 * 1024 * 1024;
 /** From this many sources on, a new one replaces one that is disconnected and has no resources. */
 export const EVICTION_SIZE = 1000;
 
-/** Milliseconds. Many changes share one review, which visits every source. */
-const REVIEW_DELAY = 200;
 /** How long disposal waits for pending saves, in milliseconds. */
 const CLOSE_TIMEOUT = 2000;
 
@@ -64,16 +63,33 @@ export class Sources implements PullRegistry, AsyncDisposable {
     (name) => this.#addSite(name),
     () => this.#options.tunnels?.()?.activeChanged(),
   );
-  #isReviewDue = false;
+  readonly #reviews: ReviewQueue<KnownSource>;
   #rules: SourceRules = { pull: [] };
   /** The latest `firstSeen` of any source. */
   #latestFirstSeen = -Infinity;
 
   constructor(options: SourcesOptions) {
-    this.#options = options;
+    this.#reviews = new ReviewQueue({
+      clock: options.clock,
+      signal: this.#end.signal,
+      takeChanges: () => options.takeChanges?.(),
+      servedAs: (name) => this.#servedAs(name),
+    });
+    this.#options = {
+      ...options,
+      // An offer can change owners and conflicts without changing what is published.
+      offer: (name, collections, how) => {
+        options.offer(name, collections, how);
+        this.#changed(name);
+      },
+      onHold: (event) => {
+        options.onHold(event);
+        if (event.part !== undefined) this.review([event.part]);
+      },
+    };
     this.#context = {
       maxSetBytes: MAX_SET_BYTES,
-      ...options,
+      ...this.#options,
       save: async (source) => {
         await this.#removing.get(source.name);
         // A member's push is acknowledged only when the copy that its site serves is saved too.
@@ -87,8 +103,12 @@ export class Sources implements PullRegistry, AsyncDisposable {
       },
       signal: this.#end.signal,
       expired: (source) => void this.#removeWithSite(source, "expired"),
-      changed: (source) => this.#updateSiteOf(source),
-      conflicted: () => this.review(),
+      changed: (source) => {
+        this.#changed(source.name);
+        this.#updateSiteOf(source);
+      },
+      judged: (source, inputs) => this.#reviews.judged(source, inputs),
+      outdated: (source) => this.#reviews.schedule([source]),
       siteOf: (member) => this.#sites.of(member),
     };
   }
@@ -134,7 +154,10 @@ export class Sources implements PullRegistry, AsyncDisposable {
     const replaced = new Set<KnownSource>();
     const unconfigured: KnownSource[] = [];
     for (const source of this.#sources.values()) {
-      if (source.hosts.setDomain(rules.domain)) source.offerAccepted();
+      if (source.hosts.setDomain(rules.domain)) {
+        source.offerAccepted();
+        this.#reviews.schedule([source]);
+      }
       const policy = policyOf(source, rules);
       if (policy === undefined) {
         unconfigured.push(source);
@@ -153,7 +176,7 @@ export class Sources implements PullRegistry, AsyncDisposable {
       else this.#removeGuarded(source);
     }
     for (const source of this.#sources.values()) this.#sites.update(source);
-    if (rules.receive?.from.some(isRestricted)) this.review();
+    this.review();
   }
 
   connect(info: SourceStreamInfo): ManagedConnection | { readonly refused: string } {
@@ -189,15 +212,13 @@ export class Sources implements PullRegistry, AsyncDisposable {
     return `${name} has authenticated before and must present a certificate or token`;
   }
 
-  /** Soon judges the blocked objects of all sources again. Call it when holds or owners change. */
-  review(): void {
-    if (this.#isReviewDue || this.#sources.size === 0) return;
-    this.#isReviewDue = true;
-    const { signal } = this.#end;
-    void this.#options.clock.sleep(REVIEW_DELAY, signal).then(() => {
-      this.#isReviewDue = false;
-      for (const source of signal.aborted ? [] : this.#sources.values()) source.review();
-    });
+  /**
+   * Soon judges again the sources that the union's changes concern. `names` are judged in any
+   * case, with the members of a site.
+   */
+  review(names: Iterable<string> = []): void {
+    if (this.#sources.size === 0) return;
+    this.#reviews.schedule([...names].flatMap((name) => this.#servedAs(name)));
   }
 
   /** Offers every accepted set again, after the process has become a replica or stopped being one. */
@@ -206,6 +227,7 @@ export class Sources implements PullRegistry, AsyncDisposable {
       source.dropMarked();
       source.offerAccepted();
     }
+    this.review(this.#sources.keys());
   }
 
   /** Returns the changes that wait for a confirmation. */
@@ -232,7 +254,7 @@ export class Sources implements PullRegistry, AsyncDisposable {
   /** Returns the status of a known source. `differing` is set for a standby member of a site. */
   standing(name: string): (SourceStatus & { readonly differing: number | undefined }) | undefined {
     const source = this.#sources.get(name);
-    source?.review(); // the periodic review may not have seen the end of a hold yet
+    if (source) this.#reviews.catchUp(source); // a hold may have ended since the last review
     return source && { ...source.status(), differing: this.#sites.standbyDifference(source) };
   }
 
@@ -375,11 +397,23 @@ export class Sources implements PullRegistry, AsyncDisposable {
     const source = new KnownSource(stored, this.#context);
     source.hosts.setDomain(this.#rules.domain);
     this.#sources.set(stored.name, source);
+    this.#sites.add(source);
     return source;
   }
 
   #addSite(name: string): KnownSource {
     return this.#restore({ name, set: emptySet(), firstSeen: this.#nextFirstSeen() });
+  }
+
+  /** A site copies its set without a judgement, and its holds are those of its members. */
+  #changed(name: string): void {
+    if (isSite(name)) this.review([name]);
+    else this.#reviews.changed(name);
+  }
+
+  #servedAs(name: string): KnownSource[] {
+    const source = this.#sources.get(name);
+    return source === undefined ? [] : [source, ...this.#sites.members(source)];
   }
 
   #updateSiteOf(source: KnownSource): void {
@@ -436,11 +470,13 @@ export class Sources implements PullRegistry, AsyncDisposable {
     const { name } = source;
     const { allowed, onEvent, store } = this.#options;
     this.#sources.delete(name);
+    this.#sites.delete(source);
     source.retire(
       why === "unconfigured" || why === "replaced"
         ? "the source was removed from the configuration"
         : "the source was forgotten",
     );
+    this.#reviews.delete(source);
     this.#updateSiteOf(source);
     allowed(name, []); // clears its namespace limit
     onEvent({ kind: "forgotten", name, why });

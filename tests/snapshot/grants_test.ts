@@ -28,7 +28,7 @@ function judge(candidates, grants) {
   add("shop/web", `web.shop.${DOMAIN}`, [], true);
   const ownerOf = ({ isService }) => isService ? "none" : "source";
   const all = [{ served: OWN, wanted: OWN }, ...candidates];
-  return admit(all, grants, { holders, ownerOf, domain: DOMAIN });
+  return admit(all, grants, { holders: holders.queries(new Set()), ownerOf, domain: DOMAIN });
 }
 
 function refusalOf(wanted, grants, served) {

@@ -27,6 +27,7 @@ export class MergeController implements Disposable {
   readonly #holders = new ServedHolders();
   readonly withdrawals: Withdrawals | undefined;
   #union: Union | undefined;
+  #merger: Merger | undefined;
 
   constructor(log: Log, withdrawals?: WithdrawalOptions) {
     this.#findingLog = new FindingLog(log, { category: "source" });
@@ -51,10 +52,10 @@ export class MergeController implements Disposable {
     this.#allowed.clear();
     this.#union = union;
     const origins = new Origins(union);
-    return {
+    return this.#merger = {
       set(source, collections) {
         union.set(source, collections);
-        if (collections === undefined) origins.removed(source);
+        origins.offered(source, collections);
       },
       get collections() {
         return union.collections;
@@ -115,12 +116,18 @@ export class MergeController implements Disposable {
     return this.#union?.predict(source, kind, resource, blocked);
   }
 
-  joinsLocal(source: string): boolean {
-    return this.#union?.joinsLocal(source) ?? false;
+  /** See {@link Union.takeAffected}. */
+  takeAffected(): Iterable<string> {
+    return this.#union?.takeAffected() ?? [];
   }
 
-  existingHostsOf(source: string, domain: string): ExistingHosts {
-    return this.#holders.existingHostsOf(source, this.#union, domain);
+  existingHostsOf(source: string, domain: string, reads: Set<string>): ExistingHosts {
+    return this.#holders.existingHostsOf(source, this.#merger, domain, reads);
+  }
+
+  /** See {@link ServedHolders.takeChangedKeys}. */
+  takeChangedHolders(): ReadonlyMap<string, ReadonlySet<string>> {
+    return this.#holders.takeChangedKeys(this.#merger);
   }
 
   /** Logs the conflicts, skipping those that were already logged and still exist. */

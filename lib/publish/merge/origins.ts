@@ -28,16 +28,17 @@ export class Origins {
   #served: Collections = new Map();
   #contested = new Map<string, readonly string[]>();
   #origins: ReadonlyMap<string, Collection> = new Map();
-  /** The sources that were removed since the last update. */
-  readonly #removed = new Set<string>();
+  /** The collections of each source at the last update, and those that have replaced them since. */
+  readonly #offers = new Map<string, Collections>();
+  readonly #newOffers = new Map<string, Collections | undefined>();
 
   constructor(union: Ownership) {
     this.#union = union;
   }
 
-  /** Records the removal of a source, whose resources another may take over unchanged. */
-  removed(source: string): void {
-    this.#removed.add(source);
+  /** Records a change of a source. Another may take over unchanged what it has given up. */
+  offered(source: string, collections: Collections | undefined): void {
+    this.#newOffers.set(source, collections);
   }
 
   /**
@@ -55,7 +56,11 @@ export class Origins {
       origins.set(kind, next);
     }
     this.#served = collections;
-    this.#removed.clear();
+    for (const [source, offer] of this.#newOffers) {
+      if (offer === undefined) this.#offers.delete(source);
+      else this.#offers.set(source, offer);
+    }
+    this.#newOffers.clear();
     if (!same) this.#origins = origins;
     return this.#origins;
   }
@@ -66,19 +71,22 @@ export class Origins {
     const contested = [...this.#union.contested(kind)];
     const earlier = this.#contested.get(kind) ?? [];
     this.#contested.set(kind, contested);
-    const orphaned = this.#removed.size === 0
-      ? []
-      : [...origins].filter(({ version }) => this.#removed.has(version));
     const assigned: Resource[] = [];
     const gone = [...removed];
-    for (
-      const name of [...[...changed, ...orphaned].map((one) => one.name), ...earlier, ...contested]
-    ) {
+    const names = [...changed.map(({ name }) => name), ...this.#givenUp(kind)];
+    for (const name of [...names, ...earlier, ...contested]) {
       const owner = this.#union.owner(kind, name);
       if (owner === undefined || owner === LOCAL_PART) gone.push(name);
       else assigned.push({ name, version: owner, bytes: NO_BYTES });
     }
     return assigned.length + gone.length === 0 ? origins : origins.patch(assigned, gone);
+  }
+
+  *#givenUp(kind: string): Generator<string, void> {
+    for (const [source, offer] of this.#newOffers) {
+      const before = this.#offers.get(source)?.get(kind);
+      if (before !== undefined) yield* (offer?.get(kind) ?? EMPTY).diff(before).removed;
+    }
   }
 }
 

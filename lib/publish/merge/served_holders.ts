@@ -1,44 +1,104 @@
 /** Keeps an index of the union's ServiceEntries, from its first use. */
-import { Holders } from "../../snapshot/grants/holders.ts";
-import type { Union } from "./union.ts";
+import { type Holder, Holders, keysOfHolder } from "../../snapshot/grants/holders.ts";
 import { Collection } from "../../snapshot/collection.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";
 import type { ExistingHosts } from "../../snapshot/grants/rights.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { claimsOfResource } from "../../snapshot/grants/claims.ts";
-import { LOCAL_PART } from "../source_states.ts";
+import { type Collections, LOCAL_PART, type Merger } from "../source_states.ts";
+import { sourceOf } from "../../snapshot/snapshot.ts";
 
 const EMPTY = Collection.empty(MCP_RESOURCE_TYPE_URL);
 
+type Served = Pick<Merger, "collections" | "origins">;
+
 export class ServedHolders {
   #holders = new Holders();
-  #indexed = EMPTY;
-  #domain = "";
+  #entries = EMPTY;
+  #origins: Collections | undefined;
+  /** Undefined until the first use. */
+  #domain: string | undefined;
+  #changedKeys = new Map<string, Set<string>>();
 
-  existingHostsOf(source: string, union: Union | undefined, domain: string): ExistingHosts {
-    if (domain !== this.#domain) {
-      this.#holders = new Holders();
-      this.#indexed = EMPTY;
-      this.#domain = domain;
-    }
-    const holders = this.#holders;
-    const entries = union?.collections.get(SERVICE_ENTRY) ?? EMPTY;
-    const { changed, removed } = entries.diff(this.#indexed);
-    this.#indexed = entries;
-    for (const name of removed) holders.set(name, undefined);
-    for (const resource of changed) {
-      const { name, namespace, hosts, addresses } = claimsOfResource(
-        SERVICE_ENTRY,
-        resource,
-        domain,
-      );
-      holders.set(name, { name, namespace, hosts, addresses, isService: false });
-    }
+  /** The result adds the keys that it reads to `reads`. */
+  existingHostsOf(
+    source: string,
+    served: Served | undefined,
+    domain: string,
+    reads: Set<string>,
+  ): ExistingHosts {
+    if (domain === this.#domain) this.#follow(served, domain);
+    else this.#rebuild(served, domain);
     return {
-      holders,
+      holders: this.#holders.queries(reads),
       domain,
-      isLocal: ({ name }) => union?.owner(SERVICE_ENTRY, name) === LOCAL_PART,
-      ownerOf: ({ name }) => union?.owner(SERVICE_ENTRY, name) === source ? "self" : "source",
+      isLocal: ({ name }) => ownerIn(this.#origins, name) === LOCAL_PART,
+      ownerOf: ({ name }) => ownerIn(this.#origins, name) === source ? "self" : "source",
     };
   }
+
+  /**
+   * Returns the keys of the entries whose hosts, addresses or owner have changed since the last
+   * call. The old state of an entry is listed under its old owner, and the new one under the new.
+   */
+  takeChangedKeys(served: Served | undefined): ReadonlyMap<string, ReadonlySet<string>> {
+    if (this.#domain !== undefined) this.#follow(served, this.#domain);
+    const keys = this.#changedKeys;
+    this.#changedKeys = new Map();
+    return keys;
+  }
+
+  /** With another domain, every source is judged again. */
+  #rebuild(served: Served | undefined, domain: string): void {
+    this.#holders = new Holders();
+    this.#entries = EMPTY;
+    this.#origins = undefined;
+    this.#domain = domain;
+    this.#follow(served, domain);
+    this.#changedKeys.clear();
+  }
+
+  #follow(served: Served | undefined, domain: string): void {
+    const entries = served?.collections.get(SERVICE_ENTRY) ?? EMPTY;
+    const origins = served?.origins;
+    const names = new Set([
+      ...differingNames(this.#entries, entries),
+      ...differingNames(this.#origins?.get(SERVICE_ENTRY), origins?.get(SERVICE_ENTRY)),
+    ]);
+    for (const name of names) {
+      const before = this.#holders.get(name);
+      const after = holderIn(entries, name, domain);
+      const oldOwner = ownerIn(this.#origins, name);
+      const newOwner = ownerIn(origins, name);
+      if (oldOwner === newOwner && JSON.stringify(before) === JSON.stringify(after)) continue;
+      this.#holders.set(name, after);
+      if (before !== undefined) this.#addChange(oldOwner, before);
+      if (after !== undefined) this.#addChange(newOwner, after);
+    }
+    this.#entries = entries;
+    this.#origins = origins;
+  }
+
+  #addChange(owner: string, holder: Holder): void {
+    const keys = this.#changedKeys.get(owner) ?? new Set();
+    for (const key of keysOfHolder(holder)) keys.add(key);
+    this.#changedKeys.set(owner, keys);
+  }
+}
+
+function differingNames(before: Collection = EMPTY, after: Collection = EMPTY): string[] {
+  if (before === after) return [];
+  const { changed, removed } = after.diff(before);
+  return [...changed.map(({ name }) => name), ...removed];
+}
+
+function ownerIn(origins: Collections | undefined, name: string): string {
+  return sourceOf(origins, SERVICE_ENTRY, name) ?? LOCAL_PART;
+}
+
+function holderIn(entries: Collection, name: string, domain: string): Holder | undefined {
+  const resource = entries.get(name);
+  if (resource === undefined) return undefined;
+  const { namespace, hosts, addresses } = claimsOfResource(SERVICE_ENTRY, resource, domain);
+  return { name, namespace, hosts, addresses, isService: false };
 }

@@ -82,6 +82,7 @@ export class Union {
   #served: ReadonlyMap<string, Collection> | undefined;
   #collections: ReadonlyMap<string, Collection>;
   #lastOrder = 0;
+  #losers: ReadonlySet<string> = new Set();
   #hidden: Multimap<Hidden> | undefined;
   #overlaps: readonly Overlap[] | undefined;
 
@@ -236,13 +237,12 @@ export class Union {
     return loss && { kind, name: resource.name, ...loss };
   }
 
-  /** Whether a source has joined a host of the local configuration. */
-  joinsLocal(name: string): boolean {
-    const source = this.#sources.get(name);
-    return source !== undefined &&
-      this.groups.all().some(({ leader, joiners }) =>
-        leader.source.name === LOCAL_PART && joiners.has(source)
-      );
+  /** Returns the sources whose {@link hidden} resources may have changed since the last call. */
+  takeAffected(): ReadonlySet<string> {
+    const before = this.#losers;
+    const byRule = this.#differingRules(this.#sources.values()).map(({ source }) => source.name);
+    this.#losers = new Set([...(this.#hidden ??= this.#findHidden()).keys(), ...byRule]);
+    return before.union(this.#losers);
   }
 
   #afterChange(): void {

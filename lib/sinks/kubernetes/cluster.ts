@@ -8,11 +8,17 @@ import { namespaceOf } from "../../model/resource.ts";
 import { type ApiClient, MAX_IN_FLIGHT } from "./api/client.ts";
 import { ApiError, hasStatus } from "./api/errors.ts";
 import { type ApiObject, Resources, type Scope, SERVICE } from "./api/resources.ts";
-import { ObjectIndex, type ObjectListener } from "./object_index.ts";
+import { ObjectIndex } from "./object_index.ts";
+import { ClusterHolders } from "./cluster_holders.ts";
+import { lookupKeysOf } from "./index_keys.ts";
+import { Readers } from "../../base/indexes/readers.ts";
 import { type LiveObject, OWNER_KEY, summarizeLive } from "./objects.ts";
 import { LabelSearch } from "./api/label_search.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
 import type { Locate } from "./placement.ts";
+
+/** Gets the old and the new state of a changed object, each with the keys that find it. */
+export type ChangeListener = (object: LiveObject, keys: readonly string[]) => void;
 
 /** Why a scope cannot be watched. */
 export type ScopeFailure = ApiError | "excluded" | "too many";
@@ -35,6 +41,9 @@ const PROBE_INTERVAL = 10_000;
 export class Cluster implements Disposable {
   readonly resources: Resources;
   readonly objects: ObjectIndex = new ObjectIndex((object) => this.#notify(object));
+  readonly holders: ClusterHolders = new ClusterHolders(this.objects);
+  /** The listeners that hear only of the objects that their keys find. */
+  readonly readers: Readers<ChangeListener> = new Readers();
   readonly clock: Clock;
   /** The value of `kubernetes.namespaces`. */
   readonly namespaces: readonly string[] | undefined;
@@ -45,7 +54,7 @@ export class Cluster implements Disposable {
   readonly #abort = new AbortController();
   readonly #owners: LabelSearch;
   readonly #watches = new Map<string, Watch>();
-  readonly #listeners = new Set<ObjectListener>();
+  readonly #listeners = new Set<ChangeListener>();
 
   constructor(
     client: ApiClient,
@@ -83,7 +92,8 @@ export class Cluster implements Disposable {
     loop().catch((error) => this.fail(error));
   }
 
-  subscribe(listener: ObjectListener): Disposable {
+  /** The listener hears of every change. One that exists for each site belongs in {@link readers}. */
+  subscribe(listener: ChangeListener): Disposable {
     this.#listeners.add(listener);
     return { [Symbol.dispose]: () => void this.#listeners.delete(listener) };
   }
@@ -197,6 +207,8 @@ export class Cluster implements Disposable {
   }
 
   #notify(object: LiveObject): void {
-    for (const listener of this.#listeners) listener(object);
+    const keys = [...lookupKeysOf(object), ...this.holders.changed(object)];
+    for (const listener of this.#listeners) listener(object, keys);
+    for (const listener of this.readers.of(keys)) listener(object, keys);
   }
 }

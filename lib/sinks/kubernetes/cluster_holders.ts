@@ -1,57 +1,73 @@
 /** Keeps an index of a cluster's Services and ServiceEntries, from its first use. */
-import { Holders } from "../../snapshot/grants/holders.ts";
+import { type Holder, Holders, keysOfHolder } from "../../snapshot/grants/holders.ts";
 import { parseRange } from "../../snapshot/grants/ranges.ts";
 import { SERVICE } from "./api/resources.ts";
-import type { Cluster } from "./cluster.ts";
 import type { ExistingHosts } from "../../snapshot/grants/rights.ts";
-import { isGone, ownerLabel } from "./objects.ts";
+import { isGone, type LiveObject, ownerLabel } from "./objects.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { keyOf, type ObjectName } from "../../model/blocks.ts";
 import { namespaceOf } from "../../model/resource.ts";
 import { canonicalHost, SERVICE_DOMAIN } from "../../snapshot/grants/hosts.ts";
+import type { ObjectIndex } from "./object_index.ts";
 
-interface Index {
-  readonly holders: Holders;
-  readonly domain: string;
-  readonly subscription: Disposable;
-}
+const HOLDING_KINDS: readonly string[] = [SERVICE, SERVICE_ENTRY];
 
-const indexes = new WeakMap<Cluster, Index>();
+export class ClusterHolders {
+  readonly #objects: ObjectIndex;
+  #holders = new Holders();
+  /** Undefined until the first use. */
+  #domain: string | undefined;
 
-export function existingHostsIn(cluster: Cluster, owner: string, domain: string): ExistingHosts {
-  let index = indexes.get(cluster);
-  if (index?.domain !== domain) {
-    index?.subscription[Symbol.dispose]();
-    index = follow(cluster, domain);
-    indexes.set(cluster, index);
+  constructor(objects: ObjectIndex) {
+    this.#objects = objects;
   }
-  const label = ownerLabel(owner);
-  return {
-    holders: index.holders,
-    domain,
-    ownerOf({ name, isService }) {
-      const found = isService ? undefined : cluster.objects.get(SERVICE_ENTRY, name)?.owner;
-      if (found === undefined) return "none";
-      return found === label ? "self" : "source";
-    },
-  };
+
+  /** The result adds the keys that it reads to `reads`. */
+  existingHostsFor(owner: string, domain: string, reads: Set<string>): ExistingHosts {
+    if (domain !== this.#domain) this.#rebuild(domain);
+    const label = ownerLabel(owner);
+    return {
+      holders: this.#holders.queries(reads),
+      domain,
+      // A new owner is a change of the entry, so the keys that have found it cover this lookup.
+      ownerOf: ({ name, isService }) => {
+        const found = isService ? undefined : this.#objects.get(SERVICE_ENTRY, name)?.owner;
+        if (found === undefined) return "none";
+        return found === label ? "self" : "source";
+      },
+    };
+  }
+
+  /** Takes the old or new state of a changed object. Returns the keys that find that state. */
+  changed(live: LiveObject): string[] {
+    const domain = this.#domain;
+    if (domain === undefined || !HOLDING_KINDS.includes(live.kind)) return [];
+    this.#update(live, domain);
+    return [...keysOfHolder(holderOf(live, domain))];
+  }
+
+  #rebuild(domain: string): void {
+    this.#domain = domain;
+    this.#holders = new Holders();
+    for (const kind of HOLDING_KINDS) {
+      for (const live of this.#objects.ofKind(kind)) this.#update(live, domain);
+    }
+  }
+
+  #update(object: ObjectName, domain: string): void {
+    const live = this.#objects.get(object.kind, object.name);
+    const isPresent = live !== undefined && !isGone(live);
+    this.#holders.set(keyOf(object), isPresent ? holderOf(live, domain) : undefined);
+  }
 }
 
-function follow(cluster: Cluster, domain: string): Index {
-  const { objects } = cluster;
-  const holders = new Holders();
-  const update = ({ kind, name }: ObjectName) => {
-    const isService = kind === SERVICE;
-    if (!isService && kind !== SERVICE_ENTRY) return;
-    const live = objects.get(kind, name);
-    if (live === undefined || isGone(live)) return holders.set(keyOf({ kind, name }), undefined);
-    const namespace = namespaceOf(name);
-    const hosts = isService
-      ? [`${name.slice(namespace.length + 1)}.${namespace}.${SERVICE_DOMAIN}`]
-      : live.hosts.map((host) => canonicalHost(host, domain));
-    const addresses = (live.addresses ?? []).flatMap((text) => parseRange(text) ?? []);
-    holders.set(keyOf(live), { name, namespace, hosts, addresses, isService });
-  };
-  for (const kind of [SERVICE, SERVICE_ENTRY]) objects.ofKind(kind).forEach(update);
-  return { holders, domain, subscription: cluster.subscribe(update) };
+function holderOf(live: LiveObject, domain: string): Holder {
+  const { kind, name } = live;
+  const isService = kind === SERVICE;
+  const namespace = namespaceOf(name);
+  const hosts = isService
+    ? [`${name.slice(namespace.length + 1)}.${namespace}.${SERVICE_DOMAIN}`]
+    : live.hosts.map((host) => canonicalHost(host, domain));
+  const addresses = (live.addresses ?? []).flatMap((text) => parseRange(text) ?? []);
+  return { name, namespace, hosts, addresses, isService };
 }

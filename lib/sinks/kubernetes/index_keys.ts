@@ -29,6 +29,27 @@ export function workloadsKey(namespace: string, id: string): string {
   return `workloads ${namespace} ${id.replace(WITHDRAWN, "")}`;
 }
 
+export function nameKey(kind: string, name: string): string {
+  return `name ${kind} ${name}`;
+}
+
+/** `label` is a value of the owner label. */
+export function ownerKey(label: string): string {
+  return `owner ${label}`;
+}
+
+export function kindKey(kind: string): string {
+  return `kind ${kind}`;
+}
+
+/** Returns the keys of all lookups in an index that can return this object. */
+export function lookupKeysOf(live: LiveObject): string[] {
+  const { kind, name, owner } = live;
+  const keys = [nameKey(kind, name), kindKey(kind), ...indexKeysOf(live)];
+  if (owner !== undefined) keys.push(ownerKey(owner));
+  return keys;
+}
+
 /** An entry's hosts and listeners are keys as they are. */
 export function indexKeysOf(live: LiveObject): string[] {
   const { name, hosts, listeners = [], selector = {}, rule, selectedAs } = live;

@@ -4,7 +4,7 @@ import type { ApiObject, Scope } from "./api/resources.ts";
 import { canonicalJson } from "../../base/canonical_json.ts";
 import { type LiveObject, summarizeLive } from "./objects.ts";
 import { keyOf } from "../../model/blocks.ts";
-import { indexKeysOf } from "./index_keys.ts";
+import { indexKeysOf, kindKey, nameKey, ownerKey } from "./index_keys.ts";
 
 /** Called with the old and the new state of an object that changed. Must not throw. */
 export type ObjectListener = (object: LiveObject) => void;
@@ -12,17 +12,37 @@ export type ObjectListener = (object: LiveObject) => void;
 const NO_OBJECTS: ReadonlySet<LiveObject> = new Set();
 
 export class ObjectIndex {
-  readonly #byKind = new Map<string, Map<string, LiveObject>>();
-  readonly #byOwner = new Map<string, Set<LiveObject>>();
-  readonly #byKey = new Map<string, Set<LiveObject>>();
+  #byKind = new Map<string, Map<string, LiveObject>>();
+  #byOwner = new Map<string, Set<LiveObject>>();
+  #byKey = new Map<string, Set<LiveObject>>();
   readonly #onChange: ObjectListener;
+  /** These two are set in a view that records. */
+  #reads: Set<string> | undefined;
+  #reader: string | undefined;
 
   constructor(onChange: ObjectListener = () => {}) {
     this.#onChange = onChange;
   }
 
+  /**
+   * Returns a view of the same objects that adds the key of each lookup to `reads`. An object
+   * affects the results only if it has one of those among its `lookupKeysOf`. One key stands for
+   * all objects with the owner label `owner`.
+   */
+  recordingTo(reads: Set<string>, owner: string): ObjectIndex {
+    const view = new ObjectIndex(this.#onChange);
+    view.#byKind = this.#byKind;
+    view.#byOwner = this.#byOwner;
+    view.#byKey = this.#byKey;
+    view.#reads = reads.add(ownerKey(owner));
+    view.#reader = owner;
+    return view;
+  }
+
   get(kind: string, name: string): LiveObject | undefined {
-    return this.#byKind.get(kind)?.get(name);
+    const found = this.#byKind.get(kind)?.get(name);
+    if (found?.owner !== this.#reader) this.#reads?.add(nameKey(kind, name));
+    return found;
   }
 
   /** Summarizes an object, unless that version is known. A write arrives as response and event. */
@@ -34,16 +54,19 @@ export class ObjectIndex {
   }
 
   ofKind(kind: string): IteratorObject<LiveObject> {
+    this.#reads?.add(kindKey(kind));
     return (this.#byKind.get(kind) ?? NO_OBJECTS).values();
   }
 
   /** `label` is a value of the owner label. */
   ownedBy(label: string): ReadonlySet<LiveObject> {
+    this.#reads?.add(ownerKey(label));
     return this.#byOwner.get(label) ?? NO_OBJECTS;
   }
 
   /** Takes a host, or any other result of {@link indexKeysOf}. */
   find(key: string): ReadonlySet<LiveObject> {
+    this.#reads?.add(key);
     return this.#byKey.get(key) ?? NO_OBJECTS;
   }
 

@@ -2,9 +2,9 @@
 import { shortHostDomain } from "../../model/full_host.ts";
 import type { Settings } from "../../model/settings.ts";
 import type { Collections } from "../../publish/source_states.ts";
-import { type Scope, SERVICE } from "./api/resources.ts";
+import type { Scope } from "./api/resources.ts";
 import type { Cluster } from "./cluster.ts";
-import { plan, type PlanInput, serviceOf } from "./plan.ts";
+import { plan, type PlanInput } from "./plan.ts";
 import type { Step, StepsInput } from "./steps.ts";
 import { StepRunner } from "./step_runner.ts";
 import { entriesToShape, scopesToShape, Shapes } from "./workloads/shapes.ts";
@@ -12,11 +12,9 @@ import type { Resource } from "../../model/resource.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { confine, type GrantsOf, readClaims } from "./confinement.ts";
 import type { BlockedObject } from "../../model/blocks.ts";
-import { existingHostsIn } from "./cluster_holders.ts";
-import type { LiveObject } from "./objects.ts";
+import { type LiveObject, ownerLabel, parentOf } from "./objects.ts";
 import { WorkloadGenerator } from "./workloads/generate.ts";
 import type { SitePlanner } from "./site_planner.ts";
-import { SELECTOR_KEY } from "./spec_summary.ts";
 import { RULE_KINDS } from "../../model/shared_hosts.ts";
 
 export interface PlannerOptions extends Pick<PlanInput, "owner" | "mayWrite"> {
@@ -33,9 +31,11 @@ export interface DesiredState extends Pick<PlanInput, "refused"> {
 export interface OwnerPlan extends Required<Pick<StepsInput, "plan" | "workloads">> {
   /** The objects that stay although they exceed the grants. */
   readonly tolerated: readonly BlockedObject[];
-  /** Whether it has a problem that can end without an event that {@link dependsOn} accepts. */
+  /** Whether it has a problem that can end without a change of what it has read. */
   readonly needsRecheck: boolean;
-  /** Whether a change of another owner's object can change the plan. */
+  /** The keys of its lookups. An object that none of them finds cannot change the plan. */
+  readonly reads: ReadonlySet<string>;
+  /** Whether a change of an object that it has read can change the plan. */
   readonly dependsOn: (live: LiveObject) => boolean;
 }
 
@@ -70,6 +70,9 @@ export class Planner {
     const { cluster, owner, mayWrite } = this.#options;
     const { retries, storedAs } = this.#runner;
     const { clusterDomain } = this;
+    const label = ownerLabel(owner);
+    const reads = new Set<string>();
+    const objects = cluster.objects.recordingTo(reads, label);
     let asSent: PlanInput = {
       owner,
       desired,
@@ -77,7 +80,7 @@ export class Planner {
       mayWrite,
       clusterDomain,
       storedAs,
-      objects: cluster.objects,
+      objects,
       isWatched: (scope) => cluster.isWatched(scope),
     };
     if (grantsOf !== undefined) yield* readClaims(asSent, clusterDomain);
@@ -89,12 +92,12 @@ export class Planner {
     const confinement = grantsOf && confine(
       asSent,
       grantsOf,
-      existingHostsIn(cluster, owner, clusterDomain),
+      cluster.holders.existingHostsFor(owner, clusterDomain, reads),
       (object) => retries.hasObjectFailed(object),
     );
     const input = { ...asSent, ...confinement, problemOf: (step: Step) => retries.problemOf(step) };
     const site = sites && mayJoin && (yield* sites.plan({ ...input, mayJoin }, this.#generator));
-    const toShape = site ? new Set<string>() : entriesToShape(desired, cluster.objects, owner);
+    const toShape = site ? new Set<string>() : entriesToShape(desired, objects, owner);
     const shaped = site?.shaped ?? (yield* this.#shapes.shape(toShape, input));
     const result = site?.plan ?? plan({ ...input, desired: shaped.desired });
     const inlineOf = (planned: Resource) =>
@@ -102,19 +105,15 @@ export class Planner {
         ? desired.get(SERVICE_ENTRY)!.get(planned.name)!
         : planned;
     const hasRefusals = (confinement?.refused.size ?? 0) > (refused?.size ?? 0);
-    const services = new Set(result.hosts.values().map((host) => serviceOf(host, clusterDomain)));
-    const hasWorkloads = site !== undefined || toShape.size > 0;
     return {
       plan: result,
       workloads: { ...shaped, ...site?.results, inlineOf },
       tolerated: confinement?.tolerated ?? [],
       needsRecheck: hasRefusals || shaped.problems.length > 0,
+      reads,
+      // Or each edit at one site of a shared host would cost a plan at all the others.
       dependsOn: (live) =>
-        (live.kind === SERVICE && (grantsOf !== undefined || services.has(live.name))) ||
-        desired.get(live.kind)?.get(live.name) !== undefined ||
-        live.hosts.some((host) => result.hosts.has(host)) ||
-        (hasWorkloads && readsEndpointLabels(live)) ||
-        site?.dependsOn(live) === true,
+        site === undefined || live.owner === label || !isGenerated(live) || site.dependsOn(live),
     };
   }
 
@@ -123,6 +122,6 @@ export class Planner {
   }
 }
 
-function readsEndpointLabels({ selector, rule }: LiveObject): boolean {
-  return selector ? !(SELECTOR_KEY in selector) : rule !== undefined && rule.labels.length > 0;
+function isGenerated(live: LiveObject): boolean {
+  return live.owner !== undefined && parentOf(live) !== undefined;
 }

@@ -3,7 +3,7 @@ import { inBatches } from "../../base/slices.ts";
 import type { Logger } from "../../log/log.ts";
 import type { NamespaceRecord } from "../../plugin/sink_host.ts";
 import type { Collections } from "../../publish/source_states.ts";
-import { isSummarized, type LiveObject, ownerLabel, summarizeDesired } from "./objects.ts";
+import { isSummarized, type LiveObject, summarizeDesired } from "./objects.ts";
 import type { Plan } from "./plan.ts";
 import { OwnerScopes } from "./scopes.ts";
 import { type Outcome, type Review, Steps, type StepsInput } from "./steps.ts";
@@ -50,6 +50,9 @@ export class Reconciler<State extends DesiredState> {
   #dependsOn: OwnerPlan["dependsOn"] | undefined;
   /** Aborted when there may be work. */
   #idle = new AbortController();
+  readonly #onChange = (live: LiveObject): void => {
+    if (this.#dependsOn!(live)) this.wake();
+  };
 
   constructor(options: ReconcilerOptions<State>) {
     this.#options = options;
@@ -69,11 +72,8 @@ export class Reconciler<State extends DesiredState> {
 
   /** Runs until it rejects: with the signal's reason, on an outage, or with the fence's error. */
   async run(signal: AbortSignal): Promise<never> {
-    const { cluster, owner } = this.#options;
-    const label = ownerLabel(owner);
-    using _ = cluster.subscribe((live) => {
-      if (live.owner === label || this.#dependsOn?.(live)) this.wake();
-    });
+    const { cluster } = this.#options;
+    using _ = { [Symbol.dispose]: () => cluster.readers.delete(this.#onChange) };
     signal.addEventListener("abort", () => this.wake(), { once: true });
     while (true) {
       signal.throwIfAborted();
@@ -136,17 +136,14 @@ export class Reconciler<State extends DesiredState> {
   }
 
   #plan(state: State, grantsOf: GrantsOf | undefined, signal: AbortSignal): Promise<OwnerPlan> {
-    const { cluster, owner } = this.#options;
-    const label = ownerLabel(owner);
-    const reads = (planned: OwnerPlan, live: LiveObject): boolean =>
-      live.owner === label || planned.dependsOn(live);
-    return planInSlices(cluster, () => this.#planSteps(state, grantsOf), reads, signal);
+    return planInSlices(this.#options.cluster, () => this.#planSteps(state, grantsOf), signal);
   }
 
   /** Follows the plan's dependencies in the same turn in which it ends, so that no event is missed. */
   *#planSteps(state: State, grantsOf: GrantsOf | undefined): Generator<void, OwnerPlan> {
     const planned = yield* this.#planner.plan(state, grantsOf);
     this.#dependsOn = planned.dependsOn;
+    this.#options.cluster.readers.set(this.#onChange, planned.reads);
     return planned;
   }
 

@@ -2,6 +2,7 @@
 import { runToCompletion } from "../../base/run_to_completion.ts";
 import type { Cluster } from "./cluster.ts";
 import type { LiveObject } from "./objects.ts";
+import type { OwnerPlan } from "./planner.ts";
 
 /** The steps between two pauses. Most steps concern one object. */
 export const STEPS_PER_SLICE = 200;
@@ -10,15 +11,14 @@ export const STEPS_PER_SLICE = 200;
 const MAX_SLICED_ATTEMPTS = 3;
 
 /** A plan must see one state of the cluster, so it starts over if a pause changes what it reads. */
-export async function planInSlices<Plan>(
+export async function planInSlices<Plan extends Pick<OwnerPlan, "reads" | "dependsOn">>(
   cluster: Pick<Cluster, "clock" | "subscribe">,
   start: () => Generator<void, Plan>,
-  reads: (plan: Plan, live: LiveObject) => boolean,
   signal: AbortSignal,
 ): Promise<Plan> {
   for (let attempt = 0; attempt < MAX_SLICED_ATTEMPTS; attempt++) {
-    const changed: LiveObject[] = [];
-    using _ = cluster.subscribe((live) => changed.push(live));
+    const changed = new Map<LiveObject, readonly string[]>();
+    using _ = cluster.subscribe((live, keys) => changed.set(live, keys));
     const work = start();
     let step = work.next();
     for (let count = 1; !step.done; count++) {
@@ -27,7 +27,9 @@ export async function planInSlices<Plan>(
       step = work.next();
     }
     const plan = step.value;
-    if (!changed.some((live) => reads(plan, live))) return plan;
+    const isOutdated = changed.entries()
+      .some(([live, keys]) => keys.some((key) => plan.reads.has(key)) && plan.dependsOn(live));
+    if (!isOutdated) return plan;
   }
   return runToCompletion(start());
 }

@@ -1,6 +1,6 @@
 /** An index of the hosts and addresses that ServiceEntries and Kubernetes Services have. */
 import type { Claims } from "./claims.ts";
-import { blockOf, containsRange, type Range } from "./ranges.ts";
+import { blocksOf, containsRange, isSingleAddress, type Range } from "./ranges.ts";
 import { Multimap } from "../../base/indexes/multimap.ts";
 import { SERVICE_DOMAIN } from "./hosts.ts";
 
@@ -15,41 +15,68 @@ export class Holders {
   /** Adds, replaces or removes the holder with this key. */
   set(key: string, holder: Holder | undefined): void {
     const before = this.#byName.get(key);
-    for (const one of before ? keysOf(before) : []) this.#index.delete(one, before!);
-    for (const one of holder ? keysOf(holder) : []) this.#index.add(one, holder!);
+    for (const one of before ? keysOfHolder(before) : []) this.#index.delete(one, before!);
+    for (const one of holder ? keysOfHolder(holder) : []) this.#index.add(one, holder!);
     if (holder === undefined) this.#byName.delete(key);
     else this.#byName.set(key, holder);
+  }
+
+  get(key: string): Holder | undefined {
+    return this.#byName.get(key);
+  }
+
+  /**
+   * The queries add the keys that they read to `reads`. A holder affects their results only if it
+   * has one of those among its {@link keysOfHolder}.
+   */
+  queries(reads: Set<string>): HolderQueries {
+    return new HolderQueries((key) => {
+      reads.add(key);
+      return this.#index.get(key);
+    });
+  }
+}
+
+export class HolderQueries {
+  readonly #find: (key: string) => ReadonlySet<Holder>;
+
+  constructor(find: (key: string) => ReadonlySet<Holder>) {
+    this.#find = find;
   }
 
   /** Yields those whose clients can call them by this canonical host, or by one that it covers. */
   *ofHost(host: string): Generator<Holder, void> {
     if (!host.startsWith("*")) {
-      yield* this.#index.get(host);
+      yield* this.#find(host);
       // The pods of a headless Service have names below its own.
       const parent = host.split(".").slice(-5).join(".");
-      yield* Iterator.from(this.#index.get(parent)).filter(({ isService }) => isService);
+      yield* Iterator.from(this.#find(parent)).filter(({ isService }) => isService);
       return;
     }
-    for (const holder of this.#index.get(`below ${host.replace(/^\*[^.]*/, "*")}`)) {
+    for (const holder of this.#find(`below ${host.replace(/^\*[^.]*/, "*")}`)) {
       if (holder.hosts.some((one) => one.endsWith(host.slice(1)))) yield holder;
     }
   }
 
   /** Yields those with a wildcard that covers this host. One for a top-level domain holds nothing. */
   *above(host: string): Generator<Holder, void> {
-    for (const wildcard of wildcardsOf(host).slice(0, -2)) yield* this.#index.get(wildcard);
+    for (const wildcard of wildcardsOf(host).slice(0, -2)) yield* this.#find(wildcard);
   }
 
-  /** Yields those with an address or a narrow range that overlaps this narrow range. */
+  /** Yields those with an address or a narrow range that overlaps this narrow range. They may repeat. */
   *ofRange(range: Range): Generator<Holder, void> {
     const overlaps = (one: Range) => containsRange(range, one) || containsRange(one, range);
-    for (const holder of this.#index.get(`block ${blockOf(range)}`)) {
-      if (holder.addresses.some(overlaps)) yield holder;
+    const blocks = blocksOf(range);
+    const around = blocks.map((block) => `at ${block}`);
+    const within = isSingleAddress(range) ? [] : blocks.slice(-1).map((block) => `in ${block}`);
+    for (const key of [...around, ...within]) {
+      for (const holder of this.#find(key)) if (holder.addresses.some(overlaps)) yield holder;
     }
   }
 }
 
-function* keysOf({ hosts, addresses, isService }: Holder): Generator<string, void> {
+/** A range is `at` its narrowest block, and `in` the wider ones. */
+export function* keysOfHolder({ hosts, addresses, isService }: Holder): Generator<string, void> {
   for (const host of hosts) {
     yield host;
     for (const wildcard of wildcardsOf(host)) yield `below ${wildcard}`;
@@ -57,7 +84,9 @@ function* keysOf({ hosts, addresses, isService }: Holder): Generator<string, voi
     if (host.endsWith(`.${SERVICE_DOMAIN}`)) yield host.slice(0, -SERVICE_DOMAIN.length - 1);
     if (isService) yield host.slice(0, host.indexOf("."));
   }
-  for (const block of addresses.flatMap((one) => blockOf(one) ?? [])) yield `block ${block}`;
+  for (const blocks of addresses.map(blocksOf)) {
+    yield* blocks.map((block, index) => `${index === blocks.length - 1 ? "at" : "in"} ${block}`);
+  }
 }
 
 /** The narrowest comes first, and `*` last. */

@@ -9,6 +9,7 @@ export interface Range {
 
 /** The shortest prefix of a narrow range, by family. */
 const NARROW: Readonly<Record<string, number>> = { 4: 16, 6: 48 };
+const ADDRESS_BITS: Readonly<Record<string, number>> = { 4: 32, 6: 128 };
 const MAPPED_PREFIX = `6${"0".repeat(80)}${"1".repeat(16)}`;
 
 /** An unspecified address counts as all addresses, because a listener on it takes them all. */
@@ -26,8 +27,21 @@ export function containsRange(outer: Range, inner: Range): boolean {
   return inner.bits.startsWith(outer.bits);
 }
 
-/** Returns the widest narrow range around this one, or undefined if it is wider than that. */
-export function blockOf({ bits }: Range): string | undefined {
-  const length = 1 + NARROW[bits[0]!]!;
-  return bits.length < length ? undefined : bits.slice(0, length);
+export function isSingleAddress({ bits }: Range): boolean {
+  return bits.length > ADDRESS_BITS[bits[0]!]!;
+}
+
+export function isNarrow({ bits }: Range): boolean {
+  return bits.length > NARROW[bits[0]!]!;
+}
+
+/** Names the narrow ranges of whole bytes that contain this one, from the widest to the narrowest. */
+export function blocksOf({ bits }: Range): string[] {
+  const family = bits[0]!;
+  const bytes = (bits.slice(1).match(/.{8}/g) ?? []).map((byte) => parseInt(byte, 2));
+  const blocks: string[] = [];
+  for (let length = NARROW[family]! / 8; length <= bytes.length; length++) {
+    blocks.push(`${family}:${bytes.slice(0, length).join(".")}`);
+  }
+  return blocks;
 }

@@ -1,8 +1,8 @@
 /** Compares the claims of an object with the grants of its source, and with what others have. */
 import { matchesAny } from "../../base/pattern.ts";
 import type { Claims } from "./claims.ts";
-import type { Holder, Holders } from "./holders.ts";
-import { blockOf, containsRange, parseRange, type Range } from "./ranges.ts";
+import type { Holder, HolderQueries } from "./holders.ts";
+import { containsRange, isNarrow, parseRange, type Range } from "./ranges.ts";
 import type { SourceRule } from "../../model/identity_pattern.ts";
 import type { Quota } from "../../model/grants.ts";
 import type { BlockCause } from "../../model/blocks.ts";
@@ -34,7 +34,7 @@ export interface Violation extends Pick<BlockCause, "isHostLost"> {
 }
 
 export interface ExistingHosts {
-  readonly holders: Holders;
+  readonly holders: HolderQueries;
   /** Tells whether a holder belongs to this source, to another, or to none. */
   readonly ownerOf: (holder: Holder) => "self" | "source" | "none";
   /** Whether a holder comes from the receiver's own configuration. */
@@ -176,7 +176,7 @@ export class Rights {
     const isJoined = (one: Holder) =>
       !one.isService &&
       one.hosts.every((host) => hosts.includes(host) && this.#hosts.includes(host));
-    const isWide = blockOf(range) === undefined || containsRange(ISTIO_ADDRESSES, range);
+    const isWide = !isNarrow(range) || containsRange(ISTIO_ADDRESSES, range);
     if (!isGranted && (confined || addresses)) {
       yield { reason: `it chooses the address ${text}`, grant };
     } else if (!isGranted && isWide && isLimited(this.#grants)) {

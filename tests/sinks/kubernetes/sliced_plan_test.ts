@@ -5,20 +5,20 @@ Deno.test("a large plan pauses, but sees one state of a cluster that keeps chang
   for (const [changes, expectedPauses] of [[0, 1], [1, 2], [Infinity, 3]] as const) {
     let version = 0;
     let pauses = 0;
-    let notify = (): void => {};
+    let notify = (_live: object, _keys: string[]): void => {};
     const sleep = (): void => {
       if (pauses++ >= changes) return;
       version++;
-      notify();
+      notify({}, ["read"]);
     };
-    const subscribe = (listener: () => void): void => void (notify = listener);
-    const start = function* (): Generator<void, number[]> {
+    const subscribe = (listener: typeof notify): void => void (notify = listener);
+    const start = function* () {
       const first = version;
       for (let step = 0; step < STEPS_PER_SLICE; step++) yield;
-      return [first, version];
+      return { seen: [first, version], reads: new Set(["read"]), dependsOn: () => true };
     };
     const cluster = { clock: { sleep }, subscribe } as never;
-    const seen = await planInSlices(cluster, start, () => true, new AbortController().signal);
+    const { seen } = await planInSlices(cluster, start, new AbortController().signal);
     assertEquals([seen, pauses], [[version, version], expectedPauses]);
   }
 });

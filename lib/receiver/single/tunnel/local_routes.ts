@@ -23,7 +23,9 @@ export interface LocalRoutesOptions {
   readonly served: () => readonly Snapshot[];
   /** See `Demand.isDelivered`. */
   readonly isDelivered: () => boolean;
-  readonly onUpdated: (changed: { readonly ports: boolean; readonly blocks: boolean }) => void;
+  readonly onUpdated: (
+    changed: { readonly ports: boolean; readonly blocks: readonly string[] },
+  ) => void;
 }
 
 interface Offer {
@@ -172,7 +174,7 @@ export class LocalRoutes implements AsyncDisposable {
     this.#refused = refused;
     this.#kept = this.#allKept();
     const ports = this.endpoints.setPorts(open, this.#kept);
-    this.#options.onUpdated({ ports, blocks });
+    this.#options.onUpdated({ ports, blocks: blocks ? [...this.#offers.keys()] : [] });
   }
 
   *#takeSurvey(): Generator<void, Survey> {

@@ -1,0 +1,57 @@
+/** Tells the sources of a single receiver how their objects fare, and for which that has changed. */
+import type { SourceConflicts, UnionChanges } from "../../ingest/source_context.ts";
+import type { BlockedObject } from "../../model/blocks.ts";
+import { conflictBlock, type MergeController } from "../../publish/merge/merge_controller.ts";
+import type { BlockedEntries } from "../../publish/merge/offer.ts";
+
+export interface UnionConflictsOptions {
+  readonly merge: MergeController;
+  readonly blockedEntry: BlockedEntries;
+  /** The objects that the sinks without a stream have not written. */
+  readonly sinkBlocks: () => readonly BlockedObject[];
+  /** Returns the source of a published object. */
+  readonly sourceOf: (kind: string, name: string) => string | undefined;
+  /** Returns the objects of a source that lack a tunnel port or wait for a confirmation. */
+  readonly waiting: (source: string) => readonly BlockedObject[];
+}
+
+type BlocksBySource = ReadonlyMap<string | undefined, readonly BlockedObject[]>;
+
+export class UnionConflicts {
+  readonly #options: UnionConflictsOptions;
+  /** As of the last {@link takeChanges}. */
+  #inCluster: BlocksBySource = new Map();
+
+  constructor(options: UnionConflictsOptions) {
+    this.#options = options;
+  }
+
+  of(source: string): SourceConflicts {
+    const { merge, blockedEntry, waiting } = this.#options;
+    return {
+      undelivered: [...this.#inCluster.get(source) ?? [], ...waiting(source)],
+      lost: Array.from(merge.hidden(source), conflictBlock),
+      existingHosts: (domain, reads) => merge.existingHostsOf(source, domain, reads),
+      predict: (kind, resource) => {
+        const conflict = merge.predict(source, kind, resource, blockedEntry);
+        return conflict && conflictBlock(conflict);
+      },
+    };
+  }
+
+  takeChanges(): UnionChanges {
+    const { merge } = this.#options;
+    const sources = [...merge.takeAffected(), ...this.#takeChangedInCluster()];
+    return { keys: merge.takeChangedHolders(), sources };
+  }
+
+  #takeChangedInCluster(): string[] {
+    const { sinkBlocks, sourceOf } = this.#options;
+    const before = this.#inCluster;
+    const now = Map.groupBy(sinkBlocks(), ({ kind, name }) => sourceOf(kind, name));
+    this.#inCluster = now;
+    return [...new Set([...before.keys(), ...now.keys()])]
+      .filter((source) => source !== undefined)
+      .filter((source) => JSON.stringify(before.get(source)) !== JSON.stringify(now.get(source)));
+  }
+}
