@@ -14,6 +14,8 @@ export class ActiveStream {
   connectedSince: number | undefined;
   /** Whether the stream has delivered every requested collection. */
   isSynced = false;
+  /** The kinds of which a push has been taken. */
+  readonly deliveredKinds = new Set<string>();
   progress: SyncProgress | undefined;
   tunnel: TunnelStream | undefined;
   blocked: BlockedChanges = BlockedChanges.NONE;

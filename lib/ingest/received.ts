@@ -106,6 +106,8 @@ export interface SourceState {
   readonly held?: SourceSet;
   /** Whether the guard holds the removal of the source, which is no longer configured. */
   readonly leaving?: boolean;
+  /** See `EmptyStart.sender`. Earlier releases ignore it. */
+  readonly sender?: string;
   /** The site that the source is a member of. */
   readonly site?: string;
 }

@@ -10,6 +10,8 @@ export interface SourceStreamInfo {
   readonly address: string;
   /** The instance name that the source reports, if it is a Pinnace. */
   readonly instance?: string;
+  /** The ID of the process, if the source is a Pinnace that has dialled. */
+  readonly process?: string | undefined;
   /** Whether the source declares support for `initial_resource_versions`, as Pinnace does. */
   readonly resumes?: boolean;
   /** How the name was established, such as `uri`, `token` or `address`. Absent for a pull. */

@@ -10,6 +10,7 @@ import { coversNames } from "./limit_set.ts";
 import type { KnownSource } from "./source.ts";
 import type { SourceStatus } from "./source_events.ts";
 import { isSite, siteSourceName } from "./source_rules.ts";
+import { byteLengthOf } from "./source_set.ts";
 
 /** Chooses the active member of each site. */
 export class Sites {
@@ -74,14 +75,12 @@ export class Sites {
     if (site === undefined || !isSite(site.name)) return;
     const members = this.members(site);
     const current = members.find((one) => one === this.#active.get(site));
-    // A member that has not synced may be incomplete, so it can only take over an empty site.
-    const active = current?.isSynced ? current : members.find((one) => one.isSynced) ?? current ??
-      members.find((one) => site.isIdle && one.isConnected);
+    const active = elect(site, members, current);
     const before = this.#active.get(site);
     if (active === undefined) this.#active.delete(site);
     else this.#active.set(site, active);
     if (active !== before) this.#onActiveChanged();
-    if (active !== undefined) site.replace(active.set);
+    if (active !== undefined) site.replace(active.set, active.stream);
   }
 
   /** Counts the resources that differ between a member and its site, unless it is the active one. */
@@ -105,6 +104,22 @@ export class Sites {
     const { state, since } = active.status();
     return { ...source.status(), state, since, activeMember: active.name };
   }
+}
+
+function elect(
+  site: KnownSource,
+  members: readonly KnownSource[],
+  current: KnownSource | undefined,
+): KnownSource | undefined {
+  const synced = members.filter(({ isSynced }) => isSynced);
+  const withResources = synced.find(({ set }) => byteLengthOf(set) > 0);
+  if (current?.isSynced) {
+    const isEmptyBox = site.holdsEmptyStart && byteLengthOf(current.set) === 0;
+    return isEmptyBox ? withResources ?? current : current;
+  }
+  // A member that has not synced may be incomplete, so it can only take over an empty site.
+  return withResources ?? synced[0] ?? current ??
+    members.find((one) => site.isIdle && one.isConnected);
 }
 
 /** Whether a member has every resource, by name, that its site serves. */

@@ -68,6 +68,10 @@ export class KnownSource extends SourceResources {
     return !this.#record.isEmpty;
   }
 
+  get stream(): ActiveStream | undefined {
+    return this.#stream;
+  }
+
   get isConnected(): boolean {
     return this.#stream?.connectedSince !== undefined;
   }
@@ -247,6 +251,8 @@ export class KnownSource extends SourceResources {
     // A blocked change may be the agreement that an owner waits for.
     if (blocked.objects.length > 0) this.#context.outdated(this);
     const mapping = stream.tunnel?.taken(pushes);
+    for (const { kindName } of pushes) if (kindName) stream.deliveredKinds.add(kindName);
+    this.follow(stream, set);
     // A trusted offer would release a hold that a change of the settings has caused.
     const saving = this.adopt(set, isManaged && !this.isHeld, signal);
     if (!isManaged) this.#updateBlocks();

@@ -11,6 +11,10 @@ import { SetSaver } from "./store/set_saver.ts";
 import { addMissing, withCollections } from "./source_set.ts";
 import type { SourceContext } from "./source_context.ts";
 import { withoutMarked } from "./tunnelled.ts";
+import { EmptyStart } from "../publish/empty_start.ts";
+import type { ActiveStream } from "./active_stream.ts";
+import { Collection } from "../snapshot/collection.ts";
+import { MCP_RESOURCE_TYPE_URL } from "../model/kind.ts";
 
 type ResourcesContext = Pick<
   SourceContext<unknown>,
@@ -18,6 +22,8 @@ type ResourcesContext = Pick<
 >;
 
 type Guarding = "unguarded" | Omit<GuardOptions, "limit" | "now">;
+
+const EMPTY = Collection.empty(MCP_RESOURCE_TYPE_URL);
 
 export abstract class SourceResources {
   readonly name: string;
@@ -33,6 +39,9 @@ export abstract class SourceResources {
   #accepted: SourceSet;
   #held: boolean;
   #leaving: boolean;
+  #start: EmptyStart;
+  /** Holds only the stream that `#start` follows, and lets it be collected once it has ended. */
+  #followed = new WeakSet<ActiveStream>();
   #retired = false;
   #site: string | undefined;
 
@@ -47,6 +56,7 @@ export abstract class SourceResources {
     this.#held = stored.held !== undefined;
     this.#leaving = stored.leaving ?? false;
     this.#site = stored.site;
+    this.#start = new EmptyStart(undefined, stored.sender);
     this.#guarded = new GuardedSet(name, context.onHold);
     this.#saver = new SetSaver({
       saved: stored,
@@ -77,6 +87,11 @@ export abstract class SourceResources {
   /** The change that waits for a confirmation. */
   get hold(): HeldCandidate | undefined {
     return this.#guarded.held;
+  }
+
+  /** Whether the hold is that of a box that started empty. */
+  get holdsEmptyStart(): boolean {
+    return this.#held && this.#start.holdsAnyLoss;
   }
 
   get heldObjects(): readonly BlockedObject[] {
@@ -147,7 +162,8 @@ export abstract class SourceResources {
   }
 
   /** Adopts the set of the active member, subject to the guard. Only for sites. */
-  replace(set: SourceSet): void {
+  replace(set: SourceSet, stream: ActiveStream | undefined): void {
+    this.follow(stream, set);
     if (set !== this.#set) void this.adopt(set, false);
   }
 
@@ -163,6 +179,7 @@ export abstract class SourceResources {
     if (this.#leaving) return;
     this.#held = false;
     this.#accepted = this.#set;
+    this.#start.checked("passed");
     void this.save();
   }
 
@@ -214,6 +231,24 @@ export abstract class SourceResources {
     void this.save();
   }
 
+  /** Call it with the set that an inbound stream has led to, before that set is adopted. */
+  protected follow(stream: ActiveStream | undefined, set: SourceSet): void {
+    if (stream?.info.namedBy === undefined || this.#site !== undefined || this.#leaving) return;
+    const { sender } = this.#start;
+    if (!this.#followed.has(stream)) {
+      this.#followed = new WeakSet([stream]);
+      this.#start = new EmptyStart(stream.info.process, sender);
+    }
+    const kinds = [...stream.deliveredKinds];
+    this.#start.received(new Map(kinds.map((kind) => [kind, set.collections.get(kind) ?? EMPTY])));
+    if (set !== this.#set) return;
+    // A stream that resumes changes no resource, but may end a hold or be a new sender.
+    const wasHeld = this.#held;
+    if (wasHeld) this.#offerLatest({});
+    else this.#start.checked("passed");
+    if (this.#held !== wasHeld || this.#start.sender !== sender) void this.save();
+  }
+
   /** Offers and saves a set, if it is new or unsaved. Resolves with the error of the save. */
   protected adopt(
     set: SourceSet,
@@ -232,9 +267,14 @@ export abstract class SourceResources {
   #offerLatest(options: Guarding): void {
     const before = this.#guarded.served;
     // The set of a site member is offered, and guarded, by its site.
-    if (this.#site === undefined) this.#offer(this.hosts.complete(this.#set.collections), options);
+    if (this.#site === undefined) {
+      const startedEmpty = this.#start.holdsAnyLoss;
+      const guarding = options === "unguarded" ? options : { ...options, startedEmpty };
+      this.#offer(this.hosts.complete(this.#set.collections), guarding);
+    }
     const { served, held } = this.#guarded;
     this.#held = held !== undefined;
+    this.#start.checked(this.#held ? "held" : "passed");
     if (!this.#held) this.#accepted = this.#set;
     else if (served !== before) this.#accepted = withCollections(this.#accepted, served!);
   }
@@ -257,10 +297,12 @@ export abstract class SourceResources {
   }
 
   get #state(): SourceState {
+    const { sender } = this.#start;
     return {
       set: this.#accepted,
       ...(this.#held && { held: this.#set }),
       ...(this.#leaving && { leaving: true }),
+      ...(sender !== undefined && { sender }),
       ...(this.#site !== undefined && { site: this.#site }),
     };
   }

@@ -44,6 +44,8 @@ export interface GuardOptions {
   readonly now: number;
   /** Holds any loss until a change passes or is confirmed. */
   readonly strict?: boolean;
+  /** Holds any loss in this check alone. See `empty_start.ts`. */
+  readonly startedEmpty?: boolean;
 }
 
 type Collections = ReadonlyMap<string, Collection>;
@@ -63,7 +65,7 @@ export class Guard {
 
   /** Checks whether `after` may replace the accepted resources. The caller applies a change that passes. */
   check(accepted: Collections, after: Collections, options: GuardOptions): Verdict {
-    const { limit, now, strict = false } = options;
+    const { limit, now, strict = false, startedEmpty = false } = options;
     this.#strict ||= strict;
     if (limit >= 1) this.reset();
     // The window does not advance while a change is held, or a later edit would release the loss.
@@ -75,7 +77,7 @@ export class Guard {
       const totals = this.#baselines.map(({ collections }) => compare(collections, after, limit));
       const failed = [step, ...totals].find(({ pass }) => !pass);
       // Additions pass during a hold, and must not make the held loss look smaller.
-      const isHeld = failed !== undefined || this.#strict;
+      const isHeld = failed !== undefined || this.#strict || startedEmpty;
       if (!isHeld || !this.#holding) this.#recordLoss(accepted, now);
       this.#holding = isHeld;
       if (isHeld) return { ...failed ?? step, pass: false, lost: nameLosses(accepted, after) };
@@ -98,6 +100,9 @@ export class Guard {
     else this.#baselines.push({ collections, firstLoss: now, lastLoss: now });
   }
 }
+
+/** The reason for a hold that {@link GuardOptions.startedEmpty} has caused. */
+export const STARTED_EMPTY = "it started with no resources, as a replacement box does";
 
 /**
  * Describes a held change. The caller prepends the sentence's subject.

@@ -5,7 +5,7 @@
 import type { Collection } from "../snapshot/collection.ts";
 import { isLargeLoss, isRoutineChange } from "../snapshot/routine_change.ts";
 import { collectionsId } from "../snapshot/snapshot.ts";
-import { describeHold, Guard, type GuardOptions, heldCause } from "./guard.ts";
+import { describeHold, Guard, type GuardOptions, heldCause, STARTED_EMPTY } from "./guard.ts";
 import type { HeldCandidate, HoldEvent } from "./types.ts";
 import type { BlockedObject } from "../model/blocks.ts";
 import { holdLosses, listLosses } from "../snapshot/loss.ts";
@@ -31,6 +31,7 @@ interface HeldUpdate extends HeldCandidate {
   readonly collections: Collections | undefined;
   /** The number of losses when the hold got its ID. */
   readonly firstRemoved: number;
+  readonly startedEmpty: boolean;
   readonly blocks: readonly BlockedObject[];
 }
 
@@ -75,7 +76,10 @@ export class GuardedSet {
     const earlier = this.#held;
     const [before, after] = [this.#served ?? NONE, collections ?? NONE];
     const heldBefore = earlier?.collections ?? NONE;
-    if (earlier && collectionsId(name, heldBefore) === collectionsId(name, after)) return;
+    const { startedEmpty = false } = options;
+    const isRepeat = earlier?.startedEmpty === startedEmpty &&
+      collectionsId(name, heldBefore) === collectionsId(name, after);
+    if (isRepeat) return;
     const verdict = this.#guard.check(before, after, options);
     if (verdict.pass) return this.#serve(collections, "replaced");
     // The ID outlasts routine losses, or a busy source could never be confirmed.
@@ -87,10 +91,10 @@ export class GuardedSet {
       ? earlier
       : { id: collectionsId(name, after), since: options.now, firstRemoved: verdict.removed };
     const subject = collections ? `source ${name}` : `${name} is no longer configured, which`;
-    const message = `${subject} ${describeHold(verdict)}`;
+    const message = `${subject} ${describeHold(verdict, startedEmpty ? STARTED_EMPTY : undefined)}`;
     const { served, blocks } = holdLosses(before, after, heldCause({ id, message }));
     this.#served = served;
-    this.#held = { id, verdict, since, message, collections, firstRemoved, blocks };
+    this.#held = { id, verdict, since, message, collections, firstRemoved, startedEmpty, blocks };
     if (!isSameHold) this.#onEvent({ kind: "held", id, part: name, verdict });
   }
 

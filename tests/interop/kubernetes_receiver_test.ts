@@ -2,6 +2,7 @@
 import { CHECK } from "./kubernetes/check.ts";
 import { CONFLICTS } from "./kubernetes/conflicts.ts";
 import { DELIVERY } from "./kubernetes/delivery.ts";
+import { EMPTY_START } from "./kubernetes/empty_start.ts";
 import { FAILOVER } from "./kubernetes/failover.ts";
 import { runScenarios } from "./kubernetes/scenario.ts";
 import { interopTest } from "./lib/binaries.ts";
@@ -19,6 +20,7 @@ interopTest(
       ...TUNNELS,
       ...UNINSTALL,
       ...FAILOVER,
+      ...EMPTY_START,
       ...DELIVERY,
       ...CONFLICTS,
       ...CHECK,

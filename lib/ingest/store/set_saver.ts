@@ -51,7 +51,7 @@ export class SetSaver {
     });
   }
 
-  /** Returns whether this is the most recently saved state. */
+  /** Returns whether this is the most recently saved state. No ACK waits for a new `sender` alone. */
   isSaved(state: SourceState): boolean {
     const { set, held, leaving, site } = this.#saved;
     return set === state.set && held === state.held && leaving === state.leaving &&

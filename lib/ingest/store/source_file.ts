@@ -62,6 +62,7 @@ interface Summary {
   readonly namedBy?: string;
   readonly site?: string;
   readonly leaving?: boolean;
+  readonly sender?: string;
   /** Whether `kinds` includes a held set, which may be empty. */
   readonly held?: boolean;
   readonly kinds: readonly (readonly [kind: string, summary: KindSummary])[];
@@ -108,13 +109,14 @@ function summarise(source: StoredSource, runs: number): Summary {
 
 type Metadata = Omit<StoredSource, "set" | "held">;
 
-function metadataOf({ name, firstSeen, namedBy, site, leaving }: Metadata): Metadata {
+function metadataOf({ name, firstSeen, namedBy, site, leaving, sender }: Metadata): Metadata {
   return {
     name,
     firstSeen,
     ...(namedBy !== undefined && { namedBy }),
     ...(site !== undefined && { site }),
     ...(leaving && { leaving }),
+    ...(typeof sender === "string" && { sender }),
   };
 }
 

@@ -314,5 +314,6 @@ const LIMIT_HINT = "forget disconnected sources on the receiver, or set `receive
 /** Returns whether everything other than the resource sets is equal. */
 function isSameMetadata(before: StoredSource, source: StoredSource): boolean {
   return source.firstSeen === before.firstSeen && source.namedBy === before.namedBy &&
-    source.site === before.site && source.leaving === before.leaving;
+    source.site === before.site && source.leaving === before.leaving &&
+    source.sender === before.sender;
 }

@@ -42,6 +42,8 @@ export const ANNOTATIONS = {
   synced: "pinnace/synced",
   /** The `instance` of the last source whose resources were written. */
   instance: "pinnace/instance",
+  /** See `EmptyStart.sender`. */
+  sender: "pinnace/sender",
   /** The namespaces written to, separated by commas. */
   namespaces: "pinnace/namespaces",
   /** Set by an operator to the ID of a held deletion. */

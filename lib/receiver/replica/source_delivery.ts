@@ -31,8 +31,11 @@ import { LeaseKeeper } from "./lease_keeper.ts";
 import type { SiteReport } from "../../model/fleet.ts";
 import type { SourcePorts } from "./tunnel/source_ports.ts";
 import { SITE_PLANNER } from "./sharing/site_plan.ts";
+import { EmptyStart } from "../../publish/empty_start.ts";
 
 interface State extends DeliveryState {
+  /** Whether the source has objects, but the `peers` rule or validation has left none. */
+  readonly isFilteredOut: boolean;
   readonly report: Reporter;
 }
 
@@ -44,12 +47,14 @@ export class SourceDelivery implements RunningDelivery {
   readonly #claim: Claim;
   readonly #abort = new AbortController();
   readonly #keeper: LeaseKeeper;
+  readonly #start: EmptyStart;
   readonly #guard: DeletionGuard;
   readonly #reconciler: Reconciler<State>;
   readonly #ports: SourcePorts<State> | undefined;
   readonly #views = new SnapshotViews();
   /** Whether the guard has passed a state of this stream. */
   #hasPassed = false;
+  #hasEntries = false;
 
   constructor(context: ReplicaContext, claim: Claim, taken: LeaseObject) {
     const { cluster, settings } = this.#context = context;
@@ -57,6 +62,7 @@ export class SourceDelivery implements RunningDelivery {
     const signal = AbortSignal.any([cluster.signal, this.#abort.signal]);
     this.#keeper = new LeaseKeeper(context, claim, taken, signal);
     const { lease } = this.#keeper;
+    this.#start = new EmptyStart(claim.label?.process, lease.annotation("sender"));
     this.#guard = new DeletionGuard(owner);
     this.#reconciler = new Reconciler<State>({
       cluster,
@@ -74,7 +80,7 @@ export class SourceDelivery implements RunningDelivery {
       fence: () => lease.fence(),
       mayWrite: (name, namespace) => mayWrite(settings(), name, namespace),
       log: context.log.with({ source: claim.name }),
-      review: (plan, { collections }) => this.#review(plan, collections),
+      review: (plan, state) => this.#review(plan, state),
       grantsIn: ({ grants }) => grants && isRestricted(grants) ? () => grants : undefined,
       onOutcome: (state, outcome, tolerated) => {
         this.#setProblems(outcome);
@@ -99,16 +105,17 @@ export class SourceDelivery implements RunningDelivery {
 
   update({ collections: all, refused, grants }: DeliveryState, report: State["report"]): void {
     const { select, settings } = this.#context;
-    // A member of a site that sends nothing valid must yield to another.
+    this.#start.received(all);
+    // A member of a site that sends nothing valid, or that started empty, must yield to another.
     const entries = all.get("ServiceEntry");
-    const hasSynced = entries !== undefined && (entries.size > 0 || refused.size === 0);
-    if (hasSynced && this.#claim.owner !== this.#claim.name) {
-      this.#keeper.annotate("synced", "true");
-    }
+    this.#hasEntries = entries !== undefined && (entries.size > 0 || refused.size === 0);
+    if (!isEmpty(all) || !this.#start.holdsAnyLoss) this.#markSynced();
     const view = select &&
       this.#views.of(select, { ...emptySnapshot(settings()), collections: all });
     const next = this.#ports ?? this.#reconciler;
-    next.set({ collections: view?.collections ?? all, refused, grants, report });
+    const collections = view?.collections ?? all;
+    const isFilteredOut = isEmpty(collections) && (!isEmpty(all) || refused.size > 0);
+    next.set({ collections, refused, grants, isFilteredOut, report });
   }
 
   describe(report: SiteReport): void {
@@ -119,22 +126,30 @@ export class SourceDelivery implements RunningDelivery {
     this.#abort.abort();
   }
 
-  #review(plan: Plan, desired: Collections): Review {
+  #review(plan: Plan, { isFilteredOut }: State): Review {
     const { cluster, settings } = this.#context;
     const { instance } = this.#claim;
-    const isEmpty = desired.values().every(({ size }) => size === 0);
     const isOtherInstance = (this.#keeper.lease.annotation("instance") ?? instance) !== instance;
     const hold = this.#guard.check({
       plan,
       owned: plan.owned,
       passedEarlierGuard: () => false,
       limit: settings().push.guard,
-      isUnproven: !this.#hasPassed && (isEmpty || isOtherInstance),
+      isUnproven: !this.#hasPassed && (isFilteredOut || isOtherInstance),
+      startedEmpty: this.#start.holdsAnyLoss,
       now: cluster.clock.now(),
     });
+    this.#start.checked(hold === undefined ? "passed" : "held");
+    this.#keeper.annotate("sender", this.#start.sender);
+    if (hold === undefined) this.#markSynced();
     this.#hasPassed ||= hold === undefined;
     if (this.#hasPassed) this.#keeper.annotate("instance", instance);
     return { hold, removable: plan.orphans, problems: [] };
+  }
+
+  #markSynced(): void {
+    const isMember = this.#claim.owner !== this.#claim.name;
+    if (isMember && this.#hasEntries) this.#keeper.annotate("synced", "true");
   }
 
   #confirm(id: string): void {
@@ -165,6 +180,10 @@ export class SourceDelivery implements RunningDelivery {
       confirm: () => this.#confirm(hold.id),
     };
   }
+}
+
+function isEmpty(collections: Collections): boolean {
+  return collections.values().every(({ size }) => size === 0);
 }
 
 /** An owner that `receive.from` does not know, such as an edge with its own sink, has no limits. */

@@ -19,6 +19,7 @@ export class StandbyDelivery implements RunningDelivery {
   readonly problems: Problems = NO_PROBLEMS;
   readonly #abort = new AbortController();
   #hasData = false;
+  #isEmpty = true;
 
   constructor(context: ReplicaContext, claim: Claim) {
     const signal = AbortSignal.any([context.cluster.signal, this.#abort.signal]);
@@ -26,8 +27,9 @@ export class StandbyDelivery implements RunningDelivery {
     this.done = this.lost.then(() => {});
   }
 
-  update(_: DeliveryState, report: (report: DeliveryReport) => void): void {
+  update({ collections }: DeliveryState, report: (report: DeliveryReport) => void): void {
     this.#hasData = true;
+    this.#isEmpty = collections.values().every(({ size }) => size === 0);
     report([]);
   }
 
@@ -44,7 +46,9 @@ export class StandbyDelivery implements RunningDelivery {
       await cluster.clock.sleep(RENEW_INTERVAL, signal);
       signal.throwIfAborted();
       const known = directory.records.get(leaseName(claim.owner));
-      if (known?.isSynced && directory.holderOf(known) !== undefined) continue;
+      const isHeld = known !== undefined && directory.holderOf(known) !== undefined;
+      // Two empty members would keep replacing each other.
+      if (isHeld && (known.isSynced || this.#isEmpty)) continue;
       if (this.#hasData && await leases.isAvailable(claim, signal)) {
         return `${claim.owner} has no active member; reconnect to take over`;
       }

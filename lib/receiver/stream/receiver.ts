@@ -293,6 +293,7 @@ export class Receiver implements AsyncDisposable {
       namedBy: by,
       address: stream.peer.address,
       ...(instance === undefined ? {} : { instance }),
+      process: labelOf(stream)?.process,
       resumes,
       namespaces,
       ...(this.#mayTunnel(by) && hasFeature(stream.metadata, "tunnel") && { tunnels: true }),

@@ -1,6 +1,6 @@
 /** Mass-deletion protection with the cluster's objects as the baseline. Does no I/O. */
 import { MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";
-import { describeHold, Guard, type Verdict } from "../../publish/guard.ts";
+import { describeHold, Guard, STARTED_EMPTY, type Verdict } from "../../publish/guard.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import { Collection } from "../../snapshot/collection.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
@@ -19,6 +19,7 @@ export interface ClusterHold {
   readonly id: string;
   readonly verdict: Verdict;
   readonly since: number;
+  readonly startedEmpty: boolean;
   /** The keys of the objects whose change waits, because it causes a loss. */
   readonly changes: ReadonlySet<string>;
 }
@@ -30,12 +31,15 @@ export interface GuardInput extends LossInput {
   readonly limit: number;
   /** Whether this may be another sender with the same name. Losing all objects is then held. */
   readonly isUnproven: boolean;
+  /** Holds any loss. See `EmptyStart`. */
+  readonly startedEmpty?: boolean;
   readonly now: number;
 }
 
 /** Describes a hold. The caller prepends the sentence's subject. */
-export function describeClusterHold({ verdict }: ClusterHold): string {
-  return describeHold(verdict, "they may belong to another edge with the same name");
+export function describeClusterHold({ verdict, startedEmpty }: ClusterHold): string {
+  const why = startedEmpty ? STARTED_EMPTY : "they may belong to another edge with the same name";
+  return describeHold(verdict, why);
 }
 
 const NO_BYTES = new Uint8Array(0);
@@ -78,7 +82,7 @@ export class DeletionGuard {
   #checkLosses(
     losses: PlanLosses,
     unchecked: ReadonlySet<LiveObject>,
-    { owned, limit, isUnproven, now }: GuardInput,
+    { owned, limit, isUnproven, startedEmpty = false, now }: GuardInput,
   ): ClusterHold | undefined {
     const id = contentHash([this.#scope, ...Array.from(unchecked, keyOf).sort()]);
     if (id === this.#confirmed) {
@@ -91,10 +95,10 @@ export class DeletionGuard {
     const strict = kept.length === 0 && (isUnproven || staying.length > 0);
     const before = standInsFor([...kept, ...unchecked], (one) => losses.stateOf(one, "before"));
     const after = standInsFor(kept, (one) => losses.stateOf(one, "after"));
-    const verdict = this.#guard.check(before, after, { limit, strict, now });
+    const verdict = this.#guard.check(before, after, { limit, strict, startedEmpty, now });
     if (verdict.pass) return undefined;
     const changes = losses.changesToHold(unchecked);
-    return { id, verdict, changes, since: this.#hold?.since ?? now };
+    return { id, verdict, changes, startedEmpty, since: this.#hold?.since ?? now };
   }
 }
 

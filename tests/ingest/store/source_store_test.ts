@@ -90,6 +90,16 @@ Deno.test("source store: skips an unchanged source but saves a change of authent
   }
 });
 
+Deno.test("source store: saves a change of the sender alone", async () => {
+  const files = new SimulatedDisk();
+  await using store = await open(files);
+  const one = stored("edge", { "a/b": "1" });
+  await store.save({ ...one, sender: "first" });
+  await store.save({ ...one, sender: "second" });
+  await using next = await open(files);
+  assertEquals((await next.load()).map(({ sender }) => sender), ["second"]);
+});
+
 Deno.test("source store: saves a change of upstream version alone", async () => {
   const files = new SimulatedDisk();
   await using store = await open(files);

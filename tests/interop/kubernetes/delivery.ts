@@ -67,15 +67,6 @@ export const DELIVERY: Scenarios = {
     assertEquals(await s.entries(), many(24));
   },
 
-  async "an edge that starts with nothing is held at any size"(s) {
-    const replica = await startReplica(s, "one");
-    const edge = await startOnlyEdge(s, [replica.sink], { a: A, b: A });
-    await edge.stop({ loseStore: true });
-    await edge.write({ services: [] });
-    await heldAt(await edge.start(), "2 of 2");
-    assertEquals(await s.entries(), { a: A, b: A });
-  },
-
   async "another edge with the same token cannot replace all objects"(s) {
     const folder = await Deno.makeTempDir();
     await Deno.writeTextFile(`${folder}/token`, "a-token-that-two-edges-share\n");
