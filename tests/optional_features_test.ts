@@ -56,3 +56,16 @@ Deno.test("optional features: a sink, `check` and `validate` load the edge's tun
     }
   }
 });
+
+Deno.test("optional features: an edge loads no inbound stream, contact book or cluster client", () => {
+  const optional =
+    /^lib\/(receiver\/(stream\/receiver_stream|single\/contact|replica\/replica)|sinks\/kubernetes\/api\/)/;
+  const loaded = new Set(["lib/daemon/daemon.ts"]);
+  for (const path of loaded) {
+    for (const to of loadedWith(sources(path)[0]!)) {
+      assert(!optional.test(to), `${path} imports ${to}`);
+      if (/^lib\/.*\.ts$/.test(to)) loaded.add(to);
+    }
+  }
+  assert(loaded.has("lib/receiver/backends.ts"));
+});

@@ -10,7 +10,7 @@ import type { PushValidator } from "../../ingest/received.ts";
 import type { SourceRegistry } from "../../ingest/registry.ts";
 import { monotonicClock } from "../../base/clock.ts";
 import { ListenError } from "../../net/listen/listener.ts";
-import { Receiver, type ReceiverOptions } from "./receiver.ts";
+import type { Receiver, ReceiverOptions } from "./receiver.ts";
 import type { ReceivedStreamInfo } from "./receiver_observer.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
 import { PushServer } from "../../net/grpc/server.ts";
@@ -143,6 +143,7 @@ export class ReceiverListener implements AsyncDisposable {
     enrolment: PortEnrolment | undefined,
     tunnels: TunnelHub | undefined,
   ): Promise<OpenListener> {
+    const { Receiver } = await import("./receiver.ts"); // an edge does not need it
     const { message: maxReceive } = bounds;
     const { limited } = this.#options.hooks;
     await using opened = new AsyncDisposableStack();
