@@ -3,7 +3,8 @@
  *
  * @module
  */
-import type { Case } from "./events.ts";
+import { kindByName } from "../../../lib/model/kind.ts";
+import { type Case, KINDS } from "./events.ts";
 import type { Process } from "./process.ts";
 import type { ServedObject } from "./streams.ts";
 
@@ -25,6 +26,7 @@ export const WITHDRAW_AFTER = 5000;
 export function receiveSettings(mode: Case["mode"]): object {
   return {
     warmup: "0s",
+    collections: KINDS.map((kind) => kindByName(kind)!.collection),
     ...(mode !== "separate" && { merge: "endpoints" }),
     ...(mode === "withdraw" && { withdrawAfter: `${WITHDRAW_AFTER}ms` }),
   };

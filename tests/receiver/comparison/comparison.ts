@@ -182,7 +182,6 @@ class Comparison implements AsyncDisposable {
 
   async #forget(site: SiteName): Promise<boolean> {
     this.#disconnect(site);
-    await this.#time.sleep(QUIET_PERIOD); // The replica must have released the site's Lease.
     await this.#backEnds.single.forget(sourceOf(site));
     return await this.#replica.forget(sourceOf(site));
   }

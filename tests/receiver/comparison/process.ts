@@ -11,10 +11,10 @@ import { PushServer } from "../../../lib/net/grpc/server.ts";
 import type { HttpResponse } from "../../../lib/net/http/client.ts";
 import { HttpPool, type PooledRequest } from "../../../lib/net/http/pool.ts";
 import { InProcess } from "../../cli/in_process.ts";
-import { freePorts } from "../../interop/lib/ports.ts";
 import { stub } from "../../stub.ts";
 import type { Json } from "./memory_api.ts";
 import type { Time } from "./simulation.ts";
+import { ThreadlessWorker } from "./threadless_worker.ts";
 
 /** Answers a request, or has `forward` send it. */
 export type Interceptor = (
@@ -22,8 +22,10 @@ export type Interceptor = (
   forward: () => Promise<HttpResponse>,
 ) => Promise<HttpResponse>;
 
-/** Saves the CPU time of polling a file that never changes. */
-const QUIET = { watch: { poll: "10m" } };
+const ANY_PORT = "127.0.0.1:0";
+
+/** Rare polls save CPU time, and the file never changes. */
+const BASE_CONFIG = { services: [], listen: [ANY_PORT], admin: ANY_PORT, watch: { poll: "10m" } };
 
 /** The gRPC methods of the process that is starting. */
 const starting = new AsyncLocalStorage<Map<string, () => StreamHandler>>();
@@ -32,7 +34,7 @@ const starting = new AsyncLocalStorage<Map<string, () => StreamHandler>>();
 const interceptors = new Map<string, Interceptor>();
 
 /** Needed for as long as any {@link Process} runs. */
-export function interceptTransports(): Disposable {
+export function prepareThread(): Disposable {
   const { addHandler } = PushServer.prototype;
   const { open } = HttpPool.prototype;
   const stubs = new DisposableStack();
@@ -44,6 +46,7 @@ export function interceptTransports(): Disposable {
     const forward = () => open.call(this, request);
     return interceptors.get(request.headers?.authorization ?? "")?.(request, forward) ?? forward();
   }));
+  stubs.use(stub(globalThis, "Worker", ThreadlessWorker as unknown as typeof Worker));
   return stubs;
 }
 
@@ -63,18 +66,18 @@ export async function runCommand(time: Time, args: readonly string[]): Promise<I
 export class Process implements AsyncDisposable {
   readonly folder = Deno.makeTempDirSync({ prefix: "pinnace-comparison-" });
   readonly #time: Time;
-  readonly #admin: string;
   readonly #methods = new Map<string, () => StreamHandler>();
   #running: InProcess | undefined;
+  #admin: string | undefined;
 
   /** `config.receive` needs no address. */
   constructor(time: Time, config: Json) {
-    const [listen, address, admin] = freePorts(3).map((port) => `127.0.0.1:${port}`);
     this.#time = time;
-    this.#admin = admin!;
-    const receive = { address, ...config.receive };
-    const text = dump({ services: [], listen: [listen], admin, ...QUIET, ...config, receive });
+    const receive = { address: ANY_PORT, ...config.receive };
+    const text = dump({ ...BASE_CONFIG, ...config, receive });
     Deno.writeTextFileSync(`${this.folder}/pinnace.yaml`, text);
+    // Pinnace would wait for a fresh file, in case it is still being written.
+    Deno.utimeSync(`${this.folder}/pinnace.yaml`, 0, 0);
   }
 
   async start(): Promise<void> {
@@ -82,7 +85,8 @@ export class Process implements AsyncDisposable {
     const running = this.#running = starting.run(this.#methods, () => new InProcess(args));
     await this.#time.until("the receiver has started", () => {
       if (running.ended) throw new Error(`the receiver has ended:\n${running.stderr}`);
-      return running.stderr.includes(`http://${this.#admin}/`);
+      this.#admin = /url=http:\/\/([\d.:]+)\//.exec(running.stderr)?.[1];
+      return this.#admin !== undefined;
     });
     await this.#time.until("the receiver is ready", async () => (await this.#call("/readyz")).ok);
   }

@@ -27,7 +27,9 @@ const ACTIONS = [
   ...["fail", "fail", "disconnect", "disconnect", "leave", "leave", "forget", "restart"],
 ] as const;
 
-const REFUSED_SHARE = 0.15;
+/** These take several writes, so a refusal can interrupt them. */
+const HANDOVERS: readonly string[] = ["leave", "forget", "rename"];
+const REFUSED_SHARE = { handovers: 0.6, others: 0.1 };
 
 export function randomCase(seed: number, length: number): Case {
   return new CaseDrawer(seed).draw(length);
@@ -52,7 +54,8 @@ class CaseDrawer {
     const events: Event[] = [];
     while (events.length < length) {
       const drawn = this.#eventOf(this.#pick(names));
-      const event = this.#chance(REFUSED_SHARE) ? { ...drawn, refusing: this.#pick(KINDS) } : drawn;
+      const share = HANDOVERS.includes(drawn.do) ? REFUSED_SHARE.handovers : REFUSED_SHARE.others;
+      const event = this.#chance(share) ? { ...drawn, refusing: this.#pick(KINDS) } : drawn;
       const next = applyEvent(this.#sites, event);
       const hasEffect = JSON.stringify([...next]) !== JSON.stringify([...this.#sites]);
       if (hasEffect || event.do === "restart") events.push(event);

@@ -29,6 +29,8 @@ const PLURALS: Readonly<Record<Kind, string>> = {
   DestinationRule: "destinationrules",
 };
 
+const OWNER_LABEL = "pinnace/owner";
+
 /** The answer of an API server whose admission webhook is down. */
 const REFUSAL = "Internal error occurred: failed calling webhook: connection refused";
 
@@ -90,6 +92,10 @@ export class Replica implements BackEnd {
   }
 
   async forget(source: string): Promise<boolean> {
+    await this.#time.until(
+      `${source} has released its Lease`,
+      async () => !await this.#isHeld(source),
+    );
     const flags = ["--kubeconfig", this.#kubeconfig, "--namespace", this.#cluster.namespace];
     const command = await runCommand(this.#time, ["cluster", "remove", source, "--yes", ...flags]);
     const { success } = command.ended!;
@@ -104,6 +110,13 @@ export class Replica implements BackEnd {
 
   get #kubeconfig(): string {
     return `${this.process.folder}/kubeconfig`;
+  }
+
+  async #isHeld(source: string): Promise<boolean> {
+    return (await this.#cluster.list("leases"))
+      .some(({ metadata, spec }) =>
+        metadata.labels?.[OWNER_LABEL] === source && spec.holderIdentity
+      );
   }
 
   async #intercept(
@@ -133,5 +146,5 @@ export class Replica implements BackEnd {
 
 function servedObjectOf(kind: Kind, { metadata, spec }: Json): ServedObject {
   const { namespace, name, resourceVersion: version, labels } = metadata;
-  return { kind, name: `${namespace}/${name}`, version, owner: labels["pinnace/owner"], spec };
+  return { kind, name: `${namespace}/${name}`, version, owner: labels[OWNER_LABEL], spec };
 }

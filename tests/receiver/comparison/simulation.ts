@@ -1,15 +1,11 @@
 /**
- * Runs whole Pinnace processes in this thread, on a clock that only the test advances. It replaces
- * the runtime's timers, workers and waits for files, and nothing of Pinnace.
+ * A clock that only the test advances. It replaces the runtime's timers and its waits for files, and
+ * nothing of Pinnace.
  *
  * @module
  */
 import { setImmediate } from "node:timers";
-import { startWorker } from "../../../lib/config/worker/worker.ts";
-import { istioConverter } from "../../../lib/daemon/config/converter.ts";
-import { registerKinds } from "../../../lib/daemon/config/kinds.ts";
-import { startValidationWorker } from "../../../lib/ingest/validate/worker.ts";
-import { randomFrom } from "../../interop/lib/random_services.ts";
+import { prioritizeChange } from "../../../lib/base/change_priority.ts";
 import { stub } from "../../stub.ts";
 
 /** The passing of time, simulated or real. */
@@ -34,10 +30,10 @@ const real = {
 };
 
 /** The real time after which a wait fails, in milliseconds. */
-const DEADLINE = 20_000;
+const DEADLINE = 60_000;
 
 /** The real time after which a wait lets the clock run, in case it is for a timer. Milliseconds. */
-const PATIENCE = 250;
+const PATIENCE = 2000;
 
 /** Above the IDs of real timers. */
 const FIRST_TIMER_ID = 2 ** 30;
@@ -58,12 +54,10 @@ export class Simulation implements Time, Disposable {
       setInterval: (callback: () => void, ms: number) => this.#schedule(callback, ms, ms),
       clearTimeout: clear,
       clearInterval: clear,
-      Worker: ThreadlessWorker,
     };
     for (const [name, value] of Object.entries(globals)) this.#replace(globalThis, name, value);
     this.#replace(performance, "now", () => this.#now);
     this.#replace(Date, "now", () => epoch + this.#now);
-    this.#replace(Math, "random", randomFrom(1));
     this.#makeFilesImmediate();
   }
 
@@ -86,6 +80,8 @@ export class Simulation implements Time, Disposable {
 
   [Symbol.dispose](): void {
     this.#stubs.dispose();
+    // Its deadline is global, and would otherwise lie minutes ahead of the real clock.
+    prioritizeChange();
   }
 
   /** Any of `signs` ends the pause between two checks. */
@@ -150,36 +146,4 @@ export class Simulation implements Time, Disposable {
 
 function nextTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
-}
-
-/** Runs the role of a worker in this thread. Its watch reports nothing, because no file changes. */
-class ThreadlessWorker extends EventTarget {
-  readonly #scope = Object.assign(new EventTarget(), {
-    postMessage: (data: unknown) => deliver(this, data),
-  });
-
-  constructor(_url: string, { name }: { readonly name: string }) {
-    super();
-    const scope = this.#scope as unknown as Worker;
-    if (name === "load") {
-      registerKinds();
-      startWorker(scope, { converter: istioConverter() });
-    } else if (name === "validate") startValidationWorker(scope);
-    else if (name === "watch") {
-      scope.addEventListener("message", ({ data }) => {
-        scope.postMessage({ kind: data.kind === "ping" ? "pong" : "watching" });
-      });
-    } else throw new TypeError(`cannot simulate the worker ${name}`);
-  }
-
-  postMessage(data: unknown): void {
-    deliver(this.#scope, data);
-  }
-
-  terminate(): void {}
-}
-
-function deliver(target: EventTarget, message: unknown): void {
-  const data = structuredClone(message);
-  queueMicrotask(() => target.dispatchEvent(new MessageEvent("message", { data })));
 }
