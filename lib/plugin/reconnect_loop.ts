@@ -51,6 +51,7 @@ export class ReconnectLoop {
   #downSince: number | undefined;
   #failures = 0;
   #lastError: string | undefined;
+  #waiting: AbortController | undefined;
 
   constructor(timing: Timing, backoff: Backoff = DIAL_BACKOFF) {
     this.#timing = timing;
@@ -115,9 +116,15 @@ export class ReconnectLoop {
     this.#leaveUp();
     const delay = retry ?? backoffDelay(++this.#failures, random(), this.#backoff);
     this.#state = { kind: "waiting", retryAt: clock.now() + delay };
+    this.#waiting = new AbortController();
     onWait?.(delay);
-    await clock.sleep(delay, signal);
+    await clock.sleep(delay, AbortSignal.any([signal, this.#waiting.signal]));
     this.#state = { kind: "dialling", since: clock.now() };
+  }
+
+  /** Ends the current wait, if any. Call it on evidence that the peer is back. */
+  retryNow(): void {
+    this.#waiting?.abort();
   }
 
   #leaveUp(): void {

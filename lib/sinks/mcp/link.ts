@@ -174,6 +174,7 @@ export class SinkLink implements AsyncDisposable {
       isServedElsewhere: (this.#carrier?.target ?? this.#target).name !== this.#target.name,
       lacksTunnel: this.#lacksTunnel,
       hasFailed: this.#loop.lastError !== undefined,
+      retryNow: () => this.#loop.retryNow(),
     };
   }
 

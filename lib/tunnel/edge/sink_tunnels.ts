@@ -39,6 +39,8 @@ export interface TunnelLink {
   readonly lacksTunnel: boolean;
   /** Whether its last stream or dial has failed. */
   readonly hasFailed: boolean;
+  /** Ends the backoff of its stream. */
+  retryNow(): void;
 }
 
 type Client = Pick<TunnelClient, "host" | "isInUse" | "isEmpty" | "status" | "release" | "drain">;
@@ -258,6 +260,8 @@ export class SinkTunnels implements AsyncDisposable {
       box: () => ({ process, digest: digestOf(opening.view) }),
       lookup: (target) => (this.#replaced.get(tunnel) ?? tunnel).permitted.lookUp(target),
       onBackendFailure: (target, reason) => this.#logBackendFailure(target, reason),
+      // The receiver may refuse the tunnel, or publish nothing, until it has a stream.
+      onReturn: (host) => this.#links.find((link) => link.host === host)?.retryNow(),
       onChange: (status) => this.#logChange(tunnel.client.host ?? tunnel.link.host, status),
     });
     const tunnel: Tunnel = Object.assign(opening, { client });

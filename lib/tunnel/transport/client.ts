@@ -23,6 +23,8 @@ export interface TunnelClientOptions extends BackendOptions {
   readonly box?: () => Box;
   /** Called when the tunnel goes up or down, or stays down for another reason. */
   readonly onChange?: (status: TunnelStatus) => void;
+  /** Called when a receiver answers at this address, and the previous dial had no answer. */
+  readonly onReturn?: (host: string | undefined) => void;
   /** The connection limit of the process. Default: one that all clients share. */
   readonly limiter?: ConnectionLimiter | undefined;
   readonly clock?: Clock;
@@ -109,7 +111,9 @@ export class TunnelClient implements AsyncDisposable {
 
   async #run(stopping: AbortSignal): Promise<void> {
     while (!stopping.aborted) {
-      this.#redial.record(await this.#dial(stopping));
+      const { host, timeout } = this.#redial.next(this.#options.hosts?.() ?? []);
+      this.#redial.record(await this.#dial(host, timeout, stopping));
+      if (this.#redial.hasReturned) this.#options.onReturn?.(host);
       await this.#untilDue(stopping);
     }
   }
@@ -138,8 +142,11 @@ export class TunnelClient implements AsyncDisposable {
     this.#review();
   }
 
-  async #dial(stopping: AbortSignal): Promise<DialResult> {
-    const { host, timeout } = this.#redial.next(this.#options.hosts?.() ?? []);
+  async #dial(
+    host: string | undefined,
+    timeout: number,
+    stopping: AbortSignal,
+  ): Promise<DialResult> {
     const attempt = new AbortController();
     const timer = new AbortController();
     void this.#clock.sleep(timeout, timer.signal).then(() => {

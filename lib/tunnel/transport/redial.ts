@@ -15,11 +15,21 @@ const REFUSAL_STEP = 1 / 2;
 
 export type DialResult = "opened" | "refused" | "timedOut" | "failed";
 
+function isAnswer(result: DialResult): boolean {
+  return result === "opened" || result === "refused";
+}
+
 export class Redial {
   #steps = 0;
   #timeouts = 0;
-  #hasJustTimedOut = false;
   #lastHost: string | undefined;
+  #lastResult: DialResult = "opened";
+  #hasReturned = false;
+
+  /** Whether a receiver answered the last dial, but not the one before it. */
+  get hasReturned(): boolean {
+    return this.#hasReturned;
+  }
 
   /** Takes the hosts in turn. The timeout grows only after all of them have had their turn. */
   next(hosts: readonly string[]): { readonly host: string | undefined; readonly timeout: number } {
@@ -32,14 +42,15 @@ export class Redial {
 
   record(result: DialResult): void {
     this.#steps += result === "refused" ? REFUSAL_STEP : 1;
-    this.#hasJustTimedOut = result === "timedOut";
+    this.#hasReturned = isAnswer(result) && !isAnswer(this.#lastResult);
+    this.#lastResult = result;
     if (result === "timedOut") this.#timeouts++;
     else if (result !== "failed") this.#timeouts = 0;
   }
 
   /** A timeout has been a wait already. */
   delay(need: Exclude<Need, "none">, random: number): number {
-    const steps = this.#hasJustTimedOut ? 1 : Math.max(1, this.#steps);
+    const steps = this.#lastResult === "timedOut" ? 1 : Math.max(1, this.#steps);
     return backoffDelay(steps, random, DELAYS[need]);
   }
 

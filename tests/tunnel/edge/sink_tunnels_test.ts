@@ -69,6 +69,7 @@ function link(
     isServedElsewhere: false,
     lacksTunnel: false,
     hasFailed: false,
+    retryNow: () => {},
   };
   return { host, receiver, ...idle, ...more };
 }
@@ -191,4 +192,16 @@ Deno.test("fleet: a tunnel that is down is one error, unless the site has switch
   assertEquals(siteOf({ usesTunnel: true }), ["error", 1, "down"]);
   assertEquals(siteOf({ usesTunnel: true, problems: [TUNNEL_DOWN] }), ["error", 1, "down"]);
   assertEquals(siteOf({}), ["ok", 0, undefined]);
+});
+
+Deno.test("sink tunnels: a receiver's return ends the backoff of the stream to that address", () => {
+  const bench = new Bench();
+  const retried: string[] = [];
+  const failed = (host: string) =>
+    link(host, undefined, { hasFailed: true, retryNow: () => retried.push(host) });
+  bench.expected = sending("old:1").sent;
+  bench.hostsAfter(failed("a"), failed("b"));
+  const [client] = bench.clients;
+  client!.onReturn!("b");
+  assertEquals(retried, ["b"]);
 });

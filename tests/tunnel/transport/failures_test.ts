@@ -58,6 +58,36 @@ Deno.test("tunnel: the edge dials its other addresses", async () => {
   assertEquals(site.host, "127.0.0.1");
 });
 
+Deno.test("tunnel: the edge reports a receiver's return once, even if it is refused", async () => {
+  await using pair = await TunnelPair.start();
+  pair.placement = { ...SERVED, refusal: "not yet" };
+  const { target, clock } = pair;
+  const returns: unknown[] = [];
+  let host = "127.0.0.2";
+  let dials = 0;
+  await using site = new TunnelClient({
+    target,
+    clock,
+    hosts: () => {
+      dials++;
+      return [host];
+    },
+    lookup: () => undefined,
+    onReturn: (host) => returns.push(host),
+  });
+  await pair.advanceUntil(() => dials >= 3, "dials have failed");
+  assertEquals(returns, []);
+
+  host = "127.0.0.1";
+  dials = 0;
+  await pair.advanceUntil(() => dials >= 3, "dials have been refused");
+  assertEquals(returns, [host]);
+
+  pair.placement = { served: undefined, isPublished: true };
+  await pair.advanceUntil(() => site.status().state === "up", "the tunnel is up");
+  assertEquals(returns, [host]);
+});
+
 Deno.test("tunnel: a dead backend's port refuses until a probe succeeds", async () => {
   await using pair = await TunnelPair.start();
   let address = "127.0.0.1";
