@@ -52,7 +52,8 @@ export class Intake {
     const { log, telemetry } = shared;
     const merge = this.merge = new MergeController(log, {
       clock: monotonicClock,
-      sites: () => this.sources.sources.presence(),
+      sites: () => this.sources.sources.presence((name) => this.sources.backend.leftAt?.(name)),
+      isConnected: (name) => !this.sources.sources.isAway(name),
       refresh: (names) => {
         if (shared.cache.current) hooks.overlay.refresh(names, monotonicClock.now());
       },
@@ -66,6 +67,7 @@ export class Intake {
       telemetry.publisher(event);
       if (event.kind !== "published") return;
       this.sources.sources.review();
+      merge.withdrawals!.update();
       merge.logFindings();
       this.rules.published(event.publication.snapshot);
     };

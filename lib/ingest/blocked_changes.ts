@@ -27,8 +27,15 @@ interface SentChange extends ObjectName {
 export interface Conflicts {
   /** The objects of its set that are not served. */
   readonly lost: readonly BlockedObject[];
-  /** Returns the conflict that a resource would lose. */
-  predict(kind: string, resource: Resource): BlockedObject | undefined;
+  /**
+   * Returns the conflict that a resource would lose. `isRemoved` tells which of the source's
+   * ServiceEntries go in the same change, so that a rename is recognized.
+   */
+  predict(
+    kind: string,
+    resource: Resource,
+    isRemoved?: (name: string) => boolean,
+  ): BlockedObject | undefined;
   /** Returns a resource as it would be served, with complete hosts. */
   complete(kind: string, resource: Resource): Resource;
   /** Applies the source's grants to changes of its set. Absent if it has no restrictions. */
@@ -78,13 +85,17 @@ export class BlockedChanges {
    * `conflicts`, only refused objects stay out, because the destination judges the rest.
    */
   apply(set: SourceSet, pushes: readonly AcceptedPush[], conflicts?: Conflicts): AppliedPushes {
+    let merged: Map<string, SentChange> | undefined;
+    const allSent = (): Map<string, SentChange> => merged ??= this.#merge(set, pushes);
+    const isRemoved = (name: string): boolean => removes(allSent(), name);
     const isClean = ({ kindName = "", refused, resources }: AcceptedPush) =>
-      !refused && !resources.some(({ resource }) => conflicts?.predict(kindName, resource));
+      !refused &&
+      !resources.some(({ resource }) => conflicts?.predict(kindName, resource, isRemoved));
     const isFree = this.changes.length === 0 && !conflicts?.lost.length && !conflicts?.restrict;
     if (isFree && pushes.every(isClean)) {
       return { set: pushes.reduce(applyPush, set), blocked: this };
     }
-    const sent = this.#merge(set, pushes);
+    const sent = allSent();
     const isolated = conflicts ? judge(set.collections, sent, conflicts) : onlyRefused(sent);
     const waiting: SentChange[] = [];
     let next = set;
@@ -168,6 +179,7 @@ function judge(
   const unserved = new Map(lost.map((object) => [keyOf(object), object]));
   const changes: ResourceChange[] = [];
   const entering: string[] = [];
+  const isRemoved = (name: string): boolean => removes(sent, name);
   for (const [key, change] of sent) {
     const { kind, name, refused } = change;
     const before = unserved.delete(key) ? undefined : stored.get(kind)?.get(name);
@@ -175,8 +187,8 @@ function judge(
     if (refused === undefined && before?.version === after?.version) continue;
     const delivered = before && complete(kind, before);
     const desired = after && complete(kind, after);
-    const conflict = refused || !desired ? undefined : predict(kind, desired);
-    if (conflict !== undefined && delivered === undefined) entering.push(key);
+    const conflict = refused || !desired ? undefined : predict(kind, desired, isRemoved);
+    if (conflict && !conflict.awaitsOtherSites && delivered === undefined) entering.push(key);
     const cause = refused?.cause ?? (conflict && causeOf(conflict));
     const hasRefusedEndpoints = refused?.hasRefusedEndpoints;
     changes.push({ kind, name, delivered, desired, cause, hasRefusedEndpoints });
@@ -191,6 +203,11 @@ function judge(
   const isolated = isolate(admission ? changes.map((one) => withRefusal(one, admission)) : changes);
   for (const key of entering) if (!admission?.refused.has(key)) isolated.delete(key);
   return isolated;
+}
+
+function removes(sent: ReadonlyMap<string, SentChange>, entry: string): boolean {
+  const change = sent.get(keyOf({ kind: SERVICE_ENTRY, name: entry }));
+  return change !== undefined && resourceOf(change) === undefined;
 }
 
 function withRefusal(change: ResourceChange, admission: Admission): ResourceChange {

@@ -13,6 +13,8 @@ export interface OtherSources extends Pick<Conflicts, "lost" | "predict"> {
 interface Prediction {
   readonly kind: string;
   readonly resource: Resource;
+  /** The entries that went in the same change, as far as the prediction has asked. */
+  readonly removed: ReadonlySet<string>;
   readonly conflict: BlockedObject | undefined;
 }
 
@@ -38,9 +40,18 @@ export class JudgementInputs {
     return this.#conflicts.existingHosts(domain, this.keys);
   }
 
-  predict(kind: string, resource: Resource): BlockedObject | undefined {
-    const conflict = this.#conflicts.predict(kind, resource);
-    this.#predictions.push({ kind, resource, conflict });
+  predict(
+    kind: string,
+    resource: Resource,
+    isRemoved?: (name: string) => boolean,
+  ): BlockedObject | undefined {
+    // The callback is not kept, because it holds the whole push.
+    const removed = new Set<string>();
+    const conflict = this.#conflicts.predict(kind, resource, (name) => {
+      if (isRemoved?.(name)) removed.add(name);
+      return removed.has(name);
+    });
+    this.#predictions.push({ kind, resource, removed, conflict });
     return conflict;
   }
 
@@ -57,8 +68,9 @@ export class JudgementInputs {
    * have sent and nothing serves, so no key stands for it. Asking costs far less than a judgement.
    */
   hasOtherConflicts(): boolean {
-    return this.#predictions.some(({ kind, resource, conflict }) =>
-      JSON.stringify(this.#conflicts.predict(kind, resource)) !== JSON.stringify(conflict)
-    );
+    return this.#predictions.some(({ kind, resource, removed, conflict }) => {
+      const now = this.#conflicts.predict(kind, resource, (name) => removed.has(name));
+      return JSON.stringify(now) !== JSON.stringify(conflict);
+    });
   }
 }

@@ -62,7 +62,7 @@ export function admitPushes(input: AdmissionInput, pushes: readonly AcceptedPush
   };
   const checks: Conflicts = {
     lost: conflicts.lost,
-    predict: (kind, one) => conflicts.predict(kind, one),
+    predict: (kind, one, isRemoved) => conflicts.predict(kind, one, isRemoved),
     complete: (kind, one) => hosts.completeOne(kind, one),
     ...(isRestricted(grants) && { restrict }),
   };

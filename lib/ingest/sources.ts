@@ -263,16 +263,32 @@ export class Sources implements PullRegistry, AsyncDisposable {
     return new Map(this.#sources.values().map(({ name, delivered }) => [name, delivered]));
   }
 
-  /** Lists the sources that connect to this receiver. The members of a site count as one. */
-  presence(): SitePresence[] {
+  /**
+   * Lists the sources that connect to this receiver. The members of a site count as one. `leftAt`
+   * gives the time at which a source disconnected, which may precede this process.
+   */
+  presence(leftAt: (source: string) => number | undefined = () => undefined): SitePresence[] {
     return this.#sources.values()
       .filter(({ name, site, isIdle }) =>
         site === undefined && !isIdle && !isPulled(name, this.#rules)
       )
       .map((source) => {
         const { name, state, since } = this.#sites.status(source);
-        return { name, disconnectedAt: state === "connected" ? undefined : since };
+        if (state === "connected") return { name, disconnectedAt: undefined };
+        const members = isSite(name) ? this.#sites.members(source) : [source];
+        const times = members.map((member) => leftAt(member.name) ?? since);
+        return {
+          name,
+          disconnectedAt: times.length === 0 ? since : Math.min(since, Math.max(...times)),
+        };
       }).toArray();
+  }
+
+  /** Whether a source or site that connects to this receiver is disconnected. */
+  isAway(name: string): boolean {
+    const source = this.#sources.get(name);
+    if (source === undefined || isPulled(name, this.#rules)) return false;
+    return !(this.#sites.activeOf(source) ?? source).isConnected;
   }
 
   /** Returns the blocked version of an entry of a source, or of a site's active member. */

@@ -7,6 +7,12 @@ import { isMapping } from "../base/is_mapping.ts";
  */
 export const TUNNEL_ANNOTATION = "pinnace-tunnel";
 
+/**
+ * The annotation of an entry whose file has `resolution: DNS`, while a single receiver keeps it with
+ * the addresses of a tunnel. It is not served.
+ */
+export const RESOLVED_AT_SITE_ANNOTATION = "pinnace-resolved-at-site";
+
 /** An endpoint's `host:port` at its site, as the edge publishes it. The host may be a name. */
 export type TunnelTarget = string;
 

@@ -32,6 +32,8 @@ export interface DeliveryState {
   /** Newer versions that must not be written, by key. The destination keeps what it has of them. */
   readonly refused: ReadonlyMap<string, RefusedObject>;
   readonly grants?: SourceGrants | undefined;
+  /** The names of the entries whose endpoint names a tunnel has replaced with its address. */
+  readonly resolvedAtSite?: ReadonlySet<string> | undefined;
 }
 
 /** The objects that the destination does not have as one call of {@link Delivery.update} asked. */
@@ -97,6 +99,8 @@ export interface Backend extends Admission {
   conflictsOf(source: string): SourceConflicts | undefined;
   /** Returns every source of the receiver, connected or not. */
   contacts(receive: ReceiveSettings): Contacts;
+  /** Returns the latest time at which a source that is away can have been connected to this store. */
+  leftAt?(source: string): number | undefined;
   /** Returns the published snapshot with the sources' objects as clients get them. */
   listed(published: Snapshot): Snapshot;
 

@@ -4,7 +4,11 @@ import {
   SHARED_ADDRESS_ANNOTATION,
 } from "../model/registry_annotation.ts";
 import type { Resource } from "../model/resource.ts";
-import { TUNNEL_ANNOTATION, type TunnelTarget } from "../model/tunnel.ts";
+import {
+  RESOLVED_AT_SITE_ANNOTATION,
+  TUNNEL_ANNOTATION,
+  type TunnelTarget,
+} from "../model/tunnel.ts";
 import { decodeObject } from "../snapshot/decode_object.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
 import { decodeEntry } from "../wire/decode_entry.ts";
@@ -48,6 +52,12 @@ export function rewrite(
   return withEndpoints(kind, resource, endpoints, servedMarks(found.endpoints, endpoints));
 }
 
+/** Whether a marked entry lists endpoints by name, so that a site without a tunnel has it as DNS. */
+export function isResolvedAtSite(kind: string, resource: Resource): boolean {
+  const entry = kind === SERVICE_ENTRY ? decodeEntry(resource)?.entry : undefined;
+  return entry?.resolution === "DNS" && entry.endpoints.length > 0;
+}
+
 /** Returns undefined unless every port is mapped: any other would lead to the receiver's own. */
 export function atEntrance(
   endpoint: WorkloadEntry,
@@ -85,13 +95,15 @@ export function servedMarks(
 
 /**
  * Gives an object endpoints with IP addresses, and removes its mark. Only a ServiceEntry gets
- * `marks`. Returns undefined for a WorkloadEntry without an endpoint.
+ * `marks`. Returns undefined for a WorkloadEntry without an endpoint. `keepsResolution` is set for an
+ * entry that may have the host names of other sites.
  */
 export function withEndpoints(
   kind: string,
   resource: Resource,
   endpoints: readonly WorkloadEntry[],
   marks: Metadata["annotations"] = {},
+  keepsResolution = false,
 ): Resource | undefined {
   if (kind !== SERVICE_ENTRY) {
     const { labels, annotations } = decodeObject(kind, resource);
@@ -102,9 +114,10 @@ export function withEndpoints(
   }
   const { entry, annotations } = decodeEntry(resource)!;
   // A selector may also match WorkloadEntries with host names that are not tunnelled.
-  const resolution = entry.workloadSelector ? entry.resolution : "STATIC";
+  const resolution = entry.workloadSelector || keepsResolution ? entry.resolution : "STATIC";
+  const kept = without(without(annotations, TUNNEL_ANNOTATION), RESOLVED_AT_SITE_ANNOTATION);
   return edited(resource, serviceEntryCodec.pack({ ...entry, resolution, endpoints }), {
-    annotations: { ...without(annotations, TUNNEL_ANNOTATION), ...marks },
+    annotations: { ...kept, ...marks },
   });
 }
 

@@ -14,7 +14,7 @@ import { Retries } from "../../lib/sinks/kubernetes/retries.ts";
 import { Steps } from "../../lib/sinks/kubernetes/steps.ts";
 import { SETTINGS } from "../snapshot/snapshots.ts";
 import { type Objects, snapshotOf } from "../view/istio_objects.ts";
-import { SITE_PLANNER } from "../../lib/receiver/replica/sharing/site_plan.ts";
+import { sitePlanner } from "../../lib/receiver/replica/sharing/site_plan.ts";
 
 export interface Route {
   /** Returns the ID of the hold, if there is one. */
@@ -123,7 +123,7 @@ class Replica implements Route {
       owner: "edge",
       cluster: { objects: this.#objects, isWatched: () => true },
       settings: () => SETTINGS,
-      sitePlanner: () => merges ? SITE_PLANNER : undefined,
+      sitePlanner: () => merges ? sitePlanner(() => undefined) : undefined,
     }, this.#progress);
   }
 

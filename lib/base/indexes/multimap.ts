@@ -6,6 +6,11 @@ const NONE: ReadonlySet<never> = new Set();
 export class Multimap<Value extends string | object = string> {
   readonly #values = new Map<string, Value | Set<Value>>();
 
+  /** The number of keys. */
+  get size(): number {
+    return this.#values.size;
+  }
+
   keys(): MapIterator<string> {
     return this.#values.keys();
   }

@@ -20,6 +20,8 @@ export interface OwnerLease {
   readonly name: string;
   readonly uid: string;
   readonly resourceVersion: string;
+  /** In milliseconds since the epoch. */
+  readonly createdAt: number;
   /** Undefined if the Lease is released or has expired. */
   readonly holder: string | undefined;
   readonly renewedAt: string | undefined;
@@ -130,6 +132,7 @@ function summarize(leases: readonly ApiObject[], now: number): OwnerLease[] {
       name,
       uid,
       resourceVersion,
+      createdAt: record.createdAt,
       ...stateOf(record, byName, now),
       writtenTo: record.writtenTo,
     };

@@ -15,7 +15,8 @@ import { leasesOf, type OwnerLease } from "./leases.ts";
 import { writtenFor } from "./search.ts";
 import { keyOf } from "../../model/blocks.ts";
 import { findSuccessors } from "./successors.ts";
-import { MERGE_PATCH, ownerPatch } from "../../sinks/kubernetes/writer.ts";
+import { MERGE_PATCH } from "../../sinks/kubernetes/writer.ts";
+import { handoverMetadata } from "../../sinks/kubernetes/departure.ts";
 
 /** An object to delete, in the state in which it was listed. */
 interface Deletion {
@@ -25,6 +26,8 @@ interface Deletion {
   readonly preconditions: { readonly uid: string; readonly resourceVersion: string };
   /** Set if the object stays, and passes to this site, which also serves its host. */
   readonly successor?: string;
+  /** The change of metadata that passes it on. */
+  readonly metadata?: object;
 }
 
 /** The objects that are deleted between two checks that the source has not reconnected. */
@@ -103,9 +106,10 @@ async function removeListed(
     ]);
   }
   const successors = findSuccessors(owner, inventory, flags.all === true);
-  const handovers = Array.from(successors, ([live, successor]) => ({
+  const handovers = Array.from(successors, ([live, departure]) => ({
     ...deletionOf(live, connection),
-    successor,
+    successor: departure.successor!,
+    metadata: handoverMetadata(live, departure),
   }));
   const objects = owner.objects.filter((one) => !successors.has(one));
   const batches = batchesOf(objects, connection);
@@ -238,12 +242,12 @@ interface Result {
 }
 
 async function deleteOne(
-  { key, path, preconditions, successor }: Deletion,
+  { key, path, preconditions, successor, metadata: handover }: Deletion,
   { resources: { client }, signal }: Connection,
 ): Promise<Result> {
   try {
     if (successor !== undefined) {
-      const body = { metadata: { ...ownerPatch(successor).metadata, ...preconditions } };
+      const body = { metadata: { ...handover, ...preconditions } };
       await client.call({ method: "PATCH", path, contentType: MERGE_PATCH, body }, signal);
       return { ok: true, message: `passed ${key} to ${successor}, which also serves its host` };
     }

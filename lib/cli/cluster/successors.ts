@@ -1,31 +1,42 @@
 /** Finds the objects that other sites still need when their owner is removed. */
 import type { Inventory, Owner } from "./inventory.ts";
 import type { LiveObject } from "../../sinks/kubernetes/objects.ts";
-import { sharedIdOf } from "../../receiver/replica/sharing/definition.ts";
 import { ObjectIndex } from "../../sinks/kubernetes/object_index.ts";
-import { departureFrom } from "../../receiver/replica/sharing/members.ts";
+import { departureFrom, unfinishedHandovers } from "../../receiver/replica/sharing/handover.ts";
+import type { SiteRecord } from "../../receiver/replica/sharing/offers.ts";
+import type { Departure } from "../../sinks/kubernetes/departure.ts";
 import { SERVICE_DOMAIN } from "../../snapshot/grants/hosts.ts";
 
 /**
- * Returns the new owner of each, in the order in which they must pass. `removesAll` means that only
+ * Returns the departure of each, in the order in which they must pass. `removesAll` means that only
  * connected sites remain.
  */
 export function findSuccessors(
   owner: Owner,
   { owners }: Inventory,
   removesAll: boolean,
-): Map<LiveObject, string> {
-  const successors = new Map<LiveObject, string>();
-  const entries = owner.objects.filter(sharedIdOf);
-  if (entries.length === 0) return successors;
+): Map<LiveObject, Departure> {
   const remaining = owners.filter(({ leases }) =>
     !removesAll || leases.some(({ holder }) => holder)
   );
-  const index = new ObjectIndex();
-  for (const live of [owner, ...remaining].flatMap(({ objects }) => objects)) index.written(live);
-  for (const entry of entries) {
-    const departure = departureFrom(index, entry, SERVICE_DOMAIN);
-    for (const live of departure?.handedOver ?? []) successors.set(live, departure!.successor!);
+  const objects = new ObjectIndex();
+  for (const live of [owner, ...remaining].flatMap((one) => one.objects)) objects.written(live);
+  const records = new Map(remaining.map((one) => [one.name, recordOf(one)]));
+  const input = {
+    objects,
+    clusterDomain: SERVICE_DOMAIN,
+    records: (site: string) => records.get(site),
+  };
+  // The rules that the owner has yet to inherit pass with its entry.
+  const unfinished = [...unfinishedHandovers(owner.objects, input)];
+  const departures = new Map(unfinished.filter(([, { successor }]) => successor !== owner.name));
+  for (const entry of owner.objects) {
+    const departure = departureFrom(entry, input);
+    for (const live of departure?.handedOver ?? []) departures.set(live, departure!);
   }
-  return successors;
+  return departures;
+}
+
+function recordOf({ leases: [lease] }: Owner): SiteRecord | undefined {
+  return lease && { isConnected: lease.holder !== undefined, firstSeen: lease.createdAt };
 }

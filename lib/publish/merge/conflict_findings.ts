@@ -3,17 +3,18 @@ import { formatNames, quote } from "../../convert/rules/names.ts";
 import type { RuleInfo } from "../../convert/rules/rule.ts";
 import type { Finding } from "../../model/finding.ts";
 import { isOfRegistry } from "../../snapshot/instances.ts";
-import type { NameConflict } from "./kind_union.ts";
-import type { HostConflict, MergeBlocker, MergeSource, Offer } from "./offer.ts";
-import { LOCAL_PART } from "../source_states.ts";
-import type { JoinerRule } from "./joiner_rules.ts";
-import type { MergeGroup } from "./merge_group.ts";
 import {
   SAME_ADDRESS_RULE,
   sameAddressFinding,
   SUSPENDED_RULE,
   WITHDRAWN_RULE,
-} from "../../model/shared_host_findings.ts";
+} from "../../hosts/findings.ts";
+import type { MergeObstacle } from "../../hosts/verdict.ts";
+import { LOCAL_PART } from "../source_states.ts";
+import { type Claim, isCopy, type LostClaim } from "./claim.ts";
+import type { LostClaims } from "./lost_claims.ts";
+import type { BlockedRule } from "./member_rules.ts";
+import type { SharedEntry } from "./shared_entry.ts";
 
 /** Several sources have a resource with the same kind, namespace and name. Only one is served. */
 export const CONTESTED_NAME_RULE = "receive/contested-name";
@@ -30,15 +31,44 @@ export const CONFLICT_RULES: readonly RuleInfo[] = [
   { id: SUSPENDED_RULE, severity: "warning" },
 ];
 
+/** The findings that are listed for each rule. */
+const MAX_FINDINGS = 50;
+
+export interface UnionProblems {
+  readonly names: readonly (readonly [kind: string, ReturnType<LostClaims["names"]>])[];
+  readonly hosts: ReadonlySet<LostClaim>;
+  readonly rules: IteratorObject<BlockedRule>;
+  readonly shared: IteratorObject<SharedEntry>;
+}
+
+export function listFindings({ names, hosts, rules, shared }: UnionProblems): Finding[] {
+  const nameFindings = names.values().flatMap(([kind, byName]) =>
+    byName.keys().map((name) => nameFinding(kind, name, [...byName.get(name)]))
+  );
+  const nameCount = names.reduce((sum, [, { size }]) => sum + size, 0);
+  return [
+    ...nameFindings.take(MAX_FINDINGS),
+    ...moreFindings(CONTESTED_NAME_RULE, nameCount - MAX_FINDINGS),
+    ...hosts.values().take(MAX_FINDINGS).map(hostFinding),
+    ...moreFindings(CONTESTED_HOST_RULE, hosts.size - MAX_FINDINGS),
+    ...rules.take(MAX_FINDINGS).map(ruleFinding),
+    ...shared.flatMap(sameAddressFindings).take(MAX_FINDINGS),
+  ];
+}
+
 /** Returns the finding for a name conflict, naming the winning and the ignored sources. */
-export function nameFinding(kind: string, { name, owner, others }: NameConflict): Finding {
-  const isEqual = others.every(({ resource }) => resource.version === owner.resource.version);
+function nameFinding(kind: string, name: string, lost: readonly LostClaim[]): Finding {
+  const owner = lost[0]!.rival;
+  const others = lost.map(({ claim }) => claim).sort((a, b) => a.source.order - b.source.order);
+  const isEqual = lost.every(isCopy);
   const losers = listSources(others);
   const message = isEqual
-    ? `${kind} ${name} is identical in ${sourceText(owner.source)} and ${losers}; it is served once`
+    ? `${kind} ${name} is identical in ${
+      sourceText(owner.source.name)
+    } and ${losers}; it is served once`
     : owner.source.name === LOCAL_PART
     ? `${kind} ${name} from the local configuration overrides the same name from ${losers}`
-    : `${kind} ${name} is served from ${sourceText(owner.source)}, which claimed it first; ` +
+    : `${kind} ${name} is served from ${sourceText(owner.source.name)}, which claimed it first; ` +
       `the same name from ${losers} is ignored`;
   return {
     severity: "warning",
@@ -58,75 +88,80 @@ const REGISTRY_HINT =
   "change the other entry or the registry's `host`, or leave the service out with its `services`";
 
 /** Returns the finding for a host conflict, naming the owner, the rejected entry and a remedy. */
-export function hostFinding({ offer, host, leader, difference }: HostConflict): Finding {
-  const owner = `${leader.resource.name} from ${sourceText(leader.source)}`;
+function hostFinding({ claim, rival, host, obstacle }: LostClaim): Finding {
+  const owner = `${rival.resource.name} from ${sourceText(rival.source.name)}`;
+  const hasRegistry = [claim, rival].some(({ resource }) => isOfRegistry(resource));
   return {
     severity: "error",
     rule: CONTESTED_HOST_RULE,
-    message: `${offer.resource.name} from ${sourceText(offer.source)} is not served: ` +
-      `its host ${quote(host)} belongs to ${owner}${reasonText(offer, difference)}`,
-    hint: difference === undefined && [offer, leader].some(({ resource }) => isOfRegistry(resource))
-      ? REGISTRY_HINT
-      : HOST_HINTS[difference?.kind ?? "refused"],
-    subject: offer.resource.name,
+    message: `${claim.resource.name} from ${sourceText(claim.source.name)} is not served: ` +
+      `its host ${quote(host!)} belongs to ${owner}${reasonText(claim, obstacle)}`,
+    hint: obstacle.is === "off" && hasRegistry ? REGISTRY_HINT : HOST_HINTS[obstacle.is],
+    subject: claim.resource.name,
   };
 }
 
-function reasonText({ source }: Offer, difference: MergeBlocker | undefined): string {
-  switch (difference?.kind) {
-    case undefined:
+function reasonText({ source }: Claim, obstacle: MergeObstacle): string {
+  switch (obstacle.is) {
+    case "off":
+    case "ungranted":
       return "";
     case "differs":
-      return `, and the two cannot be merged: ${difference.text}`;
+      return `, and the two cannot be merged: ${obstacle.text}`;
     case "full":
-      return `, and ${difference.text}`;
+      return `, and that entry has reached the merge limit (${obstacle.bounds.entries} entries, ` +
+        `${Math.round(obstacle.bounds.bytes / 1024)} KiB)`;
     case "limited":
-      return `, and ${sourceText(source)} ${difference.text}`;
+      return `, and ${sourceText(source.name)} may not write to namespace ${obstacle.namespace}`;
   }
 }
 
-const HOST_HINTS: Readonly<Record<MergeBlocker["kind"] | "refused", string>> = {
-  refused: "change the host of one entry, or merge their endpoints (receive.merge: endpoints)",
+const HOST_HINTS: Readonly<Record<MergeObstacle["is"], string>> = {
+  ungranted: "change the host, or grant it to the source",
+  off: "change the host of one entry, or merge their endpoints (receive.merge: endpoints)",
   differs: "remove the difference, or change the host of one entry",
   full: "put the endpoints in fewer entries, or change the host of some entries",
   limited:
     "change the host, or allow the source to write to that namespace (receive.from: namespaces)",
 };
 
-export function ruleFinding({ kind, resource, source, host, owner }: JoinerRule): Finding {
+function ruleFinding({ kind, resource, source, host, owner }: BlockedRule): Finding {
   return {
     severity: "error",
     rule: CONTESTED_HOST_RULE,
-    message: `${kind} ${resource.name} from ${sourceText(source)} is not served: ` +
-      `${sourceText(owner)} owns the shared host ${quote(host)}, and has no equal rule`,
+    message: `${kind} ${resource.name} from ${sourceText(source.name)} is not served: ` +
+      `${sourceText(owner.name)} owns the shared host ${quote(host)}, and has no equal rule`,
     hint: "use the same rules at every site",
     subject: resource.name,
   };
 }
 
-export function sameAddressFindings({ leader, sameAddresses }: MergeGroup): Iterable<Finding> {
-  return sameAddresses.values().map(({ address, sources }) =>
-    sameAddressFinding(leader.resource.name, address, sources.map(sourceText))
+function sameAddressFindings({ owner, sameAddresses }: SharedEntry): Iterable<Finding> {
+  return sameAddresses.values().map(({ address, sites }) =>
+    sameAddressFinding(owner.resource.name, address, sites.map(sourceText))
   );
 }
 
-/** Returns a finding that counts the omitted findings of a rule. */
-export function moreFindings(rule: string, count: number): Finding {
-  return rule === CONTESTED_HOST_RULE
-    ? {
-      severity: "error",
+/** Returns a finding that counts the omitted findings of a rule, if there are any. */
+function moreFindings(rule: string, count: number): Finding[] {
+  if (count <= 0) return [];
+  if (rule === CONTESTED_NAME_RULE) {
+    return [{
+      severity: "warning",
       rule,
-      message: `${count} more entries are not served due to host conflicts`,
-    }
-    : { severity: "warning", rule, message: `${count} more names come from several sources` };
+      message: `${count} more names come from several sources`,
+    }];
+  }
+  const message = `${count} more entries are not served due to host conflicts`;
+  return [{ severity: "error", rule, message }];
 }
 
-function sourceText(source: MergeSource): string {
-  return source.name === LOCAL_PART ? "the local configuration" : `source ${quote(source.name)}`;
+function sourceText(name: string): string {
+  return name === LOCAL_PART ? "the local configuration" : `source ${quote(name)}`;
 }
 
 /** Formats the losing sources. The local configuration never loses, so it needs no special case. */
-function listSources(offers: readonly Offer[]): string {
-  const names = offers.map(({ source }) => JSON.stringify(source.name));
+function listSources(claims: readonly Claim[]): string {
+  const names = claims.map(({ source }) => JSON.stringify(source.name));
   return `${names.length === 1 ? "source" : "sources"} ${formatNames(names)}`;
 }

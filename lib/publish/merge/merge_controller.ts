@@ -4,16 +4,14 @@ import type { Finding } from "../../model/finding.ts";
 import { mergeModeOf, type Settings } from "../../model/settings.ts";
 import { Origins } from "./origins.ts";
 import { type Hidden, type Overlap, Union } from "./union.ts";
-import { LOCAL_PART, type Merger } from "../source_states.ts";
+import type { Merger } from "../source_states.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { FindingLog } from "../../log/finding_log.ts";
 import type { Resource } from "../../model/resource.ts";
-import type { BlockedObject } from "../../model/blocks.ts";
 import { ServedHolders } from "./served_holders.ts";
 import type { ExistingHosts } from "../../snapshot/grants/rights.ts";
-import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { replicaSink } from "../../model/kubernetes_sinks.ts";
-import type { BlockedEntries } from "./offer.ts";
+import type { PendingEntries } from "./claim.ts";
 import { type WithdrawalOptions, Withdrawals } from "./withdrawals.ts";
 
 /** Owns the union, which is created when the publisher requests it. */
@@ -33,7 +31,7 @@ export class MergeController implements Disposable {
     this.#findingLog = new FindingLog(log, { category: "source" });
     this.withdrawals = withdrawals && new Withdrawals({
       ...withdrawals,
-      groups: () => this.#union?.groups,
+      union: () => this.#union,
       onChanged: (restored) => {
         for (const source of restored) {
           log.logger("source").info("endpoints are no longer withdrawn", { source });
@@ -46,17 +44,16 @@ export class MergeController implements Disposable {
   /** Creates the merger. The publisher calls this once. Stored resources keep their owners. */
   readonly createMerger = (stored: Snapshot | undefined): Merger => {
     const served = stored === undefined ? {} : { served: stored.collections };
-    const union = new Union({ merge: "refuse", ...served });
+    const { withdrawals } = this;
+    const presenceOf = withdrawals && ((source: string) => withdrawals.presenceOf(source));
+    const union = new Union({ merge: "refuse", presenceOf, ...served });
     if (stored !== undefined) setMerge(union, stored.settings);
     for (const [source, limits] of this.#allowed) union.allow(source, ...limits);
     this.#allowed.clear();
     this.#union = union;
     const origins = new Origins(union);
     return this.#merger = {
-      set(source, collections) {
-        union.set(source, collections);
-        origins.offered(source, collections);
-      },
+      set: (source, collections) => union.set(source, collections),
       get collections() {
         return union.collections;
       },
@@ -79,6 +76,7 @@ export class MergeController implements Disposable {
   /** Signals that every stored source has been restored. */
   finishRestore(): void {
     this.#union?.finishRestore();
+    this.withdrawals?.update();
   }
 
   /** Applies the settings for shared hosts. Returns true if the served resources changed. */
@@ -111,9 +109,9 @@ export class MergeController implements Disposable {
     source: string,
     kind: string,
     resource: Resource,
-    blocked?: BlockedEntries,
+    pending?: PendingEntries,
   ): Hidden | undefined {
-    return this.#union?.predict(source, kind, resource, blocked);
+    return this.#union?.predict(source, kind, resource, pending);
   }
 
   /** See {@link Union.takeAffected}. */
@@ -144,19 +142,4 @@ export class MergeController implements Disposable {
 function setMerge(union: Union, settings: Settings): void {
   const isReplica = replicaSink(settings) !== undefined;
   union.setMerge(mergeModeOf(settings), isReplica || settings.receive?.mergeSameName);
-}
-
-/** Describes a lost conflict for its source, which must not learn the names of other sources. */
-export function conflictBlock({ kind, name, host, winner, cause }: Hidden): BlockedObject {
-  const owner = winner === LOCAL_PART ? "the receiver's own configuration" : "another source";
-  const change = host === undefined ? "use another name or namespace" : "use another host";
-  return {
-    kind,
-    name,
-    code: "conflict",
-    ...(host !== undefined && kind === SERVICE_ENTRY && { isHostLost: true }),
-    reason: `${host === undefined ? "its name" : `its host ${host}`} belongs to ${owner}`,
-    remedy: `${change}, or have the owner remove its object`,
-    ...cause,
-  };
 }

@@ -1,11 +1,9 @@
 /** Merges ServiceEntries with the same hosts by adding the endpoints of the others to the first. */
 import type { Resource } from "../../model/resource.ts";
-import { formatNames } from "../../convert/rules/names.ts";
 import type { ServiceEntryPort, WorkloadEntry } from "../../wire/messages.ts";
 import { type DecodedEntry, decodeEntry } from "../../wire/decode_entry.ts";
-import type { MergeSource, Offer } from "./offer.ts";
+import type { Claim, MergeSource } from "./claim.ts";
 import { SOURCE_LABEL, sourceLabel } from "../../convert/source_label.ts";
-import { hostsOf } from "./host_claim.ts";
 import { editEntry } from "../../snapshot/endpoints.ts";
 import {
   OUT_OF_SERVICE_ANNOTATION,
@@ -15,89 +13,11 @@ import { hasSharedAddress } from "../../model/shared_address.ts";
 import { scaleWeights } from "../../model/shared_hosts.ts";
 import { canonicalJson } from "../../base/canonical_json.ts";
 
-/** The properties that decide whether two entries can be merged. */
-interface Traits {
-  readonly resolution: string;
-  readonly location: string;
-  readonly ports: string;
-  readonly hasSelector: boolean;
-  readonly hasEndpoints: boolean;
-}
-
-const traitsCache = new WeakMap<Resource, Traits>();
-
-/**
- * Returns the reason why two entries with the same hosts cannot be merged, or undefined if they
- * can. Each entry is decoded only once.
- */
-export function findIncompatibility(first: Resource, other: Resource): string | undefined {
-  const [a, b] = [traitsOf(first), traitsOf(other)];
-  if (a === undefined || b === undefined) return "one of them cannot be decoded";
-  if (a.resolution !== b.resolution) {
-    return `their resolutions differ (${a.resolution} and ${b.resolution})`;
-  }
-  if (a.location !== b.location) return `their locations differ (${a.location} and ${b.location})`;
-  if (a.ports !== b.ports) return `their ports differ (${a.ports} and ${b.ports})`;
-  if (a.hasSelector || b.hasSelector) {
-    return "one of them uses a workloadSelector";
-  }
-  return findResolutionIncompatibility(a, b);
-}
-
-/** Returns a string that is equal for entries whose ports allow merging. */
-export function portsKey(resource: Resource): string {
-  return traitsOf(resource)?.ports ?? "";
-}
-
-/** Returns a string that is equal for entries that agree in all that merging compares. */
-export function shapeOf(resource: Resource): string {
-  const traits = traitsOf(resource);
-  const hasEndpoints = traits?.resolution === "STATIC" || traits?.hasEndpoints;
-  return JSON.stringify([hostsOf(resource).key, { ...traits, hasEndpoints }]);
-}
-
-export function hasEndpoints(resource: Resource): boolean {
-  return traitsOf(resource)?.hasEndpoints === true;
-}
-
-function findResolutionIncompatibility(a: Traits, b: Traits): string | undefined {
-  const { resolution } = a;
-  if (resolution === "STATIC" || resolution === "NONE") return undefined;
-  // Istio accepts at most one endpoint with this resolution.
-  if (resolution === "DNS_ROUND_ROBIN") return "DNS_ROUND_ROBIN allows only one endpoint";
-  if (a.hasEndpoints && b.hasEndpoints) return undefined;
-  return "one of them has no endpoints and resolves its hosts through DNS";
-}
-
-function traitsOf(resource: Resource): Traits | undefined {
-  let traits = traitsCache.get(resource);
-  const entry = traits === undefined ? decodeEntry(resource)?.entry : undefined;
-  if (entry !== undefined) {
-    const { resolution, location, ports, workloadSelector, endpoints } = entry;
-    traits = {
-      resolution: `${resolution}`,
-      location: `${location}`,
-      ports: portsText(ports),
-      hasSelector: workloadSelector !== undefined,
-      hasEndpoints: endpoints.length > 0,
-    };
-    traitsCache.set(resource, traits);
-  }
-  return traits;
-}
-
-function portsText(ports: readonly ServiceEntryPort[]): string {
-  const texts = ports.map(({ number, protocol, name }) =>
-    `${number}/${protocol.toUpperCase()} ${name}`
-  );
-  return texts.length === 0 ? "none" : formatNames(texts.sort());
-}
-
 /** The endpoints of each source, the owner's first. They refer to the owner's ports. */
 export type EndpointsBySource = ReadonlyMap<MergeSource, readonly WorkloadEntry[]>;
 
-/** The entries must have passed {@link findIncompatibility}. */
-export function collectEndpoints(first: Offer, others: readonly Offer[]): EndpointsBySource {
+/** The entries must have one definition. */
+export function collectEndpoints(first: Claim, others: readonly Claim[]): EndpointsBySource {
   const { ports, endpoints } = decode(first).entry;
   const bySource = new Map([[first.source, [...endpoints]]]);
   for (const other of others) {
@@ -113,11 +33,14 @@ export function collectEndpoints(first: Offer, others: readonly Offer[]): Endpoi
  * `isIsolated` keeps each source from affecting the endpoints and the share of the others.
  */
 export function mergeEndpoints(
-  first: Offer,
+  first: Claim,
   bySource: EndpointsBySource,
-  isIsolated: boolean,
+  { resolution, isIsolated }: { readonly resolution: string; readonly isIsolated: boolean },
 ): Resource {
-  const base = decode(first);
+  const own = decode(first);
+  const base = resolution === "DNS"
+    ? { ...own, entry: { ...own.entry, resolution } as const }
+    : own;
   if (!isIsolated) {
     return editEntry(first.resource, base, { endpoints: asSent(bySource, base.entry.ports) });
   }
@@ -172,7 +95,7 @@ export function placeOf(endpoint: WorkloadEntry, ports: readonly ServiceEntryPor
   return JSON.stringify([endpoint.network, endpoint.address, targets]);
 }
 
-function decode({ resource }: Offer): DecodedEntry {
+function decode({ resource }: Claim): DecodedEntry {
   const decoded = decodeEntry(resource);
   if (decoded === undefined) throw new TypeError(`cannot merge ${resource.name}: decoding failed`);
   return decoded;

@@ -15,30 +15,18 @@ export interface Ownership {
   readonly isOwn?: boolean;
   /** Returns the source of a served resource. */
   owner(kind: string, name: string): string | undefined;
-  /**
-   * Returns the names that several sources offer. Their owner can change while their content does
-   * not.
-   */
-  contested(kind: string): Iterable<string>;
+  /** Returns the names whose owner may have changed since the last call. */
+  takeReassigned(kind: string): Iterable<string>;
 }
 
-/** Maintains origins incrementally. An update is linear in the changed and contested names. */
+/** Maintains origins incrementally. An update is linear in the changed names. */
 export class Origins {
   readonly #union: Ownership;
   #served: Collections = new Map();
-  #contested = new Map<string, readonly string[]>();
   #origins: ReadonlyMap<string, Collection> = new Map();
-  /** The collections of each source at the last update, and those that have replaced them since. */
-  readonly #offers = new Map<string, Collections>();
-  readonly #newOffers = new Map<string, Collections | undefined>();
 
   constructor(union: Ownership) {
     this.#union = union;
-  }
-
-  /** Records a change of a source. Another may take over unchanged what it has given up. */
-  offered(source: string, collections: Collections | undefined): void {
-    this.#newOffers.set(source, collections);
   }
 
   /**
@@ -56,37 +44,22 @@ export class Origins {
       origins.set(kind, next);
     }
     this.#served = collections;
-    for (const [source, offer] of this.#newOffers) {
-      if (offer === undefined) this.#offers.delete(source);
-      else this.#offers.set(source, offer);
-    }
-    this.#newOffers.clear();
     if (!same) this.#origins = origins;
     return this.#origins;
   }
 
   #update(kind: string, collection: Collection, origins: Collection): Collection {
+    const reassigned = this.#union.takeReassigned(kind);
     if (this.#union.isOwn && origins.size === 0) return origins;
     const { changed, removed } = collection.diff(this.#served.get(kind) ?? EMPTY);
-    const contested = [...this.#union.contested(kind)];
-    const earlier = this.#contested.get(kind) ?? [];
-    this.#contested.set(kind, contested);
     const assigned: Resource[] = [];
     const gone = [...removed];
-    const names = [...changed.map(({ name }) => name), ...this.#givenUp(kind)];
-    for (const name of [...names, ...earlier, ...contested]) {
+    for (const name of new Set([...changed.map(({ name }) => name), ...reassigned])) {
       const owner = this.#union.owner(kind, name);
       if (owner === undefined || owner === LOCAL_PART) gone.push(name);
       else assigned.push({ name, version: owner, bytes: NO_BYTES });
     }
     return assigned.length + gone.length === 0 ? origins : origins.patch(assigned, gone);
-  }
-
-  *#givenUp(kind: string): Generator<string, void> {
-    for (const [source, offer] of this.#newOffers) {
-      const before = this.#offers.get(source)?.get(kind);
-      if (before !== undefined) yield* (offer?.get(kind) ?? EMPTY).diff(before).removed;
-    }
   }
 }
 

@@ -1,42 +1,31 @@
 /**
- * Merges the local configuration and remote sources into one set of collections. The merge is pure
- * and incremental: the cost of an update is proportional to the change.
+ * Merges the local configuration and remote sources into one set of collections. The merge has no
+ * I/O, and the cost of an update is proportional to the hosts and names that it concerns.
  *
- * If several sources offer the same kind, namespace and name, the local configuration always wins,
- * because an operator wrote it. Otherwise the first source to claim the name keeps it until it
- * withdraws it, and then the next source in order takes over. A losing resource claims no hosts.
- *
- * If ServiceEntries with different names and sources claim the same host, local entries win, and
- * otherwise the first to claim it. The loser is not served. With `merge: endpoints`, its endpoints
- * are added to the winner. With `mergeSameName`, so are those of an entry that loses its name.
- *
- * A source restricted to certain namespaces cannot affect the hosts of entries elsewhere. It loses
- * such a host to a source that may also write to its namespaces, and its endpoints are not merged
- * into such entries.
+ * `hosts/` has the rules for ServiceEntries and their traffic rules, and `name_table.ts` those for
+ * the names of all other objects.
  */
+import type { HostPolicy, MergeBounds, Presence } from "../../hosts/offer.ts";
 import type { Finding } from "../../model/finding.ts";
 import { KINDS, MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";
-import type { MergeMode } from "../../model/settings.ts";
-import { Collection } from "../../snapshot/collection.ts";
-import {
-  CONTESTED_HOST_RULE,
-  CONTESTED_NAME_RULE,
-  hostFinding,
-  moreFindings,
-  nameFinding,
-  ruleFinding,
-  sameAddressFindings,
-} from "./conflict_findings.ts";
-import { KindUnion } from "./kind_union.ts";
-import { NamespaceLimits } from "./namespace_limits.ts";
-import { MERGE_BOUNDS, type MergeBounds } from "./merge_group.ts";
-import type { BlockedEntries, Loss, MergeSource } from "./offer.ts";
-import { LOCAL_PART } from "../source_states.ts";
-import { Multimap } from "../../base/indexes/multimap.ts";
 import type { Resource } from "../../model/resource.ts";
-import { MergeGroups } from "./merge_groups.ts";
-import { type JoinerRule, JoinerRules } from "./joiner_rules.ts";
+import type { MergeMode } from "../../model/settings.ts";
 import { RULE_KINDS } from "../../model/shared_hosts.ts";
+import { Collection } from "../../snapshot/collection.ts";
+import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
+import { LOCAL_PART } from "../source_states.ts";
+import { isCopy, type LostClaim, type MergeSource, type PendingEntries } from "./claim.ts";
+import { listFindings } from "./conflict_findings.ts";
+import { type Hidden, hiddenChange, hiddenClaim, hiddenRule } from "./hidden.ts";
+import { HostTable } from "./host_table.ts";
+import { KindUnion } from "./kind_union.ts";
+import { LostClaims } from "./lost_claims.ts";
+import { MemberRules } from "./member_rules.ts";
+import { NameTable } from "./name_table.ts";
+import { NamespaceLimits } from "./namespace_limits.ts";
+import type { SharedEntry } from "./shared_entry.ts";
+
+export type { Hidden } from "./hidden.ts";
 
 export interface UnionOptions {
   readonly merge: MergeMode;
@@ -47,6 +36,8 @@ export interface UnionOptions {
   readonly served?: ReadonlyMap<string, Collection>;
   /** Limits on what can be merged into one entry. Default: {@link MERGE_BOUNDS}. */
   readonly bounds?: MergeBounds;
+  /** Default: every source is connected. */
+  readonly presenceOf?: ((source: string) => Presence) | undefined;
 }
 
 /** Counts a source's resources that are not served because another owns their name or host. */
@@ -58,39 +49,44 @@ export interface Overlap {
   readonly different: number;
 }
 
-/** A resource that is not served because another source owns its name, or else its `host`. */
-export interface Hidden extends Loss {
-  readonly kind: string;
-  readonly name: string;
-}
-
-/** Maximum number of findings listed per rule. The rest are only counted. */
-const MAX_FINDINGS = 50;
-
-/** The only kind that can have host conflicts. */
-const KIND_WITH_HOSTS = "ServiceEntry";
+/** They bound the cost of a change, which rebuilds the entry from all its members. */
+const MERGE_BOUNDS: MergeBounds = { entries: 1000, bytes: 1_048_576 };
 
 const EMPTY = Collection.empty(MCP_RESOURCE_TYPE_URL);
 
 /** The merged resources of all sources. */
 export class Union {
-  readonly groups: MergeGroups = new MergeGroups();
-  readonly #rules = new Map(RULE_KINDS.map((kind) => [kind, new JoinerRules(kind, this.groups)]));
   readonly #sources = new Map<string, MergeSource>();
   readonly #limits = new NamespaceLimits();
-  readonly #kinds: ReadonlyMap<string, KindUnion>;
+  readonly #hosts: HostTable;
+  readonly #kinds = new Map<string, KindUnion>();
+  readonly #rules: readonly MemberRules[];
+  #policy: HostPolicy;
   #served: ReadonlyMap<string, Collection> | undefined;
   #collections: ReadonlyMap<string, Collection>;
   #lastOrder = 0;
-  #losers: ReadonlySet<string> = new Set();
-  #hidden: Multimap<Hidden> | undefined;
   #overlaps: readonly Overlap[] | undefined;
+  #affected = new Set<string>();
 
-  constructor({ merge, served, bounds = MERGE_BOUNDS }: UnionOptions) {
-    const hosts = { merge, limits: this.#limits, groups: this.groups, bounds };
-    this.#kinds = new Map(
-      KINDS.map(({ kind }) => [kind, new KindUnion(kind === KIND_WITH_HOSTS ? { hosts } : {})]),
-    );
+  constructor(options: UnionOptions) {
+    const { merge, served, bounds = MERGE_BOUNDS, presenceOf = () => "connected" } = options;
+    this.#policy = {
+      merges: merge === "endpoints",
+      mergesSameName: false,
+      withdrawnSitesVote: true,
+      bounds,
+      mayWrite: (source, namespace) => this.#limits.mayWrite(source, namespace),
+      isIsolated: (source) => this.#policy.mergesSameName || this.#limits.isConfined(source),
+    };
+    const onLoss = ({ name }: MergeSource): void => void this.#affected.add(name);
+    const lostEntries = new LostClaims(onLoss);
+    this.#hosts = new HostTable({ policy: () => this.#policy, presenceOf, lost: lostEntries });
+    for (const { kind } of KINDS) {
+      const lost = kind === SERVICE_ENTRY ? lostEntries : new LostClaims(onLoss);
+      const table = kind === SERVICE_ENTRY ? this.#hosts : new NameTable(lost);
+      this.#kinds.set(kind, new KindUnion(table, lost));
+    }
+    this.#rules = RULE_KINDS.map((kind) => new MemberRules(kind, this.#hosts.ruleOwners));
     this.#served = served;
     this.#collections = this.#collect();
   }
@@ -107,6 +103,11 @@ export class Union {
     return isSame ? this.#collections : this.#collections = this.#collect();
   }
 
+  /** The ServiceEntries that have the endpoints of several sources, by name. */
+  get shared(): ReadonlyMap<string, SharedEntry> {
+    return this.#hosts.shared;
+  }
+
   /** Whether the local configuration is the only source. */
   get isOwn(): boolean {
     return this.#sources.keys().every((source) => source === LOCAL_PART);
@@ -117,23 +118,21 @@ export class Union {
    * configuration, and the others rank in order of arrival. Passing undefined removes the source
    * and its rank. Throws a TypeError for an unknown kind.
    */
-  set(source: string, collections: ReadonlyMap<string, Collection> | undefined): void {
+  set(name: string, collections: ReadonlyMap<string, Collection> | undefined): void {
     for (const kind of collections?.keys() ?? []) {
       if (!this.#kinds.has(kind)) throw new TypeError(`unknown kind ${kind}`);
     }
-    const known = this.#sources.get(source);
+    const known = this.#sources.get(name);
     if (known !== undefined) this.finishRestore();
     else if (collections === undefined) return;
-    const entry = known ?? { name: source, order: source === LOCAL_PART ? 0 : ++this.#lastOrder };
-    if (collections === undefined) this.#sources.delete(source);
-    else this.#sources.set(source, entry);
+    const source = known ?? { name, order: name === LOCAL_PART ? 0 : ++this.#lastOrder };
+    if (collections === undefined) this.#sources.delete(name);
+    else this.#sources.set(name, source);
+    const sent = (kind: string): Collection => collections?.get(kind) ?? EMPTY;
     for (const [kind, union] of this.#kinds) {
-      const sent = collections?.get(kind) ?? EMPTY;
-      union.set(entry, this.#rules.get(kind)?.set(entry, sent) ?? sent, this.#served?.get(kind));
+      if (!RULE_KINDS.includes(kind)) union.set(source, sent(kind), this.#served?.get(kind));
     }
-    this.#afterChange();
-    if (collections !== undefined) return;
-    for (const rules of this.#rules.values()) rules.delete(entry);
+    this.#updateRules(this.#rules.flatMap((rules) => rules.set(source, sent(rules.kind))));
   }
 
   /**
@@ -156,71 +155,72 @@ export class Union {
     const hasNewConfinement = this.#limits.setConfined(source, isConfined);
     if (!(hasNewLimits || hasNewConfinement) || known === undefined) return false;
     const before = this.collections;
-    for (const union of this.#kinds.values()) union.updateLimits(known);
-    this.#afterChange();
+    this.#decideAgain(known);
     return this.collections !== before;
   }
 
   /** Sets how entries with the same hosts but different sources are handled. */
   setMerge(merge: MergeMode, sameName = false): void {
-    for (const union of this.#kinds.values()) {
-      union.setMerge(merge, sameName && merge === "endpoints");
-    }
-    this.#afterChange();
+    const merges = merge === "endpoints";
+    const mergesSameName = merges && sameName;
+    if (merges === this.#policy.merges && mergesSameName === this.#policy.mergesSameName) return;
+    this.#policy = { ...this.#policy, merges, mergesSameName };
+    this.#decideAgain(undefined);
   }
 
-  /**
-   * Returns the name and host conflicts, oldest first: up to 50 of each, then a count of the rest.
-   */
+  /** Updates who is withdrawn from {@link shared}, after `presenceOf` has changed. */
+  updateWithdrawals(): void {
+    this.#hosts.updateWithdrawals();
+  }
+
+  /** Returns the conflicts, oldest first: up to 50 of each rule, then a count of the rest. */
   findings(): readonly Finding[] {
-    const names = [...this.#kinds].flatMap(([kind, union]) =>
-      union.nameConflicts(MAX_FINDINGS).map((conflict) => nameFinding(kind, conflict))
-    ).slice(0, MAX_FINDINGS);
-    const hosts = [...this.#kinds.values()].flatMap((union) =>
-      union.hostConflicts(MAX_FINDINGS).map(hostFinding)
-    );
-    return [
-      ...names,
-      ...this.#more(CONTESTED_NAME_RULE, (union) => union.contestedNames),
-      ...hosts,
-      ...this.#more(CONTESTED_HOST_RULE, (union) => union.contestedHosts),
-      ...this.#differingRules(this.#sources.values()).take(MAX_FINDINGS).map(ruleFinding),
-      ...this.groups.all().flatMap(sameAddressFindings).take(MAX_FINDINGS),
-    ];
+    return listFindings({
+      names: Array.from(this.#kinds, ([kind, { lost }]) => [kind, this.#lostNames(lost)]),
+      hosts: this.#kinds.get(SERVICE_ENTRY)!.lost.hosts,
+      rules: this.#rules.values().flatMap((rules) => rules.allBlocked()),
+      shared: this.shared.values(),
+    });
   }
 
   /** Counts all conflicts by pair of sources. The result is cached until the union changes. */
   overlaps(): readonly Overlap[] {
     if (this.#overlaps !== undefined) return this.#overlaps;
     const pairs = new Map<string, Overlap & { equal: number; different: number }>();
-    const count = (winner: MergeSource, loser: MergeSource, isEqual: boolean) => {
+    const count = (winner: MergeSource, loser: MergeSource, isEqual: boolean): void => {
       const key = `${winner.order} ${loser.order}`;
       const pair = pairs.get(key) ??
         { winner: winner.name, loser: loser.name, equal: 0, different: 0 };
       pair[isEqual ? "equal" : "different"]++;
       pairs.set(key, pair);
     };
-    for (const union of this.#kinds.values()) {
-      for (const { owner, others } of union.nameConflicts(Infinity)) {
-        for (const { source, resource } of others) {
-          count(owner.source, source, owner.resource.version === resource.version);
-        }
-      }
-      for (const { leader, offer } of union.hostConflicts(Infinity)) {
-        count(leader.source, offer.source, false);
+    for (const { lost } of this.#kinds.values()) {
+      const names = this.#lostNames(lost);
+      for (const one of [...names.keys().flatMap((name) => names.get(name)), ...lost.hosts]) {
+        count(one.rival.source, one.claim.source, isCopy(one));
       }
     }
-    for (const { owner, source } of this.#differingRules(this.#sources.values())) {
-      count(owner, source, false);
+    for (const rules of this.#rules) {
+      for (const { owner, source } of rules.allBlocked()) count(owner, source, false);
     }
     return this.#overlaps = [...pairs.values()];
   }
 
   /** Returns a source's resources that lost a conflict, unless an identical one is served. */
-  hidden(source: string): Iterable<Hidden> {
-    const known = this.#sources.get(source);
-    const rules = this.#differingRules(known ? [known] : []).map(hiddenRule);
-    return [...(this.#hidden ??= this.#findHidden()).get(source), ...rules];
+  hidden(name: string): Hidden[] {
+    const source = this.#sources.get(name);
+    if (source === undefined) return [];
+    const claims = [...this.#kinds].flatMap(([kind, { lost }]) =>
+      [...lost.of(name)].filter((one) => !isCopy(one)).map((one) => this.#hiddenClaim(kind, one))
+    );
+    return [...claims, ...this.#rules.flatMap((rules) => rules.blockedOf(source)).map(hiddenRule)];
+  }
+
+  /** Returns the sources whose {@link hidden} resources may have changed since the last call. */
+  takeAffected(): ReadonlySet<string> {
+    const affected = this.#affected;
+    this.#affected = new Set();
+    return affected;
   }
 
   /** Returns the conflict that a source would lose with this resource. It is not served yet. */
@@ -228,79 +228,58 @@ export class Union {
     name: string,
     kind: string,
     resource: Resource,
-    blocked: BlockedEntries = () => undefined,
+    pending: PendingEntries = {},
   ): Hidden | undefined {
     const source = this.#sources.get(name) ?? { name, order: this.#lastOrder + 1 };
-    const rule = this.#rules.get(kind)?.judge({ source, resource });
-    if (rule !== undefined) return rule.differs ? hiddenRule(rule) : undefined;
-    const loss = this.#kinds.get(kind)?.predict({ source, resource }, blocked);
-    return loss && { kind, name: resource.name, ...loss };
+    const claim = { source, resource };
+    const rule = this.#rules.find((rules) => rules.kind === kind)?.judge(claim);
+    if (rule?.is === "equal") return undefined;
+    if (rule?.is === "blocked") return hiddenRule({ ...rule, ...claim, kind });
+    const cause = this.#kinds.get(kind)?.predict(claim, pending);
+    if (cause?.is === "minority") return hiddenChange(claim, cause);
+    return cause && this.#hiddenClaim(kind, cause);
   }
 
-  /** Returns the sources whose {@link hidden} resources may have changed since the last call. */
-  takeAffected(): ReadonlySet<string> {
-    const before = this.#losers;
-    const byRule = this.#differingRules(this.#sources.values()).map(({ source }) => source.name);
-    this.#losers = new Set([...(this.#hidden ??= this.#findHidden()).keys(), ...byRule]);
-    return before.union(this.#losers);
-  }
-
-  #afterChange(): void {
-    for (const source of this.groups.takeChangedJoiners()) {
-      for (const [kind, rules] of this.#rules) {
-        this.#kinds.get(kind)!.set(source, rules.update(source), this.#served?.get(kind));
-      }
-    }
-    this.#overlaps = this.#hidden = undefined;
-  }
-
-  *#differingRules(sources: Iterable<MergeSource>): Generator<JoinerRule, void> {
-    for (const source of sources) {
-      for (const rules of this.#rules.values()) yield* rules.differing(source);
-    }
-  }
-
-  #findHidden(): Multimap<Hidden> {
-    const bySource = new Multimap<Hidden>();
-    for (const [kind, union] of this.#kinds) {
-      for (const { name, owner, others } of union.nameConflicts(Infinity)) {
-        for (const other of others) {
-          if (other.resource.version === owner.resource.version) continue;
-          bySource.add(other.source.name, { kind, name, ...union.lossOf(other, owner.source) });
-        }
-      }
-      for (const { offer, host, leader } of union.hostConflicts(Infinity)) {
-        const loss = union.lossOf(offer, leader.source, host);
-        for (const source of [offer.source, ...union.copiesOf(offer)]) {
-          bySource.add(source.name, { kind, name: offer.resource.name, ...loss });
-        }
-      }
-    }
-    return bySource;
-  }
-
-  /** Returns the source served under this name, if any. For a merged entry, it is the leader's. */
+  /** Returns the source served under this name, if any. For a merged entry, it is the owner. */
   owner(kind: string, name: string): string | undefined {
     return this.#kinds.get(kind)?.owner(name)?.name;
   }
 
-  /** Returns the names of a kind that several sources offer. */
-  contested(kind: string): Iterable<string> {
-    return [...this.#kinds.get(kind)?.contested() ?? [], ...this.#rules.get(kind)?.names() ?? []];
+  /** See {@link KindUnion.takeReassigned}. */
+  takeReassigned(kind: string): Iterable<string> {
+    return this.#kinds.get(kind)?.takeReassigned() ?? [];
   }
 
-  #more(rule: string, countOf: (union: KindUnion) => number): readonly Finding[] {
-    const count = [...this.#kinds.values()].reduce((sum, union) => sum + countOf(union), 0);
-    return count > MAX_FINDINGS ? [moreFindings(rule, count - MAX_FINDINGS)] : [];
+  #decideAgain(source: MergeSource | undefined): void {
+    this.#hosts.invalidate(source);
+    this.#kinds.get(SERVICE_ENTRY)!.resolve();
+    this.#updateRules([]);
+  }
+
+  /** Updates the rules of these sources, and of those that have joined or left a host. */
+  #updateRules(edited: readonly MergeSource[]): void {
+    for (const source of new Set([...edited, ...this.#hosts.ruleOwners.takeChanged()])) {
+      for (const rules of this.#rules) {
+        const { kind } = rules;
+        const blockedBefore = rules.blockedOf(source).length;
+        this.#kinds.get(kind)!.set(source, rules.update(source), this.#served?.get(kind));
+        if (blockedBefore + rules.blockedOf(source).length > 0) this.#affected.add(source.name);
+      }
+    }
+    this.#overlaps = undefined;
+  }
+
+  /** With `mergeSameName`, identical copies are no conflict. */
+  #lostNames(lost: LostClaims): ReturnType<LostClaims["names"]> {
+    return lost.names(!this.#policy.mergesSameName);
+  }
+
+  #hiddenClaim(kind: string, lost: LostClaim): Hidden {
+    const { merges, isIsolated } = this.#policy;
+    return hiddenClaim(kind, lost, merges && isIsolated(lost.claim.source.name));
   }
 
   #collect(): ReadonlyMap<string, Collection> {
     return new Map(Array.from(this.#kinds, ([kind, { collection }]) => [kind, collection]));
   }
-}
-
-function hiddenRule({ kind, resource, host, owner }: JoinerRule): Hidden {
-  const reason = `the owner of the shared host ${host} decides its rules, and has no equal ${kind}`;
-  const remedy = "use the same rules at every site, or remove this one";
-  return { kind, name: resource.name, host, winner: owner.name, cause: { reason, remedy } };
 }

@@ -1,23 +1,20 @@
 /**
- * Implements `receive.withdrawAfter`. Like a failed health check, a withdrawal edits what each wave
- * is served and is in no snapshot, so no guard, wave or pin delays it, and a restart undoes it.
+ * Leaves withdrawn sites out of shared entries. Like a failed health check, a withdrawal edits what
+ * each wave is served and is in no snapshot, so no guard, wave or pin delays it.
  */
 import type { Clock } from "../../base/clock.ts";
 import { SOURCE_LABEL, sourceLabel } from "../../convert/source_label.ts";
+import { suspendedFinding, withdrawnFinding } from "../../hosts/findings.ts";
+import type { Presence } from "../../hosts/offer.ts";
+import { type Absences, findAbsences, NO_ABSENCES } from "../../hosts/withdrawal.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { Resource } from "../../model/resource.ts";
-import {
-  findAbsences,
-  NO_ABSENCES,
-  type SitePresence,
-  sitesToWithdraw,
-} from "../../model/shared_hosts.ts";
+import type { SitePresence } from "../../model/shared_hosts.ts";
 import { editEntry } from "../../snapshot/endpoints.ts";
 import { decodeEntry } from "../../wire/decode_entry.ts";
-import { collectEndpoints, hasEndpoints, placeOf } from "./merge_endpoints.ts";
-import type { MergeGroup } from "./merge_group.ts";
-import type { MergeGroups } from "./merge_groups.ts";
-import { suspendedFinding, withdrawnFinding } from "../../model/shared_host_findings.ts";
+import { collectEndpoints, placeOf } from "./merge_endpoints.ts";
+import type { SharedEntry } from "./shared_entry.ts";
+import type { Union } from "./union.ts";
 
 /** The interval at which connections are compared with the limit, in milliseconds. */
 const INTERVAL = 500;
@@ -26,34 +23,37 @@ const MAX_FINDINGS = 50;
 
 export interface WithdrawalOptions {
   readonly clock: Clock;
-  /** A site that has not connected since the start counts as disconnected at the start. */
+  /** The times may precede this process. */
   readonly sites: () => readonly SitePresence[];
+  /** False only for a site that is away. The local configuration and pulled servers are not. */
+  readonly isConnected: (site: string) => boolean;
   /** Has {@link Withdrawals.filter} applied again to these entries. */
   readonly refresh: (names: readonly string[]) => void;
 }
 
 interface WithdrawalHooks {
-  readonly groups: () => MergeGroups | undefined;
+  readonly union: () => Pick<Union, "shared" | "updateWithdrawals"> | undefined;
   /** `restored` are the sites that are no longer withdrawn from any host. */
   readonly onChanged: (restored: ReadonlySet<string>) => void;
 }
 
 export class Withdrawals implements Disposable {
   readonly #options: WithdrawalOptions & WithdrawalHooks;
+  readonly #startedAt: number;
   #after: number | undefined;
   #stop: AbortController | undefined;
   #absences = NO_ABSENCES;
-  #seen: ReadonlySet<MergeGroup> = new Set();
-  /** The withdrawn sites, by the name of the entry. */
-  readonly #withdrawn = new Map<string, ReadonlySet<string>>();
-  /** The spared sites that serve a shared host. */
-  #spared: ReadonlySet<string> = new Set();
+  /** The last time at which an earlier process is known to have run. */
+  #stoppedAt = -Infinity;
+  /** The withdrawn sites as of the last {@link update}, by the name of the entry. */
+  #applied: ReadonlyMap<string, SharedEntry["withdrawn"]> = new Map();
 
   constructor(options: WithdrawalOptions & WithdrawalHooks) {
     this.#options = options;
+    this.#startedAt = options.clock.now();
   }
 
-  /** `after` is in milliseconds. Undefined restores all endpoints. */
+  /** `after` is `receive.withdrawAfter`, in milliseconds. Undefined restores all absent sites. */
   configure(after: number | undefined): void {
     if (after === this.#after) return;
     this.#after = after;
@@ -62,19 +62,36 @@ export class Withdrawals implements Disposable {
     void this.#run(this.#stop.signal);
   }
 
-  /** Returns any version of an entry without the absent sites' endpoints, unless it has no others. */
+  presenceOf(site: string): Presence {
+    if (this.#absences.absent.has(site)) return "absent";
+    return this.#options.isConnected(site) ? "connected" : "disconnected";
+  }
+
+  /** Returns any version of an entry without the withdrawn sites' endpoints, unless it has no others. */
   filter(resource: Resource): Resource {
-    const { absent } = this.#absences;
-    const group = absent.size === 0 ? undefined : this.#options.groups()?.servedAs(resource.name);
-    if (group === undefined) return resource;
-    const sites = sitesToWithdraw(servingSites(group), absent);
-    return sites.size === 0 ? resource : withoutSites(resource, group, sites);
+    const entry = this.#options.union()?.shared.get(resource.name);
+    return entry?.withdrawn.size ? withoutWithdrawn(resource, entry) : resource;
+  }
+
+  /** Follows the union. Call it after a publication, which a pinned or delayed wave does not get. */
+  update(): void {
+    const { refresh, onChanged } = this.#options;
+    const before = this.#applied;
+    const after = new Map(this.#withdrawing().map(([name, { withdrawn }]) => [name, withdrawn]));
+    const names = new Set([...before.keys(), ...after.keys()]);
+    const stale = [...names].filter((name) => before.get(name) !== after.get(name));
+    this.#applied = after;
+    if (stale.length === 0) return;
+    refresh(stale);
+    onChanged(sitesIn(before).difference(sitesIn(after)));
   }
 
   findings(): Finding[] {
-    const findings = this.#withdrawn.entries().take(MAX_FINDINGS)
-      .map(([entry, sites]) => withdrawnFinding(entry, [...sites].sort())).toArray();
-    if (this.#spared.size > 0) findings.push(suspendedFinding([...this.#spared].sort()));
+    const findings = this.#withdrawing().take(MAX_FINDINGS)
+      .map(([name, { withdrawn }]) => withdrawnFinding(name, [...withdrawn.keys()].sort()))
+      .toArray();
+    const spared = this.#sparedMembers();
+    if (spared.length > 0) findings.push(suspendedFinding(spared));
     return findings;
   }
 
@@ -83,78 +100,76 @@ export class Withdrawals implements Disposable {
   }
 
   async #run(signal: AbortSignal): Promise<void> {
-    do {
+    this.#checkAbsences();
+    while (this.#after !== undefined) {
       await this.#options.clock.sleep(INTERVAL, signal);
       if (signal.aborted) return;
-      this.#update();
-    } while (this.#after !== undefined);
-  }
-
-  #update(): void {
-    const { clock, sites, groups, refresh, onChanged } = this.#options;
-    const after = this.#after;
-    const { absent, spared } = after === undefined
-      ? NO_ABSENCES
-      : findAbsences(sites(), clock.now(), after);
-    const current = new Set(absent.size + spared.size === 0 ? [] : groups()?.all());
-    const hasSameSites = areEqual(absent, this.#absences.absent) &&
-      areEqual(spared, this.#absences.spared);
-    const stale = hasSameSites
-      ? current.symmetricDifference(this.#seen)
-      : current.union(this.#seen);
-    // A group that was formed since the last update may have been filtered already.
-    for (const group of hasSameSites ? [] : groups()?.all() ?? []) stale.add(group);
-    this.#absences = { absent, spared };
-    this.#seen = current;
-    if (stale.size === 0) return;
-    const before = this.#withdrawnSites();
-    this.#listSites();
-    refresh(Array.from(stale, ({ leader }) => leader.resource.name));
-    onChanged(before.difference(this.#withdrawnSites()));
-  }
-
-  #withdrawnSites(): Set<string> {
-    return new Set(this.#withdrawn.values().flatMap((sites) => sites));
-  }
-
-  #listSites(): void {
-    const { absent, spared } = this.#absences;
-    const sharing = new Set<string>();
-    this.#withdrawn.clear();
-    for (const group of this.#seen) {
-      const serving = servingSites(group);
-      if (serving.size < 2) continue;
-      for (const site of serving) sharing.add(site);
-      const sites = sitesToWithdraw(serving, absent);
-      if (sites.size > 0) this.#withdrawn.set(group.leader.resource.name, sites);
+      this.#checkAbsences();
     }
-    this.#spared = spared.intersection(sharing);
   }
-}
 
-function servingSites({ leader, merged, failing }: MergeGroup): Set<string> {
-  const serving = [leader, ...merged].filter(({ source, resource }) =>
-    hasEndpoints(resource) && !failing.has(source)
-  );
-  return new Set(serving.map(({ source }) => source.name));
+  #checkAbsences(): void {
+    const before = this.#absences;
+    const { absent, spared } = this.#absences = this.#findAbsences();
+    if (!areEqual(absent, before.absent)) {
+      this.#options.union()?.updateWithdrawals();
+      this.update();
+    }
+    if (!areEqual(spared, before.spared)) this.#options.onChanged(new Set());
+  }
+
+  /** Until it has run for the limit, a process withdraws only whom the last one had withdrawn. */
+  #findAbsences(): Absences {
+    const after = this.#after;
+    if (after === undefined) return NO_ABSENCES;
+    const now = this.#options.clock.now();
+    const sites = this.#options.sites();
+    for (const { disconnectedAt = Infinity } of sites) {
+      if (disconnectedAt < this.#startedAt) {
+        this.#stoppedAt = Math.max(this.#stoppedAt, disconnectedAt);
+      }
+    }
+    return findAbsences(sites, now - this.#startedAt >= after ? now : this.#stoppedAt, after);
+  }
+
+  #withdrawing(): IteratorObject<[string, SharedEntry]> {
+    const shared = this.#options.union()?.shared ?? new Map<string, SharedEntry>();
+    return shared.entries().filter(([, { withdrawn }]) => withdrawn.size > 0);
+  }
+
+  #sparedMembers(): string[] {
+    const { spared } = this.#absences;
+    if (spared.size === 0) return [];
+    const entries = [...this.#options.union()?.shared.values() ?? []]
+      .map(({ sitesWithEndpoints }) => sitesWithEndpoints)
+      .filter(({ size }) => size > 1);
+    return [...spared].filter((site) => entries.some((sites) => sites.has(site))).sort();
+  }
 }
 
 /** An endpoint that no site has any more, as in a pinned snapshot, is attributed by its label. */
-function withoutSites(resource: Resource, group: MergeGroup, sites: ReadonlySet<string>): Resource {
+function withoutWithdrawn(
+  resource: Resource,
+  { owner, members, withdrawn }: SharedEntry,
+): Resource {
   const decoded = decodeEntry(resource);
   if (decoded === undefined) return resource;
   const { ports } = decoded.entry;
   const stays = new Map<string, boolean>();
-  for (const [{ name }, endpoints] of collectEndpoints(group.leader, group.merged)) {
+  for (const [{ name }, endpoints] of collectEndpoints(owner, members)) {
     for (const place of endpoints.map((one) => placeOf(one, ports))) {
-      stays.set(place, stays.get(place) || !sites.has(name));
+      stays.set(place, stays.get(place) || !withdrawn.has(name));
     }
   }
-  const labels = new Set(sites.values().map(sourceLabel));
+  const labels = new Set(withdrawn.keys().map(sourceLabel));
   const endpoints = decoded.entry.endpoints.filter((one) =>
     stays.get(placeOf(one, ports)) ?? !labels.has(one.labels[SOURCE_LABEL] ?? "")
   );
   return endpoints.length === 0 ? resource : editEntry(resource, decoded, { endpoints });
+}
+
+function sitesIn(entries: ReadonlyMap<string, SharedEntry["withdrawn"]>): Set<string> {
+  return new Set(entries.values().flatMap((withdrawn) => withdrawn.keys()));
 }
 
 function areEqual(a: ReadonlySet<string>, b: ReadonlySet<string>): boolean {

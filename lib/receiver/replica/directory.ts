@@ -21,7 +21,8 @@ import {
   recordsByName,
   stateOf,
 } from "./lease_records.ts";
-import type { LeaseObject } from "./lease_rules.ts";
+import { leaseName, type LeaseObject } from "./lease_rules.ts";
+import type { SiteRecord } from "./sharing/offers.ts";
 
 /** The time before a forbidden watch is tried again, in milliseconds. */
 const RETRY_AFTER = 10_000;
@@ -106,6 +107,12 @@ export class LeaseDirectory {
     if (!this.#isWatching) return undefined;
     const replicas = this.#records.values().filter(({ role }) => role === "replica").toArray();
     return new Set(replicas.flatMap((record) => this.holderOf(record) ?? []));
+  }
+
+  siteRecord(owner: string): SiteRecord | undefined {
+    const record = this.#isWatching ? this.#records.get(leaseName(owner)) : undefined;
+    if (record === undefined) return undefined;
+    return { isConnected: this.holderOf(record) !== undefined, firstSeen: record.createdAt };
   }
 
   holderOf(record: LeaseRecord): string | undefined {

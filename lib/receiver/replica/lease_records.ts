@@ -32,6 +32,8 @@ import type { PortLease } from "../../tunnel/port_table.ts";
 export interface LeaseRecord {
   readonly name: string;
   readonly resourceVersion: string;
+  /** In milliseconds since the epoch. */
+  readonly createdAt: number;
   /** `other` is the Lease of a tunnel or a port, or one that no replica would use. */
   readonly role: "owner" | "member" | "replica" | "other";
   /** As stored. */
@@ -70,6 +72,7 @@ export function recordOf(lease: LeaseObject, known?: LeaseRecord): LeaseRecord {
   return {
     name,
     resourceVersion,
+    createdAt: Date.parse(lease.metadata.creationTimestamp ?? "") || 0,
     role,
     spec: lease.spec ?? {},
     renewedThrough: renewedThrough(lease),

@@ -15,6 +15,7 @@ export interface LeaseObject {
   readonly metadata: {
     readonly name: string;
     readonly uid?: string;
+    readonly creationTimestamp?: string;
     readonly resourceVersion?: string;
     readonly labels?: Readonly<Record<string, string>>;
     /** An undefined value removes the annotation. */

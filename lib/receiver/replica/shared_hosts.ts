@@ -3,13 +3,10 @@
  * replica does so. Each write names the version that it replaces, so only one takes effect.
  */
 import type { ReplicaContext } from "./delivery.ts";
-import {
-  findSameAddresses,
-  findSharedHosts,
-  planWithdrawal,
-  type SharedHost,
-} from "./sharing/withdrawal.ts";
-import { type Absences, findAbsences, NO_ABSENCES } from "../../model/shared_hosts.ts";
+import { planWithdrawal, type SharedEntry } from "./sharing/withdrawal.ts";
+import { SharedEntries } from "./sharing/shared_entries.ts";
+import { type Absences, findAbsences, NO_ABSENCES } from "../../hosts/withdrawal.ts";
+import { leaseName } from "./lease_rules.ts";
 import type { Finding } from "../../model/finding.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
 import { SELECTOR_KEY } from "../../sinks/kubernetes/spec_summary.ts";
@@ -19,7 +16,7 @@ import {
   SUSPENDED_RULE,
   suspendedFinding,
   withdrawnFinding,
-} from "../../model/shared_host_findings.ts";
+} from "../../hosts/findings.ts";
 import { type LiveObject, ownerNameOf } from "../../sinks/kubernetes/objects.ts";
 import { forEachConcurrently } from "../../base/semaphore.ts";
 import { MAX_SLOW } from "../../sinks/kubernetes/steps.ts";
@@ -38,11 +35,10 @@ export class SharedHosts {
   findings: readonly Finding[] = [];
   readonly #context: ReplicaContext;
   readonly #startedAt: number;
-  /** Undefined after a change in the cluster. */
-  #hosts: readonly SharedHost[] | undefined;
-  #sameAddresses: readonly Finding[] = [];
+  readonly #entries: SharedEntries;
+  /** The state of the sites for which each entry last needed no change. */
+  readonly #settled = new WeakMap<SharedEntry, string>();
   #failures: readonly Finding[] = [];
-  #leaseCount = 0;
   #nextWrite = -Infinity;
   #nextWatch = -Infinity;
   /**
@@ -55,30 +51,32 @@ export class SharedHosts {
   constructor(context: ReplicaContext) {
     const { cluster } = this.#context = context;
     this.#startedAt = cluster.clock.now();
-    cluster.subscribe(({ kind }) => {
-      if (kind === SERVICE_ENTRY || kind === WORKLOAD_ENTRY) this.#hosts = undefined;
-    });
+    this.#entries = new SharedEntries(cluster.objects);
+    cluster.subscribe((live) => this.#entries.changed(live));
     cluster.repeat(() => this.#check(), CHECK_INTERVAL);
   }
 
   async #check(): Promise<void> {
     const { cluster: { clock }, directory, settings } = this.#context;
-    if (mergeModeOf(settings()) === "refuse") return;
+    if (mergeModeOf(settings()) === "refuse") return this.#entries.clear();
     await this.#watch();
-    if (directory.records.size !== this.#leaseCount) this.#hosts = undefined;
-    this.#leaseCount = directory.records.size;
-    const hosts = this.#currentHosts();
+    const entries = this.#ownEntries();
     const after = settings().receive?.withdrawAfter;
-    const sites = hosts.length === 0 ? [] : directory.presence() ?? [];
+    const needsSites = entries.some(({ withdrawn }) => after !== undefined || withdrawn.size > 0);
+    const sites = needsSites ? directory.presence() ?? [] : [];
     const isActive = after !== undefined && clock.now() - this.#startedAt >= after;
     const absences = isActive ? findAbsences(sites, directory.now, after) : NO_ABSENCES;
-    const connected = new Set(
-      sites.flatMap((one) => one.disconnectedAt === undefined ? one.name : []),
-    );
     const restoresAll = after === undefined && !this.#hasRestoredAll;
-    const mayStayWithdrawn = (site: string) => !restoresAll && !connected.has(site);
-    const changes = hosts.flatMap((host) =>
-      planWithdrawal(host, { ...absences, mayStayWithdrawn })
+    const mayStayWithdrawn = (site: string): boolean =>
+      !restoresAll && !directory.siteRecord(site)?.isConnected;
+    const away = sites.filter(({ disconnectedAt }) => disconnectedAt !== undefined);
+    const state = JSON.stringify([restoresAll, [...absences.absent], away.map(({ name }) => name)]);
+    const changes = entries.filter((entry) => this.#settled.get(entry) !== state).flatMap(
+      (entry) => {
+        const planned = planWithdrawal(entry, { ...absences, mayStayWithdrawn });
+        if (planned.length === 0) this.#settled.set(entry, state);
+        return planned;
+      },
     );
     if (clock.now() >= this.#nextWrite) {
       await this.#write(changes);
@@ -97,20 +95,11 @@ export class SharedHosts {
     }
   }
 
-  #currentHosts(): readonly SharedHost[] {
-    if (this.#hosts !== undefined) return this.#hosts;
-    const { cluster, directory } = this.#context;
-    // A cluster may have several receivers, each with its own Leases and settings.
-    const sites = new Set(directory.records.values().map(({ owner }) => owner));
-    this.#hosts = findSharedHosts(cluster.objects).filter(({ bySite }) =>
-      !sites.isDisjointFrom(bySite)
-    );
-    this.#sameAddresses = this.#hosts.flatMap((host) =>
-      findSameAddresses(host).map(([address, sites]) =>
-        sameAddressFinding(host.name, address, sites)
-      )
-    );
-    return this.#hosts;
+  /** A cluster may have several receivers, each with its own Leases and settings. */
+  #ownEntries(): SharedEntry[] {
+    const { records } = this.#context.directory;
+    return this.#entries.read()
+      .filter(({ bySite }) => bySite.keys().some((site) => records.has(leaseName(site))));
   }
 
   /** Restores first, so that no host is left without endpoints. */
@@ -155,13 +144,16 @@ export class SharedHosts {
   }
 
   #report({ spared }: Absences, obstacle: string | undefined): void {
-    const hosts = this.#currentHosts();
-    const withdrawn = hosts.flatMap(({ name, bySite }) => {
-      const sites = [...bySite.keys()].filter((site) => bySite.get(site)!.some(isWithdrawn));
-      return sites.length === 0 ? [] : withdrawnFinding(name, sites.sort());
-    });
-    const kept = [...spared].filter((site) => hosts.some(({ bySite }) => bySite.has(site)));
-    const findings = [this.#failures, this.#sameAddresses, withdrawn]
+    const entries = this.#ownEntries();
+    const sameAddresses = entries.flatMap(({ live, sameAddresses }) =>
+      sameAddresses.map(({ address, sites }) => sameAddressFinding(live.name, address, sites))
+    );
+    const withdrawals = entries.filter(({ withdrawn }) => withdrawn.size > 0)
+      .map(({ live, withdrawn }) => withdrawnFinding(live.name, [...withdrawn.keys()].sort()));
+    const kept = [...spared].filter((site) =>
+      entries.some(({ bySite }) => bySite.size > 1 && bySite.has(site))
+    );
+    const findings = [this.#failures, sameAddresses, withdrawals]
       .flatMap((some) => some.slice(0, MAX_FINDINGS));
     if (kept.length > 0) findings.push(suspendedFinding(kept.sort()));
     if (obstacle !== undefined) {

@@ -30,7 +30,7 @@ import { isRestricted, rankingNamespaces } from "../../snapshot/grants/rights.ts
 import { LeaseKeeper } from "./lease_keeper.ts";
 import type { SiteReport } from "../../model/fleet.ts";
 import type { SourcePorts } from "./tunnel/source_ports.ts";
-import { SITE_PLANNER } from "./sharing/site_plan.ts";
+import { sitePlanner } from "./sharing/site_plan.ts";
 import { EmptyStart } from "../../publish/empty_start.ts";
 
 interface State extends DeliveryState {
@@ -64,6 +64,7 @@ export class SourceDelivery implements RunningDelivery {
     const { lease } = this.#keeper;
     this.#start = new EmptyStart(claim.label?.process, lease.annotation("sender"));
     this.#guard = new DeletionGuard(owner);
+    const sites = sitePlanner((site) => context.directory.siteRecord(site));
     this.#reconciler = new Reconciler<State>({
       cluster,
       owner,
@@ -75,7 +76,7 @@ export class SourceDelivery implements RunningDelivery {
           `on the replica ${instanceOf(claim.holder)}, or: ${alternative}`;
         return { code: "held", reason, remedy };
       },
-      sitePlanner: () => mergeModeOf(settings()) === "refuse" ? undefined : SITE_PLANNER,
+      sitePlanner: () => mergeModeOf(settings()) === "refuse" ? undefined : sites,
       namespaces: lease,
       fence: () => lease.fence(),
       mayWrite: (name, namespace) => mayWrite(settings(), name, namespace),

@@ -61,6 +61,10 @@ export class SingleBackend implements Backend, AsyncDisposable {
     this.#contacts?.book.closed(stream);
   }
 
+  leftAt(source: string): number | undefined {
+    return this.#contacts?.book.leftAt(source);
+  }
+
   tunnelProcessOf(source: string): string | undefined {
     return this.#options.tunnels()?.hub?.current(source)?.liveProcess;
   }

@@ -1,13 +1,17 @@
 /** Keeps the last contact and report of each source of a single receiver, also across restarts. */
 import { type Clock, waitAtMost } from "../../base/clock.ts";
 import { isMapping } from "../../base/is_mapping.ts";
-import { timestampOf } from "../../base/monotonic_time.ts";
+import { monotonicTimeOf, timestampOf } from "../../base/monotonic_time.ts";
 import { parseReport, readTime } from "../../fleet/report.ts";
 import type { SiteContact } from "../../model/fleet.ts";
 import type { ReceivedStreamInfo } from "../stream/receiver_observer.ts";
 import type { StateFile } from "../../store/state_file.ts";
 
-type Entry = Pick<SiteContact, "source" | "lastContact" | "certificateExpires" | "report">;
+interface Entry
+  extends Pick<SiteContact, "source" | "lastContact" | "certificateExpires" | "report"> {
+  /** Absent while the source is connected, after a crash, and in the files of 0.3.0. */
+  readonly disconnectedAt?: string | undefined;
+}
 
 export interface ContactBookOptions {
   readonly file: Pick<StateFile<unknown>, "load" | "save">;
@@ -22,6 +26,8 @@ const MIN_SAVE_INTERVAL = 2000;
 const SAVE_INTERVAL_PER_SITE = 30;
 /** After a crash, a last contact is at most this much too early. */
 const REFRESH_INTERVAL = 600_000;
+/** The longest silence of a connection at the default heartbeat. */
+const MAX_SILENCE = 60_000;
 const LAST_SAVE_TIMEOUT = 1000;
 
 export class ContactBook implements AsyncDisposable {
@@ -41,6 +47,7 @@ export class ContactBook implements AsyncDisposable {
       this.#entries.set(stored["source"], {
         source: stored["source"],
         lastContact: readTime(stored["lastContact"]),
+        disconnectedAt: readTime(stored["disconnectedAt"]),
         certificateExpires: readTime(stored["certificateExpires"]),
         report: parseReport(JSON.stringify(stored["report"] ?? null)),
       });
@@ -64,8 +71,16 @@ export class ContactBook implements AsyncDisposable {
     return this.#entries.get(source);
   }
 
+  /** Returns the latest time at which a source that is away can have been connected. */
+  leftAt(source: string): number | undefined {
+    const { disconnectedAt, lastContact } = this.#entries.get(source) ?? {};
+    if (disconnectedAt !== undefined) return monotonicTimeOf(disconnectedAt);
+    if (lastContact === undefined) return undefined;
+    return monotonicTimeOf(lastContact) + REFRESH_INTERVAL + MAX_SILENCE;
+  }
+
   closed(stream: ReceivedStreamInfo): void {
-    this.#record(stream);
+    this.#record(stream, timestampOf(this.#options.clock.now()));
     this.#isChanged = true;
   }
 
@@ -73,19 +88,21 @@ export class ContactBook implements AsyncDisposable {
     this.#abort.abort();
     const { clock, streams } = this.#options;
     this.read();
-    if (!this.#isChanged && streams().length === 0) return;
+    for (const stream of streams()) this.closed(stream);
+    if (!this.#isChanged) return;
     await waitAtMost(clock, LAST_SAVE_TIMEOUT, this.#save());
   }
 
-  #record({ source, contact }: ReceivedStreamInfo): void {
+  #record({ source, contact }: ReceivedStreamInfo, disconnectedAt?: string): void {
     if (contact === undefined) return;
     const { lastReceived, certificateExpires, sendsReports } = contact;
     const before = this.#entries.get(source);
     // A site with an error must not look healthy between a reconnect and its first report.
     const report = sendsReports ? contact.report ?? before?.report : undefined;
-    this.#isChanged ||= before === undefined || report !== before.report;
+    this.#isChanged ||= before === undefined || report !== before.report ||
+      disconnectedAt !== before.disconnectedAt;
     const lastContact = timestampOf(lastReceived);
-    this.#entries.set(source, { source, lastContact, certificateExpires, report });
+    this.#entries.set(source, { source, lastContact, disconnectedAt, certificateExpires, report });
   }
 
   async #keepSaved(): Promise<void> {

@@ -42,7 +42,7 @@ export class SingleContacts {
     const inbound = this.#options.sources.status()
       .filter(({ name, pulled }) => !pulled && !name.startsWith(siteSourceName("")));
     return inbound.map((status) => {
-      const entry = entries.get(status.name);
+      const { disconnectedAt: _, ...entry } = entries.get(status.name) ?? { source: status.name };
       const stream = streams.get(status.name);
       const rival = this.#options.rivalOf(status.name);
       return {

@@ -1,12 +1,13 @@
 /** Tells the sources of a single receiver how their objects fare, and for which that has changed. */
 import type { SourceConflicts, UnionChanges } from "../../ingest/source_context.ts";
 import type { BlockedObject } from "../../model/blocks.ts";
-import { conflictBlock, type MergeController } from "../../publish/merge/merge_controller.ts";
-import type { BlockedEntries } from "../../publish/merge/offer.ts";
+import { conflictBlock } from "../../publish/merge/hidden.ts";
+import type { MergeController } from "../../publish/merge/merge_controller.ts";
+import type { PendingEntries } from "../../publish/merge/claim.ts";
 
 export interface UnionConflictsOptions {
   readonly merge: MergeController;
-  readonly blockedEntry: BlockedEntries;
+  readonly blockedEntry: NonNullable<PendingEntries["blocked"]>;
   /** The objects that the sinks without a stream have not written. */
   readonly sinkBlocks: () => readonly BlockedObject[];
   /** Returns the source of a published object. */
@@ -32,8 +33,11 @@ export class UnionConflicts {
       undelivered: [...this.#inCluster.get(source) ?? [], ...waiting(source)],
       lost: Array.from(merge.hidden(source), conflictBlock),
       existingHosts: (domain, reads) => merge.existingHostsOf(source, domain, reads),
-      predict: (kind, resource) => {
-        const conflict = merge.predict(source, kind, resource, blockedEntry);
+      predict: (kind, resource, isRemoved) => {
+        const conflict = merge.predict(source, kind, resource, {
+          blocked: blockedEntry,
+          isRemoved,
+        });
         return conflict && conflictBlock(conflict);
       },
     };

@@ -1,5 +1,6 @@
 /** The keys by which plans find related objects, and learn that one of them has changed. */
-import type { LiveObject } from "./objects.ts";
+import { type LiveObject, VERSION_KEY } from "./objects.ts";
+import { RULE_KINDS } from "../../model/shared_hosts.ts";
 import { namespaceOf } from "../../model/resource.ts";
 
 /** Added to the selected label of a withdrawn WorkloadEntry, so that no entry selects it. */
@@ -22,6 +23,11 @@ export function selectorKey(namespace: string, [key, value]: readonly [string, s
 /** Finds the DestinationRules that have this host, as it is written. */
 export function ruleKey(host: string): string {
   return `rule ${host.toLowerCase()}`;
+}
+
+/** Finds an owner's rules by their digest, or by their version before admission webhooks changed them. */
+export function ruleContentKey(owner: string, mark: string): string {
+  return `content ${owner} ${mark}`;
 }
 
 /** Finds the WorkloadEntries for a selector's value, withdrawn or not. */
@@ -59,5 +65,9 @@ export function indexKeysOf(live: LiveObject): string[] {
   if (rule !== undefined) keys.push(ruleKey(rule.host));
   if (selectedAs !== undefined) keys.push(workloadsKey(namespaceOf(name), selectedAs));
   if (live.tunnel !== undefined) keys.push(tunnelledKey(live.tunnel.receiver));
+  if (live.owner !== undefined && RULE_KINDS.includes(live.kind)) {
+    keys.push(ruleContentKey(live.owner, live.digest));
+    keys.push(ruleContentKey(live.owner, live.annotations[VERSION_KEY] ?? ""));
+  }
   return keys;
 }

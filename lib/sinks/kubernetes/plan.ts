@@ -5,7 +5,6 @@ import { type Scope, SERVICE } from "./api/resources.ts";
 import {
   addressConflict,
   blockCauseOf,
-  hostConflict,
   invalidMetadata,
   mutated,
   nameConflict,
@@ -16,7 +15,7 @@ import {
   terminating,
   unmanagedCopy,
 } from "./findings.ts";
-import type { ObjectIndex } from "./object_index.ts";
+import { type ConflictInput, findHostConflict } from "./host_conflicts.ts";
 import {
   hasMetadata,
   isAsStored,
@@ -24,7 +23,6 @@ import {
   isGone,
   type LiveObject,
   ownerLabel,
-  ownerNameOf,
   parentOf,
   summarizeDesired,
 } from "./objects.ts";
@@ -71,8 +69,7 @@ export interface Membership {
   readonly workloads: readonly LiveObject[];
 }
 
-export interface PlanInput {
-  readonly owner: string;
+export interface PlanInput extends ConflictInput {
   /** Objects of a kind that is missing here are left alone. */
   readonly desired: Collections;
   /** The objects that a receiver has refused, by key. They override those in `desired`. */
@@ -84,18 +81,14 @@ export interface PlanInput {
   readonly satisfied?: ReadonlySet<string>;
   /** By the owner's name for the entry. */
   readonly memberships?: ReadonlyMap<string, Membership>;
-  readonly objects: ObjectIndex;
   /** Resources in any other scope are skipped. */
   readonly isWatched: (scope: Scope) => boolean;
   /** The object that the server made of a resource. A webhook or a default may have changed it. */
   readonly storedAs: Pick<WeakMap<Resource, LiveObject>, "get">;
   /** The suffix that completes short hosts, such as `svc.cluster.local`. */
   readonly clusterDomain: string;
-  /**
-   * Whether an owner may write to a namespace. If set, a host belongs to one owner, as on a single
-   * receiver. Otherwise a shared host is only reported.
-   */
-  readonly mayWrite?: ((owner: string, namespace: string) => boolean) | undefined;
+  /** The names of the tunnelled entries whose files have `resolution: DNS`. */
+  readonly resolvedAtSite?: ReadonlySet<string> | undefined;
 }
 
 export function plan(input: PlanInput): Plan {
@@ -146,7 +139,7 @@ export function plan(input: PlanInput): Plan {
       }
       const conflict = live !== undefined && live.owner !== label
         ? { problem: nameConflict(live, owner) }
-        : findHostConflict(write, label, input);
+        : findHostConflict(write, input);
       if (conflict?.problem.severity === "error") {
         refuse(conflict.displaces ? { ...write, live: undefined } : write, conflict.problem);
         if (conflict.displaces && !live!.isTerminating) displaced.push(live!);
@@ -211,49 +204,4 @@ export function serviceOf(host: string, clusterDomain: string): string | undefin
   const [, name, namespace, domain] = /^([^.*]+)\.([^.]+)\.(svc\..+)$/.exec(host) ?? [];
   const isOfCluster = domain === clusterDomain || domain === "svc.cluster.local";
   return isOfCluster ? `${namespace}/${name}` : undefined;
-}
-
-interface Conflict {
-  readonly problem: Problem;
-  /** Whether the owner's live object must go. */
-  readonly displaces?: boolean;
-}
-
-/**
- * A host stays with the object that has it. An entry that Pinnace does not manage holds its hosts
- * only in its own namespace, where Istio would merge the endpoints.
- */
-function findHostConflict(
-  write: Write,
-  label: string,
-  { owner, objects, mayWrite }: PlanInput,
-): Conflict | undefined {
-  const { live } = write;
-  const namespace = namespaceOf(write.name);
-  let shared: Conflict | undefined;
-  for (const host of summarizeDesired(write.resource).hosts) {
-    for (const other of objects.find(host)) {
-      const [rival, theirs] = [ownerNameOf(other), namespaceOf(other.name)];
-      const isLocalOnly = rival === undefined || mayWrite === undefined;
-      if (other.owner === label || (isLocalOnly && theirs !== namespace)) continue;
-      // An owner that is kept out of the other's namespace cannot take a host from it.
-      const priority = isLocalOnly
-        ? 0
-        : Number(mayWrite(owner, theirs)) - Number(mayWrite(rival, namespace));
-      const hasHost = live?.hosts.includes(host) === true;
-      const isWeaker = priority < 0 || (priority === 0 && !isLocalOnly && lostRace(live, other));
-      const displaces = hasHost && isWeaker;
-      const isRefused = mayWrite !== undefined && priority <= 0 && (displaces || !hasHost);
-      const conflict = { problem: hostConflict(write, host, other, isRefused), displaces };
-      if (isRefused) return conflict;
-      shared ??= conflict;
-    }
-  }
-  return shared;
-}
-
-/** Two replicas can create entries for one host at once. Both then agree on the loser. */
-function lostRace(own: LiveObject | undefined, other: LiveObject): boolean {
-  if (own?.generation !== 1 || other.generation !== 1) return false;
-  return own.createdAt + own.uid > other.createdAt + other.uid;
 }

@@ -24,7 +24,7 @@ export interface PlannerOptions extends Pick<PlanInput, "owner" | "mayWrite"> {
   readonly sitePlanner?: () => SitePlanner | undefined;
 }
 
-export interface DesiredState extends Pick<PlanInput, "refused"> {
+export interface DesiredState extends Pick<PlanInput, "refused" | "resolvedAtSite"> {
   readonly collections: Collections;
 }
 
@@ -64,7 +64,7 @@ export class Planner {
   }
 
   *plan(
-    { collections: desired, refused }: DesiredState,
+    { collections: desired, refused, resolvedAtSite }: DesiredState,
     grantsOf: GrantsOf | undefined,
   ): Generator<void, OwnerPlan> {
     const { cluster, owner, mayWrite } = this.#options;
@@ -77,6 +77,7 @@ export class Planner {
       owner,
       desired,
       refused,
+      resolvedAtSite,
       mayWrite,
       clusterDomain,
       storedAs,

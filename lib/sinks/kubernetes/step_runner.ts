@@ -117,6 +117,7 @@ function send(step: Step, writer: Writer): Promise<LiveObject | DeleteResult> {
 }
 
 function describe({ verb, live, resource, endpoints, departure }: Step): string {
+  if (departure?.handedOver.length === 0) return "removed its endpoints from a shared host";
   if (departure !== undefined) return "left a host to the other sites that serve it";
   if (verb === "update" && isWithdrawn(live!)) return "restored withdrawn endpoints";
   if (endpoints !== undefined) return "updated the endpoints of blocked services in the cluster";

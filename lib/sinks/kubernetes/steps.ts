@@ -41,6 +41,8 @@ export interface Step extends Change, ClusterChange {
   readonly isDuringHold?: boolean;
   /** Set for a generated WorkloadEntry: the name of its ServiceEntry. */
   readonly parent?: string;
+  /** Set if such a WorkloadEntry shows what a blocked site offers, so it needs no entry. */
+  readonly isOffer?: boolean;
   /** Set on the deletion of an entry that stays for other sites. */
   readonly departure?: Departure | undefined;
   /** Set on the deletion of a rule because another site owns this entry. */
@@ -85,8 +87,23 @@ interface Planned extends ClusterChange {
   readonly cause: BlockCause | undefined;
 }
 
-/** Routes are written after the hosts and subsets that they refer to, and deleted before them. */
 const ROUTE_KIND = "VirtualService";
+
+/** Each phase ends before the next begins, so that no object ever refers to one that is missing. */
+const PHASES = [
+  // An entry that selects them must not be empty for a moment.
+  "writeWorkloads",
+  // A write that would be rejected must be known before those that depend on it are made.
+  "dryRuns",
+  "writeOthers",
+  // See {@link createsFurtherPort}.
+  "createFurtherPorts",
+  // Routes refer to hosts and subsets, so they come after them, and go before them.
+  "writeRoutes",
+  "deleteRoutes",
+  "deleteOthers",
+  "deleteWorkloads",
+] as const;
 
 /** The slow requests that may outlast their batch. The other connections stay free for new changes. */
 export const MAX_SLOW = MAX_IN_FLIGHT / 2;
@@ -161,11 +178,15 @@ export class Steps {
 
   /** During a slow handover, the entry already has its new owner and the rules do not. */
   #scheduleDisplaced(): void {
-    const { plan, progress: { running } } = this.#input;
+    const { plan, progress: { running, retries } } = this.#input;
     const handedOver = running.values().flatMap(({ departure }) => departure?.handedOver ?? []);
     const inHandover = new Set(handedOver.map(keyOf));
     for (const live of plan.displaced) {
-      if (!inHandover.has(keyOf(live))) this.#schedule(this.#removal(live));
+      if (inHandover.has(keyOf(live))) continue;
+      const step = this.#removal(live);
+      this.#schedule(step);
+      const problem = retries.problemOf(step);
+      if (problem !== undefined) this.#problems.add(problem);
     }
   }
 
@@ -177,7 +198,9 @@ export class Steps {
     const blocked = new Set(this.#blocked.map(keyOf));
     for (const [name, steps] of Map.groupBy(workloads?.steps ?? [], ({ parent }) => parent!)) {
       const entry = { kind: SERVICE_ENTRY, name };
-      const needed = steps.filter(({ verb }) => verb === "delete" || !absent.has(keyOf(entry)));
+      const needed = steps.filter(({ verb, isOffer }) =>
+        verb === "delete" || isOffer || !absent.has(keyOf(entry))
+      );
       for (const step of needed) this.#schedule(step);
       const isPending = needed.length > 0 && !needed.some((step) => retries.problemOf(step));
       if (isPending && !blocked.has(keyOf(entry))) this.#blocked.push({ ...entry, ...UNCONFIRMED });
@@ -260,7 +283,7 @@ export class Steps {
       if (cause === undefined) {
         const isDryRun = resource !== undefined && !tested.has(resource) &&
           dependences.dependentsOf(change).some((other) =>
-            other.step && phaseOf(other.step) <= phaseOf(step!)
+            other.step && positionOf(other.step) <= positionOf(step!)
           );
         this.#ready.push({ ...step!, isDryRun });
         continue;
@@ -299,22 +322,26 @@ export class Steps {
 }
 
 function firstPhase(steps: readonly Step[]): Step[] {
-  const first = steps.reduce((lowest, step) => Math.min(lowest, phaseOf(step)), Infinity);
+  const first = steps.reduce((lowest, step) => Math.min(lowest, positionOf(step)), Infinity);
   // Updates come first, so that a backlog of creates does not delay an edit.
   const { create = [], other = [] } = Object.groupBy(
-    steps.filter((step) => phaseOf(step) === first),
+    steps.filter((step) => positionOf(step) === first),
     ({ verb }) => verb === "create" ? verb : "other",
   );
   return [...other, ...create];
 }
 
-function phaseOf(step: Step): number {
+function positionOf(step: Step): number {
+  return PHASES.indexOf(phaseOf(step));
+}
+
+function phaseOf(step: Step): typeof PHASES[number] {
   const { kind, verb, isDryRun, parent } = step;
-  if (parent !== undefined) return verb === "delete" ? 7 : 0;
-  if (isDryRun) return 1;
-  if (verb === "delete") return kind === ROUTE_KIND ? 5 : 6;
-  if (createsFurtherPort(step)) return 3;
-  return kind === ROUTE_KIND ? 4 : 2;
+  if (parent !== undefined) return verb === "delete" ? "deleteWorkloads" : "writeWorkloads";
+  if (isDryRun) return "dryRuns";
+  if (verb === "delete") return kind === ROUTE_KIND ? "deleteRoutes" : "deleteOthers";
+  if (createsFurtherPort(step)) return "createFurtherPorts";
+  return kind === ROUTE_KIND ? "writeRoutes" : "writeOthers";
 }
 
 /**

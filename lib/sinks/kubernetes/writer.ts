@@ -13,8 +13,6 @@ import {
   isGone,
   type LiveObject,
   manifestOf,
-  OWNER_KEY,
-  ownerLabel,
   sharesSpec,
   summarizeDesired,
   summarizeLive,
@@ -25,7 +23,7 @@ import type { ObjectName } from "../../model/blocks.ts";
 import { OBJECT } from "./api/reply_shapes.ts";
 import { place, type Placed, PLACEMENT_KEY, type TunnelUse } from "./placement.ts";
 import { WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
-import type { Departure } from "./departure.ts";
+import { type Departure, handoverMetadata } from "./departure.ts";
 
 /** A failed request. */
 export interface Failure {
@@ -70,11 +68,6 @@ export const MERGE_PATCH = "application/merge-patch+json";
 export interface MergePatch {
   readonly metadata?: object;
   readonly spec?: object;
-}
-
-export function ownerPatch(owner: string): MergePatch {
-  const labels = { [OWNER_KEY]: ownerLabel(owner) };
-  return { metadata: { labels, annotations: { [OWNER_KEY]: owner } } };
 }
 
 export class Writer {
@@ -173,7 +166,7 @@ export class Writer {
   async depart(departure: Departure, isDryRun = false): Promise<DeleteResult> {
     if (isDryRun) return "tested";
     for (const live of departure.handedOver) {
-      const result = await this.update(live, ownerPatch(departure.successor!));
+      const result = await this.update(live, { metadata: handoverMetadata(live, departure) });
       if (result !== "updated") return result;
     }
     for (const live of departure.workloads) {

@@ -21,8 +21,8 @@ const withEndpoints = (name, ...endpoints) => shared(name, [], { endpoints });
 const entryOf = (union) => [...union.collections.get("ServiceEntry")][0];
 const rulesOf = (union) => union.findings().map(({ rule }) => rule);
 
-function unionOf(sites, sameName = true): Union {
-  const union = new Union({ merge: "endpoints" });
+function unionOf(sites, sameName = true, presenceOf = undefined): Union {
+  const union = new Union({ merge: "endpoints", presenceOf });
   union.setMerge("endpoints", sameName);
   for (const [name, entry] of Object.entries(sites)) union.set(name, entries(entry));
   return union;
@@ -62,7 +62,7 @@ Deno.test("shared host: the owner's new ports need more than half of the sites",
       "a",
       "ServiceEntry",
       changed,
-      (one) => agreeing.includes(one) ? changed : undefined,
+      { blocked: (one) => agreeing.includes(one) ? changed : undefined },
     );
   assertMatch(predict("b").cause.reason, /only 2 of its 4 sites/);
   assertEquals(predict("bc"), undefined);
@@ -143,20 +143,23 @@ Deno.test("same name: after any changes, a site is either served or told", () =>
 });
 
 Deno.test("withdrawals: follow connections, endpoints and the setting", async () => {
-  const union = unionOf({ a: pos("1"), b: pos("2"), c: pos("2") });
-  const pinned = entryOf(union);
   const clock = new FakeClock();
   const gone = {};
-  let current = pinned;
   using withdrawals = new Withdrawals({
     clock,
     sites: () => [..."abc"].map((name) => ({ name, disconnectedAt: gone[name] })),
-    groups: () => union.groups,
+    isConnected: (name) => !(name in gone),
+    union: () => union,
     refresh: () => current = withdrawals.filter(entryOf(union)),
     onChanged: () => {},
   });
+  const sites = { a: pos("1"), b: pos("2"), c: pos("2") };
+  const union = unionOf(sites, true, (site) => withdrawals.presenceOf(site));
+  const pinned = entryOf(union);
+  let current = pinned;
   const addresses = (entry) => decoded(entry).endpoints.map(({ address }) => address);
   const after = async (ms) => {
+    withdrawals.update();
     await clock.advance(ms);
     return [...addresses(current), ...rulesOf(withdrawals)].join(" ").replaceAll("receive/", "");
   };

@@ -18,6 +18,8 @@ Deno.test("union: a limited source loses a host to a later entry outside its nam
   union.set("edge", entries(entry("b-1/x", { hosts: ["h"] })));
   assertEquals(owners(union), ["shop/y hub"]);
   union.set("hub", entries(entry("b-2/y", { hosts: ["h"] })));
+  assertEquals(owners(union), ["b-2/y hub"], "a site owns the host, wherever its entry moves");
+  union.set("hub", entries());
   assertEquals(owners(union), ["b-1/x edge"], "a released host goes to the other claimant");
   union.set("hub", entries(entry("b-2/y", { hosts: ["h"], ...at("10.0.0.1") })));
   assertEquals(

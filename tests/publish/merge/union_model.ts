@@ -32,9 +32,11 @@ export class Model {
   #parts: { name: string; entries: ReadonlyMap<string, Entry> }[] = [
     { name: "", entries: new Map() },
   ];
-  #holders = new Map<string, string>();
   leaders = new Map<string, Claim>();
-  refused = new Set<string>();
+  /** The sources that are merged into each leader. */
+  #members = new Map<string, ReadonlySet<string>>();
+  /** The names of the entries that have lost a host. A name can occur for several sources. */
+  refused: string[] = [];
   served = new Map<string, Served>();
   readonly limits = new Map<string, readonly string[]>();
 
@@ -52,87 +54,92 @@ export class Model {
   }
 
   step(merge: MergeMode): void {
-    const order = this.#parts.map(({ name }) => name);
-    const claims = this.#claims();
-    const strong = claims.map((claim) => ({ claim, strength: this.#strength(claim, claims) }));
-    strong.sort((a, b) =>
-      a.strength - b.strength || order.indexOf(a.claim.part) - order.indexOf(b.claim.part) ||
-      (a.claim.entry.name < b.claim.entry.name ? -1 : 1)
+    const claims = this.#parts.flatMap(({ name: part, entries }) =>
+      [...entries.keys()].sort().map((name) => ({ part, entry: entries.get(name)! }))
+    );
+    const roles = new Map(claims.map((claim) => [claim, this.#role(claim, claims)]));
+    const strength = (claim: Claim) =>
+      ROLES.indexOf(roles.get(claim)!) + (this.#overreaches(claim, claims) ? ROLES.length : 0);
+    const isEmptyMember = (claim: Claim) =>
+      Number(roles.get(claim) === "member" && claim.entry.addresses.length === 0);
+    const ranked = claims.toSorted((a, b) =>
+      strength(a) - strength(b) || isEmptyMember(a) - isEmptyMember(b)
     );
     const leaders: Claim[] = [];
-    for (const { claim } of strong) {
-      if (!leaders.some((l) => contend(l, claim))) leaders.push(claim);
+    const names = new Map<string, Claim>();
+    for (const claim of ranked) {
+      if (names.has(claim.entry.name)) continue;
+      const leads = !leaders.some((leader) => contend(leader, claim));
+      if (leads) leaders.push(claim);
+      const keepsName = merge === "endpoints" && roles.get(claim) === "member";
+      if (leads || keepsName) names.set(claim.entry.name, claim);
+    }
+    const members = new Map(leaders.map((leader) => [leader, [] as Claim[]]));
+    this.refused = [];
+    for (const other of ranked.filter((claim) => !leaders.includes(claim))) {
+      const { name, port } = other.entry;
+      if ((names.get(name) ?? other) !== other) continue;
+      const target = leaders.find((one) => haveEqualHosts(one, other) && one.entry.port === port);
+      const isMerged = merge === "endpoints" && target !== undefined &&
+        this.mayWrite(other.part, target.entry.name) && members.get(target)!.length < MERGED;
+      if (isMerged) members.get(target)!.push(other);
+      else this.refused.push(name);
+      if (isMerged) names.set(name, other);
     }
     this.leaders = new Map(leaders.map((claim) => [claim.entry.name, claim]));
-    const others = claims.filter((claim) => !leaders.includes(claim));
-    others.sort((a, b) =>
-      order.indexOf(a.part) - order.indexOf(b.part) || (a.entry.name < b.entry.name ? -1 : 1)
-    );
-    this.#serve(others, merge);
-  }
-
-  #serve(others: readonly Claim[], merge: MergeMode): void {
-    const members = new Map([...this.leaders].map(([name, leader]) => [name, [leader]]));
-    this.refused = new Set();
-    const byName = [...this.leaders.keys()].sort();
-    for (const other of others) {
-      const target = byName.find((name) => {
-        const leader = this.leaders.get(name)!;
-        return haveEqualHosts(leader, other) && leader.entry.port === other.entry.port;
-      });
-      const isMerged = merge === "endpoints" && target !== undefined &&
-        this.mayWrite(other.part, target) && members.get(target)!.length <= MERGED;
-      if (isMerged) members.get(target)!.push(other);
-      else this.refused.add(other.entry.name);
+    this.#members = new Map();
+    this.served = new Map();
+    for (const [leader, own] of members) {
+      this.#members.set(leader.entry.name, new Set(own.map(({ part }) => part)));
+      this.served.set(leader.entry.name, serve([leader, ...claims.filter((c) => own.includes(c))]));
     }
-    this.served = new Map([...members].map(([name, claims]) => {
-      const addresses = new Map<string, string>();
-      for (const { part, entry: { addresses: own } } of claims) {
-        const label = claims.length === 1 ? "" : part === "" ? "local" : part;
-        for (const address of own) if (!addresses.has(address)) addresses.set(address, label);
-      }
-      const texts = [...addresses].map(([address, label]) => `${address} ${label}`);
-      return [name, { part: claims[0]!.part, addresses: texts.sort() }];
-    }));
   }
 
-  #claims(): Claim[] {
-    const names = new Set(this.#parts.flatMap(({ entries }) => [...entries.keys()]));
-    const holders = new Map<string, string>();
-    for (const name of names) {
-      const offers = this.#parts.filter(({ entries }) => entries.has(name)).map((p) => p.name);
-      const had = this.#holders.get(name);
-      const keeps = offers[0] !== "" && had !== undefined && offers.includes(had);
-      holders.set(name, keeps ? had : offers[0]!);
-    }
-    this.#holders = holders;
-    return [...holders].map(([name, part]) => ({
-      part,
-      entry: this.#parts.find((one) => one.name === part)!.entries.get(name)!,
-    }));
-  }
-
-  #strength(claim: Claim, claims: readonly Claim[]): number {
-    if (claim.part === "") return 0;
-    return this.#hold(claim, claims) + (this.#overreaches(claim, claims) ? 3 : 0);
-  }
-
-  #overreaches(claim: Claim, claims: readonly Claim[]): boolean {
-    return claims.some((other) =>
-      contend(claim, other) && !this.mayWrite(claim.part, other.entry.name) &&
-      this.mayWrite(other.part, claim.entry.name)
+  #role(claim: Claim, claims: readonly Claim[]): string {
+    const { part, entry } = claim;
+    if (part === "") return "local";
+    const leaders = [...this.leaders.values()];
+    const has = (one: Claim, key: string) => keysOf(one).includes(key);
+    const owners = keysOf(claim)
+      .filter((key) => [...claims, ...leaders].some((one) => one.part !== part && has(one, key)))
+      .flatMap((key) => leaders.find((one) => has(one, key))?.part ?? []);
+    if (owners.length > 0 && owners.every((owner) => owner === part)) return "owner";
+    const isMember = leaders.some((one) =>
+      this.#members.get(one.entry.name)!.has(part) && haveEqualHosts(one, claim) &&
+      one.entry.port === entry.port
     );
+    if (isMember) return "member";
+    return owners.includes(part) ? "partOwner" : "newcomer";
   }
 
-  #hold(claim: Claim, claims: readonly Claim[]): number {
-    const had = this.leaders.get(claim.entry.name);
-    if (had?.part !== claim.part) return 3;
-    const contested = claim.entry.hosts.filter((host) =>
-      claims.some(({ part, entry }) => part !== claim.part && entry.hosts.includes(host))
-    );
-    const kept = contested.filter((host) => had.entry.hosts.includes(host)).length;
-    return kept === contested.length ? 1 : kept > 0 ? 2 : 3;
+  /** An entry whose name another source keeps has no effect on hosts. */
+  #overreaches(claim: Claim, all: readonly Claim[]): boolean {
+    const claims = all.filter(({ part, entry: { name } }) => {
+      const owner = this.leaders.get(name)?.part ?? part;
+      return owner === part || !all.some((one) => one.part === owner && one.entry.name === name);
+    });
+    return claims.includes(claim) &&
+      claims.some((other) =>
+        contend(claim, other) && !this.mayWrite(claim.part, other.entry.name) &&
+        this.mayWrite(other.part, claim.entry.name)
+      );
   }
+}
+
+const ROLES = ["local", "owner", "member", "partOwner", "newcomer"];
+
+function keysOf({ entry }: Claim): string[] {
+  return [...entry.hosts, entry.name];
+}
+
+function serve(claims: readonly Claim[]): Served {
+  const addresses = new Map<string, string>();
+  for (const { part, entry: { addresses: own } } of claims) {
+    const label = claims.length === 1 ? "" : part === "" ? "local" : part;
+    for (const address of own) if (!addresses.has(address)) addresses.set(address, label);
+  }
+  const texts = [...addresses].map(([address, label]) => `${address} ${label}`);
+  return { part: claims[0]!.part, addresses: texts.sort() };
 }
 
 function contend(a: Claim, b: Claim): boolean {

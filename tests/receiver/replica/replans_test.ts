@@ -2,7 +2,7 @@
 import { assertEquals } from "@std/assert";
 import fc from "../../fast_check.ts";
 import { runToCompletion } from "../../../lib/base/run_to_completion.ts";
-import { SITE_PLANNER } from "../../../lib/receiver/replica/sharing/site_plan.ts";
+import { sitePlanner as plannerOfSites } from "../../../lib/receiver/replica/sharing/site_plan.ts";
 import { Cluster } from "../../../lib/sinks/kubernetes/cluster.ts";
 import { manifestOf, summarizeLive } from "../../../lib/sinks/kubernetes/objects.ts";
 import { Planner } from "../../../lib/sinks/kubernetes/planner.ts";
@@ -60,7 +60,7 @@ class Site {
   readonly #planner;
 
   constructor(readonly cluster, readonly owner, public objects, merges = true) {
-    const sitePlanner = () => merges ? SITE_PLANNER : undefined;
+    const sitePlanner = () => merges ? plannerOfSites(() => undefined) : undefined;
     this.options = { cluster, owner, sitePlanner, settings: () => SETTINGS, mayWrite: () => true };
     this.#planner = new Planner(this.options, { retries: new Retries(), storedAs: new WeakMap() });
   }

@@ -1,46 +1,58 @@
-/** The part of a ServiceEntry on which the sites that serve it must agree. */
-import { isGone, type LiveObject, summarizeDesired } from "../../../sinks/kubernetes/objects.ts";
+/** Reads the definitions of entries: those that a site has sent, and those in a cluster. */
+import { cachedByIdentity } from "../../../base/cached_by_identity.ts";
+import { define, type Definition, DEFINITION_ID_PREFIX } from "../../../hosts/definition.ts";
 import type { Resource } from "../../../model/resource.ts";
-import { decodeEntry } from "../../../wire/decode_entry.ts";
-import { contentHash } from "../../../wire/hash.ts";
-import { SELECTOR_KEY } from "../../../sinks/kubernetes/spec_summary.ts";
+import { isGone, type LiveObject, summarizeDesired } from "../../../sinks/kubernetes/objects.ts";
+import { mappings, SELECTOR_KEY } from "../../../sinks/kubernetes/spec_summary.ts";
+import { editEntry } from "../../../snapshot/endpoints.ts";
 import { SERVICE_ENTRY } from "../../../snapshot/instances.ts";
+import { decodeEntry } from "../../../wire/decode_entry.ts";
 
-export interface Definition {
-  /**
-   * The value of the entry's selector. It is a hash of the hosts, ports, resolution and location, so
-   * an endpoint gets only the traffic that its own site has asked for.
-   */
-  readonly id: string;
-  readonly hosts: readonly string[];
-}
-
-const PREFIX = "shared-";
-
-const definitions = new WeakMap<Resource, Definition | undefined>();
-
-/** Returns undefined if the entry's endpoints cannot be WorkloadEntries beside those of others. */
-export function definitionOf(resource: Resource): Definition | undefined {
-  if (!definitions.has(resource)) definitions.set(resource, readDefinition(resource));
-  return definitions.get(resource);
-}
-
-function readDefinition(resource: Resource): Definition | undefined {
-  const { hosts, invalid, problem, hasSelector } = summarizeDesired(resource);
+/** The ID is the value of the entry's selector, so an endpoint gets only what its site has asked for. */
+export const definitionOf = cachedByIdentity((resource: Resource): Definition => {
+  const { hosts, invalid, problem, hasSelector = false } = summarizeDesired(resource);
   const entry = decodeEntry(resource)?.entry;
-  if (entry === undefined || invalid || problem || hasSelector) return undefined;
-  const { resolution, location, endpoints } = entry;
-  const usesEndpoints = resolution === "STATIC" || (resolution === "DNS" && endpoints.length > 0);
+  const { ports = [], resolution = "NONE", location = "", endpoints = [] } = entry ?? {};
+  const hasEndpoints = endpoints.length > 0;
+  const definition = define({ hosts, ports, resolution, location, hasSelector, hasEndpoints });
   const hasSocket = endpoints.some(({ address }) => address.startsWith("unix://"));
-  if (!usesEndpoints || hasSocket) return undefined;
-  const ports = entry.ports.map((one) => `${one.number}/${one.protocol.toUpperCase()} ${one.name}`);
-  const text = JSON.stringify([hosts.toSorted(), ports.sort(), resolution, location]);
-  return { id: PREFIX + contentHash([text]), hosts };
+  const usesEndpoints = resolution === "STATIC" || resolution === "DNS";
+  if (usesEndpoints && !hasSocket && !invalid && !problem) return definition;
+  return { ...definition, unshareable: "its endpoints cannot be WorkloadEntries" };
+});
+
+/** Returns a tunnelled entry with the resolution that it has in its site's file. */
+export const withDnsResolution = cachedByIdentity((tunnelled: Resource): Resource => {
+  return editEntry(tunnelled, decodeEntry(tunnelled)!, { resolution: "DNS" });
+});
+
+/** Returns the ID that an entry with endpoint names has when it comes through a tunnel. */
+export function tunnelledIdOf(named: Resource): string {
+  const { entry } = decodeEntry(named)!;
+  const { hosts } = summarizeDesired(named);
+  return define({ ...entry, hosts, resolution: "STATIC", hasSelector: false, hasEndpoints: true })
+    .id;
 }
 
 /** Returns the {@link Definition.id} of an entry in the cluster that other sites can join. */
 export function sharedIdOf(live: LiveObject): string | undefined {
   const id = live.selector?.[SELECTOR_KEY];
   const isUsable = live.kind === SERVICE_ENTRY && live.owner !== undefined && !isGone(live);
-  return isUsable && id?.startsWith(PREFIX) ? id : undefined;
+  return isUsable && id?.startsWith(DEFINITION_ID_PREFIX) ? id : undefined;
 }
+
+/** The entry must have a {@link sharedIdOf}. That counts, even if someone has edited the rest. */
+export const liveDefinitionOf = cachedByIdentity((entry: LiveObject): Definition => {
+  const { ports, resolution = "NONE", location = "MESH_EXTERNAL" } = JSON.parse(entry.spec);
+  const definition = define({
+    hosts: entry.hosts,
+    ports: mappings(ports).map(({ number, protocol = "", name }) => {
+      return { number: Number(number), protocol: String(protocol), name: String(name) };
+    }),
+    resolution,
+    location,
+    hasSelector: false,
+    hasEndpoints: true,
+  });
+  return { ...definition, id: sharedIdOf(entry)!, unshareable: undefined };
+});

@@ -5,35 +5,28 @@ import { SERVICE_ENTRY } from "../../../snapshot/instances.ts";
 import { listFirst } from "../../../base/text.ts";
 import type { ObjectName } from "../../../model/blocks.ts";
 import type { Obstacle } from "../../../sinks/kubernetes/workloads/changes.ts";
+import { describeMinority } from "../../../hosts/findings.ts";
+import type { Minority } from "../../../hosts/verdict.ts";
+import { liveDefinitionOf } from "./definition.ts";
 
 /** A site must not learn the names of others. */
 const OWNER_REMEDY = `the owner, which the entry's annotation ${OWNER_KEY} names; if that site ` +
   "is gone or revoked, `pinnace cluster remove` passes the entry on";
 
 export function differentDefinition(name: string, entry: LiveObject): Problem {
-  const { ports = [], resolution, location = "MESH_EXTERNAL" } = JSON.parse(entry.spec);
-  const texts = ports.map((one: Record<string, unknown>) =>
-    `${one.number}/${one.protocol} ${one.name}`
-  );
+  const { hosts, ports, resolution, location } = liveDefinitionOf(entry);
   return problem(
     RULES.sharedHost,
     { kind: SERVICE_ENTRY, name },
     `it differs from ${entry.name}, which another site owns and which has the hosts ` +
-      `${listFirst(entry.hosts, 3)}, the ports ${
-        listFirst(texts, 5)
-      }, ${resolution} and ${location}`,
+      `${listFirst(hosts, 3)}, the ports ${listFirst(ports, 20)}, ${resolution} and ${location}`,
     `use the same, or make this change at most sites and at ${OWNER_REMEDY}`,
   );
 }
 
-export function awaitsOtherSites(name: string, agreeing: number, serving: number): Problem {
-  return problem(
-    RULES.sharedHost,
-    { kind: SERVICE_ENTRY, name },
-    "the change of its hosts, ports, resolution or location would drop the endpoints of other " +
-      `sites: only ${agreeing} of the ${serving} that serve it have made it`,
-    "it applies once more than half have; remove sites that are gone with `pinnace cluster remove`",
-  );
+export function awaitsOtherSites(name: string, minority: Minority): Problem {
+  const { reason, remedy } = describeMinority(minority, "pinnace cluster remove");
+  return problem(RULES.sharedHost, { kind: SERVICE_ENTRY, name }, reason, remedy);
 }
 
 export function differentRule(rule: ObjectName, entry: LiveObject): Problem {

@@ -4,7 +4,6 @@ import {
   type LiveObject,
   ownerLabel,
   summarizeDesired,
-  VERSION_KEY,
 } from "../../../sinks/kubernetes/objects.ts";
 import {
   type Membership,
@@ -18,9 +17,13 @@ import type {
   SitePlanner,
 } from "../../../sinks/kubernetes/site_planner.ts";
 import { keyOf, type ObjectName } from "../../../model/blocks.ts";
-import { departureFrom, entriesOf } from "./members.ts";
+import { entriesOf, entriesWithHosts, workloadsOf } from "./members.ts";
+import { departureFrom, rulesLeftBehind, unfinishedHandovers } from "./handover.ts";
+import type { SiteRecords } from "./offers.ts";
+import { planRules } from "./site_rules.ts";
+import type { SiteInput } from "./site_verdict.ts";
 import { type GrantsOf, liveClaims } from "../../../sinks/kubernetes/confinement.ts";
-import { type EntryDecision, SiteEntries } from "./site_entries.ts";
+import { type EntryAction, type EntryPlan, SiteEntries } from "./site_entries.ts";
 import { namespaceOf } from "../../../model/resource.ts";
 import { canonicalHost } from "../../../snapshot/grants/hosts.ts";
 import { existingWorkloads } from "../../../sinks/kubernetes/workloads/changes.ts";
@@ -31,18 +34,17 @@ import { ObjectIndex } from "../../../sinks/kubernetes/object_index.ts";
 import { WorkloadGenerator } from "../../../sinks/kubernetes/workloads/generate.ts";
 import { blockCauseOf, type Problem } from "../../../sinks/kubernetes/findings.ts";
 import { SELECTOR_KEY } from "../../../sinks/kubernetes/spec_summary.ts";
-import { type Claims, claimsOfResource } from "../../../snapshot/grants/claims.ts";
-import { differentRule } from "./findings.ts";
 import { Collection } from "../../../snapshot/collection.ts";
-import { RULE_KINDS } from "../../../model/shared_hosts.ts";
 import type { Departure } from "../../../sinks/kubernetes/departure.ts";
 
-export const SITE_PLANNER: SitePlanner = {
-  entriesToShare,
-  joinRule,
-  findMemberships,
-  plan: planSite,
-};
+export function sitePlanner(records: SiteRecords): SitePlanner {
+  return {
+    entriesToShare,
+    joinRule,
+    findMemberships,
+    plan: (input, generator) => planSite({ ...input, records }, generator),
+  };
+}
 
 /** Returns the test whether a site may add its endpoints to another owner's entry. */
 function joinRule(
@@ -70,7 +72,7 @@ function findMemberships(
     if (found?.owner === owner && !isGone(found)) continue;
     // After a site has moved to another host, its newest endpoints serve that one.
     const wanted = input.desired.get(SERVICE_ENTRY)?.get(name);
-    const wantedId = wanted && definitionOf(wanted)?.id;
+    const wantedId = wanted && definitionOf(wanted).id;
     const entries = [...new Set(workloads.flatMap((one) => entriesOf(objects, one)))]
       .filter((one) => one.owner !== owner && mayJoin(one));
     const entry = entries.find((one) => sharedIdOf(one) === wantedId) ?? entries[0];
@@ -91,13 +93,13 @@ function findMemberships(
 
 function entriesToShare(desired: Collections, objects: ObjectIndex): string[] {
   return [...desired.get(SERVICE_ENTRY) ?? []].flatMap((resource) => {
-    const others = summarizeDesired(resource).hosts.flatMap((host) => [...objects.find(host)]);
-    return [resource, ...others.filter(sharedIdOf)].map(({ name }) => name);
+    const others = entriesWithHosts(objects, summarizeDesired(resource).hosts);
+    return [resource, ...others].map(({ name }) => name);
   });
 }
 
 function* planSite(
-  input: SharingInput,
+  input: SiteInput,
   generator: WorkloadGenerator,
 ): Generator<void, SitePlan> {
   generator.startPlan();
@@ -107,28 +109,63 @@ function* planSite(
     ...existingWorkloads(input).keys(),
   ]);
   const site = new SiteEntries(input, generator);
-  const decisions: (EntryDecision & ObjectName)[] = [];
+  const plans: (EntryPlan & ObjectName)[] = [];
   for (const name of names) {
-    const decision = site.decide(name);
-    if (decision.withSelector) summarizeDesired(decision.withSelector); // caches it for `plan`
-    decisions.push({ kind: SERVICE_ENTRY, name, ...decision });
+    const entry = site.plan(name);
+    if (entry.action.is === "owner") summarizeDesired(entry.action.entry); // caches it for `plan`
+    plans.push({ kind: SERVICE_ENTRY, name, ...entry });
     yield;
   }
+  const namesOf = (...actions: EntryAction["is"][]): string[] =>
+    plans.filter(({ action }) => actions.includes(action.is)).map(({ name }) => name);
   const reshaped = entries.patch(
-    decisions.flatMap(({ withSelector }) => withSelector ?? []),
-    decisions.filter(({ isLeaving }) => isLeaving).map(({ name }) => name),
+    plans.flatMap(({ action }) => action.is === "owner" ? action.entry : []),
+    namesOf("leaving", "emptied"),
   );
   const desired = new Map(input.desired).set(SERVICE_ENTRY, reshaped);
-  const followed = decisions.flatMap(({ name, joined, lostTo }) =>
-    joined ?? lostTo ?? input.memberships?.get(name)?.entry ?? []
+  const rules = planRules(input, plans.flatMap(({ ruleOwner }) => ruleOwner ?? []));
+  const handovers = unfinishedHandovers(input.objects.ownedBy(ownerLabel(input.owner)), input);
+  const evictedBy = new Map([...rules.evictedBy].filter(([rule]) => !handovers.has(rule)));
+  const refusals = [
+    ...plans.flatMap(({ action }) => action.is === "blocked" ? action.refusal : []),
+    ...rules.refusals,
+  ];
+  const planned = plan({
+    ...input,
+    desired,
+    refused: withRefusals(input, desired, refusals),
+    satisfied: new Set([
+      ...namesOf("member").map((name) => keyOf({ kind: SERVICE_ENTRY, name })),
+      ...rules.satisfied,
+      ...findIdentical(input),
+    ]),
+    evicted: [...new Set([...input.evicted ?? [], ...evictedBy.keys(), ...handovers.keys()])],
+    problems: [...input.problems ?? [], ...refusals],
+  });
+  const { departures, staying } = planDepartures(planned, input, reshaped, namesOf("emptied"));
+  const elsewhere = new Set([...staying, ...evictedBy.keys(), ...handovers.keys()]);
+  const blocked = plans.flatMap(({ kind, name, problem }) =>
+    problem?.severity === "error" ? { kind, name, ...blockCauseOf(problem) } : []
   );
-  const rules = compareRules(input, followed);
-  const satisfied = new Set([
-    ...decisions.filter(({ joined }) => joined).map(keyOf),
-    ...rules.satisfied,
-    ...findIdentical(input),
-  ]);
-  const refusals = [...decisions.flatMap(({ refusal }) => refusal ?? []), ...rules.refusals];
+  const owners = new Set(plans.map(({ ruleOwner }) => ruleOwner?.owner));
+  return {
+    plan: { ...planned, orphans: planned.orphans.filter((one) => !elsewhere.has(one)) },
+    shaped: {
+      desired,
+      steps: plans.flatMap(({ name, steps }) => steps.map((step) => ({ ...step, parent: name }))),
+      problems: plans.flatMap(({ problem }) => problem ?? []),
+    },
+    results: { blocked, departures: new Map([...departures, ...handovers]), evictedBy },
+    dependsOn: ({ kind, owner, selectedAs }) =>
+      kind === WORKLOAD_ENTRY ? site.readsMembers && selectedAs !== undefined : owners.has(owner),
+  };
+}
+
+function withRefusals(
+  input: PlanInput,
+  desired: Collections,
+  refusals: readonly Problem[],
+): PlanInput["refused"] {
   const refused = new Map(input.refused);
   for (const why of refusals) {
     const { kind } = why;
@@ -136,37 +173,7 @@ function* planSite(
     const object = { kind, resource, cause: blockCauseOf(why), hasRefusedEndpoints: false };
     refused.set(keyOf({ kind, name: resource.name }), object);
   }
-  const planned = plan({
-    ...input,
-    desired,
-    refused,
-    satisfied,
-    evicted: [...new Set([...input.evicted ?? [], ...rules.evictedBy.keys()])],
-    problems: [...input.problems ?? [], ...refusals],
-  });
-  const departures = findDepartures(planned, input, reshaped);
-  const elsewhere = new Set([
-    ...departures.values().flatMap(({ handedOver }) => handedOver.slice(1)),
-    ...rules.evictedBy.keys(),
-  ]);
-  const blocked = decisions.flatMap(({ kind, name, problem }) =>
-    problem?.severity === "error" ? { kind, name, ...blockCauseOf(problem) } : []
-  );
-  const owners = new Set(followed.map(({ owner }) => owner));
-  const isCounting = decisions.some(({ awaitsOthers }) => awaitsOthers);
-  return {
-    plan: { ...planned, orphans: planned.orphans.filter((one) => !elsewhere.has(one)) },
-    shaped: {
-      desired,
-      steps: decisions.flatMap(({ name, steps }) =>
-        steps.map((step) => ({ ...step, parent: name }))
-      ),
-      problems: decisions.flatMap(({ problem }) => problem ?? []),
-    },
-    results: { blocked, departures, evictedBy: rules.evictedBy },
-    dependsOn: ({ kind, owner, selectedAs }) =>
-      kind === WORKLOAD_ENTRY ? isCounting && selectedAs !== undefined : owners.has(owner),
-  };
+  return refused;
 }
 
 /** Yields the keys of the objects that another site has written from the same file. */
@@ -181,70 +188,43 @@ function* findIdentical({ desired, objects, owner }: PlanInput): Generator<strin
   }
 }
 
-interface RuleVerdicts {
-  /** The keys of the rules that are in force already. */
-  readonly satisfied: readonly string[];
-  readonly refusals: readonly Problem[];
-  /** Maps each rule that the site wrote before it joined to the other owner's entry. */
-  readonly evictedBy: ReadonlyMap<LiveObject, LiveObject>;
+interface Departures {
+  readonly departures: ReadonlyMap<LiveObject, Departure>;
+  /** The objects that the site no longer wants, but must not delete. */
+  readonly staying: readonly LiveObject[];
 }
 
-/** Compares a site's rules for the hosts of other owners' entries with those of the owners. */
-function compareRules(input: PlanInput, followed: readonly LiveObject[]): RuleVerdicts {
-  const { objects, desired, refused, owner } = input;
-  const domain = input.clusterDomain;
-  const byHost = new Map(
-    followed.flatMap((entry) => liveClaims(entry, domain).hosts.map((host) => [host, entry])),
-  );
-  const entryFor = ({ hosts }: Claims) => hosts.map((host) => byHost.get(host)).find(Boolean);
-  const owners = new Set(followed.map((entry) => entry.owner!));
-  const inForce = new Set(
-    owners.values().flatMap((one) => objects.ownedBy(one)).flatMap((live) => [
-      `${live.owner} ${live.digest}`,
-      // The version is that of the rule before admission webhooks changed it.
-      `${live.owner} ${live.annotations[VERSION_KEY]}`,
-    ]),
-  );
-  const satisfied: string[] = [];
-  const refusals: Problem[] = [];
-  for (const kind of RULE_KINDS) {
-    for (const resource of desired.get(kind) ?? []) {
-      const rule = claimsOfResource(kind, resource, domain);
-      const entry = entryFor(rule);
-      if (entry === undefined || refused?.has(keyOf(rule))) continue;
-      const marks = [summarizeDesired(resource).digest, resource.version];
-      if (marks.some((mark) => inForce.has(`${entry.owner} ${mark}`))) satisfied.push(keyOf(rule));
-      else refusals.push(differentRule(rule, entry));
-    }
-  }
-  const evictedBy = new Map<LiveObject, LiveObject>();
-  for (const live of objects.ownedBy(ownerLabel(owner))) {
-    if (!RULE_KINDS.includes(live.kind) || !live.isWritten) continue;
-    const entry = entryFor(liveClaims(live, domain));
-    if (entry !== undefined) evictedBy.set(live, entry);
-  }
-  return { satisfied, refusals, evictedBy };
-}
-
-function findDepartures(
+function planDepartures(
   { orphans, displaced }: Plan,
-  { objects, memberships, clusterDomain }: PlanInput,
+  input: SiteInput,
   entries: Collection,
-): Map<LiveObject, Departure> {
+  emptied: readonly string[],
+): Departures {
+  const { objects, memberships } = input;
   const departures = new Map<LiveObject, Departure>();
+  const staying: LiveObject[] = [];
   const selectors = new Set(
     Array.from(entries, (one) => summarizeDesired(one).selector?.[SELECTOR_KEY]),
   );
-  for (const live of orphans.filter(({ kind }) => kind === SERVICE_ENTRY)) {
-    // After a rename, the new entry selects the other sites' endpoints.
-    if (selectors.has(sharedIdOf(live)) || memberships?.has(live.name)) continue;
-    const departure = departureFrom(objects, live, clusterDomain);
-    if (departure !== undefined) departures.set(live, departure);
+  const isEmptied = new Set(emptied);
+  for (const live of orphans.filter((one) => sharedIdOf(one) && !memberships?.has(one.name))) {
+    if (isEmptied.has(live.name)) {
+      const workloads = workloadsOf(objects, live).filter(({ owner }) => owner === live.owner);
+      departures.set(live, { handedOver: [], workloads: workloads.toArray() });
+    } else if (selectors.has(sharedIdOf(live))) {
+      // After a rename, the new entry selects the members. Only the old one lists inherited rules.
+      if (rulesLeftBehind(live, input).length > 0) staying.push(live);
+    } else {
+      const departure = departureFrom(live, input);
+      if (departure === undefined) continue;
+      departures.set(live, departure);
+      staying.push(...departure.handedOver.slice(1));
+    }
   }
   for (const live of [...orphans, ...displaced]) {
     const membership = memberships?.get(live.name);
     if (membership?.asOwn !== live) continue;
     departures.set(live, { handedOver: [], workloads: membership.workloads });
   }
-  return departures;
+  return { departures, staying };
 }

@@ -1,55 +1,64 @@
-/** Decides which endpoints of disconnected or unhealthy sites are withdrawn or restored. Does no I/O. */
-import { type LiveObject, ownerNameOf } from "../../../sinks/kubernetes/objects.ts";
-import { workloadsOf } from "./members.ts";
-import { type Absences, failingSites, sitesToWithdraw } from "../../../model/shared_hosts.ts";
-import { ObjectIndex } from "../../../sinks/kubernetes/object_index.ts";
-import { SERVICE_ENTRY } from "../../../snapshot/instances.ts";
-import { isPrivateAddress } from "../../../model/private_address.ts";
+/** Carries out the withdrawals from one shared entry. Does no I/O. */
+import { decideHost } from "../../../hosts/decide_host.ts";
+import type { Offer, SiteName } from "../../../hosts/offer.ts";
+import { findSameAddresses, type SameAddress } from "../../../hosts/same_addresses.ts";
+import type { WithdrawalReason } from "../../../hosts/verdict.ts";
 import { isWithdrawn } from "../../../sinks/kubernetes/index_keys.ts";
+import type { ObjectIndex } from "../../../sinks/kubernetes/object_index.ts";
+import type { LiveObject } from "../../../sinks/kubernetes/objects.ts";
+import { workloadsOf } from "./members.ts";
+import { type EntryOffers, groupBySite, readSites, REPLICA_POLICY } from "./offers.ts";
 
-/** An entry that several sites serve, or that has withdrawn endpoints. */
-export interface SharedHost {
-  readonly name: string;
-  readonly bySite: ReadonlyMap<string, readonly LiveObject[]>;
+/** An entry that has members, or withdrawn endpoints. */
+export interface SharedEntry {
+  readonly live: LiveObject;
+  readonly offers: EntryOffers;
+  /** Has only the endpoints whose tunnel, if any, is up. */
+  readonly bySite: ReadonlyMap<SiteName, readonly LiveObject[]>;
+  /** The sites that the cluster leaves out now. */
+  readonly withdrawn: ReadonlyMap<SiteName, WithdrawalReason>;
+  readonly sameAddresses: readonly SameAddress[];
 }
 
-export interface WithdrawalInput extends Absences {
+export interface WithdrawalInput {
+  readonly absent: ReadonlySet<SiteName>;
   /** Whether a site's endpoints may stay withdrawn, although this replica would not withdraw them. */
-  readonly mayStayWithdrawn: (site: string) => boolean;
+  readonly mayStayWithdrawn: (site: SiteName) => boolean;
 }
 
-export function findSharedHosts(objects: ObjectIndex): SharedHost[] {
-  return objects.ofKind(SERVICE_ENTRY).flatMap((entry) => {
-    // A site whose tunnel is down serves nothing, so it cannot stand in for another.
-    const workloads = workloadsOf(objects, entry).filter(({ tunnel }) => !tunnel || tunnel.address);
-    const bySite = Map.groupBy(workloads, (one) => ownerNameOf(one)!);
-    return bySite.size > 1 || workloads.some(isWithdrawn) ? [{ name: entry.name, bySite }] : [];
-  }).toArray();
+/** Returns undefined if there is nothing to withdraw or restore. */
+export function readSharedEntry(objects: ObjectIndex, live: LiveObject): SharedEntry | undefined {
+  const all = workloadsOf(objects, live).toArray();
+  if (!all.some((one) => one.owner !== live.owner || isWithdrawn(one))) return undefined;
+  const bySite = groupBySite(all.filter(({ tunnel }) => !tunnel || tunnel.address));
+  const withdrawn = new Map<SiteName, WithdrawalReason>();
+  for (const [site, workloads] of bySite) {
+    if (!workloads.some(isWithdrawn)) continue;
+    withdrawn.set(site, workloads.every(({ isUnhealthy }) => isUnhealthy) ? "failing" : "absent");
+  }
+  const endpoints = bySite.entries().flatMap(([site, workloads]) =>
+    workloads.map(({ spec }) => {
+      const { address = "", network = "" } = JSON.parse(spec);
+      return { site, address: String(address), network: String(network) };
+    })
+  );
+  const offers = readSites(objects, live, () => undefined);
+  return { live, offers, bySite, withdrawn, sameAddresses: findSameAddresses(endpoints) };
 }
 
 /** Returns the WorkloadEntries that are withdrawn and should not be, or the reverse. */
-export function planWithdrawal({ bySite }: SharedHost, input: WithdrawalInput): LiveObject[] {
+export function planWithdrawal(entry: SharedEntry, input: WithdrawalInput): LiveObject[] {
+  const { offers: { state, owner, others }, bySite } = entry;
   const { absent, mayStayWithdrawn } = input;
-  const isAway = (site: string) =>
-    absent.has(site) || (mayStayWithdrawn(site) && bySite.get(site)!.some(isWithdrawn));
-  const withdrawn = sitesToWithdraw(new Set(bySite.keys()), new Set(bySite.keys().filter(isAway)));
-  const remaining = [...bySite].filter(([site]) => !withdrawn.has(site));
-  const failing = failingSites(remaining, ({ isUnhealthy }) => isUnhealthy === true);
-  return [...bySite].flatMap(([site, workloads]) => {
-    if (!withdrawn.has(site) && !failing.has(site)) return workloads.filter(isWithdrawn);
-    const isDue = absent.has(site) || failing.has(site);
-    return isDue ? workloads.filter((one) => !isWithdrawn(one)) : [];
+  const offers = [owner, ...others].map((offer): Offer => {
+    const { site } = offer;
+    const isAway = absent.has(site) || (mayStayWithdrawn(site) && entry.withdrawn.has(site));
+    return { ...offer, presence: isAway ? "absent" : "connected" };
   });
-}
-
-/** Returns the sites that have each private address which more than one of them uses. */
-export function findSameAddresses({ bySite }: SharedHost): [address: string, sites: string[]][] {
-  const endpoints = [...bySite].flatMap(([site, workloads]) =>
-    workloads.map((one) => ({ site, spec: JSON.parse(one.spec) }))
-  ).filter(({ spec }) => isPrivateAddress(String(spec.address)));
-  const byPlace = Map.groupBy(endpoints, ({ spec }) => `${spec.network} ${spec.address}`);
-  return [...byPlace.values()].flatMap((all): [string, string[]][] => {
-    const sites = new Set(all.map(({ site }) => site));
-    return sites.size > 1 ? [[all[0]!.spec.address, [...sites].sort()]] : [];
+  const { withdrawn } = decideHost([state], offers, REPLICA_POLICY).entries[0]!;
+  return [...bySite].flatMap(([site, workloads]) => {
+    if (!withdrawn.has(site)) return workloads.filter(isWithdrawn);
+    const isDue = absent.has(site) || withdrawn.get(site) === "failing";
+    return isDue ? workloads.filter((one) => !isWithdrawn(one)) : [];
   });
 }

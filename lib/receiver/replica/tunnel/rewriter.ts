@@ -1,6 +1,6 @@
 /** Replaces the endpoints of one source's tunnelled objects with its ports. Does no I/O. */
 import { isMarked, TUNNEL_KINDS } from "../../../tunnel/marks.ts";
-import { rewrite } from "../../../tunnel/rewrite.ts";
+import { isResolvedAtSite, rewrite } from "../../../tunnel/rewrite.ts";
 import { type Use, usesOf } from "../../../tunnel/roles.ts";
 import { endpointsOf, targetsByPort } from "../../../tunnel/targets.ts";
 import { decodeObject } from "../../../snapshot/decode_object.ts";
@@ -18,6 +18,7 @@ interface Marked {
   /** The targets of each endpoint. */
   readonly endpoints: readonly (readonly TunnelTarget[])[];
   readonly uses: readonly Use[];
+  readonly isResolvedAtSite?: boolean;
   readonly unsupported?: BlockCause;
   /** The last result. Plans cache by the identity of a resource. */
   rewritten?: { readonly ports: string; readonly resource: Resource | undefined };
@@ -51,10 +52,12 @@ export class Rewriter {
     assignment: Assignment,
   ): Generator<void, State> {
     const refused = new Map(state.refused);
+    const resolvedAtSite = new Set<string>();
     const accepted: Pick<Marked, "kind" | "resource">[] = [];
     for (const [key, marked] of this.#newest(state)) {
       yield;
       const { kind } = marked;
+      if (marked.isResolvedAtSite) resolvedAtSite.add(marked.resource.name);
       const earlier = refused.get(key);
       const resource = this.#rewrite(marked, assignment);
       const cause = earlier?.cause ?? marked.unsupported ?? assignment.refused.get(key);
@@ -80,7 +83,7 @@ export class Rewriter {
         .map(({ name }) => name).filter((name) => refused.has(keyOf({ kind, name })));
       collections.set(kind, collection.patch(replaced, dropped));
     }
-    return { ...state, collections, refused };
+    return { ...state, collections, refused, resolvedAtSite };
   }
 
   /** Yields each object whose newest version is marked, with its key. */
@@ -120,7 +123,7 @@ function read(kind: string, resource: Resource): Marked {
   if ("unsupported" in found) return { kind, resource, endpoints: [], uses: [], ...found };
   const endpoints = found.endpoints.map((one) => [...targetsByPort(one, found.ports).values()]);
   const uses = usesOf(resource.name, decodeObject(kind, resource), found);
-  return { kind, resource, endpoints, uses };
+  return { kind, resource, endpoints, uses, isResolvedAtSite: isResolvedAtSite(kind, resource) };
 }
 
 /** Refuses the objects that are not tunnelled, but lead to the tunnel ports of these replicas. */

@@ -84,7 +84,9 @@ export class ServedEndpoints {
       return address === undefined ? [] : atEntrance(one, object.ports, { address, portOf }) ?? [];
     });
     const marks = servedMarks(object.endpoints, endpoints);
-    const resource = withEndpoints(object.kind, object.resource, endpoints, marks);
+    // Without endpoints, an entry that is merged as DNS would resolve its own hosts.
+    const keepsResolution = endpoints.length > 0;
+    const resource = withEndpoints(object.kind, object.resource, endpoints, marks, keepsResolution);
     this.#objects.set(object, { ports, resource });
     return resource;
   }

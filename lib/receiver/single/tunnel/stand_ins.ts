@@ -6,6 +6,7 @@
 import { formatHostPort } from "../../../base/host_port.ts";
 import { runToCompletion } from "../../../base/run_to_completion.ts";
 import type { Resource } from "../../../model/resource.ts";
+import { RESOLVED_AT_SITE_ANNOTATION } from "../../../model/tunnel.ts";
 import type { Collection } from "../../../snapshot/collection.ts";
 import { decodeObject } from "../../../snapshot/decode_object.ts";
 import { SERVICE_ENTRY } from "../../../snapshot/instances.ts";
@@ -13,7 +14,7 @@ import { contentHash } from "../../../wire/hash.ts";
 import type { ServiceEntry, WorkloadEntry } from "../../../wire/messages.ts";
 import { hasStandIn, isStandIn, STAND_IN_PREFIX, TUNNEL_KINDS } from "../../../tunnel/marks.ts";
 import type { PortLease } from "../../../tunnel/port_table.ts";
-import { atAddress, withEndpoints } from "../../../tunnel/rewrite.ts";
+import { atAddress, isResolvedAtSite, withEndpoints } from "../../../tunnel/rewrite.ts";
 import { type Use, usesOf } from "../../../tunnel/roles.ts";
 import { type Endpoints, splitTarget, targetsByPort } from "../../../tunnel/targets.ts";
 
@@ -44,8 +45,9 @@ export function withStandIns(
   site: string,
 ): Resource {
   const moved = endpoints.map((one) => atAddress(one, standInFor(site, one.address)));
+  const marks = isResolvedAtSite(kind, resource) ? { [RESOLVED_AT_SITE_ANNOTATION]: "true" } : {};
   // The name of a refused object may not survive encoding.
-  return { ...withEndpoints(kind, resource, moved)!, name: resource.name };
+  return { ...withEndpoints(kind, resource, moved, marks)!, name: resource.name };
 }
 
 export function standInFor(site: string, host: string): string {

@@ -1,12 +1,27 @@
 /** The findings about hosts that several sites serve. `entry` is the `namespace/name` of its entry. */
-import type { Finding } from "./finding.ts";
+import type { Finding } from "../model/finding.ts";
 import { listFirst } from "../base/text.ts";
+import type { BlockCause } from "../model/blocks.ts";
+import type { Minority } from "./verdict.ts";
 
 export const SAME_ADDRESS_RULE = "receive/same-address";
 export const WITHDRAWN_RULE = "receive/withdrawn";
 export const SUSPENDED_RULE = "receive/withdrawal-suspended";
 
 const MAX_NAMED = 5;
+
+/** `removeCommand` is the command that removes a site from this kind of receiver. */
+export function describeMinority(
+  { agreeing, sites }: Minority,
+  removeCommand: string,
+): Pick<BlockCause, "reason" | "remedy"> {
+  return {
+    reason: "it changes the hosts, ports, resolution or location of a shared entry, " +
+      `and only ${agreeing} of its ${sites} sites have that change`,
+    remedy: "make the same change at more than half of the sites, or undo it; " +
+      `remove sites that are gone with \`${removeCommand}\``,
+  };
+}
 
 export function sameAddressFinding(
   entry: string,

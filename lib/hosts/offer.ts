@@ -1,0 +1,92 @@
+/**
+ * The input of a decision. A host's owner is the site whose entry is served. Its members are the
+ * other sites whose endpoints that entry has.
+ */
+import { type Definition, isSameDefinition } from "./definition.ts";
+
+export type SiteName = string;
+
+/** `absent` means disconnected for longer than `receive.withdrawAfter`. */
+export type Presence = "connected" | "disconnected" | "absent";
+
+/** `failing` endpoints all fail their health check. `unreachable` ones have lost their tunnel. */
+export type Endpoints = "healthy" | "failing" | "unreachable" | "none";
+
+/** One ServiceEntry of one site. */
+export interface Offer {
+  readonly site: SiteName;
+  /** Its `namespace/name`. */
+  readonly entry: string;
+  /** Lower for a site that came earlier. */
+  readonly seniority: number;
+  /** Whether it comes from the receiver's own configuration. */
+  readonly isLocal?: boolean;
+  /**
+   * The definitions under which its endpoints can be served, the preferred one first. They have the
+   * same hosts. There are none if the site has removed the entry, and two if a tunnel has replaced
+   * the names of its endpoints with an address.
+   */
+  readonly wanted: readonly Definition[];
+  /** Whether the back end can keep the site's previous version while this one is blocked. */
+  readonly canWait?: boolean;
+  readonly endpoints: Endpoints;
+  readonly presence: Presence;
+  /** Its size, for {@link HostPolicy.bounds}. */
+  readonly bytes?: number;
+}
+
+/** An entry that is served. */
+export interface HostState {
+  readonly owner: SiteName;
+  readonly entry: string;
+  readonly definition: Definition;
+  readonly members: ReadonlySet<SiteName>;
+}
+
+/** Limits on what can be merged into one entry, besides the owner's. */
+export interface MergeBounds {
+  readonly entries: number;
+  readonly bytes: number;
+}
+
+export interface HostPolicy<O extends Offer = Offer> {
+  /** `receive.merge: endpoints`. */
+  readonly merges: boolean;
+  /** `receive.mergeSameName`. Replicas always merge entries of one name. */
+  readonly mergesSameName: boolean;
+  /** Whether a withdrawn site counts against a change of the definition. On replicas it does not. */
+  readonly withdrawnSitesVote: boolean;
+  /** Set where a change of one member rebuilds the whole entry. */
+  readonly bounds?: MergeBounds;
+  readonly mayWrite: (site: SiteName, namespace: string) => boolean;
+  /** Whether a site, in a host that it shares, may change nothing but its own endpoints. */
+  readonly isIsolated: (site: SiteName) => boolean;
+  /** Whether a site has the grant to join an owner. Absent if grants are checked earlier. */
+  readonly isGranted?: (offer: O, owner: O) => boolean;
+}
+
+export function isRemoved({ wanted }: Offer): boolean {
+  return wanted.length === 0;
+}
+
+export function hostsOf({ wanted }: Offer): readonly string[] {
+  return wanted[0]?.hosts ?? [];
+}
+
+export function accepts({ wanted }: Offer, definition: Definition): boolean {
+  return wanted.some((one) => isSameDefinition(one, definition));
+}
+
+export function servesIn({ owner, members }: HostState, site: SiteName): boolean {
+  return site === owner || members.has(site);
+}
+
+/** Compares by seniority, then by names, independently of the locale. */
+export function compareSeniority(a: Offer, b: Offer): number {
+  return a.seniority - b.seniority || compareText(a.site, b.site) || compareText(a.entry, b.entry);
+}
+
+function compareText(a: string, b: string): number {
+  if (a === b) return 0;
+  return a < b ? -1 : 1;
+}

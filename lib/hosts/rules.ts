@@ -1,0 +1,39 @@
+/** Lets the owner of a shared host decide its DestinationRules and VirtualServices. */
+import type { Offer } from "./offer.ts";
+import { entryOf, type SiteVerdict } from "./verdict.ts";
+
+/** `Owner` is the back end's handle on the entry of another site. */
+export type RuleVerdict<Owner> =
+  /** The rule is for no host of another site, so it is served as sent. */
+  | { readonly is: "own" }
+  /** The owner has an equal rule, which is served in its place. */
+  | { readonly is: "equal"; readonly host: string; readonly owner: Owner }
+  | { readonly is: "blocked"; readonly host: string; readonly owner: Owner };
+
+/**
+ * Returns the offer of another site whose rules replace those of this offer's site. That includes
+ * a site that could join, but differs: its rules would otherwise act on the others' traffic.
+ */
+export function ruleOwnerOf<O extends Offer>(offer: O, verdict: SiteVerdict<O>): O | undefined {
+  const owner = entryOf(verdict)?.owner ?? rivalToJoin(verdict);
+  return owner?.site === offer.site ? undefined : owner;
+}
+
+function rivalToJoin<O extends Offer>(verdict: SiteVerdict<O>): O | undefined {
+  if (verdict.is !== "blocked" || verdict.cause.is !== "conflict") return undefined;
+  const { rival, obstacle } = verdict.cause;
+  return obstacle.is === "differs" || obstacle.is === "full" ? rival : undefined;
+}
+
+/** `ownerOf` gives the results of {@link ruleOwnerOf} for the rule's site, by host. */
+export function judgeRule<Owner>(
+  hosts: readonly string[],
+  ownerOf: (host: string) => Owner | undefined,
+  hasEqualRule: (owner: Owner) => boolean,
+): RuleVerdict<Owner> {
+  for (const host of hosts) {
+    const owner = ownerOf(host);
+    if (owner !== undefined) return { is: hasEqualRule(owner) ? "equal" : "blocked", host, owner };
+  }
+  return { is: "own" };
+}

@@ -1,0 +1,100 @@
+/** Reads the offer that a source makes with a ServiceEntry. */
+import { cachedByIdentity } from "../../base/cached_by_identity.ts";
+import { define, type Definition } from "../../hosts/definition.ts";
+import type { Endpoints, HostState, Offer, Presence } from "../../hosts/offer.ts";
+import { keysOf } from "../../hosts/ranking.ts";
+import { bareHost } from "../../model/full_host.ts";
+import type { Resource } from "../../model/resource.ts";
+import { UNHEALTHY_LABEL } from "../../model/shared_hosts.ts";
+import { RESOLVED_AT_SITE_ANNOTATION } from "../../model/tunnel.ts";
+import { decodeEntry } from "../../wire/decode_entry.ts";
+import type { WorkloadEntry } from "../../wire/messages.ts";
+import type { Claim } from "./claim.ts";
+
+export interface EntryClaim extends Claim {
+  /** In lower case, each once. None if the entry cannot be decoded. */
+  readonly hosts: readonly string[];
+}
+
+export interface ClaimOffer extends Offer {
+  readonly claim: EntryClaim;
+}
+
+interface Summary {
+  readonly wanted: readonly Definition[];
+  readonly endpoints: Endpoints;
+}
+
+const UNDECODABLE: Definition = {
+  id: "",
+  hosts: [],
+  ports: [],
+  resolution: "",
+  location: "",
+  unshareable: "one of them cannot be decoded",
+};
+
+const hostsOf = cachedByIdentity((resource: Resource): readonly string[] => {
+  return [...new Set(decodeEntry(resource)?.entry.hosts.map(bareHost))];
+});
+
+/** Only entries that compete with another source's are read this far. */
+const summarize = cachedByIdentity((resource: Resource): Summary => {
+  const decoded = decodeEntry(resource);
+  if (decoded === undefined) return { wanted: [UNDECODABLE], endpoints: "none" };
+  const { entry, annotations } = decoded;
+  const fields = {
+    ...entry,
+    hosts: hostsOf(resource),
+    hasSelector: entry.workloadSelector !== undefined,
+    hasEndpoints: entry.endpoints.length > 0,
+  };
+  const wanted = [define(fields)];
+  if (RESOLVED_AT_SITE_ANNOTATION in annotations) {
+    wanted.push(define({ ...fields, resolution: "DNS", hasEndpoints: true }));
+  }
+  return { wanted, endpoints: healthOf(entry.endpoints) };
+});
+
+export function entryClaimOf({ source, resource }: Claim): EntryClaim {
+  return { source, resource, hosts: hostsOf(resource) };
+}
+
+export function keysOfClaim({ resource, hosts }: EntryClaim): string[] {
+  return keysOf(resource.name, hosts);
+}
+
+function definitionOf(resource: Resource): Definition {
+  return summarize(resource).wanted[0]!;
+}
+
+export function hasEndpoints(resource: Resource): boolean {
+  return summarize(resource).endpoints !== "none";
+}
+
+export function offerOf(claim: EntryClaim, presence: Presence): ClaimOffer {
+  const { source, resource } = claim;
+  const { wanted, endpoints } = summarize(resource);
+  return {
+    claim,
+    site: source.name,
+    entry: resource.name,
+    seniority: source.order,
+    isLocal: source.order === 0,
+    wanted,
+    endpoints,
+    presence,
+    bytes: resource.bytes.length,
+  };
+}
+
+/** Returns the state of an entry that is served without members. */
+export function stateOf({ source, resource }: Claim): HostState {
+  const definition = definitionOf(resource);
+  return { owner: source.name, entry: resource.name, definition, members: new Set() };
+}
+
+function healthOf(endpoints: readonly WorkloadEntry[]): Endpoints {
+  if (endpoints.length === 0) return "none";
+  return endpoints.every(({ labels }) => UNHEALTHY_LABEL in labels) ? "failing" : "healthy";
+}

@@ -1,0 +1,271 @@
+/**
+ * Settles the claims of ServiceEntries: it reads their offers, has {@link decideHost} decide those
+ * that a change concerns, and keeps the result.
+ */
+import { Multimap } from "../../base/indexes/multimap.ts";
+import { decideHost } from "../../hosts/decide_host.ts";
+import type { HostPolicy, HostState, Presence, SiteName } from "../../hosts/offer.ts";
+import { ruleOwnerOf } from "../../hosts/rules.ts";
+import type {
+  Conflict,
+  HostDecision,
+  Minority,
+  ServedEntry,
+  SiteVerdict,
+} from "../../hosts/verdict.ts";
+import type { Resource } from "../../model/resource.ts";
+import type { Collection } from "../../snapshot/collection.ts";
+import type {
+  Claim,
+  ClaimTable,
+  LostClaim,
+  MergeSource,
+  PendingEntries,
+  Served,
+  ServedChanges,
+} from "./claim.ts";
+import { ClaimIndex } from "./claim_index.ts";
+import { type ClaimOffer, type EntryClaim, entryClaimOf, offerOf, stateOf } from "./entry_claim.ts";
+import { RuleOwners } from "./rule_owners.ts";
+import type { LostClaims } from "./lost_claims.ts";
+import { SharedEntry } from "./shared_entry.ts";
+
+export interface HostTableOptions {
+  /** Call {@link HostTable.invalidate} after its answers have changed. */
+  readonly policy: () => HostPolicy;
+  readonly presenceOf: (site: SiteName) => Presence;
+  readonly lost: LostClaims;
+}
+
+export class HostTable implements ClaimTable {
+  readonly ruleOwners: RuleOwners = new RuleOwners();
+  readonly #options: HostTableOptions;
+  #index = new ClaimIndex();
+  /** The claims that are served, by their name. */
+  readonly #owners = new Map<string, EntryClaim>();
+  #ownersByHost = new Multimap<EntryClaim>();
+  readonly #shared = new Map<string, SharedEntry>();
+  /** The claims that have a host or name in common with another source's. */
+  readonly #contested = new Set<EntryClaim>();
+  #changes = new Changes();
+
+  constructor(options: HostTableOptions) {
+    this.#options = options;
+  }
+
+  /** The entries with members, by their name. */
+  get shared(): ReadonlyMap<string, SharedEntry> {
+    return this.#shared;
+  }
+
+  reset(claims: Iterable<Claim>): void {
+    for (const claim of this.#contested) this.#setVerdict(claim, undefined);
+    this.#index = new ClaimIndex();
+    this.#ownersByHost = new Multimap();
+    this.#owners.clear();
+    this.#shared.clear();
+    for (const claim of Array.from(claims, entryClaimOf)) {
+      this.#index.add(claim);
+      this.#serve(claim, undefined);
+    }
+    this.#changes = new Changes();
+  }
+
+  put(source: MergeSource, name: string, resource: Resource | undefined): void {
+    const before = this.#index.named(source, name);
+    if (before !== undefined) this.#remove(before);
+    if (resource === undefined) return;
+    const claim = entryClaimOf({ source, resource });
+    this.#index.add(claim);
+    this.#changes.claims.add(claim);
+  }
+
+  /** Has the contested claims of a source, or of all, decided again by the next {@link resolve}. */
+  invalidate(source?: MergeSource): void {
+    for (const claim of this.#contested) {
+      if (claim.source === (source ?? claim.source)) this.#changes.claims.add(claim);
+    }
+  }
+
+  resolve(restored?: Collection): ServedChanges {
+    const { claims: changed, keys, left, served } = this.#changes;
+    const { contested = [], alone = [] } = Object.groupBy(
+      this.#index.connected(changed, keys),
+      (claim) => this.#index.contestedKeys(claim).length > 0 ? "contested" : "alone",
+    );
+    const current = restored
+      ? this.#restoredStates(contested, restored)
+      : [...left, ...this.#statesOf(contested)];
+    const { entries, verdicts } = this.#decide(current, contested.map(this.#offerOf));
+
+    const owners = new Set([...alone, ...entries.map(({ owner }) => owner.claim)]);
+    for (const claim of contested.filter((one) => !owners.has(one))) this.#stopServing(claim);
+    for (const claim of alone) {
+      this.#serve(claim, undefined);
+      this.#setVerdict(claim, undefined);
+    }
+    for (const entry of entries) this.#serve(entry.owner.claim, this.#share(entry));
+    for (const [offer, verdict] of verdicts) this.#setVerdict(offer.claim, { offer, verdict });
+    this.#changes = new Changes();
+    return served;
+  }
+
+  /** Decides again who is withdrawn, after the presence of sites has changed. Owners stay. */
+  updateWithdrawals(): void {
+    for (const entry of this.#shared.values()) {
+      const { entries } = this.#decide([entry.state], entry.claims.map(this.#offerOf));
+      entry.withdrawn = entries[0]!.withdrawn;
+    }
+  }
+
+  owner(name: string): MergeSource | undefined {
+    return this.#owners.get(name)?.source;
+  }
+
+  predict(sent: Claim, pending: PendingEntries): LostClaim | Minority | undefined {
+    const claim = entryClaimOf(sent);
+    const known = this.#index.named(claim.source, claim.resource.name);
+    if (known?.resource.version === claim.resource.version) return this.#options.lost.get(known);
+    const rivals = this.#rivalsOf(claim, known);
+    if (rivals.length === 0) return undefined;
+    const candidate = { ...this.#offerOf(claim), canWait: true };
+    const others = rivals.filter((one) => one !== known)
+      .map((one) => this.#pendingOfferOf(one, claim.source, pending));
+    const current = this.#statesOf([...new Set([...rivals, known ?? claim])]);
+    const verdict = this.#decide(current, [candidate, ...others]).verdicts.get(candidate)!;
+    if (verdict.is !== "blocked") return undefined;
+    return verdict.cause.is === "minority" ? verdict.cause : lostClaimOf(claim, verdict.cause);
+  }
+
+  /**
+   * Returns the claims that can change the verdict on a new version. Those are the owners of its
+   * hosts and name, and all others only if its source owns an entry with members there.
+   */
+  #rivalsOf(claim: EntryClaim, known: EntryClaim | undefined): EntryClaim[] {
+    const keys = [claim, ...known ? [known] : []].flatMap((one) => this.#index.contestedKeys(one));
+    if (keys.length === 0) return [];
+    const named = this.#owners.get(claim.resource.name);
+    const owners = new Set(keys.flatMap((key) => [...this.#ownersByHost.get(key)]));
+    if (named !== undefined) owners.add(named);
+    const isOwn = ({ source }: EntryClaim): boolean => source === claim.source;
+    const ownsShared = owners.values().some((one) => isOwn(one) && this.#isShared(one));
+    if (!ownsShared) return [...owners].filter((one) => !isOwn(one));
+    return [...new Set(keys.flatMap((key) => [...this.#index.at(key)]))];
+  }
+
+  /** Returns an offer as its source last sent it. `asking` is the source of the prediction. */
+  #pendingOfferOf(claim: EntryClaim, asking: MergeSource, pending: PendingEntries): ClaimOffer {
+    const { source, resource: { name } } = claim;
+    const offer = this.#offerOf(claim);
+    if (source === asking) return pending.isRemoved?.(name) ? { ...offer, wanted: [] } : offer;
+    // An owner keeps its hosts while its change is blocked. A member's change is its vote.
+    const resource = this.#isOwner(claim) ? undefined : pending.blocked?.(source.name, name);
+    if (resource === undefined) return offer;
+    return { ...offer, wanted: this.#offerOf(entryClaimOf({ source, resource })).wanted };
+  }
+
+  #decide(current: readonly HostState[], offers: readonly ClaimOffer[]): HostDecision<ClaimOffer> {
+    return decideHost<ClaimOffer>(current, offers, this.#options.policy());
+  }
+
+  readonly #offerOf = (claim: EntryClaim): ClaimOffer =>
+    offerOf(claim, this.#options.presenceOf(claim.source.name));
+
+  #isOwner(claim: EntryClaim): boolean {
+    return this.#owners.get(claim.resource.name) === claim;
+  }
+
+  #isShared({ resource }: EntryClaim): boolean {
+    return this.#shared.has(resource.name);
+  }
+
+  #statesOf(claims: readonly EntryClaim[]): HostState[] {
+    return claims.filter((claim) => this.#isOwner(claim))
+      .map((claim) => this.#shared.get(claim.resource.name)?.state ?? stateOf(claim));
+  }
+
+  /** A restored entry belongs to the source that has its version, or else to its present owner. */
+  #restoredStates(claims: readonly EntryClaim[], restored: Collection): HostState[] {
+    const byName = Map.groupBy(claims, ({ resource }) => resource.name);
+    return [...byName].flatMap(([name, namesakes]) => {
+      const resource = restored.get(name);
+      if (resource === undefined) return [];
+      const equal = namesakes.filter((one) => one.resource.version === resource.version);
+      const candidates = equal.length > 0 ? equal : namesakes;
+      const { source } = candidates.find((one) => this.#isOwner(one)) ?? candidates[0]!;
+      return stateOf({ source, resource });
+    });
+  }
+
+  #remove(claim: EntryClaim): void {
+    const keys = this.#index.contestedKeys(claim);
+    for (const key of keys) this.#changes.keys.add(key);
+    if (keys.length > 0) this.#changes.left.push(...this.#statesOf([claim]));
+    this.#index.delete(claim);
+    this.#changes.claims.delete(claim);
+    this.#stopServing(claim);
+    this.#setVerdict(claim, undefined);
+  }
+
+  /** Returns undefined for an entry without members. Keeps the merged resource if it can. */
+  #share(entry: ServedEntry<ClaimOffer>): SharedEntry | undefined {
+    if (entry.members.length === 0) return undefined;
+    const { isIsolated } = this.#options.policy();
+    const sites = [entry.owner, ...entry.members].map(({ site }) => site);
+    const next = new SharedEntry(entry, sites.some(isIsolated));
+    const before = this.#shared.get(entry.owner.entry);
+    if (!before?.equals(next)) return next;
+    before.withdrawn = next.withdrawn;
+    return before;
+  }
+
+  #serve(claim: EntryClaim, shared: SharedEntry | undefined): void {
+    const { name } = claim.resource;
+    if (this.#isOwner(claim) && this.#shared.get(name) === shared) return;
+    this.#owners.set(name, claim);
+    for (const host of claim.hosts) this.#ownersByHost.add(host, claim);
+    if (shared === undefined) this.#shared.delete(name);
+    else this.#shared.set(name, shared);
+    this.#changes.served.set(name, shared ?? claim);
+  }
+
+  #stopServing(claim: EntryClaim): void {
+    if (!this.#isOwner(claim)) return;
+    const { name } = claim.resource;
+    this.#owners.delete(name);
+    for (const host of claim.hosts) this.#ownersByHost.delete(host, claim);
+    this.#shared.delete(name);
+    this.#changes.served.set(name, undefined);
+  }
+
+  /** Undefined stands for a claim that is gone, or that nobody contests. */
+  #setVerdict(claim: EntryClaim, decided: Decided | undefined): void {
+    if (decided === undefined) this.#contested.delete(claim);
+    else this.#contested.add(claim);
+    const { policy, lost } = this.#options;
+    const cause = decided?.verdict.is === "blocked" ? decided.verdict.cause : undefined;
+    lost.set(claim, cause?.is === "conflict" ? lostClaimOf(claim, cause) : undefined);
+    const isIsolated = decided !== undefined && policy().isIsolated(claim.source.name);
+    const owner = isIsolated ? ruleOwnerOf(decided.offer, decided.verdict) : undefined;
+    this.ruleOwners.set(claim, owner?.claim);
+  }
+}
+
+interface Decided {
+  readonly offer: ClaimOffer;
+  readonly verdict: SiteVerdict<ClaimOffer>;
+}
+
+/** What has happened since the last decision. */
+class Changes {
+  readonly claims = new Set<EntryClaim>();
+  /** The contested keys of the claims that are gone. */
+  readonly keys = new Set<string>();
+  /** The entries of those claims. Their sites own the hosts until the next decision. */
+  readonly left: HostState[] = [];
+  readonly served = new Map<string, Served | undefined>();
+}
+
+function lostClaimOf(claim: Claim, { rival, host, obstacle }: Conflict<ClaimOffer>): LostClaim {
+  return { is: "conflict", claim, rival: rival.claim, host, obstacle };
+}

@@ -1,0 +1,82 @@
+/** Passes a shared entry and its rules to the next owner, in steps that can be resumed. No I/O. */
+import { cachedByIdentity } from "../../../base/cached_by_identity.ts";
+import { decideHost } from "../../../hosts/decide_host.ts";
+import { bareHost } from "../../../model/full_host.ts";
+import { RULE_KINDS } from "../../../model/shared_hosts.ts";
+import { liveClaims } from "../../../sinks/kubernetes/confinement.ts";
+import { type Departure, rulesInHandover } from "../../../sinks/kubernetes/departure.ts";
+import type { ObjectIndex } from "../../../sinks/kubernetes/object_index.ts";
+import { isGone, type LiveObject, ownerNameOf } from "../../../sinks/kubernetes/objects.ts";
+import { list } from "../../../sinks/kubernetes/spec_summary.ts";
+import { sharedIdOf } from "./definition.ts";
+import { entriesWithHosts, workloadsOf } from "./members.ts";
+import { readSites, REPLICA_POLICY, type SiteRecords } from "./offers.ts";
+
+export interface HandoverInput {
+  readonly objects: ObjectIndex;
+  readonly clusterDomain: string;
+  readonly records: SiteRecords;
+}
+
+/** Returns how the owner of an entry leaves it, or undefined if no other site serves it. */
+export function departureFrom(entry: LiveObject, input: HandoverInput): Departure | undefined {
+  if (sharedIdOf(entry) === undefined) return undefined;
+  const { objects, records } = input;
+  const { state, owner, others } = readSites(objects, entry, records);
+  const [next] = decideHost([state], [{ ...owner, wanted: [] }, ...others], REPLICA_POLICY).entries;
+  if (next === undefined) return undefined;
+  const own = [...objects.ownedBy(entry.owner!)].filter((one) => isRuleFor(entry, one, input));
+  return {
+    successor: next.owner.site,
+    // The entry goes first, because a site deletes its rules for another's entry.
+    handedOver: [entry, ...own, ...rulesLeftBehind(entry, input)],
+    workloads: workloadsOf(objects, entry).filter((one) => one.owner === entry.owner).toArray(),
+  };
+}
+
+/**
+ * Returns the rest of each interrupted handover, by its rule. `owned` are the objects of one site.
+ * Both the site that has left and its successor find it, because either may be offline.
+ */
+export function unfinishedHandovers(
+  owned: Iterable<LiveObject>,
+  input: HandoverInput,
+): Map<LiveObject, Departure> {
+  const entries = new Set<LiveObject>();
+  for (const live of owned) {
+    if (sharedIdOf(live) !== undefined) entries.add(live);
+    if (!RULE_KINDS.includes(live.kind)) continue;
+    for (const entry of entriesWithHosts(input.objects, hostsOfRule(live))) {
+      if (rulesInHandover(entry).some(({ uid }) => uid === live.uid)) entries.add(entry);
+    }
+  }
+  const departures = new Map<LiveObject, Departure>();
+  for (const entry of entries) {
+    for (const rule of rulesLeftBehind(entry, input)) {
+      departures.set(rule, { successor: ownerNameOf(entry)!, handedOver: [rule], workloads: [] });
+    }
+  }
+  return departures;
+}
+
+/** Returns the rules that were to pass with an entry, and still have its previous owner. */
+export function rulesLeftBehind(entry: LiveObject, input: HandoverInput): LiveObject[] {
+  return rulesInHandover(entry).flatMap(({ kind, name, uid }) => {
+    const rule = input.objects.get(kind, name);
+    const isLeft = rule?.uid === uid && rule.owner !== undefined && rule.owner !== entry.owner;
+    return isLeft && isRuleFor(entry, rule, input) ? rule : [];
+  });
+}
+
+/** A rule that also covers other hosts stays with its site. */
+function isRuleFor(entry: LiveObject, live: LiveObject, { clusterDomain }: HandoverInput): boolean {
+  if (!RULE_KINDS.includes(live.kind) || isGone(live)) return false;
+  const { hosts } = liveClaims(live, clusterDomain);
+  const covered = liveClaims(entry, clusterDomain).hosts;
+  return hosts.length > 0 && hosts.every((host) => covered.includes(host));
+}
+
+const hostsOfRule = cachedByIdentity((rule: LiveObject): readonly string[] => {
+  const { host, hosts = [host] } = JSON.parse(rule.spec);
+  return list(hosts).map((one) => bareHost(String(one)));
+});

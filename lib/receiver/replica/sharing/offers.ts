@@ -1,0 +1,122 @@
+/** Reads the offers of other sites from a cluster's objects. Does no I/O. */
+import type { Definition } from "../../../hosts/definition.ts";
+import type { Endpoints, HostPolicy, HostState, Offer, SiteName } from "../../../hosts/offer.ts";
+import { namespaceOf } from "../../../model/resource.ts";
+import { isWithdrawn } from "../../../sinks/kubernetes/index_keys.ts";
+import type { ObjectIndex } from "../../../sinks/kubernetes/object_index.ts";
+import { type LiveObject, ownerNameOf } from "../../../sinks/kubernetes/objects.ts";
+import { liveDefinitionOf } from "./definition.ts";
+import { workloadsFor, workloadsOf } from "./members.ts";
+
+export interface ClusterOffer extends Offer {
+  /** The shared entry that the site owns or serves. Absent for what a site has sent. */
+  readonly live?: LiveObject;
+}
+
+/** What a site's Lease tells. */
+export interface SiteRecord {
+  readonly isConnected: boolean;
+  /** In milliseconds since the epoch. */
+  readonly firstSeen: number;
+}
+
+/** Returns undefined if the site has no Lease that can be read. */
+export type SiteRecords = (site: SiteName) => SiteRecord | undefined;
+
+/** A shared entry with the offers that its objects stand for. */
+export interface EntryOffers {
+  readonly state: HostState;
+  readonly owner: ClusterOffer;
+  readonly others: readonly ClusterOffer[];
+}
+
+/** The policy of replicas, for sites that are in an entry already. */
+export const REPLICA_POLICY: HostPolicy<ClusterOffer> = {
+  merges: true,
+  mergesSameName: true,
+  withdrawnSitesVote: false,
+  mayWrite: () => true,
+  isIsolated: () => true,
+};
+
+/** Leaves out the members, which cannot change the verdict on another site that owns nothing. */
+export function readOwner(entry: LiveObject): EntryOffers {
+  const site = ownerNameOf(entry)!;
+  const definition = liveDefinitionOf(entry);
+  return {
+    state: { owner: site, entry: entry.name, definition, members: new Set() },
+    owner: {
+      site,
+      entry: entry.name,
+      live: entry,
+      seniority: createdAt(entry),
+      wanted: [definition],
+      endpoints: "healthy",
+      presence: "connected",
+    },
+    others: [],
+  };
+}
+
+/**
+ * Reads all sites of an entry. A site shows that it wants another definition by WorkloadEntries
+ * that nothing selects yet. Only those for `proposed` are looked for.
+ */
+export function readSites(
+  objects: ObjectIndex,
+  entry: LiveObject,
+  records: SiteRecords,
+  proposed: readonly Definition[] = [],
+): EntryOffers {
+  const { state, owner } = readOwner(entry);
+  const namespace = namespaceOf(entry.name);
+  const serving = groupBySite(workloadsOf(objects, entry));
+  const proposals = proposed.filter(({ id }) => id !== state.definition.id).map((definition) => {
+    return { definition, bySite: groupBySite(workloadsFor(objects, namespace, definition.id)) };
+  });
+  const offerOf = (site: SiteName, workloads: readonly LiveObject[]): ClusterOffer => {
+    const wanted = proposals.filter(({ bySite }) => bySite.has(site))
+      .map(({ definition }) => definition);
+    if (serving.has(site) || site === owner.site) wanted.push(state.definition);
+    return { ...owner, ...describeSite(workloads, records(site)), site, wanted };
+  };
+  const members = [...serving].filter(([site]) => site !== owner.site);
+  const waiting = proposals.flatMap(({ bySite }) => [...bySite])
+    .filter(([site, [first]]) => site !== owner.site && !serving.has(site) && !first!.tunnel);
+  return {
+    state: { ...state, members: new Set(members.map(([site]) => site)) },
+    owner: offerOf(owner.site, serving.get(owner.site) ?? []),
+    others: Array.from(new Map([...members, ...waiting]), ([site, all]) => offerOf(site, all)),
+  };
+}
+
+export function groupBySite(workloads: Iterable<LiveObject>): Map<SiteName, LiveObject[]> {
+  return Map.groupBy(workloads, (one) => ownerNameOf(one)!);
+}
+
+/** Without a Lease, a site's oldest endpoint and its withdrawal stand in. */
+function describeSite(
+  workloads: readonly LiveObject[],
+  record: SiteRecord | undefined,
+): Pick<Offer, "seniority" | "endpoints" | "presence"> {
+  const endpoints = healthOf(workloads);
+  const seniority = record?.firstSeen ??
+    workloads.reduce((oldest, one) => Math.min(oldest, createdAt(one)), Infinity);
+  if (record?.isConnected) return { seniority, endpoints, presence: "connected" };
+  return {
+    seniority,
+    endpoints,
+    presence: workloads.some(isWithdrawn) ? "absent" : "disconnected",
+  };
+}
+
+function healthOf(workloads: readonly LiveObject[]): Endpoints {
+  if (workloads.length === 0) return "none";
+  const reachable = workloads.filter(({ tunnel }) => !tunnel || tunnel.address);
+  if (reachable.length === 0) return "unreachable";
+  return reachable.every(({ isUnhealthy }) => isUnhealthy) ? "failing" : "healthy";
+}
+
+function createdAt({ createdAt }: LiveObject): number {
+  return Date.parse(createdAt) || 0;
+}

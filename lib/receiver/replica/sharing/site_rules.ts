@@ -1,0 +1,57 @@
+/** Applies the owners' rules for shared hosts to those of one site. Does no I/O. */
+import { judgeRule } from "../../../hosts/rules.ts";
+import { keyOf } from "../../../model/blocks.ts";
+import { RULE_KINDS } from "../../../model/shared_hosts.ts";
+import { liveClaims } from "../../../sinks/kubernetes/confinement.ts";
+import type { Problem } from "../../../sinks/kubernetes/findings.ts";
+import { ruleContentKey } from "../../../sinks/kubernetes/index_keys.ts";
+import {
+  type LiveObject,
+  ownerLabel,
+  summarizeDesired,
+} from "../../../sinks/kubernetes/objects.ts";
+import type { PlanInput } from "../../../sinks/kubernetes/plan.ts";
+import { claimsOfResource } from "../../../snapshot/grants/claims.ts";
+import { differentRule } from "./findings.ts";
+
+export interface RulePlan {
+  /** The keys of the rules that are in force already. */
+  readonly satisfied: readonly string[];
+  readonly refusals: readonly Problem[];
+  /** Maps each rule that the site wrote before it joined to the other owner's entry. */
+  readonly evictedBy: ReadonlyMap<LiveObject, LiveObject>;
+}
+
+/** `ruleOwners` are the entries of other sites whose rules replace this site's. */
+export function planRules(input: PlanInput, ruleOwners: readonly LiveObject[]): RulePlan {
+  const { objects, desired, refused, owner, clusterDomain } = input;
+  const byHost = new Map(
+    ruleOwners.flatMap((entry) =>
+      liveClaims(entry, clusterDomain).hosts.map((host) => [host, entry])
+    ),
+  );
+  const ownerOf = (host: string): LiveObject | undefined => byHost.get(host);
+  const satisfied: string[] = [];
+  const refusals: Problem[] = [];
+  for (const kind of RULE_KINDS) {
+    for (const resource of desired.get(kind) ?? []) {
+      const rule = claimsOfResource(kind, resource, clusterDomain);
+      if (refused?.has(keyOf(rule))) continue;
+      const marks = [summarizeDesired(resource).digest, resource.version];
+      const verdict = judgeRule(
+        rule.hosts,
+        ownerOf,
+        (entry) => marks.some((mark) => objects.find(ruleContentKey(entry.owner!, mark)).size > 0),
+      );
+      if (verdict.is === "equal") satisfied.push(keyOf(rule));
+      if (verdict.is === "blocked") refusals.push(differentRule(rule, verdict.owner));
+    }
+  }
+  const evictedBy = new Map<LiveObject, LiveObject>();
+  for (const live of objects.ownedBy(ownerLabel(owner))) {
+    if (!RULE_KINDS.includes(live.kind) || !live.isWritten) continue;
+    const entry = liveClaims(live, clusterDomain).hosts.map(ownerOf).find(Boolean);
+    if (entry !== undefined) evictedBy.set(live, entry);
+  }
+  return { satisfied, refusals, evictedBy };
+}

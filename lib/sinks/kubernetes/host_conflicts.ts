@@ -1,0 +1,108 @@
+/** Compares an entry that is to be written with the other owners' entries for its hosts. No I/O. */
+import { decideHost } from "../../hosts/decide_host.ts";
+import { define } from "../../hosts/definition.ts";
+import type { HostPolicy, HostState, Offer } from "../../hosts/offer.ts";
+import { namespaceOf } from "../../model/resource.ts";
+import { hostConflict, type Problem } from "./findings.ts";
+import type { ObjectIndex } from "./object_index.ts";
+import { type LiveObject, ownerLabel, ownerNameOf, summarizeDesired } from "./objects.ts";
+import type { ObjectName } from "../../model/blocks.ts";
+import type { Resource } from "../../model/resource.ts";
+
+interface Write extends ObjectName {
+  readonly resource: Resource;
+  readonly live: LiveObject | undefined;
+}
+
+export interface ConflictInput {
+  readonly owner: string;
+  readonly objects: ObjectIndex;
+  /**
+   * Whether an owner may write to a namespace. If set, a host belongs to one owner, as on a single
+   * receiver. Otherwise a shared host is only reported.
+   */
+  readonly mayWrite?: HostPolicy["mayWrite"] | undefined;
+}
+
+export interface HostConflict {
+  readonly problem: Problem;
+  /** Whether the owner's live object must go. */
+  readonly displaces?: boolean;
+}
+
+/** No source has this name. */
+const UNMANAGED = "";
+
+/**
+ * An entry that Pinnace does not manage holds its hosts only in its own namespace, where Istio would
+ * merge the endpoints.
+ */
+export function findHostConflict(write: Write, input: ConflictInput): HostConflict | undefined {
+  const { owner, objects, mayWrite } = input;
+  const { hosts } = summarizeDesired(write.resource);
+  const label = ownerLabel(owner);
+  let shared: HostConflict | undefined;
+  for (const host of hosts) {
+    for (const other of objects.find(host)) {
+      const isLocalOnly = other.owner === undefined || mayWrite === undefined;
+      if (other.owner === label) continue;
+      if (isLocalOnly && namespaceOf(other.name) !== namespaceOf(write.name)) continue;
+      const isRefused = mayWrite !== undefined && losesHost(write, host, other, owner, mayWrite);
+      const problem = hostConflict(write, host, other, isRefused);
+      if (isRefused) return { problem, displaces: write.live?.hosts.includes(host) === true };
+      shared ??= { problem };
+    }
+  }
+  return shared;
+}
+
+/** Each pair is decided on its own, because the other's entry stays until its own replica acts. */
+function losesHost(
+  { name, live }: Write,
+  host: string,
+  other: LiveObject,
+  site: string,
+  mayWrite: HostPolicy["mayWrite"],
+): boolean {
+  const definition = define({
+    hosts: [host],
+    ports: [],
+    resolution: "NONE",
+    location: "",
+    hasSelector: false,
+    hasEndpoints: false,
+  });
+  const offerOf = (site: string, entry: string, seniority: number): Offer => {
+    return {
+      site,
+      entry,
+      seniority,
+      wanted: [definition],
+      endpoints: "none",
+      presence: "connected",
+    };
+  };
+  const stateOf = ({ site: owner, entry }: Offer): HostState => {
+    return { owner, entry, definition, members: new Set() };
+  };
+  const ours = offerOf(site, name, lostRace(live, other) ? 1 : -1);
+  const theirs = offerOf(ownerNameOf(other) ?? UNMANAGED, other.name, 0);
+  const holders = live?.hosts.includes(host) ? [ours, theirs] : [theirs];
+  const { verdicts } = decideHost(holders.map(stateOf), [ours, theirs], {
+    merges: false,
+    mergesSameName: false,
+    withdrawnSitesVote: false,
+    mayWrite,
+    isIsolated: () => false,
+  });
+  return verdicts.get(ours)!.is === "blocked";
+}
+
+/**
+ * Two replicas can create entries for one host at once. Both then agree on the loser. Older entries
+ * that share a host both stay.
+ */
+function lostRace(own: LiveObject | undefined, other: LiveObject): boolean {
+  if (other.owner === undefined || own?.generation !== 1 || other.generation !== 1) return false;
+  return own.createdAt + own.uid > other.createdAt + other.uid;
+}
