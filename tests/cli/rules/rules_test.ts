@@ -16,6 +16,7 @@ const NOT_RULES = [
   "none",
   "owner",
   "record",
+  "sender",
   "source",
   "stream",
   "synced",
