@@ -2,6 +2,7 @@
 import * as z from "zod";
 import { healthSummarySchema } from "./checks_schema.ts";
 import { eventSchema, time } from "./event_schema.ts";
+import { WITHDRAWAL_REASONS } from "../model/fleet.ts";
 import { PHASES } from "../rollout/wave.ts";
 import { blockedSchema } from "./blocked_schema.ts";
 
@@ -172,6 +173,23 @@ const rollout = z.object({
   })),
 });
 
+const sharedHosts = z.object({
+  count: z.int().describe("Number of shared entries."),
+  withWithdrawal: z.int().describe("Number of those from which a site is withdrawn."),
+  entries: z.array(z.object({
+    entry: z.string().describe("The ServiceEntry, as namespace/name."),
+    hosts: z.array(z.string()).readonly().describe("The first 5 of `hostCount`."),
+    hostCount: z.int(),
+    owner: z.string().optional().describe("Absent for the receiver's own configuration."),
+    serving: z.int().describe("Number of sites whose endpoints are served."),
+    withdrawn: z.int().describe("Number of sites whose endpoints are left out."),
+    withdrawnSites: z.array(z.object({
+      name: z.string().optional().describe("Absent for the receiver's own configuration."),
+      reason: z.enum(WITHDRAWAL_REASONS),
+    })).readonly().describe("The first 5."),
+  })).readonly().describe("The first 20, beginning with those that have a withdrawal."),
+});
+
 export const statusSchema = z.object({
   instance: z.string(),
   version: z.string(),
@@ -264,6 +282,9 @@ export const statusSchema = z.object({
     })),
     incomplete: z.string().optional().describe("Set if sites may be missing, with the cause."),
   }).optional().describe("On a receiver, a summary of the sites of all replicas."),
+  sharedHosts: sharedHosts.optional().describe(
+    "On a receiver, the entries that several sites serve. Absent if there are none.",
+  ),
   certificates: z.array(certificate),
   events: z.array(eventSchema).describe("The 5 newest events. See /api/v1/events for more."),
   store: z.object({ place: z.string(), durable: z.boolean() }),

@@ -12,6 +12,7 @@ export function withSites(status: Status, fleet: Fleet | undefined, isReplica: b
     ...(isReplica && { replica: true }),
     ...(fleet &&
       { sites: summarize(fleet), sources: withReports(markMoved(status, fleet), fleet) }),
+    ...(fleet?.sharedHosts && { sharedHosts: fleet.sharedHosts }),
   };
 }
 

@@ -113,6 +113,7 @@ export class Intake {
         hidden: (name) => merge.hidden(name),
       },
       conflictsOf: (name) => conflicts.of(name),
+      sharedEntries: () => merge.sharedEntries(),
       takeChanges: () => conflicts.takeChanges(),
       onEvent: telemetry.sources,
       observer: telemetry.receiver,

@@ -8,6 +8,7 @@ import type { SourceEvent, SourceStatus } from "../ingest/source_events.ts";
 import type { SourceRules } from "../ingest/source_rules.ts";
 import { Sources, type SourcesOptions } from "../ingest/sources.ts";
 import { staleSourceAlerts } from "../ingest/stale_sources.ts";
+import type { SharedEntry } from "../publish/merge/shared_entry.ts";
 import type { Overlap } from "../publish/merge/union.ts";
 import { Warmup, type WarmupOptions } from "../ingest/warmup.ts";
 import { monotonicClock } from "../base/clock.ts";
@@ -49,6 +50,7 @@ export interface SourceManagerOptions
   extends Omit<ReceiverListenerOptions, "registry" | "validate" | "serving" | "backend"> {
   readonly verdicts: Verdicts;
   readonly conflictsOf: (name: string) => SourceConflicts;
+  readonly sharedEntries: () => Iterable<SharedEntry>;
   readonly takeChanges: () => UnionChanges;
   readonly store: SourceStore;
   /** Stores the reports of a single receiver's sources. */
@@ -114,6 +116,7 @@ export class SourceManager implements AsyncDisposable {
       file: options.contacts,
       offer: options.offer,
       conflictsOf: options.conflictsOf,
+      sharedEntries: options.sharedEntries,
       sources: () => this.sources,
       listener: () => this.#listener,
       streams: () => this.#listener.streams,

@@ -3,6 +3,7 @@ import { expiryWarning } from "../model/certificate_expiry.ts";
 import {
   type Fleet,
   type FleetSite,
+  type SharedHost,
   SITE_STATES,
   type SiteContact,
   type SiteProblem,
@@ -11,6 +12,7 @@ import {
 } from "../model/fleet.ts";
 import type { DeadBackend } from "../model/tunnel.ts";
 import { errorsFirst } from "./report.ts";
+import { SharedHostIndex } from "./shared_hosts.ts";
 
 /** The fields of a site record that the view reads. Times are in milliseconds since the epoch. */
 export interface EnrolledSite {
@@ -26,6 +28,7 @@ export function buildFleet(
   records: readonly EnrolledSite[],
   now: number,
   incomplete?: string,
+  shared: readonly SharedHost[] = [],
 ): Fleet {
   const contactOf = new Map(contacts.map((contact) => [contact.source, contact]));
   const recordOf = new Map(records.map((record) => [record.source, record]));
@@ -35,13 +38,24 @@ export function buildFleet(
   );
   const sources = [...new Set([...contacts, ...enrolled].map(({ source }) => source))];
   const byShortName = Map.groupBy(sources, shortName);
-  const sites = sources.map((source): FleetSite => {
+  const nameOf = (source: string): string => {
     const short = shortName(source);
-    const name = byShortName.get(short)!.length === 1 ? short : source;
+    const alike = byShortName.get(short);
+    return alike?.length === 1 && alike[0] === source ? short : source;
+  };
+  const hosts = new SharedHostIndex(shared, nameOf);
+  const sites = sources.map((source): FleetSite => {
     const contact = contactOf.get(source) ?? { source, isConnected: false };
-    return { name, ...assess(withoutUnusedTunnel(contact), recordOf.get(source), now) };
+    const withdrawals = hosts.problemsOf(contact);
+    const site = assess(withoutUnusedTunnel(contact), recordOf.get(source), withdrawals, now);
+    const sharedHosts = hosts.partsOf(contact);
+    return { name: nameOf(source), ...site, ...(sharedHosts && { sharedHosts }) };
   });
-  return { sites: sites.sort(compareSites), ...(incomplete && { incomplete }) };
+  return {
+    sites: sites.sort(compareSites),
+    ...(hosts.summary && { sharedHosts: hosts.summary }),
+    ...(incomplete && { incomplete }),
+  };
 }
 
 /** Returns the last segment of a SPIFFE ID, and any other name whole. */
@@ -53,6 +67,7 @@ export function shortName(source: string): string {
 function assess(
   contact: SiteContact,
   record: EnrolledSite | undefined,
+  withdrawals: readonly SiteProblem[],
   now: number,
 ): Omit<FleetSite, "name"> {
   const { credential, invitation, revoked } = record ?? {};
@@ -70,6 +85,7 @@ function assess(
   const expires = presented && (contact.report?.certificateExpires ?? presented);
   const lifetime = credential && credential.expires - credential.issued;
   const problems = errorsFirst([
+    ...withdrawals,
     ...contact.report?.problems ?? [],
     ...contact.observed ?? [],
     ...tunnelProblems(contact),

@@ -1,4 +1,5 @@
 /** Looks up the configured policy of an inbound source, a pulled source or a site. */
+import { SITE_SCHEME } from "../model/fleet.ts";
 import { sourceRule } from "../model/identity_pattern.ts";
 import type { ReceiveSettings, SourceRule, SourceSettings } from "../model/settings.ts";
 
@@ -25,8 +26,6 @@ export interface SourcePolicy extends Omit<SourceRule, "source"> {
   /** How long the source is kept while disconnected, in milliseconds. Undefined means forever. */
   readonly keep?: number | undefined;
 }
-
-const SITE_SCHEME = "site://";
 
 /** Whether the name belongs to an entry of `include`, even one that has been removed. */
 export function isPulled(name: string, { kinds = ["xds"] }: Pick<SourceRules, "kinds">): boolean {

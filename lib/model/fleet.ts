@@ -75,6 +75,60 @@ export interface SiteContact {
   readonly tunnel?: TunnelStatus | undefined;
 }
 
+/** Precedes the name of an HA site in the name of the source that its members stand for. */
+export const SITE_SCHEME = "site://";
+
+export const WITHDRAWAL_REASONS = ["absent", "failing"] as const;
+
+/** The verdict on one site of a shared entry. An `empty` site has no endpoints in it. */
+export interface HostRole {
+  readonly state: "serving" | "withdrawn" | "empty";
+  /** Set if the site is withdrawn. */
+  readonly reason?: typeof WITHDRAWAL_REASONS[number];
+}
+
+/** A ServiceEntry that several sources serve. The source "" is the receiver's configuration. */
+export interface SharedHost {
+  /** Its `namespace/name`. */
+  readonly entry: string;
+  readonly hosts: readonly string[];
+  readonly owner: string;
+  /** By source. Has the owner too. */
+  readonly sites: ReadonlyMap<string, HostRole>;
+}
+
+/** A shared entry as the fleet shows it. */
+export interface HostEntry {
+  readonly entry: string;
+  /** The first few of `hostCount`. */
+  readonly hosts: readonly string[];
+  readonly hostCount: number;
+  /** A name as in {@link FleetSite}. Absent for the receiver's configuration. */
+  readonly owner?: string | undefined;
+}
+
+/** One site's part in a shared entry. */
+export interface HostPart extends HostEntry, HostRole {}
+
+export interface HostSummary extends HostEntry {
+  /** This and `withdrawn` count sites. */
+  readonly serving: number;
+  readonly withdrawn: number;
+  /** The first few. The receiver's configuration has no name. */
+  readonly withdrawnSites: readonly {
+    readonly name?: string | undefined;
+    readonly reason: NonNullable<HostRole["reason"]>;
+  }[];
+}
+
+export interface HostList<T> {
+  /** This and `withWithdrawal` count all entries, listed or not. */
+  readonly count: number;
+  readonly withWithdrawal: number;
+  /** The first few, beginning with those that have a withdrawal. */
+  readonly entries: readonly T[];
+}
+
 export const SITE_STATES = ["error", "disconnected", "invited", "revoked", "ok"] as const;
 
 export type SiteState = typeof SITE_STATES[number];
@@ -85,11 +139,15 @@ export interface FleetSite extends SiteContact {
   readonly state: SiteState;
   /** The problems of the report and those that the receiver sees, the most severe first. */
   readonly problems: readonly SiteProblem[];
+  /** Absent if the site shares no host. A member of an HA site has those of its site. */
+  readonly sharedHosts?: HostList<HostPart> | undefined;
 }
 
 export interface Fleet {
   /** Sites with problems come first. */
   readonly sites: readonly FleetSite[];
+  /** Absent if no host is shared. */
+  readonly sharedHosts?: HostList<HostSummary> | undefined;
   /** Set if sites may be missing, with the cause and the remedy. */
   readonly incomplete?: string | undefined;
 }

@@ -8,7 +8,7 @@ import type { StreamLabel } from "../server/session/duplicate_streams.ts";
 import type { RefusedObject } from "../ingest/received.ts";
 import type { BlockedObject } from "../model/blocks.ts";
 import type { SourceGrants } from "../snapshot/grants/rights.ts";
-import type { SiteContact, SiteReport } from "../model/fleet.ts";
+import type { SharedHost, SiteContact, SiteReport } from "../model/fleet.ts";
 import type { TunnelPlacement } from "../model/tunnel.ts";
 import type { SourceConflicts, SourceServices } from "../ingest/source_context.ts";
 import type { ReceiveSettings, SinkSettings } from "../model/settings.ts";
@@ -99,6 +99,8 @@ export interface Backend extends Admission {
   conflictsOf(source: string): SourceConflicts | undefined;
   /** Returns every source of the receiver, connected or not. */
   contacts(receive: ReceiveSettings): Contacts;
+  /** Returns the entries that several sources serve, with the verdict on each source. */
+  sharedHosts(): readonly SharedHost[];
   /** Returns the latest time at which a source that is away can have been connected to this store. */
   leftAt?(source: string): number | undefined;
   /** Returns the published snapshot with the sources' objects as clients get them. */

@@ -46,11 +46,12 @@ export class Backends implements AsyncDisposable {
   fleet(receive: ReceiveSettings, records: readonly EnrolledSite[]): Fleet | undefined {
     if (this.#buildFleet === undefined) return undefined;
     const { contacts, incomplete } = this.current.contacts(receive);
-    if (incomplete === undefined) return this.#buildFleet(contacts, records, Date.now());
     // A site that has joined may be connected to a replica that this one cannot see.
     const seen = new Set(contacts.map(({ source }) => source));
-    const known = records.filter(({ source, credential }) => !credential || seen.has(source));
-    return this.#buildFleet(contacts, known, Date.now(), incomplete);
+    const known = incomplete === undefined
+      ? records
+      : records.filter(({ source, credential }) => !credential || seen.has(source));
+    return this.#buildFleet(contacts, known, Date.now(), incomplete, this.current.sharedHosts());
   }
 
   /** Call it when a stream has ended. */

@@ -2,11 +2,20 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { VERSION } from "../../lib/base/version.ts";
 import type { Fleet } from "../../lib/model/fleet.ts";
+import { pinnace } from "../cli/command.ts";
 import { Authority, DAY, stamp, TempFolder } from "../net/tls/certificates.ts";
 import { fails, succeeds } from "./enrolment/bench.ts";
 import type { Config, Instance } from "./kubernetes/instance.ts";
 import { startPair } from "./kubernetes/replicas.ts";
-import { A, runScenarios, type Scenario } from "./kubernetes/scenario.ts";
+import {
+  A,
+  B,
+  C,
+  ISTIO_RULE,
+  LEASE_RULE,
+  runScenarios,
+  type Scenario,
+} from "./kubernetes/scenario.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { KUBE_PEERS } from "./lib/kube.ts";
 import { freePort } from "./lib/ports.ts";
@@ -117,6 +126,46 @@ async function replicasAgree(s: Scenario): Promise<void> {
   assertEquals(notices.filter((notice) => !notice.startsWith("fra ")), []);
 }
 
+async function replicasShowSharedHosts(s: Scenario): Promise<void> {
+  const [one, two] = await startPair(s, { receive: { merge: "endpoints", withdrawAfter: "5s" } });
+  const join = async (instance: string, address: string) => {
+    const edge = await s.start({
+      instance,
+      sinks: [one.sink],
+      services: [s.service("pos", address)],
+    });
+    await edge.synced();
+    return edge;
+  };
+  const fra = await join("fra", A);
+  await join("ams", B);
+  await join("lis", C);
+  await fra.stop();
+  await shows(two, "fra disconnected alert", "ams ok", "lis ok");
+  const cluster = ["--kubeconfig", await s.kubeconfig()];
+  await one.expect("all routes give one answer", async () => {
+    const read = JSON.parse(await succeeds("fleet", "-o", "json", ...cluster));
+    assertEquals([await fleetOf(one), await fleetOf(two)], [read, read]);
+    return true;
+  });
+  const summary = /\/pos +pos\.\S+ +fra +2 +fra \(absent\)$/m;
+  assertMatch(await succeeds("fleet", ...cluster), summary);
+
+  const user = { token: s.kube.credentials.token(s.limitedUser) };
+  const limited = ["fleet", "--kubeconfig", await s.kubeconfig({ user })];
+  await s.kube.grant(s.limitedUser, [{ ...LEASE_RULE, verbs: ["list"] }], s.name);
+  const { code, stdout, stderr } = await pinnace(...limited);
+  assertEquals(code, 0, stderr);
+  assertMatch(stdout, /3 sites: 1 disconnected, 2 ok\n$/);
+  assertEquals(
+    stderr.match(/^warning: cannot read the shared hosts.*forbidden/gm)?.length,
+    1,
+    stderr,
+  );
+  await s.kube.grant(s.limitedUser, [{ ...ISTIO_RULE, verbs: ["list"] }], s.name);
+  assertMatch(await succeeds(...limited), summary);
+}
+
 async function singleReceiverRemembers(s: Scenario): Promise<void> {
   const from = [{ source: "fra", site: "frankfurt" }];
   const receiver = await s.receiver("hub", {
@@ -200,9 +249,10 @@ async function olderReceiverGetsNone(s: Scenario): Promise<void> {
 interopTest("fleet", [...KUBE_PEERS, releasePeer("0.2.0")], (t) =>
   runScenarios(t, {
     "every replica and the kubeconfig give one answer": replicasAgree,
+    "shared hosts are shown to every account that may list them": replicasShowSharedHosts,
     "a single receiver keeps the report of an edge that started with a broken file":
       singleReceiverRemembers,
     "a report has every kind of problem, but no hidden service or server's message":
       reportsKeepSecrets,
     "an older receiver gets no report": olderReceiverGetsNone,
-  }, { crds: ["ServiceEntry"] }));
+  }, { crds: ["ServiceEntry", "WorkloadEntry"] }));

@@ -1,7 +1,8 @@
-/** The page of one site: its problems, its connection and its last report. */
+/** The page of one site: its problems, its shared hosts, its connection and its last report. */
 import { duration } from "../../base/display.ts";
 import { explainMissingSite, findSite } from "../../fleet/query.ts";
 import type { FleetSite, SiteProblem, SiteState } from "../../model/fleet.ts";
+import { describeHosts, describeOwner, describeRole } from "../shared_host_text.ts";
 import { fleetPage } from "./fleet.ts";
 import {
   age,
@@ -18,6 +19,7 @@ import {
   type Markup,
   note,
   section,
+  table,
   utc,
 } from "./markup.ts";
 import type { Page, PageInput } from "./page.ts";
@@ -75,6 +77,7 @@ export function sitePage(input: PageInput): Page | Promise<Page> {
       incompleteNotice(input),
       explanation && html`<p class="alert ${state.tone}">${explanation}</p>`,
       problemSection(site),
+      sharedHostSection(site),
       html`<div class="panels">${panels}</div>`,
     ],
   };
@@ -104,6 +107,21 @@ function problemCard(problem: SiteProblem): Markup {
       ${details}
     </article>
   `;
+}
+
+function sharedHostSection({ sharedHosts }: FleetSite): Content {
+  if (sharedHosts === undefined) return undefined;
+  const rows = sharedHosts.entries.map((part) => [
+    part.entry,
+    describeHosts(part),
+    describeOwner(part),
+    badge({ tone: part.state === "serving" ? "good" : "warn", label: describeRole(part) }),
+  ]);
+  return section(
+    "Shared hosts",
+    table("Shared hosts", ["Entry", "Hosts", "Owner", "This site"], rows),
+    sharedHosts.count > rows.length && note(`The first ${rows.length} of ${sharedHosts.count}.`),
+  );
 }
 
 function connectionSection(site: FleetSite, { status, now }: PageInput): Markup {

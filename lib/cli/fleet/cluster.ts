@@ -2,8 +2,10 @@
 import { DAMAGED_HINT, parseRecord } from "../../enrol/record.ts";
 import { buildFleet } from "../../fleet/fleet.ts";
 import type { Fleet } from "../../model/fleet.ts";
-import { leaseScope, listContacts } from "../../receiver/replica/directory.ts";
+import { leaseScope, listLeases } from "../../receiver/replica/directory.ts";
+import { contactsOf } from "../../receiver/replica/lease_records.ts";
 import { ClusterSiteStore, receiverNamespaces } from "../../receiver/replica/site_store.ts";
+import { ApiError, OutageError } from "../../sinks/kubernetes/api/errors.ts";
 import {
   ClusterError,
   type Connection,
@@ -13,6 +15,8 @@ import {
 } from "../cluster/connection.ts";
 import { chooseNamespace, type ReceiverFlags } from "../sites/receiver.ts";
 import { reportErrors, SetupError } from "../certs/setup_error.ts";
+import type { Screens } from "../output/terminal.ts";
+import { readSharedHosts } from "./cluster_hosts.ts";
 
 /** Passes the fleet to `use`, and returns the exit code. */
 export function withClusterFleet(
@@ -23,7 +27,7 @@ export function withClusterFleet(
     const read = async (connection: Connection): Promise<Fleet> => {
       const namespace = flags.receiverNamespace ??
         await chooseNamespace(connection, searchNamespaces(connection));
-      const fleet = await readFleet(connection, namespace);
+      const fleet = await readFleet(connection, namespace, screens);
       if (fleet.sites.length === 0) {
         await warn(screens, [
           `the namespace ${namespace} has no sites; if the replicas run in another, use --receiver-namespace`,
@@ -55,14 +59,25 @@ async function searchNamespaces({ resources, signal }: Connection): Promise<stri
 }
 
 async function readFleet(
-  { resources: { client }, signal }: Connection,
+  connection: Connection,
   namespace: string,
+  screens: Screens,
 ): Promise<Fleet> {
-  const contacts = await listContacts(client, namespace, signal);
+  const { resources: { client }, signal } = connection;
+  const leases = await listLeases(client, namespace, signal);
+  // Later requests advance the server's time, in which these Leases would seem to expire.
+  const contacts = contactsOf(leases, client.serverTime);
   const texts = await new ClusterSiteStore(client, namespace, signal).list();
   const records = [...texts].flatMap(([id, text]) => parseRecord(id, text) ?? []);
   const incomplete = records.length < texts.size
     ? `a site record is unreadable (see \`pinnace sites list\`); ${DAMAGED_HINT}`
     : undefined;
-  return buildFleet(contacts, records, client.serverTime, incomplete);
+  const shared = await readSharedHosts(connection, leases).catch(async (error) => {
+    if (!(error instanceof ApiError || error instanceof OutageError)) throw error;
+    await warn(screens, [
+      `cannot read the shared hosts, which needs list on ServiceEntries and WorkloadEntries: ${error.message}`,
+    ]);
+    return [];
+  });
+  return buildFleet(contacts, records, client.serverTime, incomplete, shared);
 }

@@ -13,6 +13,7 @@ import {
   textLine,
 } from "../output/text_table.ts";
 import { describeConnections, describeTraffic } from "../../admin/tunnel_text.ts";
+import { PART_COLUMNS, partRows, SUMMARY_COLUMNS, summaryRows } from "./shared_hosts.ts";
 
 interface FleetLayout extends Layout {
   /** In milliseconds since the epoch. */
@@ -62,6 +63,7 @@ export function fleetLines(fleet: Fleet, total: number, layout: FleetLayout): st
     ...tableLines(COLUMNS, rows, layout),
     "",
     `${share}${plural(total, "site")}: ${counts.join(", ")}`,
+    ...sharedHostLines(SUMMARY_COLUMNS, summaryRows(fleet.sharedHosts), layout),
   ];
 }
 
@@ -95,7 +97,19 @@ export function siteLines(site: FleetSite, { colours, now }: FleetLayout): strin
   if (problems.length > 0 && report?.omitted) {
     lines.push([`and ${report.omitted} more that did not fit into the report`]);
   }
-  return lines.map((line) => textLine(line, { colours }));
+  return [
+    ...lines.map((line) => textLine(line, { colours })),
+    ...sharedHostLines(PART_COLUMNS, partRows(site.sharedHosts), { colours }),
+  ];
+}
+
+function sharedHostLines(columns: readonly Column[], rows: Cell[][], layout: Layout): string[] {
+  if (rows.length === 0) return [];
+  return [
+    "",
+    textLine([cell("SHARED HOSTS", "bold")], layout),
+    ...tableLines(columns, rows, layout),
+  ];
 }
 
 function problemLines(problem: SiteProblem): Cell[][] {

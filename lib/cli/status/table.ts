@@ -20,6 +20,7 @@ import {
 } from "../output/text_table.ts";
 import { plural, withoutPrefix } from "../../base/text.ts";
 import { BLOCKED_COLUMNS, blockedRows } from "./blocked.ts";
+import { SUMMARY_COLUMNS, summaryRows } from "../fleet/shared_hosts.ts";
 import { siteLines } from "./sites.ts";
 import { describeDeadBackends, listTunnels } from "../../admin/tunnel_text.ts";
 import { formatSize } from "../../config/settings/units.ts";
@@ -45,10 +46,12 @@ export function statusLines(status: Status, layout: StatusLayout): string[] {
   const findings = findingRows(status.findings, layout.verbose);
   const blocked = status.blocked ? blockedRows(status.blocked, layout.now) : [];
   const failing = status.health?.endpoints.map((one) => healthRow(one, layout.now)) ?? [];
+  const shared = summaryRows(status.sharedHosts);
   const sections: readonly Section[] = [
     { title: "BLOCKED", ...section(BLOCKED_COLUMNS, blocked, layout) },
     { title: "FINDINGS", ...section(FINDING_COLUMNS, findings, layout) },
     { title: "HEALTH", ...section(HEALTH_COLUMNS, failing, layout) },
+    { title: "SHARED HOSTS", ...section(SUMMARY_COLUMNS, shared, layout) },
     { title: "WAVES", ...section(WAVE_COLUMNS, waveRows(status.rollout), layout) },
     { title: "PEERS", ...peerLines(status.peers, layout) },
     { title: "SINKS", ...section(SINK_COLUMNS, sinkRows(status, layout), layout) },

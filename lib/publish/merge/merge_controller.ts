@@ -12,6 +12,7 @@ import { ServedHolders } from "./served_holders.ts";
 import type { ExistingHosts } from "../../snapshot/grants/rights.ts";
 import { replicaSink } from "../../model/kubernetes_sinks.ts";
 import type { PendingEntries } from "./claim.ts";
+import type { SharedEntry } from "./shared_entry.ts";
 import { type WithdrawalOptions, Withdrawals } from "./withdrawals.ts";
 
 /** Owns the union, which is created when the publisher requests it. */
@@ -92,6 +93,11 @@ export class MergeController implements Disposable {
   /** Returns the findings for names and hosts that several sources claim. */
   findings(): readonly Finding[] {
     return [...this.#union?.findings() ?? [], ...this.withdrawals?.findings() ?? []];
+  }
+
+  /** See {@link Union.shared}. */
+  sharedEntries(): Iterable<SharedEntry> {
+    return this.#union?.shared.values() ?? [];
   }
 
   /** Counts the conflicts by pair of sources. */

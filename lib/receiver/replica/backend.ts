@@ -1,7 +1,7 @@
 /** The back end of a replica. It outlives each connection to the cluster, and loads no client. */
 import type { Sources } from "../../ingest/sources.ts";
 import type { Log } from "../../log/log.ts";
-import type { SiteContact } from "../../model/fleet.ts";
+import type { SharedHost, SiteContact } from "../../model/fleet.ts";
 import type { KubernetesSinkSettings, SinkSettings } from "../../model/settings.ts";
 import type { TunnelPlacement, TunnelStatus } from "../../model/tunnel.ts";
 import type { EndStatus } from "../../net/grpc/push_stream.ts";
@@ -85,6 +85,10 @@ export class ReplicaBackend implements Backend, ReplicaHost {
       contacts: contacts.map((one) => withOwnTunnel(one, own?.get(one.source))),
       incomplete,
     };
+  }
+
+  sharedHosts(): readonly SharedHost[] {
+    return this.#connected?.sharedHosts() ?? [];
   }
 
   listed(published: Snapshot): Snapshot {

@@ -39,13 +39,22 @@ export async function listContacts(
   namespace: string,
   signal: AbortSignal,
 ): Promise<SiteContact[]> {
+  return contactsOf(await listLeases(client, namespace, signal), client.serverTime);
+}
+
+/** Only the Leases of replicas and tunnels can be looked up by name in the result. */
+export async function listLeases(
+  client: ApiClient,
+  namespace: string,
+  signal: AbortSignal,
+): Promise<LeaseRecords> {
   const read = (lease: ApiObject): [string, LeaseRecord] => {
     const record = recordOf(lease);
     // The names of the other Leases are not looked up, and may repeat across namespaces.
     return [record.role === "replica" || record.tunnel ? record.name : lease.metadata.uid, record];
   };
   const { objects } = await new Resources(client).list(leaseScope(namespace), {}, read, signal);
-  return contactsOf(new Map(objects), client.serverTime);
+  return new Map(objects);
 }
 
 export class LeaseDirectory {

@@ -4,7 +4,8 @@ import type { TunnelHub } from "../../tunnel/transport/hub.ts";
 import type { Admission, Backend, Contacts } from "../backend.ts";
 
 /** A replica while it is connected to its cluster. */
-export interface ConnectedReplica extends Required<Pick<Admission, "claim" | "refusal">> {
+export interface ConnectedReplica
+  extends Required<Pick<Admission, "claim" | "refusal">>, Pick<Backend, "sharedHosts"> {
   contacts(): Contacts;
 }
 

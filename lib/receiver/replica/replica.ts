@@ -158,6 +158,10 @@ class Replica implements ConnectedReplica, AsyncDisposable {
     return this.#context.directory.contacts();
   }
 
+  sharedHosts(): ReturnType<SharedHosts["list"]> {
+    return this.#sharedHosts.list();
+  }
+
   /** Loads the code for tunnels, once this replica offers them or another has used them. */
   async startTunnels(options: TunnelsOptions): Promise<void> {
     if (this.#tunnels !== undefined) return;

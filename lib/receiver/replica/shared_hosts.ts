@@ -4,10 +4,12 @@
  */
 import type { ReplicaContext } from "./delivery.ts";
 import { planWithdrawal, type SharedEntry } from "./sharing/withdrawal.ts";
+import { listSharedHosts } from "./sharing/list_hosts.ts";
 import { SharedEntries } from "./sharing/shared_entries.ts";
 import { type Absences, findAbsences, NO_ABSENCES } from "../../hosts/withdrawal.ts";
 import { leaseName } from "./lease_rules.ts";
 import type { Finding } from "../../model/finding.ts";
+import type { SharedHost } from "../../model/fleet.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
 import { SELECTOR_KEY } from "../../sinks/kubernetes/spec_summary.ts";
 import { mergeModeOf } from "../../model/settings.ts";
@@ -54,6 +56,12 @@ export class SharedHosts {
     this.#entries = new SharedEntries(cluster.objects);
     cluster.subscribe((live) => this.#entries.changed(live));
     cluster.repeat(() => this.#check(), CHECK_INTERVAL);
+  }
+
+  list(): SharedHost[] {
+    const { directory: { records }, settings } = this.#context;
+    if (mergeModeOf(settings()) === "refuse") return [];
+    return listSharedHosts(this.#entries.read(), (site) => records.has(leaseName(site)));
   }
 
   async #check(): Promise<void> {

@@ -1,11 +1,14 @@
 /** The back end of a single receiver, and of every instance that is no receiver: its own snapshots. */
 import type { SourceConflicts } from "../../ingest/source_context.ts";
 import type { Sources } from "../../ingest/sources.ts";
+import type { SharedHost } from "../../model/fleet.ts";
 import type { ReceiveSettings } from "../../model/settings.ts";
 import type { TunnelPlacement } from "../../model/tunnel.ts";
+import type { SharedEntry } from "../../publish/merge/shared_entry.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { TunnelHub } from "../../tunnel/transport/hub.ts";
 import type { Backend, Contacts } from "../backend.ts";
+import { sharedHostOf } from "../shared_host.ts";
 import type { ReceiverListener } from "../stream/listener.ts";
 import type { ReceivedStreamInfo } from "../stream/receiver_observer.ts";
 import type { SingleContacts, SingleContactsOptions } from "./contacts.ts";
@@ -17,6 +20,7 @@ export interface SingleBackendOptions
   readonly listener: () => Pick<ReceiverListener, "boxOf" | "rivalOf">;
   /** Returns the decisions of the union. */
   readonly conflictsOf: (source: string) => SourceConflicts;
+  readonly sharedEntries: () => Iterable<SharedEntry>;
   /** Returns undefined unless tunnels are on, or the store has tunnelled objects. */
   readonly tunnels: () =>
     | { readonly hub: TunnelHub | undefined; readonly routes: LocalRoutes }
@@ -75,6 +79,14 @@ export class SingleBackend implements Backend, AsyncDisposable {
 
   contacts(receive: ReceiveSettings): Contacts {
     return { contacts: this.#contacts?.list(receive) ?? [] };
+  }
+
+  sharedHosts(): SharedHost[] {
+    return Array.from(
+      this.#options.sharedEntries(),
+      ({ state, sitesWithEndpoints, withdrawn }) =>
+        sharedHostOf(state, sitesWithEndpoints, withdrawn),
+    );
   }
 
   listed(published: Snapshot): Snapshot {
