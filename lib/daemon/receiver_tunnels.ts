@@ -42,8 +42,8 @@ export interface ReceiverTunnelsOptions extends TunnelHost, Pick<TunnelHubOption
 
 /** The time that open connections get to finish at shutdown, in milliseconds. */
 const DRAIN_TIMEOUT = 3000;
-/** The name under which the hub has all routes of a single receiver. No source has it. */
-const OWN_ROUTES = "";
+/** Precedes a site's name in the hub, to keep a single receiver's routes apart from a replica's. */
+const OWN_ROUTES = "single ";
 
 export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
   readonly hub: TunnelHub | undefined;
@@ -66,6 +66,11 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
       clock: monotonicClock,
       served: () => options.overlay.unmapped(),
       isDelivered: () => isDelivered(options.consumers(), options.sinks()),
+      displaced: () =>
+        (this.hub?.displacedRoutes() ?? [])
+          .filter((name) => name.startsWith(OWN_ROUTES)).map((name) =>
+            name.slice(OWN_ROUTES.length)
+          ),
       onUpdated: ({ ports, blocks }) => {
         if (ports) this.#refresh();
         if (blocks.length > 0) options.sources.review(blocks);
@@ -100,7 +105,7 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
   open(site: string): TunnelStream {
     const { publishesSources } = this.#options.backend();
     const hosts = new SentHosts(site);
-    this.routes.streams.add(hosts);
+    const added = this.routes.addStream(hosts);
     return {
       convert: (kind, resource) => {
         const found = endpointsOf(kind, resource);
@@ -109,12 +114,10 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
       },
       taken: async (pushes) => {
         if (!publishesSources) return;
-        const added = pushes.map((push) => hosts.add(push));
-        if (added.includes(true)) await this.routes.update();
+        const hasHosts = pushes.map((push) => hosts.add(push));
+        if (hasHosts.includes(true)) await this.routes.updateSite(site);
       },
-      [Symbol.dispose]: () => {
-        this.routes.streams.delete(hosts);
-      },
+      [Symbol.dispose]: () => added[Symbol.dispose](),
     };
   }
 
@@ -122,8 +125,8 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
     return this.#settings && refuseOwnPorts(kind, resource, this.#settings);
   }
 
-  activeChanged(): void {
-    void this.routes.update();
+  activeChanged(site: string): void {
+    void this.routes.updateSite(site);
   }
 
   /** A replica also forgets a source whose configuration stream has moved, but may have its tunnel. */
@@ -181,12 +184,15 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
       settings,
       file,
       clock: monotonicClock,
-      listen: (leases) => {
+      listen: (site, leases) => {
         // A site has no tunnel under its own name, so without an active member connections fail.
-        const routes = leases.map(({ port, site, target }) =>
+        const routes = leases.map(({ port, target }) =>
           [port, { source: sources.activeMember(site) ?? site, target }] as const
         );
-        return this.hub!.setRoutes(OWN_ROUTES, new Map(backend().publishesSources ? routes : []));
+        return this.hub!.setRoutes(
+          OWN_ROUTES + site,
+          new Map(backend().publishesSources ? routes : []),
+        );
       },
     });
   }

@@ -16,7 +16,7 @@ import { byteLengthOf } from "./source_set.ts";
 export class Sites {
   readonly #sources: ReadonlyMap<string, KnownSource>;
   readonly #create: (name: string) => KnownSource;
-  readonly #onActiveChanged: () => void;
+  readonly #onActiveChanged: (site: string) => void;
   /** Each site's active member. A site without one, as after a restart, serves its stored set. */
   readonly #active = new WeakMap<KnownSource, KnownSource>();
   /** By the source name of their site. */
@@ -26,7 +26,7 @@ export class Sites {
   constructor(
     sources: ReadonlyMap<string, KnownSource>,
     create: (name: string) => KnownSource,
-    onActiveChanged: () => void,
+    onActiveChanged: (site: string) => void,
   ) {
     this.#onActiveChanged = onActiveChanged;
     this.#sources = sources;
@@ -79,7 +79,7 @@ export class Sites {
     const before = this.#active.get(site);
     if (active === undefined) this.#active.delete(site);
     else this.#active.set(site, active);
-    if (active !== before) this.#onActiveChanged();
+    if (active !== before) this.#onActiveChanged(site.name);
     if (active !== undefined) site.replace(active.set, active.stream);
   }
 

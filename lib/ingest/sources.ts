@@ -61,7 +61,7 @@ export class Sources implements PullRegistry, AsyncDisposable {
   readonly #sites = new Sites(
     this.#sources,
     (name) => this.#addSite(name),
-    () => this.#options.tunnels?.()?.activeChanged(),
+    (site) => this.#options.tunnels?.()?.activeChanged(site),
   );
   readonly #reviews: ReviewQueue<KnownSource>;
   #rules: SourceRules = { pull: [] };

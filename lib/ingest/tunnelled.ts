@@ -15,7 +15,7 @@ export interface SourceTunnels {
   /** Gets the newest set, held or not, before it is published. Undefined removes it. */
   offered(source: string, collections: SourceSet["collections"] | undefined): void;
   /** Called when a site has another active member. */
-  activeChanged(): void;
+  activeChanged(site: string): void;
 }
 
 /** The configuration stream of a source that may use a tunnel. */

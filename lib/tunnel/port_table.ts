@@ -20,6 +20,8 @@ export interface PortRules extends Pick<TunnelSettings, "ports" | "portsPerSite"
   readonly now: number;
   /** The ports that other programs hold. */
   readonly unusable?: ReadonlySet<number>;
+  /** Has all ports with a lease, if the table has only some sites' leases and {@link spareLeases}. */
+  readonly leased?: Pick<ReadonlySet<number>, "has">;
   /** Returns the role of a target that is wanted or served. */
   readonly roleOf?: (site: string, target: TunnelTarget) => string | undefined;
   /**
@@ -206,7 +208,8 @@ export class PortTable {
     const { first, last } = this.#rules.ports;
     const fresh = new Set<number>();
     for (let port = first; port <= last; port++) {
-      if (!this.#byPort.has(port) && this.#isUsable(port)) fresh.add(port);
+      const isLeased = this.#byPort.has(port) || this.#rules.leased?.has(port);
+      if (!isLeased && this.#isUsable(port)) fresh.add(port);
     }
     const expired = this.leases.filter((one) => this.#isExpired(one) && this.#isUsable(one.port))
       .sort((a, b) => a.releasedAt! - b.releasedAt!);
@@ -219,8 +222,7 @@ export class PortTable {
   }
 
   #isUsable(port: number): boolean {
-    const { ports, unusable } = this.#rules;
-    return port >= ports.first && port <= ports.last && !unusable?.has(port);
+    return isUsable(port, this.#rules);
   }
 
   #isHeld(lease: PortLease | undefined): boolean {
@@ -231,8 +233,8 @@ export class PortTable {
     if (this.#isHeld(lease)) this.#held.set(lease.site, (this.#held.get(lease.site) ?? 0) + change);
   }
 
-  #isExpired({ releasedAt }: PortLease): boolean {
-    return releasedAt !== undefined && this.#rules.now - releasedAt >= QUARANTINE;
+  #isExpired(lease: PortLease): boolean {
+    return isExpired(lease, this.#rules);
   }
 
   #put(lease: PortLease): void {
@@ -249,6 +251,26 @@ export class PortTable {
     if (!this.#isExpired(lease)) this.#free?.expired.delete(port);
     this.#isChanged = true;
   }
+}
+
+/** Returns the `count` leases that a table would reuse first, which is all that it needs of them. */
+export function spareLeases(
+  all: Iterable<PortLease>,
+  count: number,
+  rules: PortRules,
+): PortLease[] {
+  if (count === 0) return [];
+  return [...all].filter((lease) => isExpired(lease, rules) && isUsable(lease.port, rules))
+    .sort((a, b) => a.releasedAt! - b.releasedAt! || a.port - b.port)
+    .slice(0, count);
+}
+
+function isUsable(port: number, { ports, unusable }: PortRules): boolean {
+  return port >= ports.first && port <= ports.last && !unusable?.has(port);
+}
+
+function isExpired({ releasedAt }: PortLease, { now }: PortRules): boolean {
+  return releasedAt !== undefined && now - releasedAt >= QUARANTINE;
 }
 
 const TOO_MANY_RELEASED: BlockCause = {

@@ -30,8 +30,8 @@ export interface Use {
 
 /** The labels by which any known subset or service selects endpoints, as `key=value`. */
 export interface SelectedLabels {
-  readonly bySubsets: Set<string>;
-  readonly byServices: Set<string>;
+  readonly bySubsets: Pick<ReadonlySet<string>, "has">;
+  readonly byServices: Pick<ReadonlySet<string>, "has">;
 }
 
 /** The mesh may have rules that a receiver cannot see. By Istio's convention, they select by this. */
@@ -128,11 +128,11 @@ function labelsOf({ labels, locality }: WorkloadEntry, ofMetadata: StringMap): s
   return [...labelPairs(own), ...ofLocality].sort();
 }
 
-const subsetLabelsOf = cachedByIdentity((rule: Resource): readonly string[] => {
+export const subsetLabelsOf = cachedByIdentity((rule: Resource): readonly string[] => {
   const spec: { subsets?: { labels: StringMap }[] } = decodeObject("DestinationRule", rule).spec;
   return (spec.subsets ?? []).flatMap(({ labels }) => labelPairs(labels));
 });
 
-const selectorOf = cachedByIdentity(({ bytes }: Resource): readonly string[] =>
+export const selectorOf = cachedByIdentity(({ bytes }: Resource): readonly string[] =>
   labelPairs(Object.fromEntries(readEndpointSource(bytes).selector ?? []))
 );

@@ -9,11 +9,15 @@ export class Readers<Reader extends string | object> {
 
   /** Replaces the keys of a reader. `keys` must not change afterwards. */
   set(reader: Reader, keys: ReadonlySet<string>): void {
-    const before = this.#keys.get(reader) ?? NO_KEYS;
+    const before = this.keysOf(reader);
     for (const key of before.difference(keys)) this.#byKey.delete(key, reader);
     for (const key of keys.difference(before)) this.#byKey.add(key, reader);
     if (keys.size === 0) this.#keys.delete(reader);
     else this.#keys.set(reader, keys);
+  }
+
+  keysOf(reader: Reader): ReadonlySet<string> {
+    return this.#keys.get(reader) ?? NO_KEYS;
   }
 
   delete(reader: Reader): void {

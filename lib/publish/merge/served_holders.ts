@@ -6,6 +6,7 @@ import type { ExistingHosts } from "../../snapshot/grants/rights.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { claimsOfResource } from "../../snapshot/grants/claims.ts";
 import { type Collections, LOCAL_PART, type Merger } from "../source_states.ts";
+import { changesOf } from "../../snapshot/changes_of.ts";
 import { sourceOf } from "../../snapshot/snapshot.ts";
 
 const EMPTY = Collection.empty(MCP_RESOURCE_TYPE_URL);
@@ -61,11 +62,11 @@ export class ServedHolders {
   #follow(served: Served | undefined, domain: string): void {
     const entries = served?.collections.get(SERVICE_ENTRY) ?? EMPTY;
     const origins = served?.origins;
-    const names = new Set([
-      ...differingNames(this.#entries, entries),
-      ...differingNames(this.#origins?.get(SERVICE_ENTRY), origins?.get(SERVICE_ENTRY)),
-    ]);
-    for (const name of names) {
+    const changes = [
+      ...changesOf(this.#entries, entries),
+      ...changesOf(this.#origins?.get(SERVICE_ENTRY), origins?.get(SERVICE_ENTRY)),
+    ];
+    for (const name of new Set(changes.map(({ name }) => name))) {
       const before = this.#holders.get(name);
       const after = holderIn(entries, name, domain);
       const oldOwner = ownerIn(this.#origins, name);
@@ -84,12 +85,6 @@ export class ServedHolders {
     for (const key of keysOfHolder(holder)) keys.add(key);
     this.#changedKeys.set(owner, keys);
   }
-}
-
-function differingNames(before: Collection = EMPTY, after: Collection = EMPTY): string[] {
-  if (before === after) return [];
-  const { changed, removed } = after.diff(before);
-  return [...changed.map(({ name }) => name), ...removed];
 }
 
 function ownerIn(origins: Collections | undefined, name: string): string {

@@ -15,6 +15,21 @@ export function tunnelledKey(leaseNamespace: string): string {
   return `tunnelled ${leaseNamespace}`;
 }
 
+/** Finds those of them that lead to the tunnel of one source. */
+export function tunnelSourceKey(leaseNamespace: string, source: string): string {
+  return `tunnelled ${leaseNamespace} ${source}`;
+}
+
+/** Finds the DestinationRules that select endpoints by this label, which is `key=value`. */
+export function subsetLabelKey(label: string): string {
+  return `subset label ${label}`;
+}
+
+/** Finds the Services and entries that select endpoints by this label, which is `key=value`. */
+export function selectorLabelKey(label: string): string {
+  return `selector label ${label}`;
+}
+
 /** Finds the Services and entries whose selector starts with this label. */
 export function selectorKey(namespace: string, [key, value]: readonly [string, string]): string {
   return `selector ${namespace} ${key}=${value}`;
@@ -62,12 +77,18 @@ export function indexKeysOf(live: LiveObject): string[] {
   const keys = [...hosts, ...listeners];
   const [label] = Object.entries(selector);
   if (label !== undefined) keys.push(selectorKey(namespaceOf(name), label));
-  if (rule !== undefined) keys.push(ruleKey(rule.host));
+  for (const [key, value] of Object.entries(selector)) {
+    keys.push(selectorLabelKey(`${key}=${value}`));
+  }
+  if (rule !== undefined) keys.push(ruleKey(rule.host), ...rule.labels.map(subsetLabelKey));
   if (selectedAs !== undefined) keys.push(workloadsKey(namespaceOf(name), selectedAs));
-  if (live.tunnel !== undefined) keys.push(tunnelledKey(live.tunnel.receiver));
   if (live.owner !== undefined && RULE_KINDS.includes(live.kind)) {
     keys.push(ruleContentKey(live.owner, live.digest));
     keys.push(ruleContentKey(live.owner, live.annotations[VERSION_KEY] ?? ""));
+  }
+  if (live.tunnel !== undefined) {
+    const { receiver, source } = live.tunnel;
+    keys.push(tunnelledKey(receiver), tunnelSourceKey(receiver, source));
   }
   return keys;
 }

@@ -149,6 +149,11 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
     return this.#ports.set(site, routes);
   }
 
+  /** See {@link RoutePorts.displaced}. */
+  displacedRoutes(): string[] {
+    return this.#ports.displaced();
+  }
+
   /** Undefined for a source that has had no tunnel. */
   status(source: string): TunnelStatus | undefined {
     const site = this.#sites.get(source);

@@ -65,6 +65,14 @@ export class RoutePorts implements AsyncDisposable {
     return applied;
   }
 
+  /** Returns the sites with a port that another program has taken. {@link set} then reports it. */
+  displaced(): string[] {
+    const isTaken = ({ failure }: RoutePort): boolean => failure?.code === "EADDRINUSE";
+    return [...this.#bySite.keys()].filter((site) =>
+      this.#bySite.get(site)!.values().some(isTaken)
+    );
+  }
+
   /** Call it when a route may have become reachable or unreachable. */
   refresh(): void {
     if (this.#isRefreshQueued || this.#isClosed) return;

@@ -1,7 +1,7 @@
 /** The services that the parts of a replica's tunnels share. */
 import type { BlockCause } from "../../../model/blocks.ts";
 import type { LiveObject } from "../../../sinks/kubernetes/objects.ts";
-import { tunnelledKey } from "../../../sinks/kubernetes/index_keys.ts";
+import { tunnelledKey, tunnelSourceKey } from "../../../sinks/kubernetes/index_keys.ts";
 import type { Cluster } from "../../../sinks/kubernetes/cluster.ts";
 import type { Leases } from "../lease.ts";
 import type { LeaseDirectory } from "../directory.ts";
@@ -28,4 +28,11 @@ export function cannotWatch(namespace: string): BlockCause {
 
 export function tunnelledObjects({ cluster, leases }: TunnelContext): ReadonlySet<LiveObject> {
   return cluster.objects.find(tunnelledKey(leases.namespace));
+}
+
+export function tunnelledObjectsOf(
+  { cluster, leases }: TunnelContext,
+  source: string,
+): ReadonlySet<LiveObject> {
+  return cluster.objects.find(tunnelSourceKey(leases.namespace, source));
 }

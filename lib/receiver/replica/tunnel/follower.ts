@@ -4,7 +4,7 @@
  * what the owner has planned, so neither needs the owner's Lease or its stream.
  */
 import { Writer } from "../../../sinks/kubernetes/writer.ts";
-import { type TunnelContext, tunnelledObjects } from "./context.ts";
+import { type TunnelContext, tunnelledObjects, tunnelledObjectsOf } from "./context.ts";
 import type { Finding } from "../../../model/finding.ts";
 import { isGone, type LiveObject } from "../../../sinks/kubernetes/objects.ts";
 import { addressIn, readTunnel, tunnelLeaseName, type TunnelRecord } from "./records.ts";
@@ -21,16 +21,22 @@ export class Follower {
   readonly #identity: string | undefined;
   /** The last refusal, by source. */
   readonly #failures = new Map<string, { readonly finding: Finding; readonly retryAt: number }>();
-  #isOutdated = true;
+  /** The sources whose tunnel or objects have changed, or whose objects were misplaced. */
+  #outdated = new Set<string>();
+  #areAllOutdated = true;
 
   /** `identity` is undefined if this replica holds no tunnels. */
   constructor(context: TunnelContext, identity: string | undefined) {
     const { cluster, directory } = this.#context = context;
     this.#identity = identity;
-    cluster.subscribe(({ tunnel }) => this.#isOutdated ||= tunnel !== undefined);
+    cluster.subscribe(({ tunnel }) => {
+      if (tunnel !== undefined) this.#outdated.add(tunnel.source);
+    });
     directory.observe((name) => {
       const record = directory.records.get(name);
-      this.#isOutdated ||= record === undefined || record.tunnel !== undefined;
+      // The name of a deleted Lease does not tell its source.
+      this.#areAllOutdated ||= record === undefined;
+      if (record?.tunnel !== undefined) this.#outdated.add(record.tunnel.source);
     });
   }
 
@@ -40,20 +46,24 @@ export class Follower {
 
   /** Whether the last {@link follow} found nothing to move, and nothing has changed since. */
   get isCurrent(): boolean {
-    return !this.#isOutdated;
+    return !this.#areAllOutdated && this.#outdated.size === 0;
   }
 
-  /** Costs nothing unless a tunnel or a tunnelled object has changed. */
+  /** Visits only the sources whose tunnel or tunnelled objects have changed. */
   async follow(): Promise<void> {
-    if (!this.#isOutdated) return;
+    if (this.isCurrent) return;
     const { cluster: { clock }, directory, onProblems } = this.#context;
     const misplaced = new Map<string, LiveObject[]>();
-    const bySource = Map.groupBy(tunnelledObjects(this.#context), ({ tunnel }) => tunnel!.source);
-    for (const [source, all] of bySource) {
+    for (const { tunnel } of this.#areAllOutdated ? tunnelledObjects(this.#context) : []) {
+      this.#outdated.add(tunnel!.source);
+    }
+    for (const source of this.#outdated) {
+      const all = [...tunnelledObjectsOf(this.#context, source)];
       const some = this.#misplaced(all, directory.records.get(tunnelLeaseName(source))?.tunnel);
       if (some.length > 0) misplaced.set(source, some);
     }
-    this.#isOutdated = misplaced.size > 0;
+    this.#outdated = new Set(misplaced.keys());
+    this.#areAllOutdated = false;
     const before = JSON.stringify(this.findings);
     for (const source of this.#failures.keys()) {
       if (!misplaced.has(source)) this.#failures.delete(source);

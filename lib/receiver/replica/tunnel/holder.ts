@@ -8,7 +8,7 @@ import { type LeaseRecord, recordOf } from "../lease_records.ts";
 import type { Clock } from "../../../base/clock.ts";
 import { abandoned, tunnelLease, tunnelLeaseName, type TunnelRecord } from "./records.ts";
 import type { TunnelPlacement, TunnelSettings, TunnelStatus } from "../../../model/tunnel.ts";
-import { cannotWatch, type TunnelContext } from "./context.ts";
+import { cannotWatch, type TunnelContext, tunnelledObjectsOf } from "./context.ts";
 import { ClusterPorts } from "./ports.ts";
 import { forEachConcurrently } from "../../../base/semaphore.ts";
 import { MAX_SLOW } from "../../../sinks/kubernetes/steps.ts";
@@ -16,7 +16,6 @@ import { mustRecord } from "./holding.ts";
 import type { TunnelKeeper } from "../host.ts";
 import type { ReplicaLease } from "../replica_lease.ts";
 import { handOver } from "./hand_over.ts";
-import { PublishedSources } from "./published.ts";
 import { servedBox } from "./served_box.ts";
 
 /** A tunnel that returns within this time keeps its endpoints. Milliseconds. */
@@ -58,7 +57,6 @@ interface Connection {
   readonly lease: Pick<ReplicaLease, "isLate">;
   /** Whether the API server has lately been down or slow. */
   readonly isUnsettled: () => boolean;
-  readonly published: PublishedSources;
 }
 
 export class TunnelHolder implements TunnelKeeper {
@@ -85,8 +83,7 @@ export class TunnelHolder implements TunnelKeeper {
   }
 
   connect(context: TunnelContext, lease: Connection["lease"], isUnsettled: () => boolean): void {
-    const published = new PublishedSources(context, this.settings.address);
-    this.#connection = { context, lease, isUnsettled, published };
+    this.#connection = { context, lease, isUnsettled };
   }
 
   /**
@@ -159,7 +156,8 @@ export class TunnelHolder implements TunnelKeeper {
     await this.#record(held, isOver, context);
     if (context.cluster.signal.aborted || context.directory.problem !== undefined) return;
     const isHolder = this.#known(held, context)?.tunnel?.holder === this.identity;
-    held.isPublished = isHolder || this.#connection!.published.all.has(source);
+    held.isPublished = isHolder || tunnelledObjectsOf(context, source).values()
+      .some(({ tunnel }) => tunnel!.address === this.settings.address);
     if (!isOver || held.isPublished) return;
     await this.#listen(held, [], context);
     this.#held.delete(source);

@@ -1,5 +1,10 @@
 /** Gives out the tunnel ports of a cluster. Each write names the version of the port's Lease. */
-import { type PortLease, type PortRules, PortTable } from "../../../tunnel/port_table.ts";
+import {
+  type PortLease,
+  type PortRules,
+  PortTable,
+  spareLeases,
+} from "../../../tunnel/port_table.ts";
 import type { Leases } from "../lease.ts";
 import { type LeaseRecord, recordOf } from "../lease_records.ts";
 import type { TunnelTarget } from "../../../model/tunnel.ts";
@@ -27,6 +32,7 @@ export class ClusterPorts {
   readonly #onChange: (source: string) => void;
   readonly #byName = new Map<string, StoredPort>();
   readonly #bySource = new Map<string, Set<PortLease>>();
+  readonly #leased = new Set<number>();
   readonly #allocating = new Semaphore(1);
 
   constructor(leases: Pick<Leases, "get" | "store">, onChange: (source: string) => void) {
@@ -55,11 +61,13 @@ export class ClusterPorts {
       own.delete(known.lease);
       if (own.size === 0) this.#bySource.delete(site);
       this.#byName.delete(name);
+      this.#leased.delete(known.lease.port);
       this.#onChange(site);
     }
     if (record?.port === undefined) return;
     const { port: lease, resourceVersion: version } = record;
     this.#byName.set(name, { lease, version });
+    this.#leased.add(lease.port);
     this.#bySource.set(lease.site, (this.#bySource.get(lease.site) ?? new Set()).add(lease));
     this.#onChange(lease.site);
   }
@@ -79,9 +87,15 @@ export class ClusterPorts {
     }
     using _ = await this.#allocating.acquire(signal);
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-      const before = new Map(this.all().map((one) => [one.lease.port, one]));
-      const leases = Array.from(before.values(), ({ lease }) => lease).sort(byPrecedence);
-      const table = new PortTable(leases, rules);
+      const all = this.#byName.values().map(({ lease }) => lease);
+      const spare = spareLeases(all, [...wanted.values()].flat().length, rules);
+      const leases = [...new Set([...spare, ...this.#bySource.get(source) ?? []])].sort(
+        byPrecedence,
+      );
+      const before = new Map(
+        leases.map(({ port }) => [port, this.#byName.get(portLeaseName(port))]),
+      );
+      const table = new PortTable(leases, { ...rules, leased: this.#leased });
       table.dropChangedRoles();
       const refused = table.assign(source, wanted);
       const changed = table.leases.filter((lease) => lease !== before.get(lease.port)?.lease);

@@ -8,10 +8,9 @@ import { standInFor } from "../../../sinks/kubernetes/placement.ts";
 import { addressIn, tunnelLeaseName } from "./records.ts";
 import { liveTunnel } from "../lease_records.ts";
 import { systemSlices } from "../../../base/slices.ts";
-import { SERVICE_ENTRY } from "../../../snapshot/instances.ts";
 import type { PortRules } from "../../../tunnel/port_table.ts";
-import { labelPairs, type Roles, rolesOf, selectedIn } from "../../../tunnel/roles.ts";
-import { SERVICE } from "../../../sinks/kubernetes/api/resources.ts";
+import { type Roles, rolesOf, selectedIn, type SelectedLabels } from "../../../tunnel/roles.ts";
+import { selectorLabelKey, subsetLabelKey } from "../../../sinks/kubernetes/index_keys.ts";
 import { isRestricted } from "../../../snapshot/grants/rights.ts";
 
 /** How long a state waits for the tunnel's replica to listen on new ports, in milliseconds. */
@@ -30,6 +29,8 @@ export interface SourcePortsOptions<State> {
   readonly epoch: string;
   readonly ports: ClusterPorts;
   readonly settings: TunnelSettings;
+  /** Returns the addresses of the replicas that hold a tunnel. */
+  readonly holderAddresses: () => Iterable<string>;
   /** Gets each state with its tunnelled objects rewritten. May skip a superseded one. */
   readonly deliver: (state: State) => void;
 }
@@ -94,13 +95,12 @@ export class SourcePorts<State extends DeliveryState> {
   *#roles(state: State, objects: WantedObjects): Generator<void, Roles> {
     if (objects.size === 0) return new Map();
     const { context: { cluster }, epoch } = this.#options;
-    const selected = yield* selectedIn([state.collections]);
-    for (const kind of ["DestinationRule", SERVICE_ENTRY, SERVICE]) {
-      for (const { rule, selector } of cluster.objects.ofKind(kind)) {
-        for (const label of rule?.labels ?? []) selected.bySubsets.add(label);
-        for (const label of selector ? labelPairs(selector) : []) selected.byServices.add(label);
-      }
-    }
+    const own = yield* selectedIn([state.collections]);
+    const isLive = (key: string): boolean => cluster.objects.find(key).size > 0;
+    const selected: SelectedLabels = {
+      bySubsets: { has: (label) => own.bySubsets.has(label) || isLive(subsetLabelKey(label)) },
+      byServices: { has: (label) => own.byServices.has(label) || isLive(selectorLabelKey(label)) },
+    };
     return yield* rolesOf(objects.values(), selected, epoch);
   }
 
@@ -132,10 +132,8 @@ export class SourcePorts<State extends DeliveryState> {
   /** The receiver has refused endpoints in its own range, but knows no other replica's address. */
   *#confine(state: State): Generator<void, State> {
     if (state.grants === undefined || !isRestricted(state.grants)) return state;
-    const { context: { directory }, settings } = this.#options;
-    const addresses = new Set(
-      directory.records.values().flatMap(({ tunnel }) => tunnel?.holder ? [tunnel.address] : []),
-    );
+    const { settings } = this.#options;
+    const addresses = new Set(this.#options.holderAddresses());
     addresses.delete(settings.address);
     const replicas = Array.from(addresses, (address) => ({ ...settings, address }));
     return yield* refuseEndpointsAt(replicas, state);

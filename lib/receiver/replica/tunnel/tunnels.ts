@@ -2,6 +2,7 @@
  * The tunnels of a replica, during one connection to the cluster. A replica that offers none runs
  * this too once it finds their Leases, to clean up after the others.
  */
+import { Relation } from "../../../base/indexes/relation.ts";
 import { Follower } from "./follower.ts";
 import { Sweeper } from "./sweeper.ts";
 import { RULES } from "../../../sinks/kubernetes/findings.ts";
@@ -55,6 +56,8 @@ export class ReplicaTunnels {
   readonly #holder: TunnelHolder | undefined;
   readonly #ports: ClusterPorts;
   readonly #follower: Follower;
+  /** Relates the Lease of each tunnel that is held to the address of its replica. */
+  readonly #addresses = new Relation();
   readonly #sources = new Map<string, Pick<SourcePorts<never>, "wake" | "wanted">>();
 
   /** Runs as long as the cluster. */
@@ -62,7 +65,11 @@ export class ReplicaTunnels {
     const { cluster, directory, leases } = this.#context = context;
     this.#holder = holder;
     this.#ports = new ClusterPorts(leases, (source) => this.#sources.get(source)?.wake());
-    directory.observe((name) => this.#ports.learn(name, directory.records.get(name)));
+    directory.observe((name) => {
+      const record = directory.records.get(name);
+      this.#ports.learn(name, record);
+      this.#addresses.set(name, record?.tunnel?.holder ? [record.tunnel.address] : []);
+    });
     cluster.locateTunnel = ({ receiver, source, ports }) => {
       if (receiver !== leases.namespace) return undefined;
       return addressIn(liveTunnel(directory.records, source, directory.now), ports);
@@ -125,6 +132,7 @@ export class ReplicaTunnels {
       epoch,
       ports: this.#ports,
       settings,
+      holderAddresses: () => this.#addresses.targets(),
       deliver,
     });
     this.#sources.set(source, ports);

@@ -6,13 +6,15 @@ import type { BlockedObject } from "../../../model/blocks.ts";
 import type { Finding } from "../../../model/finding.ts";
 import type { Snapshot } from "../../../snapshot/snapshot.ts";
 import { hasStandIn, TUNNEL_KINDS } from "../../../tunnel/marks.ts";
-import { rolesOf, selectedIn, type SelectedLabels } from "../../../tunnel/roles.ts";
+import { Multimap } from "../../../base/indexes/multimap.ts";
+import type { Collections } from "../../../publish/source_states.ts";
 import { tunnelFindings } from "./findings.ts";
 import { keptFor, type KeptObjects, type SiteObjects } from "./kept_objects.ts";
-import type { Demand, PortKeeper, Ports } from "./port_keeper.ts";
+import type { PortKeeper, Ports } from "./port_keeper.ts";
 import type { SentHosts } from "./sent_hosts.ts";
-import { isReachable, ServedEndpoints } from "./served_endpoints.ts";
-import { StandInIndex, type TunnelledObject } from "./stand_ins.ts";
+import { applyPorts, isReachable, ServedEndpoints } from "./served_endpoints.ts";
+import { type BackendId, standInOf } from "./stand_ins.ts";
+import { Survey } from "./survey.ts";
 
 export interface LocalRoutesOptions {
   /** This and `address` are undefined if tunnels are off. */
@@ -23,44 +25,51 @@ export interface LocalRoutesOptions {
   readonly served: () => readonly Snapshot[];
   /** See `Demand.isDelivered`. */
   readonly isDelivered: () => boolean;
+  /** Returns the sites that have lost a port to another program while it was closed. */
+  readonly displaced: () => Iterable<string>;
+  /** `blocks` are the sources whose {@link LocalRoutes.blocksOf} have changed. */
   readonly onUpdated: (
     changed: { readonly ports: boolean; readonly blocks: readonly string[] },
   ) => void;
 }
 
-interface Offer {
-  readonly index: StandInIndex;
-  collections: Snapshot["collections"];
-  /** As of the last update. */
-  site: SiteObjects;
+/** The tunnelled objects of a source, as of the last update that concerned it. */
+interface Site extends SiteObjects {
+  readonly blocks: readonly BlockedObject[];
 }
 
-/** What follows from the sets and snapshots alone. */
-interface Survey extends Pick<Demand, "wanted" | "served" | "roles"> {
-  readonly selected: SelectedLabels;
-}
+const NO_SITE: Site = { objects: [], kept: new Map(), blocks: [] };
 
 /** The interval of retries and releases, in milliseconds. */
 const INTERVAL = 5000;
 /** The longest that a publication or an ACK waits for the keeper, in milliseconds. */
 const MAX_WAIT = 1000;
 
+/** An update visits only the sites that have changed, or that wait for something. */
 export class LocalRoutes implements AsyncDisposable {
   readonly endpoints: ServedEndpoints;
-  /** The hosts of the open streams. */
-  readonly streams = new Set<SentHosts>();
   readonly #options: LocalRoutesOptions;
-  readonly #offers = new Map<string, Offer>();
   readonly #end = new AbortController();
-  #served: readonly TunnelledObject[] = [];
-  #kept: KeptObjects = new Map();
   readonly #slices = systemSlices();
-  #survey: Survey | undefined;
-  #isSurveyDue = true;
-  /** The keeper's last result, and its update in progress. */
-  #ports: Ports = { open: new Map(), refused: new Map() };
+  readonly #survey = new Survey();
+  /** The hosts of the open streams, by site. */
+  readonly #streams = new Multimap<SentHosts>();
+  /** The newest set of each source, and the sources whose set the survey has not read. */
+  readonly #offers = new Map<string, Collections>();
+  #unread = new Set<string>();
+  readonly #sites = new Map<string, Site>();
+  readonly #sitesWithKept = new Set<Site>();
+  #kept: KeptObjects = new Map();
+  /** The sites that the keeper must look at, although none of their objects may have changed. */
+  #dueSites = new Set<string>();
+  /** The keeper's results so far. The refusals are by stand-in. */
+  readonly #open = new Map<BackendId, number>();
+  readonly #refused = new Map<string, Ports["refused"]>();
+  /** The part of those results that is not published yet. */
+  #portChanges = new Map<BackendId, number | undefined>();
+  #decided = new Set<string>();
+  /** The keeper's update in progress. */
   #keeping: Promise<void> | undefined;
-  #refused: Ports["refused"] = new Map();
   /** The last update, and the same one until it starts. */
   #last = Promise.resolve();
   #queued: Promise<void> | undefined;
@@ -72,9 +81,9 @@ export class LocalRoutes implements AsyncDisposable {
 
   /** Opens the stored ports. Call it after the stored sets have been offered. */
   async start(isStoreCopied: boolean): Promise<void> {
-    const isExpected = this.#offers.values()
-      .some(({ index, collections }) => index.objectsIn(collections).length > 0);
-    this.#last = Promise.resolve(this.#options.keeper?.load({ isExpected, isCopy: isStoreCopied }));
+    const isExpected = this.#offers.values().some((set) => differInStandIns(undefined, set));
+    const loading = this.#options.keeper?.load({ isExpected, isCopy: isStoreCopied });
+    this.#last = Promise.resolve(loading).then(() => this.#addUnsettled());
     this.servedChanged();
     await this.update();
     if (this.#keeping !== undefined) await this.#keeping.then(() => this.update());
@@ -82,26 +91,30 @@ export class LocalRoutes implements AsyncDisposable {
   }
 
   /** Takes the newest set of a source. Returns whether its tunnelled objects have changed. */
-  offer(source: string, collections: Snapshot["collections"] | undefined): boolean {
-    const known = this.#offers.get(source);
-    const hasChanged = differInStandIns(known?.collections, collections);
-    this.#isSurveyDue = true;
+  offer(source: string, collections: Collections | undefined): boolean {
+    const before = this.#offers.get(source);
+    if (collections === before) return false;
     if (collections === undefined) this.#offers.delete(source);
-    else if (known !== undefined) known.collections = collections;
-    else {
-      const site = { objects: [], kept: new Map() };
-      this.#offers.set(source, { index: new StandInIndex(), collections, site });
-    }
-    return hasChanged;
+    else this.#offers.set(source, collections);
+    this.#unread.add(source);
+    return differInStandIns(before, collections);
+  }
+
+  /** Counts the hosts of a stream until the result is disposed. */
+  addStream(hosts: SentHosts): Disposable {
+    this.#streams.add(hosts.site, hosts);
+    return { [Symbol.dispose]: () => this.#streams.delete(hosts.site, hosts) };
   }
 
   servedChanged(): void {
-    this.#isSurveyDue = true; // a rule may have other subsets
-    const served = [...new Set(this.#options.served())]
-      .flatMap(({ collections }) => this.endpoints.index.objectsIn(collections));
-    if (areSame(served, this.#served)) return;
-    this.#served = served;
-    void this.update();
+    const served = this.#options.served().map(({ collections }) => collections);
+    if (this.#survey.followServed(served)) void this.update();
+  }
+
+  /** Like {@link update}, after a site has sent hosts or has another active member. */
+  updateSite(site: string): Promise<void> {
+    this.#dueSites.add(site);
+    return this.update();
   }
 
   /** Resolves when the ports reflect every change so far, unless the store is slow. */
@@ -112,30 +125,14 @@ export class LocalRoutes implements AsyncDisposable {
   }
 
   /** Returns the objects of a source that are served without some of their endpoints. */
-  blocksOf(source: string): BlockedObject[] {
-    const site = this.#offers.get(source)?.site;
-    if (site === undefined || this.#refused.size === 0) return [];
-    return site.objects.flatMap((object) => {
-      const { kind, resource, backends } = object;
-      const causes = backends.flatMap((one) => this.#refused.get(one) ?? []);
-      const [cause] = causes;
-      if (cause === undefined) return [];
-      const count = `${causes.length} of ${plural(backends.length, "endpoint")} not served`;
-      const old = site.kept.get(object)?.resource;
-      if (old === undefined) {
-        return { kind, name: resource.name, ...cause, reason: `${count}: ${cause.reason}` };
-      }
-      const reason = `${count}, so the previous ones stay: ${cause.reason}`;
-      // An edge connects to removed endpoints only while their object is blocked.
-      const names = new Set([resource.name, old.name]);
-      return Array.from(names, (name) => ({ kind, name, ...cause, reason }));
-    });
+  blocksOf(source: string): readonly BlockedObject[] {
+    return this.#sites.get(source)?.blocks ?? [];
   }
 
   findings(hasIstioStream: boolean): Finding[] {
     const { keeper } = this.#options;
     const state = keeper === undefined ? "off" : keeper.isRecovering ? "lost" : "on";
-    return tunnelFindings(this.#served, state, hasIstioStream);
+    return tunnelFindings(this.#survey.served(), state, hasIstioStream);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -147,72 +144,85 @@ export class LocalRoutes implements AsyncDisposable {
     const { signal } = this.#end;
     while (!signal.aborted) {
       await this.#options.clock.sleep(INTERVAL, signal);
+      this.#addUnsettled();
       await this.update();
     }
+  }
+
+  #addUnsettled(): void {
+    const { keeper, displaced } = this.#options;
+    for (const site of [...keeper?.unsettled ?? [], ...displaced()]) this.#dueSites.add(site);
+    // While the table is lost, endpoints are refused although their site is not known.
+    this.#survey.touch(this.#refused.keys());
   }
 
   async #run(): Promise<void> {
     this.#queued = undefined;
     const { signal } = this.#end;
     if (signal.aborted) return;
-    if (this.#isSurveyDue) this.#survey = await this.#slices.finish(this.#takeSurvey());
-    const survey = this.#survey!;
-    await this.#updatePorts(survey);
+    const offered = await this.#slices.finish(this.#readChanges());
+    await this.#updatePorts();
 
-    const { open, refused } = this.#ports;
-    for (const offer of this.#offers.values()) {
-      this.#keep(offer, offer.site.objects, survey.selected);
-    }
-    const sites = Array.from(this.#offers.values(), ({ site }) => site);
-    const objects = new Set([...sites.flatMap(({ objects }) => objects), ...this.#served]);
-    await this.#slices.finish(this.endpoints.prepare(objects, open));
+    const [changes, decided] = [this.#portChanges, this.#decided];
+    this.#portChanges = new Map();
+    this.#decided = new Set();
+    const sources = this.#survey.sourcesOf(decided).union(offered);
+    for (const source of sources) this.#keep(source);
+    const objects = [...sources].flatMap((source) => this.#survey.objectsOf(source));
+    const served = this.#survey.served(changes.keys().map(standInOf));
+    await this.#slices.finish(this.endpoints.prepare([...objects, ...served], this.#open));
     // Ports that a shutdown has closed stay published, because they open again after the restart.
     if (signal.aborted) return;
 
-    const blocks = refused.size !== this.#refused.size ||
-      refused.entries().some(([key, { reason }]) => this.#refused.get(key)?.reason !== reason);
-    this.#refused = refused;
+    const blocks = [...sources].filter((source) => this.#updateBlocks(source));
     this.#kept = this.#allKept();
-    const ports = this.endpoints.setPorts(open, this.#kept);
-    this.#options.onUpdated({ ports, blocks: blocks ? [...this.#offers.keys()] : [] });
+    const ports = this.endpoints.setPorts(changes, this.#kept);
+    this.#options.onUpdated({ ports, blocks });
   }
 
-  *#takeSurvey(): Generator<void, Survey> {
-    this.#isSurveyDue = false;
-    const offers = [...this.#offers.values()];
-    const newest = new Map<Offer, readonly TunnelledObject[]>();
-    for (const offer of offers) newest.set(offer, yield* offer.index.read(offer.collections));
-    const wanted = [...newest.values()].flat();
-    const sets = wanted.length === 0 ? [] : [...offers, ...this.#options.served()];
-    const selected = yield* selectedIn(new Set(sets.map(({ collections }) => collections)));
-    for (const [offer, objects] of newest) this.#keep(offer, objects, selected);
-    yield;
-    const kept = [...this.#allKept().values()];
-    // A kept endpoint keeps its role, although the change that waits may have removed its subset.
-    for (const label of kept.flatMap(({ uses }) => uses).flatMap(({ labels }) => labels)) {
-      if (this.#survey?.selected.bySubsets.has(label)) selected.bySubsets.add(label);
+  /** Returns the sources whose sets have changed. */
+  *#readChanges(): Generator<void, ReadonlySet<string>> {
+    const sources = this.#unread;
+    this.#unread = new Set();
+    for (const source of sources) {
+      const hasChanged = yield* this.#survey.followSource(source, this.#offers.get(source));
+      if (hasChanged) this.#dueSites.add(source);
     }
-    const older = [...new Set([...this.#served, ...kept]).difference(new Set(wanted))];
-    return {
-      selected,
-      roles: yield* rolesOf([...wanted, ...older], selected),
-      wanted: wanted.flatMap(({ backends }) => backends),
-      served: older.flatMap(({ backends }) => backends),
-    };
+    yield* this.#survey.countServed();
+    for (const source of sources) this.#keep(source);
+    this.#survey.finish(new Set(this.#allKept().values()));
+    return sources;
   }
 
-  #keep(offer: Offer, objects: readonly TunnelledObject[], selected: SelectedLabels): void {
-    const { open } = this.#ports;
-    const kept = keptFor(objects, offer.site, (one) => isReachable(one, open), selected);
-    if (kept.size < offer.site.kept.size) this.#isSurveyDue = true; // to release their ports
-    offer.site = { objects, kept };
+  #keep(source: string): void {
+    const before = this.#sites.get(source) ?? NO_SITE;
+    const objects = this.#survey.objectsOf(source);
+    const { selected } = this.#survey;
+    const kept = keptFor(objects, before, (one) => isReachable(one, this.#open), selected);
+    this.#setSite(source, { ...before, objects, kept });
+  }
+
+  /** Returns whether they have changed. */
+  #updateBlocks(source: string): boolean {
+    const site = this.#sites.get(source) ?? NO_SITE;
+    const blocks = this.#refused.size === 0 ? [] : blocksIn(site, this.#refused);
+    this.#setSite(source, { ...site, blocks });
+    return JSON.stringify(blocks) !== JSON.stringify(site.blocks);
+  }
+
+  #setSite(source: string, site: Site): void {
+    this.#sitesWithKept.delete(this.#sites.get(source) ?? NO_SITE);
+    if (site.kept.size > 0) this.#sitesWithKept.add(site);
+    if (site.objects.length + site.blocks.length > 0) this.#sites.set(source, site);
+    else this.#sites.delete(source);
   }
 
   /** A version without a port needs its substitute until no wave is served that version. */
   #allKept(): KeptObjects {
-    const all = new Map(this.#offers.values().flatMap(({ site }) => site.kept));
+    const all = new Map(this.#sitesWithKept.values().flatMap(({ kept }) => kept));
     if (this.#kept.size === 0) return all;
-    const withoutPort = this.#served.filter((one) => !isReachable(one, this.#ports.open));
+    const withoutPort = this.#survey.served(this.#kept.keys().flatMap(({ hosts }) => hosts.keys()))
+      .filter((one) => !isReachable(one, this.#open));
     const waiting = new Set(withoutPort.flatMap(({ backends }) => backends.flat()));
     const covered = new Set(all.keys().flatMap(({ backends }) => backends.flat()));
     const needed = waiting.difference(covered);
@@ -223,14 +233,27 @@ export class LocalRoutes implements AsyncDisposable {
   }
 
   /** While the store hangs, updates go on with the ports that are open. */
-  async #updatePorts(survey: Survey): Promise<void> {
+  async #updatePorts(): Promise<void> {
     const { keeper, clock, isDelivered } = this.#options;
-    if (keeper === undefined || this.#keeping !== undefined || this.#end.signal.aborted) return;
-    const hosts = this.streams.values().flatMap((hosts) => hosts);
+    if (this.#keeping !== undefined || this.#end.signal.aborted) return;
+    const changed = this.#survey.takeChanged();
+    const due = this.#dueSites;
+    this.#dueSites = new Set();
+    if (keeper === undefined) return;
+
+    const sites = due.union(keeper.sitesOf(changed));
+    const hosts = [...sites].flatMap((site) => [...this.#streams.get(site)])
+      .flatMap((stream) => [...stream]);
+    const standIns = new Set([
+      ...changed,
+      ...sites.values().flatMap((site) => keeper.standInsOf(site)),
+      ...hosts.map(({ standIn }) => standIn),
+    ]);
+    const demand = await this.#slices.finish(this.#survey.demandFor(standIns));
     let isLate = false;
-    this.#keeping = keeper.update({ ...survey, hosts, isDelivered: isDelivered() }).then(
+    this.#keeping = keeper.update({ ...demand, sites, hosts, isDelivered: isDelivered() }).then(
       (ports) => {
-        this.#ports = ports;
+        this.#takePorts(standIns, ports);
         this.#keeping = undefined;
         if (isLate) void this.update();
       },
@@ -238,11 +261,49 @@ export class LocalRoutes implements AsyncDisposable {
     await waitAtMost(clock, MAX_WAIT, this.#keeping);
     isLate = true;
   }
+
+  #takePorts(standIns: ReadonlySet<string>, { open, closed, refused }: Ports): void {
+    const changes = [
+      ...closed.map((id) => [id, undefined] as const),
+      ...open.entries().filter(([id, port]) => this.#open.get(id) !== port),
+    ];
+    applyPorts(this.#open, changes);
+    for (const [id, port] of changes) this.#portChanges.set(id, port);
+    for (const standIn of standIns) {
+      this.#refused.delete(standIn);
+      this.#decided.add(standIn);
+    }
+    for (const [standIn, own] of Map.groupBy(refused, ([[id]]) => standInOf(id!))) {
+      this.#refused.set(standIn, new Map(own));
+    }
+  }
+}
+
+function blocksIn(
+  { objects, kept }: SiteObjects,
+  refused: ReadonlyMap<string, Ports["refused"]>,
+): BlockedObject[] {
+  return objects.flatMap((object) => {
+    const { kind, resource, backends, hosts } = object;
+    const causes = [...hosts.values()]
+      .flatMap((host) => host.backends.flatMap((one) => refused.get(host.standIn)?.get(one) ?? []));
+    const [cause] = causes;
+    if (cause === undefined) return [];
+    const count = `${causes.length} of ${plural(backends.length, "endpoint")} not served`;
+    const old = kept.get(object)?.resource;
+    if (old === undefined) {
+      return { kind, name: resource.name, ...cause, reason: `${count}: ${cause.reason}` };
+    }
+    const reason = `${count}, so the previous ones stay: ${cause.reason}`;
+    // An edge connects to removed endpoints only while their object is blocked.
+    const names = new Set([resource.name, old.name]);
+    return Array.from(names, (name) => ({ kind, name, ...cause, reason }));
+  });
 }
 
 function differInStandIns(
-  before: Snapshot["collections"] | undefined,
-  after: Snapshot["collections"] | undefined,
+  before: Collections | undefined,
+  after: Collections | undefined,
 ): boolean {
   const adds = (kind: string, from: typeof before, to: typeof after): boolean => {
     const old = from?.get(kind);
@@ -251,8 +312,4 @@ function differInStandIns(
     return Iterator.from(changed).some((one) => hasStandIn(kind, one));
   };
   return TUNNEL_KINDS.some((kind) => adds(kind, before, after) || adds(kind, after, before));
-}
-
-function areSame(a: readonly TunnelledObject[], b: readonly TunnelledObject[]): boolean {
-  return a.length === b.length && a.every((one, index) => one === b[index]);
 }

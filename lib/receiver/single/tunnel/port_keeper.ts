@@ -9,19 +9,24 @@ import {
   type PortRules,
   PortTable,
   QUARANTINE,
+  spareLeases,
 } from "../../../tunnel/port_table.ts";
 import type { Roles } from "../../../tunnel/roles.ts";
 import { splitTarget } from "../../../tunnel/targets.ts";
 import type { SiteHost } from "./sent_hosts.ts";
-import { type Backend, type BackendId, idOf } from "./stand_ins.ts";
+import type { Backend, BackendId } from "./stand_ins.ts";
+import { idOfLease, PortBook } from "./port_book.ts";
 import type { PortFailure } from "../../../tunnel/transport/route_ports.ts";
 
 export interface PortKeeperOptions {
   readonly settings: TunnelSettings;
   readonly clock: Pick<Clock, "now">;
   readonly file: Pick<StateFile<PortLease>, "load" | "save" | "check">;
-  /** Listens on exactly these ports. Resolves with those that it cannot open. */
-  readonly listen: (leases: readonly PortLease[]) => Promise<ReadonlyMap<number, PortFailure>>;
+  /** Listens on exactly these ports for a site. Resolves with those that it cannot open. */
+  readonly listen: (
+    site: string,
+    leases: readonly PortLease[],
+  ) => Promise<ReadonlyMap<number, PortFailure>>;
 }
 
 /** The backends of one endpoint. */
@@ -29,8 +34,10 @@ type Endpoint = readonly BackendId[];
 
 type Lookup = (id: BackendId) => Backend | undefined;
 
+/** All that some sites need. The ports of other sites stay as they are. */
 export interface Demand {
-  /** The newest endpoints of all sources. */
+  readonly sites: ReadonlySet<string>;
+  /** The newest endpoints. */
   readonly wanted: readonly Endpoint[];
   /** The endpoints of the snapshots that are served, which may be held, staged or pinned. */
   readonly served: readonly Endpoint[];
@@ -43,6 +50,8 @@ export interface Demand {
 
 export interface Ports {
   readonly open: ReadonlyMap<BackendId, number>;
+  /** The backends that were open before, and are no longer. */
+  readonly closed: readonly BackendId[];
   readonly refused: ReadonlyMap<Endpoint, BlockCause>;
 }
 
@@ -76,13 +85,15 @@ const NOT_SAVED: BlockCause = {
 
 export class PortKeeper {
   readonly #options: PortKeeperOptions;
-  readonly #ids = new WeakMap<PortLease, BackendId>();
   /** While the store fails, the saved ones may have other targets of the same roles. */
-  #leases: readonly PortLease[] = [];
-  #open: Ports["open"] = new Map();
-  #unusedSince = new Map<PortLease, number>();
+  readonly #book = new PortBook();
+  readonly #unsettled = new Set<string>();
+  readonly #unusedSince = new WeakMap<PortLease, number>();
   /** The current role of each port whose lease has none. */
-  #unconfirmed = new Map<PortLease, { readonly role: string; readonly since: number }>();
+  readonly #unconfirmed = new WeakMap<
+    PortLease,
+    { readonly role: string; readonly since: number }
+  >();
   /** Set while proxies may have ports that the table lacks. Infinite until they are withdrawn. */
   #recoversAt: number | undefined;
 
@@ -92,6 +103,21 @@ export class PortKeeper {
 
   get isRecovering(): boolean {
     return this.#recoversAt !== undefined;
+  }
+
+  /** The sites whose ports can change with time alone. Update them now and then. */
+  get unsettled(): ReadonlySet<string> {
+    return this.#unsettled;
+  }
+
+  /** Returns the sites that have a port for any of these stand-ins. */
+  sitesOf(standIns: Iterable<string>): ReadonlySet<string> {
+    return this.#book.sitesOf(standIns);
+  }
+
+  /** Returns the stand-ins for which a site has a port. Its demand must cover them. */
+  standInsOf(site: string): ReadonlySet<string> {
+    return this.#book.standInsOf(site);
   }
 
   /** `isExpected` says that the store has tunnelled objects, and `isCopy` that it is a backup. */
@@ -105,27 +131,51 @@ export class PortKeeper {
     // Neither downtime nor a change of the system's clock may shorten a quarantine.
     const latest = (leases ?? []).reduce((max, { releasedAt = 0 }) => Math.max(max, releasedAt), 0);
     const shift = clock.now() - latest;
-    this.#leases = (leases ?? []).map((lease) =>
+    const shifted = (leases ?? []).map((lease) =>
       lease.releasedAt === undefined ? lease : { ...lease, releasedAt: lease.releasedAt + shift }
     );
+    this.#book.put(new Set(), shifted, new Map());
+    for (const { site } of shifted) this.#unsettled.add(site);
   }
 
   /** Calls must not overlap. */
   async update(demand: Demand): Promise<Ports> {
+    const { sites, wanted } = demand;
     if (await this.#mustWait(demand)) {
-      return { open: new Map(), refused: new Map(demand.wanted.map((one) => [one, TABLE_LOST])) };
+      for (const site of sites) this.#unsettled.add(site);
+      return {
+        open: new Map(),
+        closed: [],
+        refused: new Map(wanted.map((one) => [one, TABLE_LOST])),
+      };
     }
-    const backendOf = this.#lookup(demand.hosts);
+    const backendOf = this.#lookup(demand);
     let draft = await this.#listen(demand, backendOf);
     if (!await this.#save(draft.table)) {
       draft = await this.#listen(demand, backendOf, NOT_SAVED);
       // The store retries the last table that it was given.
-      await this.#options.file.save(draft.table.leases.length > 0 ? draft.table.leases : undefined);
+      const leases = this.#book.with(draft.table.leases);
+      await this.#options.file.save(leases.length > 0 ? leases : undefined);
     }
-    this.#leases = draft.table.leases;
     const ports = this.#portsOf(draft, demand);
-    this.#open = ports.open;
+    this.#book.put(sites, draft.table.leases, ports.open);
+    this.#findUnsettled(sites, draft, backendOf);
     return ports;
+  }
+
+  #findUnsettled(sites: ReadonlySet<string>, draft: Draft, backendOf: Lookup): void {
+    const { table, refused, failures } = draft;
+    // The leases of a changed table have not been examined yet.
+    const isSettled = !table.isChanged;
+    for (const site of sites) {
+      const isWaiting = this.#book.leasesOf([site]).some((lease) =>
+        (lease.releasedAt === undefined && this.#unusedSince.has(lease)) ||
+        this.#unconfirmed.has(lease) || failures.has(lease.port)
+      );
+      if (isSettled && !isWaiting) this.#unsettled.delete(site);
+      else this.#unsettled.add(site);
+    }
+    for (const [id] of refused.keys()) this.#unsettled.add(backendOf(id!)!.site);
   }
 
   /** Drafts the next table and opens its ports, avoiding those that other programs hold. */
@@ -133,7 +183,12 @@ export class PortKeeper {
     const unusable = new Set<number>();
     for (let round = 1;; round++) {
       const { table, refused } = this.#draft(demand, backendOf, { unusable, frozenBy });
-      const failures = await this.#options.listen(leasesInUse(table));
+      const inUse = Map.groupBy(leasesInUse(table), ({ site }) => site);
+      const failures = new Map<number, PortFailure>();
+      for (const site of demand.sites) {
+        const failed = await this.#options.listen(site, inUse.get(site) ?? []);
+        for (const [port, failure] of failed) failures.set(port, failure);
+      }
       const taken = [...failures].filter(([, { code }]) => code === "EADDRINUSE");
       if (taken.length === 0 || round === MAX_BIND_ROUNDS) return { table, refused, failures };
       for (const [port] of taken) unusable.add(port);
@@ -143,28 +198,29 @@ export class PortKeeper {
   async #save(table: PortTable): Promise<boolean> {
     if (!table.isChanged) return true;
     const { file } = this.#options;
-    await file.save(table.leases);
+    await file.save(this.#book.with(table.leases));
     return await file.check();
   }
 
   /** Tells the backends that may be published from the others. */
-  #portsOf({ table, refused, failures }: Draft, { wanted, served, roles }: Demand): Ports {
+  #portsOf({ table, refused, failures }: Draft, { sites, wanted, served, roles }: Demand): Ports {
+    const before = this.#book.openOf(sites);
     const open = new Map<BackendId, number>();
     const failed = new Map<BackendId, BlockCause>();
     const rolesByPort = new Map<number, string>();
     for (const lease of leasesInUse(table)) {
       const failure = failures.get(lease.port);
       if (failure !== undefined) {
-        failed.set(this.#idOf(lease), cannotListen(failure));
+        failed.set(idOfLease(lease), cannotListen(failure));
         continue;
       }
-      open.set(this.#idOf(lease), lease.port);
+      open.set(idOfLease(lease), lease.port);
       if (lease.role !== undefined) rolesByPort.set(lease.port, lease.role);
     }
     // A snapshot that is still served keeps a port that has passed to another backend of its role.
     const newest = new Set(wanted.flat());
     for (const id of served.flat()) {
-      const port = this.#open.get(id);
+      const port = before.get(id);
       if (port === undefined || open.has(id) || newest.has(id)) continue;
       if (roles.has(id) && rolesByPort.get(port) === roles.get(id)) open.set(id, port);
     }
@@ -172,7 +228,7 @@ export class PortKeeper {
       const cause = endpoint.map((id) => failed.get(id)).find(Boolean);
       if (cause !== undefined) refused.set(endpoint, cause);
     }
-    return { open, refused };
+    return { open, closed: [...before.keys()].filter((id) => !open.has(id)), refused };
   }
 
   async #mustWait({ isDelivered }: Demand): Promise<boolean> {
@@ -181,21 +237,28 @@ export class PortKeeper {
     if (isDelivered) this.#recoversAt = Math.min(this.#recoversAt, clock.now() + RECOVERY_DELAY);
     if (clock.now() < this.#recoversAt) return true;
     this.#recoversAt = undefined;
-    await file.save(this.#leases.length > 0 ? this.#leases : undefined);
+    await file.save(this.#book.size > 0 ? this.#book.with([]) : undefined);
     return false;
   }
 
   #draft(
-    { wanted, served, roles, isDelivered }: Demand,
+    { sites, wanted, served, roles, isDelivered }: Demand,
     backendOf: Lookup,
     limits: Pick<PortRules, "unusable" | "frozenBy">,
   ): Pick<Draft, "table" | "refused"> {
     const { settings, clock } = this.#options;
     const now = clock.now();
     const roleOf = byBackend(roles, backendOf);
-    const table = new PortTable(this.#leases, { ...settings, ...limits, now, roleOf });
+    const rules = { ...settings, ...limits, now, roleOf, leased: this.#book };
+    const leases = this.#book.leasesOf(sites);
+    const open = this.#book.openOf(sites);
+    const all = [...wanted, ...served];
+    const referenced = new Set(all.flat());
+    const needsPort = limits.unusable?.size || referenced.values().some((id) => !open.has(id));
+    const spare = spareLeases(this.#book.all(), needsPort ? referenced.size : 0, rules);
+    const table = new PortTable(new Set([...spare, ...leases]), rules);
     const canSave = limits.frozenBy === undefined;
-    if (canSave) this.#confirmRoles(table, roles, now);
+    if (canSave) this.#confirmRoles(table, leases, roles, now);
     table.dropChangedRoles();
     const assign = (endpoints: readonly Endpoint[]): [Endpoint, BlockCause][] => {
       const known = endpoints.filter((ids) => ids.length > 0 && ids.every(backendOf));
@@ -208,15 +271,13 @@ export class PortKeeper {
     };
     // The newest endpoints have the quota to themselves, so that a site at its limit can replace one.
     const refused = new Map(assign(wanted));
-    const all = [...wanted, ...served];
     assign(all);
-    const referenced = new Set(all.flat());
-    const published = new Set(referenced.values().map((id) => this.#open.get(id)));
-    const unused = this.#leases
-      .filter((lease) => !referenced.has(this.#idOf(lease)) && !published.has(lease.port));
-    this.#unusedSince = new Map(
-      unused.map((lease) => [lease, this.#unusedSince.get(lease) ?? now]),
-    );
+    const published = new Set(referenced.values().map((id) => open.get(id)));
+    for (const lease of leases) {
+      const isUsed = referenced.has(idOfLease(lease)) || published.has(lease.port);
+      if (isUsed) this.#unusedSince.delete(lease);
+      else if (!this.#unusedSince.has(lease)) this.#unusedSince.set(lease, now);
+    }
     if (isDelivered && canSave) {
       table.release((lease) => now - (this.#unusedSince.get(lease) ?? now) >= LINGER);
     }
@@ -224,13 +285,12 @@ export class PortKeeper {
   }
 
   /** A lease lacks a role if that has changed, or if 0.3.0 has stored it. */
-  #confirmRoles(table: PortTable, roles: Roles, now: number): void {
-    const before = this.#unconfirmed;
-    this.#unconfirmed = new Map();
-    for (const lease of this.#leases) {
-      const role = roles.get(this.#idOf(lease));
+  #confirmRoles(table: PortTable, leases: readonly PortLease[], roles: Roles, now: number): void {
+    for (const lease of leases) {
+      const known = this.#unconfirmed.get(lease);
+      this.#unconfirmed.delete(lease);
+      const role = roles.get(idOfLease(lease));
       if (lease.role !== undefined || role === undefined) continue;
-      const known = before.get(lease);
       const since = known?.role === role ? known.since : now;
       this.#unconfirmed.set(lease, { role, since });
       if (now - since >= QUARANTINE) table.confirmRole(lease.port, role);
@@ -238,8 +298,8 @@ export class PortKeeper {
   }
 
   /** A backend is unknown if its site has not connected since the start, and it has no lease. */
-  #lookup(hosts: Iterable<SiteHost>): Lookup {
-    const leased = new Map(this.#leases.map((lease) => [this.#idOf(lease), lease]));
+  #lookup({ sites, hosts }: Demand): Lookup {
+    const leased = new Map(this.#book.leasesOf(sites).map((lease) => [idOfLease(lease), lease]));
     const sent = new Map(Array.from(hosts, (one) => [one.standIn, one]));
     return (id) => {
       if (leased.has(id)) return leased.get(id);
@@ -247,12 +307,6 @@ export class PortKeeper {
       const found = sent.get(standIn);
       return found && { site: found.site, target: formatHostPort(found.host, port) };
     };
-  }
-
-  #idOf(lease: PortLease): BackendId {
-    const id = this.#ids.get(lease) ?? idOf(lease);
-    this.#ids.set(lease, id);
-    return id;
   }
 }
 

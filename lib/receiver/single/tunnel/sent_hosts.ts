@@ -18,17 +18,17 @@ interface SentPush {
 }
 
 export class SentHosts {
-  readonly #site: string;
+  readonly site: string;
   readonly #byKind = new Map<string, Map<string, readonly SiteHost[]>>();
   readonly #converted = new WeakMap<Resource, readonly SiteHost[]>();
 
   constructor(site: string) {
-    this.#site = site;
+    this.site = site;
   }
 
   /** Returns a marked object with stand-ins. Its hosts count once its push is added. */
   convert(kind: string, resource: Resource, found: Endpoints): Resource {
-    const site = this.#site;
+    const { site } = this;
     const hosts = found.endpoints.map(({ address }) => address.toLowerCase())
       .map((host) => ({ standIn: standInFor(site, host), site, host }));
     this.#converted.set(resource, hosts);

@@ -1,12 +1,20 @@
 /** Replaces stand-ins by the receiver's address and ports, as the last step before delivery. */
+import { runToCompletion } from "../../../base/run_to_completion.ts";
 import type { Resource } from "../../../model/resource.ts";
+import { changesOf } from "../../../snapshot/changes_of.ts";
+import type { Collection } from "../../../snapshot/collection.ts";
 import type { Snapshot } from "../../../snapshot/snapshot.ts";
-import { isStandIn } from "../../../tunnel/marks.ts";
+import { isStandIn, TUNNEL_KINDS } from "../../../tunnel/marks.ts";
 import { atEntrance, servedMarks, withEndpoints } from "../../../tunnel/rewrite.ts";
+import { keyOf } from "../../../model/blocks.ts";
 import { type KeptObjects, keyOfObject } from "./kept_objects.ts";
-import { type BackendId, StandInIndex, type TunnelledObject } from "./stand_ins.ts";
+import { type BackendId, standInOf, type TunnelledObject } from "./stand_ins.ts";
+import { TunnelledSet } from "./tunnelled_set.ts";
 
 type OpenPorts = ReadonlyMap<BackendId, number>;
+
+/** The new port of each backend, or undefined if it has lost its port. */
+export type PortChanges = ReadonlyMap<BackendId, number | undefined>;
 
 interface Mapped {
   readonly ports: string;
@@ -14,11 +22,15 @@ interface Mapped {
 }
 
 export class ServedEndpoints {
-  readonly index = new StandInIndex();
   readonly #address: string | undefined;
   readonly #objects = new WeakMap<TunnelledObject, Mapped>();
+  /** The objects of the last snapshot, and its collections before and after they were mapped. */
+  readonly #last = new TunnelledSet();
+  readonly #lastByKind = new Map<string, { given: Collection; mapped: Collection }>();
+  /** The stand-ins whose ports have changed since then. */
+  readonly #outdated = new Set<string>();
   #snapshots = new WeakMap<Snapshot, Snapshot>();
-  #ports: OpenPorts = new Map();
+  readonly #ports = new Map<BackendId, number>();
   #kept: KeptObjects = new Map();
 
   /** Without an address, all tunnelled endpoints are left out. */
@@ -34,10 +46,14 @@ export class ServedEndpoints {
     }
   }
 
-  /** Sets the ports that may be published. Returns whether anything has changed. */
-  setPorts(ports: OpenPorts, kept: KeptObjects): boolean {
-    if (areEqual(ports, this.#ports) && areEqual(kept, this.#kept)) return false;
-    this.#ports = ports;
+  /** Changes the ports that may be published. Returns whether anything has changed. */
+  setPorts(changes: PortChanges, kept: KeptObjects): boolean {
+    const changed = [...changes].filter(([id, port]) => this.#ports.get(id) !== port);
+    if (changed.length === 0 && areEqual(kept, this.#kept)) return false;
+    applyPorts(this.#ports, changed);
+    for (const [id] of changed) {
+      if (this.#last.withStandIn(standInOf(id)).size > 0) this.#outdated.add(standInOf(id));
+    }
     this.#kept = kept;
     this.#snapshots = new WeakMap();
     return true;
@@ -45,32 +61,60 @@ export class ServedEndpoints {
 
   /** Leaves out each endpoint without a port. The result keeps its identity until ports change. */
   of(snapshot: Snapshot): Snapshot {
-    const served = this.#snapshots.get(snapshot) ?? this.#mapAll(snapshot);
+    const served = this.#snapshots.get(snapshot) ?? this.#mapChanges(snapshot);
     this.#snapshots.set(snapshot, served);
     return served;
   }
 
-  #mapAll(snapshot: Snapshot): Snapshot {
-    const objects = this.index.objectsIn(snapshot.collections);
-    if (objects.length === 0) return snapshot;
+  #mapChanges(snapshot: Snapshot): Snapshot {
+    runToCompletion(this.#last.follow(snapshot.collections));
+    const outdated = new Set(this.#outdated.values().flatMap((one) => this.#last.withStandIn(one)));
+    this.#outdated.clear();
+    if (this.#last.size === 0) {
+      this.#lastByKind.clear();
+      return snapshot;
+    }
     const collections = new Map(snapshot.collections);
-    const waiting = Map.groupBy(this.#kept.keys(), keyOfObject);
-    const choose = (object: TunnelledObject): TunnelledObject => {
-      // Several sites may have an object of this name, and a merge may have changed it.
-      const sent = waiting.get(keyOfObject(object))?.find((one) => shareBackend(one, object));
-      if (sent === undefined || isReachable(object, this.#ports)) return object;
-      const old = this.#kept.get(sent)!;
-      const { name } = old.resource;
-      const isNameTaken = name !== object.resource.name &&
-        snapshot.collections.get(old.kind)!.get(name) !== undefined;
-      return isNameTaken ? object : old;
-    };
-    for (const [kind, own] of Map.groupBy(objects, ({ kind }) => kind)) {
-      const mapped = own.flatMap((object) => this.#map(choose(object), this.#ports) ?? []);
-      const names = own.map(({ resource }) => resource.name);
-      collections.set(kind, collections.get(kind)!.patch(mapped, names));
+    for (const kind of TUNNEL_KINDS) {
+      const given = snapshot.collections.get(kind);
+      if (given === undefined) continue;
+      const own = [...outdated].filter((object) => object.kind === kind);
+      const mapped = this.#mapKind(kind, given, own.map(({ resource }) => resource.name));
+      this.#lastByKind.set(kind, { given, mapped });
+      collections.set(kind, this.#withKept(kind, given, mapped));
     }
     return { ...snapshot, collections };
+  }
+
+  /** Patches the last result for a kind, at `outdated` and wherever `given` differs. */
+  #mapKind(kind: string, given: Collection, outdated: readonly string[]): Collection {
+    const last = this.#lastByKind.get(kind);
+    const names = [...changesOf(last?.given, given).map(({ name }) => name), ...outdated];
+    const resources = names.flatMap((name) => {
+      const object = this.#last.get(keyOf({ kind, name }));
+      return (object ? this.#map(object, this.#ports) : given.get(name)) ?? [];
+    });
+    return (last?.mapped ?? given).patch(resources, names);
+  }
+
+  /** Serves the earlier object in place of each one that waits for its ports. */
+  #withKept(kind: string, given: Collection, mapped: Collection): Collection {
+    const names: string[] = [];
+    const substitutes: Resource[] = [];
+    for (const [key, waiting] of Map.groupBy(this.#kept.keys(), keyOfObject)) {
+      const object = this.#last.get(key);
+      if (object?.kind !== kind || isReachable(object, this.#ports)) continue;
+      // Several sites may have an object of this name, and a merge may have changed it.
+      const sent = waiting.find((one) => shareBackend(one, object));
+      if (sent === undefined) continue;
+      const old = this.#kept.get(sent)!;
+      const { name } = old.resource;
+      if (name !== object.resource.name && given.get(name) !== undefined) continue;
+      names.push(object.resource.name);
+      const substitute = this.#map(old, this.#ports);
+      if (substitute !== undefined) substitutes.push(substitute);
+    }
+    return mapped.patch(substitutes, names);
   }
 
   #map(object: TunnelledObject, open: OpenPorts): Resource | undefined {
@@ -104,4 +148,14 @@ function shareBackend(a: TunnelledObject, b: TunnelledObject): boolean {
 
 function areEqual<Key, Value>(a: ReadonlyMap<Key, Value>, b: ReadonlyMap<Key, Value>): boolean {
   return a.size === b.size && a.entries().every(([key, value]) => b.get(key) === value);
+}
+
+export function applyPorts(
+  ports: Map<BackendId, number>,
+  changes: Iterable<readonly [BackendId, number | undefined]>,
+): void {
+  for (const [id, port] of changes) {
+    if (port === undefined) ports.delete(id);
+    else ports.set(id, port);
+  }
 }

@@ -4,15 +4,13 @@
  * merges and pins need not know of tunnels, and an old snapshot cannot name a reused port.
  */
 import { formatHostPort } from "../../../base/host_port.ts";
-import { runToCompletion } from "../../../base/run_to_completion.ts";
 import type { Resource } from "../../../model/resource.ts";
 import { RESOLVED_AT_SITE_ANNOTATION } from "../../../model/tunnel.ts";
-import type { Collection } from "../../../snapshot/collection.ts";
 import { decodeObject } from "../../../snapshot/decode_object.ts";
 import { SERVICE_ENTRY } from "../../../snapshot/instances.ts";
 import { contentHash } from "../../../wire/hash.ts";
 import type { ServiceEntry, WorkloadEntry } from "../../../wire/messages.ts";
-import { hasStandIn, isStandIn, STAND_IN_PREFIX, TUNNEL_KINDS } from "../../../tunnel/marks.ts";
+import { hasStandIn, isStandIn, STAND_IN_PREFIX } from "../../../tunnel/marks.ts";
 import type { PortLease } from "../../../tunnel/port_table.ts";
 import { atAddress, isResolvedAtSite, withEndpoints } from "../../../tunnel/rewrite.ts";
 import { type Use, usesOf } from "../../../tunnel/roles.ts";
@@ -31,6 +29,19 @@ export interface TunnelledObject extends Endpoints {
   readonly backends: readonly (readonly BackendId[])[];
   /** Their targets are the IDs of the backends. */
   readonly uses: readonly Use[];
+  /** By stand-in. */
+  readonly hosts: ReadonlyMap<string, HostUse>;
+}
+
+/** The part of an object that leads to one host of one site. */
+export interface HostUse extends Pick<TunnelledObject, "backends" | "uses"> {
+  readonly standIn: string;
+  /** Equal for parts that need the same ports in the same roles. */
+  readonly id: string;
+}
+
+export function standInOf(id: BackendId): string {
+  return splitTarget(id).host;
 }
 
 export function idOf({ site, target }: Backend): BackendId {
@@ -54,52 +65,14 @@ export function standInFor(site: string, host: string): string {
   return STAND_IN_PREFIX + contentHash([site, host.toLowerCase()]).match(/.{4}/g)!.join(":");
 }
 
-type ObjectsByName = ReadonlyMap<string, TunnelledObject>;
-
-/** Shared by all indexes, because a snapshot has the same resources as the sets of its sources. */
+/** A snapshot has the same resources as the sets of its sources. */
 const objectsByResource = new WeakMap<Resource, TunnelledObject>();
 
-/** Finds the tunnelled objects in similar sets. It reads only what differs from the previous one. */
-export class StandInIndex {
-  readonly #known = new WeakMap<Collection, ObjectsByName>();
-  readonly #last = new Map<string, Collection>();
-
-  /** An object that has not changed keeps its identity. */
-  objectsIn(collections: ReadonlyMap<string, Collection>): TunnelledObject[] {
-    return runToCompletion(this.read(collections));
-  }
-
-  /** Does the same as {@link objectsIn}, in steps. */
-  *read(collections: ReadonlyMap<string, Collection>): Generator<void, TunnelledObject[]> {
-    const found: ObjectsByName[] = [];
-    for (const kind of TUNNEL_KINDS) {
-      const collection = collections.get(kind);
-      if (collection === undefined) continue;
-      found.push(this.#known.get(collection) ?? (yield* this.#index(kind, collection)));
-    }
-    return found.flatMap((objects) => [...objects.values()]);
-  }
-
-  *#index(kind: string, collection: Collection): Generator<void, ObjectsByName> {
-    const last = this.#last.get(kind);
-    const objects = new Map(last && this.#known.get(last));
-    const { changed, removed } = last
-      ? collection.diff(last)
-      : { changed: collection, removed: [] };
-    for (const name of removed) objects.delete(name);
-    for (const resource of changed) {
-      const object = objectsByResource.get(resource) ?? read(kind, resource);
-      if (object === undefined) objects.delete(resource.name);
-      else {
-        objectsByResource.set(resource, object);
-        objects.set(resource.name, object);
-      }
-      yield;
-    }
-    this.#last.set(kind, collection);
-    this.#known.set(collection, objects);
-    return objects;
-  }
+/** Returns the same object for the same resource, or undefined if it has no stand-in. */
+export function tunnelledObjectOf(kind: string, resource: Resource): TunnelledObject | undefined {
+  const object = objectsByResource.get(resource) ?? read(kind, resource);
+  if (object !== undefined) objectsByResource.set(resource, object);
+  return object;
 }
 
 function read(kind: string, resource: Resource): TunnelledObject | undefined {
@@ -112,5 +85,16 @@ function read(kind: string, resource: Resource): TunnelledObject | undefined {
   const standIns = endpoints.filter(({ address }) => isStandIn(address));
   const backends = standIns.map((one) => [...targetsByPort(one, ports).values()]);
   const uses = usesOf(resource.name, decoded, { endpoints: standIns, ports });
-  return { kind, resource, endpoints, ports, backends, uses };
+  return { kind, resource, endpoints, ports, backends, uses, hosts: byHost(backends, uses) };
+}
+
+function byHost(all: TunnelledObject["backends"], allUses: readonly Use[]): Map<string, HostUse> {
+  const usesByHost = Map.groupBy(allUses, ({ target }) => standInOf(target));
+  const hosts = new Map<string, HostUse>();
+  const reachable = all.filter((ids) => ids.length > 0);
+  for (const [standIn, backends] of Map.groupBy(reachable, ([id]) => standInOf(id!))) {
+    const uses = usesByHost.get(standIn)!;
+    hosts.set(standIn, { standIn, backends, uses, id: JSON.stringify([backends, uses]) });
+  }
+  return hosts;
 }

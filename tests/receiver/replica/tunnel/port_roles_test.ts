@@ -7,9 +7,10 @@ import {
 } from "../../../../lib/receiver/replica/lease_rules.ts";
 import { ClusterPorts } from "../../../../lib/receiver/replica/tunnel/ports.ts";
 import { SourcePorts } from "../../../../lib/receiver/replica/tunnel/source_ports.ts";
+import { summarizeLive } from "../../../../lib/sinks/kubernetes/objects.ts";
 import { FakeClock } from "../../../base/fake_clock.ts";
 import { entry } from "../../../tunnel/objects.ts";
-import { desiredOf } from "../../../sinks/kubernetes/objects.ts";
+import { desiredOf, indexOf } from "../../../sinks/kubernetes/objects.ts";
 
 /**
  * Returns a function that delivers a service on a new stream, and gives the target of the only port.
@@ -24,7 +25,12 @@ function deployer(): (
   const store = ({ metadata }: LeaseObject) =>
     Promise.resolve({ metadata: { ...metadata, resourceVersion: `${++version}` } });
   const ports = new ClusterPorts({ store, get: () => Promise.resolve(undefined) }, () => {});
-  const objects = { get: () => ({}), ofKind: () => [{ rule: { labels: ["track=canary"] } }] };
+  const subsets = [{ name: "canary", labels: { track: "canary" } }];
+  const metadata = { namespace: "shop", name: "web", uid: "1", resourceVersion: "1" };
+  const objects = indexOf([
+    summarizeLive("ServiceEntry", { metadata }),
+    summarizeLive("DestinationRule", { metadata, spec: { host: "web.example.org", subsets } }),
+  ]);
   const context = {
     cluster: { clock: new FakeClock(), objects },
     directory: { records: new Map(), now: 0, subscribe: () => undefined },

@@ -36,7 +36,7 @@ class Receiver {
           return Promise.resolve();
         },
       },
-      listen: (leases) => {
+      listen: (_site, leases) => {
         this.route = leases[0]?.target;
         const code = this.bindError;
         return Promise.resolve(
@@ -54,6 +54,7 @@ class Receiver {
     { served = "", isDelivered = true } = {},
   ): Promise<string | undefined> {
     const { open, refused } = await this.#keeper.update({
+      sites: new Set(["fra"]),
       wanted: Array.from(wanted, (host) => [id(host)]),
       served: Array.from(served, (host) => [id(host)]),
       roles: new Map(

@@ -33,19 +33,22 @@ fullTest("in a full range, a service follows its backends or keeps those that it
 
 Deno.test("a replaced workload stays, and is blocked, until its successor has a port", async () => {
   const id = (host: string) => idOf({ site: "fra", target: `${host}:80` });
+  const standIns = new Set([..."abc"].map((host) => standInFor("fra", host)));
   let published: Snapshot[] = [];
   let open = new Map([[id("a"), 1]]);
   const cause = { code: "unwritable", reason: "no port", remedy: "" } as const;
   const update = ({ wanted }: Demand): Promise<Ports> => {
     const refused = wanted.filter(([one]) => !open.has(one!));
-    return Promise.resolve({ open, refused: new Map(refused.map((one) => [one, cause])) });
+    const closed = [..."abc"].map(id).filter((one) => !open.has(one));
+    return Promise.resolve({ open, closed, refused: new Map(refused.map((one) => [one, cause])) });
   };
   await using routes = new LocalRoutes({
-    keeper: { update } as never,
+    keeper: { update, sitesOf: () => new Set(), standInsOf: () => standIns } as never,
     address: "10.0.0.5",
     clock: new FakeClock(),
     served: () => published,
     isDelivered: () => true,
+    displaced: () => [],
     onUpdated: () => {},
   });
   const deploy = async (name: string) => {
@@ -53,7 +56,7 @@ Deno.test("a replaced workload stays, and is blocked, until its successor has a 
     const all = Collection.empty(MCP_RESOURCE_TYPE_URL).patch([workload(spec, { name })], []);
     const collections: Snapshot["collections"] = new Map([["WorkloadEntry", all]]);
     routes.offer("fra", collections);
-    await routes.update();
+    await routes.updateSite("fra");
     for (const previous of published) {
       assertEquals(routes.endpoints.of(previous).collections.get("WorkloadEntry")!.size, 1);
     }
