@@ -1,4 +1,7 @@
 /** Finds the served entries, from any source, that lead connections to the wrong backend. */
+import { Multimap } from "../base/indexes/multimap.ts";
+import { changesOf } from "../snapshot/changes_of.ts";
+import type { Collection } from "../snapshot/collection.ts";
 import type { Finding } from "../model/finding.ts";
 import type { Settings } from "../model/settings.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
@@ -30,35 +33,74 @@ interface Entry extends Facts {
   readonly name: string;
 }
 
-/** Null for the usual entry, which has nothing to report. */
-const known = new WeakMap<Resource, Facts | null>();
+/** Follows successive snapshots, and reads only the entries that have changed. */
+export class MisdirectedTraffic {
+  #last: Collection | undefined;
+  /** The usual entry has nothing to report, and is absent. */
+  readonly #entries = new Map<string, Entry>();
+  /** The entries that can have a finding whatever the others are. */
+  readonly #suspects = new Set<Entry>();
+  readonly #byListener = new Multimap<Entry>();
+  readonly #sharedListeners = new Set<string>();
 
-export function misdirectedTraffic(snapshot: Snapshot): Finding[] {
-  const { collections, origins, settings } = snapshot;
-  const entries: Entry[] = [];
-  for (const resource of collections.get(SERVICE_ENTRY)!) {
-    if (!known.has(resource)) known.set(resource, readFacts(resource));
-    const facts = known.get(resource);
-    if (facts) entries.push({ ...facts, name: resource.name });
+  findings({ collections, origins, settings }: Snapshot): Finding[] {
+    const all = collections.get(SERVICE_ENTRY)!;
+    for (const { name, after } of changesOf(this.#last, all)) {
+      const facts = after && readFacts(after);
+      this.#remove(name);
+      if (facts) this.#add({ ...facts, name });
+    }
+    this.#last = all;
+    const sharing = this.#sharedListeners.values().flatMap((one) => this.#byListener.get(one));
+    const entries = [...new Set([...this.#suspects, ...sharing])]
+      .sort((a, b) => a.name < b.name ? -1 : 1);
+    const isRemote = ({ name }: Entry) => origins?.get(SERVICE_ENTRY)?.get(name) !== undefined;
+    return [
+      capturedPorts(entries.filter((one) => settings.sinks.length > 0 || isRemote(one))),
+      takenAddresses(entries, isRemote),
+      loopbackEndpoints(
+        entries.filter((one) => one.loopback !== undefined && reachesOtherMachines(one, settings)),
+      ),
+    ].flatMap(bounded);
   }
-  const isRemote = ({ name }: Entry) => origins?.get(SERVICE_ENTRY)?.get(name) !== undefined;
-  return [
-    capturedPorts(entries.filter((one) => settings.sinks.length > 0 || isRemote(one))),
-    takenAddresses(entries, isRemote),
-    loopbackEndpoints(
-      entries.filter((one) => one.loopback !== undefined && reachesOtherMachines(one, settings)),
-    ),
-  ].flatMap(bounded);
+
+  #add(entry: Entry): void {
+    this.#entries.set(entry.name, entry);
+    if (entry.loopback !== undefined || capturesPorts(entry)) this.#suspects.add(entry);
+    for (const listener of listenersOf(entry)) {
+      this.#byListener.add(listener, entry);
+      if (this.#byListener.count(listener) > 1) this.#sharedListeners.add(listener);
+    }
+  }
+
+  #remove(name: string): void {
+    const entry = this.#entries.get(name);
+    if (entry === undefined) return;
+    this.#entries.delete(name);
+    this.#suspects.delete(entry);
+    for (const listener of listenersOf(entry)) {
+      this.#byListener.delete(listener, entry);
+      if (this.#byListener.count(listener) < 2) this.#sharedListeners.delete(listener);
+    }
+  }
 }
 
-function readFacts(resource: Resource): Facts | null {
+function listenersOf({ addresses, opaquePorts }: Facts): string[] {
+  return addresses.flatMap((address) => opaquePorts.map((port) => `${address}:${port}`));
+}
+
+function capturesPorts({ addresses, opaquePorts }: Facts): boolean {
+  return addresses.length === 0 && opaquePorts.length > 0;
+}
+
+function readFacts(resource: Resource): Facts | undefined {
   const loopback = readEndpointAddresses(resource.bytes)
     ?.find((address) => /^(?:127\.|::|localhost$)/.test(address) && isLoopback(address));
   const isLocal = loopback !== undefined && isOfRegistry(resource);
   const entry = readProtocolNames(resource.bytes)?.some(isOpaque)
     ? decodeEntry(resource)?.entry
     : undefined;
-  if (entry === undefined && !isLocal) return null;
+  if (entry === undefined && !isLocal) return undefined;
   // With resolution NONE, a connection goes on to the address that it was made to.
   const ports = entry === undefined || entry.resolution === "NONE" ? [] : entry.ports;
   return {
@@ -72,7 +114,7 @@ function readFacts(resource: Resource): Facts | null {
 
 /** https://istio.io/latest/docs/ops/configuration/traffic-management/dns-proxy/#external-tcp-services-without-vips */
 function capturedPorts(entries: readonly Entry[]): Finding[] {
-  return entries.filter((one) => one.addresses.length === 0 && one.opaquePorts.length > 0)
+  return entries.filter(capturesPorts)
     .map(({ name, host, opaquePorts }) => ({
       severity: "warning",
       rule: "pinnace/tcp-captures-port",
@@ -89,8 +131,8 @@ function takenAddresses(entries: readonly Entry[], isRemote: (entry: Entry) => b
   const holders = new Map<string, Entry>();
   const findings: Finding[] = [];
   for (const entry of entries) {
-    const { name, host, addresses, opaquePorts } = entry;
-    for (const listener of addresses.flatMap((one) => opaquePorts.map((at) => `${one}:${at}`))) {
+    const { name, host } = entry;
+    for (const listener of listenersOf(entry)) {
       const holder = holders.get(listener) ?? entry;
       holders.set(listener, holder);
       if (holder.host === host || !(isRemote(entry) || isRemote(holder))) continue;

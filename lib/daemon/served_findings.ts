@@ -8,14 +8,15 @@ import type { DanglingRules } from "../plugin/registry/dangling_rules.ts";
 import type { Source } from "../plugin/source.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import * as kinds from "../sources/mod.ts";
-import { misdirectedTraffic } from "./misdirected_traffic.ts";
+import { MisdirectedTraffic } from "./misdirected_traffic.ts";
 
-/** Milliseconds. A check reads every service, so it must neither precede a push nor follow each. */
+/** Milliseconds. A check can read every service, so it must neither precede a push nor follow each. */
 const DELAY = 500;
 
 export class ServedFindings implements Disposable {
   readonly #log: FindingLog;
   readonly #logger: Logger;
+  readonly #misdirected = new MisdirectedTraffic();
   #rules: DanglingRules | undefined;
   #latest: Snapshot | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -59,7 +60,7 @@ export class ServedFindings implements Disposable {
     this.#timer = undefined;
     if (this.#latest === undefined) return;
     const dangling = this.#rules?.findings(this.#latest, suppliedIn(this.#latest)) ?? [];
-    this.#report([...dangling, ...misdirectedTraffic(this.#latest)]);
+    this.#report([...dangling, ...this.#misdirected.findings(this.#latest)]);
   }
 
   #report(findings: readonly Finding[]): void {

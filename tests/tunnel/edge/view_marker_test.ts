@@ -9,7 +9,7 @@ import { NO_ORIGINS, type Snapshot } from "../../../lib/snapshot/snapshot.ts";
 import { type MarkedView, ViewMarker } from "../../../lib/tunnel/edge/view_marker.ts";
 import { Slices } from "../../../lib/base/slices.ts";
 import { SlicedMarker } from "../../../lib/tunnel/edge/sliced_marker.ts";
-import { misdirectedTraffic } from "../../../lib/daemon/misdirected_traffic.ts";
+import { MisdirectedTraffic } from "../../../lib/daemon/misdirected_traffic.ts";
 import { privateAddressSteps } from "../../../lib/sinks/mcp/diagnose_tunnel.ts";
 
 async function load(...documents: object[]): Promise<Snapshot> {
@@ -154,7 +154,9 @@ Deno.test("a registry's loopback endpoint is a warning only if a remote sink get
   const warns = async (ofSink: boolean, ofService: boolean) => {
     const more = { tunnel: ofService, annotations: { "pinnace-registry": "{}" } };
     const sinks = [{ address: "hq.example.org:9901", tls: "tls", tunnel: ofSink }];
-    return misdirectedTraffic(await load({ sinks, services: [service("a", ["127.0.0.1"], more)] }))
+    return new MisdirectedTraffic().findings(
+      await load({ sinks, services: [service("a", ["127.0.0.1"], more)] }),
+    )
       .length;
   };
   assertEquals([await warns(true, true), await warns(true, false), await warns(false, true)], [
