@@ -12,7 +12,7 @@ import { cannotWatch, type TunnelContext, tunnelledObjectsOf } from "./context.t
 import { ClusterPorts } from "./ports.ts";
 import { forEachConcurrently } from "../../../base/semaphore.ts";
 import { MAX_SLOW } from "../../../sinks/kubernetes/steps.ts";
-import { mustRecord } from "./holding.ts";
+import { mustRecord, timeToNextWrite } from "./holding.ts";
 import type { TunnelKeeper } from "../host.ts";
 import type { ReplicaLease } from "../replica_lease.ts";
 import { handOver } from "./hand_over.ts";
@@ -49,6 +49,8 @@ interface HeldTunnel {
   /** Whether endpoints may have this address. It stays set while the cluster cannot be read. */
   isPublished?: boolean;
   written?: { readonly record: LeaseRecord | undefined; readonly at: number };
+  /** Set while it is up and recorded. It needs no work before `until`, unless an input changes. */
+  settled?: { readonly inputs: readonly unknown[]; readonly until: number } | undefined;
 }
 
 /** The last connection to the cluster. After its end, it still has what was last read. */
@@ -122,7 +124,8 @@ export class TunnelHolder implements TunnelKeeper {
   /** Sends no request unless something has changed. Calls must not overlap. */
   async sync(ports: ClusterPorts): Promise<void> {
     const { context } = this.#connection!;
-    for (const [source, status] of this.hub.statuses()) {
+    const statuses = this.hub.statuses();
+    for (const [source, status] of statuses) {
       if (status.state !== "up" || this.#held.has(source)) continue;
       const leaseName = tunnelLeaseName(source);
       this.#held.set(source, { source, leaseName, status, lastUp: this.#clock.now() });
@@ -131,9 +134,52 @@ export class TunnelHolder implements TunnelKeeper {
       const targets = new Set(ports.of(source).map(({ target }) => target));
       this.hub.presumeDead(source, dead.filter(({ target }) => targets.has(target)));
     }
-    await forEachConcurrently([...this.#held.values()], MAX_SLOW, async (held) => {
-      if (context.directory.problem === undefined) await this.#sync(held, ports, context);
+    const now = this.#clock.now();
+    const due = new Map<HeldTunnel, readonly unknown[]>();
+    for (const held of this.#held.values()) {
+      const inputs = this.#inputsOf(held, statuses.get(held.source), ports);
+      if (isSettled(held, inputs, now)) held.lastUp = now;
+      else due.set(held, inputs);
+    }
+    await forEachConcurrently(due, MAX_SLOW, async ([held, inputs]) => {
+      held.settled = undefined;
+      if (context.directory.problem !== undefined) return;
+      await this.#sync(held, ports, context);
+      this.#settle(held, inputs, now);
     });
+  }
+
+  /** Lists all that the sync of a tunnel reads, except for the time and the counters. */
+  #inputsOf(
+    { source, leaseName }: HeldTunnel,
+    status: TunnelStatus | undefined,
+    ports: ClusterPorts,
+  ): unknown[] {
+    const current = this.hub.current(source);
+    return [
+      this.#connection!.context.directory.records.get(leaseName),
+      this.#isLeaving,
+      current?.id,
+      current?.isSubstitute,
+      current?.liveProcess,
+      status?.state,
+      status?.lastError?.at,
+      status?.deadBackends?.map(({ target }) => target).join(),
+      ...ports.of(source),
+    ];
+  }
+
+  /** `readAt` is the time of the inputs. */
+  #settle(held: HeldTunnel, inputs: readonly unknown[], readAt: number): void {
+    const { status, listeners, written, leaseName } = held;
+    const stored = this.#connection!.context.directory.records.get(leaseName)?.tunnel;
+    if (status.state !== "up" || stored?.holder !== this.identity || !written) return;
+    const until = Math.min(
+      listeners!.at + LISTEN_RETRY,
+      readAt + timeToNextWrite(readAt - written.at),
+    );
+    // Until then, the result of the write may stand in for the Lease among the inputs.
+    if (readAt - written.at >= WATCH_LAG) held.settled = { inputs, until };
   }
 
   /** A replica cannot tell an outage of the API server from being cut off alone. */
@@ -234,4 +280,9 @@ export class TunnelHolder implements TunnelKeeper {
     };
     return this.#isLeaving ? abandoned(record, new Date().toISOString()) : record;
   }
+}
+
+function isSettled({ settled }: HeldTunnel, inputs: readonly unknown[], now: number): boolean {
+  return settled !== undefined && now < settled.until && inputs.length === settled.inputs.length &&
+    inputs.every((input, index) => input === settled.inputs[index]);
 }

@@ -37,6 +37,12 @@ export function mustRecord({ identity, own, stored, isNew, sinceWrite }: Holding
   return sinceWrite >= WRITE_INTERVAL.counters && differs(({ status }) => countersOf(status));
 }
 
+/** Returns the time until {@link mustRecord} takes note of another kind of change. Milliseconds. */
+export function timeToNextWrite(sinceWrite: number): number {
+  const waits = Object.values(WRITE_INTERVAL).map((interval) => interval - sinceWrite);
+  return Math.min(...waits.filter((wait) => wait > 0));
+}
+
 function countersOf(status: TunnelStatus): string {
   const { connections, totalConnections, failedConnections, bytesToSite, bytesFromSite } = status;
   return [connections, totalConnections, failedConnections, bytesToSite, bytesFromSite].join();
