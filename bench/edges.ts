@@ -8,7 +8,7 @@ import { freePort } from "../tests/interop/lib/ports.ts";
 import type { Figures } from "./figures.ts";
 import { type BenchContext, PinnaceServer } from "./pinnace_server.ts";
 import { LONG_WAIT, pause, usageOf, waitUntilIdle } from "./programs.ts";
-import { SERVICES_PER_EDGE, SimulatedEdge } from "./simulated_edge.ts";
+import { plainService, SERVICES_PER_EDGE, SimulatedEdge } from "./simulated_edge.ts";
 
 /** Edges that change one endpoint in turn, and the milliseconds between an ACK and the next. */
 const [CHANGES, CHANGE_GAP] = [20, 50];
@@ -26,7 +26,10 @@ export async function measureEdges(context: BenchContext, count = 1000): Promise
     connection.setNoDelay(true);
     return connection;
   };
-  const edges = Array.from({ length: count }, (_, at) => new SimulatedEdge(at, connect));
+  const edges = Array.from({ length: count }, (_, edge) => {
+    const services = Array.from({ length: SERVICES_PER_EDGE }, (_, at) => plainService(edge, at));
+    return new SimulatedEdge({ instance: `edge-${edge}`, services, connect });
+  });
   const cutAll = () => edges.forEach((edge) => edge.cut());
   using _ = { [Symbol.dispose]: cutAll };
   const synced = () =>
@@ -52,7 +55,7 @@ export async function measureEdges(context: BenchContext, count = 1000): Promise
   const firstRedials = failures();
   const before = usageOf(receiver.process);
   for (let change = 0; change < CHANGES; change++) {
-    edges[Math.floor(change * count / CHANGES)]!.publish(1);
+    edges[Math.floor(change * count / CHANGES)]!.edit();
     await synced();
     await pause(CHANGE_GAP);
   }

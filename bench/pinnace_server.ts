@@ -39,6 +39,8 @@ export interface GeneratedConfig {
   /** Number of files to spread the services over. Default: 1. */
   readonly files?: number;
   readonly settings?: Readonly<Record<string, unknown>>;
+  /** A store that has been prepared. Default: a new one. */
+  readonly store?: string | undefined;
   /** If set, the listener requires mutual TLS. */
   readonly tls?: TlsFolders | undefined;
   /** Returns an item of `services`, which must differ for each revision. */
@@ -86,7 +88,9 @@ export class PinnaceServer implements Server {
 
   /** Starts the process. */
   launch(): Process {
-    return this.#process = denoRun([...this.#context.program, ...this.#configFlag]);
+    const { store } = this.#site;
+    const storeFlag = store === undefined ? [] : ["--store", store];
+    return this.#process = denoRun([...this.#context.program, ...this.#configFlag, ...storeFlag]);
   }
 
   /** Starts the process and waits until it is serving. */

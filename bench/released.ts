@@ -1,5 +1,5 @@
 /**
- * Compares Pinnace with release 0.2.0 in one run.
+ * Compares Pinnace with an earlier release in one run.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import { dirname, join } from "node:path";
 import { V8_FLAGS } from "../scripts/compile.ts";
 import { binary } from "../tests/interop/lib/binaries.ts";
 import { buildPeers } from "../tests/interop/lib/build.ts";
-import { RELEASE_PEERS, releasePeer } from "../tests/interop/lib/releases.ts";
+import { type Release, RELEASE_PEERS, releasePeer } from "../tests/interop/lib/releases.ts";
 import type { Figures } from "./figures.ts";
 import { measureEdit } from "./files_workloads.ts";
 import { type BenchContext, PinnaceServer } from "./pinnace_server.ts";
@@ -15,9 +15,10 @@ import { pause, usageOf } from "./programs.ts";
 
 /** Installs the release and `peers`, and returns the release's arguments for `deno run`. */
 export async function releasedProgram(
+  release: Release,
   peers: Parameters<typeof buildPeers>[1] = {},
 ): Promise<string[]> {
-  const name = releasePeer("0.2.0");
+  const name = releasePeer(release);
   const releases = RELEASE_PEERS.filter((peer) => peer.binary === name);
   const [failure] = await buildPeers(() => {}, { ...peers, releases });
   if (failure !== undefined) throw new Error(`${failure.peer.binary}: ${failure.reason}`);

@@ -204,7 +204,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
     contenders: {
       [PINNACE]: measurePlainEdge,
       [RELEASED]: async (context) =>
-        await measurePlainEdge({ ...context, program: await releasedProgram() }),
+        await measurePlainEdge({ ...context, program: await releasedProgram("0.2.0") }),
     },
     targets: atMost({ ready: 1.05, memory: 1.05, acked: 1.1 }, [RELEASED]),
   },
@@ -244,8 +244,21 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   "fleet": {
     ...standalone(
       "1,000 edges of 10 services with mutual TLS, on three replicas",
-      async (context) => await (await import("./fleet.ts")).measureFleet(context),
-      { idleShare: 1, peak: 400, editGrowth: 1.5, failoverWrites: 0, failoverPeak: 400 },
+      async (context) => await (await import("./fleet/measure.ts")).measureFleet(context),
+      {
+        idleShare: 1,
+        peak: 400,
+        editGrowth: 1.5,
+        replicaEditGrowth: 1.5,
+        singleEditGrowth: 1.5,
+        serviceGrowth: 1.5,
+        replicaSiteGrowth: 10,
+        singleSiteGrowth: 10,
+        failoverShare: 1 / 2,
+        failoverTimeouts: 0,
+        failoverWrites: 0,
+        failoverPeak: 400,
+      },
     ),
     runs: { [PINNACE]: 1 },
   },

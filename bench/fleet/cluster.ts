@@ -1,0 +1,87 @@
+/** A Kubernetes API for one fleet, with the sites' records and Services that are not theirs. */
+import { forEachConcurrently } from "../../lib/base/semaphore.ts";
+import { ClusterSiteStore } from "../../lib/receiver/replica/site_store.ts";
+import { ApiClient } from "../../lib/sinks/kubernetes/api/client.ts";
+import { readAccess } from "../../lib/sinks/kubernetes/api/kubeconfig.ts";
+import { ISTIO_RULE, LEASE_RULE } from "../../tests/interop/kubernetes/scenario.ts";
+import { Kube } from "../../tests/interop/lib/kube.ts";
+import type { KubeWrite } from "../../tests/interop/lib/kube_audit.ts";
+import { LEASES, pathOf } from "../../tests/interop/lib/kube_resources.ts";
+import { type BenchContext, NAMESPACE } from "../pinnace_server.ts";
+import { Receivers, siteKeys } from "./receivers.ts";
+import { type Site, storeRecords } from "./sites.ts";
+
+const REPLICAS = 3;
+
+/** Unlike an administrator, this account is subject to flow control. */
+const USER = "replica";
+
+/** The namespace of the Leases, and that of the Services. */
+const [RECEIVER, OTHERS] = ["pinnace", "others"];
+
+const FIRST_SERVICES = 100;
+const SERVICE_RULE = { apiGroups: [""], resources: ["services"], verbs: ["list", "watch"] };
+
+export class FleetCluster implements AsyncDisposable {
+  readonly #kube: Kube;
+  readonly #kubeconfig: string;
+  #services = 0;
+
+  private constructor(kube: Kube, kubeconfig: string) {
+    this.#kube = kube;
+    this.#kubeconfig = kubeconfig;
+  }
+
+  static async start(sites: readonly Site[]): Promise<FleetCluster> {
+    await using starting = new AsyncDisposableStack();
+    const namespaces = [NAMESPACE, RECEIVER, OTHERS];
+    const kube = starting.use(await Kube.start({ namespaces, users: [USER] }));
+    await kube.grant(USER, [ISTIO_RULE, LEASE_RULE, SERVICE_RULE]);
+    const cluster = new FleetCluster(kube, await kube.tokenKubeconfig(USER, RECEIVER));
+    using client = new ApiClient(await readAccess({ kubeconfig: kube.kubeconfig }, "/"));
+    await storeRecords(sites, new ClusterSiteStore(client, RECEIVER, new AbortController().signal));
+    await forEachConcurrently(Array(FIRST_SERVICES), 8, () => cluster.addService());
+    starting.move();
+    return cluster;
+  }
+
+  /** Starts replicas for invited sites, with `liveness: replica`. */
+  startReplicas(context: BenchContext): Promise<Receivers> {
+    const sinks = this.#sinks({ liveness: "replica" });
+    return Receivers.start(context, REPLICAS, (host) => ({ sinks, receive: siteKeys(host) }));
+  }
+
+  /** Starts replicas with the default settings, which 0.2.0 also has. */
+  startPlainReplicas(context: BenchContext): Promise<Receivers> {
+    const from = [{ source: "spiffe://*", namespaces: [NAMESPACE] }];
+    const sinks = this.#sinks({ leaseNamespace: OTHERS });
+    return Receivers.start(context, REPLICAS, () => ({ sinks, receive: { from } }));
+  }
+
+  /** Creates a Service that has nothing to do with any site. */
+  async addService(): Promise<void> {
+    const name = `web-${this.#services++}`;
+    const spec = { selector: { app: name }, ports: [{ port: 80 }] };
+    const path = `/api/v1/namespaces/${OTHERS}/services`;
+    await this.#kube.request("POST", path, { metadata: { name }, spec });
+  }
+
+  /** Deletes the Leases of stopped replicas and their sources, so that no other waits for them. */
+  async deleteLeases(): Promise<void> {
+    const query = new URLSearchParams({ labelSelector: "!pinnace/enrolment,pinnace/lease!=port" });
+    await this.#kube.request("DELETE", `${pathOf(LEASES, RECEIVER)}?${query}`);
+  }
+
+  /** Returns the writes of all replicas so far. */
+  writes(): Promise<readonly KubeWrite[]> {
+    return this.#kube.writes(USER);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#kube[Symbol.asyncDispose]();
+  }
+
+  #sinks(more: object): object[] {
+    return [{ name: "cluster", kubernetes: { kubeconfig: this.#kubeconfig, ...more } }];
+  }
+}

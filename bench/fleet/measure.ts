@@ -1,0 +1,244 @@
+/**
+ * Measures a fleet of invited sites beside one of a tenth of its size, on replicas that write to
+ * Kubernetes and on single receivers. `FLEET_EDGES` sets another size, for a trial with `--runs 1`.
+ */
+import { KUBERNETES } from "../../tests/interop/lib/build.ts";
+import { type Figures, median } from "../figures.ts";
+import type { BenchContext } from "../pinnace_server.ts";
+import { pause } from "../programs.ts";
+import { releasedProgram } from "../released.ts";
+import { SERVICES_PER_EDGE, type SimulatedEdge } from "../simulated_edge.ts";
+import { FleetCluster } from "./cluster.ts";
+import { compareCosts, type Probe } from "./cost.ts";
+import { measureFailover } from "./failover.ts";
+import { Receivers } from "./receivers.ts";
+import { SimulatedFleet } from "./simulated_fleet.ts";
+import { Registrar, type Site } from "./sites.ts";
+
+const EDGES = Number(Deno.env.get("FLEET_EDGES") ?? 1000);
+const TENTH = EDGES / 10;
+
+/** The sites that edit, among which is one of each role. */
+const FEW_EDGES = Math.min(10, TENTH);
+
+/** The services of the two sites whose edits are compared. */
+const SITE_SIZES = [EDGES / 5, 2 * EDGES];
+
+/** The first half warms the processes up, and is not counted. */
+const EDITS = 60;
+
+/** Milliseconds. One heartbeat of an edge, and a multiple of both renewal intervals. */
+const IDLE = 30_000;
+
+/** The windows in which the CPU time of each kind of event is measured. */
+const ROUNDS = 3;
+
+/** Milliseconds. A Service costs so little that many are needed to stand out from the idle use. */
+const INTERVALS = { edit: 250, service: 50 };
+
+interface Sites {
+  readonly all: readonly Site[];
+  readonly tenth: readonly Site[];
+  /** One for each of {@link SITE_SIZES}. They join the smaller fleet last. */
+  readonly sized: readonly Site[];
+}
+
+export async function measureFleet(context: BenchContext): Promise<Figures> {
+  const v020 = { ...context, program: await releasedProgram("0.2.0", KUBERNETES) };
+  const v030 = { ...context, program: await releasedProgram("0.3.0") };
+  const sites = await enrolSites();
+  const single = await measureSingle(context, sites);
+  await using cluster = await FleetCluster.start(sites.all);
+  const current = await measureReplicas(context, cluster, sites);
+  await cluster.deleteLeases();
+  const released = await measureReleasedFailover(v030, cluster, sites.all);
+  const idleWritesReleased = await measureReleasedWrites(v020, cluster, sites.all);
+  return {
+    ...current,
+    failoverReleased: released.time,
+    failoverShare: current.failover! / released.time,
+    releasedTimeouts: released.timeouts,
+    idleWritesReleased,
+    idleShare: 100 * current.idleWrites! / idleWritesReleased,
+    ...single,
+  };
+}
+
+async function enrolSites(): Promise<Sites> {
+  const registrar = await Registrar.create();
+  const all = await registrar.enrolMany(EDGES);
+  const sized: Site[] = [];
+  for (const size of SITE_SIZES) sized.push(await registrar.enrol(size, { isPlain: true }));
+  return { all, tenth: all.slice(0, TENTH), sized };
+}
+
+async function measureSingle(context: BenchContext, sites: Sites): Promise<Figures> {
+  await using large = await Receivers.single(context, sites.all);
+  await using small = await Receivers.single(context, [...sites.tenth, ...sites.sized]);
+  await using fleet = new SimulatedFleet(large);
+  await using tenth = new SimulatedFleet(small);
+  await fleet.add(sites.all);
+  await tenth.add(sites.tenth);
+  const edit = await compareCosts(editsOfFew(tenth), editsOfFew(fleet), ROUNDS);
+  return {
+    singleEditCpu: edit.cost,
+    singleEditGrowth: edit.growth,
+    singleSiteGrowth: await measureSiteGrowth(tenth, sites.sized),
+  };
+}
+
+async function measureReplicas(
+  context: BenchContext,
+  cluster: FleetCluster,
+  sites: Sites,
+): Promise<Figures> {
+  await using replicas = await cluster.startReplicas(context);
+  await using fleet = new SimulatedFleet(replicas);
+  const growth = await measureGrowth(context, { cluster, fleet }, sites);
+  const { length: written } = await cluster.writes();
+  if (written < EDGES * SERVICES_PER_EDGE) throw new Error(`only ${written} objects were written`);
+  const failover = await measureFailover(cluster, fleet);
+  return {
+    ...growth,
+    failover: failover.time,
+    failoverDials: failover.dialsPerEdge,
+    failoverTimeouts: failover.timeouts,
+    failoverWrites: failover.writes,
+    failoverPeak: Math.max(...replicas.usages().map(({ peak }) => peak)),
+  };
+}
+
+interface Deployment {
+  readonly cluster: FleetCluster;
+  readonly fleet: SimulatedFleet;
+}
+
+/** Connects all sites to `large`, and compares it with a smaller fleet in a second cluster. */
+async function measureGrowth(
+  context: BenchContext,
+  large: Deployment,
+  sites: Sites,
+): Promise<Figures> {
+  await using cluster = await FleetCluster.start([...sites.tenth, ...sites.sized]);
+  await using replicas = await cluster.startReplicas(context);
+  await using fleet = new SimulatedFleet(replicas);
+  const small = { cluster, fleet };
+
+  await small.fleet.add(sites.tenth.slice(0, FEW_EDGES));
+  await large.fleet.add(sites.tenth);
+  const tenthEdits = await timeEdits(large.fleet, small.fleet);
+  await large.fleet.add(sites.all.slice(TENTH));
+  const edits = await timeEdits(large.fleet, small.fleet);
+  await small.fleet.add(sites.tenth.slice(FEW_EDGES));
+
+  const [tenth, whole] = await Promise.all([measureIdle(small, IDLE), measureIdle(large, IDLE)]);
+  const edit = await compareCosts(editsOfFew(small.fleet), editsOfFew(large.fleet), ROUNDS);
+  const service = await compareCosts(newServices(small), newServices(large), ROUNDS);
+  return {
+    idleWritesTenth: tenth.writes,
+    idleWrites: whole.writes,
+    coreTenth: tenth.core,
+    core: whole.core,
+    memoryTenth: tenth.memory,
+    memory: whole.memory,
+    peak: whole.peak,
+    edit: edits.time,
+    editGrowthTenth: tenthEdits.growth,
+    editGrowth: edits.growth,
+    replicaEditCpu: edit.cost,
+    replicaEditGrowth: edit.growth,
+    serviceCpu: service.cost,
+    serviceGrowth: service.growth,
+    replicaSiteGrowth: await measureSiteGrowth(small.fleet, sites.sized),
+  };
+}
+
+/** Runs both the replicas and the edges as 0.3.0, on the objects that are in the cluster. */
+async function measureReleasedFailover(
+  context: BenchContext,
+  cluster: FleetCluster,
+  sites: readonly Site[],
+): ReturnType<typeof measureFailover> {
+  await using replicas = await cluster.startReplicas(context);
+  await using fleet = new SimulatedFleet(replicas, "0.3.0");
+  await fleet.add(sites);
+  return await measureFailover(cluster, fleet);
+}
+
+/** 0.2.0 has no invitations, and its idle writes do not depend on the services, so it gets none. */
+async function measureReleasedWrites(
+  context: BenchContext,
+  cluster: FleetCluster,
+  sites: readonly Site[],
+): Promise<number> {
+  await using replicas = await cluster.startPlainReplicas(context);
+  await using fleet = new SimulatedFleet(replicas, "0.2.0");
+  const empty = await Promise.all(sites.map(async (site) => {
+    const names = `URI:${site.source}-empty`;
+    const pair = await replicas.authority.issue({ names, purpose: "clientAuth" });
+    return { ...site, services: [], usesTunnel: false, pair };
+  }));
+  await fleet.join(empty);
+  return (await measureIdle({ cluster, fleet }, IDLE / 3)).writes;
+}
+
+async function measureSiteGrowth(fleet: SimulatedFleet, sized: readonly Site[]): Promise<number> {
+  await fleet.add(sized);
+  const [small, large] = fleet.edges.slice(-sized.length).map((edge) => editsBy(fleet, [edge]));
+  return (await compareCosts(small!, large!, 1)).growth;
+}
+
+/** Returns a probe in which these edges take turns to change one endpoint. */
+function editsBy(fleet: SimulatedFleet, edges: readonly SimulatedEdge[]): Probe {
+  const cause = (at: number): Promise<void> => {
+    const edge = edges[at % edges.length]!;
+    edge.edit();
+    return fleet.synced(edge, 5);
+  };
+  return { receivers: fleet.receivers, interval: INTERVALS.edit, cause };
+}
+
+function editsOfFew(fleet: SimulatedFleet): Probe {
+  return editsBy(fleet, fleet.edges.slice(0, FEW_EDGES));
+}
+
+function newServices({ cluster, fleet }: Deployment): Probe {
+  return {
+    receivers: fleet.receivers,
+    interval: INTERVALS.service,
+    cause: () => cluster.addService(),
+  };
+}
+
+/** Edits both fleets in turn, so that other load affects them equally. */
+async function timeEdits(fleet: SimulatedFleet, few: SimulatedFleet) {
+  const times = new Map<SimulatedFleet, number[]>([[fleet, []], [few, []]]);
+  for (let edit = 1; edit <= EDITS; edit++) {
+    for (const [one, samples] of times) {
+      const edge = one.edges[edit % FEW_EDGES]!;
+      edge.edit();
+      const from = performance.now();
+      await one.synced(edge, 1);
+      if (edit > EDITS / 2) samples.push(performance.now() - from);
+      await pause(50);
+    }
+  }
+  const time = median(times.get(fleet)!);
+  return { time, growth: time / median(times.get(few)!) };
+}
+
+/** Returns the writes a second of all replicas, and the usage of the one that needs the most. */
+async function measureIdle({ cluster, fleet: { receivers } }: Deployment, duration: number) {
+  const from = performance.now();
+  const { length: writes } = await cluster.writes();
+  const before = receivers.usages();
+  await pause(from + duration - performance.now());
+  const elapsed = performance.now() - from;
+  const after = receivers.usages();
+  return {
+    writes: ((await cluster.writes()).length - writes) * 1000 / elapsed,
+    core: Math.max(...after.map(({ cpu }, at) => 100 * (cpu - before[at]!.cpu) / elapsed)),
+    memory: Math.max(...after.map(({ memory }) => memory)),
+    peak: Math.max(...after.map(({ peak }) => peak)),
+  };
+}
