@@ -53,6 +53,7 @@ const LONG = [
   "soak",
   "envoy_meaning",
   "kubernetes_sink",
+  "receiver_comparison",
 ];
 
 /**
