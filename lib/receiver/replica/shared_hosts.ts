@@ -7,6 +7,7 @@ import { planWithdrawal, type SharedEntry } from "./sharing/withdrawal.ts";
 import { listSharedHosts } from "./sharing/list_hosts.ts";
 import { SharedEntries } from "./sharing/shared_entries.ts";
 import { type Absences, findAbsences, NO_ABSENCES } from "../../hosts/withdrawal.ts";
+import type { WithdrawalReason } from "../../hosts/verdict.ts";
 import { leaseName } from "./lease_rules.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { SharedHost } from "../../model/fleet.ts";
@@ -75,10 +76,16 @@ export class SharedHosts {
     const isActive = after !== undefined && clock.now() - this.#startedAt >= after;
     const absences = isActive ? findAbsences(sites, directory.now, after) : NO_ABSENCES;
     const restoresAll = after === undefined && !this.#hasRestoredAll;
-    const mayStayWithdrawn = (site: string): boolean =>
-      !restoresAll && !directory.siteRecord(site)?.isConnected;
+    const mayStayWithdrawn = (site: string, why: WithdrawalReason): boolean =>
+      !restoresAll && (why === "absent" || after !== undefined) &&
+      !directory.siteRecord(site)?.isConnected;
     const away = sites.filter(({ disconnectedAt }) => disconnectedAt !== undefined);
-    const state = JSON.stringify([restoresAll, [...absences.absent], away.map(({ name }) => name)]);
+    const state = JSON.stringify([
+      after,
+      restoresAll,
+      [...absences.absent],
+      away.map(({ name }) => name),
+    ]);
     const changes = entries.filter((entry) => this.#settled.get(entry) !== state).flatMap(
       (entry) => {
         const planned = planWithdrawal(entry, { ...absences, mayStayWithdrawn });

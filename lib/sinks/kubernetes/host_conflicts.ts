@@ -14,9 +14,16 @@ interface Write extends ObjectName {
   readonly live: LiveObject | undefined;
 }
 
+export interface StoredObject extends LiveObject {
+  /** The hosts that the object did not have before this write. */
+  readonly gainedHosts?: readonly string[];
+}
+
 export interface ConflictInput {
   readonly owner: string;
   readonly objects: ObjectIndex;
+  /** The object that the server made of a resource. A webhook or a default may have changed it. */
+  readonly storedAs: Pick<WeakMap<Resource, StoredObject>, "get">;
   /**
    * Whether an owner may write to a namespace. If set, a host belongs to one owner, as on a single
    * receiver. Otherwise a shared host is only reported.
@@ -47,7 +54,7 @@ export function findHostConflict(write: Write, input: ConflictInput): HostConfli
       const isLocalOnly = other.owner === undefined || mayWrite === undefined;
       if (other.owner === label) continue;
       if (isLocalOnly && namespaceOf(other.name) !== namespaceOf(write.name)) continue;
-      const isRefused = mayWrite !== undefined && losesHost(write, host, other, owner, mayWrite);
+      const isRefused = mayWrite !== undefined && losesHost(write, host, other, input);
       const problem = hostConflict(write, host, other, isRefused);
       if (isRefused) return { problem, displaces: write.live?.hosts.includes(host) === true };
       shared ??= { problem };
@@ -58,11 +65,10 @@ export function findHostConflict(write: Write, input: ConflictInput): HostConfli
 
 /** Each pair is decided on its own, because the other's entry stays until its own replica acts. */
 function losesHost(
-  { name, live }: Write,
+  { name, live, resource }: Write,
   host: string,
   other: LiveObject,
-  site: string,
-  mayWrite: HostPolicy["mayWrite"],
+  { owner, storedAs, mayWrite = () => true }: ConflictInput,
 ): boolean {
   const definition = define({
     hosts: [host],
@@ -82,10 +88,11 @@ function losesHost(
       presence: "connected",
     };
   };
-  const stateOf = ({ site: owner, entry }: Offer): HostState => {
-    return { owner, entry, definition, members: new Set() };
+  const stateOf = ({ site, entry }: Offer): HostState => {
+    return { owner: site, entry, definition, members: new Set() };
   };
-  const ours = offerOf(site, name, lostRace(live, other) ? 1 : -1);
+  const isLater = live !== undefined && lostRace(live, storedAs.get(resource), host, other);
+  const ours = offerOf(owner, name, isLater ? 1 : -1);
   const theirs = offerOf(ownerNameOf(other) ?? UNMANAGED, other.name, 0);
   const holders = live?.hosts.includes(host) ? [ours, theirs] : [theirs];
   const { verdicts } = decideHost(holders.map(stateOf), [ours, theirs], {
@@ -99,10 +106,19 @@ function losesHost(
 }
 
 /**
- * Two replicas can create entries for one host at once. Both then agree on the loser. Older entries
- * that share a host both stay.
+ * Two sources can take a free host at once, and the later write then yields. New entries are ordered
+ * by age, as in earlier releases. Entries that have shared a host for longer both stay.
  */
-function lostRace(own: LiveObject | undefined, other: LiveObject): boolean {
-  if (other.owner === undefined || own?.generation !== 1 || other.generation !== 1) return false;
-  return own.createdAt + own.uid > other.createdAt + other.uid;
+function lostRace(
+  own: LiveObject,
+  stored: StoredObject | undefined,
+  host: string,
+  other: LiveObject,
+): boolean {
+  if (other.owner === undefined) return false;
+  if (own.generation === 1 && other.generation === 1) {
+    return own.createdAt + own.uid > other.createdAt + other.uid;
+  }
+  if (stored?.uid !== own.uid || !stored.gainedHosts?.includes(host)) return false;
+  return Number(stored.resourceVersion) > Number(other.resourceVersion);
 }

@@ -83,8 +83,6 @@ export interface PlanInput extends ConflictInput {
   readonly memberships?: ReadonlyMap<string, Membership>;
   /** Resources in any other scope are skipped. */
   readonly isWatched: (scope: Scope) => boolean;
-  /** The object that the server made of a resource. A webhook or a default may have changed it. */
-  readonly storedAs: Pick<WeakMap<Resource, LiveObject>, "get">;
   /** The suffix that completes short hosts, such as `svc.cluster.local`. */
   readonly clusterDomain: string;
   /** The names of the tunnelled entries whose files have `resolution: DNS`. */
@@ -125,6 +123,7 @@ export function plan(input: PlanInput): Plan {
       const wanted = summarizeDesired(resource);
       for (const host of wanted.hosts) hosts.add(host);
       if (isRefused(write) || input.satisfied?.has(keyOf(write))) continue;
+      if (input.mayWrite !== undefined && isServedByOther(write, label)) continue;
       if (wanted.invalid !== undefined) {
         refuse(write, invalidMetadata(write, wanted.invalid));
         continue;
@@ -163,6 +162,12 @@ export function plan(input: PlanInput): Plan {
     else problems.push(unmanagedCopy(live));
   }
   return { writes, refused, marked, orphans, displaced, owned, hosts, problems };
+}
+
+/** Whether another source has written the same object, as sites with one file do. */
+function isServedByOther({ live, resource }: Write, label: string): boolean {
+  if (live?.owner === undefined || live.owner === label || isGone(live)) return false;
+  return live.digest === summarizeDesired(resource).digest;
 }
 
 export function ownedObjects({ objects, owner, memberships }: PlanInput): LiveObject[] {

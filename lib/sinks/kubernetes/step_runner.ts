@@ -4,6 +4,7 @@ import { createsFurtherPort, MAX_SLOW, type Progress, type Step } from "./steps.
 import { attemptKey, Retries } from "./retries.ts";
 import type { Resource } from "../../model/resource.ts";
 import { isCreatedDuringHold, type LiveObject, VERSION_KEY } from "./objects.ts";
+import type { StoredObject } from "./host_conflicts.ts";
 import type { Clock } from "../../base/clock.ts";
 import { Logger } from "../../log/log.ts";
 import { type DeleteResult, Writer } from "./writer.ts";
@@ -26,7 +27,7 @@ export class StepRunner implements Progress {
   readonly tested = new WeakSet<Resource>();
   readonly unchangedBy = new WeakMap<Resource, string>();
   /** The object that the server made of each resource. */
-  readonly storedAs = new WeakMap<Resource, LiveObject>();
+  readonly storedAs = new WeakMap<Resource, StoredObject>();
   readonly #clock: Clock;
   readonly #log: Logger;
   readonly #onLateResult: () => void;
@@ -96,7 +97,7 @@ export class StepRunner implements Progress {
     if (result === "tested" && resource) this.tested.add(resource);
     if (typeof result !== "object" || "problem" in result) return result === "deleted";
     if (step.verb === "create" && !createsFurtherPort(step)) this.#lastCreate = this.#clock.now();
-    if (step.endpoints === undefined) this.storedAs.set(resource!, result);
+    if (step.endpoints === undefined) this.storedAs.set(resource!, withGainedHosts(result, live));
     else if (result.digest === live!.digest) this.unchangedBy.set(resource!, result.digest);
     return true;
   }
@@ -107,6 +108,11 @@ export class StepRunner implements Progress {
       this.#log.info(action, fields);
     }
   }
+}
+
+function withGainedHosts(stored: LiveObject, before: LiveObject | undefined): StoredObject {
+  const gainedHosts = stored.hosts.filter((host) => !before?.hosts.includes(host));
+  return gainedHosts.length === 0 ? stored : { ...stored, gainedHosts };
 }
 
 function send(step: Step, writer: Writer): Promise<LiveObject | DeleteResult> {

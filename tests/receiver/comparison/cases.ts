@@ -7,7 +7,7 @@
 import { assertEquals, fail } from "@std/assert";
 import type { ReceiverName } from "./checks.ts";
 import { describeFailure, type Outcome } from "./comparison.ts";
-import type { Case, Event } from "./events.ts";
+import { type Case, DEFAULT_PORT, type Event } from "./events.ts";
 import type { HostView } from "./view.ts";
 
 export interface FixedCase extends Case {
@@ -15,6 +15,8 @@ export interface FixedCase extends Case {
   readonly expected: Partial<HostView>;
   /** Replaces `expected` for the replica, where it differs by policy. */
   readonly expectedOfReplica?: Partial<HostView>;
+  /** Set if the host passes to a site whose offer a cluster does not hold. */
+  readonly partsByKnowledge?: boolean;
 }
 
 const THREE_SITES: readonly Event[] = [
@@ -54,6 +56,73 @@ export const CASES: Readonly<Record<string, FixedCase>> = {
     ],
     expected: { owners: ["a"], endpoints: ["a1", "b1"], rules: [7] },
   },
+  "an owner without members or endpoints keeps its entry": {
+    mode: "merge",
+    events: [{ do: "join", site: "a", rule: 7 }, { do: "empty", site: "a" }],
+    expected: { owners: ["a"], endpoints: [], rules: [7] },
+  },
+  "two blocked sites do not both keep a host that becomes free": {
+    mode: "separate",
+    events: [
+      { do: "join", site: "a" },
+      { do: "join", site: "c", name: "pos-c" },
+      { do: "join", site: "b", name: "pos-b", host: "new" },
+      { do: "edit", site: "b", host: "pos" },
+      { do: "leave", site: "a" },
+    ],
+    partsByKnowledge: true,
+    expected: { ports: [DEFAULT_PORT] },
+  },
+  "a change that comes with a rename waits for a majority": {
+    mode: "merge",
+    events: [...THREE_SITES, { do: "join", site: "a", name: "till", port: 9900, rule: 1 }],
+    expected: { owners: ["a"], endpoints: ["a1", "b1", "c1"], ports: [DEFAULT_PORT] },
+  },
+  "a rename keeps the owner and the endpoints although their writes fail": {
+    mode: "merge",
+    events: [...THREE_SITES, { do: "rename", site: "a", name: "till", refusing: "WorkloadEntry" }],
+    expected: { owners: ["a"], endpoints: ["a1", "b1", "c1"], rules: [1] },
+  },
+  "a change that comes with a rename keeps the owner once it passes": {
+    mode: "merge",
+    events: [
+      ...THREE_SITES,
+      { do: "edit", site: "b", port: 9900 },
+      { do: "join", site: "a", name: "till", port: 9900, rule: 1 },
+    ],
+    expected: { owners: ["a"], endpoints: ["a1", "b1"], ports: [9900], rules: [1] },
+  },
+  "a disconnected site counts among the unhealthy ones until it is absent": {
+    mode: "merge",
+    events: [
+      { do: "join", site: "a" },
+      { do: "join", site: "b" },
+      { do: "fail", site: "b" },
+      { do: "disconnect", site: "b" },
+      { do: "fail", site: "a" },
+    ],
+    expected: { endpoints: ["a1", "b1"] },
+  },
+  "a new address costs a site no seniority": {
+    mode: "merge",
+    events: [...THREE_SITES, { do: "edit", site: "b", endpoints: [2] }, { do: "leave", site: "a" }],
+    expected: { owners: ["b"], endpoints: ["b2", "c1"], rules: [1] },
+  },
+  "a failing site is served before an absent one": {
+    mode: "withdraw",
+    events: [
+      { do: "join", site: "a" },
+      { do: "join", site: "c" },
+      { do: "fail", site: "c" },
+      { do: "disconnect", site: "a" },
+    ],
+    expected: { owners: ["a"], endpoints: ["c1"] },
+  },
+  "removing the owner keeps the rule although its write fails": {
+    mode: "merge",
+    events: [...THREE_SITES, { do: "forget", site: "a", refusing: "DestinationRule" }],
+    expected: { owners: ["b"], rules: [1] },
+  },
   "a connected site takes over before a withdrawn one": {
     mode: "withdraw",
     events: [
@@ -73,6 +142,7 @@ export const CASES: Readonly<Record<string, FixedCase>> = {
       { do: "disconnect", site: "b" },
       { do: "leave", site: "a", refusing: "DestinationRule" },
     ],
+    partsByKnowledge: true,
     expected: { owners: ["b"], endpoints: ["b1"], rules: [7] },
   },
   "withdrawn sites are withdrawn again after a restart": {
@@ -138,5 +208,6 @@ export function assertExpected(one: FixedCase, outcome: Outcome): void {
   };
   assertServes("single", expected);
   assertServes("replica", expectedOfReplica ?? expected);
-  assertEquals(outcome.hasParted, expectedOfReplica !== undefined, "parted by policy");
+  const parts = expectedOfReplica !== undefined || one.partsByKnowledge === true;
+  assertEquals(outcome.hasParted, parts, "the receivers have parted");
 }

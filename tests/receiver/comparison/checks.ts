@@ -22,8 +22,9 @@ export function checkOwnership(
   before: Hosts,
   now: Hosts,
   sites: Sites,
+  hosts: readonly Host[] = HOSTS,
 ): Violation[] {
-  return HOSTS.flatMap((host) => {
+  return hosts.flatMap((host) => {
     const sentFor = (site: SiteName | undefined) => {
       const sent = site && sites.get(site)?.sent;
       return sent?.host === host ? sent : undefined;
@@ -115,6 +116,43 @@ export function differsByPolicy(before: Views, now: Views, sites: Sites): boolea
     const isKeptBySingle = isDeepStrictEqual(now.single.hosts[host].ports, oldPorts);
     return passesOnReplica && isServedBy(now.replica) && !passesOnSingle && isKeptBySingle;
   });
+}
+
+/**
+ * Whether a host has passed on by something that a cluster does not hold: the offer of a site that
+ * is blocked, empty or disconnected. A single receiver has those, and a replica learns them only
+ * from the sites that are connected to it, in no order.
+ */
+export function differsByKnowledge(before: Views, now: Views, sites: Sites): boolean {
+  return HOSTS.some((host) => {
+    const [oldOwner] = before.replica.hosts[host].owners;
+    const [owner] = now.single.hosts[host].owners;
+    if (owner === oldOwner) return false;
+    const isAway = (site: SiteName) => !sites.get(site)!.isConnected;
+    if (owner === undefined) return claimantsOf(host, sites).some(isAway);
+    if (isAway(owner)) return true;
+    return heirsOf(before.replica, host, sites).length === 0 && claimantsOf(host, sites).length > 1;
+  });
+}
+
+/** Whether several sites may take a host at once, so that both have it until one has seen the other. */
+export function isContested(before: View, host: Host, sites: Sites): boolean {
+  const claimants = claimantsOf(host, sites);
+  const [oldOwner] = before.hosts[host].owners;
+  if (claimants.length < 2 || claimants.includes(oldOwner!)) return false;
+  // An owner that moves takes its entry along, so there is nothing to hand over.
+  const hasMoved = oldOwner !== undefined && sites.get(oldOwner)?.sent !== undefined;
+  return hasMoved || heirsOf(before, host, sites).length === 0;
+}
+
+/** Returns the members whose endpoints were in a host, and that have not left it. */
+function heirsOf({ hosts, withdrawn }: View, host: Host, sites: Sites): SiteName[] {
+  return [...servingSites(hosts, host), ...withdrawn[host]]
+    .filter((site) => site !== hosts[host].owners[0] && sites.get(site)?.sent !== undefined);
+}
+
+function claimantsOf(host: Host, sites: Sites): SiteName[] {
+  return [...sites].filter(([, { sent }]) => sent?.host === host).map(([site]) => site);
 }
 
 function servingSites(hosts: Hosts, host: Host): SiteName[] {

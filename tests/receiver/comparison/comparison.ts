@@ -9,7 +9,9 @@ import {
   checkOwnership,
   checkRestart,
   compare,
+  differsByKnowledge,
   differsByPolicy,
+  isContested,
   type ReceiverName,
   type Views,
   type Violation,
@@ -19,6 +21,7 @@ import {
   type Case,
   type Event,
   formatCase,
+  HOSTS,
   type SiteName,
   type Sites,
 } from "./events.ts";
@@ -33,7 +36,7 @@ export interface Outcome {
   readonly length: number;
   readonly violations: readonly Violation[];
   readonly views: Views;
-  /** Whether the receivers have parted by their policy. Each was then only checked by itself. */
+  /** Whether the receivers have parted by policy or by what they know. Each was then only checked by itself. */
   readonly hasParted: boolean;
 }
 
@@ -105,8 +108,16 @@ class Comparison implements AsyncDisposable {
     const duringWrites: Violation[] = [];
     this.#replica.onWrite = (objects, write) => {
       if (duringWrites.length > 0) return;
-      const found = checkOwnership("replica", last.views.replica.hosts, hostsOf(objects), sites);
-      duringWrites.push(...found.map((one) => ({ ...one, message: `${one.message} (${write})` })));
+      const { replica } = last.views;
+      const settled = HOSTS.filter((host) => !isContested(replica, host, sites));
+      const found = checkOwnership("replica", replica.hosts, hostsOf(objects), sites, settled);
+      // Without merging, a rule belongs to its first sender, who cannot know of another's copy.
+      const mayLoseRule = this.#case.mode === "separate" && event.do !== "restart" &&
+        HOSTS.every((host) => !replica.hosts[host].owners.includes(event.site));
+      const faults = found.filter(({ check }) =>
+        !mayLoseRule || check !== "replica keeps the rule"
+      );
+      duringWrites.push(...faults.map((one) => ({ ...one, message: `${one.message} (${write})` })));
     };
     this.#replica.maxActivity = this.#replica.activity + MAX_WRITES;
     await this.#perform(event, before);
@@ -134,7 +145,8 @@ class Comparison implements AsyncDisposable {
       ...checkOwnership(name, last.views[name].hosts, views[name].hosts, this.#sites),
       ...event.do === "restart" ? checkRestart(name, last.views[name], views[name]) : [],
     ]);
-    const hasParted = last.hasParted || differsByPolicy(last.views, views, this.#sites);
+    const hasParted = last.hasParted || differsByPolicy(last.views, views, this.#sites) ||
+      differsByKnowledge(last.views, views, this.#sites);
     if (!hasParted) violations.push(...compare(views));
     return { length: last.length + 1, violations, views, hasParted };
   }
@@ -217,7 +229,9 @@ class Comparison implements AsyncDisposable {
     const objects = await backEnd.objects();
     const { findings } = JSON.parse(await backEnd.process.admin("GET", "/api/v1/status"));
     const blocked = [...this.#streams].flatMap(([site, streams]) =>
-      streams[name].blocks.listed.map((block) => `${site}: ${keyOf(block)} ${block.code}`)
+      // Which removals wait for a block depends on what each receiver has stored of a site.
+      streams[name].blocks.listed.filter(({ waitsFor }) => waitsFor === undefined)
+        .map((block) => `${site}: ${keyOf(block)} ${block.code}`)
     );
     return {
       hosts: hostsOf(objects),

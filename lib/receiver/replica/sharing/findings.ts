@@ -43,6 +43,13 @@ export function notMerged(name: string, { message, hint = "" }: Obstacle): Probl
   return problem(RULES.sharedHost, { kind: SERVICE_ENTRY, name }, text, hint);
 }
 
+export function awaitsWorkloads(name: string, obstacle: Obstacle | undefined): Problem {
+  const { message = "the API server has not confirmed them yet", hint = "they are retried" } =
+    obstacle ?? {};
+  const text = `it replaces a shared entry once its WorkloadEntries are written: ${message}`;
+  return problem(RULES.sharedHost, { kind: SERVICE_ENTRY, name }, text, hint);
+}
+
 export function notShareable(name: string, { message, hint = "" }: Obstacle): Problem {
   const text = `its endpoints stay inline, so no other site can serve its hosts: ${message}`;
   const found = problem(RULES.sharedHost, { kind: SERVICE_ENTRY, name }, text, hint);

@@ -18,12 +18,22 @@ import {
   summarizeDesired,
 } from "../../../sinks/kubernetes/objects.ts";
 import type { Step } from "../../../sinks/kubernetes/steps.ts";
-import { existingWorkloads, successorOf } from "../../../sinks/kubernetes/workloads/changes.ts";
+import {
+  existingWorkloads,
+  type Obstacle,
+  successorOf,
+} from "../../../sinks/kubernetes/workloads/changes.ts";
 import type { WorkloadGenerator } from "../../../sinks/kubernetes/workloads/generate.ts";
 import { isOutOfService, SERVICE_ENTRY } from "../../../snapshot/instances.ts";
 import { definitionOf, sharedIdOf, tunnelledIdOf, withDnsResolution } from "./definition.ts";
-import { awaitsOtherSites, differentDefinition, notMerged, notShareable } from "./findings.ts";
-import { hasMembers, workloadsFor, workloadsOf } from "./members.ts";
+import {
+  awaitsOtherSites,
+  awaitsWorkloads,
+  differentDefinition,
+  notMerged,
+  notShareable,
+} from "./findings.ts";
+import { belongsTo, entriesWithHosts, hasMembers, workloadsFor, workloadsOf } from "./members.ts";
 import { type DecidedEntry, decideEntry, type SiteInput } from "./site_verdict.ts";
 import { type Served, SiteWorkloads } from "./site_workloads.ts";
 
@@ -61,12 +71,17 @@ export class SiteEntries {
   readonly #label: string;
   readonly #workloads: SiteWorkloads;
   readonly #existing: ReadonlyMap<string, readonly LiveObject[]>;
+  /** The other sites' entries that the site serves under a name that it no longer has. */
+  readonly #oldMemberships = new Set<LiveObject>();
 
   constructor(input: SiteInput, generator: WorkloadGenerator) {
     this.#input = input;
     this.#label = ownerLabel(input.owner);
     this.#workloads = new SiteWorkloads(input, generator);
     this.#existing = existingWorkloads(input);
+    for (const [name, { entry }] of input.memberships ?? []) {
+      if (!input.desired.get(SERVICE_ENTRY)!.get(name)) this.#oldMemberships.add(entry);
+    }
   }
 
   plan(name: string): EntryPlan {
@@ -109,11 +124,12 @@ export class SiteEntries {
     if (verdict.is === "blocked") {
       const { cause } = verdict;
       if (cause.is === "minority") {
-        return this.#block(served, forms, awaitsOtherSites(sent.name, cause));
+        const refusal = awaitsOtherSites(sent.name, cause);
+        return { action: { is: "blocked", refusal }, steps: this.#keep(served, sent) };
       }
       const rival = cause.rival.live;
       if (cause.obstacle.is === "differs" && !served.own && rival && rival.owner !== this.#label) {
-        return this.#block(served, forms, differentDefinition(sent.name, rival), rival);
+        return this.#differ(served, forms, rival);
       }
       // The plan reports the conflict, and finds out whether the site's own entry must go.
       if (!served.own && !served.current) {
@@ -129,14 +145,15 @@ export class SiteEntries {
 
   #isEmptied({ own, current, workloads }: Served, wanted: Resource): boolean {
     const isEmpty = !summarizeDesired(wanted).hasEndpoints && !isOutOfService(wanted);
-    const hasEndpoints = current ? workloads.length > 0 : own?.hasEndpoints === true;
+    const hasEndpoints = current
+      ? workloads.some((one) => belongsTo(one, current))
+      : own?.hasEndpoints === true;
     return isEmpty && hasEndpoints && definitionOf(wanted).unshareable === undefined;
   }
 
   #empty({ own, current }: Served): EntryAction {
-    if (current === undefined) return AS_SENT;
-    if (current !== own) return { is: "leaving" };
-    return hasMembers(this.#input.objects, current) ? { is: "emptied" } : AS_SENT;
+    if (current === undefined || sharedIdOf(current) === undefined) return AS_SENT;
+    return { is: current === own ? "emptied" : "leaving" };
   }
 
   /** An entry that only its owner serves is inline while its WorkloadEntries cannot be kept right. */
@@ -150,6 +167,9 @@ export class SiteEntries {
       namespaceOf(name),
     );
     const action = { is: "owner", entry: generated.entry } as const;
+    if (!current && this.#replacesSharedEntry(wanted) && isIncomplete(steps, obstacle)) {
+      return awaitWorkloads(name, steps, obstacle);
+    }
     if (this.#isShared(current)) {
       return { action, steps, problem: obstacle && notMerged(name, obstacle) };
     }
@@ -170,6 +190,9 @@ export class SiteEntries {
     const namespace = namespaceOf(entry.name);
     const offered = this.#formForWaitingSites(forms, wanted, namespace);
     const { steps, obstacle } = this.#workloads.change(served, wanted, namespace, offered);
+    if (!served.current && this.#oldMemberships.has(entry) && isIncomplete(steps, obstacle)) {
+      return awaitWorkloads(served.name, steps, obstacle);
+    }
     return {
       action: { is: "member" },
       steps,
@@ -190,23 +213,18 @@ export class SiteEntries {
     return waiting.some(({ tunnel }) => !tunnel) ? named : undefined;
   }
 
-  /** A blocked site still writes the WorkloadEntries that it wants, so that the owner can count it. */
-  #block(
-    served: Served,
-    forms: readonly Resource[],
-    refusal: Problem,
-    rival?: LiveObject,
-  ): EntryPlan {
-    const action = { is: "blocked", refusal } as const;
+  /** A site that differs still writes the WorkloadEntries that it wants, so that the owner can count it. */
+  #differ(served: Served, forms: readonly Resource[], rival: LiveObject): EntryPlan {
+    const action = { is: "blocked", refusal: differentDefinition(served.name, rival) } as const;
     const { current } = served;
     const wanted = forms.find((one) => this.#hasResolutionOf(current, one)) ?? forms[0]!;
     if (definitionOf(wanted).unshareable !== undefined) {
       return { action, steps: this.#keep(served, wanted) };
     }
-    const isAsking = !current && rival !== undefined && this.#differsByTunnel(wanted, rival);
+    const isAsking = !current && this.#differsByTunnel(wanted, rival);
     const namespace = namespaceOf((current ?? (isAsking ? rival : wanted)).name);
     const { steps } = this.#workloads.change(served, wanted, namespace);
-    return { action, steps: isAsking ? steps.map((step) => ({ ...step, isOffer: true })) : steps };
+    return { action, steps: isAsking ? asOffers(steps) : steps };
   }
 
   /** Whether a tunnel may be all that tells another site's entry from one with endpoint names. */
@@ -228,8 +246,38 @@ export class SiteEntries {
       JSON.parse(entry.spec).resolution === definitionOf(form).resolution;
   }
 
+  #replacesSharedEntry(wanted: Resource): boolean {
+    const { objects, desired } = this.#input;
+    return entriesWithHosts(objects, definitionOf(wanted).hosts).some((entry) =>
+      entry.owner === this.#label && !desired.get(SERVICE_ENTRY)!.get(entry.name) &&
+      hasMembers(objects, entry)
+    );
+  }
+
   #isShared(entry: LiveObject | undefined): boolean {
     if (entry === undefined) return false;
     return entry.owner !== this.#label || hasMembers(this.#input.objects, entry);
   }
+}
+
+function isIncomplete(steps: readonly Step[], obstacle: Obstacle | undefined): boolean {
+  return obstacle !== undefined || steps.some(({ verb }) => verb === "create");
+}
+
+/** The new half of a rename is blocked until it has its endpoints, so that the old half stays. */
+function awaitWorkloads(
+  name: string,
+  steps: readonly Step[],
+  obstacle: Obstacle | undefined,
+): EntryPlan {
+  const refusal = awaitsWorkloads(name, obstacle);
+  return {
+    action: { is: "blocked", refusal },
+    steps: asOffers(steps),
+    problem: obstacle && refusal,
+  };
+}
+
+function asOffers(steps: readonly Step[]): Step[] {
+  return steps.map((step) => ({ ...step, isOffer: true }));
 }

@@ -33,8 +33,6 @@ import type { Collections } from "../../../publish/source_states.ts";
 import { ObjectIndex } from "../../../sinks/kubernetes/object_index.ts";
 import { WorkloadGenerator } from "../../../sinks/kubernetes/workloads/generate.ts";
 import { blockCauseOf, type Problem } from "../../../sinks/kubernetes/findings.ts";
-import { SELECTOR_KEY } from "../../../sinks/kubernetes/spec_summary.ts";
-import { Collection } from "../../../snapshot/collection.ts";
 import type { Departure } from "../../../sinks/kubernetes/departure.ts";
 
 export function sitePlanner(records: SiteRecords): SitePlanner {
@@ -137,12 +135,11 @@ function* planSite(
     satisfied: new Set([
       ...namesOf("member").map((name) => keyOf({ kind: SERVICE_ENTRY, name })),
       ...rules.satisfied,
-      ...findIdentical(input),
     ]),
     evicted: [...new Set([...input.evicted ?? [], ...evictedBy.keys(), ...handovers.keys()])],
     problems: [...input.problems ?? [], ...refusals],
   });
-  const { departures, staying } = planDepartures(planned, input, reshaped, namesOf("emptied"));
+  const { departures, staying } = planDepartures(planned, input, plans);
   const elsewhere = new Set([...staying, ...evictedBy.keys(), ...handovers.keys()]);
   const blocked = plans.flatMap(({ kind, name, problem }) =>
     problem?.severity === "error" ? { kind, name, ...blockCauseOf(problem) } : []
@@ -176,18 +173,6 @@ function withRefusals(
   return refused;
 }
 
-/** Yields the keys of the objects that another site has written from the same file. */
-function* findIdentical({ desired, objects, owner }: PlanInput): Generator<string, void> {
-  const label = ownerLabel(owner);
-  for (const [kind, collection] of desired) {
-    for (const resource of collection) {
-      const live = objects.get(kind, resource.name);
-      if (live?.owner === undefined || live.owner === label || isGone(live)) continue;
-      if (live.digest === summarizeDesired(resource).digest) yield keyOf(live);
-    }
-  }
-}
-
 interface Departures {
   readonly departures: ReadonlyMap<LiveObject, Departure>;
   /** The objects that the site no longer wants, but must not delete. */
@@ -197,22 +182,23 @@ interface Departures {
 function planDepartures(
   { orphans, displaced }: Plan,
   input: SiteInput,
-  entries: Collection,
-  emptied: readonly string[],
+  plans: readonly (EntryPlan & ObjectName)[],
 ): Departures {
   const { objects, memberships } = input;
   const departures = new Map<LiveObject, Departure>();
   const staying: LiveObject[] = [];
-  const selectors = new Set(
-    Array.from(entries, (one) => summarizeDesired(one).selector?.[SELECTOR_KEY]),
+  const actions = new Map(plans.map(({ name, action }) => [name, action.is]));
+  const keptHosts = new Set(
+    [...input.desired.get(SERVICE_ENTRY)!]
+      .filter(({ name }) => ["owner", "asSent", "blocked"].includes(actions.get(name)!))
+      .flatMap((entry) => summarizeDesired(entry).hosts),
   );
-  const isEmptied = new Set(emptied);
   for (const live of orphans.filter((one) => sharedIdOf(one) && !memberships?.has(one.name))) {
-    if (isEmptied.has(live.name)) {
+    if (actions.get(live.name) === "emptied") {
       const workloads = workloadsOf(objects, live).filter(({ owner }) => owner === live.owner);
       departures.set(live, { handedOver: [], workloads: workloads.toArray() });
-    } else if (selectors.has(sharedIdOf(live))) {
-      // After a rename, the new entry selects the members. Only the old one lists inherited rules.
+    } else if (live.hosts.some((host) => keptHosts.has(host))) {
+      // The site still owns the host, as after a rename. Only the old entry lists inherited rules.
       if (rulesLeftBehind(live, input).length > 0) staying.push(live);
     } else {
       const departure = departureFrom(live, input);

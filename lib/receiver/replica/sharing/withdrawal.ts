@@ -23,7 +23,7 @@ export interface SharedEntry {
 export interface WithdrawalInput {
   readonly absent: ReadonlySet<SiteName>;
   /** Whether a site's endpoints may stay withdrawn, although this replica would not withdraw them. */
-  readonly mayStayWithdrawn: (site: SiteName) => boolean;
+  readonly mayStayWithdrawn: (site: SiteName, why: WithdrawalReason) => boolean;
 }
 
 /** Returns undefined if there is nothing to withdraw or restore. */
@@ -52,7 +52,8 @@ export function planWithdrawal(entry: SharedEntry, input: WithdrawalInput): Live
   const { absent, mayStayWithdrawn } = input;
   const offers = [owner, ...others].map((offer): Offer => {
     const { site } = offer;
-    const isAway = absent.has(site) || (mayStayWithdrawn(site) && entry.withdrawn.has(site));
+    const why = entry.withdrawn.get(site);
+    const isAway = absent.has(site) || (why !== undefined && mayStayWithdrawn(site, why));
     return { ...offer, presence: isAway ? "absent" : "connected" };
   });
   const { withdrawn } = decideHost([state], offers, REPLICA_POLICY).entries[0]!;
