@@ -9,6 +9,7 @@ import { interopTest } from "./lib/binaries.ts";
 import { KUBE_PEERS } from "./lib/kube.ts";
 import { TUNNELS } from "./kubernetes/tunnels.ts";
 import { SINGLE_TUNNEL } from "./kubernetes/single_tunnel.ts";
+import { NAMED_ENDPOINTS } from "./kubernetes/named_endpoints.ts";
 import { UNINSTALL } from "./kubernetes/uninstall.ts";
 
 interopTest(
@@ -18,6 +19,7 @@ interopTest(
     runScenarios(t, {
       ...SINGLE_TUNNEL,
       ...TUNNELS,
+      ...NAMED_ENDPOINTS,
       ...UNINSTALL,
       ...FAILOVER,
       ...EMPTY_START,

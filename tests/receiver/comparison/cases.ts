@@ -103,6 +103,18 @@ export const CASES: Readonly<Record<string, FixedCase>> = {
     ],
     expected: { endpoints: ["a1", "b1"] },
   },
+  "a successor whose change waits keeps its endpoints": {
+    mode: "merge",
+    events: [
+      { do: "join", site: "a", name: "till" },
+      { do: "join", site: "b" },
+      { do: "join", site: "c" },
+      { do: "edit", site: "b", port: 9900 },
+      { do: "leave", site: "a" },
+    ],
+    partsByKnowledge: true,
+    expected: { owners: ["b"], endpoints: ["b1", "c1"], ports: [DEFAULT_PORT] },
+  },
   "a new address costs a site no seniority": {
     mode: "merge",
     events: [...THREE_SITES, { do: "edit", site: "b", endpoints: [2] }, { do: "leave", site: "a" }],

@@ -131,6 +131,10 @@ export function differsByKnowledge(before: Views, now: Views, sites: Sites): boo
     const isAway = (site: SiteName) => !sites.get(site)!.isConnected;
     if (owner === undefined) return claimantsOf(host, sites).some(isAway);
     if (isAway(owner)) return true;
+    // Nor does it hold a member's name for the entry, or the rules that go with its last definition.
+    const isNameTaken = sites.get(oldOwner!)?.sent?.name === sites.get(owner)!.sent?.name;
+    const isWaiting = now.single.blocked.some((one) => one.startsWith(`${owner}: ServiceEntry`));
+    if (oldOwner !== undefined && (isNameTaken || isWaiting)) return true;
     return heirsOf(before.replica, host, sites).length === 0 && claimantsOf(host, sites).length > 1;
   });
 }

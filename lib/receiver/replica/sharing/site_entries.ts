@@ -33,7 +33,14 @@ import {
   notMerged,
   notShareable,
 } from "./findings.ts";
-import { belongsTo, entriesWithHosts, hasMembers, workloadsFor, workloadsOf } from "./members.ts";
+import {
+  belongsTo,
+  entriesOf,
+  entriesWithHosts,
+  hasMembers,
+  workloadsFor,
+  workloadsOf,
+} from "./members.ts";
 import { type DecidedEntry, decideEntry, type SiteInput } from "./site_verdict.ts";
 import { type Served, SiteWorkloads } from "./site_workloads.ts";
 
@@ -90,9 +97,9 @@ export class SiteEntries {
     if (!isWatched({ kind: SERVICE_ENTRY, namespace: namespaceOf(name) })) {
       return { action: AS_SENT, steps: [], ruleOwner: joined };
     }
-    const served = this.#served(name);
     const refusal = refused?.get(keyOf({ kind: SERVICE_ENTRY, name }));
     const sent = desired.get(SERVICE_ENTRY)!.get(name);
+    const served = this.#served(name, (refusal ?? sent) !== undefined);
     if (refusal === undefined && sent !== undefined) {
       const forms = this.#formsOf(sent);
       const decided = decideEntry(forms, served.current, this.#input);
@@ -106,12 +113,20 @@ export class SiteEntries {
     return { action: AS_SENT, steps, ruleOwner: joined };
   }
 
-  #served(name: string): Served {
+  #served(name: string, isWanted: boolean): Served {
     const { objects, memberships } = this.#input;
     const found = objects.get(SERVICE_ENTRY, name);
     const own = found?.owner === this.#label && !isGone(found) ? found : undefined;
+    const workloads = this.#existing.get(name) ?? [];
     const current = own && selectsGenerated(own) ? own : memberships?.get(name)?.entry;
-    return { name, own, current, workloads: this.#existing.get(name) ?? [] };
+    const inherited = current || own || !isWanted ? undefined : this.#inheritedBy(workloads);
+    return { name, own, current: current ?? inherited, workloads };
+  }
+
+  /** An inherited entry has its previous owner's name until the site has written its own. */
+  #inheritedBy(workloads: readonly LiveObject[]): LiveObject | undefined {
+    return workloads.values().flatMap((one) => entriesOf(this.#input.objects, one))
+      .find(({ owner }) => owner === this.#label);
   }
 
   /** A tunnel's address also serves under the DNS resolution of the site's file. */
@@ -144,6 +159,7 @@ export class SiteEntries {
   }
 
   #isEmptied({ own, current, workloads }: Served, wanted: Resource): boolean {
+    if (!own && current?.owner === this.#label) return false;
     const isEmpty = !summarizeDesired(wanted).hasEndpoints && !isOutOfService(wanted);
     const hasEndpoints = current
       ? workloads.some((one) => belongsTo(one, current))
