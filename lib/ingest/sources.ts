@@ -10,7 +10,7 @@ import type { SourceStore, StoredSource } from "./received.ts";
 import { servedBySource } from "../publish/merge/origins.ts";
 import { countByKind, limitToNames } from "./limit_set.ts";
 import type { ManagedConnection, PullRegistry, SourceStreamInfo } from "./registry.ts";
-import { emptySet } from "./source_set.ts";
+import { addMissing, emptySet } from "./source_set.ts";
 import { MAX_SOURCES } from "./store/source_store.ts";
 import { isAuthenticated, isPulled, isSite, policyOf, type SourceRules } from "./source_rules.ts";
 import { KnownSource } from "./source.ts";
@@ -135,11 +135,14 @@ export class Sources implements PullRegistry, AsyncDisposable {
     // Offer what each source owned before offering its full set, so that no ownership changes.
     const offering = [...this.#sources.values()].filter(({ site }) => site === undefined);
     for (const { name, accepted, hosts } of offering) {
-      const owned = limitToNames(
-        hosts.complete(accepted.collections),
-        bySource.get(name) ?? new Map(),
+      const before = bySource.get(name) ?? new Map();
+      const owned = limitToNames(hosts.complete(accepted.collections), before);
+      // The set may be newer than the snapshot, and have an owned host under another name.
+      this.#options.offer(
+        name,
+        addMissing({ ...accepted, collections: owned }, before).collections,
+        options,
       );
-      this.#options.offer(name, owned, options);
     }
     for (const source of offering) source.offerAccepted(options.causes);
   }

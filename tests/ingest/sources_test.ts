@@ -319,6 +319,15 @@ Deno.test("sources: a restart offers the previously served resources first, then
   assertEquals(next.names("first"), ["a/contested", "a/x"]);
 });
 
+Deno.test("sources: a restart first offers an entry that was renamed since the snapshot", async () => {
+  await using b = bench();
+  await take(b.connect("rival"), "a/copy");
+  await take(b.connect("owner"), "a/new");
+  await using next = new Bench(b.disk);
+  await next.sources.load(restored({ "a/old": "owner" }));
+  assertEquals(next.offers, ["rival: ", "owner: a/old", "rival: a/copy", "owner: a/new"]);
+});
+
 Deno.test("sources: keeps the source order when the clock moves back between starts", async () => {
   await using b = bench();
   await b.clock.advance(86_400_000);
