@@ -50,7 +50,10 @@ const summarize = cachedByIdentity((resource: Resource): Summary => {
     hasEndpoints: entry.endpoints.length > 0,
   };
   const wanted = [define(fields)];
-  if (RESOLVED_AT_SITE_ANNOTATION in annotations) {
+  // An edge can send the annotation too, so the endpoints must be valid in a DNS entry.
+  const hasOnlyAddresses = entry.resolution === "STATIC" &&
+    entry.endpoints.every(({ address }) => !address.startsWith("unix://"));
+  if (RESOLVED_AT_SITE_ANNOTATION in annotations && hasOnlyAddresses) {
     wanted.push(define({ ...fields, resolution: "DNS", hasEndpoints: true }));
   }
   return { wanted, endpoints: healthOf(entry.endpoints) };

@@ -10,7 +10,6 @@ import { FindingLog } from "../../log/finding_log.ts";
 import type { Resource } from "../../model/resource.ts";
 import { ServedHolders } from "./served_holders.ts";
 import type { ExistingHosts } from "../../snapshot/grants/rights.ts";
-import { replicaSink } from "../../model/kubernetes_sinks.ts";
 import type { PendingEntries } from "./claim.ts";
 import type { SharedEntry } from "./shared_entry.ts";
 import { type WithdrawalOptions, Withdrawals } from "./withdrawals.ts";
@@ -84,9 +83,7 @@ export class MergeController implements Disposable {
   configure(settings: Settings): boolean {
     const before = this.#union?.collections;
     if (this.#union !== undefined) setMerge(this.#union, settings);
-    this.withdrawals?.configure(
-      replicaSink(settings) ? undefined : settings.receive?.withdrawAfter,
-    );
+    this.withdrawals?.configure(settings.receive?.withdrawAfter);
     return this.#union?.collections !== before;
   }
 
@@ -146,6 +143,5 @@ export class MergeController implements Disposable {
 }
 
 function setMerge(union: Union, settings: Settings): void {
-  const isReplica = replicaSink(settings) !== undefined;
-  union.setMerge(mergeModeOf(settings), isReplica || settings.receive?.mergeSameName);
+  union.setMerge(mergeModeOf(settings), settings.receive?.mergeSameName);
 }

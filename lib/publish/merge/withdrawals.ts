@@ -121,7 +121,7 @@ export class Withdrawals implements Disposable {
   /** Until it has run for the limit, a process withdraws only whom the last one had withdrawn. */
   #findAbsences(): Absences {
     const after = this.#after;
-    if (after === undefined) return NO_ABSENCES;
+    if (after === undefined || !this.#options.union()?.shared.size) return NO_ABSENCES;
     const now = this.#options.clock.now();
     const sites = this.#options.sites();
     for (const { disconnectedAt = Infinity } of sites) {

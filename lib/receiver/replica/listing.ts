@@ -14,7 +14,11 @@ export class ReplicaListing {
   constructor(log: Log, settings: Settings) {
     const merge = new MergeController(log);
     this.#merger = merge.createMerger(undefined);
-    merge.configure(settings);
+    const { receive } = settings;
+    merge.configure({
+      ...settings,
+      ...(receive && { receive: { ...receive, mergeSameName: true } }),
+    });
   }
 
   /** Returns `published` with the delivered objects of each source. */

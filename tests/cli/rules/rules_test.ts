@@ -10,6 +10,7 @@ const NOT_RULES = [
   "authenticated",
   "confirm",
   "enrolment",
+  "handover",
   "healthy",
   "instance",
   "namespaces",

@@ -305,3 +305,16 @@ Deno.test("endpoint merge: an endpoint that spells out the default port is no ot
   });
   assertEquals(served(union), ["n/x a: 10.0.0.1@a"]);
 });
+
+Deno.test("endpoint merge: an entry resolved at its site joins a DNS entry, without sockets", () => {
+  const annotations = { "pinnace-resolved-at-site": "true" };
+  const resolved = (address: string) => {
+    const body = serviceEntryCodec.pack(decoded(shared("n/y", [address])));
+    return encodeResource({ namespace: "n", name: "y", labels: {}, annotations }, body);
+  };
+  const a = [shared("n/x", ["db.example.com"], { resolution: "DNS" })];
+  const joined = mergedUnion({ a, b: [resolved("10.0.0.2")] });
+  assertEquals(served(joined), ["n/x a: db.example.com@a 10.0.0.2@b"]);
+  const refused = mergedUnion({ a, b: [resolved("unix:///run/db")] });
+  assertEquals(served(refused), ["n/x a: db.example.com"]);
+});
