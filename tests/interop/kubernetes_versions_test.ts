@@ -22,6 +22,7 @@ import {
   releasePeer,
   TUNNEL_RELEASES,
 } from "./lib/releases.ts";
+import { slowClaim } from "./kubernetes/failover.ts";
 import { LIVENESS } from "./kubernetes/liveness.ts";
 
 async function oldEdge(s, release) {
@@ -215,6 +216,7 @@ for (const release of CLUSTER_RELEASES) {
       missingNamespace(s, releaseLaunch(release)),
     [`a replica of ${release} reports a block and its end`]: (s) =>
       missingNamespace(s, undefined, releaseLaunch(release)),
+    [`an edge of ${release} waits for a slow claim`]: (s) => slowClaim(s, releaseLaunch(release)),
     [`upgrading a sink from ${release} rewrites nothing`]: (s) => upgradedSink(s, release),
   });
 }

@@ -28,6 +28,11 @@ export class Balancer implements AsyncDisposable {
     return `127.0.0.1:${(this.#server.address() as net.AddressInfo).port}`;
   }
 
+  /** The number of clients that have connected so far. */
+  get connections(): number {
+    return this.#sockets.length / 2;
+  }
+
   /**
    * Disconnects the clients, and sends new connections to another backend. The old backend's
    * connections stay open, so it does not learn that its clients have left.

@@ -1,5 +1,9 @@
 /** Scenarios in which a source moves between replicas. */
 import { assertEquals } from "@std/assert";
+import { leaseName } from "../../../lib/receiver/replica/lease_rules.ts";
+import { ANSWER_DEADLINE } from "../../../lib/sinks/mcp/heartbeat.ts";
+import type { Launcher } from "../../daemon/running.ts";
+import { pause } from "../lib/wait.ts";
 import type { KubeEvent } from "../lib/kube_recorder.ts";
 import { SERVICE_ENTRIES } from "../lib/kube_resources.ts";
 import { Balancer } from "./balancer.ts";
@@ -38,7 +42,33 @@ async function balancedEdge(s: Scenario, entries: Record<string, string>) {
   return { one, two, balancer, edge };
 }
 
+/** Delays an edge's claim beyond the time that the edge allows a silent receiver. */
+export async function slowClaim(s: Scenario, launcher?: Launcher): Promise<void> {
+  const { proxy, sink } = await s.proxiedSink();
+  const replica = await startReplica(s, "one", { sinks: [sink] });
+  const balancer = s.stack.use(await Balancer.start(replica.port));
+  const { delayed, release } = proxy.delay(({ url }) => url.pathname.endsWith(leaseName(s.name)));
+  const sinks = [{ name: "hub", address: balancer.address }];
+  const edge = await s.start({ sinks, services: s.services({ a: A }) }, launcher);
+  await replica.expect("the claim is sent", () => delayed.length > 0);
+  await pause(ANSWER_DEADLINE + 1500);
+  assertEquals((await edge.status()).sinks[0]!.links[0]!.state, "dialling");
+  release();
+  await s.holds({ a: A });
+  assertEquals(balancer.connections, 1);
+}
+
 export const FAILOVER: Scenarios = {
+  "an edge waits for a slow claim, without dialling again": slowClaim,
+
+  async "an edge whose replica was killed is accepted by the next with one dial"(s) {
+    const { one, two, balancer, edge } = await balancedEdge(s, { a: A });
+    balancer.moveTo(two.port);
+    await one.running.end("SIGKILL");
+    await s.publish(edge, { a: B });
+    assertEquals([balancer.connections, await holderOf(s)], [2, "two"]);
+  },
+
   async "an edge that restarts after its replica was killed takes over when the Lease expires"(s) {
     const { one, two, balancer, edge } = await balancedEdge(s, { a: A, b: A });
     await one.running.end("SIGKILL");
