@@ -216,7 +216,7 @@ export const SHARED_HOSTS = {
     await b.behind(/differs from/);
     await sites.serve([`${A}:8001`, `${C}:8002`]);
     await a.edit({ services: [sites.pos(A, portsOf(82, 9000))] });
-    await a.behind(/only 1 of the 2/);
+    await a.behind(/only 1 of its 2 sites/);
     await sites.serve([`${A}:8001`, `${C}:8002`]);
     await b.edit({ services: [sites.pos(B, portsOf(82, 9002))] });
     await sites.serve([`${A}:9000`, `${B}:9002`], { port: 82 });
