@@ -221,7 +221,7 @@ export class SourceManager implements AsyncDisposable {
 
   /** Returns the blocked objects of each source that has any. */
   blocks(): BlockedAt[] {
-    return this.#currentStatuses().flatMap(({ name, blocks }) =>
+    return this.#currentVerdicts().flatMap(({ name, blocks }) =>
       blocks ? [{ source: name, blocks }] : []
     );
   }
@@ -238,10 +238,10 @@ export class SourceManager implements AsyncDisposable {
 
   /** Returns the alerts about sources. `overlaps` counts their conflicts. */
   alerts(overlaps: () => readonly Overlap[]): Alert[] {
-    const ownership = ownershipAlerts(this.#currentStatuses());
+    const ownership = ownershipAlerts(this.#currentVerdicts());
     if (!this.backend.hasAllSources) return ownership;
     const stale = staleSourceAlerts(
-      this.sources.status(),
+      this.sources.areAllConnected ? [] : this.sources.status(),
       overlaps,
       monotonicClock.now(),
       this.#suggest,
@@ -251,9 +251,11 @@ export class SourceManager implements AsyncDisposable {
   }
 
   /** A replica's facts about a source that has left are out of date: another replica may have it. */
-  #currentStatuses(): readonly SourceStatus[] {
+  #currentVerdicts(): readonly SourceStatus[] {
     const { hasAllSources } = this.backend;
-    return this.sources.status().filter(({ state }) => hasAllSources || state === "connected");
+    return this.sources.statusWithVerdicts().filter(({ state }) =>
+      hasAllSources || state === "connected"
+    );
   }
 
   /** Loads and publishes the stored sources. `restored` is the snapshot served in the meantime. */

@@ -248,10 +248,18 @@ export class Sources implements PullRegistry, AsyncDisposable {
 
   /** Returns the status of each source, in the order in which they were first seen. */
   status(): readonly SourceStatus[] {
-    return [...this.#sources.values()].map((source) => ({
-      ...this.#sites.status(source),
-      ...(isPulled(source.name, this.#rules) && { pulled: true }),
-    }));
+    return [...this.#sources.values()].map((source) => this.#statusOf(source));
+  }
+
+  /** Like {@link status}, for only the sources that have blocked or tolerated objects. */
+  statusWithVerdicts(): readonly SourceStatus[] {
+    return [...this.#sources.values()].filter(({ hasVerdicts }) => hasVerdicts)
+      .map((source) => this.#statusOf(source));
+  }
+
+  /** Whether {@link status} would show every source as connected. */
+  get areAllConnected(): boolean {
+    return this.#sources.values().every((one) => (this.#sites.activeOf(one) ?? one).isConnected);
   }
 
   /** Returns the status of a known source. `differing` is set for a standby member of a site. */
@@ -428,6 +436,11 @@ export class Sources implements PullRegistry, AsyncDisposable {
   #changed(name: string): void {
     if (isSite(name)) this.review([name]);
     else this.#reviews.changed(name);
+  }
+
+  #statusOf(source: KnownSource): SourceStatus {
+    const isPulledSource = isPulled(source.name, this.#rules);
+    return { ...this.#sites.status(source), ...(isPulledSource && { pulled: true }) };
   }
 
   #servedAs(name: string): KnownSource[] {

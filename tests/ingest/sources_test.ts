@@ -25,8 +25,10 @@ Deno.test("sources: keeps a disconnected source's resources as stale, across a r
   const edge = b.connect("edge", { instance: "edge-1" });
   await take(edge, "a/x");
   assertEquals(b.sources.status()[0]?.state, "connected");
+  assertEquals(b.sources.areAllConnected, true);
   edge[Symbol.dispose]();
   assertEquals(b.sources.status()[0]?.state, "stale");
+  assertEquals(b.sources.areAllConnected, false);
   await using next = new Bench(b.disk);
   await next.sources.load({ served: new Map(), origins: new Map() });
   next.sources.configure({ receive: RECEIVE, pull: [] });

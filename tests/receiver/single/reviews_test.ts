@@ -161,6 +161,7 @@ Deno.test("reviews: an edit, a new site or a reload judges no other site", async
   refused.ServiceEntry["shop/bank"] = anEntry(["bank.example.org"]);
   await receiver.send("s5", refused);
   assertEquals(receiver.blocksOf("s5").length, 1);
+  assertEquals(receiver.sources.statusWithVerdicts().map(({ name }) => name), ["s5"]);
   assertEquals(await receiver.judgedBy(() => receiver.send("s3", shop(3, "10.0.9"))), ["s3"]);
   assertEquals(await receiver.judgedBy(() => receiver.send("s9", shop(9))), ["s9"]);
   const local = { ServiceEntry: { "hq/web": anEntry(["web.example.org"]) } };
