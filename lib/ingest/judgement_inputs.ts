@@ -4,7 +4,7 @@ import type { Resource } from "../model/resource.ts";
 import type { ExistingHosts } from "../snapshot/grants/rights.ts";
 import type { Conflicts } from "./blocked_changes.ts";
 
-/** What a judgement can ask about the other sources. */
+/** The queries that a judgement can make about the other sources. */
 export interface OtherSources extends Pick<Conflicts, "lost" | "predict"> {
   /** The result adds the keys that it reads to `reads`. */
   readonly existingHosts: (domain: string, reads: Set<string>) => ExistingHosts;

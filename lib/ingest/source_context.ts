@@ -13,7 +13,7 @@ export interface SourceConflicts extends OtherSources {
   readonly undelivered: readonly BlockedObject[];
 }
 
-/** What has changed for the {@link SourceConflicts} of all sources, except for predictions. */
+/** The changes to the {@link SourceConflicts} of all sources, except for predictions. */
 export interface UnionChanges {
   /** The keys under which `existingHosts` now finds something else, by the owner of that. */
   readonly keys: ReadonlyMap<string, ReadonlySet<string>>;

@@ -8,9 +8,10 @@ import type { Collections } from "../publish/source_states.ts";
 import type { Hold, Outcome } from "../publish/types.ts";
 import type { SourceStore, StoredSource } from "./received.ts";
 import { servedBySource } from "../publish/merge/origins.ts";
-import { countByKind, limitToNames } from "./limit_set.ts";
+import { countByKind } from "./limit_set.ts";
 import type { ManagedConnection, PullRegistry, SourceStreamInfo } from "./registry.ts";
-import { addMissing, emptySet } from "./source_set.ts";
+import { ownedBefore, rebuiltSet, type Restored } from "./restored.ts";
+import { emptySet } from "./source_set.ts";
 import { MAX_SOURCES } from "./store/source_store.ts";
 import { isAuthenticated, isPulled, isSite, policyOf, type SourceRules } from "./source_rules.ts";
 import { KnownSource } from "./source.ts";
@@ -31,14 +32,6 @@ export interface SourcesOptions extends SourceServices {
   readonly maxSetBytes?: number;
   /** Builds the commands in messages for the operator. Default: commands without flags. */
   readonly suggest?: Suggest;
-}
-
-/** The parts of a restored snapshot that the registry needs. */
-export interface Restored {
-  /** All resources of the snapshot, by kind. */
-  readonly served: Collections;
-  /** The source of each resource. See `Snapshot.origins`. */
-  readonly origins: Collections;
 }
 
 /** The default size limit of one source's set, in bytes: about 350,000 ServiceEntries. */
@@ -134,15 +127,9 @@ export class Sources implements PullRegistry, AsyncDisposable {
     const options = { changedAt: this.#options.clock.now(), causes: [{ kind: "start" }] } as const;
     // Offer what each source owned before offering its full set, so that no ownership changes.
     const offering = [...this.#sources.values()].filter(({ site }) => site === undefined);
-    for (const { name, accepted, hosts } of offering) {
-      const before = bySource.get(name) ?? new Map();
-      const owned = limitToNames(hosts.complete(accepted.collections), before);
-      // The set may be newer than the snapshot, and have an owned host under another name.
-      this.#options.offer(
-        name,
-        addMissing({ ...accepted, collections: owned }, before).collections,
-        options,
-      );
+    for (const source of offering) {
+      const owned = ownedBefore(source, bySource.get(source.name) ?? new Map());
+      this.#options.offer(source.name, owned, options);
     }
     for (const source of offering) source.offerAccepted(options.causes);
   }
@@ -400,15 +387,9 @@ export class Sources implements PullRegistry, AsyncDisposable {
     return this.#add(stored);
   }
 
-  /** Rebuilds a lost set from the snapshot. Empty upstream versions make the source resend all. */
   #recover(name: string, collections: Collections): void {
     const { onEvent } = this.#options;
-    const emptyVersions = (collection: Iterable<{ readonly name: string }>) =>
-      new Map(Array.from(collection, ({ name }) => [name, ""] as const));
-    const versions = new Map(
-      [...collections].map(([kind, all]) => [kind, emptyVersions(all)] as const),
-    );
-    const set = { collections, upstreamVersions: versions };
+    const set = rebuiltSet(collections);
     this.#restore({ name, set, firstSeen: this.#nextFirstSeen() }).recovered();
     const resources = [...collections.values()].reduce((sum, { size }) => sum + size, 0);
     onEvent({ kind: "recovered", name, resources });

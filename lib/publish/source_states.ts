@@ -74,7 +74,8 @@ export class GuardedSet {
   offer(collections: Collections | undefined, options: GuardOptions): void {
     const name = this.#name;
     const earlier = this.#held;
-    const [before, after] = [this.#served ?? NONE, collections ?? NONE];
+    const before = this.#served ?? NONE;
+    const after = collections ?? NONE;
     const heldBefore = earlier?.collections ?? NONE;
     const { startedEmpty = false } = options;
     const isRepeat = earlier?.startedEmpty === startedEmpty &&

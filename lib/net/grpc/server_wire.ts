@@ -52,7 +52,10 @@ export class ServerWire implements Wire {
   write(message: Message, taken: (bytes: number) => void, lost: () => void): void {
     this.#filter.share?.chargeResponse(message.length);
     if (!this.#http2.headersSent) this.sendHeaders({});
-    if (this.#begun !== undefined) return void this.#finishMessage(message, taken, lost);
+    if (this.#begun !== undefined) {
+      void this.#finishMessage(message, taken, lost);
+      return;
+    }
     if (!this.#compresses) return this.#send(message, taken);
     writeCompressed(
       message,

@@ -256,7 +256,7 @@ interface Decided {
   readonly verdict: SiteVerdict<ClaimOffer>;
 }
 
-/** What has happened since the last decision. */
+/** The changes since the last decision. */
 class Changes {
   readonly claims = new Set<EntryClaim>();
   /** The contested keys of the claims that are gone. */

@@ -1,4 +1,4 @@
-/** What the planner needs for an owner whose endpoints are merged with those of other owners. */
+/** The planner's inputs for an owner whose endpoints are merged with those of other owners. */
 import type { BlockedObject } from "../../model/blocks.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import type { GrantsOf } from "./confinement.ts";

@@ -13,7 +13,7 @@ export interface ClusterOffer extends Offer {
   readonly live?: LiveObject;
 }
 
-/** What a site's Lease tells. */
+/** The facts that a site's Lease holds. */
 export interface SiteRecord {
   readonly isConnected: boolean;
   /** In milliseconds since the epoch. */

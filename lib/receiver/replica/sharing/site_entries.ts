@@ -44,7 +44,7 @@ import {
 import { type DecidedEntry, decideEntry, type SiteInput } from "./site_verdict.ts";
 import { type Served, SiteWorkloads } from "./site_workloads.ts";
 
-/** What becomes of the ServiceEntry that a site has sent. */
+/** The action for the ServiceEntry that a site has sent. */
 export type EntryAction =
   /** The plan treats it like any other object. */
   | { readonly is: "asSent" }

@@ -163,7 +163,8 @@ export class LocalRoutes implements AsyncDisposable {
     const offered = await this.#slices.finish(this.#readChanges());
     await this.#updatePorts();
 
-    const [changes, decided] = [this.#portChanges, this.#decided];
+    const changes = this.#portChanges;
+    const decided = this.#decided;
     this.#portChanges = new Map();
     this.#decided = new Set();
     const sources = this.#survey.sourcesOf(decided).union(offered);

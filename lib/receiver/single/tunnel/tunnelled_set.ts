@@ -71,7 +71,8 @@ export class TunnelledSet {
 export function changedStandIns({ removed, added }: ObjectChanges): string[] {
   const describe = (objects: readonly TunnelledObject[]): Map<string, HostUse> =>
     new Map(objects.flatMap(({ hosts }) => Array.from(hosts.values(), (use) => [use.id, use])));
-  const [before, after] = [describe(removed), describe(added)];
+  const before = describe(removed);
+  const after = describe(added);
   return [
     ...before.values().filter(({ id }) => !after.has(id)),
     ...after.values().filter(({ id }) => !before.has(id)),
