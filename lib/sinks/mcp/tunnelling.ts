@@ -18,6 +18,7 @@ const FOLLOW_INTERVAL = 1000;
 const HANDOVER_TIME = 200;
 
 interface SharedTunnels {
+  readonly sink: string;
   readonly tunnels: SinkTunnels;
   users: number;
 }
@@ -49,6 +50,7 @@ export class Tunnelling implements LinkTunnelling, AsyncDisposable {
     const open = (options: TunnelClientOptions): TunnelClient => new TunnelClient(options);
     this.#shared = byKey.get(this.#key) ??
       {
+        sink: target.name,
         tunnels: new SinkTunnels({ sink: target.name, target, process, log, clock, limiter, open }),
         users: 0,
       };
@@ -102,7 +104,10 @@ export class Tunnelling implements LinkTunnelling, AsyncDisposable {
     await this.#context.clock.sleep(HANDOVER_TIME, new AbortController().signal);
     this.#shared.users--;
     if (this.#shared.users > 0) return;
-    shared.get(this.#context.streams.sessions)!.delete(this.#key);
-    await this.#shared.tunnels[Symbol.asyncDispose]();
+    const byKey = shared.get(this.#context.streams.sessions)!;
+    byKey.delete(this.#key);
+    const successor = byKey.values().find(({ sink }) => sink === this.#target.name);
+    if (successor === undefined) await this.#shared.tunnels[Symbol.asyncDispose]();
+    else successor.tunnels.inherit(this.#shared.tunnels);
   }
 }

@@ -5,7 +5,7 @@
 import type { Clock } from "../../base/clock.ts";
 import { digestOf } from "./digest.ts";
 import { LOCAL_ADDRESS_RULE } from "./mark.ts";
-import { PermittedTargets } from "./permitted_targets.ts";
+import { PermittedTargets, REMOVAL_GRACE } from "./permitted_targets.ts";
 import type { MarkedView } from "./view_marker.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import { monotonicTimeOf, timestampOf } from "../../base/monotonic_time.ts";
@@ -79,6 +79,8 @@ export class SinkTunnels implements AsyncDisposable {
   readonly #tunnels = new Set<Tunnel>();
   /** The tunnels that only finish their connections, each with the one that has replaced it. */
   readonly #replaced = new Map<Tunnel, Tunnel>();
+  /** The tunnels of the sink's earlier settings, each with the time at which it is closed. */
+  readonly #inherited = new Map<Tunnel, number>();
   readonly #draining = new Set<Promise<unknown>>();
   readonly #backendFailures = new Throttle({ period: 60_000 });
   #links: readonly TunnelLink[] = [];
@@ -96,6 +98,7 @@ export class SinkTunnels implements AsyncDisposable {
   follow(links: readonly TunnelLink[], expected: () => MarkedView | undefined): void {
     const now = this.#options.clock.now();
     this.#links = links;
+    this.#closeInherited(now);
     this.#closeUnneeded();
     for (const link of links) {
       const { host, receiver, sent, acceptedExcept } = link;
@@ -108,6 +111,19 @@ export class SinkTunnels implements AsyncDisposable {
     }
     this.#followWithoutStream(expected, now);
     for (const { permitted } of this.#tunnels) permitted.expire(now);
+  }
+
+  /**
+   * Takes over the tunnels of the sink's earlier settings, which carry connections until the
+   * receiver has moved to the new ones. They may lead to another receiver, so their time is limited.
+   */
+  inherit(previous: SinkTunnels): void {
+    const closeAt = this.#options.clock.now() + REMOVAL_GRACE;
+    for (const tunnel of [...previous.#tunnels, ...previous.#replaced.keys()]) {
+      tunnel.client.release();
+      this.#inherited.set(tunnel, closeAt);
+    }
+    for (const [tunnel, earlier] of previous.#inherited) this.#inherited.set(tunnel, earlier);
   }
 
   boxOf(link: TunnelLink): Box {
@@ -181,6 +197,7 @@ export class SinkTunnels implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#closeInherited(Infinity);
     for (const tunnel of this.#tunnels) this.#close(tunnel);
     await Promise.all(this.#draining);
   }
@@ -212,6 +229,14 @@ export class SinkTunnels implements AsyncDisposable {
       if (tunnel.link.receiver !== undefined) continue;
       tunnel.permitted.send(view.permissions);
       tunnel.permitted.confirm(Blocks.NONE, now);
+    }
+  }
+
+  #closeInherited(now: number): void {
+    for (const [tunnel, closeAt] of this.#inherited) {
+      if (now < closeAt) continue;
+      this.#inherited.delete(tunnel);
+      this.#drain(tunnel);
     }
   }
 
@@ -284,7 +309,11 @@ export class SinkTunnels implements AsyncDisposable {
     this.#replaced.delete(tunnel);
     this.#tunnels.delete(tunnel);
     this.#withoutTunnelSince = this.#options.clock.now();
-    const draining: Promise<unknown> = tunnel.client.drain(DRAIN_TIMEOUT)
+    this.#drain(tunnel);
+  }
+
+  #drain({ client }: Tunnel): void {
+    const draining: Promise<unknown> = client.drain(DRAIN_TIMEOUT)
       .then(() => this.#draining.delete(draining));
     this.#draining.add(draining);
   }

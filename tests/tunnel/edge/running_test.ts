@@ -10,6 +10,7 @@ import { until } from "../../interop/lib/wait.ts";
 import { Authority, TempFolder } from "../../net/tls/certificates.ts";
 import { fullTest } from "../../scale.ts";
 import { pipeline } from "node:stream";
+import { setTimeout as delay } from "node:timers/promises";
 
 /** Returns the `receive` section and the sink of a pair with mutual TLS. */
 async function pair(stack: AsyncDisposableStack) {
@@ -111,6 +112,19 @@ fullTest("tunnel at the edge: carries traffic, and both ends show it", async (t)
     await assertEchoes(client);
     const { sinks } = await edge.status();
     assertEquals(sinks.find(({ name }) => name === "hq")!.tunnels![0]!.connections, 1);
+  });
+
+  await t.step("an edit of the sink's headers fails no connection", async () => {
+    edge.write(config({ headers: { "x-site": "fra" } }));
+    assertEquals((await edge.wait()).code, 0);
+    // Longer than a tunnel that is closed gives its connections.
+    for (const end = performance.now() + 3500; performance.now() < end;) {
+      const another = open();
+      await assertEchoes(another);
+      another.end();
+      await delay(20);
+    }
+    await assertEchoes(client);
   });
 
   await t.step("the last error names a backend that is down", async () => {

@@ -133,6 +133,22 @@ Deno.test("sink tunnels: neither a DNS change nor a second tunnel closes one tha
   assertEquals(["old:1", "new:1"].filter(first!.lookup), ["new:1"]);
 });
 
+Deno.test("sink tunnels: those of earlier settings stop dialling, and close after the grace", async () => {
+  const [first, second, third] = [new Bench(), new Bench(), new Bench()];
+  first.hostsAfter(link("a", "one", sending("old:1")));
+  second.hostsAfter(link("b", "two", sending("old:1")));
+  second.tunnels.inherit(first.tunnels);
+  third.now = second.now + REMOVAL_GRACE - 1;
+  third.tunnels.inherit(second.tunnels);
+  third.hostsAfter();
+  assertEquals([first.clients.size, second.clients.size, first.drained], [0, 0, []]);
+  third.now += 2;
+  third.hostsAfter();
+  assertEquals([first.drained.length, second.drained.length], [1, 0]);
+  await third.tunnels[Symbol.asyncDispose]();
+  assertEquals([first.drained.length, second.drained.length], [1, 1]);
+});
+
 Deno.test("sink tunnels: one opens without a stream, and the first stream takes it over", () => {
   const bench = new Bench();
   bench.expected = sending("old:1").sent;
