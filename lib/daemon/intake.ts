@@ -55,7 +55,9 @@ export class Intake {
       sites: () => this.sources.sources.presence((name) => this.sources.backend.leftAt?.(name)),
       isConnected: (name) => !this.sources.sources.isAway(name),
       refresh: (names) => {
-        if (shared.cache.current) hooks.overlay.refresh(names, monotonicClock.now());
+        if (!shared.cache.current) return;
+        const { overlay } = hooks;
+        overlay.refresh([...names, ...overlay.delayedNames()], monotonicClock.now());
       },
     });
     hooks.overlay.setFilter((entry) => merge.withdrawals!.filter(entry));

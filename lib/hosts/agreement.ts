@@ -1,4 +1,5 @@
 /** Keeps the owner of a shared entry from dropping the other sites by changing it alone. */
+import { namespaceOf } from "../model/resource.ts";
 import {
   accepts,
   type HostPolicy,
@@ -28,7 +29,10 @@ export function findMinorities<O extends Offer>(
     if (![state.owner, ...state.members].some(policy.isIsolated)) continue;
     for (const change of changesOf(state, bySite.get(state.owner) ?? [], current)) {
       const voters = votersOf(state, bySite, policy);
-      const agrees = (offer: O): boolean => change.wanted.some((one) => accepts(offer, one));
+      const isMove = !isInNamespaceOf(state, change);
+      const agrees = (offer: O): boolean =>
+        change.wanted.some((one) => accepts(offer, one)) &&
+        !(isMove && isInNamespaceOf(state, offer));
       const agreeing = voters.filter((site) => bySite.get(site)!.some(agrees)).length;
       if (2 * agreeing > voters.length) continue;
       minorities.set(change, { is: "minority", state, agreeing, sites: voters.length });
@@ -37,19 +41,32 @@ export function findMinorities<O extends Offer>(
   return minorities;
 }
 
-/** Returns the owner's offers that would replace an entry with another definition. */
+/** Returns the edited or renamed versions of an entry. `own` are the offers of its owner. */
+export function replacementsOf<O extends Offer>(
+  state: HostState,
+  own: readonly O[],
+  current: readonly HostState[],
+): O[] {
+  const edited = own.filter((offer) => offer.entry === state.entry && !isRemoved(offer));
+  const isRenamed = (offer: O): boolean =>
+    hostsOf(offer).some((host) => state.definition.hosts.includes(host)) &&
+    !current.some(({ owner, entry }) => owner === offer.site && entry === offer.entry);
+  return edited.length > 0 ? edited : own.filter(isRenamed);
+}
+
+/** Returns the owner's offers that would give an entry another definition or namespace. */
 function changesOf<O extends Offer>(
   state: HostState,
   own: readonly O[],
   current: readonly HostState[],
 ): O[] {
-  if (own.some((offer) => accepts(offer, state.definition))) return [];
-  const edited = own.filter((offer) => offer.entry === state.entry && !isRemoved(offer));
-  const isRenamed = (offer: O): boolean =>
-    hostsOf(offer).some((host) => state.definition.hosts.includes(host)) &&
-    !current.some(({ owner, entry }) => owner === offer.site && entry === offer.entry);
-  const replacements = edited.length > 0 ? edited : own.filter(isRenamed);
-  return replacements.filter(({ canWait, isLocal }) => canWait && !isLocal);
+  const isKept = own.some((one) => accepts(one, state.definition) && isInNamespaceOf(state, one));
+  if (isKept) return [];
+  return replacementsOf(state, own, current).filter(({ canWait, isLocal }) => canWait && !isLocal);
+}
+
+function isInNamespaceOf(state: HostState, { entry, namespace }: Offer): boolean {
+  return (namespace ?? namespaceOf(entry)) === namespaceOf(state.entry);
 }
 
 /** A member without endpoints loses nothing by the change, so it has no vote. */

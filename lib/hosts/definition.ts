@@ -55,7 +55,10 @@ export function isSameDefinition(a: Definition, b: Definition): boolean {
 /** Returns the reason why two entries cannot be merged, or undefined if they can. */
 export function describeDifference(a: Definition, b: Definition): string | undefined {
   if (a.id === b.id) return a.unshareable ?? b.unshareable;
-  if (a.hosts.join() !== b.hosts.join()) return "their hosts are not identical";
+  if (a.hosts.join() !== b.hosts.join()) {
+    const own = listMissing(a.hosts, b.hosts);
+    return `their hosts are not identical (${own} and ${listMissing(b.hosts, a.hosts)})`;
+  }
   if (a.resolution !== b.resolution) {
     return `their resolutions differ (${a.resolution} and ${b.resolution})`;
   }
@@ -65,14 +68,18 @@ export function describeDifference(a: Definition, b: Definition): string | undef
   })`;
 }
 
+export function portNumbersOf({ ports }: Definition): number[] {
+  return ports.map((port) => Number.parseInt(port));
+}
+
 function describePort({ number, protocol, name }: Port): string {
   return `${number}/${protocol.toUpperCase()} ${name}`;
 }
 
-/** Leaves out the common ports, or the shortened list might hide the difference. */
-function listMissing(ports: readonly string[], others: readonly string[]): string {
+/** Leaves out the common items, or the shortened list might hide the difference. */
+function listMissing(items: readonly string[], others: readonly string[]): string {
   const common = new Set(others);
-  const missing = ports.filter((port) => !common.has(port));
+  const missing = items.filter((item) => !common.has(item));
   return missing.length === 0 ? "none" : formatNames(missing);
 }
 

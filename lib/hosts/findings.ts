@@ -16,7 +16,7 @@ export function describeMinority(
   removeCommand: string,
 ): Pick<BlockCause, "reason" | "remedy"> {
   return {
-    reason: "it changes the hosts, ports, resolution or location of a shared entry, " +
+    reason: "it changes the hosts, ports, resolution, location or namespace of a shared entry, " +
       `and only ${agreeing} of its ${sites} sites have that change`,
     remedy: "make the same change at more than half of the sites, or undo it; " +
       `remove sites that are gone with \`${removeCommand}\``,

@@ -17,6 +17,8 @@ export interface Offer {
   readonly site: SiteName;
   /** Its `namespace/name`. */
   readonly entry: string;
+  /** The namespace in the site's own file, where `entry` is that of the entry which it serves. */
+  readonly namespace?: string | undefined;
   /** Lower for a site that came earlier. */
   readonly seniority: number;
   /** Whether it comes from the receiver's own configuration. */

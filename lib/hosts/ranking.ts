@@ -1,6 +1,7 @@
 /** Orders the offers for a host by their right to own it. */
 import { Multimap } from "../base/indexes/multimap.ts";
 import { namespaceOf } from "../model/resource.ts";
+import { findHeirs } from "./heirs.ts";
 import {
   accepts,
   compareSeniority,
@@ -15,9 +16,10 @@ import {
 
 /**
  * The ties of an offer's site to the hosts that others want too, strongest first. A part owner also
- * wants what another site has, which must pass to the members that serve it.
+ * wants what another site has, which must pass to the members that serve it. For heirs, see
+ * {@link findHeirs}.
  */
-const ROLES = ["local", "owner", "member", "partOwner", "newcomer"] as const;
+const ROLES = ["local", "heir", "owner", "member", "partOwner", "newcomer"] as const;
 
 export type Role = typeof ROLES[number];
 
@@ -40,10 +42,12 @@ type MayWrite = HostPolicy["mayWrite"];
 export function rankOffers<O extends Offer>(
   current: readonly HostState[],
   candidates: readonly Candidate<O>[],
-  { mayWrite }: Pick<HostPolicy, "mayWrite">,
+  policy: Pick<HostPolicy, "mayWrite" | "isIsolated">,
 ): Ranked<O>[] {
+  const { mayWrite } = policy;
+  const heirs = findHeirs(current, candidates, policy);
   const claims = new Claims(current, candidates);
-  const ranked = candidates.map((one) => ({ ...one, role: claims.roleOf(one) }));
+  const ranked = candidates.map((one) => ({ ...one, role: claims.roleOf(one, heirs.has(one)) }));
   const overreaching = findOverreaching(ranked.filter((one) => !claims.lacksName(one)), mayWrite);
   const { within = [], beyond = [] } = Object.groupBy(
     ranked.sort(compareRank),
@@ -54,7 +58,7 @@ export function rankOffers<O extends Offer>(
 
 function compareRank<O extends Offer>(a: Ranked<O>, b: Ranked<O>): number {
   if (a.role !== b.role) return ROLES.indexOf(a.role) - ROLES.indexOf(b.role);
-  const isSuccession = a.role === "member" || a.role === "newcomer";
+  const isSuccession = a.role === "heir" || a.role === "member" || a.role === "newcomer";
   return (isSuccession ? compareLiveness(a, b) : 0) || compareSeniority(a, b);
 }
 
@@ -94,8 +98,9 @@ class Claims {
     }
   }
 
-  roleOf(offer: Offer): Role {
+  roleOf(offer: Offer, isHeir: boolean): Role {
     if (offer.isLocal) return "local";
+    if (isHeir) return "heir";
     const { site } = offer;
     const contested = keysOf(offer.entry, hostsOf(offer))
       .filter((key) => this.#isContested(key, site));

@@ -48,8 +48,10 @@ export function findWithdrawn(
   const sites = sitesOf(serving);
   if (sites.size < 2) return NO_SITES;
   const present = sitesOf(serving.filter(({ presence }) => presence !== "absent"));
-  const remaining = present.size > 0 ? present : sites;
   const healthy = sitesOf(serving.filter(({ endpoints }) => endpoints === "healthy"));
+  // An absent site that was healthy is more likely to answer than sites that are known to fail.
+  const preferred = present.isDisjointFrom(healthy) ? present.union(healthy) : present;
+  const remaining = present.size > 0 ? preferred : sites;
   const failing = remaining.difference(healthy);
 
   const withdrawn = new Map<SiteName, WithdrawalReason>();

@@ -102,7 +102,8 @@ export class Guard {
 }
 
 /** The reason for a hold that {@link GuardOptions.startedEmpty} has caused. */
-export const STARTED_EMPTY = "it started with no resources, as a replacement box does";
+export const STARTED_EMPTY =
+  "it started with no resources, as a replacement box does until it is given its services";
 
 /**
  * Describes a held change. The caller prepends the sentence's subject.

@@ -80,6 +80,14 @@ export class Overlay {
     return Array.from(this.#lanes.values(), ({ edited }) => edited);
   }
 
+  /** Returns the services of which some wave is served another version than the newest. */
+  delayedNames(): Set<string> {
+    const names = new Set<string>();
+    const newest = this.#options.cache.current!.snapshot;
+    for (const { snapshot } of this.#given().values()) addChanges(names, snapshot, newest);
+    return names;
+  }
+
   /** Returns the publication for a wave, or undefined if the rollout has none. */
   of(wave: number): Publication | undefined {
     return this.#lanes.get(wave)?.served;

@@ -145,3 +145,19 @@ Deno.test("decideHost: gives each host to one site, in any order of offers, and 
     }
   }));
 });
+
+Deno.test("decideHost: an owner's move to another namespace waits for most sites", () => {
+  const moved = (site) => offer(site, { entry: "m/pos" });
+  const current = [state("a", "bc")];
+  assertMatch(decide(current, [moved("a"), offer("b"), offer("c")]), /^a: minority/);
+  assertEquals(decide(current, [moved("a"), moved("b"), offer("c")]), "a: serving serving serving");
+});
+
+Deno.test("decideHost: an entry that the owner drops passes to a member of all entries", () => {
+  const second = (site) => offer(site, { entry: "n/admin", wanted: [NEW] });
+  const current = [state("a", "bc"), { ...state("a", "c", NEW), entry: "n/admin" }];
+  const others = [offer("b"), offer("c"), second("c")];
+  assertEquals(decide(current, [offer("a"), ...others]), "cc: serving serving serving serving");
+  const folded = offer("a", { wanted: [definition({ ports: [80, 81] })], canWait: false });
+  assertEquals(decide(current, [folded, ...others]), "a: serving conflict conflict conflict");
+});

@@ -45,3 +45,11 @@ Deno.test("withdrawal: leaves exactly the present sites, or all if none is prese
     assertEquals(left, present.size > 0 ? present : serving);
   }));
 });
+
+Deno.test("withdrawal: an absent site stays if all present ones fail", () => {
+  const absent = { site: "a", endpoints: "healthy", presence: "absent" };
+  const failing = { site: "b", endpoints: "failing", presence: "connected" };
+  const healthy = { site: "c", endpoints: "healthy", presence: "connected" };
+  assertEquals([...findWithdrawn([absent, failing])], [["b", "failing"]]);
+  assertEquals([...findWithdrawn([absent, failing, healthy]).keys()], ["a", "b"]);
+});

@@ -34,9 +34,11 @@ const UNDECODABLE: Definition = {
   unshareable: "one of them cannot be decoded",
 };
 
-const hostsOf = cachedByIdentity((resource: Resource): readonly string[] => {
-  return [...new Set(decodeEntry(resource)?.entry.hosts.map(bareHost))];
-});
+export const hostsOfEntry: (resource: Resource) => readonly string[] = cachedByIdentity(
+  (resource: Resource) => {
+    return [...new Set(decodeEntry(resource)?.entry.hosts.map(bareHost))];
+  },
+);
 
 /** Only entries that compete with another source's are read this far. */
 const summarize = cachedByIdentity((resource: Resource): Summary => {
@@ -45,7 +47,7 @@ const summarize = cachedByIdentity((resource: Resource): Summary => {
   const { entry, annotations } = decoded;
   const fields = {
     ...entry,
-    hosts: hostsOf(resource),
+    hosts: hostsOfEntry(resource),
     hasSelector: entry.workloadSelector !== undefined,
     hasEndpoints: entry.endpoints.length > 0,
   };
@@ -60,7 +62,7 @@ const summarize = cachedByIdentity((resource: Resource): Summary => {
 });
 
 export function entryClaimOf({ source, resource }: Claim): EntryClaim {
-  return { source, resource, hosts: hostsOf(resource) };
+  return { source, resource, hosts: hostsOfEntry(resource) };
 }
 
 export function keysOfClaim({ resource, hosts }: EntryClaim): string[] {

@@ -12,6 +12,8 @@ import type { Resource } from "../../model/resource.ts";
 import type { SitePresence } from "../../model/shared_hosts.ts";
 import { editEntry } from "../../snapshot/endpoints.ts";
 import { decodeEntry } from "../../wire/decode_entry.ts";
+import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
+import { hostsOfEntry } from "./entry_claim.ts";
 import { collectEndpoints, placeOf } from "./merge_endpoints.ts";
 import type { SharedEntry } from "./shared_entry.ts";
 import type { Union } from "./union.ts";
@@ -27,12 +29,12 @@ export interface WithdrawalOptions {
   readonly sites: () => readonly SitePresence[];
   /** False only for a site that is away. The local configuration and pulled servers are not. */
   readonly isConnected: (site: string) => boolean;
-  /** Has {@link Withdrawals.filter} applied again to these entries. */
+  /** Has {@link Withdrawals.filter} applied again to these entries, and to a wave's older ones. */
   readonly refresh: (names: readonly string[]) => void;
 }
 
 interface WithdrawalHooks {
-  readonly union: () => Pick<Union, "shared" | "updateWithdrawals"> | undefined;
+  readonly union: () => Pick<Union, "shared" | "owner" | "updateWithdrawals"> | undefined;
   /** `restored` are the sites that are no longer withdrawn from any host. */
   readonly onChanged: (restored: ReadonlySet<string>) => void;
 }
@@ -69,7 +71,7 @@ export class Withdrawals implements Disposable {
 
   /** Returns any version of an entry without the withdrawn sites' endpoints, unless it has no others. */
   filter(resource: Resource): Resource {
-    const entry = this.#options.union()?.shared.get(resource.name);
+    const entry = this.#options.union()?.shared.get(resource.name) ?? this.#successorOf(resource);
     return entry?.withdrawn.size ? withoutWithdrawn(resource, entry) : resource;
   }
 
@@ -130,6 +132,15 @@ export class Withdrawals implements Disposable {
       }
     }
     return findAbsences(sites, now - this.#startedAt >= after ? now : this.#stoppedAt, after);
+  }
+
+  /** A pinned or delayed wave may have a shared entry under a name that is no longer served. */
+  #successorOf(resource: Resource): SharedEntry | undefined {
+    if (this.#options.union()?.owner(SERVICE_ENTRY, resource.name) !== undefined) return undefined;
+    const found = this.#withdrawing().find(([, { owner }]) =>
+      hostsOfEntry(resource).some((host) => owner.hosts.includes(host))
+    );
+    return found?.[1];
   }
 
   #withdrawing(): IteratorObject<[string, SharedEntry]> {

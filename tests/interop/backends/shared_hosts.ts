@@ -121,6 +121,37 @@ async function keepRuleInHandover(s, peers, disturb) {
 }
 
 export const SHARED_HOSTS = {
+  "shared: the owner alone removes no port, and most sites can rename and change one": async (
+    s,
+    peers,
+  ) => {
+    const sites = await Sites.start(s, peers);
+    const at = (address, name, port) =>
+      s.service(name, address, { hosts: [s.host("pos")], ports: [`${port}/HTTP`] });
+    const a = await sites.join("a", [at(A, "pos", 80), at(A, "admin", 90)]);
+    const b = await sites.join("b", [at(B, "pos", 80), at(B, "admin", 90)]);
+    const servesOn = (port, addresses) =>
+      until(`the backends of port ${port}`, async () => {
+        const assignment = await sites.sidecar("ClusterLoadAssignment", port);
+        assertEquals(backendsOf(assignment), addresses.map((one) => `${one}:${port}`));
+        return true;
+      }, { every: 300 });
+    await servesOn(90, [A, B]);
+    await a.edit({ services: [at(A, "pos", 80)] });
+    await servesOn(90, [B]);
+    await servesOn(80, [A, B]);
+    await b.edit({ services: [at(B, "pos", 80)] });
+    await until("one entry", async () => (await s.kube.list(SERVICE_ENTRIES, s.name)).length === 1);
+    await a.edit({ services: [at(A, "till", 81)] });
+    await b.edit({ services: [at(B, "till", 81)] });
+    await servesOn(81, [A, B]);
+    const entries = await until("the renamed entry alone", async () => {
+      const all = await s.kube.list(SERVICE_ENTRIES, s.name);
+      return all.length === 1 && all;
+    });
+    assertEquals(entries.map(ownerOf), [`${s.name}-a`]);
+  },
+
   "shared: a handover keeps the rules if the watch of entries lags": (s, peers) =>
     keepRuleInHandover(s, peers, (proxy) => proxy.silenceWatches("serviceentries")),
 

@@ -11,7 +11,7 @@ import { specCodec } from "../../../lib/wire/istio.ts";
 import { FakeClock } from "../../base/fake_clock.ts";
 import fc from "../../fast_check.ts";
 import { plain, recordOf } from "../../health/site.ts";
-import { decoded, entries } from "./entries.ts";
+import { decoded, entries, entry } from "./entries.ts";
 import { owners, served, shared } from "./unions.ts";
 import { readService } from "../../../lib/view/read_service.ts";
 
@@ -169,6 +169,10 @@ Deno.test("withdrawals: follow connections, endpoints and the setting", async ()
   assertEquals(await after(500), "2 withdrawn");
   union.set("a", entries(pos("9")));
   assertEquals(addresses(withdrawals.filter(pinned)), ["2"]);
+  const renamed = entry("n/renamed", decoded(pos("9")));
+  union.set("a", entries(renamed));
+  assertEquals(addresses(withdrawals.filter(pinned)), ["2"], "a pin has the old name");
+  union.set("a", entries(pos("9")));
   gone.b = clock.now();
   assertEquals(await after(5000), "2 withdrawn", "c has the endpoint of b too");
   union.set("c", entries(withEndpoints("n/pos")));

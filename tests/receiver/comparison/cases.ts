@@ -120,7 +120,7 @@ export const CASES: Readonly<Record<string, FixedCase>> = {
     events: [...THREE_SITES, { do: "edit", site: "b", endpoints: [2] }, { do: "leave", site: "a" }],
     expected: { owners: ["b"], endpoints: ["b2", "c1"], rules: [1] },
   },
-  "a failing site is served before an absent one": {
+  "an absent site that was healthy is served before a failing one": {
     mode: "withdraw",
     events: [
       { do: "join", site: "a" },
@@ -128,7 +128,7 @@ export const CASES: Readonly<Record<string, FixedCase>> = {
       { do: "fail", site: "c" },
       { do: "disconnect", site: "a" },
     ],
-    expected: { owners: ["a"], endpoints: ["c1"] },
+    expected: { owners: ["a"], endpoints: ["a1"] },
   },
   "removing the owner keeps the rule although its write fails": {
     mode: "merge",

@@ -33,7 +33,7 @@ export function differentRule(rule: ObjectName, entry: LiveObject): Problem {
   return problem(
     RULES.sharedHost,
     rule,
-    `the site that owns ${entry.name} decides the rules for its hosts, and has no such ${rule.kind}`,
+    `the site that owns ${entry.name} decides the rules for its hosts, and has no equal ${rule.kind}`,
     `make the change at ${OWNER_REMEDY}`,
   );
 }

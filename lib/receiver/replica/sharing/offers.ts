@@ -4,7 +4,7 @@ import type { Endpoints, HostPolicy, HostState, Offer, SiteName } from "../../..
 import { namespaceOf } from "../../../model/resource.ts";
 import { isWithdrawn } from "../../../sinks/kubernetes/index_keys.ts";
 import type { ObjectIndex } from "../../../sinks/kubernetes/object_index.ts";
-import { type LiveObject, ownerNameOf } from "../../../sinks/kubernetes/objects.ts";
+import { type LiveObject, ownerNameOf, parentOf } from "../../../sinks/kubernetes/objects.ts";
 import { liveDefinitionOf } from "./definition.ts";
 import { workloadsFor, workloadsOf } from "./members.ts";
 
@@ -78,7 +78,9 @@ export function readSites(
     const wanted = proposals.filter(({ bySite }) => bySite.has(site))
       .map(({ definition }) => definition);
     if (serving.has(site) || site === owner.site) wanted.push(state.definition);
-    return { ...owner, ...describeSite(workloads, records(site)), site, wanted };
+    const parent = workloads[0] && parentOf(workloads[0]);
+    const namespace = parent && namespaceOf(parent);
+    return { ...owner, ...describeSite(workloads, records(site)), site, namespace, wanted };
   };
   const members = [...serving].filter(([site]) => site !== owner.site);
   const waiting = proposals.flatMap(({ bySite }) => [...bySite])

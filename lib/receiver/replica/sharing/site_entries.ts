@@ -237,7 +237,8 @@ export class SiteEntries {
     if (definitionOf(wanted).unshareable !== undefined) {
       return { action, steps: this.#keep(served, wanted) };
     }
-    const isAsking = !current && this.#differsByTunnel(wanted, rival);
+    const isRenamed = this.#oldMemberships.has(rival);
+    const isAsking = !current && (isRenamed || this.#differsByTunnel(wanted, rival));
     const namespace = namespaceOf((current ?? (isAsking ? rival : wanted)).name);
     const { steps } = this.#workloads.change(served, wanted, namespace);
     return { action, steps: isAsking ? asOffers(steps) : steps };

@@ -21,10 +21,11 @@ import { entriesOf, entriesWithHosts, workloadsOf } from "./members.ts";
 import { departureFrom, rulesLeftBehind, unfinishedHandovers } from "./handover.ts";
 import type { SiteRecords } from "./offers.ts";
 import { planRules } from "./site_rules.ts";
-import type { SiteInput } from "./site_verdict.ts";
+import { isLeftToMembers, type SiteInput } from "./site_verdict.ts";
 import { type GrantsOf, liveClaims } from "../../../sinks/kubernetes/confinement.ts";
 import { type EntryAction, type EntryPlan, SiteEntries } from "./site_entries.ts";
-import { namespaceOf } from "../../../model/resource.ts";
+import { Multimap } from "../../../base/indexes/multimap.ts";
+import { namespaceOf, type Resource } from "../../../model/resource.ts";
 import { canonicalHost } from "../../../snapshot/grants/hosts.ts";
 import { existingWorkloads } from "../../../sinks/kubernetes/workloads/changes.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../snapshot/instances.ts";
@@ -188,16 +189,21 @@ function planDepartures(
   const departures = new Map<LiveObject, Departure>();
   const staying: LiveObject[] = [];
   const actions = new Map(plans.map(({ name, action }) => [name, action.is]));
-  const keptHosts = new Set(
-    [...input.desired.get(SERVICE_ENTRY)!]
-      .filter(({ name }) => ["owner", "asSent", "blocked"].includes(actions.get(name)!))
-      .flatMap((entry) => summarizeDesired(entry).hosts),
-  );
+  const keptByHost = new Multimap<Resource>();
+  for (const entry of input.desired.get(SERVICE_ENTRY)!) {
+    if (!["owner", "asSent", "blocked"].includes(actions.get(entry.name)!)) continue;
+    for (const host of summarizeDesired(entry).hosts) keptByHost.add(host, entry);
+  }
+  const isBlocked = ({ name }: Resource): boolean => actions.get(name) === "blocked";
   for (const live of orphans.filter((one) => sharedIdOf(one) && !memberships?.has(one.name))) {
-    if (actions.get(live.name) === "emptied") {
-      const workloads = workloadsOf(objects, live).filter(({ owner }) => owner === live.owner);
-      departures.set(live, { handedOver: [], workloads: workloads.toArray() });
-    } else if (live.hosts.some((host) => keptHosts.has(host))) {
+    const kept = live.hosts.flatMap((host) => [...keptByHost.get(host)]);
+    const isEmptied = actions.get(live.name) === "emptied";
+    if (isEmptied || isLeftToMembers(objects, live, kept, isBlocked)) {
+      const workloads = workloadsOf(objects, live).filter(({ owner }) => owner === live.owner)
+        .toArray();
+      if (workloads.length === 0 && !isEmptied) staying.push(live);
+      else departures.set(live, { handedOver: [], workloads });
+    } else if (kept.length > 0) {
       // The site still owns the host, as after a rename. Only the old entry lists inherited rules.
       if (rulesLeftBehind(live, input).length > 0) staying.push(live);
     } else {

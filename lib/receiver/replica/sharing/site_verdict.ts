@@ -1,13 +1,15 @@
 /** Has one entry of a site decided, together with the shared entries that have its hosts. No I/O. */
 import { decideHost } from "../../../hosts/decide_host.ts";
+import { findHeirs } from "../../../hosts/heirs.ts";
 import { accepts } from "../../../hosts/offer.ts";
 import type { SiteVerdict } from "../../../hosts/verdict.ts";
-import type { Resource } from "../../../model/resource.ts";
+import { namespaceOf, type Resource } from "../../../model/resource.ts";
+import type { ObjectIndex } from "../../../sinks/kubernetes/object_index.ts";
 import { type LiveObject, ownerLabel } from "../../../sinks/kubernetes/objects.ts";
 import type { SharingInput } from "../../../sinks/kubernetes/site_planner.ts";
 import { SERVICE_ENTRY } from "../../../snapshot/instances.ts";
 import { definitionOf, liveDefinitionOf, sharedIdOf } from "./definition.ts";
-import { entriesWithHosts } from "./members.ts";
+import { entriesWithHosts, hasMembers } from "./members.ts";
 import {
   type ClusterOffer,
   type EntryOffers,
@@ -51,8 +53,10 @@ export function decideEntry(
   };
   const entries = new Set(entriesWithHosts(objects, offer.wanted[0]!.hosts));
   if (current && sharedIdOf(current)) entries.add(current);
+  const isKept = (entry: LiveObject): boolean =>
+    accepts(offer, liveDefinitionOf(entry)) && namespaceOf(entry.name) === namespaceOf(offer.entry);
   const mayChange = (entry: LiveObject): boolean =>
-    entry.owner === label && (forms.length > 1 || !accepts(offer, liveDefinitionOf(entry)));
+    entry.owner === label && (forms.length > 1 || !isKept(entry));
   const read = Array.from(entries, (entry): EntryOffers => {
     return mayChange(entry) ? readSites(objects, entry, records, offer.wanted) : readOwner(entry);
   });
@@ -72,4 +76,31 @@ export function decideEntry(
     },
   );
   return { offer, verdict: verdicts.get(offer)!, readsMembers: entries.values().some(mayChange) };
+}
+
+/**
+ * Whether an entry that its owner has removed stays for its members. A replica cannot pass several
+ * entries to an heir at once, so the site remains their owner. `kept` are its other entries for the
+ * hosts. The previous version of a blocked one is still served.
+ */
+export function isLeftToMembers(
+  objects: ObjectIndex,
+  live: LiveObject,
+  kept: readonly Resource[],
+  isBlocked: (entry: Resource) => boolean,
+): boolean {
+  if (kept.length === 0 || !hasMembers(objects, live)) return false;
+  const owned = entriesWithHosts(objects, live.hosts).filter(({ owner }) => owner === live.owner);
+  const read = owned.map((entry) => readSites(objects, entry, () => undefined));
+  const states = read.map(({ state }) => state);
+  const { owner } = readOwner(live);
+  const own = kept.map((resource) => {
+    const inForce = states.find(({ entry }) => entry === resource.name)?.definition;
+    const wanted = inForce && isBlocked(resource) ? inForce : definitionOf(resource);
+    return { ...owner, entry: resource.name, wanted: [wanted] };
+  });
+  const offers = [...own, ...read.flatMap(({ others }) => others)];
+  return findHeirs(states, offers, REPLICA_POLICY).values().some(({ entry }) =>
+    entry === live.name
+  );
 }
