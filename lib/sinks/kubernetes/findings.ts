@@ -5,6 +5,8 @@ import type { Finding } from "../../model/finding.ts";
 import { resourceNameOf, type Scope } from "./api/resources.ts";
 import type { ScopeFailure } from "./cluster.ts";
 import { type LiveObject, OWNER_KEY, ownerLabel, ownerNameOf } from "./objects.ts";
+import { SELECTOR_KEY } from "./spec_summary.ts";
+import { DEFINITION_ID_PREFIX } from "../../hosts/definition.ts";
 import { type BlockCause, type BlockCode, keyOf } from "../../model/blocks.ts";
 
 export const RULES = {
@@ -76,6 +78,13 @@ export function nameConflict(live: LiveObject, owner: string): Problem {
   const renamed = live.owner === undefined
     ? ""
     : `if ${owner} is the new name of that owner, see \`pinnace rules ${RULES.nameConflict.id}\`; otherwise `;
+  if (live.selector?.[SELECTOR_KEY]?.startsWith(DEFINITION_ID_PREFIX)) {
+    // A handover by label would take the entry from all sites that serve it.
+    const remedy =
+      `${renamed}rename yours, or join it with the hosts ${listFirst(live.hosts, 3)} ` +
+      "through replicas that merge endpoints";
+    return problem(RULES.nameConflict, live, message, remedy);
+  }
   const merge = live.owner !== undefined && live.kind === "ServiceEntry"
     ? "serve it from both with `receive.merge: endpoints` on a receiver, "
     : "";

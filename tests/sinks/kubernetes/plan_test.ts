@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { manifestOf, ownerLabel, ownerSlug } from "../../../lib/sinks/kubernetes/objects.ts";
 import type { Plan } from "../../../lib/sinks/kubernetes/plan.ts";
+import { SELECTOR_KEY } from "../../../lib/sinks/kubernetes/spec_summary.ts";
 import { entry, handMade, names, planOf, stored } from "./objects.ts";
 
 const a = entry("shop/a");
@@ -48,6 +49,19 @@ Deno.test("kubernetes plan: leaves the objects of others alone", () => {
     });
     assertEquals(summary(planOf([], [live])), {});
   }
+});
+
+Deno.test("kubernetes plan: does not suggest taking over a shared entry", () => {
+  const workloadSelector = { labels: { [SELECTOR_KEY]: "shared-0123" } };
+  const live = stored(
+    entry("shop/a", { hosts: ["new.example.com"], endpoints: [], workloadSelector }),
+    "other",
+  );
+  const [{ hint }] = planOf([a], [live]).problems;
+  assertMatch(
+    hint,
+    /join it with the hosts new.example.com through replicas that merge endpoints$/,
+  );
 });
 
 Deno.test("kubernetes plan: does not delete a copy that has the owner's labels", () => {
