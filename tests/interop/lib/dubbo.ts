@@ -19,8 +19,8 @@ export interface DubboTally extends JsonLine {
 /** The port on which consumers request provider metadata. */
 export const METADATA_PORT = 20885;
 
-/** The startup timeout in milliseconds. A start takes 2 to 10 s unless Dubbo hangs. */
-const START_TIMEOUT = 45_000;
+/** The startup timeout in milliseconds. A start takes 2 to 10 s, and far longer beside the node test. */
+const START_TIMEOUT = 120_000;
 
 /** Returns the registry URL for a Pinnace address. */
 export function registryOf(address: string): string {
