@@ -19,7 +19,7 @@ export interface DubboTally extends JsonLine {
 /** The port on which consumers request provider metadata. */
 export const METADATA_PORT = 20885;
 
-/** The startup timeout in milliseconds. A start takes 2 to 10 s, and far longer beside the node test. */
+/** Milliseconds. A start takes 2 to 10 s, and far longer beside the test on a Kubernetes node. */
 const START_TIMEOUT = 120_000;
 
 /** Returns the registry URL for a Pinnace address. */
