@@ -1,5 +1,6 @@
 /** Kills one replica, and follows its edges to the others while the cluster's Services change. */
 import type { KubeWrite } from "../../tests/interop/lib/kube_audit.ts";
+import { WaitError } from "../../tests/interop/lib/wait.ts";
 import { pause } from "../programs.ts";
 import type { FleetCluster } from "./cluster.ts";
 import type { SimulatedFleet } from "./simulated_fleet.ts";
@@ -12,7 +13,7 @@ const SERVICE_INTERVAL = 5000;
 const SETTLING_TIME = 5000;
 
 export interface Failover {
-  /** Until all edges are current, in milliseconds. */
+  /** Until all edges are current or the wait ends, in milliseconds. */
   readonly time: number;
   readonly dialsPerEdge: number;
   /** The dials of streams and tunnels that timed out. */
@@ -32,17 +33,29 @@ export async function measureFailover(
   const moving = Math.floor(edges.length / receivers.running.length);
   const from = performance.now();
   await receivers.killLast();
-  const time = await whileServicesChange(cluster, async () => {
-    await fleet.current();
-    return performance.now() - from;
+  const { time, isCurrent } = await whileServicesChange(cluster, async () => {
+    const isCurrent = await becomesCurrent(fleet);
+    return { time: performance.now() - from, isCurrent };
   });
-  await fleet.tunnelsUp();
+  if (isCurrent) await fleet.tunnelsUp();
   return {
     time,
     dialsPerEdge: (fleet.dials - dials) / moving,
     timeouts: fleet.timeouts - timeouts,
     writes: await countWrites() - writes,
   };
+}
+
+/** Replicas of 0.3.0 may never catch up. The time is then a lower bound. */
+async function becomesCurrent(fleet: SimulatedFleet): Promise<boolean> {
+  try {
+    await fleet.current();
+    return true;
+  } catch (error) {
+    if (!(error instanceof Error && error.cause instanceof WaitError)) throw error;
+    console.error("the edges did not become current; the time of this failover is a lower bound");
+    return false;
+  }
 }
 
 /** A tunnelled service's endpoints have the address of a replica, so they must move. */
