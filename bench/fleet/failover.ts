@@ -1,6 +1,7 @@
 /** Kills one replica, and follows its edges to the others while the cluster's Services change. */
 import type { KubeWrite } from "../../tests/interop/lib/kube_audit.ts";
 import { WaitError } from "../../tests/interop/lib/wait.ts";
+import { print } from "../";
 import { pause } from "../programs.ts";
 import type { FleetCluster } from "./cluster.ts";
 import type { SimulatedFleet } from "./simulated_fleet.ts";
@@ -53,7 +54,7 @@ async function becomesCurrent(fleet: SimulatedFleet): Promise<boolean> {
     return true;
   } catch (error) {
     if (!(error instanceof Error && error.cause instanceof WaitError)) throw error;
-    console.error("the edges did not become current; the time of this failover is a lower bound");
+    print("the edges did not become current; the time of this failover is a lower bound");
     return false;
   }
 }
