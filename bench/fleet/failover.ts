@@ -1,7 +1,7 @@
 /** Kills one replica, and follows its edges to the others while the cluster's Services change. */
+import { print } from "../../scripts/script.ts";
 import type { KubeWrite } from "../../tests/interop/lib/kube_audit.ts";
 import { WaitError } from "../../tests/interop/lib/wait.ts";
-import { print } from "../";
 import { pause } from "../programs.ts";
 import type { FleetCluster } from "./cluster.ts";
 import type { SimulatedFleet } from "./simulated_fleet.ts";
