@@ -5,7 +5,8 @@
 import type { Buffer } from "node:buffer";
 import type { Readable } from "node:stream";
 import * as z from "zod";
-import { digestSchema, namespaceSchema, sourceSchema } from "./record.ts";
+import { namespaceSchema } from "../config/settings/grants.ts";
+import { digestSchema, sourceSchema } from "./record.ts";
 import { secretSchema } from "./token.ts";
 
 export const ENROL_PROTOCOL = "pinnace-enrol/1";

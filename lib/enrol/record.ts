@@ -2,19 +2,18 @@
 import { createHash } from "node:crypto";
 import * as z from "zod";
 import { kindNames } from "../config/settings/fields.ts";
-import { grantKeys } from "../config/settings/grants.ts";
+import { grantKeys, namespaceSchema } from "../config/settings/grants.ts";
 import type { SourceRule } from "../model/settings.ts";
 import { EnrolError } from "./error.ts";
+import { packedKeyOf, packGrants, unpackGrants } from "./stored_grants.ts";
 
 export const digestSchema = z.string().regex(/^[0-9a-f]{64}$/);
 
 /** It has no wildcard, so as a pattern it matches only itself. */
 export const sourceSchema = z.string().max(512).regex(/^spiffe:\/\/[\w.-]+(?:\/[\w.-]+)+$/);
 
-export const namespaceSchema = z.string()
-  .regex(/^[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?$/, "must be one namespace name, without wildcards");
-
-export const grantsSchema = z.strictObject({
+/** Add no key here: 0.3.0 would refuse the record, and with it the site. */
+const storedGrantsSchema = z.strictObject({
   namespaces: z.array(namespaceSchema).min(1, "is required").max(1000),
   kinds: kindNames("Kinds that the site may push."),
   hosts: grantKeys.hosts,
@@ -24,14 +23,27 @@ export const grantsSchema = z.strictObject({
   quota: grantKeys.quota,
 });
 
+export const grantsSchema = storedGrantsSchema.extend({
+  metadata: grantKeys.metadata.refine(
+    (keys = []) => !keys.some(packedKeyOf),
+    "must be a key, with at most one slash",
+  ),
+  fields: grantKeys.fields,
+  callers: grantKeys.callers,
+  endpointRanges: grantKeys.endpointRanges,
+  allowEndpoints: grantKeys.allowEndpoints,
+});
+
+const unpackedGrants = storedGrantsSchema.transform(unpackGrants).pipe(grantsSchema);
+
 /** Times are in milliseconds since the epoch. Keys are named by the SHA-256 of their SPKI. */
 const recordSchema = z.object({
   format: z.literal(1),
   source: sourceSchema,
   /** Set by a join. They outlast a revocation, so that the site's objects stay. */
-  grants: grantsSchema.optional(),
+  grants: unpackedGrants.optional(),
   /** An invitation that has not been used. */
-  invitation: z.object({ secretHash: digestSchema, expires: z.int(), grants: grantsSchema })
+  invitation: z.object({ secretHash: digestSchema, expires: z.int(), grants: unpackedGrants })
     .optional(),
   credential: z.object({
     key: digestSchema,
@@ -125,12 +137,27 @@ export async function editRecord(
     if (before === undefined && !replacesDamaged) {
       throw new EnrolError(`the record ${id} in ${store.place} is unreadable`, DAMAGED_HINT);
     }
-    result = recordSchema.parse(await change(before ?? empty));
-    const edited = JSON.stringify(result);
-    if (edited.length <= MAX_RECORD) return edited;
-    throw new EnrolError(`the record of ${source} is too large`, "use patterns in its grants");
+    const parsed = recordSchema.safeParse(storedForm(await change(before ?? empty)));
+    const tooLarge = () =>
+      new EnrolError(`the record of ${source} is too large`, "use patterns in its grants");
+    // Several grants share the limits of `metadata`.
+    if (parsed.error?.issues.some(({ path }) => path.includes("metadata"))) throw tooLarge();
+    if (!parsed.success) throw parsed.error;
+    result = parsed.data;
+    const edited = JSON.stringify(storedForm(result));
+    if (edited.length > MAX_RECORD) throw tooLarge();
+    return edited;
   });
   return result;
+}
+
+function storedForm(record: SiteRecord): object {
+  const { grants, invitation } = record;
+  return {
+    ...record,
+    ...(grants && { grants: packGrants(grants) }),
+    ...(invitation && { invitation: { ...invitation, grants: packGrants(invitation.grants) } }),
+  };
 }
 
 export const DAMAGED_HINT = "restore it from a backup, or revoke the site and invite it again";

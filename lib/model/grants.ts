@@ -13,6 +13,14 @@ export interface Grants {
   readonly gateways?: readonly string[];
   /** Patterns of label and annotation keys. */
   readonly metadata?: readonly string[];
+  /** Patterns of field paths, which start with the kind. */
+  readonly fields?: readonly string[];
+  /** Namespaces that may call its tunnelled endpoints, besides its own. */
+  readonly callers?: readonly string[];
+  /** CIDR ranges. If set, endpoints that are not tunnelled must lie in them. */
+  readonly endpointRanges?: readonly string[];
+  /** CIDR ranges, and patterns of DNS names and Unix sockets, that endpoints may always have. */
+  readonly allowEndpoints?: readonly string[];
   readonly quota?: Quota;
 }
 
@@ -21,12 +29,21 @@ export interface Quota {
   readonly endpoints?: number | undefined;
 }
 
+const LISTS = [
+  "exceptNamespaces",
+  "hosts",
+  "addresses",
+  "gateways",
+  "metadata",
+  "fields",
+  "callers",
+  "endpointRanges",
+  "allowEndpoints",
+] as const;
+
 /** Returns a text that is equal for equal grants. */
 export function describeGrants(grants: Grants): string {
-  const { exceptNamespaces, confined = false, hosts, addresses, gateways, metadata, quota } =
-    grants;
-  const lists = [exceptNamespaces, hosts, addresses, gateways, metadata].map((one) =>
-    one?.toSorted()
-  );
+  const { confined = false, quota } = grants;
+  const lists = LISTS.map((key) => grants[key]?.toSorted());
   return JSON.stringify([lists, confined, quota?.objects, quota?.endpoints]);
 }

@@ -5,7 +5,7 @@ import { EnrolError, RefusalError } from "../../lib/enrol/error.ts";
 import { FileSiteStore } from "../../lib/enrol/file_store.ts";
 import { createEnrolmentCa, issue } from "../../lib/enrol/issuer.ts";
 import { type CertificateRequest, readLine } from "../../lib/enrol/messages.ts";
-import { editRecord, recordId, sha256 } from "../../lib/enrol/record.ts";
+import { editRecord, parseRecord, recordId, sha256 } from "../../lib/enrol/record.ts";
 import { presentedBy, Roster } from "../../lib/enrol/roster.ts";
 import { EnrolService } from "../../lib/enrol/service.ts";
 import { formatToken, parseToken } from "../../lib/enrol/token.ts";
@@ -62,6 +62,24 @@ Deno.test("enrolment: one of racing keys joins, and only it can repeat the join"
   const first = await race(NOW);
   assertEquals(first.filter(Boolean).length, 1);
   assertEquals(JSON.stringify(await race(late)), JSON.stringify(first));
+});
+
+Deno.test("enrolment: a record keeps every grant in the keys that 0.3.0 knows", async () => {
+  await using folder = await TempFolder.create();
+  const store = await invitedStore(folder);
+  const grants = {
+    namespaces: ["shop"],
+    kinds: ["ServiceEntry"],
+    metadata: ["example.org/a_3a"],
+    fields: ["DestinationRule.trafficPolicy.tls.*", "*"],
+    callers: ["ingress"],
+    endpointRanges: ["fd00:1::/48"],
+    allowEndpoints: ["unix:///run/a_3a b.sock", "*.example.org", "::1"],
+  };
+  await editRecord(store, source, (record) => ({ ...record, grants }));
+  const text = (await store.list()).get(recordId(source))!;
+  assertEquals(Object.keys(JSON.parse(text).grants), ["namespaces", "kinds", "metadata"]);
+  assertEquals(parseRecord(recordId(source), text)?.grants, grants);
 });
 
 Deno.test("enrolment: renews the recorded key when due, up to the limit after expiry", async () => {

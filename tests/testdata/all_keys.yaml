@@ -113,6 +113,10 @@ receive:
       addresses: [10.20.0.0/24]
       gateways: [istio-system/ingress]
       metadata: [istio.io/use-waypoint]
+      fields: [DestinationRule.trafficPolicy.tls.credentialName]
+      callers: [istio-ingress]
+      endpointRanges: [10.30.0.0/16]
+      allowEndpoints: ["*.db.example.org"]
       quota: { objects: 500, endpoints: 5000 }
     - { source: "edge-fra-*", site: fra } # an HA pair: one connected member is served
   expect: [edge-lab, fra]        # warm-up waits for these; default: the sites and names in from and tokens

@@ -105,6 +105,10 @@ function addGrantOptions(command: Command): Command {
     .option("--address-range <cidr>", "Range for its `addresses`; repeatable", collect)
     .option("--gateway <namespace/name>", "Gateway for its routes; repeatable", collect)
     .option("--metadata <key>", "Label or annotation key that it may set; repeatable", collect)
+    .option("--field <path>", "Field that it may set to any value; repeatable", collect)
+    .option("--caller <namespace>", "Further namespace that may call it; repeatable", collect)
+    .option("--endpoint-range <cidr>", "Range that its endpoints must be in; repeatable", collect)
+    .option("--allow-endpoint <address>", "Refused range or name to allow; repeatable", collect)
     .option("--max-objects <count>", "Its quota of objects")
     .option("--max-endpoints <count>", "Its quota of endpoints");
 }

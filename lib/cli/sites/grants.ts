@@ -17,6 +17,10 @@ const LISTS = {
   addresses: "addressRange",
   gateways: "gateway",
   metadata: "metadata",
+  fields: "field",
+  callers: "caller",
+  endpointRanges: "endpointRange",
+  allowEndpoints: "allowEndpoint",
 } as const;
 const QUOTAS = { objects: "maxObjects", endpoints: "maxEndpoints" } as const;
 

@@ -18,6 +18,27 @@ const gateway = z.string()
 
 const key = z.string().regex(/^[\w./*-]{1,317}$/, "must be a key, with * as a wildcard");
 
+const field = z.string().max(253, "must be at most 253 characters long").regex(
+  /^(?:\*[\w*]*|[A-Z]\w*[.*][\w*]*)(?:\.[\w*]+)*(?<!\.)$/,
+  "must be a kind and a field, such as DestinationRule.trafficPolicy.tls.credentialName, " +
+    "with * as a wildcard",
+);
+
+export const namespaceSchema = z.string()
+  .regex(/^[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?$/, "must be one namespace name, without wildcards");
+
+const endpoint = z.string().refine(
+  isEndpointPattern,
+  "must be an IP address, a range such as 127.0.0.0/8, a DNS name in lower case or unix://PATH; " +
+    "names and paths may have * as a wildcard",
+);
+
+function isEndpointPattern(text: string): boolean {
+  if (text.startsWith("unix://")) return /^[ -~]{8,120}$/.test(text);
+  const isAddress = /^\d[\d.*]*$|[:/]/.test(text);
+  return (isAddress ? range : host).safeParse(text).success;
+}
+
 const count = z.int().min(1, "must be at least 1");
 
 export const grantKeys = {
@@ -36,6 +57,17 @@ export const grantKeys = {
     "Label and annotation keys that sources may set, besides plain ones.",
   )
     .optional(),
+  fields: rules(field).describe("Fields that confined sources may set to any value.").optional(),
+  callers: rules(namespaceSchema).describe(
+    "Namespaces that may call tunnelled endpoints in an ambient mesh, besides the sources' own.",
+  ).optional(),
+  endpointRanges: rules(range).describe(
+    "Ranges in which endpoints must lie, unless they are tunnelled. Default: any.",
+  ).optional(),
+  allowEndpoints: rules(endpoint).describe(
+    "Ranges, DNS names and Unix sockets that endpoints may have in spite of `confined` and " +
+      "`endpointRanges`.",
+  ).optional(),
   quota: mapping({
     objects: count.describe("Objects of each source.").optional(),
     endpoints: count.describe("Endpoints of each source.").optional(),

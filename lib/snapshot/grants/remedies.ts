@@ -11,6 +11,9 @@ const FLAGS: Readonly<Record<GrantKey, string>> = {
   addresses: "--address-range",
   gateways: "--gateway",
   metadata: "--metadata",
+  fields: "--field",
+  endpointRanges: "--endpoint-range",
+  allowEndpoints: "--allow-endpoint",
   objects: "--max-objects",
   endpoints: "--max-endpoints",
 };
@@ -51,6 +54,9 @@ function settingFor(key: GrantKey, item: string, grants: SourceGrants): string {
     gateways: grants.confined ? [] : grants.namespaces.map((one) => `${one}/*`),
     addresses: [],
     metadata: [],
+    fields: [],
+    endpointRanges: [],
+    allowEndpoints: [],
   };
   const current = grants[key]?.length ? grants[key] : implied[key];
   const shown = current.length > 5 ? ["…"] : current.map((one) => JSON.stringify(one));

@@ -22,6 +22,9 @@ export type GrantKey =
   | "addresses"
   | "gateways"
   | "metadata"
+  | "fields"
+  | "endpointRanges"
+  | "allowEndpoints"
   | keyof Quota;
 
 export interface Violation extends Pick<BlockCause, "isHostLost"> {
