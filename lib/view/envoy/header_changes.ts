@@ -3,6 +3,8 @@
  * routes of the port.
  */
 import type { Headers, HeaderValueOption, Partially } from "../../wire/messages.ts";
+import { isSafeHeaderValue, MAX_HEADER_BYTES } from "../../wire/envoy_limits/values.ts";
+import { utf8Length } from "../../wire/utf8.ts";
 
 /** Envoy's request and response header operations. */
 export interface HeaderChanges {
@@ -39,15 +41,7 @@ export function headerChanges(
   return { changes: Object.fromEntries(nonEmpty), ...(valid ? { authority } : {}) };
 }
 
-/** Whether Envoy accepts the string as a literal header value. */
-export function isSafeHeaderValue(text: string): boolean {
-  return !/[\0\n\r]/.test(text);
-}
-
 type Operations = Headers["request"];
-
-/** The maximum length of a header name or value, in bytes. */
-const MAX_LENGTH = 16_384;
 
 /**
  * The allowed `%…%` substitutions. Any other substitution, or a lone `%`, is rejected here, because
@@ -99,9 +93,9 @@ function isHost(name: string): boolean {
 }
 
 function isName(name: string): boolean {
-  return /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/.test(name) && name.length <= MAX_LENGTH;
+  return /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/.test(name) && name.length <= MAX_HEADER_BYTES;
 }
 
 function isValue(value: string): boolean {
-  return isSafeHeaderValue(value) && value.length <= MAX_LENGTH && FORMAT.test(value);
+  return isSafeHeaderValue(value) && utf8Length(value) <= MAX_HEADER_BYTES && FORMAT.test(value);
 }

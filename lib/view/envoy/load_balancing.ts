@@ -12,6 +12,7 @@ import type {
 import type { ClusterPolicy } from "../rules/traffic_policies.ts";
 import { clampedDuration } from "../shared/durations.ts";
 import { isFailover } from "../rules/unserved_policies.ts";
+import { MAX_RING_SIZE } from "../../wire/envoy_limits/values.ts";
 
 /** Returns the cluster's load balancing policy. */
 export function lbPolicyOf(settings: LoadBalancerSettings | undefined): Partially<Cluster> {
@@ -29,9 +30,6 @@ export function lbPolicyOf(settings: LoadBalancerSettings | undefined): Partiall
       return slow === undefined ? {} : { roundRobinLbConfig: slow };
   }
 }
-
-/** Envoy's maximum hash ring size. */
-const MAX_RING_SIZE = 8 * 1024 * 1024;
 
 /** Envoy's maximum Maglev table size. */
 const MAX_MAGLEV_TABLE_SIZE = 5_000_011;

@@ -15,11 +15,12 @@ import { envoyPattern } from "../shared/pattern.ts";
 import type { PortRoute } from "../shared/routes.ts";
 import type { ClusterShare } from "../shared/targets.ts";
 import { hashPolicies } from "./hash_policies.ts";
-import { type HeaderChanges, headerChanges, isSafeHeaderValue } from "./header_changes.ts";
-import { fractionOf, isHttpStatus } from "../shared/faults.ts";
+import { type HeaderChanges, headerChanges } from "./header_changes.ts";
+import { fractionOf } from "../shared/faults.ts";
 import { perFilterConfig } from "./per_filter_config.ts";
 import { regexMatcher, withRegexLimits } from "./regex_matchers.ts";
 import { retryPolicy } from "./retries.ts";
+import { isHttpStatus, isSafeHeaderValue } from "../../wire/envoy_limits/values.ts";
 
 /** The port that a route is served on. */
 export interface CalledPort {

@@ -1,6 +1,8 @@
 /** Removes match conditions that Envoy rejects. One would make it reject all the port's routes. */
 import { envoyPattern, widerPattern } from "../shared/pattern.ts";
 import type { HttpMatch, HttpRoute, Traffic, ValueMatch } from "../served_service.ts";
+import { MAX_PARAMETER_NAME_BYTES } from "../../wire/envoy_limits/values.ts";
+import { utf8Length } from "../../wire/utf8.ts";
 
 /** Traffic rules that Envoy accepts. */
 export interface ServableTraffic {
@@ -86,11 +88,8 @@ function servable(match: HttpMatch): HttpMatch {
   };
 }
 
-/** The maximum length of a query parameter name. */
-const MAX_PARAMETER_NAME_LENGTH = 1024;
-
 function isParameterName(name: string): boolean {
-  return name !== "" && name.length <= MAX_PARAMETER_NAME_LENGTH;
+  return name !== "" && utf8Length(name) <= MAX_PARAMETER_NAME_BYTES;
 }
 
 function widerValue(text: ValueMatch): ValueMatch {

@@ -6,6 +6,7 @@ import type {
   Partially,
 } from "../../wire/messages.ts";
 import { clampedDuration } from "./durations.ts";
+import { isHttpStatus } from "../../wire/envoy_limits/values.ts";
 
 export const FAULT_FILTER = "envoy.filters.http.fault";
 
@@ -62,11 +63,6 @@ function abortOf(
   if (code !== undefined) return { grpcStatus: code, percentage: share };
   onUnsupported("the fault abort, which needs a valid HTTP or gRPC status");
   return undefined;
-}
-
-/** Whether Envoy can respond with this HTTP status. */
-export function isHttpStatus(status: number): boolean {
-  return status >= 200 && status < 600;
 }
 
 /** Converts an Istio percentage, keeping four decimal places. */

@@ -1,15 +1,14 @@
 /** Validates regular expressions for Envoy and gRPC clients, which use RE2. */
 import { RE2JS } from "re2js";
 import { parseRe2 } from "../../model/re2_syntax.ts";
+import { CLASS, unquoted } from "../../model/re2_quoting.ts";
+import { MAX_ENVOY_PROGRAM_SIZE } from "../../wire/envoy_limits/values.ts";
 
 /**
  * The largest RE2 program served to gRPC clients, in instructions. All expressions in a grpc-js
  * process share 16 MiB, and one of this size takes about half a megabyte.
  */
 const MAX_GRPC_PROGRAM_SIZE = 2000;
-
-/** The largest RE2 program served to Envoy. Istio's bootstrap allows the same size. */
-const MAX_ENVOY_PROGRAM_SIZE = 32768;
 
 /** The largest program evaluated here. Only HTTP methods are matched, so it can be low. */
 const MAX_EVALUATED_PROGRAM_SIZE = 1000;
@@ -59,10 +58,8 @@ const ANYTHING = ".*";
 const EMPTY_SIZE = parseRe2("")!.size;
 
 const ESCAPE = String.raw`\\(?:[pPx]\{[^}]*\}|[pP].|x..|\d+|.)`;
-const CLASS = String.raw`\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]\\])*\]?`;
 /** An escape, a bracketed class, a repetition count or a single character. */
 const TOKEN = new RegExp(String.raw`${ESCAPE}|${CLASS}|\{\d+,?\d*\}|.`, "gsu");
-const QUOTATION = new RegExp(String.raw`\\Q(.*?)(?:\\E|$)|${CLASS}|\\.`, "gsu");
 
 /** Splits an expression into its top-level bars and atoms, each atom with its repetitions. */
 function termsOf(text: string): string[] {
@@ -75,14 +72,6 @@ function termsOf(text: string): string[] {
     else if (token === ")" && depth > 0) depth--;
   }
   return terms;
-}
-
-/** Replaces each `\Q...\E` with escaped characters, because not all libraries support it. */
-function unquoted(text: string): string {
-  return text.replaceAll(
-    QUOTATION,
-    (whole, quoted?: string) => quoted?.replaceAll(/[\\.+*?()|[\]{}^$]/g, "\\$&") ?? whole,
-  );
 }
 
 /**

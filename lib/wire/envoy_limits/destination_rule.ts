@@ -1,0 +1,99 @@
+/** Finds the values of a DestinationRule that Envoy rejects. */
+import type {
+  ClientTLSSettings,
+  ConnectionPoolSettings,
+  DestinationRule,
+  LoadBalancerSettings,
+  LoadBalancerSettingsConsistentHashLB,
+  OutlierDetection,
+  TrafficPolicy,
+  TrafficPolicyPortTrafficPolicy,
+} from "../istio.ts";
+import {
+  checkDuration,
+  checkHeaderText,
+  checkLength,
+  checkNotEmpty,
+  checkPercent,
+  checkSingleLine,
+  MAX_RING_SIZE,
+  type Path,
+  type Reject,
+  within,
+} from "./values.ts";
+
+const MAX_SNI_BYTES = 255;
+
+export function checkDestinationRule(spec: DestinationRule, reject: Reject): void {
+  if (spec.trafficPolicy) checkPolicy(spec.trafficPolicy, within(["trafficPolicy"], reject));
+  spec.subsets.forEach(({ trafficPolicy }, at) => {
+    if (trafficPolicy) checkPolicy(trafficPolicy, within(["subsets", at, "trafficPolicy"], reject));
+  });
+}
+
+function checkPolicy(policy: TrafficPolicy, reject: Reject): void {
+  checkSettings(policy, reject);
+  policy.portLevelSettings.forEach((settings, index) =>
+    checkSettings(settings, within(["portLevelSettings", index], reject))
+  );
+  checkPercent(["retryBudget", "percent"], policy.retryBudget?.percent?.value, reject);
+  checkDuration(["retryBudget", "budgetInterval"], policy.retryBudget?.budgetInterval, reject);
+}
+
+function checkSettings(
+  settings: TrafficPolicy | TrafficPolicyPortTrafficPolicy,
+  reject: Reject,
+): void {
+  const { loadBalancer, connectionPool, outlierDetection, tls } = settings;
+  if (loadBalancer) checkLoadBalancer(loadBalancer, within(["loadBalancer"], reject));
+  if (connectionPool) checkPool(connectionPool, within(["connectionPool"], reject));
+  if (outlierDetection) checkOutliers(outlierDetection, within(["outlierDetection"], reject));
+  if (tls) checkTls(tls, within(["tls"], reject));
+}
+
+function checkLoadBalancer(settings: LoadBalancerSettings, reject: Reject): void {
+  const { consistentHash, warmup, warmupDurationSecs } = settings;
+  if (consistentHash) checkHash(consistentHash, within(["consistentHash"], reject));
+  checkDuration(["warmupDurationSecs"], warmupDurationSecs, reject);
+  checkDuration(["warmup", "duration"], warmup?.duration, reject);
+  checkPercent(["warmup", "minimumPercent"], warmup?.minimumPercent?.value, reject);
+}
+
+function checkHash(hash: LoadBalancerSettingsConsistentHashLB, reject: Reject): void {
+  const { httpHeaderName, httpCookie, ringHash } = hash;
+  checkRingSize(["minimumRingSize"], hash.minimumRingSize, reject);
+  checkRingSize(["ringHash", "minimumRingSize"], ringHash?.minimumRingSize ?? 0, reject);
+  checkNotEmpty(["httpQueryParameterName"], hash.httpQueryParameterName, reject);
+  checkNotEmpty(["httpHeaderName"], httpHeaderName, reject);
+  checkSingleLine(["httpHeaderName"], httpHeaderName ?? "", reject);
+  checkDuration(["httpCookie", "ttl"], httpCookie?.ttl, reject);
+  httpCookie?.attributes.forEach(({ name, value }, index) => {
+    checkHeaderText(["httpCookie", "attributes", index, "name"], name, reject);
+    checkHeaderText(["httpCookie", "attributes", index, "value"], value, reject);
+  });
+}
+
+function checkRingSize(path: Path, size: number | bigint, reject: Reject): void {
+  if (size <= MAX_RING_SIZE) return;
+  reject(path, `a hash ring of ${size} entries`, `use at most ${MAX_RING_SIZE}; 1024 is usual`);
+}
+
+function checkPool({ tcp, http }: ConnectionPoolSettings, reject: Reject): void {
+  for (const key of ["connectTimeout", "maxConnectionDuration", "idleTimeout"] as const) {
+    checkDuration(["tcp", key], tcp?.[key], reject);
+  }
+  checkDuration(["http", "idleTimeout"], http?.idleTimeout, reject);
+  for (const key of ["interval", "timeout"] as const) {
+    checkDuration(["http", "http2KeepAlive", key], http?.http2KeepAlive?.[key], reject);
+  }
+}
+
+function checkOutliers(outliers: OutlierDetection, reject: Reject): void {
+  checkDuration(["interval"], outliers.interval, reject);
+  checkDuration(["baseEjectionTime"], outliers.baseEjectionTime, reject);
+}
+
+function checkTls({ sni }: ClientTLSSettings, reject: Reject): void {
+  checkLength(["sni"], sni, MAX_SNI_BYTES, reject);
+  checkSingleLine(["sni"], sni, reject);
+}
