@@ -85,7 +85,7 @@ export function readTime(value: unknown): string | undefined {
   return Number.isNaN(time) ? undefined : new Date(time).toISOString();
 }
 
-function readProblem(value: unknown): SiteProblem | undefined {
+export function readProblem(value: unknown): SiteProblem | undefined {
   if (!isMapping(value)) return undefined;
   const message = readText(value["message"], MAX_MESSAGE);
   if (message === "") return undefined;

@@ -55,6 +55,8 @@ export interface DecodeOptions {
   readonly fields?: number;
   /** Checked before anything is decoded. For messages from peers. */
   readonly limits?: SizeLimits;
+  /** Called for each skipped field, at any depth. `bytes` follow its tag. */
+  readonly onUnknown?: (number: number, bytes: Uint8Array) => void;
 }
 
 /**
@@ -74,7 +76,7 @@ export function decode<T>(typeName: string, bytes: Uint8Array, options: DecodeOp
     const { limits } = options;
     const excess = limits && describeExcess(measure([typeName], bytes, limits), limits);
     if (excess !== undefined) throw new RangeError(`message has ${excess}`);
-    const reader = new BoundedReader(bytes, options.fields ?? MAX_FIELDS);
+    const reader = new BoundedReader(bytes, options.fields ?? MAX_FIELDS, options.onUnknown);
     return shapeOf(type).fromWire(type.decode(reader)) as T;
   } catch (cause) {
     const reason = errorMessage(cause);
@@ -88,7 +90,11 @@ export function decode<T>(typeName: string, bytes: Uint8Array, options: DecodeOp
 class BoundedReader extends protobuf.Reader {
   #remaining: number;
 
-  constructor(bytes: Uint8Array, private readonly limit: number) {
+  constructor(
+    bytes: Uint8Array,
+    private readonly limit: number,
+    private readonly onUnknown: DecodeOptions["onUnknown"],
+  ) {
     // protobufjs validates a Buffer less strictly than a plain Uint8Array.
     super(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength));
     this.#remaining = limit;
@@ -112,6 +118,13 @@ class BoundedReader extends protobuf.Reader {
     if (length === undefined && this.pos - from > 10) {
       throw new RangeError("varint is longer than 10 bytes");
     }
+    return this;
+  }
+
+  override skipType(wireType: number, depth?: number, fieldNumber?: number): this {
+    const from = this.pos;
+    super.skipType(wireType, depth, fieldNumber);
+    this.onUnknown?.(fieldNumber ?? 0, this.buf.subarray(from, this.pos));
     return this;
   }
 

@@ -1,9 +1,10 @@
 /** Summarizes the Leases of one namespace, and derives the state of each source. No I/O. */
 import { parseReport, readTime } from "../../fleet/report.ts";
 import { readRival, type Rival, rivalProblems } from "../../fleet/rival.ts";
+import { readTolerated } from "../../fleet/tolerated.ts";
 import { parseLabel } from "../../server/session/duplicate_streams.ts";
 import { parseMapping } from "../../sinks/kubernetes/placement.ts";
-import type { SiteContact, SiteReport } from "../../model/fleet.ts";
+import type { SiteContact, SiteProblem, SiteReport } from "../../model/fleet.ts";
 import type { SitePresence } from "../../model/shared_hosts.ts";
 import { OWNER_KEY } from "../../sinks/kubernetes/objects.ts";
 import {
@@ -51,6 +52,7 @@ export interface LeaseRecord {
   readonly reportText: string | undefined;
   readonly report: SiteReport | undefined;
   readonly rival: Rival | undefined;
+  readonly tolerated: readonly SiteProblem[];
   /** The namespaces that the owner's objects were written to. */
   readonly writtenTo: readonly string[];
   readonly tunnel: TunnelRecord | undefined;
@@ -86,6 +88,7 @@ export function recordOf(lease: LeaseObject, known?: LeaseRecord): LeaseRecord {
     reportText,
     report: reportText === known?.reportText ? known?.report : parse(),
     rival: readRival(parseMapping(annotations[ANNOTATIONS.rival] ?? "{}")),
+    tolerated: readTolerated(parseMapping(current?.[ANNOTATIONS.tolerated] ?? "{}")),
     writtenTo: annotations[ANNOTATIONS.namespaces]?.split(",").filter(Boolean) ?? [],
     tunnel: readTunnel(lease),
     port: readPort(lease),
@@ -121,7 +124,10 @@ export function contactsOf(records: LeaseRecords, now: number): SiteContact[] {
     const { source, owner, spec, certificateExpires, report } = record;
     const { holder, renewedAt } = stateOf(record, records, now);
     const tunnel = liveTunnel(records, source, now)?.status;
-    const observed = rivalProblems(record.rival, parseLabel(record.stream)?.process, now);
+    const observed = [
+      ...rivalProblems(record.rival, parseLabel(record.stream)?.process, now),
+      ...record.tolerated,
+    ];
     const contact = {
       source,
       isConnected: holder !== undefined,

@@ -62,6 +62,8 @@ export const ANNOTATIONS = {
   term: "pinnace/term",
   /** The source's report, as JSON. */
   report: "pinnace/report",
+  /** The served objects that exceed the source's grants, as JSON. */
+  tolerated: "pinnace/tolerated",
   certificateExpires: "pinnace/certificate-expires",
 } as const;
 
@@ -235,6 +237,7 @@ export function taken(
         [ANNOTATIONS.portRoles]: `${term} ${roleEpoch(lease) ?? now}`,
         [ANNOTATIONS.term]: `${term}`,
         [ANNOTATIONS.report]: isSameProcess ? before[ANNOTATIONS.report] : undefined,
+        [ANNOTATIONS.tolerated]: before[ANNOTATIONS.tolerated],
         [ANNOTATIONS.certificateExpires]: claim.certificateExpires,
       },
     },

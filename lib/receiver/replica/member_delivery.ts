@@ -2,6 +2,7 @@
  * The stream of a site's member, active or not. The site's Lease names only the active member, so
  * each member has a Lease of its own for its report and its last contact.
  */
+import { formatTolerated } from "../../fleet/tolerated.ts";
 import type { SiteReport } from "../../model/fleet.ts";
 import type { DeliveryState, Reporter } from "../backend.ts";
 import type { Problems } from "../../plugin/problem_report.ts";
@@ -35,7 +36,10 @@ export class MemberDelivery implements RunningDelivery {
   }
 
   update(state: DeliveryState, report: Reporter): void {
-    this.#site.update(state, report);
+    this.#site.update(state, (blocked, tolerated = []) => {
+      this.#keeper.annotate("tolerated", formatTolerated(tolerated));
+      report(blocked, tolerated);
+    });
   }
 
   describe(report: SiteReport): void {

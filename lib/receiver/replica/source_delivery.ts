@@ -28,6 +28,7 @@ import type { Hold } from "../../publish/types.ts";
 import { plainCommand } from "../../base/shell.ts";
 import { isRestricted, rankingNamespaces } from "../../snapshot/grants/rights.ts";
 import { LeaseKeeper } from "./lease_keeper.ts";
+import { formatTolerated } from "../../fleet/tolerated.ts";
 import type { SiteReport } from "../../model/fleet.ts";
 import type { SourcePorts } from "./tunnel/source_ports.ts";
 import { sitePlanner } from "./sharing/site_plan.ts";
@@ -85,6 +86,7 @@ export class SourceDelivery implements RunningDelivery {
       grantsIn: ({ grants }) => grants && isRestricted(grants) ? () => grants : undefined,
       onOutcome: (state, outcome, tolerated) => {
         this.#setProblems(outcome);
+        this.#keeper.annotate("tolerated", formatTolerated(tolerated));
         state.report(outcome.blocked, tolerated);
       },
     });

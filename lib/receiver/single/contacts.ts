@@ -5,6 +5,7 @@ import { timestampOf } from "../../base/monotonic_time.ts";
 import { truncate } from "../../base/text.ts";
 import { MAX_MESSAGE } from "../../fleet/report.ts";
 import { type Rival, rivalProblems } from "../../fleet/rival.ts";
+import { toleratedProblems } from "../../fleet/tolerated.ts";
 import { expectedSources } from "../../ingest/expected_sources.ts";
 import type { SourceStatus } from "../../ingest/source_events.ts";
 import { siteSourceName } from "../../ingest/source_rules.ts";
@@ -55,6 +56,7 @@ export class SingleContacts {
         observed: [
           ...entry?.report ? [] : observedProblems(status),
           ...rivalProblems(rival, entry?.report?.box?.process, monotonicClock.now()),
+          ...toleratedProblems(status.tolerated?.listed ?? []),
         ],
       };
     });

@@ -1,5 +1,5 @@
 /** Decides which objects of a source a destination takes, in the same way on every route. */
-import { type Claims, STEERING_LABEL } from "./claims.ts";
+import type { Claims } from "./claims.ts";
 import { type ExistingHosts, Rights, type SourceGrants, type Violation } from "./rights.ts";
 import { type BlockCause, type BlockedObject, keyOf } from "../../model/blocks.ts";
 import { Multimap } from "../../base/indexes/multimap.ts";
@@ -81,7 +81,7 @@ export function admit(
     else if (now.length > 0) tolerated.push(blockOf(wanted, now[0]!));
     if (eviction !== undefined) evicted.push(blockOf(wanted, eviction));
     const isExcess = quota.hasExcessEndpoints && wanted.endpoints > (served?.endpoints ?? 0);
-    if (isKept && (isExcess || now.some(({ grant }) => STEERING_LABEL.test(grant[1])))) {
+    if (isKept && (isExcess || now.some(({ isOfEndpoints }) => isOfEndpoints))) {
       refusedEndpoints.add(keyOf(wanted));
     }
     if (wanted.kind !== SERVICE_ENTRY || eviction !== undefined) continue;
@@ -105,7 +105,7 @@ function findWidening(
 ): Violation | undefined {
   if (served === undefined) return now.find(({ isHostLost }) => isHostLost) ?? now[0];
   if (now.length === 0) return undefined;
-  const known = new Set(before.map(({ reason }) => reason));
+  const known = new Set(before.map(identityOf));
   const reachOf = ({ hosts, ports, gateways, addresses, exportTo }: Claims) =>
     new Set([
       ...hosts,
@@ -116,7 +116,11 @@ function findWidening(
     ]);
   const isWithin = reachOf(wanted).isSubsetOf(reachOf(served)) &&
     (wanted.hasSelector || !served.hasSelector);
-  return now.find(({ reason }) => !known.has(reason)) ?? (isWithin ? undefined : now[0]);
+  return now.find((one) => !known.has(identityOf(one))) ?? (isWithin ? undefined : now[0]);
+}
+
+function identityOf({ reason, value = "" }: Violation): string {
+  return `${reason} ${value}`;
 }
 
 const MEASURES = ["objects", "endpoints"] as const;

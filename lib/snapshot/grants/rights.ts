@@ -1,6 +1,6 @@
 /** Compares the claims of an object with the grants of its source, and with what others have. */
 import { matchesAny } from "../../base/pattern.ts";
-import type { Claims } from "./claims.ts";
+import { type Claims, STEERING_LABEL } from "./claims.ts";
 import type { Holder, HolderQueries } from "./holders.ts";
 import { containsRange, isNarrow, parseRange, type Range } from "./ranges.ts";
 import type { SourceRule } from "../../model/identity_pattern.ts";
@@ -30,6 +30,10 @@ export type GrantKey =
 export interface Violation extends Pick<BlockCause, "isHostLost"> {
   /** Identifies it. It never names another source. */
   readonly reason: string;
+  /** Tells apart violations with one reason. It is not shown. */
+  readonly value?: string;
+  /** Set if it would come along when an older version of the entry gets the newest endpoints. */
+  readonly isOfEndpoints?: boolean;
   /** The key and the item that would allow it. */
   readonly grant: readonly [key: GrantKey, item: string];
   /** Set if it can arise without a change of the object or the grants. */
@@ -106,7 +110,11 @@ export class Rights {
     for (const key of confined || metadata ? claims.metadataKeys : []) {
       if (PLAIN_KEY.test(key) || DESCRIPTIVE_KEY.test(key)) continue;
       if (matchesAny(metadata ?? [], key)) continue;
-      yield { reason: `it sets the label or annotation ${key}`, grant: ["metadata", key] };
+      yield {
+        reason: `it sets the label or annotation ${key}`,
+        grant: ["metadata", key],
+        isOfEndpoints: STEERING_LABEL.test(key),
+      };
     }
     if (confined) yield* this.#checkConfined(claims, declared);
   }

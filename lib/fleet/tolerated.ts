@@ -1,0 +1,38 @@
+/** The fleet's warnings about objects that stay served although they exceed their site's grants. */
+import { plural } from "../base/text.ts";
+import { type BlockedObject, keyOf } from "../model/blocks.ts";
+import type { SiteProblem } from "../model/fleet.ts";
+import { readProblem } from "./report.ts";
+
+/** Bounds the size of a Lease. */
+const MAX_NAMED = 10;
+
+/** The result does not depend on the order of the objects, so an idle replica writes nothing. */
+export function toleratedProblems(objects: readonly BlockedObject[]): SiteProblem[] {
+  const named = objects.toSorted((a, b) => keyOf(a) < keyOf(b) ? -1 : 1).slice(0, MAX_NAMED);
+  const problems = named.map((object): SiteProblem => ({
+    kind: "alert",
+    severity: "warning",
+    subject: keyOf(object),
+    message: `stays served, but needs a grant: ${object.reason}`,
+    remedy: object.remedy,
+  }));
+  const others = objects.length - named.length;
+  if (others > 0) {
+    const message = `a grant is also missing for ${plural(others, "other served object")}`;
+    problems.push({ kind: "alert", severity: "warning", message });
+  }
+  return readTolerated({ problems });
+}
+
+/** Returns the JSON that replicas share, or undefined if there is nothing to say. */
+export function formatTolerated(objects: readonly BlockedObject[]): string | undefined {
+  if (objects.length === 0) return undefined;
+  return JSON.stringify({ problems: toleratedProblems(objects) });
+}
+
+/** Shortens and escapes the text, which quotes the site's. */
+export function readTolerated({ problems }: Readonly<Record<string, unknown>>): SiteProblem[] {
+  if (!Array.isArray(problems)) return [];
+  return problems.slice(0, MAX_NAMED + 1).flatMap((problem) => readProblem(problem) ?? []);
+}
