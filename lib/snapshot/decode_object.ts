@@ -1,4 +1,5 @@
 /** Decodes a resource of any kind, for checks that read fields by name. */
+import type { DecodeOptions } from "../wire/codec.ts";
 import type { StringMap } from "../wire/messages/common.ts";
 import type { Resource } from "../model/resource.ts";
 import { mcpResourceCodec } from "../wire/messages.ts";
@@ -11,14 +12,21 @@ export interface DecodedObject {
   readonly annotations: StringMap;
 }
 
-/** All parts are empty if the bytes are malformed. */
-export function decodeObject(kind: string, { bytes }: Resource): DecodedObject {
+/** The spec of a resource that has no readable body. Unlike a decoded one, it lacks even its lists. */
+export const NO_SPEC: object = Object.freeze({});
+
+/** All parts are empty if the bytes are malformed. `options` apply to the spec. */
+export function decodeObject(
+  kind: string,
+  { bytes }: Resource,
+  options?: DecodeOptions,
+): DecodedObject {
   try {
     const { metadata, body } = mcpResourceCodec.decode(bytes);
-    const spec = body && isKindName(kind) ? specCodec(kind).decode(body.value) : {};
+    const spec = body && isKindName(kind) ? specCodec(kind).decode(body.value, options) : NO_SPEC;
     return { spec, labels: metadata?.labels ?? {}, annotations: metadata?.annotations ?? {} };
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
-    return { spec: {}, labels: {}, annotations: {} };
+    return { spec: NO_SPEC, labels: {}, annotations: {} };
   }
 }

@@ -1,6 +1,10 @@
 /** Applies the grants of sources to the objects of one owner in a cluster. Does no I/O. */
 import { type Admission, admit, type Candidate } from "../../snapshot/grants/admission.ts";
 import { type Claims, claimsOf, claimsOfResource } from "../../snapshot/grants/claims.ts";
+import {
+  type RestrictedValue,
+  restrictedValuesOfJson,
+} from "../../snapshot/grants/fields/restricted_values.ts";
 import { SERVICE } from "./api/resources.ts";
 import { type Problem, servicesUnread } from "./findings.ts";
 import {
@@ -146,7 +150,10 @@ export function liveClaims(live: LiveObject, domain: string): Claims {
   const keys = Object.entries({ ...live.labels, ...live.annotations })
     .filter(([key, value]) => marks[key] !== value && !key.startsWith("pinnace/"))
     .map(([key]) => key);
-  claims = { ...claimsOf(live, JSON.parse(live.spec), keys, domain), domain };
+  let values: readonly RestrictedValue[] | undefined;
+  const restricted = () =>
+    values ??= restrictedValuesOfJson(claims!, JSON.parse(live.spec), domain);
+  claims = { ...claimsOf(live, JSON.parse(live.spec), keys, domain), restricted, domain };
   known.set(live, claims);
   return claims;
 }

@@ -46,6 +46,7 @@ export function admit(
   const rights = new Rights(grants, existing);
   const quota = new QuotaUse(candidates, grants);
   const declared = new Multimap<Claims>();
+  const delegates = new Set<string>();
   const refused = new Map<string, BlockCause>();
   const evicted: BlockedObject[] = [];
   const tolerated: BlockedObject[] = [];
@@ -54,29 +55,28 @@ export function admit(
     name,
     ...refusalFor(why, grants),
   });
-  const check = (claims?: Claims) => claims ? rights.violations(claims, declared).toArray() : [];
+  const check = (claims?: Claims) =>
+    claims ? rights.violations(claims, declared, delegates).toArray() : [];
   const mustGo = (one: Violation) => grants.confined === true && one.isOwnership === true;
   const refusedEndpoints = new Set<string>();
-  // Entries come first, because they decide which hosts the source may route.
-  const isEntry = ({ served, wanted }: Candidate) => (wanted ?? served)?.kind === SERVICE_ENTRY;
-  const ordered = [...candidates.filter(isEntry), ...candidates.filter((one) => !isEntry(one))];
   // The old half of a blocked rename stays, and so may its rules.
   const renames = new Set(
     candidates.filter(({ served, isBlocked }) => isBlocked && served === undefined)
       .flatMap(({ wanted }) => wanted ? identitiesOf(wanted) : []),
   );
-  for (const { served, wanted, isBlocked } of ordered) {
+  for (const { served, wanted, isBlocked } of inOrderOfReference(candidates)) {
     if (wanted === undefined) {
       const isKept = served !== undefined && identitiesOf(served).some((one) => renames.has(one));
       for (const host of isKept ? served.hosts : []) declared.add(host, served!);
       continue;
     }
     const now = check(wanted);
-    const before = served === wanted ? now : check(served);
-    const refusal = now.find(mustGo) ?? findWidening(served, wanted, before, now) ??
+    let before = served === wanted ? now : undefined;
+    const checkServed = () => before ??= check(served);
+    const refusal = now.find(mustGo) ?? findWidening(served, wanted, checkServed, now) ??
       quota.take(served, wanted);
     const isKept = refusal !== undefined || isBlocked;
-    const eviction = isKept ? before.find(mustGo) : undefined;
+    const eviction = isKept ? checkServed().find(mustGo) : undefined;
     if (refusal !== undefined) refused.set(keyOf(wanted), refusalFor(refusal, grants));
     else if (now.length > 0) tolerated.push(blockOf(wanted, now[0]!));
     if (eviction !== undefined) evicted.push(blockOf(wanted, eviction));
@@ -84,11 +84,31 @@ export function admit(
     if (isKept && (isExcess || now.some(({ isOfEndpoints }) => isOfEndpoints))) {
       refusedEndpoints.add(keyOf(wanted));
     }
-    if (wanted.kind !== SERVICE_ENTRY || eviction !== undefined) continue;
     const counted = isKept ? served : wanted;
-    for (const host of counted?.hosts ?? []) declared.add(host, counted!);
+    if (counted === undefined || eviction !== undefined) continue;
+    if (isDelegate(counted)) delegates.add(counted.name);
+    if (counted.kind !== SERVICE_ENTRY) continue;
+    for (const host of counted.hosts) declared.add(host, counted);
   }
   return { refused, evicted, tolerated, refusedEndpoints };
+}
+
+/** Entries decide which hosts the source may route, and delegates what its routes may include. */
+function inOrderOfReference(candidates: readonly Candidate[]): Candidate[] {
+  const entries: Candidate[] = [];
+  const delegates: Candidate[] = [];
+  const others: Candidate[] = [];
+  for (const candidate of candidates) {
+    const claims = candidate.wanted ?? candidate.served;
+    if (claims?.kind === SERVICE_ENTRY) entries.push(candidate);
+    else if (claims && isDelegate(claims)) delegates.push(candidate);
+    else others.push(candidate);
+  }
+  return [...entries, ...delegates, ...others];
+}
+
+function isDelegate({ kind, hosts }: Claims): boolean {
+  return kind === "VirtualService" && hosts.length === 0;
 }
 
 /** Only the rename of an entry keeps hosts declared. */
@@ -100,12 +120,12 @@ function identitiesOf({ kind, name, hosts }: Claims): readonly string[] {
 function findWidening(
   served: Claims | undefined,
   wanted: Claims,
-  before: readonly Violation[],
+  checkServed: () => readonly Violation[],
   now: readonly Violation[],
 ): Violation | undefined {
   if (served === undefined) return now.find(({ isHostLost }) => isHostLost) ?? now[0];
   if (now.length === 0) return undefined;
-  const known = new Set(before.map(identityOf));
+  const known = new Set(checkServed().map(identityOf));
   const reachOf = ({ hosts, ports, gateways, addresses, exportTo }: Claims) =>
     new Set([
       ...hosts,

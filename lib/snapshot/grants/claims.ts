@@ -8,6 +8,11 @@ import { fullHost } from "../../model/full_host.ts";
 import { canonicalHost } from "./hosts.ts";
 import { hasAllocatedAddress } from "../../model/auto_address.ts";
 import { decodeObject } from "../decode_object.ts";
+import {
+  type RestrictedValue,
+  restrictedValues,
+  unknownValues,
+} from "./fields/restricted_values.ts";
 
 interface Route {
   readonly match?: readonly {
@@ -51,6 +56,8 @@ export interface Claims extends ObjectName {
   readonly hasTcpRoutes: boolean;
   readonly hasSelector: boolean;
   readonly endpoints: number;
+  /** Absent if it has none. A function, because those of a live object are costly and rarely read. */
+  readonly restricted?: (() => readonly RestrictedValue[]) | undefined;
 }
 
 /** The labels of an endpoint that steer more than its own locality, name and TLS mode. */
@@ -116,9 +123,14 @@ const known = new WeakMap<Resource, Claims & { readonly domain: string }>();
 export function claimsOfResource(kind: string, resource: Resource, domain: string): Claims {
   let claims = known.get(resource);
   if (claims?.domain === domain) return claims;
-  const { spec, labels, annotations } = decodeObject(kind, resource);
+  const unknown = new Set<string>();
+  const { spec, labels, annotations } = decodeObject(kind, resource, {
+    onUnknown: (number, bytes) => unknown.add(`${number} ${bytes.toBase64()}`),
+  });
   const keys = Object.keys({ ...labels, ...annotations });
-  claims = { ...claimsOf({ kind, name: resource.name }, spec, keys, domain), domain };
+  const own = claimsOf({ kind, name: resource.name }, spec, keys, domain);
+  const values = restrictedValues(own, spec, domain).concat(unknownValues(kind, unknown));
+  claims = { ...own, restricted: values.length > 0 ? () => values : undefined, domain };
   known.set(resource, claims);
   return claims;
 }

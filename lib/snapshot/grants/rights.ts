@@ -90,8 +90,15 @@ export class Rights {
     this.#ranges = (grants.addresses ?? []).flatMap((text) => parseRange(text) ?? []);
   }
 
-  /** `declared` has the source's own served entries, by host. */
-  *violations(claims: Claims, declared: Multimap<Claims>): Generator<Violation, void> {
+  /**
+   * `declared` has the source's own served entries, by host. `delegates` has the names of its
+   * served VirtualServices without hosts.
+   */
+  *violations(
+    claims: Claims,
+    declared: Multimap<Claims>,
+    delegates: ReadonlySet<string>,
+  ): Generator<Violation, void> {
     const { kind, namespace, exportTo, gateways } = claims;
     const { confined, metadata } = this.#grants;
     if (!this.#mayWrite(namespace)) {
@@ -117,6 +124,7 @@ export class Rights {
       };
     }
     if (confined) yield* this.#checkConfined(claims, declared);
+    if (confined && claims.restricted) yield* this.#checkFields(claims, declared, delegates);
   }
 
   *#checkHost(host: string, claims: Claims, isDeclared: boolean): Generator<Violation, void> {
@@ -215,6 +223,22 @@ export class Rights {
     if ((sharedListener === "tcp" || routesAll) && !mayCapture) {
       const reason = "it would capture a TCP port on all addresses";
       yield { reason, grant: ["addresses", ALL_ADDRESSES.text], isOwnership: routesAll };
+    }
+  }
+
+  *#checkFields(
+    claims: Claims,
+    declared: Multimap<Claims>,
+    delegates: ReadonlySet<string>,
+  ): Generator<Violation, void> {
+    const mayRoute = (host: string) =>
+      this.#checkHost(host, claims, declared.has(host)).next().done;
+    for (const { field, reason, identity, reference } of claims.restricted?.() ?? []) {
+      if (matchesAny(this.#grants.fields ?? [], field)) continue;
+      if (reference?.to === "host" && mayRoute(reference.name)) continue;
+      if (reference?.to === "delegate" && delegates.has(reference.name)) continue;
+      const isOfEndpoints = field.startsWith(`${SERVICE_ENTRY}.endpoints`);
+      yield { reason, value: identity, grant: ["fields", field], isOfEndpoints };
     }
   }
 
