@@ -102,6 +102,11 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
     void this.routes.update().finally(() => pause[Symbol.dispose]());
   }
 
+  /** The address at which the mesh reaches the ports. Undefined while tunnels are off. */
+  get address(): string | undefined {
+    return this.#settings?.address;
+  }
+
   open(site: string): TunnelStream {
     const { publishesSources } = this.#options.backend();
     const hosts = new SentHosts(site);

@@ -1,4 +1,5 @@
 /** Runs the remote sources: the ResourceSink receiver, the pulls, and their resource registry. */
+import { processEnvironment } from "../config/settings/expand.ts";
 import { spawnWorker } from "../base/spawn_worker.ts";
 import type { StatusSource } from "../admin/status.ts";
 import type { ReceiveSettings, Settings, SourceSettings } from "../model/settings.ts";
@@ -130,6 +131,9 @@ export class SourceManager implements AsyncDisposable {
       guardLimit: () => this.backend.publishesSources ? options.guardLimit() : 1,
       onHold: options.onHold,
       tunnels: () => this.#tunnels,
+      isIpv6Mesh: () =>
+        [processEnvironment("KUBERNETES_SERVICE_HOST"), this.#tunnels?.address]
+          .some((address) => address?.includes(":")),
       conflictsOf: (name) => this.backend.conflictsOf(name),
       takeChanges: options.takeChanges,
       pause: options.pause,

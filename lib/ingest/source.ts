@@ -283,10 +283,11 @@ export class KnownSource extends SourceResources {
     pushes: readonly AcceptedPush[],
   ): Generator<void, AcceptedPush[]> {
     const guard = isRestricted(this.#grants) ? this.#context.tunnels?.() : undefined;
+    const isIpv6Mesh = this.#context.isIpv6Mesh?.() ?? false;
     const prepared: AcceptedPush[] = [];
     for (const push of pushes) {
       const screened = yield* screenPush(push, { stream: stream.tunnel, guard });
-      prepared.push(yield* prepareAdmission(screened, this.#grants, this.hosts));
+      prepared.push(yield* prepareAdmission(screened, this.#grants, this.hosts, isIpv6Mesh));
     }
     return prepared;
   }

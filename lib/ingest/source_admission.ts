@@ -11,10 +11,7 @@ import { SERVICE_DOMAIN } from "../snapshot/grants/hosts.ts";
 import type { Resource } from "../model/resource.ts";
 import { claimsOfResource } from "../snapshot/grants/claims.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
-import { decodeEntry } from "../wire/decode_entry.ts";
-import { allocateAddress, AUTO_RANGE, canHaveVirtualIp } from "../model/auto_address.ts";
-import type { Resolution } from "../model/service.ts";
-import { editEntry } from "../snapshot/endpoints.ts";
+import { withVirtualIps } from "./virtual_ips.ts";
 import { keyOf } from "../model/blocks.ts";
 
 export interface AdmissionInput extends AppliedPushes {
@@ -34,14 +31,18 @@ export function* prepareAdmission(
   push: AcceptedPush,
   grants: SourceGrants,
   { domain = SERVICE_DOMAIN }: HostCompletion,
+  isIpv6Mesh: boolean,
 ): Generator<void, AcceptedPush> {
   const { kindName: kind } = push;
   if (kind === undefined || !isRestricted(grants)) return push;
   const resources: ReceivedResource[] = [];
   for (const sent of push.resources) {
-    const received = grants.confined && kind === SERVICE_ENTRY ? withVirtualIp(sent) : sent;
-    claimsOfResource(kind, received.resource, domain);
-    resources.push(received);
+    const claims = claimsOfResource(kind, sent.resource, domain);
+    const resource = grants.confined && kind === SERVICE_ENTRY
+      ? withVirtualIps(sent.resource, claims, isIpv6Mesh)
+      : sent.resource;
+    claimsOfResource(kind, resource, domain);
+    resources.push(resource === sent.resource ? sent : { ...sent, resource });
     yield;
   }
   return { ...push, resources };
@@ -110,16 +111,4 @@ function restrictionOf(
     }
     return admit(candidates, grants, conflicts.existingHosts(domain));
   };
-}
-
-/** Gives TCP services the address of `defaults.addresses: auto`, so that they capture no port. */
-function withVirtualIp(received: ReceivedResource): ReceivedResource {
-  const { resource } = received;
-  const { sharedListener, namespace } = claimsOfResource(SERVICE_ENTRY, resource, SERVICE_DOMAIN);
-  const decoded = sharedListener === "tcp" ? decodeEntry(resource) : undefined;
-  if (decoded === undefined) return received;
-  const { hosts, resolution } = decoded.entry;
-  if (!canHaveVirtualIp({ hosts, resolution: resolution as Resolution })) return received;
-  const addresses = [allocateAddress(AUTO_RANGE, namespace, hosts[0]!)];
-  return { ...received, resource: editEntry(resource, decoded, { addresses }) };
 }

@@ -47,6 +47,8 @@ export interface SourceServices {
   readonly takeChanges?: () => UnionChanges;
   /** Returns undefined while tunnels are off. */
   readonly tunnels?: () => SourceTunnels | undefined;
+  /** Whether the cluster of this pod, or the address of its tunnels, is IPv6. */
+  readonly isIpv6Mesh?: () => boolean;
   /** Must not throw. */
   readonly onEvent: (event: SourceEvent) => void;
 }

@@ -8,23 +8,44 @@ import { isOpaque } from "./opaque_protocol.ts";
 /** The range of `auto`. It is part of the reserved 240.0.0.0/4, which the internet never routes. */
 export const AUTO_RANGE = "248.0.0.0/6";
 
-/** The range from which Istio allocates virtual IPs. */
+/**
+ * Holds the IPv6 form of each address of `auto`. The range is unique local, so clients with both
+ * families keep preferring IPv4: https://www.rfc-editor.org/rfc/rfc6724#section-2.1
+ */
+export const AUTO_RANGE_V6 = "fd70:696e:6e61::/96";
+
+/** The ranges from which Istio allocates virtual IPs. */
 export const ISTIO_RANGE = "240.240.0.0/16";
+export const ISTIO_RANGE_V6 = "2001:2::/48";
 
 /**
- * Returns an address of `range`, an IPv4 CIDR of /30 or larger, other than its first and last.
+ * Returns an address of `range`, a CIDR of four or more, other than its first and last.
  *
  * The address depends only on the arguments, so edges agree without coordination, and two hosts may
  * collide. Users copy it into DNS: the hash must never change.
  */
 export function allocateAddress(range: string, namespace: string, host: string): string {
-  const prefixLength = ipaddr.IPv4.parseCIDR(range)[1];
-  const usable = 2 ** (32 - prefixLength) - 2;
-  const { octets } = ipaddr.IPv4.networkAddressFromCIDR(range);
-  const network = octets.reduce((sum, octet) => sum * 256 + octet);
+  const prefixLength = Number(range.split("/")[1]);
+  const usable = 2 ** ((range.includes(":") ? 128 : 32) - prefixLength) - 2;
   const digest = createHash("sha256").update(`${namespace}/${host.toLowerCase()}`).digest();
-  const address = network + 1 + digest.readUIntBE(0, 6) % usable;
-  return [24, 16, 8, 0].map((shift) => (address >>> shift) & 255).join(".");
+  return addressAt(range, 1 + digest.readUIntBE(0, 6) % usable);
+}
+
+/** Embeds an address of `auto` in {@link AUTO_RANGE_V6}, so that it adds no collision. */
+export function ipv6FormOf(address: string): string {
+  const { octets } = ipaddr.IPv4.parse(address);
+  return addressAt(AUTO_RANGE_V6, octets.reduce((sum, octet) => sum * 256 + octet));
+}
+
+/** `offset` must be less than the size of the range. */
+function addressAt(range: string, offset: number): string {
+  const family = range.includes(":") ? ipaddr.IPv6 : ipaddr.IPv4;
+  const bytes = family.networkAddressFromCIDR(range).toByteArray();
+  for (let at = bytes.length - 1, rest = offset; rest > 0; at--) {
+    bytes[at]! += rest % 256;
+    rest = Math.floor(rest / 256);
+  }
+  return ipaddr.fromByteArray(bytes).toString();
 }
 
 /** Whether the protocol lacks a host header or SNI that would identify the service. */
@@ -39,11 +60,14 @@ export function canHaveVirtualIp(
   return resolution !== "NONE" && hosts.length > 0 && !hosts.some((host) => host.startsWith("*"));
 }
 
-/** Whether a service's address was allocated from `range`, or by any instance with `auto`. */
+/** Whether a service's addresses were allocated from `range`, or by any instance with `auto`. */
 export function hasAllocatedAddress(
   { namespace, hosts, addresses }: Pick<EntryOutline, "namespace" | "hosts" | "addresses">,
   range: string = AUTO_RANGE,
 ): boolean {
-  return addresses.length === 1 && hosts.length > 0 &&
-    [range, AUTO_RANGE].some((one) => allocateAddress(one, namespace, hosts[0]!) === addresses[0]);
+  const [first, second] = addresses;
+  if (first === undefined || addresses.length > 2 || hosts.length === 0) return false;
+  const isFrom = (one: string): boolean => allocateAddress(one, namespace, hosts[0]!) === first;
+  if (second === undefined) return isFrom(range) || isFrom(AUTO_RANGE);
+  return isFrom(AUTO_RANGE) && second === ipv6FormOf(first);
 }

@@ -14,7 +14,8 @@ Deno.test("defaults.addresses: an address is stable, and inside the range", () =
 
 Deno.test("defaults.addresses: is absent unless set, and refuses unusable ranges", () => {
   assert(!("addresses" in normalise("{}").defaults));
-  for (const range of ["240.0.0.0/4", "240.240.1.0/24", "10.0.0.0/28", "fd00::/64", "true"]) {
+  const ipv6 = ["fd00::/124", "2001:2::/64", "fe80::/64", "0::ffff:0:0/96", "fd00::%a/64"];
+  for (const range of ["240.0.0.0/4", "240.240.1.0/24", "10.0.0.0/28", "true", ...ipv6]) {
     assertMatch(
       malformed(`defaults: { addresses: ${range} }`).join(),
       /`addresses` .*write `auto`/,
@@ -49,4 +50,11 @@ Deno.test("defaults.addresses: directly served clients reach a service as before
     assertEquals(await render(defaults, "envoy"), await render("", "envoy"));
     assertMatch(await render(defaults, "grpc"), /name: "?a.default.svc.cluster.local:5432/);
   }
+});
+
+Deno.test("defaults.addresses: takes an IPv6 range", () => {
+  const { addresses } = normalise("defaults: { addresses: fd00::/64 }").defaults;
+  assertMatch(allocateAddress(addresses!, "shop", "db.test"), /^fd00::\w+:\w+:\w+$/);
+  const all = Array.from({ length: 50 }, (_, n) => allocateAddress("fd00::5/126", "a", `h${n}`));
+  assertEquals(new Set(all), new Set(["fd00::5", "fd00::6"]));
 });
