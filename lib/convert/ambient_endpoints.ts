@@ -3,7 +3,7 @@
  * https://github.com/istio/istio/blob/master/pilot/pkg/serviceregistry/ambient/workloads.go
  */
 import type { Endpoint, Service } from "../model/service.ts";
-import { hasSharedAddress } from "../model/shared_address.ts";
+import { canSelectWorkloads, hasSharedAddress } from "../model/shared_address.ts";
 import { SHARED_ADDRESS_ANNOTATION } from "../model/registry_annotation.ts";
 
 /** An endpoint without a network gets that of the one before it. Keeps an array that is in order. */
@@ -15,7 +15,9 @@ export function localNetworkFirst(endpoints: readonly Endpoint[]): readonly Endp
 
 /** See {@link SHARED_ADDRESS_ANNOTATION}. Draining endpoints count, so that a drain keeps the shape. */
 export function withSharedAddressMark(service: Service): Service {
-  if (service.resolution !== "STATIC" || !hasSharedAddress(service.endpoints)) return service;
+  if (!canSelectWorkloads(service.resolution) || !hasSharedAddress(service.endpoints)) {
+    return service;
+  }
   const annotations = { ...service.annotations, [SHARED_ADDRESS_ANNOTATION]: "true" };
   return { ...service, annotations };
 }

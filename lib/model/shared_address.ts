@@ -8,3 +8,8 @@ export function hasSharedAddress(
   const places = endpoints.map((one) => JSON.stringify([one.address, one.ports, one.network]));
   return new Set(places).size > machines;
 }
+
+/** Whether an entry with this resolution balances over the WorkloadEntries that it selects. */
+export function canSelectWorkloads(resolution: unknown): boolean {
+  return resolution === "STATIC" || resolution === "DNS";
+}

@@ -73,7 +73,7 @@ export function toEntries(
         of: part.host === host ? undefined : host,
       });
       if (part.rows.length === 0 && isRegistered) annotations[OUT_OF_SERVICE_ANNOTATION] = "true";
-      if (part.isShared && !usesDns) annotations[SHARED_ADDRESS_ANNOTATION] = "true";
+      if (part.isShared) annotations[SHARED_ADDRESS_ANNOTATION] = "true";
       if (keys.tunnel === false) annotations[TUNNEL_ANNOTATION] = "false";
       const hasAddress = range !== undefined && needsAddress(part.host);
       return {

@@ -9,7 +9,7 @@ import {
   OUT_OF_SERVICE_ANNOTATION,
   SHARED_ADDRESS_ANNOTATION,
 } from "../../model/registry_annotation.ts";
-import { hasSharedAddress } from "../../model/shared_address.ts";
+import { canSelectWorkloads, hasSharedAddress } from "../../model/shared_address.ts";
 import { scaleWeights } from "../../model/shared_hosts.ts";
 import { canonicalJson } from "../../base/canonical_json.ts";
 
@@ -47,7 +47,7 @@ export function mergeEndpoints(
   const endpoints = isolated(first.source, bySource);
   const annotations = { ...base.annotations };
   if (endpoints.length > 0) delete annotations[OUT_OF_SERVICE_ANNOTATION];
-  if (base.entry.resolution === "STATIC" && hasSharedAddress(endpoints)) {
+  if (canSelectWorkloads(base.entry.resolution) && hasSharedAddress(endpoints)) {
     annotations[SHARED_ADDRESS_ANNOTATION] = "true";
   }
   return editEntry(first.resource, { ...base, annotations }, { endpoints });

@@ -5,7 +5,7 @@ import { contentHash } from "../../wire/hash.ts";
 import { canonicalJson } from "../../base/canonical_json.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
 import { isOpaque } from "../../model/opaque_protocol.ts";
-import { hasSharedAddress } from "../../model/shared_address.ts";
+import { canSelectWorkloads, hasSharedAddress } from "../../model/shared_address.ts";
 import { isMapping } from "../../base/is_mapping.ts";
 import { bareHost } from "../../model/full_host.ts";
 import { UNHEALTHY_LABEL } from "../../model/shared_hosts.ts";
@@ -22,7 +22,7 @@ export interface SpecSummary {
   readonly hasEndpoints: boolean;
   /** Set if a ServiceEntry has a `workloadSelector`, even one without labels. */
   readonly hasSelector?: true;
-  /** Set if a ServiceEntry has different endpoints on one IP address. */
+  /** Set if a ServiceEntry has different endpoints on one address. */
   readonly sharesAddress?: true;
   /** The `address:port` of each of a ServiceEntry's opaque ports, if it has addresses. */
   readonly listeners?: readonly string[];
@@ -72,7 +72,7 @@ function summarizeEntry(spec: Spec, digest: string): SpecSummary {
     digest,
     hosts: list(hosts).map((host) => bareHost(String(host))),
     hasEndpoints: workloadSelector !== undefined || endpoints.length > 0,
-    ...(resolution === "STATIC" && hasSharedAddress(endpoints) && { sharesAddress: true }),
+    ...(canSelectWorkloads(resolution) && hasSharedAddress(endpoints) && { sharesAddress: true }),
     ...(addresses !== undefined && { addresses: list(addresses).map(String) }),
     ...(listeners.length > 0 && { listeners }),
     ...(isMapping(workloadSelector) &&

@@ -47,7 +47,7 @@ export interface Generated {
   /** The ServiceEntry with a selector in place of its endpoints. */
   readonly entry: Resource;
   readonly workloads: ReadonlyMap<string, Workload>;
-  readonly isStatic: boolean;
+  readonly resolution: DecodedEntry["entry"]["resolution"];
   readonly dropsLabels: boolean;
 }
 
@@ -121,7 +121,7 @@ function generate(
   return {
     entry: entry.version === before?.entry.version ? before.entry : entry,
     workloads,
-    isStatic: resolution === "STATIC",
+    resolution,
     dropsLabels: endpoints.some(({ labels }) =>
       Object.entries(labels).some((one) => !isUsed(one) && one[0] !== UNHEALTHY_LABEL)
     ),

@@ -39,7 +39,7 @@ import {
   successorOf,
   writesFor,
 } from "./changes.ts";
-import { WorkloadGenerator } from "./generate.ts";
+import { type Generated, WorkloadGenerator } from "./generate.ts";
 
 export interface Shaped {
   /** The desired state, in which some entries have a selector. It has no generated WorkloadEntry. */
@@ -117,14 +117,15 @@ export class Shapes {
     if (generated === undefined) return { steps: [] };
     const unsafe = findObstacle(namespaceOf(name), generated, users, input);
     if (unsafe && live === undefined) return { steps: deletesFor(existing), obstacle: unsafe };
-    const mayWrite = !unsafe && generated.isStatic && !refused?.hasRefusedEndpoints;
+    const isSelectable = canSelect(generated, live);
+    const mayWrite = !unsafe && isSelectable && !refused?.hasRefusedEndpoints;
     const writes = mayWrite ? writesFor(generated, input) : [];
     const stale = existing.filter((one) => !generated.workloads.has(one.name));
     // The last endpoints go with a change of the entry, which the guard reviews.
     const mayDelete = stale.length < existing.length || writes.length > 0 ||
       isOutOfService(newest!);
     const steps = [...writes, ...mayDelete ? deletesFor(stale) : []];
-    if (!isWanted || !generated.isStatic) return { steps };
+    if (!isWanted || !isSelectable) return { steps };
     const stuck = stale.filter(({ isTerminating }) => isTerminating).map(terminating);
     const obstacle = unsafe ?? stuck[0] ?? steps.values().map(input.problemOf).find(Boolean);
     if (obstacle || (live === undefined && steps.length > 0)) return { steps, obstacle };
@@ -168,4 +169,10 @@ function wantsWorkloads(resource: Resource, isShaped: boolean): boolean {
   if (hasSelector || !(hasEndpoints || OUT_OF_SERVICE_ANNOTATION in annotations)) return false;
   return SHARED_ADDRESS_ANNOTATION in annotations ||
     (REGISTRY_ANNOTATION in annotations && (sharesAddress === true || isShaped));
+}
+
+/** A STATIC entry ignores WorkloadEntries with names, so it changes to DNS with inline endpoints. */
+function canSelect({ resolution }: Generated, live: LiveObject | undefined): boolean {
+  if (resolution !== "DNS") return resolution === "STATIC";
+  return live === undefined || JSON.parse(live.spec).resolution === "DNS";
 }
