@@ -79,7 +79,7 @@ interopTest("enrolment: a single receiver", [releasePeer("0.2.0")], async (t) =>
     await fails(/already used/, ...bench.joinArguments(token, "second"));
     await bench.addService("fra", { name: "a" });
     assertEquals(await bench.check("fra"), "accepted");
-    await bench.edit("hand-made/pinnace.yaml", /^/, "defaults: { namespace: shop }\n");
+    await bench.edit("hand-made/pinnace.yaml", "defaults: {", "defaults: { namespace: shop,");
     assertEquals(await bench.check("hand-made"), "accepted");
     await logged(receiver, /site joined.*edge\/fra/);
     const texts = [...receiver.text];

@@ -18,6 +18,14 @@ export interface ReceiverAddresses {
 
 const RELOADS = "Pinnace reloads this file when you save it.";
 
+function defaultsKey(...others: string[]): string {
+  const keys = [...others, "exportTo: []"].join(", ");
+  return `# With an empty exportTo, the mesh decides which namespaces see a service.
+defaults: { ${keys} }
+
+`;
+}
+
 function exampleServices(name: string): string {
   return `# Replace the example. ${RELOADS}\n${servicesKey(name, "default")}`;
 }
@@ -47,7 +55,7 @@ export const STANDALONE: string =
   `# istiod, Envoy and gRPC clients connect here. Any other than a loopback address needs \`tls\`.
 listen: [127.0.0.1:15010]
 
-${exampleServices("example")}`;
+${defaultsKey()}${exampleServices("example")}`;
 
 /** The further settings of an edge that has joined with a token. */
 export interface Joined {
@@ -63,8 +71,8 @@ export function edgeConfig({ name, admin, tls }: Site, receiver: string, joined?
     ? "    tunnel: true # the mesh reaches the endpoints through this edge\n"
     : "";
   const defaults = joined
-    ? `defaults: { namespace: ${scalar(joined.namespace)}, addresses: auto }\n\n`
-    : "";
+    ? defaultsKey(`namespace: ${scalar(joined.namespace)}`, "addresses: auto")
+    : defaultsKey();
   const example = exampleName(name);
   const services = joined ? noServices(example, joined.namespace) : exampleServices(example);
   return `instance: ${scalar(name)}
@@ -106,7 +114,7 @@ listen:
       cert: ${scalar(`${tls}/tls.crt`)}
       key: ${scalar(`${tls}/tls.key`)}
 
-services: [] # the receiver may have its own
+${defaultsKey()}services: [] # the receiver may have its own
 `;
 }
 

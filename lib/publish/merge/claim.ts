@@ -2,6 +2,7 @@
 import type { MergeObstacle, Minority } from "../../hosts/verdict.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { Collection } from "../../snapshot/collection.ts";
+import { withEitherExport } from "../../snapshot/default_export.ts";
 
 /** A contributor to the union: the local configuration or a remote source. */
 export interface MergeSource {
@@ -56,5 +57,6 @@ export interface ClaimTable {
 
 /** Whether the rival serves the same content under the same name. */
 export function isCopy({ claim, rival, host }: LostClaim): boolean {
-  return host === undefined && claim.resource.version === rival.resource.version;
+  return host === undefined &&
+    withEitherExport(claim.resource, ({ version }) => version === rival.resource.version);
 }

@@ -7,6 +7,7 @@ import { MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";
 import type { Resource } from "../../model/resource.ts";
 import { Collection } from "../../snapshot/collection.ts";
 import { decodeObject } from "../../snapshot/decode_object.ts";
+import { withEitherExport } from "../../snapshot/default_export.ts";
 import type { ReferringSpec } from "../../snapshot/references.ts";
 import { contentHash } from "../../wire/hash.ts";
 import type { Claim, MergeSource } from "./claim.ts";
@@ -68,11 +69,14 @@ export class MemberRules {
 
   judge({ source, resource }: Claim): RuleVerdict<MergeSource> {
     if (!this.#owners.isMember(source)) return { is: "own" };
-    const { hosts, specHash } = this.#summarize(resource);
+    const { hosts } = this.#summarize(resource);
     return judgeRule(
       hosts,
       (host) => this.#owners.ownerFor(source, host),
-      (owner) => this.#specHashes(this.#sent.get(owner) ?? EMPTY).has(specHash),
+      (owner) => {
+        const hashes = this.#specHashes(this.#sent.get(owner) ?? EMPTY);
+        return withEitherExport(resource, (form) => hashes.has(this.#summarize(form).specHash));
+      },
     );
   }
 

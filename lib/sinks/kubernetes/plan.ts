@@ -1,4 +1,5 @@
 /** Compares the resources of one owner with the cluster. Does no I/O. */
+import { withEitherExport } from "../../snapshot/default_export.ts";
 import { namespaceOf, type Resource } from "../../model/resource.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import { type Scope, SERVICE } from "./api/resources.ts";
@@ -167,7 +168,7 @@ export function plan(input: PlanInput): Plan {
 /** Whether another source has written the same object, as sites with one file do. */
 function isServedByOther({ live, resource }: Write, label: string): boolean {
   if (live?.owner === undefined || live.owner === label || isGone(live)) return false;
-  return live.digest === summarizeDesired(resource).digest;
+  return withEitherExport(resource, (form) => live.digest === summarizeDesired(form).digest);
 }
 
 export function ownedObjects({ objects, owner, memberships }: PlanInput): LiveObject[] {

@@ -51,6 +51,8 @@ export function objectsOf(
   service: Service | undefined,
   { namespace, ports }: { readonly namespace: string; readonly ports: number },
 ): IstioObject[] {
+  // Half of the sites have the file that `join` wrote in 0.3.0, which must make no difference.
+  const exported = site === "a" || site === "c" ? { exportTo: ["*"] } : {};
   const entry = (name: string, host: string, numbers: number[], endpoints: object[]) => ({
     kind: "ServiceEntry" as const,
     name: `${namespace}/${name}`,
@@ -60,6 +62,7 @@ export function objectsOf(
       location: "MESH_INTERNAL",
       resolution: "STATIC",
       endpoints,
+      ...exported,
     },
   });
   const addressOf = (last: number) => `10.${site.charCodeAt(0) - LETTER_OFFSET}.0.${last}`;
@@ -72,7 +75,7 @@ export function objectsOf(
   const objects: IstioObject[] = [own, entry(name, host, [...leadingPorts, port], endpoints)];
   if (rule === 0) return objects;
   const trafficPolicy = { connectionPool: { tcp: { maxConnections: rule } } };
-  const spec = { host: `${host}.test`, trafficPolicy };
+  const spec = { host: `${host}.test`, trafficPolicy, ...exported };
   return [...objects, {
     kind: "DestinationRule",
     name: `${namespace}/${rulePrefix}-${host}`,

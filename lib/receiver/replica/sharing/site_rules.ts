@@ -1,6 +1,7 @@
 /** Applies the owners' rules for shared hosts to those of one site. Does no I/O. */
 import { judgeRule } from "../../../hosts/rules.ts";
 import { keyOf } from "../../../model/blocks.ts";
+import type { Resource } from "../../../model/resource.ts";
 import { RULE_KINDS } from "../../../model/shared_hosts.ts";
 import { liveClaims } from "../../../sinks/kubernetes/confinement.ts";
 import type { Problem } from "../../../sinks/kubernetes/findings.ts";
@@ -11,6 +12,7 @@ import {
   summarizeDesired,
 } from "../../../sinks/kubernetes/objects.ts";
 import type { PlanInput } from "../../../sinks/kubernetes/plan.ts";
+import { withEitherExport } from "../../../snapshot/default_export.ts";
 import { claimsOfResource } from "../../../snapshot/grants/claims.ts";
 import { differentRule } from "./findings.ts";
 
@@ -31,17 +33,19 @@ export function planRules(input: PlanInput, ruleOwners: readonly LiveObject[]): 
     ),
   );
   const ownerOf = (host: string): LiveObject | undefined => byHost.get(host);
+  const hasRule = (site: string, rule: Resource): boolean =>
+    [summarizeDesired(rule).digest, rule.version]
+      .some((mark) => objects.find(ruleContentKey(site, mark)).size > 0);
   const satisfied: string[] = [];
   const refusals: Problem[] = [];
   for (const kind of RULE_KINDS) {
     for (const resource of desired.get(kind) ?? []) {
       const rule = claimsOfResource(kind, resource, clusterDomain);
       if (refused?.has(keyOf(rule))) continue;
-      const marks = [summarizeDesired(resource).digest, resource.version];
       const verdict = judgeRule(
         rule.hosts,
         ownerOf,
-        (entry) => marks.some((mark) => objects.find(ruleContentKey(entry.owner!, mark)).size > 0),
+        (entry) => withEitherExport(resource, (form) => hasRule(entry.owner!, form)),
       );
       if (verdict.is === "equal") satisfied.push(keyOf(rule));
       if (verdict.is === "blocked") refusals.push(differentRule(rule, verdict.owner));
