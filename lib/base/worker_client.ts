@@ -24,6 +24,8 @@ export interface WorkerClientOptions {
   readonly createWorker: () => Worker;
   /** Time allowed for each reply, in milliseconds. */
   readonly deadline: number;
+  /** The worker ends after this many milliseconds without a request. Default: it stays. */
+  readonly idleTimeout?: number | undefined;
 }
 
 /** Calls a worker. Callers do the queueing, since the deadline starts when a request is posted. */
@@ -31,6 +33,7 @@ export class WorkerClient {
   readonly #options: WorkerClientOptions;
   readonly #closed = new AbortController();
   #worker: Worker | undefined;
+  #idleTimer: ReturnType<typeof setTimeout> | undefined;
   #lastId = 0;
 
   constructor(options: WorkerClientOptions) {
@@ -61,7 +64,8 @@ export class WorkerClient {
     transfer: Transferable[],
     signal?: AbortSignal,
   ): Promise<Reply> {
-    const { deadline } = this.#options;
+    const { deadline, idleTimeout } = this.#options;
+    clearTimeout(this.#idleTimer);
     const worker = this.#worker ??= this.#start();
     const id = ++this.#lastId;
     const { promise, resolve, reject } = Promise.withResolvers<Reply>();
@@ -95,6 +99,9 @@ export class WorkerClient {
     } finally {
       clearTimeout(timer);
       ended.abort();
+      if (idleTimeout !== undefined && worker === this.#worker) {
+        this.#idleTimer = setTimeout(() => this.#terminate(worker), idleTimeout);
+      }
     }
   }
 
@@ -115,6 +122,7 @@ export class WorkerClient {
 
   #terminate(worker: Worker | undefined): void {
     if (worker !== this.#worker) return;
+    clearTimeout(this.#idleTimer);
     worker?.terminate();
     this.#worker = undefined;
   }

@@ -30,6 +30,12 @@ const WORKERS = 2;
 const DEADLINE = 60_000;
 
 /**
+ * An idle worker never collects the garbage of its last pushes, so it ends after this many
+ * milliseconds. That also returns the allocator's free memory to the system.
+ */
+export const IDLE_TIMEOUT = 12_000;
+
+/**
  * An internal failure that does not imply an invalid push. The caller should reject the push with
  * UNAVAILABLE, so that the source can retry.
  */
@@ -64,7 +70,7 @@ export class ValidationWorker implements AsyncDisposable {
   constructor({ createWorker, deadline = DEADLINE, small = SMALL_PUSH }: ValidationWorkerOptions) {
     this.#clients = Array.from(
       { length: WORKERS },
-      () => new WorkerClient({ createWorker, deadline }),
+      () => new WorkerClient({ createWorker, deadline, idleTimeout: IDLE_TIMEOUT }),
     );
     this.#small = small;
   }

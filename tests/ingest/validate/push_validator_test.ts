@@ -2,6 +2,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { validatePush } from "../../../lib/ingest/validate/validate_push.ts";
 import type { ValidationRequest } from "../../../lib/ingest/validate/messages.ts";
 import {
+  IDLE_TIMEOUT,
   ValidationWorker,
   ValidationWorkerError,
 } from "../../../lib/ingest/validate/push_validator.ts";
@@ -9,6 +10,7 @@ import type { ValidationOptions, ValidationResult } from "../../../lib/ingest/re
 import { mcpPush, mcpResource } from "../pushes.ts";
 import { HANG } from "../../hang.ts";
 import { HeldTimers } from "../../held_timers.ts";
+import { until } from "../../net/sockets.ts";
 import { fullTest } from "../../scale.ts";
 import { specCodec } from "../../../lib/wire/istio.ts";
 
@@ -173,6 +175,25 @@ Deno.test("validation worker: an exception is an internal error on either thread
     );
     assertEquals(firstName(await worker.validate(push(2), OPTIONS, signal)), "shop/svc-0");
   }
+});
+
+Deno.test("validation worker: an idle worker ends, and the next push starts another", async () => {
+  using idle = new HeldTimers(IDLE_TIMEOUT);
+  let started = 0;
+  const createWorker = () => {
+    started++;
+    return start(REAL)();
+  };
+  await using worker = new ValidationWorker({ createWorker, small: 0 });
+  await worker.validate(push(2), OPTIONS, signal);
+  await until(() => worker.waiting === 0, "the worker is idle");
+  const second = worker.validate(push(2), OPTIONS, signal);
+  assertEquals(idle.pending, 0, "a busy worker is not ended");
+  await second;
+  assertEquals(started, 1);
+  await idle.expire();
+  assertEquals(firstName(await worker.validate(push(2), OPTIONS, signal)), "shop/svc-0");
+  assertEquals(started, 2);
 });
 
 Deno.test("validation worker: replaces a worker that hangs", async () => {
