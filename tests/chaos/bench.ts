@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { REST } from "../../lib/cli/run/reclaim.ts";
 import { fileURLToPath } from "node:url";
 import { backoffDelay, DIAL_BACKOFF } from "../../lib/base/backoff.ts";
 import { Pinnace, type PinnaceOptions } from "../interop/lib/pinnace.ts";
@@ -285,12 +286,14 @@ export const GROWTH = 1.3;
 /**
  * Returns the lowest resident memory of a process, in bytes, between 5 and 30 seconds from now.
  * This excludes memory that is not yet released. Returns early once it is within {@link GROWTH} of
- * `first`.
+ * `first`. The process may have reclaimed its memory just before `first` was read, so a later
+ * reading also waits until it can do so again.
  */
 export async function settledMemoryOf(pid: number, first = 0): Promise<number> {
   await pause(5000);
   let least = await memoryOf(pid);
-  for (let second = 0; second < 25 && least > GROWTH * first; second++) {
+  const seconds = first === 0 ? 25 : 25 + REST / 1000;
+  for (let second = 0; second < seconds && least > GROWTH * first; second++) {
     await pause(1000);
     least = Math.min(least, await memoryOf(pid));
   }

@@ -27,7 +27,7 @@ const IDLE_CPU = 50;
 const COLLECTION_TIME = 300;
 
 /** The shortest time between two rounds, in milliseconds. */
-const REST = 60_000;
+export const REST = 60_000;
 
 /** Another round is worth its pause once memory has grown by this factor. */
 const GROWTH = 1.25;
