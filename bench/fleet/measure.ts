@@ -31,10 +31,10 @@ const EDITS = 60;
 const IDLE = 30_000;
 
 /** The windows in which the CPU time of each kind of event is measured. */
-const ROUNDS = 3;
+const ROUNDS = 5;
 
-/** Milliseconds. A Service costs so little that many are needed to stand out from the idle use. */
-const INTERVALS = { edit: 250, service: 50 };
+/** Milliseconds. An event costs so little that many are needed to stand out from the idle use. */
+const INTERVALS = { edit: 75, service: 50 };
 
 interface Sites {
   readonly all: readonly Site[];
