@@ -13,10 +13,11 @@ export function findHeirs<O extends Offer>(
   { isIsolated }: Pick<HostPolicy, "isIsolated">,
 ): Set<O> {
   const heirs = new Set<O>();
+  if (current.length < 2) return heirs;
   const shared = current.filter(({ owner, members }) =>
     members.size > 0 && [owner, ...members].some(isIsolated)
   );
-  if (shared.length === 0 || current.length < 2) return heirs;
+  if (shared.length === 0) return heirs;
   const bySite = Map.groupBy(offers, ({ site }) => site);
   const byOwner = Map.groupBy(current, ({ owner }) => owner);
   for (const state of shared) {

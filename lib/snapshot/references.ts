@@ -86,12 +86,13 @@ export function referencesOf(
   } else if (kind === "VirtualService") {
     for (const need of routeNeeds(spec, namespace, hosts)) needs.push(need);
   } else roles.push(`${kind} selecting ${canonicalJson(selector)}`);
+  // The result is cached for each object. Unlike a spread, `slice` and `concat` leave no spare room.
   return {
-    identities,
-    roles: [...identities, ...roles],
-    provides: [...identities, ...roles, ...provides],
-    needs,
-    uses: [...needs, ...endpointLabels(spec.subsets)],
+    identities: identities.slice(),
+    roles: identities.concat(roles),
+    provides: identities.concat(roles, provides),
+    needs: needs.slice(),
+    uses: needs.concat(endpointLabels(spec.subsets)),
     selector,
     denies: spec.action === "DENY",
   };

@@ -16,7 +16,9 @@ export const VERSION_LENGTH = 16;
 export function contentHash(parts: readonly (string | Uint8Array)[]): string {
   // Concatenate first, because each native call costs more than hashing a name.
   const input = (parts.length >= MANY_PARTS ? joinAscii(parts) : undefined) ?? concatenate(parts);
-  return createHash("sha256").update(input).digest("hex").slice(0, VERSION_LENGTH);
+  const digest = createHash("sha256").update(input).digest("hex");
+  // Joining copies the characters. A slice would retain the whole digest, at three times the memory.
+  return [digest[0], digest.slice(1, VERSION_LENGTH)].join("");
 }
 
 /** From this many strings on, it is faster to let the runtime copy them. */

@@ -2,6 +2,7 @@
 import { namespaceOf } from "../../model/resource.ts";
 import type { ApiObject, Scope } from "./api/resources.ts";
 import { canonicalJson } from "../../base/canonical_json.ts";
+import { Multimap } from "../../base/indexes/multimap.ts";
 import { type LiveObject, summarizeLive } from "./objects.ts";
 import { keyOf } from "../../model/blocks.ts";
 import { indexKeysOf, kindKey, nameKey, ownerKey } from "./index_keys.ts";
@@ -13,8 +14,8 @@ const NO_OBJECTS: ReadonlySet<LiveObject> = new Set();
 
 export class ObjectIndex {
   #byKind = new Map<string, Map<string, LiveObject>>();
-  #byOwner = new Map<string, Set<LiveObject>>();
-  #byKey = new Map<string, Set<LiveObject>>();
+  #byOwner = new Multimap<LiveObject>();
+  #byKey = new Multimap<LiveObject>();
   readonly #onChange: ObjectListener;
   /** These two are set in a view that records. */
   #reads: Set<string> | undefined;
@@ -61,13 +62,13 @@ export class ObjectIndex {
   /** `label` is a value of the owner label. */
   ownedBy(label: string): ReadonlySet<LiveObject> {
     this.#reads?.add(ownerKey(label));
-    return this.#byOwner.get(label) ?? NO_OBJECTS;
+    return this.#byOwner.get(label);
   }
 
   /** Takes a host, or any other result of {@link indexKeysOf}. */
   find(key: string): ReadonlySet<LiveObject> {
     this.#reads?.add(key);
-    return this.#byKey.get(key) ?? NO_OBJECTS;
+    return this.#byKey.get(key);
   }
 
   /** Records an object from a watch, unless the response to a write has brought a newer state. */
@@ -105,14 +106,14 @@ export class ObjectIndex {
   #replace(before: LiveObject | undefined, after: LiveObject | undefined): void {
     if (before !== undefined) {
       this.#byKind.get(before.kind)!.delete(before.name);
-      if (before.owner !== undefined) removeFrom(this.#byOwner, before.owner, before);
-      for (const key of indexKeysOf(before)) removeFrom(this.#byKey, key, before);
+      if (before.owner !== undefined) this.#byOwner.delete(before.owner, before);
+      for (const key of indexKeysOf(before)) this.#byKey.delete(key, before);
     }
     if (after !== undefined) {
       const named = this.#byKind.get(after.kind) ?? new Map<string, LiveObject>();
       this.#byKind.set(after.kind, named.set(after.name, after));
-      if (after.owner !== undefined) addTo(this.#byOwner, after.owner, after);
-      for (const key of indexKeysOf(after)) addTo(this.#byKey, key, after);
+      if (after.owner !== undefined) this.#byOwner.add(after.owner, after);
+      for (const key of indexKeysOf(after)) this.#byKey.add(key, after);
     }
     if (before !== undefined && after !== undefined && isSameState(before, after)) return;
     for (const object of [before, after]) if (object !== undefined) this.#onChange(object);
@@ -140,13 +141,4 @@ function isSameState(a: LiveObject, b: LiveObject): boolean {
   if (a.resourceVersion === b.resourceVersion) return a.isTerminating === b.isTerminating;
   const [one, other] = [a, b].map((object) => canonicalJson({ ...object, resourceVersion: "" }));
   return one === other;
-}
-
-function addTo(index: Map<string, Set<LiveObject>>, key: string, object: LiveObject): void {
-  index.set(key, (index.get(key) ?? new Set<LiveObject>()).add(object));
-}
-
-function removeFrom(index: Map<string, Set<LiveObject>>, key: string, object: LiveObject): void {
-  const objects = index.get(key);
-  if (objects?.delete(object) && objects.size === 0) index.delete(key);
 }
